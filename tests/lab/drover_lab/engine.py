@@ -27,6 +27,12 @@ def entered(namespace: Path, argv) -> list:
     return [NSENTER, f"--net={namespace}", "--", *(str(a) for a in argv)]
 
 
+def closed_environment() -> dict[str, str]:
+    """This process's environment without proxies. Go programs use their own resolver, because the C library's may ask
+    a daemon outside the namespace (nscd, systemd-resolved)."""
+    return {k: v for k, v in os.environ.items() if not k.lower().endswith("_proxy")} | {"GODEBUG": "netdns=go"}
+
+
 @dataclass(frozen=True)
 class Engine:
     """The Engine called `name` whose files are below `base`."""
@@ -56,11 +62,13 @@ class Engine:
             f"http://{settings.REGISTRY}", "--storage-driver", "overlay2",
             "--add-runtime", f"within-limits={settings.SOURCE / 'recipe/within-limits'}",
             "--default-runtime", "within-limits",
+            "--dns", "127.0.0.1",  # otherwise containers get the machine's name servers, or public ones
             "--exec-opt", "native.cgroupdriver=cgroupfs", "--cgroup-parent", f"/{CGROUP}/{self.name}",
             "--containerd-namespace", f"drover-{self.name}",
             "--containerd-plugins-namespace", f"drover-{self.name}-plugins"])
         with open(self.log, "ab") as log:
-            subprocess.Popen(argv, stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/", start_new_session=True)
+            subprocess.Popen(argv, stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/", start_new_session=True,
+                             env=closed_environment())
 
     def answers(self) -> bool:
         """Whether it runs and answers."""

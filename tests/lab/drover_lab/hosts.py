@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from . import compose_plugin, network, processes, registry, settings
-from .engine import DOCKER, Engine, entered, is_part, remove_cgroups, unmount_below
+from .engine import DOCKER, Engine, closed_environment, entered, is_part, remove_cgroups, unmount_below
 from .settings import BUILDER, HOSTS, LAB
 from .shell import LabError, run, say, write_file
 
@@ -125,7 +125,7 @@ def remove_all() -> None:
 
 def environment(host: str) -> dict:
     """This process's environment with the host's Docker settings in place of its own."""
-    own = {k: v for k, v in os.environ.items() if not k.startswith(("DOCKER_", "COMPOSE_"))}
+    own = {k: v for k, v in closed_environment().items() if not k.startswith(("DOCKER_", "COMPOSE_"))}
     return own | host_variables(host)
 
 
@@ -139,7 +139,13 @@ def compose(host: str, project: str, *arguments: str, check: bool = True) -> sub
     """Runs the host's own Compose, whichever spelling it has, in one of its projects."""
     has_v1 = (folder(host) / "bin/docker-compose").exists()
     program = [COMPOSE_V1] if has_v1 else [DOCKER, "compose"]
-    return run([*program, *arguments], env=environment(host), cwd=folder(host) / "projects" / project, check=check)
+    return run(entered(network.namespace_path(host), [*program, *arguments]), env=environment(host),
+               cwd=folder(host) / "projects" / project, check=check)
+
+
+def docker(host: str, *arguments: str, check: bool = True) -> str:
+    """Runs the Docker CLI on the host and returns its output."""
+    return run(entered(network.namespace_path(host), [DOCKER, *arguments]), env=environment(host), check=check).stdout
 
 
 def execute(host: str, argv) -> None:

@@ -79,7 +79,7 @@ def add_host(host: str) -> None:
     run(["ip", "-n", name, "addr", "replace", f"{settings.host_address(host)}/{PREFIX_LENGTH}", "dev", "eth0"])
     run(["ip", "-n", name, "link", "set", "eth0", "up"])
     run(["ip", "-n", name, "link", "set", "lo", "up"])
-    run(["ip", "-n", name, "route", "replace", "default", "via", BRIDGE_ADDRESS])
+    # No default route: neither the host nor its containers can reach an address outside the lab, or a name server.
 
 
 def unplug(host: str) -> None:
