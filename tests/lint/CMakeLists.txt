@@ -1,6 +1,14 @@
-# The style of the sources, as tests; together they take a few seconds.
+# Checks of the sources, and tests of the scripts that CI runs.
 drover_test(drover_proto_lint_test lint
   SOURCES proto_baseline_test.cc proto_files.cc proto_style_test.cc
   DEPENDS drover_agent_proto drover_control_proto drover_store_proto)
 drover_test(drover_tree_lint_test lint
   SOURCES docs_lint_test.cc include_lint_test.cc tree.cc tree_lint_test.cc unity_lint_test.cc)
+
+# These need the tools of `scripts/setup lint`.
+add_test(NAME lint_new_files COMMAND ${PROJECT_SOURCE_DIR}/scripts/lint --build ${PROJECT_BINARY_DIR})
+set_tests_properties(lint_new_files PROPERTIES LABELS lint TIMEOUT 1800 RUN_SERIAL TRUE)
+add_test(NAME lint_script COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lint_script_test.py)
+add_test(NAME prometheus_rules COMMAND promtool test rules drover.rules.test.yml
+         WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/prometheus)
+set_tests_properties(lint_script prometheus_rules PROPERTIES LABELS lint TIMEOUT 300)

@@ -1,0 +1,87 @@
+"""scripts/lint with the real linters, in a small repository that has no history."""
+
+import json
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+SOURCE = Path(__file__).resolve().parents[2]
+COPIED = ["scripts/lint", "scripts/lib/clang_tidy.py", ".clang-tidy", "ruff.toml", "tests/web/biome.json", "tests/web/tsconfig.json"]
+LINKED = ["build/tools", "tests/web/node_modules", "tests/web/protos.py"]
+OLD_HEADER = "inline int* Old() { return 0; }\n#define HALF(x) (1.0 * ((x) / 2))\n#define SAME(x) (x)\n"
+UNTYPED_PYTHON = "def same(x):\n    return x\n"
+UNTYPED_JS = "export const same = (x) => x;\n"
+
+
+class LintScriptTest(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="drover-lint-")))
+        subprocess.run(["git", "init", "--quiet", self.root], check=True)
+        unity = {"file": "unity_0_cxx.cxx", "command": f'c++ -DNAME=\\"x\\" -I{self.root} -std=c++20 -c unity_0_cxx.cxx'}
+        self.write({name: (SOURCE / name).read_text() for name in COPIED})
+        self.write({"build/other/compile_commands.json": json.dumps([unity]), "build/other/build.ninja": ""})
+        self.write({"common/old.h": OLD_HEADER, "common/old.py": "import os\n"})
+        self.write({"tests/lint/exempt_files.txt": "\n".join([*COPIED, *LINKED, "common/old.h", "common/old.py"])})
+        for name in LINKED:
+            (self.root / name).symlink_to(SOURCE / name)
+
+    def write(self, files):
+        for name, text in files.items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text)
+
+    def lint(self, status, *arguments):
+        done = subprocess.run(["/usr/bin/python3", "scripts/lint", *arguments], cwd=self.root, capture_output=True, text=True)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def test_each_linter_fails_on_a_planted_error(self):
+        for name, text, finding in [
+            ("tests/new.cc", "int* p = 0;\n", "modernize-use-nullptr"),
+            ("common/new.h", "inline int* p = 0;\n", "modernize-use-nullptr"),
+            ("common/broken.cc", '#include "absent.h"\n', "file not found"),
+            ("tests/new.py", "import os\n", "F401"),
+            ("scripts/new", "#!/bin/bash\nls $1\n", "SC2086"),
+            ("tests/new.js", "debugger;\n", "noDebugger"),
+            ("scripts/untyped", "#!/usr/bin/python3\n" + UNTYPED_PYTHON, "no-untyped-def"),
+            ("web/new.js", UNTYPED_JS, "TS7006"),
+        ]:
+            with self.subTest(name):
+                self.write({name: text})
+                self.assertIn(finding, self.lint(1, name))
+
+    def test_tests_need_no_types(self):
+        self.write({"tests/new.py": UNTYPED_PYTHON, "tests/new.js": UNTYPED_JS})
+        self.assertRegex(self.lint(0), "(?s)ruff ok.*biome ok")
+
+    def test_a_copy_of_an_old_file_is_new_but_a_moved_file_is_not(self):
+        shutil.copy(self.root / "common/old.py", self.root / "tests")
+        self.assertIn("tests/old.py:1", self.lint(1))
+        (self.root / "common/old.py").unlink()
+        self.lint(0)
+
+    def test_findings_in_old_headers_and_macros_do_not_count(self):
+        self.write({"common/new.cc": '#include "common/old.h"\ndouble F(int i) { return HALF(i); }\nconst char* name = NAME;\n'})
+        self.assertIn("clang-tidy ok", self.lint(0))
+        self.write({"tests/lint/exempt_files.txt": ""})
+        self.assertRegex(self.lint(1, "common/new.cc", "common/old.h"), r"new.cc:2:.*bugprone-integer-division")
+
+    def test_a_finding_in_the_argument_of_an_old_macro_counts(self):
+        self.write({"common/new.cc": '#include "common/old.h"\ndouble F(int i) { return SAME(1.0 * (i / 2)); }\n'})
+        self.assertIn("bugprone-integer-division", self.lint(1))
+
+    def test_a_new_header_is_checked_through_the_file_that_includes_it(self):
+        self.write({"tests/new.h": "inline int* p = 0;\n", "tests/new.cc": '#include "tests/new.h"\n'})
+        self.assertIn("tests/new.h:1", self.lint(1))
+
+    def test_a_missing_tool_or_file_is_an_error(self):
+        self.write({"tests/new.py": ""})
+        (self.root / "build/tools").unlink()
+        self.assertIn("scripts/setup", self.lint(2))
+        self.assertIn("absent.cc", self.lint(2, "absent.cc"))
+
+
+if __name__ == "__main__":
+    unittest.main()
