@@ -3,7 +3,7 @@
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-from . import hosts, load, projects, registry, secured, settings, specs
+from . import distribution, hosts, load, projects, registry, secured, settings, specs
 from .settings import SNAPSHOTS
 from .shell import LabError, exclusive, run, say, wait_until
 from .specs import Spec
@@ -17,21 +17,33 @@ def bring_up(name, version, host_list, per_host, heap, style, offset, repository
         hosts.require(host)
     if not registry.has(repository, version):
         raise LabError(f"the registry has no image {repository}:{version}: run `lab images {version}`, with --security for "
-                       "the one with the security plugin, or `lab tag`")
+                       "the one with the security plugin, --distribution for the near-official one, or `lab tag`")
     with exclusive("clusters"):
         if name in (s.name for s in specs.all_specs()):
             raise LabError(f"the lab has a cluster {name!r} already: remove it with `lab down --cluster {name}`")
         spec = specs.plan(name, version, host_list, per_host, heap, style, offset, repository, layout)
         specs.save(spec)
-        if spec.secured:
+        if spec.secured and not spec.demo_security:
             secured.make_certificates(name, [settings.host_address(h) for h in spec.hosts])
     projects.write(spec)
     with ThreadPoolExecutor(max_workers=4) as pool:
         list(pool.map(lambda host: hosts.compose(host, name, "up", "-d"), spec.hosts))
+    finish_start(spec)
+    say(f"cluster {name} is up: {len(spec.members)} nodes at {version}, {' '.join(spec.endpoints)}")
+
+
+def finish_start(spec: Spec) -> None:
+    """Waits for a new cluster whose containers have started, and creates Drover's user if it is secured."""
+    if spec.demo_security:
+        first = spec.members[0]
+        distribution.fetch_credentials(spec.name, first.host, f"{spec.name}-{first.name}")
+        # The audit log has a replica, which a single node cannot allocate.
+        wait_complete(spec, 360, wanted="green" if len(spec.members) > 1 else "yellow")
+        distribution.make_user(spec.client)
+        return
     wait_complete(spec, 180)
     if spec.secured:
         secured.make_user(spec.client)
-    say(f"cluster {name} is green: {len(spec.members)} nodes at {version}, {' '.join(spec.endpoints)}")
 
 
 def wait_complete(spec: Spec, seconds: float, count: int = 0, wanted: str = "green") -> None:

@@ -29,7 +29,7 @@ CONNECT_PATIENCE = 60
 POLICY = """# What Drover may do on {host}: written by `lab drover up`, root's own.
 project_roots: [{projects}]
 images: [{registry}/opensearch, {registry}/opensearch-dashboards, {registry}/opensearch-old, {registry}/opensearch-security,
-         opensearchproject/opensearch, opensearchproject/opensearch-dashboards,
+         {registry}/opensearch-distribution, opensearchproject/opensearch, opensearchproject/opensearch-dashboards,
          opensearch-ik-smartcn-kuromoji-icu-sudachi-repos3-stconvert]
 verbs: all
 max_stop_time: 5m

@@ -2,7 +2,7 @@
 
 import os
 
-from . import images, secured, settings
+from . import distribution, images, secured, settings
 from .settings import SNAPSHOTS
 from .shell import write_file
 from .specs import Member, Spec
@@ -23,7 +23,7 @@ SERVICE = """  {service}:
       - discovery.seed_hosts={seeds}
       - {bootstrap}={nodes}
       - path.repo=/snap
-      - {plain}=true
+      - {security}
       - "OPENSEARCH_JAVA_OPTS=-Xms{heap} -Xmx{heap}"
 {more}    volumes:
       - {volume}:/usr/share/opensearch/data   # the node's own data: never removed by an upgrade
@@ -79,7 +79,11 @@ def _service(spec: Spec, member: Member, image: str) -> str:
     if member.zone:
         more += [f"node.attr.zone={member.zone}", "cluster.routing.allocation.awareness.attributes=zone"]
     mounts = ""
-    if spec.secured:
+    security = "DISABLE_SECURITY_PLUGIN=true"
+    if spec.demo_security:
+        security = f"OPENSEARCH_INITIAL_ADMIN_PASSWORD={distribution.ADMIN_PASSWORD}"
+    elif spec.secured:
+        security = "DISABLE_INSTALL_DEMO_CONFIG=true"
         more += secured.NODE_SETTINGS
         mounts = f"      - {secured.folder(spec.name)}:/usr/share/opensearch/config/certs:ro\n"
     return SERVICE.format(
@@ -88,8 +92,7 @@ def _service(spec: Spec, member: Member, image: str) -> str:
         seeds=",".join(m.seed for m in spec.members), nodes=",".join(m.name for m in spec.members if m.eligible), heap=spec.heap,
         more="".join(f"      - {line}\n" for line in more), mounts=mounts,
         bootstrap="cluster.initial_master_nodes" if old else "cluster.initial_cluster_manager_nodes",
-        volume=_volume(member), snapshots=SNAPSHOTS / spec.name,
-        plain="DISABLE_INSTALL_DEMO_CONFIG" if spec.secured else "DISABLE_SECURITY_PLUGIN")
+        volume=_volume(member), snapshots=SNAPSHOTS / spec.name, security=security)
 
 
 def _volume(member: Member) -> str:

@@ -17,6 +17,7 @@ class Access:
     ca: str
     user: str
     password: str
+    check_hostname: bool = True
 
     def headers(self) -> dict:
         """What each request carries."""
@@ -29,6 +30,7 @@ def connect(endpoint: str, timeout: float, access=None) -> http.client.HTTPConne
     if where.scheme == "http":
         return http.client.HTTPConnection(where.hostname, where.port, timeout=timeout)
     context = ssl.create_default_context(cafile=access.ca)
+    context.check_hostname = access.check_hostname
     return http.client.HTTPSConnection(where.hostname, where.port, timeout=timeout, context=context)
 
 

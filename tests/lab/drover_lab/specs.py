@@ -5,7 +5,7 @@ import re
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
-from . import secured, settings
+from . import distribution, secured, settings
 from .rest import Cluster
 from .settings import CLUSTERS, HOSTS
 from .shell import LabError, write_file
@@ -66,11 +66,18 @@ class Spec:
     @property
     def secured(self) -> bool:
         """Whether its nodes have the security plugin."""
-        return self.repository == secured.REPOSITORY
+        return self.repository == secured.REPOSITORY or self.demo_security
+
+    @property
+    def demo_security(self) -> bool:
+        """Whether its nodes install the demo security configuration when they start."""
+        return self.repository == distribution.REPOSITORY
 
     @property
     def access(self):
         """How a client comes in; None where anybody may."""
+        if self.demo_security:
+            return distribution.access(self.name)
         return secured.access(self.name) if self.secured else None
 
     @property
@@ -153,7 +160,9 @@ def save(spec: Spec) -> None:
     lines = [f"# Cluster {spec.name} of the lab.", f"name: {spec.name}", f"endpoints: [{', '.join(spec.endpoints)}]"]
     if spec.secured:
         tls = secured.folder(spec.name)
-        lines += [f"tls: {{ca: {tls}/ca.pem}}", f"auth: {{username: {secured.USER}, password_file: {tls}/password}}"]
+        server_name = f", server_name: {distribution.SERVER_NAME}" if spec.demo_security else ""
+        lines += [f"tls: {{ca: {tls}/ca.pem{server_name}}}",
+                  f"auth: {{username: {secured.USER}, password_file: {tls}/password}}"]
     lines += [
              f"snapshot: {{repository: {REPOSITORY}, type: fs, location: /snap}}", "members:"]
     lines += [f"  - {{host: {m.host}, project: {spec.name}, service: {m.service}}}" for m in spec.members]
