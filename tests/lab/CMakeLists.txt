@@ -8,6 +8,26 @@ set_tests_properties(lab_unit PROPERTIES LABELS unit TIMEOUT 60)
 add_test(NAME lab_down COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lab down)
 set_tests_properties(lab_down PROPERTIES LABELS "lab;lab-all" FIXTURES_CLEANUP lab RUN_SERIAL TRUE TIMEOUT 300)
 
+add_test(NAME lab_scenario_unit COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/scenario_unit_test.py)
+set_tests_properties(lab_scenario_unit PROPERTIES LABELS unit TIMEOUT 60)
+
+# drover_lab_script(NAME LABEL SCRIPT ARGUMENTS...): a lab case in Python.
+function(drover_lab_script name label script)
+  add_test(NAME ${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1800 RUN_SERIAL TRUE FIXTURES_REQUIRED lab
+                                          SKIP_RETURN_CODE 77)
+endfunction()
+
+drover_lab_script(lab_isolation lab isolation_test.py)
+# scenario_unit_test.py checks what these seeds cover.
+set(quick_scenarios 44 402 428)
+foreach(seed ${quick_scenarios})
+  drover_lab_script(lab_scenario_${seed} lab lab scenario run ${seed} --strict --bin ${PROJECT_BINARY_DIR}/bin)
+endforeach()
+foreach(name secured-tier-1 secured-tier-2 secured-tier-3 major-tier-3)
+  drover_lab_script(lab_scenario_${name} lab-all lab scenario run ${name} --strict --bin ${PROJECT_BINARY_DIR}/bin)
+endforeach()
+
 add_library(drover_lab_fixture STATIC lab_fixture.cc fault_fixture.cc roll_fixture.cc way_back_fixture.cc)
 target_link_libraries(drover_lab_fixture PUBLIC drover_process PRIVATE drover_options)
 target_include_directories(drover_lab_fixture PUBLIC ${PROJECT_SOURCE_DIR})

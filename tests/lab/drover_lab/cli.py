@@ -3,8 +3,9 @@
 import argparse
 import json
 
-from . import (ansible, baseline, check, clusters, companion, drover, drover_cli, foreign, hosts, images, load, network, registry,
-               secured, settings, specs)
+from . import (ansible, baseline, check, clusters, companion, contents, distribution, drover, drover_cli, foreign, hosts,
+               images, load, network, registry, secured, settings, specs)
+from .scenarios import cli as scenario_cli
 from .shell import LabError, exclusive, run, say
 
 EXIT_NO_ENGINE = 77
@@ -42,6 +43,7 @@ def _parser() -> argparse.ArgumentParser:
     image.add_argument("versions", nargs="+", metavar="VERSION")
     kind = image.add_mutually_exclusive_group()
     kind.add_argument("--security", action="store_true", help="those with the security plugin, as opensearch-security")
+    kind.add_argument("--distribution", action="store_true", help="the near-official ones, as opensearch-distribution")
     kind.add_argument("--companion", action="store_true", help="those of the stand-in for Dashboards")
     tag = _add(commands, "tag", _tag, "one more tag in the registry for the image of a version, or for a variant of it")
     tag.add_argument("tag", metavar="TAG")
@@ -60,6 +62,7 @@ def _parser() -> argparse.ArgumentParser:
     drover_cli.add_commands(commands, _group, _add)
     companion.add_commands(commands, _group, _add)
     foreign.add_commands(commands, _group, _add)
+    scenario_cli.add_commands(commands, _group, _add)
     for name, action, text in (("baseline", _baseline, "upgrade a cluster by the plain loop; prints timings"),
                                ("ansible", _ansible, "upgrade a cluster by Ansible; prints the timing")):
         roll = _add(commands, name, action, text)
@@ -87,7 +90,8 @@ def _add_cluster_commands(commands) -> None:
     up.add_argument("--heap", default="256m")
     up.add_argument("--style", choices=specs.STYLES, default="mixed",
                     help="how the Compose files spell the image; mixed: plain, quoted, env on the hosts in turn")
-    up.add_argument("--repository", default="opensearch", help="of its image; opensearch-security: a secured cluster")
+    up.add_argument("--repository", default="opensearch",
+                    help="of its image; opensearch-security or opensearch-distribution: a secured cluster")
     up.add_argument("--layout", choices=specs.LAYOUTS, default="same",
                     help="dedicated: a cluster manager and a data node on each host, one that coordinates on the first; "
                          "zones: the hosts in three zones, a data node on each, a cluster manager in each zone")
@@ -102,6 +106,7 @@ def _add_cluster_commands(commands) -> None:
     for argument in ("name", "method", "path"):
         call.add_argument(argument, metavar=argument.upper())
     call.add_argument("body", nargs="?", metavar="BODY", help="JSON")
+    _add(commands, "fill", _cluster_fill, f"create {', '.join(contents.KINDS)}").add_argument("name", metavar="NAME")
     seed = _add(commands, "seed", _cluster_seed, "make indexes and fill them")
     seed.add_argument("name", metavar="NAME")
     for option, value in (("--indices", 10), ("--shards", 2), ("--replicas", 1), ("--docs", 40000)):
@@ -178,7 +183,8 @@ def _down(arguments) -> None:
 
 def _images(arguments) -> None:
     with exclusive():
-        (secured if arguments.security else companion if arguments.companion else images).ensure(arguments.versions)
+        kind = secured if arguments.security else companion if arguments.companion else images
+        (distribution if arguments.distribution else kind).ensure(arguments.versions)
 
 
 def _tag(arguments) -> None:
@@ -207,6 +213,10 @@ def _cluster_by_hand(arguments) -> None:
 
 def _cluster_seed(arguments) -> None:
     _print(clusters.seed(arguments.name, arguments.indices, arguments.shards, arguments.replicas, arguments.docs))
+
+
+def _cluster_fill(arguments: argparse.Namespace) -> None:
+    contents.fill(specs.load(arguments.name).client)
 
 
 def _load_start(arguments) -> None:

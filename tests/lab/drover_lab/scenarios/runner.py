@@ -1,0 +1,145 @@
+"""Runs the steps of a scenario through the `drover` command, and asks the oracle after each."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+from .. import contents, drover, load
+from ..load_client import INDEX as LOAD_INDEX
+from ..shell import LabError, exclusive, run, say, wait_until
+from . import oracle
+from .dump import Dump
+from .generator import TRANSITIONS
+from .site import NAME, Site
+
+REFUSED, PAUSED, ABORTED = 2, 5, 7
+EXIT_CODES = {"upgrade-until-approval": PAUSED, "upgrade-and-pause": PAUSED, "abort": ABORTED, "rollback-0": ABORTED}
+FROM_BACKUP = ("rollback-2", "rollback-3")
+LOAD_RATE = 5
+STEP_TIMEOUT = 900
+
+
+class Runner:
+    def __init__(self, site: Site, programs: Path) -> None:
+        self.site = site
+        self.scenario = site.scenario
+        self.programs = programs
+        self.position = "setup"
+        self.output = ""  # of the current step
+        self.named: list[str] = []  # differences that Drover announced
+        self._backup: Dump = {}
+
+    def run(self) -> bool:
+        """True if every step was carried out, False if Drover refused one and changed nothing; LabError otherwise."""
+        self._new_controller()
+        self.site.create()
+        if self.scenario.load:
+            for request in contents.index(LOAD_INDEX, 1):
+                self.site.client.call(*request)
+        state, carried_out = "old", True
+        for number, step in enumerate(self.scenario.steps, 1):
+            self.position, self.output = f"step {number} ({step})", ""
+            say(f"scenario {self.scenario.name}: {self.position}")
+            state = TRANSITIONS[state][step][0]
+            self.site.client.call("PUT", f"/{contents.INDEX}/_doc/before-step-{number}", {"n": number})
+            if not (carried_out := self._step(step, state)):
+                break
+        self._use_as_owner()
+        return carried_out
+
+    def _new_controller(self) -> None:
+        with exclusive():
+            drover.down()
+            drover.up(self.programs, list(self.scenario.hosts))
+
+    def _step(self, step: str, state: str) -> bool:
+        if step == "lose-controller-and-adopt":
+            self._new_controller()
+        self.site.apply_cluster_file(approval=step == "upgrade-until-approval", admin=step == "rollback-3")
+        before = self.site.take_dump()
+        if step.startswith("upgrade"):
+            self._backup = before
+        # The manual says to keep clients away while a backup is restored.
+        loaded = self.scenario.load and step not in FROM_BACKUP
+        if loaded:
+            load.start(NAME, LOAD_RATE, None)
+        code, expected = self._perform(step), EXIT_CODES.get(step, 0)
+        if code not in (expected, REFUSED):
+            raise LabError(f"drover exited with {code}; expected {expected}, or {REFUSED} for a refusal")
+        if loaded and (counts := load.stop(NAME))["lost"]:
+            raise LabError(f"acknowledged writes are lost: {counts}")
+        after = self.site.take_dump()
+        if code == REFUSED:
+            problems = [f"refused, but {difference}" for difference in oracle.differences(before, after)]
+        else:
+            problems = self._compare(step, state, before, after)
+        if problems:
+            raise LabError("\n  ".join([f"the oracle found {len(problems)} differences:", *problems[:40]]))
+        return code != REFUSED
+
+    def _compare(self, step: str, state: str, before: Dump, after: Dump) -> list[str]:
+        old, new = self.scenario.versions
+        expected = {"old": {old}, "unapproved": {old}, "paused": {old, new}, "mixed": {old, new}}.get(state, {new})
+        problems = oracle.wrong_versions(after, {member.name: member.host for member in self.site.spec.members}, expected)
+        if step == "restart":
+            starts = [key for key in after if key[:2] == ("started", "opensearch")]
+            problems += [f"the node on {key.host} did not restart" for key in starts if after[key] == before[key]]
+        said = oracle.notices(self._rollout())
+        backup = self._backup if step in FROM_BACKUP and "loses" in self.output else None
+        for difference in oracle.unexplained(before, after, (old, new), backup):
+            (self.named if oracle.is_named(difference, said) else problems).append(str(difference))
+        return problems
+
+    def _perform(self, step: str) -> int:
+        consent = ["--yes", "--accept-downtime"] if len(self.scenario.hosts) == 1 else ["--yes"]
+        upgrade = ["upgrade", NAME, "--to", self.scenario.versions[1], "--accept-no-return", *consent]
+        match step.split("-"):
+            case ["upgrade", "and", "pause"]:
+                return self._drover(*upgrade, "--detach") or self._pause_after_first_node()
+            case ["upgrade", "full"]:
+                return self._drover(*upgrade, "--strategy", "full")
+            case ["upgrade", *_]:
+                return self._drover(*upgrade)
+            case ["restart"]:
+                return self._drover("restart", NAME, *consent)
+            case [*_, "adopt"]:
+                return self._drover("cluster", "adopt", NAME, *consent)
+            case ["rollback", tier]:
+                return self._drover("rollout", "rollback", NAME, "--yes", *(["--tier", tier] if tier != "0" else []))
+            case _:
+                return self._drover("rollout", step, NAME, "-w")
+
+    def _pause_after_first_node(self) -> int:
+        def stopped_a_node_or_halted() -> bool:
+            rollout = self._rollout()
+            stopped = any(not member["state"].endswith(("PENDING", "FREEZE", "FLUSH", "STOP")) for member in rollout["members"])
+            return bool(stopped or rollout["state"].endswith(("PAUSED", "FAILED")))
+
+        wait_until("the first node to stop", stopped_a_node_or_halted, STEP_TIMEOUT, every=0.5)
+        self._drover("rollout", "pause", NAME)
+        return self._drover("rollout", "watch", NAME)
+
+    def _drover(self, *arguments: str) -> int:
+        argv = [drover.program("drover"), "--address", drover.TARGET, "--timeout", f"{STEP_TIMEOUT}s", *arguments]
+        done = run(argv, check=False, timeout=2 * STEP_TIMEOUT)
+        self.output += f"$ drover {' '.join(arguments)}\n{done.stdout}{done.stderr}"
+        return int(done.returncode)
+
+    def _rollout(self) -> dict[str, Any]:
+        return dict(json.loads(drover.cli("rollout", "show", NAME, "-o", "json").stdout))
+
+    def _use_as_owner(self) -> None:
+        """What no dump shows: snapshots succeed, the data stream takes writes, the closed index has its documents."""
+        client, kinds = self.site.client, self.scenario.contents
+        for repository in ("backups", "archive") if "repositories" in kinds else ("backups",):
+            contents.snapshot(client, repository, "nightly-2")
+        if "data-stream" in kinds:
+            client.call("POST", "/weblogs/_doc", {"@timestamp": "2026-01-02T00:00:00Z"})
+        for kind, index in (("data-stream", "weblogs"), ("closed-index", "closed-one"), ("unrefreshed-index", "unrefreshed-one")):
+            if kind not in kinds:
+                continue
+            if kind == "closed-index":
+                client.call("POST", f"/{index}/_open?wait_for_active_shards=all")
+            client.call("POST", f"/{index}/_refresh")
+            if (count := client.call("GET", f"/{index}/_count")["count"]) != 3:
+                raise LabError(f"{index} has {count} documents; expected 3")

@@ -1,0 +1,211 @@
+#!/usr/bin/python3
+"""The scenario generator and its oracle, without an Engine."""
+
+import copy
+import re
+import tempfile
+import unittest
+from collections import Counter
+from pathlib import Path
+from unittest import mock
+
+from drover_lab import contents, projects, specs
+from drover_lab.scenarios import cli, dump, generator, layouts, oracle, runner
+from drover_lab.scenarios.dump import Key
+from drover_lab.shell import LabError, write_file
+
+VERSIONS = ("2.17.1", "2.19.1")
+SAMPLE = [generator.generate(seed) for seed in range(1000)]
+METADATA = {
+    "cluster_uuid": "one",
+    "cluster_coordination": {"voting_config_exclusions": []},
+    "indices": {
+        "orders": {"state": "open", "settings": {"index": {"uuid": "u", "hidden": "true"}}, "mappings": {"n": "long"}},
+        "closed": {"state": "close", "settings": {"index": {}}, "mappings": {}},
+    },
+    "templates": {"legacy": {"order": 0}},
+    "index_template": {"index_template": {"composed": {}}},
+    "component_template": {"component_template": {"part": {}}},
+    "data_stream": {"data_stream": {"logs": {"generation": 2}}},
+    "ingest": {"pipeline": [{"id": "mark"}]},
+    "stored_scripts": {"double": {"source": "2"}},
+    "repositories": {"backups": {"settings": {"location": "/snap"}, "generation": 1}},
+    "future_kind": {"thing": {}},
+}
+# Answers by the API's name in the path, and the output of `docker inspect`.
+WORLD = {
+    "state": {"metadata": METADATA},
+    "health": {"status": "green"},
+    "settings": {"persistent": {"a.b": "1"}, "transient": {}},
+    "_alias": {"orders": {"aliases": {"current": {}}}},
+    "_refresh": {},
+    "_search": {"hits": {"total": {"relation": "eq"}, "hits": [{"_id": "1", "_source": {"n": 1}}]}},
+    "_snapshot": {"snapshots": [{"snapshot": "nightly-1", "state": "SUCCESS"}]},
+    "_nodes": {"nodes": {"id": {"name": "os-1", "version": "2.17.1", "plugins": [{"name": "icu"}]}}},
+    "inspect": {
+        "Id": "abc",
+        "State": {"Status": "running", "StartedAt": "then"},
+        "Config": {"Labels": {"com.docker.compose.service": "opensearch", "team": "a"}, "Env": ["A=1"]},
+        "HostConfig": {"PidsLimit": 5, "RestartPolicy": {"Name": "always"}},
+        "NetworkSettings": {"Networks": {"shop": {"Aliases": None}}},
+        "Mounts": [{"Destination": "/data", "Source": "/one", "RW": True}],
+    },
+}
+
+
+def dumped(path="", value=None):
+    """The dump of WORLD with the value at the path replaced, or removed."""
+    world = copy.deepcopy(WORLD)
+    if path:
+        *parents, last = path.split("/")
+        place = world
+        for name in parents:
+            place = place[int(name) if name.isdigit() else name]
+        place[last] = value
+        if value is None:
+            del place[last]
+    client = mock.Mock(call=lambda _, url: next(world[word] for word in re.split("[/?]", url) if word in world))
+    image = {Key("image", "opensearch", "", "h1"): "opensearch:2.17.1"}
+    return dict(dump.cluster(client)) | dict(dump.container("h1", world["inspect"])) | image
+
+
+def kinds(before, after, backup=None):
+    return {difference.key.kind for difference in oracle.unexplained(before, after, VERSIONS, backup)}
+
+
+class GeneratorTest(unittest.TestCase):
+    def test_a_seed_always_gives_the_same_scenario(self):
+        self.assertEqual(cli.select(["0-98", "99"]), SAMPLE[:100])
+
+    def test_every_variation_content_and_step_occurs(self):
+        self.assertEqual({name for s in SAMPLE for name in s.layout + s.drift}, set(generator.VARIATIONS))
+        self.assertEqual({kind for s in SAMPLE for kind in s.contents}, set(contents.KINDS))
+        self.assertEqual({step for s in SAMPLE for step in s.steps}, set().union(*generator.TRANSITIONS.values()))
+
+    def test_most_scenarios_have_no_hazard_and_none_has_two(self):
+        hazards = Counter(len(set(s.layout + s.drift) & set(generator.HAZARDS)) for s in SAMPLE)
+        self.assertEqual(set(hazards), {0, 1})
+        self.assertGreater(hazards[0], 700)
+
+    def test_no_scenario_ends_in_the_middle_of_an_upgrade(self):
+        for scenario in (*SAMPLE, *generator.NAMED.values()):
+            state = "old"
+            for step in scenario.steps:
+                state = generator.TRANSITIONS[state][step][0]
+            self.assertNotIn(state, generator.UNFINISHED)
+
+    def test_layouts_combine_and_each_changes_the_project(self):
+        for scenario in SAMPLE[:200]:
+            with tempfile.TemporaryDirectory() as work, mock.patch.object(specs, "HOSTS", Path(work)), mock.patch("os.chown"):
+                project = layouts.Project(specs.plan("one", "2.17.1", ["h1"], 1, "1g", scenario.style, 0), "h1")
+                for name, text in projects.files(project.spec, "h1").items():
+                    write_file(project.directory / name, text)
+                for name in scenario.layout:
+                    before = dict(dump.files(project))
+                    generator.VARIATIONS[name].apply(project)
+                    self.assertEqual(kinds(before, dict(dump.files(project))), set() if name == "named-volume" else {"file"})
+
+    def test_the_seeds_in_ctest_cover_the_known_rollback_faults(self):
+        seeds = re.search(r"set\(quick_scenarios (.*)\)", Path(__file__).with_name("CMakeLists.txt").read_text())[1]
+        quick = [s for s in cli.select(seeds.split()) if "rollback-3" in s.steps]
+        self.assertTrue(any({"data-stream", "dot-index"} <= set(s.contents) for s in quick))
+        self.assertTrue(any(s.steps == ("upgrade", "adopt", "rollback-3") for s in quick))
+        self.assertEqual({s.upgrade_folder for s in quick if "repositories" in s.contents}, {"own", "shared"})
+
+    def test_unknown_scenarios_are_refused(self):
+        for word in ("tier-9", "5-1", ""):
+            self.assertRaisesRegex(LabError, "unknown scenario", cli.select, [word])
+
+    def test_a_long_run_fails_if_too_much_is_refused(self):
+        self.assertTrue(cli.passed(Counter({"carried out": 70, "refused": 30})))
+        self.assertFalse(cli.passed(Counter({"carried out": 69, "refused": 31})))
+        self.assertFalse(cli.passed(Counter({"carried out": 99, "failed": 1})))
+
+
+class OracleTest(unittest.TestCase):
+    def test_notices_each_kind_of_metadata_that_is_lost(self):
+        for kind in set(METADATA) - {"cluster_uuid", "cluster_coordination", "indices"}:
+            self.assertIn(kind, kinds(dumped(), dumped(f"state/metadata/{kind}"), backup=dumped()))
+
+    def test_notices_each_change_to_cluster_and_container(self):
+        for kind, *change in (
+            ("index", "state/metadata/indices/closed"),
+            ("index", "state/metadata/indices/closed/state", "open"),
+            ("index", "state/metadata/indices/orders/mappings/n"),
+            ("index", "state/metadata/indices/orders/settings/index/hidden"),
+            ("repositories", "state/metadata/repositories/backups/settings/readonly", "true"),
+            ("cluster", "state/metadata/cluster_coordination/voting_config_exclusions", ["os-1"]),
+            ("cluster", "health/status", "red"),
+            ("setting", "settings/persistent/a.b"),
+            ("setting", "settings/transient/allocation.enable", "primaries"),
+            ("alias", "_alias/orders/aliases/current"),
+            ("document", "_search/hits/hits", []),
+            ("document", "_search/hits/hits/0/_source/n", 2),
+            ("snapshot", "_snapshot/snapshots", []),
+            ("plugin", "_nodes/nodes/id/plugins", []),
+            ("service", "inspect/State/Status", "exited"),
+            ("variable", "inspect/Config/Env", []),
+            ("option", "inspect/Config/Labels/team"),
+            ("option", "inspect/HostConfig/PidsLimit", 0),
+            ("option", "inspect/HostConfig/RestartPolicy/Name", "no"),
+            ("network", "inspect/NetworkSettings/Networks/shop"),
+            ("mount", "inspect/Mounts/0/Source", "/two"),
+        ):
+            self.assertIn(kind, kinds(dumped(), dumped(*change), backup=dumped()), change)
+
+    def test_notices_changes_on_the_host(self):
+        for key in (Key("layer", "/stop.txt"), Key("volume", "data"), Key("image", "billing"), Key("started", "application")):
+            self.assertEqual(kinds({key: VERSIONS[0]}, {key: VERSIONS[1]}), {key.kind})
+
+    def test_only_the_version_may_change_in_a_compose_file(self):
+        key = Key("file", "docker-compose.yml", "line 1")
+        self.assertFalse(kinds({key: "image: a:2.17.1 # pin"}, {key: "image: a:2.19.1 # pin"}))
+        self.assertTrue(kinds({key: "image: a:2.17.1 # pin"}, {key: "image: a:2.19.1"}))
+        self.assertTrue(kinds({key: "# 2.17.1"}, {key: "# 2.19.1"}))
+
+    def test_only_a_return_to_a_backup_may_lose_later_writes(self):
+        later = dumped() | {Key("document", "orders", "late"): {}}
+        self.assertFalse(kinds(later, dumped(), backup=dumped()))
+        self.assertTrue(kinds(later, dumped()))
+
+    def test_the_load_client_may_add_documents_but_not_lose_them(self):
+        written = {Key("document", oracle.LOAD_INDEX, "1"): {}}
+        self.assertFalse(kinds({}, written))
+        self.assertTrue(kinds(written, {}))
+
+    def test_a_loss_is_named_only_by_a_notice_about_it(self):
+        lost = oracle.Difference(Key("repositories", "backups"), "present", None)
+        for line, named in (("missing: repository backups", True), ("snapshot in backups", False), ("backups-2 is gone", False)):
+            self.assertEqual(oracle.is_named(lost, oracle.notices({"checks": [], "outcome": [line]})), named)
+            for verdict in ("VERDICT_WARN", "VERDICT_PASS"):
+                said = oracle.notices({"checks": [{"verdict": verdict, "evidence": line, "remedy": ""}], "outcome": []})
+                self.assertEqual(oracle.is_named(lost, said), named and verdict == "VERDICT_WARN")
+
+
+class VerdictTest(unittest.TestCase):
+    def carried_out(self, step, exit_code, after):
+        scenario = generator.Scenario("test", (step,), hosts=("h1",), versions=VERSIONS)
+        site = mock.Mock(scenario=scenario)
+        site.spec = specs.plan("one", "2.17.1", ["h1"], 1, "1g", "plain", 0)
+        site.take_dump.side_effect = [dumped(), after]
+        one = runner.Runner(site, Path())
+        one._perform = lambda _: exit_code
+        one._rollout = lambda: {"checks": [], "outcome": []}
+        return one._step(step, generator.TRANSITIONS["old"][step][0])
+
+    def test_a_refusal_must_change_nothing(self):
+        self.assertFalse(self.carried_out("restart", 2, dumped()))
+        self.assertRaisesRegex(LabError, "refused, but", self.carried_out, "restart", 2, dumped("inspect/State/StartedAt", "now"))
+
+    def test_a_success_must_have_done_the_work(self):
+        self.assertTrue(self.carried_out("restart", 0, dumped("inspect/State/StartedAt", "now")))
+        self.assertRaisesRegex(LabError, "did not restart", self.carried_out, "restart", 0, dumped())
+        self.assertRaisesRegex(LabError, "the nodes run", self.carried_out, "upgrade", 0, dumped())
+        self.assertRaisesRegex(LabError, "Compose file", self.carried_out, "upgrade", 0, dumped("_nodes/nodes/id/version", "2.19.1"))
+
+    def test_an_unrequested_pause_fails(self):
+        self.assertRaisesRegex(LabError, "exited with 5", self.carried_out, "upgrade", 5, dumped())
+
+
+if __name__ == "__main__":
+    unittest.main()
