@@ -32,7 +32,8 @@ target_compile_options(drover_options INTERFACE
 target_include_directories(drover_options INTERFACE ${PROJECT_SOURCE_DIR})
 
 if(DROVER_SANITIZER)
-  add_compile_options(-fsanitize=${DROVER_SANITIZER} -fno-omit-frame-pointer)
+  # By default UBSan prints its finding and continues, and the test passes.
+  add_compile_options(-fsanitize=${DROVER_SANITIZER} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${DROVER_SANITIZER})
 else()
   add_compile_options(-ffunction-sections -fdata-sections)

@@ -1,15 +1,31 @@
 #!/usr/bin/python3
 """Counts what ctest reported, for scripts/test: `count BUILD` prints one line, `record BUILD SECONDS` writes a page, and `failed BUILD
-[MOST]` prints the lab cases whose last result is no success, as ctest's -R takes them; none where they are more than MOST."""
+[MOST]` prints the lab and browser cases whose last result is no success, as ctest's -R takes them; none where they are more than MOST."""
 
+import os
+import re
 import sys
 import time
 import xml.etree.ElementTree as xml
+from fnmatch import fnmatchcase
 from pathlib import Path
+
+ALLOWED_SKIPS = Path(__file__).resolve().parents[2] / "tests/allowed_skips.txt"
+UNLISTED = "skipped, which counts as failed"
+RETRIED = "failed, then passed"
+
+
+def may_skip(name: str) -> bool:
+    """In CI, only a test that is listed with a reason."""
+    if os.environ.get("CI", "") in ("", "0", "false"):
+        return True
+    patterns = re.findall(r"^([^#\s]+) +\S", ALLOWED_SKIPS.read_text(encoding="utf-8"), re.MULTILINE)
+    return any(fnmatchcase(name, pattern) for pattern in patterns)
 
 
 def read(build: Path, part: str) -> list:
-    """(name, result, seconds, why) of each test in one report; result is passed, failed or skipped."""
+    """(name, result, seconds, commit) of each test in one report; result is passed, failed, skipped or UNLISTED."""
+    commit = (build / f"junit-{part}.commit").read_text(encoding="utf-8").strip()
     found = []
     for case in xml.parse(build / f"junit-{part}.xml").getroot().iter("testcase"):
         status, skipped = case.get("status"), case.find("skipped")
@@ -18,65 +34,87 @@ def read(build: Path, part: str) -> list:
         text = (skipped.get("message") or "") if skipped is not None else ""
         if result == "skipped" and not text.startswith("SKIP_"):
             result = "failed"
-        found.append((case.get("name"), result, float(case.get("time") or 0), text))
+        # Python's unittest exits with 0 if it skipped some of its cases.
+        if result == "passed" and re.search(r"^OK \(skipped=", case.findtext("system-out", ""), re.MULTILINE):
+            result = "skipped"
+        if result == "skipped" and not may_skip(case.get("name")):
+            result = UNLISTED
+        found.append((case.get("name"), result, float(case.get("time") or 0), commit))
+    if not found:
+        raise OSError(f"no test ran in the part '{part}'")
     return found
 
 
-def read_lab(build: Path) -> list:
-    """(name, result, seconds, commit) of each lab case, by what it did last. What ran in parts, or again, is in reports of their own: a
-    case that did not end the same each time says "failed, then passed"."""
+def parts(build: Path) -> list:
+    """The names of the reports, oldest first."""
+    reports = sorted(build.glob("junit-*.xml"), key=lambda path: path.stat().st_mtime)
+    if not reports:
+        raise OSError(f"{build} has no report")
+    return [report.stem.removeprefix("junit-") for report in reports]
+
+
+def read_parallel(build: Path) -> list:
+    """The tests that are never retried."""
+    return [case for part in parts(build) if not part.startswith("serial") for case in read(build, part)]
+
+
+def read_serial(build: Path) -> list:
+    """The lab and browser cases, each with its last result, or RETRIED if it passed after a failure."""
     cases = {}
-    for report in sorted(build.glob("junit-lab*.xml"), key=lambda path: path.stat().st_mtime):
-        commit = report.with_suffix(".commit").read_text(encoding="utf-8").strip()
-        for name, result, seconds, _ in read(build, report.stem.removeprefix("junit-")):
-            before = cases[name][0].split(", then ")[0] if name in cases else result
-            cases[name] = (result if before == result else f"{before}, then {result}", seconds, commit)
-    if not cases:
-        raise OSError(f"{build} has no report of the lab")
+    for part in parts(build):
+        for name, result, seconds, commit in read(build, part) if part.startswith("serial") else []:
+            if name in cases and "failed" in cases[name][0]:
+                result = {"passed": RETRIED, "skipped": cases[name][0]}.get(result, result)
+            cases[name] = (result, seconds, commit)
     return [(name, *rest) for name, rest in cases.items()]
 
 
 def failed(build: Path, most: int = sys.maxsize) -> int:
     """Prints a regular expression of what has not passed; 1 where everything has, or more than `most` have not."""
-    names = [name for name, result, _, _ in read_lab(build) if result.endswith("failed")]
+    names = [name for name, result, _, _ in read_serial(build) if result.endswith("failed")]
     if not 0 < len(names) <= most:
         return 1
-    print("^(" + "|".join(names) + ")$")
+    print("^(" + "|".join(map(re.escape, names)) + ")$")
     return 0
 
 
 def count(build: Path) -> int:
     """Prints the summary line; 1 if a test failed or a report is missing."""
     try:
-        lab = read_lab(build)
-        results = [result.split(", then ")[-1] for _, result, _, _ in [*read(build, "quick"), *lab]]
+        serial = read_serial(build)
+        cases = [*read_parallel(build), *serial]
     except (OSError, xml.ParseError) as e:
         print(f"test: no report of a part: {e}", file=sys.stderr)
         print("0 passed, 1 failed, 0 skipped")
         return 1
-    for name, result, _, _ in lab:
-        if result == "failed, then passed":
-            print(f"test: {name} failed first, and passed when it was run again", file=sys.stderr)
-    longest = sorted(lab, key=lambda case: -case[2])[:5]
-    print(f"test: {sum(took for _, _, took, _ in lab) / 60:.0f} min in the lab; longest: "
-          + ", ".join(f"{name} {took:.0f} s" for name, _, took, _ in longest), file=sys.stderr)
+    if longest := sorted(serial, key=lambda case: -case[2])[:5]:
+        print(f"test: {sum(took for _, _, took, _ in serial) / 60:.0f} min in lab and browser; longest: "
+              + ", ".join(f"{name} {took:.0f} s" for name, _, took, _ in longest), file=sys.stderr)
+    for name, result, _, _ in cases:
+        if result == UNLISTED:
+            print(f"test: {name} was skipped: make it run, or give the reason in tests/allowed_skips.txt", file=sys.stderr)
+        elif result == "failed":
+            print(f"test: {name} failed", file=sys.stderr)
+    if retried := [name for name, result, _, _ in cases if result == RETRIED]:
+        print(f"test: {len(retried)} more passed only on retry: {', '.join(retried)}")
+    results = ["failed" if result == UNLISTED else result for _, result, _, _ in cases]
     print(", ".join(f"{results.count(kind)} {kind}" for kind in ("passed", "failed", "skipped")))
     return 1 if "failed" in results else 0
 
 
 def record(build: Path, seconds: int) -> int:
     """Writes report.md into the build folder."""
-    lab, quick = read_lab(build), read(build, "quick")
-    commits = sorted({commit for *_, commit in lab} | {(build / "junit-quick.commit").read_text(encoding="utf-8").strip()})
+    lab, quick = read_serial(build), read_parallel(build)
+    commits = sorted({commit for *_, commit in [*lab, *quick]})
     lines = ["# The latest recorded run of the tests", "",
              f"{time.strftime('%Y-%m-%d')}, commit {', '.join(commits)}; the last part took {seconds // 60} min {seconds % 60} s. "
-             "Written by `scripts/test --record`.", "", "## In the lab: real Docker Engines, real OpenSearch nodes", "",
+             "Written by `scripts/test --record`.", "", "## In the lab or a browser", "",
              f"{len(lab)} cases, {sum(took for _, _, took, _ in lab) / 60:.0f} min.", ""]
     lines += ["| case | result | time | commit |", "|---|---|---|---|"] if len(commits) > 1 else ["| case | result | time |", "|---|---|---|"]
     for name, result, took, commit in lab:
         lines.append(f"| {name} | {result} | {took:.1f} s |" + (f" {commit} |" if len(commits) > 1 else ""))
     bad = [name for name, result, _, _ in quick if result != "passed"]
-    lines += ["", "## Without the lab", "", f"{len(quick)} cases in {sum(t for _, _, t, _ in quick):.0f} s of test time; "
+    lines += ["", "## Other tests", "", f"{len(quick)} cases in {sum(t for _, _, t, _ in quick):.0f} s of test time; "
               + (f"not passed: {', '.join(bad)}" if bad else "all passed") + "."]
     page = build / "report.md"
     page.write_text("\n".join(lines) + "\n", encoding="utf-8")
