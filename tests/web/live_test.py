@@ -77,7 +77,7 @@ class LiveTest(PageTest):
         self.browser.run("document.querySelector('.filter').focus()")
         self.browser.press("h30")
         self.browser.wait("filtered events", lambda: self.count() < before)
-        self.assertIn("h30 is connected again", self.browser.text(".events"))
+        self.browser.see("h30 is connected again", ".events")
 
     def count(self) -> int:
         """Events that are shown."""

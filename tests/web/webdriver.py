@@ -29,7 +29,8 @@ class Browser:
     """One window. `close` ends it and its driver."""
 
     def __init__(self):
-        self.profile = tempfile.TemporaryDirectory(prefix="drover-web-")
+        # Chromium's child processes may still write to it while they exit.
+        self.profile = tempfile.TemporaryDirectory(prefix="drover-web-", ignore_cleanup_errors=True)
         self.driver = subprocess.Popen(
             ["chromedriver", "--port=0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
         )
@@ -107,8 +108,19 @@ class Browser:
         """A button or link by what it says, as a person with a mouse does."""
         script = """const there = document.querySelector('dialog[open]') ?? document;
             return [...there.querySelectorAll('button, a, summary')].find(one => (one.innerText.trim() || one.ariaLabel) === arguments[0] && one.checkVisibility()) ?? null"""
-        element = self.wait(f"button “{label}”", lambda: self.run(script, label))
-        self._ask("POST", f"/element/{element[ELEMENT]}/click")
+        self.wait(f"button “{label}”", lambda: self._try_click(self.run(script, label)))
+
+    def _try_click(self, element: dict | None) -> bool:
+        """False if there is no element, or a redraw has replaced it since it was found."""
+        if element is None:
+            return False
+        try:
+            self._ask("POST", f"/element/{element[ELEMENT]}/click")
+        except AssertionError as error:
+            if "stale element reference" in str(error):
+                return False
+            raise
+        return True
 
     def press(self, *keys: str) -> None:
         """Keys one after the other: press("Tab", "Enter"), press("2.19.1")."""
