@@ -18,6 +18,20 @@ namespace {
 constexpr size_t kMaxFile = 4 * 1024 * 1024;
 constexpr size_t kMaxFiles = 100;
 constexpr int kMaxNesting = 8;
+constexpr int kMaxYamlDepth = 100;
+constexpr int kMaxYamlNodes = 1'000'000;
+
+// Whether a document is within the limits once its aliases are expanded. yaml-cpp accepts an alias
+// inside its own anchor, which any recursive lookup would follow forever.
+bool WithinYamlLimits(const YAML::Node& node, int depth, int* nodes) {
+  if (depth > kMaxYamlDepth || ++*nodes > kMaxYamlNodes) return false;
+  const auto within = [&](const YAML::Node& child) {
+    return WithinYamlLimits(child, depth + 1, nodes);
+  };
+  return std::all_of(node.begin(), node.end(), [&](const auto& entry) {
+    return node.IsMap() ? within(entry.first) && within(entry.second) : within(entry);
+  });
+}
 
 std::string Absolute(const std::string& folder, const std::string& path) {
   return !path.empty() && path[0] == '/' ? path : folder + "/" + path;
@@ -87,6 +101,12 @@ class Loader {
     const ProjectFile& source = result_.files[static_cast<size_t>(file)];
     try {
       YAML::Node root = YAML::Load(source.text);
+      if (int nodes = 0; !WithinYamlLimits(root, 0, &nodes)) {
+        return InvalidArgument(
+            source.path +
+            ":1:1: a YAML alias refers to itself, or the file expands to more than 100 levels or a "
+            "million values; check its anchors and aliases");
+      }
       if (root.IsMap()) return root;
       return InvalidArgument(source.path + ":1:1: a Compose file is a map with `services`");
     } catch (const YAML::Exception& error) {

@@ -8,6 +8,8 @@ namespace drover::agent {
 namespace {
 
 constexpr int kMaxDepth = 16;
+// Values that each refer to the next one several times grow exponentially.
+constexpr size_t kMaxSubstituted = 1024 * 1024;
 
 bool IsNameStart(char c) { return std::isalpha(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 bool IsNameByte(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
@@ -145,12 +147,14 @@ void Variables::AddFile(const std::string& text, int file) {
 }
 
 StatusOr<std::optional<TracedText>> Variables::Find(const std::string& name) const {
-  return FindAt(name, Walk());
+  size_t substituted = 0;
+  return FindAt(name, {0, nullptr, &substituted});
 }
 
 StatusOr<TracedText> Variables::Interpolate(const TracedText& text,
                                             std::set<std::string>* unset) const {
-  return InterpolateAt(text, {0, unset});
+  size_t substituted = 0;
+  return InterpolateAt(text, {0, unset, &substituted});
 }
 
 StatusOr<std::optional<TracedText>> Variables::FindAt(const std::string& name,
@@ -160,6 +164,11 @@ StatusOr<std::optional<TracedText>> Variables::FindAt(const std::string& name,
   if (it == values_.end()) {
     if (walk.unset != nullptr) walk.unset->insert(name);
     return std::optional<TracedText>();
+  }
+  *walk.substituted += it->second.text.text.size();
+  if (*walk.substituted > kMaxSubstituted) {
+    return InvalidArgument("Variables expand to more than 1 MiB at " + name +
+                           "; shorten its value, or remove repeated references to it");
   }
   if (it->second.literal) return std::optional<TracedText>(it->second.text);
   DROVER_ASSIGN_OR_RETURN(TracedText value, InterpolateAt(it->second.text, walk.Deeper()));
@@ -208,8 +217,9 @@ StatusOr<TracedText> Variables::Braced(const TracedText& inner, const Walk& walk
   }
   // That a variable is unset is what `+` is for.
   const bool either = inner.text.compare(end, 1, "+") == 0 || inner.text.compare(end, 2, ":+") == 0;
-  DROVER_ASSIGN_OR_RETURN(const auto value,
-                          FindAt(name, either ? Walk{walk.depth + 1} : walk.Deeper()));
+  DROVER_ASSIGN_OR_RETURN(
+      const auto value,
+      FindAt(name, either ? Walk{walk.depth + 1, nullptr, walk.substituted} : walk.Deeper()));
   if (end == inner.text.size()) return value.value_or(TracedText());
   const bool colon = inner.text[end] == ':';
   const size_t op_at = end + (colon ? 1 : 0);

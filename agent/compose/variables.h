@@ -29,7 +29,7 @@ class Variables {
   void AddFixed(const std::string& name, const std::string& value);
 
   // The value with its own references resolved; nothing where the name is not set.
-  // INVALID_ARGUMENT where a reference is malformed or circular.
+  // INVALID_ARGUMENT where a reference is malformed or circular, or expands beyond 1 MiB.
   StatusOr<std::optional<TracedText>> Find(const std::string& name) const;
 
   // Resolves $NAME, ${NAME}, ${NAME:-default}, ${NAME-default}, ${NAME:?error}, ${NAME?error},
@@ -48,7 +48,8 @@ class Variables {
   struct Walk {
     int depth = 0;
     std::set<std::string>* unset = nullptr;
-    Walk Deeper() const { return {depth + 1, unset}; }
+    size_t* substituted = nullptr;  // bytes of all the values that were looked up
+    Walk Deeper() const { return {depth + 1, unset, substituted}; }
   };
 
   StatusOr<std::optional<TracedText>> FindAt(const std::string& name, const Walk& walk) const;

@@ -133,5 +133,19 @@ TEST(ProjectFiles, SaysWhatIsMissing) {
               testing::HasSubstr("none.yml"));
 }
 
+TEST(ProjectFiles, RefusesAliasesThatExpandWithoutBound) {
+  std::string doubling = "x:\n- &a0 x\n";
+  for (int i = 0; i < 40; ++i) {
+    const std::string alias = "*a" + std::to_string(i);
+    doubling += "- &a" + std::to_string(i + 1) + " [" + alias + ", " + alias + "]\n";
+  }
+  const TempFolder folder;
+  for (const std::string& text : {std::string("services: {a: {env_file: &e [*e]}}"), doubling}) {
+    folder.Write("compose.yaml", text);
+    EXPECT_THAT(Message(LoadProjectFiles(PlaceOf(folder), {}).status()),
+                testing::HasSubstr("compose.yaml:1:1: a YAML alias"));
+  }
+}
+
 }  // namespace
 }  // namespace drover::agent

@@ -90,5 +90,17 @@ TEST(Variables, TracesBytesToTheirFile) {
   }
 }
 
+TEST(Variables, RefusesExponentialExpansion) {
+  Variables v{Variables::Environment()};
+  for (int level = 0; level < 7; ++level) {
+    std::string line = "V" + std::to_string(level) + "=";
+    for (int i = 0; i < 30; ++i) line += "$V" + std::to_string(level + 1);
+    v.AddFile(line, 0);
+  }
+  EXPECT_NE(Resolve(v, "$V0").find("more than 1 MiB"), std::string::npos);
+  EXPECT_FALSE(v.Find("V0").ok());
+  EXPECT_EQ(Resolve(v, "a$V5"), "a");
+}
+
 }  // namespace
 }  // namespace drover::agent
