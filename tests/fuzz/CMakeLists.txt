@@ -1,0 +1,31 @@
+# drover_fuzz_target(NAME LIBRARY SOURCES...)
+# The fuzz preset builds NAME_fuzz with libFuzzer from SOURCES only, because LIBRARY depends on much more.
+# Other builds link it with LIBRARY, as a test that replays seeds/NAME.
+function(drover_fuzz_target name library)
+  add_executable(${name}_fuzz ${name}_fuzz.cc)
+  if(DROVER_SANITIZER MATCHES fuzzer)
+    list(TRANSFORM ARGN PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE sources)
+    target_sources(${name}_fuzz PRIVATE libfuzzer_entry.cc ${sources})
+    # The linker drops functions that the target does not call, and with them their references to other sources.
+    target_compile_options(${name}_fuzz PRIVATE -ffunction-sections -fdata-sections)
+    target_link_options(${name}_fuzz PRIVATE -fsanitize=fuzzer -Wl,--gc-sections,-z,start-stop-gc)
+  else()
+    target_sources(${name}_fuzz PRIVATE replay_main.cc)
+    target_link_libraries(${name}_fuzz PRIVATE ${library})
+    add_test(NAME fuzz_seeds_${name} COMMAND ${name}_fuzz ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${name})
+    set_tests_properties(fuzz_seeds_${name} PROPERTIES LABELS unit TIMEOUT 60)
+  endif()
+  target_link_libraries(${name}_fuzz PRIVATE drover_options drover_shared_runtime)
+endfunction()
+
+drover_fuzz_target(engine_guard drover_docker agent/docker/engine_guard.cc)
+drover_fuzz_target(image_editor drover_compose
+  agent/compose/accounts.cc agent/compose/image_editor.cc agent/compose/operator_environment.cc
+  agent/compose/project_files.cc agent/compose/traced_image.cc agent/compose/variables.cc agent/compose/yaml_lookup.cc
+  agent/docker/engine_client.cc agent/docker/image_reference.cc agent/policy/policy.cc
+  common/base/files.cc common/base/status.cc common/crypto/hash.cc)
+drover_fuzz_target(selector drover_base common/base/selector.cc common/base/status.cc)
+drover_fuzz_target(variables drover_compose agent/compose/variables.cc common/base/status.cc)
+drover_fuzz_target(windows drover_cluster_file
+  common/base/files.cc common/base/status.cc common/base/time_zone.cc controller/clusterfile/keys.cc
+  controller/clusterfile/windows.cc controller/clusterfile/yaml_reader.cc controller/rollout/planning/windows.cc)
