@@ -20,7 +20,7 @@ endfunction()
 
 drover_lab_script(lab_isolation lab isolation_test.py)
 # scenario_unit_test.py checks what these seeds cover.
-set(quick_scenarios 44 402 428)
+set(quick_scenarios 152 428 637)
 foreach(seed ${quick_scenarios})
   drover_lab_script(lab_scenario_${seed} lab lab scenario run ${seed} --strict --bin ${PROJECT_BINARY_DIR}/bin)
 endforeach()

@@ -108,6 +108,8 @@ class GeneratorTest(unittest.TestCase):
     def test_the_seeds_in_ctest_cover_the_known_rollback_faults(self):
         seeds = re.search(r"set\(quick_scenarios (.*)\)", Path(__file__).with_name("CMakeLists.txt").read_text())[1]
         quick = [s for s in cli.select(seeds.split()) if "rollback-3" in s.steps]
+        would_fail_strict = {*generator.HAZARDS, "unapplied-variable", "transient-setting"}
+        self.assertFalse(would_fail_strict & {name for s in quick for name in s.layout + s.drift})
         self.assertTrue(any({"data-stream", "dot-index"} <= set(s.contents) for s in quick))
         self.assertTrue(any(s.steps == ("upgrade", "adopt", "rollback-3") for s in quick))
         self.assertEqual({s.upgrade_folder for s in quick if "repositories" in s.contents}, {"own", "shared"})
@@ -156,6 +158,9 @@ class OracleTest(unittest.TestCase):
     def test_notices_changes_on_the_host(self):
         for key in (Key("layer", "/stop.txt"), Key("volume", "data"), Key("image", "billing"), Key("started", "application")):
             self.assertEqual(kinds({key: VERSIONS[0]}, {key: VERSIONS[1]}), {key.kind})
+
+    def test_a_removed_container_is_one_difference(self):
+        self.assertEqual(kinds(dict(dump.container("h1", WORLD["inspect"])), {}), {"service"})
 
     def test_only_the_version_may_change_in_a_compose_file(self):
         key = Key("file", "docker-compose.yml", "line 1")

@@ -54,8 +54,14 @@ def unexplained(before: Dump, after: Dump, versions: tuple[str, str], backup: Du
         and not _is_version_edit(difference, versions)
         and not (backup is not None and difference.key.kind == "document" and difference.after == backup.get(difference.key))
     ]
-    whole = {difference.key for difference in found if None in (difference.before, difference.after)}
-    return [d for d in found if not d.key.field or d.key._replace(field="") not in whole]
+    whole = {d.key for d in found if None in (d.before, d.after) or d.key.kind == "service"}
+    return [d for d in found if whole.isdisjoint(_owners(d.key))]
+
+
+def _owners(key: Key) -> set[Key]:
+    """The objects that a fact is part of. A lost object is reported once, without its parts."""
+    service = key.name if key.kind == "started" else key.field.partition(".")[0]
+    return {key._replace(field=""), Key("service", service, "", key.host)} - {key}
 
 
 def _is_version_edit(difference: Difference, versions: tuple[str, str]) -> bool:

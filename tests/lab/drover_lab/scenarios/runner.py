@@ -66,8 +66,11 @@ class Runner:
         code, expected = self._perform(step), EXIT_CODES.get(step, 0)
         if code not in (expected, REFUSED):
             raise LabError(f"drover exited with {code}; expected {expected}, or {REFUSED} for a refusal")
-        if loaded and (counts := load.stop(NAME))["lost"]:
-            raise LabError(f"acknowledged writes are lost: {counts}")
+        if loaded:
+            counts = load.stop(NAME)
+            say(f"load client: {counts['acknowledged']} writes, {counts['lost']} lost, {counts['failed_after_retries']} requests failed")
+            if counts["lost"] or (counts["failed_after_retries"] and step != "upgrade-full"):
+                raise LabError(f"the load client lost writes or was not served: {counts}")
         after = self.site.take_dump()
         if code == REFUSED:
             problems = [f"refused, but {difference}" for difference in oracle.differences(before, after)]
