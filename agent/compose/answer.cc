@@ -165,6 +165,7 @@ void ComposeVerbs::AddServiceFacts(const v1::InspectProject& query, const HostSc
                  container, service);
   service->set_containers(scan.CountOf(query.project(), service->name()));
   if (!container.ok() || !resolved) return;
+  container->mounts = mounted_.Of(*container).mounts;
   for (v1::Difference& difference :
        DifferencesOf(*container, service->name(), *config->second, parts_.engine)) {
     *service->add_differences() = std::move(difference);

@@ -12,6 +12,7 @@
 
 #include "agent/compose/image_editor.h"
 #include "agent/compose/kept_files.h"
+#include "agent/compose/mount_identity.h"
 #include "agent/compose/project_catalog.h"
 #include "agent/compose/rehearsals.h"
 #include "agent/compose/shared_place.h"
@@ -196,6 +197,7 @@ class ComposeVerbs final : public HostVerbs {
 
   const Parts parts_;
   ProjectCatalog catalog_;
+  MountIdentity mounted_{parts_.engine, parts_.proc};
   KeptFiles kept_;
   ColdCopies copies_;
   KeptVolumes kept_volumes_;

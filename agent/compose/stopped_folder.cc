@@ -74,7 +74,8 @@ StatusOr<std::string> ComposeVerbs::StoppedFolder(const std::string& project,
                          " only while it is stopped, and nothing more was done to it: stop the "
                          "container and go on (restart: always starts it with the Engine)");
   }
-  const ContainerMount* mount = MountAt(container.mounts, path);
+  const std::vector<ContainerMount> mounts = mounted_.Of(container).mounts;
+  const ContainerMount* mount = MountAt(mounts, path);
   const bool outlives = mount != nullptr && (mount->type == "volume" || !mount->source.empty());
   if (!outlives) {
     return InvalidVolume(container.name + " has " + path +

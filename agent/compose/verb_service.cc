@@ -66,10 +66,11 @@ Status ComposeVerbs::ComesBack(const Job& job, const Prepared& prepared, const s
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail now, parts_.engine->InspectContainer(id));
   DROVER_ASSIGN_OR_RETURN(const auto config,
                           catalog_.Resolve(prepared.place, prepared.files, OptionsOf(job)));
+  mounted_.Remember(now);
   const auto next = config->services.find(verb.service());
   if (next == config->services.end()) return OkStatus();
-  DROVER_RETURN_IF_ERROR(
-      KeepsPlaces(verb.service(), now.mounts, NextMounts(now, next->second), verb.kept().paths()));
+  DROVER_RETURN_IF_ERROR(KeepsPlaces(verb.service(), mounted_.Of(now).mounts,
+                                     NextMounts(now, next->second), verb.kept().paths()));
   const std::string& image = verb.kept().image().empty() ? next->second.image : verb.kept().image();
   const StatusOr<ImageDetail> here = parts_.engine->InspectImage(image);
   if (here.status().code() == StatusCode::kNotFound) {

@@ -4,6 +4,7 @@
 #include "agent/compose/next_container.h"
 #include "agent/compose/outcome.h"
 #include "agent/compose/settle.h"
+#include "common/base/files.h"
 
 namespace drover::agent {
 namespace {
@@ -25,6 +26,19 @@ v1::OperationEnd CameUp(const ContainerDetail& now, const ContainerDetail* befor
   return end;
 }
 
+Status KeepsDirectories(const ContainerDetail& container, const std::vector<ContainerMount>& used) {
+  for (size_t i = 0; i < used.size(); ++i) {
+    const ContainerMount& mount = container.mounts[i];
+    if (used[i].source == mount.source || !mount.writable || IsFile(mount.source)) continue;
+    return VerbError(
+        v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
+        "The container " + container.name + " was not started: it had " + used[i].source + " at " +
+            mount.destination + ", and " + mount.source +
+            " is another directory now; make that path lead to the original directory");
+  }
+  return OkStatus();
+}
+
 }  // namespace
 
 // The new container of a service is there and was not started yet.
@@ -33,7 +47,7 @@ Status ComposeVerbs::MayStart(const v1::UpService& verb,
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail next, parts_.engine->InspectContainer(id));
   DROVER_RETURN_IF_ERROR(KeepsImage(verb.service(), verb.kept(), next.image_id));
   if (!before) return OkStatus();
-  return KeepsPlaces(verb.service(), before->mounts, next.mounts, verb.kept().paths());
+  return KeepsPlaces(verb.service(), mounted_.Of(*before).mounts, next.mounts, verb.kept().paths());
 }
 
 Status ComposeVerbs::UpByCompose(const Job& job, const Prepared& prepared,
@@ -82,6 +96,8 @@ std::string ComposeVerbs::BringNeighbours(const Job& job, const Prepared& prepar
 StatusOr<v1::OperationEnd> ComposeVerbs::StartAsItIs(const Job& job, const Prepared& prepared,
                                                      const ContainerDetail& container) {
   if (container.state != "running") {
+    // Docker resolves the paths again, also for an existing container.
+    DROVER_RETURN_IF_ERROR(KeepsDirectories(container, mounted_.Of(container).mounts));
     const Status started = parts_.engine->StartContainer(container.id);
     if (!started.ok()) {
       return Annotate(started, "The container " + container.name + " could not be started again");

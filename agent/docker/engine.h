@@ -96,6 +96,7 @@ struct ContainerDetail {
   std::vector<ContainerLimit> ulimits;
   std::vector<std::string> extra_hosts, dns;
   int64_t memory_bytes = 0;  // its limit; 0: none
+  int64_t pid = 0;           // of its main process on the host; 0 if it is not running
 };
 
 // A container to be made: without privileges, published ports, a restart policy or a volume of its

@@ -125,6 +125,7 @@ ContainerDetail ToDetail(const json& object) {
   result.health = Text(Object(state, "Health"), "Status");
   if (result.health == "none") result.health.clear();
   result.error = Text(state, "Error");
+  result.pid = Number(state, "Pid");
   result.exit_code = static_cast<int>(Number(state, "ExitCode"));
   result.restart_count = static_cast<int>(Number(object, "RestartCount"));
   result.oom_killed = Flag(state, "OOMKilled");
