@@ -148,6 +148,11 @@ StatusOr<v1::Project> ComposeVerbs::InspectProject(const v1::InspectProject& que
   AddImages(query, &project);
   for (v1::Service& service : *project.mutable_services()) {
     AddServiceFacts(query, scan, view, &service);
+    const auto& compared = query.compared_services();
+    if (service.has_container() &&
+        std::count(compared.begin(), compared.end(), service.name()) > 0) {
+      Compare(query, view, options, &service);
+    }
   }
   return project;
 }

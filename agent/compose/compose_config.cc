@@ -105,20 +105,6 @@ void AddConfigs(const json& list, const std::string& folder, std::set<std::strin
   }
 }
 
-std::vector<ContainerLimit> Ulimits(const json& value) {
-  std::vector<ContainerLimit> result;
-  if (!value.is_object()) return result;
-  for (const auto& [name, limit] : value.items()) {
-    const auto number = [](const json& text) { return std::atoll(Plain(text).c_str()); };
-    if (limit.is_object()) {
-      result.push_back({name, number(Field(limit, "soft")), number(Field(limit, "hard"))});
-    } else {
-      result.push_back({name, number(limit), number(limit)});
-    }
-  }
-  return result;
-}
-
 // `names`: the key of a volume in the file → its name at the Engine.
 ResolvedService ReadService(const json& object, const std::map<std::string, std::string>& names) {
   ResolvedService result;
@@ -139,12 +125,6 @@ ResolvedService ReadService(const json& object, const std::map<std::string, std:
   result.takes_volumes_from_others = !Field(object, "volumes_from").empty();
   AddConfigs(Field(object, "configs"), "/", &result.configs);
   AddConfigs(Field(object, "secrets"), "/run/secrets/", &result.configs);
-  result.ulimits = Ulimits(Field(object, "ulimits"));
-  result.memory_bytes = ParseComposeBytes(Plain(Field(object, "mem_limit")));
-  if (result.memory_bytes == 0) {
-    const json limits = Field(Field(Field(object, "deploy"), "resources"), "limits");
-    result.memory_bytes = ParseComposeBytes(Plain(Field(limits, "memory")));
-  }
   return result;
 }
 
@@ -205,33 +185,6 @@ std::optional<Millis> ParseComposeDuration(const std::string& text) {
   }
   if (millis > 1e12) return std::nullopt;
   return Millis(static_cast<int64_t>(millis));
-}
-
-int64_t ParseComposeBytes(const std::string& text) {
-  char* end = nullptr;
-  const double number = std::strtod(text.c_str(), &end);
-  if (end == text.c_str() || number <= 0) return 0;
-  double unit = 1;
-  switch (std::tolower(static_cast<unsigned char>(*end))) {
-    case 'k':
-      unit = 1024.0;
-      break;
-    case 'm':
-      unit = 1024.0 * 1024;
-      break;
-    case 'g':
-      unit = 1024.0 * 1024 * 1024;
-      break;
-    case 't':
-      unit = 1024.0 * 1024 * 1024 * 1024;
-      break;
-    case 'b':
-    case '\0':
-      break;
-    default:
-      return 0;
-  }
-  return number * unit < 9e18 ? static_cast<int64_t>(number * unit) : 0;
 }
 
 StatusOr<ResolvedConfig> ParseComposeConfig(const std::string& text, const std::string& name) {

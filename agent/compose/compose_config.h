@@ -25,8 +25,6 @@ struct ResolvedService {
   std::vector<ContainerMount> mounts;
   bool takes_volumes_from_others = false;  // volumes_from
   std::set<std::string> configs;           // where its configs and secrets are in the container
-  std::vector<ContainerLimit> ulimits;
-  int64_t memory_bytes = 0;  // 0: no limit
 };
 
 struct ResolvedConfig {
@@ -41,9 +39,6 @@ StatusOr<ResolvedConfig> ParseComposeConfig(const std::string& text, const std::
 
 // A duration as Compose prints it: "1m30s", "90s", "1.5s", "500ms". Nothing for other text.
 std::optional<Millis> ParseComposeDuration(const std::string& text);
-
-// "1073741824", "1g", "512MB": as Compose and docker take sizes. 0 for other text.
-int64_t ParseComposeBytes(const std::string& text);
 
 }  // namespace drover::agent
 

@@ -187,6 +187,13 @@ class ComposeVerbs final : public HostVerbs {
                              const StatusOr<ContainerDetail>& container, v1::Service* service);
   void AddServiceFacts(const v1::InspectProject& query, const HostScan& scan,
                        const ProjectView& view, v1::Service* service);
+  // compare.cc. `service` has a container.
+  void Compare(const v1::InspectProject& query, const ProjectView& view, const RunOptions& options,
+               v1::Service* service);
+  Status CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,
+                         const ContainerDetail& container, const RunOptions& options,
+                         v1::Service* service);
+  std::string NextGuardSocket();
   StatusOr<v1::Project> InspectProject(const v1::InspectProject& query, Millis limit);
   StatusOr<v1::FoundProcesses> Search(const v1::FindProcesses& query);
   StatusOr<v1::LogTail> ReadLogTail(const v1::TailLog& query);

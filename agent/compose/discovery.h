@@ -42,6 +42,11 @@ Discovered DiscoverProjects(const Policy& policy, const std::vector<ContainerSum
 // The value of a label; empty where it is not there.
 std::string Label(const std::map<std::string, std::string>& labels, const std::string& name);
 
+// False for the containers of `compose run` and of hooks such as pre_start.
+inline bool IsServiceContainer(const std::map<std::string, std::string>& labels) {
+  return labels.contains(kNumberLabel) && Label(labels, kOneOffLabel) != "True";
+}
+
 // What stands between separators; nothing for an empty part.
 std::vector<std::string> Split(const std::string& text, char separator);
 

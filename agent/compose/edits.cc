@@ -32,6 +32,9 @@ Status ComposeVerbs::DescribeEdit(const HostScan& scan, const ProjectView& view,
       PlanImageEdit(way->place, files, catalog_.environment(), {service, edit->image(), now}));
   edit->set_path(ValidUtf8(planned.path));
   if (planned.already_set) return OkStatus();
+  const auto first = std::ranges::mismatch(planned.old_text, planned.new_text).in1;
+  edit->set_line(static_cast<uint32_t>(1 + std::count(planned.old_text.begin(), first, '\n')));
+  for (const auto& [name, value] : planned.variables) edit->add_variables(ValidUtf8(name));
   for (const ImageChange& change :
        ImageChanges(view.ways, catalog_.environment(), planned.path, planned.new_text)) {
     if (change.service == service) continue;

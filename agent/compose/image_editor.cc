@@ -163,6 +163,9 @@ class Planner {
         return std::optional<ImageEdit>();
       }
     }
+    for (size_t i = 0; i < std::min(after.groups.size(), files_.groups.size()); ++i) {
+      edit.variables.merge(after.groups[i].variables.ChangedSince(files_.groups[i].variables));
+    }
     return std::optional<ImageEdit>(std::move(edit));
   }
 

@@ -27,6 +27,7 @@ struct ImageEdit {
   bool already_set = false;  // the service has the wanted image; nothing to write
   // Other services of these files that the same bytes give an image, with what they would get.
   std::map<std::string, std::string> others = {};
+  Variables::Environment variables = {};  // that get another value, with it; may hold secrets
 };
 
 // The edit that makes a service of `place`, whose files were read, resolve to the wanted image. The

@@ -7,6 +7,7 @@
 #include "agent/compose/outcome.h"
 #include "agent/docker/image_reference.h"
 #include "agent/policy/policy.h"
+#include "common/base/files.h"
 
 namespace drover::agent {
 namespace {
@@ -39,23 +40,17 @@ std::string OptionsOf(const VolumeDetail& volume) {
   return ShowableLine(text);
 }
 
-std::string LimitText(const ContainerLimit& limit) {
-  return std::to_string(limit.soft) +
-         (limit.hard == limit.soft ? "" : " to " + std::to_string(limit.hard));
-}
-
 class Comparison {
  public:
   Comparison(const ContainerDetail& now, const ResolvedService& next, const ResolvedConfig& config,
              Engine* engine)
       : now_(now), next_(next), config_(config), engine_(engine) {}
 
-  std::vector<v1::Difference> Run() {
-    Mounts();
+  std::vector<v1::Difference> Run(const std::vector<ContainerMount>* previewed) {
+    Mounts(previewed == nullptr ? NextMounts(now_, next_) : *previewed);
     Image();
     Volumes();
-    Variables();
-    Limits();
+    if (previewed == nullptr) Variables();
     return std::move(result_);
   }
 
@@ -70,13 +65,10 @@ class Comparison {
     result_.push_back(std::move(difference));
   }
 
-  void Mounts() {
-    const std::vector<ContainerMount> next = NextMounts(now_, next_);
+  void Mounts(const std::vector<ContainerMount>& next) {
     std::set<std::string> paths;
     for (const auto* mounts : {&now_.mounts, &next}) {
-      for (const ContainerMount& mount : *mounts) {
-        if (next_.configs.count(mount.destination) == 0) paths.insert(mount.destination);
-      }
+      for (const ContainerMount& mount : *mounts) paths.insert(mount.destination);
     }
     for (const std::string& path : paths) {
       const auto source = [&path](const std::vector<ContainerMount>& mounts) {
@@ -85,7 +77,18 @@ class Comparison {
         return there ? SourceOf(*mount) : std::string();
       };
       const std::string before = source(now_.mounts), after = source(next);
-      if (!IsSame(before, after)) Add(v1::DIFFERENCE_KIND_MOUNT, path, before, after);
+      const ContainerMount* old = before.empty() ? nullptr : MountAt(now_.mounts, path);
+      const ContainerMount* fresh = after.empty() ? nullptr : MountAt(next, path);
+      if (!IsSame(before, after)) {
+        Add(v1::DIFFERENCE_KIND_MOUNT, path, before, after);
+        // Replacing a file or a read-only directory is how configuration is changed.
+        result_.back().set_loss(old != nullptr && old->type != "tmpfs" &&
+                                (fresh == nullptr || (old->writable && !IsFile(fresh->source))));
+      } else if (old != nullptr && fresh != nullptr && old->writable != fresh->writable) {
+        Add(v1::DIFFERENCE_KIND_SETTING, "access to " + path, old->writable ? "rw" : "ro",
+            fresh->writable ? "rw" : "ro");
+        result_.back().set_loss(old->writable && !IsFile(fresh->source));
+      }
     }
   }
 
@@ -142,27 +145,6 @@ class Comparison {
     }
   }
 
-  void Limits() {
-    if (now_.memory_bytes != next_.memory_bytes) {
-      const auto text = [](int64_t bytes) {
-        return bytes == 0 ? std::string() : std::to_string(bytes) + " bytes";
-      };
-      Add(v1::DIFFERENCE_KIND_SETTING, "memory limit", text(now_.memory_bytes),
-          text(next_.memory_bytes));
-    }
-    std::map<std::string, std::string> now, next;
-    for (const ContainerLimit& limit : now_.ulimits) now[limit.name] = LimitText(limit);
-    for (const ContainerLimit& limit : next_.ulimits) next[limit.name] = LimitText(limit);
-    std::set<std::string> names;
-    for (const auto& [name, text] : now) names.insert(name);
-    for (const auto& [name, text] : next) names.insert(name);
-    for (const std::string& name : names) {
-      if (now[name] != next[name]) {
-        Add(v1::DIFFERENCE_KIND_SETTING, "ulimit " + name, now[name], next[name]);
-      }
-    }
-  }
-
   const ContainerDetail& now_;
   const ResolvedService& next_;
   const ResolvedConfig& config_;
@@ -207,10 +189,11 @@ std::string PlaceOf(const std::vector<ContainerMount>& mounts, const std::string
 }
 
 std::vector<v1::Difference> DifferencesOf(const ContainerDetail& now, const std::string& service,
-                                          const ResolvedConfig& config, Engine* engine) {
+                                          const ResolvedConfig& config, Engine* engine,
+                                          const std::vector<ContainerMount>* previewed) {
   const auto next = config.services.find(service);
   if (next == config.services.end()) return {};
-  return Comparison(now, next->second, config, engine).Run();
+  return Comparison(now, next->second, config, engine).Run(previewed);
 }
 
 Status KeepsPlaces(const std::string& service, const std::vector<ContainerMount>& now,

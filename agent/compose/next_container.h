@@ -24,10 +24,11 @@ std::vector<ContainerMount> NextMounts(const ContainerDetail& now, const Resolve
 // "the container's own layer".
 std::string PlaceOf(const std::vector<ContainerMount>& mounts, const std::string& path);
 
-// Everything that is different; volumes and images are asked of `engine`. No value of a variable is
-// in it.
+// Differences in mounts, image, volumes and variables, without values of variables. With the mounts
+// of a dry run in `previewed`, variables are left to FieldDifferences.
 std::vector<v1::Difference> DifferencesOf(const ContainerDetail& now, const std::string& service,
-                                          const ResolvedConfig& config, Engine* engine);
+                                          const ResolvedConfig& config, Engine* engine,
+                                          const std::vector<ContainerMount>* previewed = nullptr);
 
 // OK where each of `paths` comes from one place for both; else INVALID_PROJECT that says both.
 Status KeepsPlaces(const std::string& service, const std::vector<ContainerMount>& now,

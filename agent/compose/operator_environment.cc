@@ -19,10 +19,12 @@ constexpr uid_t kFirstPerson = 1000;
 
 // One entry of `volumes:` as {folder in the container, its source}.
 std::pair<std::string, std::string> MountOf(const YAML::Node& entry, const Variables& variables,
-                                            const Variables::Environment& environment) {
+                                            const Variables::Environment& environment,
+                                            std::set<std::string>* unset) {
   const auto resolved = [&](const YAML::Node& node) -> std::string {
     if (!node.IsDefined() || !node.IsScalar()) return "";
-    const auto text = variables.Interpolate(TracedText::Of(node.Scalar(), ByteOrigin::kFixed, 0));
+    const auto text =
+        variables.Interpolate(TracedText::Of(node.Scalar(), ByteOrigin::kFixed, 0), unset);
     return text.ok() ? text->text : "";
   };
   std::string source;
@@ -40,11 +42,16 @@ std::pair<std::string, std::string> MountOf(const YAML::Node& entry, const Varia
   return {CleanPath(target), CleanPath(WithHome(source, environment))};
 }
 
+struct WrittenMount {
+  std::string source;
+  std::set<std::string> unset;  // variables in it that no file sets
+};
+
 // Of each folder in the service's container, where the files take it from.
-std::map<std::string, std::string> WrittenMounts(const ProjectFiles& files,
-                                                 const std::string& service,
-                                                 const Variables::Environment& environment) {
-  std::map<std::string, std::string> result;
+std::map<std::string, WrittenMount> WrittenMounts(const ProjectFiles& files,
+                                                  const std::string& service,
+                                                  const Variables::Environment& environment) {
+  std::map<std::string, WrittenMount> result;
   for (const FileGroup& group : files.groups) {
     for (const ComposeDocument& document : group.documents) {
       const std::vector<ServiceDefinition> chain = DefinitionsOf(files, document, service);
@@ -53,8 +60,9 @@ std::map<std::string, std::string> WrittenMounts(const ProjectFiles& files,
         const YAML::Node volumes = Merged(it->node, "volumes");
         if (!volumes.IsDefined() || !volumes.IsSequence()) continue;
         for (const YAML::Node& entry : volumes) {
-          const auto [target, source] = MountOf(entry, group.variables, environment);
-          result[target] = source;
+          std::set<std::string> unset;
+          const auto [target, source] = MountOf(entry, group.variables, environment, &unset);
+          result[target] = {source, unset};
         }
       }
     }
@@ -63,14 +71,16 @@ std::map<std::string, std::string> WrittenMounts(const ProjectFiles& files,
 }
 
 // What `mark` stood for when the container was made; empty where no mount says it, or two disagree.
-std::string Meant(const std::string& mark, const std::map<std::string, std::string>& written,
+std::string Meant(const std::string& mark, const std::map<std::string, WrittenMount>& written,
                   const std::vector<ContainerMount>& mounts) {
   std::set<std::string> found;
   for (const ContainerMount& mount : mounts) {
     const auto it = written.find(CleanPath(mount.destination));
     if (mount.type != "bind" || it == written.end()) continue;
-    if (!LiesUnder(it->second, mark)) continue;
-    const std::string rest = it->second.substr(mark.size());
+    // With ${STORE:-$PWD}, the mount may show STORE.
+    if (mark == kFolderMark && !it->second.unset.empty()) continue;
+    if (!LiesUnder(it->second.source, mark)) continue;
+    const std::string rest = it->second.source.substr(mark.size());
     const std::string source = CleanPath(mount.source);
     if (source.size() <= rest.size() || !source.ends_with(rest)) continue;
     found.insert(source.substr(0, source.size() - rest.size()));
@@ -129,6 +139,12 @@ std::string WithHome(const std::string& path, const Variables::Environment& envi
   return home->second + path.substr(1);
 }
 
+std::vector<std::string> UnsetInMount(const ProjectFiles& files, const std::string& service,
+                                      const std::string& destination) {
+  const std::set<std::string> unset = WrittenMounts(files, service, {})[destination].unset;
+  return {unset.begin(), unset.end()};
+}
+
 void FindOperator(const std::string& service, const std::vector<ContainerMount>& mounts,
                   const std::vector<Account>& accounts, const Variables::Environment& environment,
                   ProjectPlace* place) {
@@ -138,8 +154,7 @@ void FindOperator(const std::string& service, const std::vector<ContainerMount>&
   std::string home;
   StatusOr<ProjectFiles> files = LoadProjectFiles(marked, environment);
   if (files.ok()) {
-    const std::map<std::string, std::string> written =
-        WrittenMounts(*files, service, OperatorEnvironment(marked, environment));
+    const auto written = WrittenMounts(*files, service, OperatorEnvironment(marked, environment));
     home = Meant(kHomeMark, written, mounts);
     const std::string folder = Meant(kFolderMark, written, mounts);
     std::error_code error;

@@ -25,6 +25,10 @@ Variables::Environment OperatorEnvironment(const ProjectPlace& place,
 // A path with its `~` resolved by HOME.
 std::string WithHome(const std::string& path, const Variables::Environment& environment);
 
+// The variables in the service's mount at `destination` that no file sets.
+std::vector<std::string> UnsetInMount(const ProjectFiles& files, const std::string& service,
+                                      const std::string& destination);
+
 // Sets `started_in` and `home` of `place` where the mounts of the service's container show that
 // they were others than by default: ${HOME}/data in the file and /home/ops/data in the container.
 // `accounts` are those whose home folder a mount may show where the files do not say which one.

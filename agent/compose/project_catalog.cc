@@ -130,7 +130,7 @@ HostScan ProjectCatalog::Scan() {
   scan.engine = containers.status();
   if (containers.ok()) {
     for (ContainerSummary& container : *containers) {
-      if (Label(container.labels, kOneOffLabel) == "True") continue;
+      if (!IsServiceContainer(container.labels)) continue;
       scan.containers.push_back(std::move(container));
     }
   }

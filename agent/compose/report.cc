@@ -9,6 +9,7 @@
 #include "agent/compose/compose_verbs.h"
 #include "agent/compose/outcome.h"
 #include "agent/compose/wire_time.h"
+#include "common/base/capabilities.h"
 #include "common/base/files.h"
 #include "common/rpc/limits.h"
 
@@ -45,6 +46,7 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   to->set_restart_count(detail.restart_count);
   to->set_oom_killed(detail.oom_killed);
   to->set_hostname(detail.hostname);
+  to->set_host_network(detail.network_mode == "host");
   to->set_restart_policy(detail.restart_policy);
   for (const ContainerNetwork& network : detail.networks) {
     if (!network.address.empty()) to->add_addresses(network.address);
@@ -65,6 +67,7 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
     entry->set_host_ip(port.host_ip);
     entry->set_host_port(port.host_port);
     entry->set_container_port(port.container_port);
+    entry->set_ephemeral(port.ephemeral);
   }
 }
 
@@ -193,6 +196,7 @@ v1::HostReport ComposeVerbs::Report() {
 }
 
 void ComposeVerbs::FillHello(v1::Hello* hello) {
+  for (const char* name : capability::kAll) hello->add_capabilities(name);
   const StatusOr<EngineInfo> info = parts_.engine->Info();
   if (info.ok()) hello->set_engine_version(info->version);
   {

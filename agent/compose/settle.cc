@@ -67,7 +67,7 @@ StatusOr<std::optional<ContainerDetail>> SettleContainers(Engine* engine,
                                                   std::string(kServiceLabel) + "=" + service}));
   std::map<std::string, Group> by_number;
   for (const ContainerSummary& container : all) {
-    if (Label(container.labels, kOneOffLabel) == "True") continue;
+    if (!IsServiceContainer(container.labels)) continue;
     const StatusOr<ContainerDetail> detail = engine->InspectContainer(container.id);
     if (detail.status().code() == StatusCode::kNotFound) continue;
     DROVER_RETURN_IF_ERROR(detail.status());

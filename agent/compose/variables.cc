@@ -119,6 +119,16 @@ std::optional<size_t> ClosingBrace(const std::string& text, size_t begin) {
 
 }  // namespace
 
+Variables::Environment Variables::ChangedSince(const Variables& before) const {
+  Environment changed;
+  for (const auto& [name, value] : values_) {
+    const auto now = Find(name).value_or(std::nullopt),
+               old = before.Find(name).value_or(std::nullopt);
+    if (now && old && now->text != old->text) changed[name] = now->text;
+  }
+  return changed;
+}
+
 Variables::Environment ProcessEnvironment() {
   Variables::Environment result;
   for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {

@@ -38,6 +38,9 @@ class Variables {
   StatusOr<TracedText> Interpolate(const TracedText& text,
                                    std::set<std::string>* unset = nullptr) const;
 
+  // Names and values of the variables that resolve differently in `before`.
+  Environment ChangedSince(const Variables& before) const;
+
  private:
   struct Value {
     TracedText text;

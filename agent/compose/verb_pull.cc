@@ -107,7 +107,11 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Pull(const Job& job, const std::string&
   if (!pinned_and_present) {
     const Status pulled = PullFresh(job, reference, platform);
     if (!pulled.ok() && !(before.ok() && CannotBePulled(pulled))) return pulled;
-    if (!pulled.ok()) not_pulled = ToOperationError(pulled).message();
+    if (!pulled.ok()) {
+      const v1::OperationError error = ToOperationError(pulled);
+      const bool absent = error.code() == v1::OPERATION_ERROR_CODE_IMAGE_NOT_FOUND;
+      not_pulled = absent ? "its registry does not offer " + image : error.message();
+    }
   }
   const StatusOr<ImageDetail> after = parts_.engine->InspectImage(image);
   if (!after.ok()) {

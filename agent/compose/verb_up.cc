@@ -45,17 +45,21 @@ Status KeepsDirectories(const ContainerDetail& container, const std::vector<Cont
 Status ComposeVerbs::MayStart(const v1::UpService& verb,
                               const std::optional<ContainerDetail>& before, const std::string& id) {
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail next, parts_.engine->InspectContainer(id));
+  if (!IsServiceContainer(next.labels)) return OkStatus();
   DROVER_RETURN_IF_ERROR(KeepsImage(verb.service(), verb.kept(), next.image_id));
   if (!before) return OkStatus();
   return KeepsPlaces(verb.service(), mounted_.Of(*before).mounts, next.mounts, verb.kept().paths());
+}
+
+std::string ComposeVerbs::NextGuardSocket() {
+  return parts_.state_dir + "/engine-" + std::to_string(next_guard_.fetch_add(1)) + ".sock";
 }
 
 Status ComposeVerbs::UpByCompose(const Job& job, const Prepared& prepared,
                                  const std::optional<ContainerDetail>& before) {
   const v1::UpService& verb = job.order.verb().up_service();
   GuardRules rules;
-  rules.socket_path =
-      parts_.state_dir + "/engine-" + std::to_string(next_guard_.fetch_add(1)) + ".sock";
+  rules.socket_path = NextGuardSocket();
   if (before) {
     rules.keep = before->id;
     rules.aside = NameAside(before->name);
@@ -69,7 +73,11 @@ Status ComposeVerbs::UpByCompose(const Job& job, const Prepared& prepared,
   options.on_line = TellingLines(job.progress);
   const StatusOr<CommandResult> result = parts_.compose->Up(
       prepared.place, {verb.service(), verb.recreate(), rules.pulls, rules.socket_path}, options);
-  DROVER_RETURN_IF_ERROR(guard->refusal());
+  if (const Status refusal = guard->refusal(); !refusal.ok()) {
+    return refusal.code() == StatusCode::kFailedPrecondition
+               ? AsVerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, refusal)
+               : refusal;
+  }
   return FailureOf("Compose's up of " + verb.service(), result);
 }
 

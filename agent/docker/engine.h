@@ -57,6 +57,7 @@ struct ContainerPort {
   std::string host_ip;
   uint32_t host_port = 0;
   uint32_t container_port = 0;
+  bool ephemeral = false;  // the Engine chooses the host port at each start
 };
 
 struct ContainerNetwork {
@@ -68,6 +69,10 @@ struct ContainerLimit {
   std::string name;  // "nofile"
   int64_t soft = 0, hard = 0;
 };
+
+// Every field of a container's configuration that is set, by its path in `docker inspect`:
+// {"HostConfig", "RestartPolicy", "Name"}, {"Networks", "shop"}. May hold secrets.
+using ContainerFields = std::map<std::vector<std::string>, std::string>;
 
 struct ContainerDetail {
   std::string id;
@@ -97,6 +102,27 @@ struct ContainerDetail {
   std::vector<std::string> extra_hosts, dns;
   int64_t memory_bytes = 0;  // its limit; 0: none
   int64_t pid = 0;           // of its main process on the host; 0 if it is not running
+  ContainerFields fields = {};
+};
+
+enum class FileChange { kChanged, kAdded, kDeleted };  // numbered as in the Engine's API
+
+struct FileStat {
+  uint64_t bytes = 0;
+  Time modified{};
+  bool whole_second = false;  // `modified` has no fraction, as after `docker cp`
+  bool directory = false;
+};
+
+// The container that a command would have created.
+struct ContainerPreview {
+  // A container with that configuration and no mounts. It never starts, and is removed with the
+  // guard.
+  std::string stand_in = {};
+  ContainerFields fields = {};
+  std::vector<ContainerMount> mounts = {};
+  // The command would first have removed this network. If set, nothing else is.
+  std::string removed_network = {};
 };
 
 // A container to be made: without privileges, published ports, a restart policy or a volume of its
@@ -169,6 +195,8 @@ struct GuardRules {
   bool pulls = false;  // whether images may be pulled
   // Asked before a container is started; what it says against it is what the command is told.
   std::function<Status(const std::string& id)> may_start;
+  // If set, no request changes anything, and every image is taken to be the one with this ID.
+  std::string dry_run_image = {};
 };
 
 // The socket is there for as long as this lives.
@@ -177,6 +205,8 @@ class EngineGuard {
   virtual ~EngineGuard() = default;
   // Why a container was not started; OK where none was refused. Thread safe.
   virtual Status refusal() const = 0;
+  // The result of a dry run. NOT_FOUND if the command created no container. Thread safe.
+  virtual StatusOr<ContainerPreview> preview() const = 0;
 };
 
 // Thread safe. UNAVAILABLE where the Engine does not answer, NOT_FOUND for what it does not have,
@@ -190,6 +220,9 @@ class Engine {
   virtual StatusOr<std::vector<ContainerSummary>> ListContainers(
       const std::vector<std::string>& labels) = 0;
   virtual StatusOr<ContainerDetail> InspectContainer(const std::string& id) = 0;
+  // The paths in a container's writable layer, as `docker diff` lists them.
+  virtual StatusOr<std::map<std::string, FileChange>> ListChanges(const std::string& id) = 0;
+  virtual StatusOr<FileStat> StatFile(const std::string& id, const std::string& path) = 0;
   virtual StatusOr<VolumeDetail> InspectVolume(const std::string& name) = 0;
   virtual StatusOr<ImageDetail> InspectImage(const std::string& reference) = 0;
   // The names in `folder` of an image that is on the host, sorted. Reads the whole folder, by a

@@ -106,6 +106,20 @@ class EngineClient final : public Engine {
     return ParseContainer(text);
   }
 
+  StatusOr<std::map<std::string, FileChange>> ListChanges(const std::string& id) override {
+    const CallLimits limits = Within(kContainerTimeout);
+    DROVER_ASSIGN_OR_RETURN(auto exchange,
+                            api_.Open("GET", "/containers/" + Escaped(id) + "/changes", limits));
+    DROVER_ASSIGN_OR_RETURN(const std::string text, ReadAll(*exchange, limits));
+    return ParseChanges(text);
+  }
+
+  StatusOr<FileStat> StatFile(const std::string& id, const std::string& path) override {
+    const std::string target = "/containers/" + Escaped(id) + "/archive?path=" + Escaped(path);
+    DROVER_ASSIGN_OR_RETURN(auto exchange, api_.Open("HEAD", target, Within(kAnswerTimeout)));
+    return ParseFileStat(exchange->header("X-Docker-Container-Path-Stat"));
+  }
+
   StatusOr<VolumeDetail> InspectVolume(const std::string& name) override {
     DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/volumes/" + Escaped(name)));
     return ParseVolume(text);

@@ -12,6 +12,9 @@
 #include <mutex>
 #include <thread>
 
+#include <cctype>
+#include <optional>
+#include "agent/docker/dry_run.h"
 #include "agent/docker/engine_http.h"
 #include "agent/docker/engine_json.h"
 
@@ -41,12 +44,25 @@ std::string Reply(int code, const std::string& json) {
 class Gate {
  public:
   Gate(std::string engine_socket, Engine* engine, GuardRules rules)
-      : engine_socket_(std::move(engine_socket)), engine_(engine), rules_(std::move(rules)) {}
+      : engine_socket_(std::move(engine_socket)), engine_(engine), rules_(std::move(rules)) {
+    if (!rules_.dry_run_image.empty())
+      dry_run_.emplace(engine_socket_, engine, rules_.dry_run_image);
+  }
+
+  bool NeedsBody(const std::string& method, const std::string& target) const {
+    return dry_run_ || ReadGuardedCall(method, target).kind == GuardedCall::Kind::kDisconnect;
+  }
 
   const std::string& engine_socket() const { return engine_socket_; }
 
   // The answer to a request that does not reach the Engine as it is; empty: it does.
-  std::string Answer(const std::string& method, const std::string& target) {
+  std::string Answer(const std::string& method, const std::string& target,
+                     const std::string& body) {
+    if (dry_run_) {
+      const std::lock_guard<std::mutex> lock(mutex_);
+      const std::optional<HttpAnswer> answer = dry_run_->Answer({method, target, {}, body});
+      return answer ? Reply(answer->status_code, answer->body) : "";
+    }
     const GuardedCall call = ReadGuardedCall(method, target);
     const bool kept = !rules_.keep.empty() && IsKept(call.container);
     if (kept && gone_) return Reply(404, ErrorJson("No such container: " + call.container));
@@ -62,6 +78,10 @@ class Gate {
         return Reply(403, ErrorJson("Drover lets nothing be pulled while a member is down"));
       case GuardedCall::Kind::kRemoveVolume:
         return Reply(403, ErrorJson("Drover lets no volume be removed"));
+      case GuardedCall::Kind::kDisconnect:
+        return IsKept(ParseConnected(body).value_or(rules_.keep)) ? KeepNetwork() : "";
+      case GuardedCall::Kind::kRemoveNetwork:
+        return KeepNetwork();
       case GuardedCall::Kind::kUseContainer:
       case GuardedCall::Kind::kOther:
         break;
@@ -74,7 +94,20 @@ class Gate {
     return refusal_;
   }
 
+  StatusOr<ContainerPreview> preview() const {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    return dry_run_ ? dry_run_->Preview() : NotFound("This is no dry run");
+  }
+
  private:
+  std::string KeepNetwork() {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    refusal_ = FailedPrecondition(
+        "Compose would recreate a network and disconnect the old container; revert the change "
+        "under networks in the Compose file");
+    return Reply(403, ErrorJson(Message(refusal_)));
+  }
+
   bool IsKept(const std::string& named) {
     if (named.empty()) return false;
     if (named == rules_.keep) return true;
@@ -114,6 +147,7 @@ class Gate {
   bool gone_ = false;
   mutable std::mutex mutex_;
   Status refusal_;
+  std::optional<DryRun> dry_run_;
 };
 
 // One request: its header is read, everything behind it goes through as it is. The connection ends
@@ -128,7 +162,7 @@ class Relay : public std::enable_shared_from_this<Relay> {
   void Start() {
     http::async_read_header(client_, buffer_, parser_,
                             [self = shared_from_this()](beast::error_code error, size_t) {
-                              if (!error) self->Decide();
+                              if (!error) self->ReadBody();
                             });
   }
 
@@ -139,15 +173,29 @@ class Relay : public std::enable_shared_from_this<Relay> {
     std::array<char, 16 * 1024> bytes;
   };
 
+  void ReadBody() {
+    const auto& request = parser_.get();
+    if (parser_.is_done() ||
+        !gate_->NeedsBody(std::string(request.method_string()), std::string(request.target())))
+      return Decide();
+    http::async_read(client_, buffer_, parser_,
+                     [self = shared_from_this()](beast::error_code error, size_t) {
+                       if (error) return;
+                       self->parser_.get().content_length(self->parser_.get().body().size());
+                       self->Decide();
+                     });
+  }
+
   void Decide() {
     const auto& request = parser_.get();
-    head_ = gate_->Answer(std::string(request.method_string()), std::string(request.target()));
+    head_ = gate_->Answer(std::string(request.method_string()), std::string(request.target()),
+                          request.body());
     if (!head_.empty()) {
       asio::async_write(client_, asio::buffer(head_),
                         [self = shared_from_this()](beast::error_code, size_t) { self->Close(); });
       return;
     }
-    head_ = PassedOn(request);
+    head_ = PassedOn(request) + request.body();
     head_.append(static_cast<const char*>(buffer_.data().data()), buffer_.size());
     beast::error_code error;
     engine_.connect(Local::endpoint(gate_->engine_socket()), error);
@@ -160,7 +208,7 @@ class Relay : public std::enable_shared_from_this<Relay> {
                       });
   }
 
-  static std::string PassedOn(const http::request<http::empty_body>& request) {
+  static std::string PassedOn(const http::request<http::string_body>& request) {
     std::string text = std::string(request.method_string()) + " " + std::string(request.target()) +
                        " HTTP/1.1\r\n";
     const bool upgrades = request.find(http::field::upgrade) != request.end();
@@ -192,7 +240,7 @@ class Relay : public std::enable_shared_from_this<Relay> {
   Local::socket client_, engine_;
   Gate* const gate_;
   beast::flat_buffer buffer_;
-  http::request_parser<http::empty_body> parser_;
+  http::request_parser<http::string_body> parser_;
   std::string head_;
   Direction up_{&client_, &engine_, {}};
   Direction down_{&engine_, &client_, {}};
@@ -229,6 +277,7 @@ class SocketGuard final : public EngineGuard {
   }
 
   Status refusal() const override { return gate_.refusal(); }
+  StatusOr<ContainerPreview> preview() const override { return gate_.preview(); }
 
  private:
   void Accept() {
@@ -248,17 +297,28 @@ class SocketGuard final : public EngineGuard {
 
 }  // namespace
 
+std::string ApiPath(const std::string& target) {
+  std::string path = target.substr(0, target.find('?'));
+  const bool versioned =
+      path.starts_with("/v") && std::isdigit(static_cast<unsigned char>(path[2])) != 0;
+  if (versioned) path.erase(0, path.find('/', 1));
+  return path;
+}
+
 GuardedCall ReadGuardedCall(const std::string& method, const std::string& target) {
   using Kind = GuardedCall::Kind;
-  std::string path = target.substr(0, target.find('?'));
-  // "/v1.41/…": every call may name the API's version.
-  if (path.rfind("/v", 0) == 0) path.erase(0, std::min(path.find('/', 1), path.size()));
+  const std::string path = ApiPath(target);
   const auto after = [&path](const std::string& prefix) {
     return path.rfind(prefix, 0) == 0 ? path.substr(prefix.size()) : std::string();
   };
   if (method == "POST" && path == "/images/create") return {Kind::kPullImage, ""};
   if (method == "DELETE" && !after("/volumes/").empty()) return {Kind::kRemoveVolume, ""};
   if (method == "POST" && path == "/volumes/prune") return {Kind::kRemoveVolume, ""};
+  if (const std::string network = after("/networks/"); !network.empty()) {
+    if (method == "DELETE" || (method == "POST" && network == "prune"))
+      return {Kind::kRemoveNetwork, ""};
+    if (method == "POST" && network.ends_with("/disconnect")) return {Kind::kDisconnect, ""};
+  }
   const std::string named = after("/containers/");
   if (named == "json") return {Kind::kListContainers, ""};
   if (named.empty() || named == "create" || named == "prune") return {};

@@ -19,11 +19,16 @@ struct GuardedCall {
     kUseContainer,  // any other request that names one container
     kListContainers,
     kPullImage,
-    kRemoveVolume
+    kRemoveVolume,
+    kRemoveNetwork,
+    kDisconnect
   };
   Kind kind = Kind::kOther;
   std::string container;  // as the request names it: an id or a name
 };
+
+// "/containers/json" for "/v1.41/containers/json?all=1".
+std::string ApiPath(const std::string& target);
 
 // Reads "DELETE" and "/v1.41/containers/ID?v=1".
 GuardedCall ReadGuardedCall(const std::string& method, const std::string& target);

@@ -68,6 +68,10 @@ struct HttpExchange::State {
 HttpExchange::HttpExchange() : state_(std::make_unique<State>()) {}
 HttpExchange::~HttpExchange() { state_->Close(); }
 
+std::string HttpExchange::header(const std::string& name) const {
+  return std::string(state_->parser.get()[name]);
+}
+
 int HttpExchange::status_code() const {
   return static_cast<int>(state_->parser.get().result_int());
 }

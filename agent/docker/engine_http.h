@@ -30,6 +30,7 @@ class HttpExchange {
   Status Begin(const std::string& socket_path, const HttpRequest& request,
                const CallLimits& limits);
   int status_code() const;
+  std::string header(const std::string& name) const;  // of the answer; empty if it has none
   // More of the body, empty at its end. After DEADLINE_EXCEEDED it may be called again.
   StatusOr<std::string> Read(const CallLimits& limits);
 

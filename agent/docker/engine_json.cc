@@ -1,10 +1,12 @@
 #include "agent/docker/engine_json.h"
 
 #include <algorithm>
+#include <boost/beast/core/detail/base64.hpp>
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
 #include <nlohmann/json.hpp>
+#include "agent/docker/container_fields.h"
 
 namespace drover::agent {
 namespace {
@@ -142,6 +144,8 @@ ContainerDetail ToDetail(const json& object) {
   AddMounts(object, &result);
   result.ports = Ports(Object(object, "NetworkSettings"));
   AddSurroundings(object, &result);
+  result.fields = FieldsOf(object);
+  for (ContainerPort& port : result.ports) port.ephemeral = !HasFixedPort(result.fields, port);
   return result;
 }
 
@@ -211,6 +215,29 @@ StatusOr<ContainerDetail> ParseContainer(const std::string& text) {
   return Parsed<ContainerDetail>(text, "a container", ToDetail);
 }
 
+StatusOr<std::map<std::string, FileChange>> ParseChanges(const std::string& text) {
+  using Changes = std::map<std::string, FileChange>;
+  return Parsed<Changes>(text, "a container's files", [](const json& array) {
+    Changes result;
+    for (const json& entry : array)
+      result[Text(entry, "Path")] = static_cast<FileChange>(Number(entry, "Kind"));
+    return result;
+  });
+}
+
+StatusOr<FileStat> ParseFileStat(const std::string& base64) {
+  std::string text(base64.size(), ' ');
+  text.resize(
+      boost::beast::detail::base64::decode(text.data(), base64.data(), base64.size()).first);
+  return Parsed<FileStat>(text, "a file", [](const json& object) {
+    constexpr int64_t kDirectory = int64_t{1} << 31;  // Go's fs.ModeDir
+    const std::string time = Text(object, "mtime");
+    return FileStat{static_cast<uint64_t>(Number(object, "size")), ParseEngineTime(time),
+                    time.find('.') == std::string::npos,
+                    (Number(object, "mode") & kDirectory) != 0};
+  });
+}
+
 StatusOr<VolumeDetail> ParseVolume(const std::string& text) {
   return Parsed<VolumeDetail>(text, "a volume", [](const json& object) {
     return VolumeDetail{Text(object, "Name"), Text(object, "Driver"), TextMap(object, "Options")};
@@ -248,6 +275,11 @@ StatusOr<ImageDetail> ParseImage(const std::string& text) {
     result.last_tagged = ParseEngineTime(Text(Object(object, "Metadata"), "LastTagTime"));
     return result;
   });
+}
+
+StatusOr<std::string> ParseConnected(const std::string& text) {
+  return Parsed<std::string>(text, "a network",
+                             [](const json& object) { return Text(object, "Container"); });
 }
 
 StatusOr<std::string> ParseCreated(const std::string& text) {

@@ -1,4 +1,4 @@
-// The Engine's JSON as Drover's structs; the one place of this room that touches nlohmann-json.
+// The Engine's JSON as Drover's structs.
 #ifndef DROVER_AGENT_DOCKER_ENGINE_JSON_H_
 #define DROVER_AGENT_DOCKER_ENGINE_JSON_H_
 
@@ -32,10 +32,15 @@ StatusOr<std::string> WithoutContainer(const std::string& json, const std::strin
 // As the Engine answers where it refuses.
 std::string ErrorJson(const std::string& message);
 StatusOr<ContainerDetail> ParseContainer(const std::string& json);
+StatusOr<std::map<std::string, FileChange>> ParseChanges(const std::string& json);
+// The header X-Docker-Container-Path-Stat.
+StatusOr<FileStat> ParseFileStat(const std::string& base64);
 StatusOr<VolumeDetail> ParseVolume(const std::string& json);
 // The answer of `top` with the columns PID, PPID and COMMAND.
 StatusOr<std::vector<ContainerProcess>> ParseProcesses(const std::string& json);
 StatusOr<ImageDetail> ParseImage(const std::string& json);
+// The container that a request to connect or disconnect names.
+StatusOr<std::string> ParseConnected(const std::string& json);
 // The id in the answer to POST /containers/create.
 StatusOr<std::string> ParseCreated(const std::string& json);
 // The body of POST /containers/create for a container that is never started.

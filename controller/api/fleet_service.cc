@@ -196,7 +196,9 @@ grpc::ServerWriteReactor<pb::StreamClustersResponse>* FleetService::StreamCluste
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::StreamClustersResponse>>>;
   return Streaming<pb::StreamClustersRequest, pb::StreamClustersResponse>(
       desk_, context, request, "FleetService/StreamClusters",
-      [this](const Caller&, const auto&, const auto&) -> Made { return discovery_.Run(); });
+      [this](const Caller&, const auto& asked, const auto&) -> Made {
+        return discovery_.Run(asked.name());
+      });
 }
 
 }  // namespace drover::api

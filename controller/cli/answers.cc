@@ -53,10 +53,12 @@ grpc::Status AllHosts(Connection& connection, Millis timeout, bool brief,
   return connection.fleet().ListHosts(&context, {}, &all);
 }
 
-grpc::Status AllClusters(Connection& connection, Millis timeout,
-                         v1::DiscoverClustersResponse& all) {
+grpc::Status AllClusters(Connection& connection, Millis timeout, v1::DiscoverClustersResponse& all,
+                         const std::string& name) {
+  v1::StreamClustersRequest request;
+  request.set_name(name);
   const grpc::Status status = ReadAll<v1::StreamClustersRequest, v1::StreamClustersResponse>(
-      connection.fleet(), &Fleet::StreamClusters, {}, timeout, [&all](auto& part) {
+      connection.fleet(), &Fleet::StreamClusters, request, timeout, [&all](auto& part) {
         MoveTo(*all.mutable_clusters(), *part.mutable_clusters());
         MoveTo(*all.mutable_left_out(), *part.mutable_left_out());
       });

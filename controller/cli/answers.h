@@ -14,7 +14,8 @@ grpc::Status AllHosts(Connection& connection, Millis timeout, bool brief,
                       v1::ListHostsResponse& all);
 
 // Every cluster that was found on the hosts.
-grpc::Status AllClusters(Connection& connection, Millis timeout, v1::DiscoverClustersResponse& all);
+grpc::Status AllClusters(Connection& connection, Millis timeout, v1::DiscoverClustersResponse& all,
+                         const std::string& name = "");
 
 }  // namespace drover::cli
 

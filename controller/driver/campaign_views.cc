@@ -50,7 +50,8 @@ bool IsOutsideWindow(const std::vector<rollout::CheckResult>& checks) {
 // P22 warns of a cluster that others replicate from, and of no other.
 bool IsFollowed(const rollout::Plan& plan) {
   const rollout::CheckResult* const check = rollout::FindCheck(plan.checks, "P22");
-  return plan.ChangesImages() && check != nullptr && check->verdict != rollout::Verdict::kPass;
+  return plan.ChangesImages() && check != nullptr && check->verdict != rollout::Verdict::kPass &&
+         !check->not_checked;
 }
 
 int HostsOfLargestBatch(const rollout::Plan& plan) {

@@ -59,9 +59,9 @@ class Coordinator {
   // Plans what undoes a rollout that is paused or has ended: `tier` as asked for, 0 the best that
   // is open. Starting that plan ends the rollout. FAILED_PRECONDITION where there is nothing to
   // undo or no such way back; says what can be done.
-  virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(const std::string& rollout_id,
-                                                                  int tier,
-                                                                  const std::string& by) = 0;
+  virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
+      const std::string& rollout_id, int tier, const std::string& by,
+      const std::vector<rollout::Waiver>& waivers) = 0;
   // Pause, resume, abort, approve. FAILED_PRECONDITION where it makes no sense in this state, and
   // says what would.
   virtual StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,

@@ -37,7 +37,8 @@ Status CheckNewest(const rollout::Rollout& undone, const std::vector<rollout::Ro
 }  // namespace
 
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
-    const std::string& rollout_id, int tier, const std::string& by) {
+    const std::string& rollout_id, int tier, const std::string& by,
+    const std::vector<rollout::Waiver>& waivers) {
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout undone, Get(rollout_id));
   const std::string& cluster = undone.plan->spec.name;
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest,
@@ -46,10 +47,17 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
   const rollout::World seen =
       observer_.Observe(spec, {.hosts = false, .repository = false, .operations = true});
-  DROVER_ASSIGN_OR_RETURN(const rollout::PlanRequest request,
-                          rollout::UndoRequest(undone, tier, seen));
-  ObserveOptions options{
-      .repository = false, .reconnected = true, .operations = true, .request = request};
+  DROVER_ASSIGN_OR_RETURN(rollout::PlanRequest request, rollout::UndoRequest(undone, tier, seen));
+  for (const rollout::Waiver& waiver : waivers) {
+    if (waiver.check != "P31")
+      return InvalidArgument("a rollback can waive only P31, not " + waiver.check);
+    request.waivers.push_back(waiver);
+  }
+  ObserveOptions options{.repository = false,
+                         .reconnected = true,
+                         .preflight = true,
+                         .operations = true,
+                         .request = request};
   if (request.tier == 3) {
     options.way_back = {undone.plan->SnapshotRepository(), undone.plan->snapshot};
   }

@@ -156,6 +156,7 @@ rollout::World LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& reque
                                                   .reconnected = true,
                                                   .images = true,
                                                   .inspection = true,
+                                                  .preflight = true,
                                                   .request = request});
   const auto newest = store_.ListRollouts(request.cluster, kNewestOfCluster);
   if (!newest.ok()) return world;

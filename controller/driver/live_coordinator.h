@@ -51,8 +51,9 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   StatusOr<std::shared_ptr<const rollout::Plan>> GetPlan(const std::string& id) override;
   StatusOr<rollout::Rollout> Start(const std::string& plan_id, const std::string& by,
                                    Refusal* refusal) override;
-  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(const std::string& rollout_id, int tier,
-                                                          const std::string& by) override;
+  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
+      const std::string& rollout_id, int tier, const std::string& by,
+      const std::vector<rollout::Waiver>& waivers) override;
   StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,
                                  const rollout::Asked& asked) override;
   StatusOr<rollout::Rollout> Get(const std::string& rollout_id) override;

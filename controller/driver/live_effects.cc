@@ -239,6 +239,10 @@ struct LiveEffects::Performer {
                              .operations = observe.with_operations,
                              .request = job.plan->request,
                              .register_repository = observe.with_repository};
+      // The checks at the start of a rollout need the same evidence as those of its plan.
+      options.preflight = observe.with_hosts && !observe.with_explanation &&
+                          (observe.with_repository || job.plan->undo);
+      if (options.preflight && !job.plan->undo) options.inspection = options.images = true;
       if (observe.with_way_back) {
         options.way_back = {job.plan->repository.name, job.plan->snapshot};
       }

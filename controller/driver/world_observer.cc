@@ -122,9 +122,10 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   question->variable_names = {rollout::kAdminPassword};
   question->verbs = VerbsFor(options.request, cluster, service);
   if (service != nullptr) AskAboutImage(options.request, *service, question);
+  if (options.preflight) question->compared_services.push_back(member.service);
+  question->processes = options.images || options.preflight;
   if (!options.images) return;
   question->image_folder = rollout::PluginFolder();
-  question->processes = true;
   if (options.request.to_version.empty()) return;
   question->image_paths = rollout::ProgramPaths(options.request.to_version);
 }
@@ -148,6 +149,7 @@ Questions QuestionsFor(const rollout::ClusterSpec& spec, const ObserveOptions& o
     const rollout::HostView* host = world.Host(companion.host);
     if (host == nullptr || !host->connected) continue;
     fleet::ProjectQuestion& question = questions[{companion.host, companion.project}];
+    if (options.preflight) question.compared_services.push_back(companion.service);
     if (!upgrades) continue;
     const std::string image = rollout::CompanionImage(companion, options.request.to_version);
     question.images.push_back(image);
@@ -353,7 +355,7 @@ std::shared_ptr<WorldObserver::ProjectAnswers> WorldObserver::Ask(const rollout:
   auto answers = std::make_shared<ProjectAnswers>(questions.size());
   for (const auto& [key, question] : questions) {
     agents_.InspectProject(key.first, key.second, question,
-                           options.images ? kImagesTimeout : kObserveTimeout,
+                           options.images || options.preflight ? kImagesTimeout : kObserveTimeout,
                            [answers, key = key](StatusOr<rollout::ProjectView> answer) {
                              answers->Add(key, std::move(answer));
                            });

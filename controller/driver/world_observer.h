@@ -25,6 +25,7 @@ struct ObserveOptions {
   bool explanation = false;  // ask for ClusterObservation::explanation and security_upgrade
   bool images = false;       // look into the new image, where a host has it, and at processes
   bool inspection = false;   // World::inspection
+  bool preflight = false;    // compare each container with the one that Compose would create
   bool operations = false;   // ask for IndexView::operations
   // Where it has a target, the hosts are asked whether their policy allows it.
   rollout::PlanRequest request = {};

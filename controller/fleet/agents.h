@@ -64,6 +64,7 @@ struct ProjectQuestion {
   std::vector<std::string> variable_names = {};  // of which only is wanted whether they are set
   // Service → the image that it would get: what would an edit of its files do?
   std::map<std::string, std::string> wanted_images = {};
+  std::vector<std::string> compared_services = {};  // whose whole container is compared
 };
 
 // Thread safe; no call blocks.

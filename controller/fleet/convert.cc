@@ -3,6 +3,8 @@
 #include <google/protobuf/util/time_util.h>
 
 #include <utility>
+#include "common/base/capabilities.h"
+#include "controller/fleet/comparison.h"
 
 namespace drover::fleet {
 namespace {
@@ -176,8 +178,9 @@ rollout::ContainerView ToView(const pb::Container& container, Millis clock_offse
   }
   for (const pb::PublishedPort& port : container.ports()) {
     view.ports.push_back({port.host_ip(), static_cast<int>(port.host_port()),
-                          static_cast<int>(port.container_port())});
+                          static_cast<int>(port.container_port()), port.ephemeral()});
   }
+  view.host_network = container.host_network();
   view.restart_policy = container.restart_policy();
   view.image_bytes = container.image_bytes();
   for (const pb::Process& process : container.processes()) {
@@ -204,23 +207,10 @@ rollout::ImageView ToView(const pb::Image& image) {
 
 rollout::ImageEdit ToEdit(const pb::ImageEdit& edit) {
   rollout::ImageEdit out{edit.service(), edit.image(), edit.path(), {}, edit.error()};
+  out.line = static_cast<int>(edit.line());
+  out.variables.assign(edit.variables().begin(), edit.variables().end());
   for (const pb::ChangedImage& other : edit.others()) out.others[other.service()] = other.image();
   return out;
-}
-
-rollout::DifferenceKind ToKind(pb::DifferenceKind kind) {
-  switch (kind) {
-    case pb::DIFFERENCE_KIND_MOUNT:
-      return rollout::DifferenceKind::kMount;
-    case pb::DIFFERENCE_KIND_IMAGE:
-      return rollout::DifferenceKind::kImage;
-    case pb::DIFFERENCE_KIND_VOLUME_OPTIONS:
-      return rollout::DifferenceKind::kVolumeOptions;
-    case pb::DIFFERENCE_KIND_VARIABLE:
-      return rollout::DifferenceKind::kVariable;
-    default:
-      return rollout::DifferenceKind::kSetting;
-  }
 }
 
 rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
@@ -231,10 +221,7 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   view.environment.insert(service.environment().begin(), service.environment().end());
   view.hostname = service.hostname();
   view.stop_grace_period = FromProto(service.stop_grace_period());
-  for (const pb::Difference& difference : service.differences()) {
-    view.differences.push_back(
-        {ToKind(difference.kind()), difference.name(), difference.now(), difference.next()});
-  }
+  ReadComparison(service, &view);
   view.containers = static_cast<int>(service.containers());
   view.error = service.error();
   view.set_variables.insert(service.set_variables().begin(), service.set_variables().end());
@@ -359,6 +346,11 @@ Status ErrorOf(const pb::OperationError& error, const std::string& host) {
 
 void ApplyHello(const pb::Hello& hello, rollout::HostView* view) {
   view->agent_version = hello.agent_version();
+  view->capabilities = {hello.capabilities().begin(), hello.capabilities().end()};
+  // Of the released agents that announce nothing, the one with the guard also reports its policy.
+  if (view->capabilities.empty() && !hello.report().policy_summary().empty()) {
+    view->capabilities.insert(capability::kGuardedRecreate);
+  }
   view->engine_version = hello.engine_version();
   view->compose_versions.clear();
   for (const pb::ComposeVersion& compose : hello.compose_versions()) {

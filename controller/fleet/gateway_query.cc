@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/rpc/limits.h"
+#include "controller/fleet/comparison.h"
 #include "controller/fleet/convert.h"
 #include "controller/fleet/gateway.h"
 
@@ -87,6 +88,7 @@ void Gateway::InspectProject(const std::string& host, const std::string& project
     wanted->set_service(service);
     wanted->set_image(image);
   }
+  AskForComparison(question.compared_services, query.mutable_inspect_project());
   AskAndRead(host, std::move(query), timeout,
              ReaderFor<rollout::ProjectView>(
                  [host, clock_offset = ClockOffsetOf(host)](

@@ -8,6 +8,7 @@
 #include "common/base/words.h"
 #include "controller/jobs/node_endpoints.h"
 #include "controller/jobs/node_groups.h"
+#include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/planning/version.h"
@@ -72,6 +73,7 @@ class Draft {
            " is what Drover is to call it");
     }
     AddMembers();
+    for (const GroupMember& member : group_.members) NoteRisks(*member.container);
     AddEndpoints();
     if (group_.cluster == nullptr) NoteGrouping();
     AddRepository();
@@ -94,6 +96,20 @@ class Draft {
     for (const auto* node : group_.absent) left.push_back(node->name);
     Note("which node each of these is could not be told: " + Joined(unknown, ", ") +
          "; add node: to each, one of " + Joined(left, ", "));
+  }
+
+  void NoteRisks(const NodeContainer& node) {
+    if (const int port = EphemeralHttpPort(node); port != 0) {
+      Note(node.Place() + " publishes HTTP on the ephemeral port " + std::to_string(port) +
+           ", which changes at each start: set a fixed host port in the Compose file");
+    }
+    const std::string data = rollout::DataPaths(node.service, nullptr).front();
+    if (node.service.container && rollout::MountOf(*node.service.container, data) == nullptr) {
+      Note(node.Place() + " has no volume at " + data +
+           ": if that is its data path, recreating the container deletes its data. Do not run "
+           "docker compose up before drover cluster check " +
+           proposal_.spec.name + " has shown how to keep it (P15)");
+    }
   }
 
   std::string AddressOf(const std::string& host) const {
@@ -265,19 +281,31 @@ std::string Absent(const std::string& cluster, const rollout::NodeView& node, bo
          "is not enrolled (drover token create)";
 }
 
+bool CanConcern(const LeftOut& entry, const NodeGroup& group) {
+  // A cluster that named all its nodes has none anywhere else.
+  if (entry.may_run_node &&
+      (group.cluster == nullptr || group.cluster->nodes.empty() || !group.absent.empty()))
+    return true;
+  return std::ranges::any_of(group.members, [&](const GroupMember& member) {
+    const auto& [host, project] = entry.place;
+    return project.empty() ? member.container->host == host : member.container->project == project;
+  });
+}
+
 }  // namespace
 
 std::vector<std::string> DiscoveryEnvironment() {
   std::vector<std::string> keys = rollout::WantedEnvironment();
   for (const char* key : {"cluster.name", "node.name", "network.host", "network.publish_host",
-                          "http.port", "discovery.type", "discovery.seed_hosts",
+                          "http.host", "http.port", "discovery.type", "discovery.seed_hosts",
                           "DISABLE_SECURITY_PLUGIN", "plugins.security.disabled"}) {
     if (std::find(keys.begin(), keys.end(), key) == keys.end()) keys.emplace_back(key);
   }
   return keys;
 }
 
-Proposals Propose(const FleetSearch& search, const FoundNodes& found, const Survey& survey) {
+Proposals Propose(const FleetSearch& search, const FoundNodes& found, const Survey& survey,
+                  const std::string& focus) {
   const std::vector<NodeGroup> groups = GroupNodes(found.nodes, survey, search);
   const std::vector<std::string> names = NamesOf(groups);
   std::map<ProjectKey, std::set<const NodeGroup*>> clusters_in;
@@ -291,19 +319,23 @@ Proposals Propose(const FleetSearch& search, const FoundNodes& found, const Surv
     if (some.size() > 1) shared.insert(key);
   }
   Proposals proposals;
+  const auto focused = static_cast<size_t>(std::ranges::find(names, focus) - names.begin());
   for (size_t i = 0; i < groups.size(); ++i) {
     if (groups[i].members.empty()) continue;
     proposals.clusters.push_back(Draft(groups[i], search, survey, names[i]).Make(shared));
     const bool told = std::none_of(groups[i].members.begin(), groups[i].members.end(),
                                    [](const GroupMember& member) { return member.unknown; });
-    if (!told) continue;
+    if (!told || (focused < groups.size() && i != focused)) continue;
     for (const auto* node : groups[i].absent) {
       proposals.left_out.push_back(Absent(names[i], *node, found.complete));
     }
   }
   std::sort(proposals.clusters.begin(), proposals.clusters.end(),
             [](const auto& a, const auto& b) { return a.spec.name < b.spec.name; });
-  proposals.left_out.insert(proposals.left_out.end(), found.left_out.begin(), found.left_out.end());
+  for (const LeftOut& entry : found.left_out) {
+    if (focused == groups.size() || CanConcern(entry, groups[focused]))
+      proposals.left_out.push_back(entry.sentence);
+  }
   return proposals;
 }
 

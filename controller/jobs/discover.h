@@ -24,7 +24,9 @@ struct Proposals {
 // Variables that discovery reads; none of them holds a secret.
 std::vector<std::string> DiscoveryEnvironment();
 
-Proposals Propose(const FleetSearch& search, const FoundNodes& found, const Survey& survey);
+// If a cluster is named `focus`, left_out has only what can concern it.
+Proposals Propose(const FleetSearch& search, const FoundNodes& found, const Survey& survey,
+                  const std::string& focus = "");
 
 }  // namespace drover::jobs
 

@@ -47,14 +47,15 @@ class ProposalList final : public Source<pb::StreamClustersResponse> {
 Discovery::Discovery(const Parts& parts, size_t most_surveys)
     : parts_(parts), surveys_(kSurveyThreads, most_surveys) {}
 
-Proposals Discovery::Search() {
+Proposals Discovery::Search(const std::string& focus) {
   const FleetSearch search = SearchFleet(parts_);
   const FoundNodes found = FindNodes(search);
-  return Propose(search, found, SurveyClusters(parts_, surveys_, found.nodes, search.addresses));
+  return Propose(search, found, SurveyClusters(parts_, surveys_, found.nodes, search.addresses),
+                 focus);
 }
 
-std::unique_ptr<Source<pb::StreamClustersResponse>> Discovery::Run() {
-  return std::make_unique<ProposalList>(parts_, Search());
+std::unique_ptr<Source<pb::StreamClustersResponse>> Discovery::Run(const std::string& focus) {
+  return std::make_unique<ProposalList>(parts_, Search(focus));
 }
 
 void Discovery::Run(pb::DiscoverClustersResponse* all) {

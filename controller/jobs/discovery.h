@@ -22,7 +22,7 @@ class Discovery {
 
   // Blocks until the hosts and the clusters have answered, within limits whatever hangs. The source
   // must not outlive this object.
-  std::unique_ptr<Source<pb::StreamClustersResponse>> Run();
+  std::unique_ptr<Source<pb::StreamClustersResponse>> Run(const std::string& focus = "");
   // The same in one answer, as clients of before ask for it.
   void Run(pb::DiscoverClustersResponse* all);
 
@@ -30,7 +30,7 @@ class Discovery {
   void Shutdown() { surveys_.Shutdown(); }
 
  private:
-  Proposals Search();
+  Proposals Search(const std::string& focus = "");
 
   const Parts& parts_;
   Executor surveys_;

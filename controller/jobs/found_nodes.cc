@@ -28,6 +28,12 @@ bool LooksLikeNode(const ServiceView& service) {
                      [](const auto& port) { return port.container_port == kOpenSearchPort; });
 }
 
+// One repository can hold different programs, told apart by the end of the tag: shop:1.2-search.
+std::string ImageFamily(const std::string& image) {
+  const std::string tag = rollout::ParseImage(image).tag;
+  return Repository(image) + ":" + tag.substr(std::min(tag.rfind('-'), tag.size()));
+}
+
 bool Runs(const ServiceView& service) {
   return service.container && service.container->state == "running";
 }
@@ -67,9 +73,10 @@ class Finder {
   }
 
  private:
-  void LeaveOut(const std::string& sentence) { found_.left_out.push_back(sentence); }
+  void LeaveOut(const std::string& sentence) { found_.left_out.push_back({sentence, at_}); }
 
   void SearchHost(const HostView& host) {
+    at_ = {host.name, ""};
     const auto running = search_.running.find(host.name);
     if (!host.connected || running == search_.running.end()) {
       found_.complete = false;
@@ -94,6 +101,7 @@ class Finder {
              ". Meanwhile nodes were looked for by their image's name and port 9200");
     for (const ProjectView& reported : host.projects) {
       const ProjectKey key(host.name, reported.name);
+      at_ = key;
       const std::string cause = WhyNot(host, reported.name);
       const bool asked = search_.projects.contains(key);
       if (!cause.empty() && (asked || !reported.error.empty())) {
@@ -116,6 +124,7 @@ class Finder {
     // A wrapper's arguments can hold the same text: what counts is the container.
     std::map<std::string, std::map<std::string, std::set<std::string>>> projects;
     std::set<std::string> said;
+    at_ = {};
     for (const fleet::FoundProcess& process : processes) {
       const std::string container = Plain(process.container);
       if (!process.project.empty() && process.stack.empty()) {
@@ -136,6 +145,7 @@ class Finder {
 
   void SearchProject(const HostView& host, const std::string& name,
                      const std::map<std::string, std::set<std::string>>& services) {
+    at_ = {host.name, name};
     const std::string place = host.name + "/" + name;
     const std::string cause = WhyNot(host, name);
     if (!cause.empty()) {
@@ -192,7 +202,7 @@ class Finder {
                (cluster.empty() ? "" : " (cluster.name " + cluster + ")"));
       return;
     }
-    images_.insert(Repository(service.image));
+    images_.insert(ImageFamily(service.image));
     found_.nodes.push_back(node);
   }
 
@@ -203,21 +213,25 @@ class Finder {
       std::map<std::string, std::vector<std::string>> by_cause;
       for (const ServiceView& service : (asked == nullptr ? reported : *asked).services) {
         const std::string place = host.name + "/" + reported.name + "/" + service.name;
-        if (!images_.contains(Repository(service.image)) || mentioned_.contains(place)) continue;
+        if (!images_.contains(ImageFamily(service.image)) || mentioned_.contains(place)) continue;
         const std::string cause = !service.container ? "no container"
                                   : Runs(service)    ? "no OpenSearch runs in its container"
                                                      : "its container does not run";
         by_cause[cause].push_back(place);
       }
       for (const auto& [cause, places] : by_cause) {
-        LeaveOut(ListInWords(places) + ": the image of a node, but " + cause + "; no member");
+        found_.left_out.push_back(
+            {ListInWords(places) + ": the image of a node, but " + cause + "; no member",
+             {host.name, reported.name},
+             false});
       }
     }
   }
 
   const FleetSearch& search_;
   FoundNodes found_;
-  std::set<std::string> images_;     // repositories of the nodes' images
+  ProjectKey at_;                    // what is being searched
+  std::set<std::string> images_;     // families of the nodes' images
   std::set<std::string> mentioned_;  // places that are nodes or left out already
 };
 

@@ -42,9 +42,15 @@ struct NodeContainer {
   std::string Variable(const std::string& name) const;
 };
 
+struct LeftOut {
+  std::string sentence;   // with the cause
+  ProjectKey place = {};  // without a project: the whole host; empty: outside of Compose
+  bool may_run_node = true;
+};
+
 struct FoundNodes {
-  std::vector<NodeContainer> nodes;   // by host, project and service
-  std::vector<std::string> left_out;  // with the cause, a sentence each
+  std::vector<NodeContainer> nodes;  // by host, project and service
+  std::vector<LeftOut> left_out;
   // Everything that runs a node in the fleet is in `nodes`.
   bool complete = true;
 };

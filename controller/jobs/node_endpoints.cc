@@ -42,9 +42,18 @@ int HttpPort(const NodeContainer& node) {
 std::vector<Port> HttpPorts(const NodeContainer& node) {
   std::vector<Port> ports;
   if (!node.service.container) return ports;
+  if (node.service.container->host_network) {
+    std::string bound = node.Variable("http.host");
+    if (bound.empty()) bound = node.Variable("network.host");
+    return {
+        {NamesAddress(bound) || IsLoopback(bound) ? bound : "", HttpPort(node), HttpPort(node)}};
+  }
   for (const Port& port : node.service.container->ports) {
     if (port.host_port != 0 && port.container_port == HttpPort(node)) ports.push_back(port);
   }
+  // An endpoint on a fixed port survives a restart.
+  const auto ephemeral = [](const Port& port) { return port.ephemeral; };
+  if (!std::ranges::all_of(ports, ephemeral)) std::erase_if(ports, ephemeral);
   return ports;
 }
 
@@ -73,6 +82,13 @@ std::vector<std::string> PublishedAt(const NodeContainer& node, const std::strin
     }
   }
   return places;
+}
+
+int EphemeralHttpPort(const NodeContainer& node) {
+  for (const Port& port : HttpPorts(node)) {
+    if (port.ephemeral) return port.host_port;
+  }
+  return 0;
 }
 
 std::string GuessEndpoint(const NodeContainer& node, const std::string& host_address) {

@@ -27,6 +27,9 @@ enum class Access {
 // What an answer to GET / says, for `node`.
 Access AccessOf(const NodeContainer& node, const rollout::EndpointView& answer);
 
+// The host port of the node's HTTP port if Docker chooses it at each start; else 0.
+int EphemeralHttpPort(const NodeContainer& node);
+
 }  // namespace drover::jobs
 
 #endif  // DROVER_CONTROLLER_JOBS_NODE_ENDPOINTS_H_

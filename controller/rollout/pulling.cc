@@ -38,8 +38,7 @@ bool IsPull(const Outstanding& o) {
 }
 
 void SayWhatIsUsed(Engine& e, int i, const std::string& why) {
-  e.Say("member.image_there", e.planned(i).name + ": the image that its host has is used: " + why,
-        i);
+  e.Say("member.image_there", e.planned(i).name + ": using the local image: " + why, i);
 }
 
 // Members may be down by now: no registry keeps them there.

@@ -210,6 +210,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   } else if (plan.undo->tier == 3) {
     results.push_back(Result("B5", "a new cluster forms", NewClusterForms(plan, world)));
   }
+  results.push_back(CheckRecreated(plan, world));
   return results;
 }
 

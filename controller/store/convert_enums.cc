@@ -34,6 +34,8 @@ v1::Verdict ToProto(rollout::Verdict verdict) {
       return v1::VERDICT_BLOCK;
     case rollout::Verdict::kWaived:
       return v1::VERDICT_WAIVED;
+    case rollout::Verdict::kNotChecked:
+      return v1::VERDICT_NOT_CHECKED;
   }
   return v1::VERDICT_UNSPECIFIED;
 }

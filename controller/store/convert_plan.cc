@@ -358,6 +358,7 @@ void ToProto(const rollout::CheckResult& check, v1::CheckResult* out) {
   out->set_remedy(check.remedy);
   out->set_waived_by(check.waived_by);
   out->set_waived_reason(check.waived_reason);
+  out->set_not_checked(check.not_checked);
 }
 
 rollout::CheckResult FromProto(const v1::CheckResult& stored, DecodeErrors* errors) {
@@ -369,6 +370,7 @@ rollout::CheckResult FromProto(const v1::CheckResult& stored, DecodeErrors* erro
   check.remedy = stored.remedy();
   check.waived_by = stored.waived_by();
   check.waived_reason = stored.waived_reason();
+  check.not_checked = stored.not_checked();
   return check;
 }
 

@@ -54,7 +54,8 @@ TEST_F(SameAgainTest, OtherDataOrAnotherImageIsRefusedBeforeAnythingStops) {
   const Outcome data = Drover({"restart", name(), "--yes"});
 
   EXPECT_EQ(data.exit_code, kRefused) << data.out << data.err;
-  EXPECT_THAT(data.Text(), AllOf(HasSubstr("P31"), HasSubstr("_data now"), HasSubstr("elsewhere")));
+  EXPECT_THAT(data.Text(), AllOf(HasSubstr("P31"), HasSubstr("_data; after the restart"),
+                                 HasSubstr("elsewhere")));
   WriteText(File("h1"), good);
 
   const std::string image = "registry.lab:5000/opensearch:";

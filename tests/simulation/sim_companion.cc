@@ -125,6 +125,7 @@ rollout::ContainerView SimCompanion::Container() const {
 
 rollout::ProjectView SimCompanion::Project() const {
   rollout::ServiceView service;
+  service.comparison.emplace();
   service.name = kCompanionService;
   service.image = file_image_;
   service.container = Container();

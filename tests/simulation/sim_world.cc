@@ -1,4 +1,5 @@
 // What a simulated controller sees of hosts and cluster.
+#include "common/base/capabilities.h"
 #include "controller/rollout/planning/version.h"
 #include "tests/simulation/sim_reach.h"
 
@@ -50,6 +51,7 @@ rollout::World SimReach::Observe(bool with_hosts) {
       view.name = host->name();
       view.known = true;
       view.connected = AllConnected(host->name());
+      view.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison};
       view.compose_versions = {"docker compose 2.26.1"};
       world.hosts.push_back(std::move(view));
     }

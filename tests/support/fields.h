@@ -30,7 +30,8 @@ namespace drover::testing {
     return std::tie(__VA_ARGS__);          \
   }
 
-DROVER_FIELDS(CheckResult, id, title, verdict, evidence, remedy, waived_by, waived_reason)
+DROVER_FIELDS(CheckResult, id, title, verdict, evidence, remedy, waived_by, waived_reason,
+              not_checked)
 DROVER_FIELDS(Waiver, check, reason, by)
 DROVER_FIELDS(MemberSpec, host, project, service, node)
 DROVER_FIELDS(CompanionSpec, host, project, service, image)

@@ -22,7 +22,7 @@ const item = (check) =>
 export function checkList(checks) {
   const passed = withVerdict(checks, 'VERDICT_PASS');
   /** @type {Api.Verdict[]} */
-  const first = ['VERDICT_BLOCK', 'VERDICT_WAIVED', 'VERDICT_WARN'];
+  const first = ['VERDICT_BLOCK', 'VERDICT_WAIVED', 'VERDICT_WARN', 'VERDICT_NOT_CHECKED'];
   const open = first.flatMap((verdict) => withVerdict(checks, verdict));
   return [
     open.length > 0 && h('ul.checks', open.map(item)),

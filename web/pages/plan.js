@@ -111,6 +111,7 @@ export function planScreen(id) {
       const kind = word('RolloutKind', made.kind).toLowerCase();
       const blocking = withVerdict(made.checks, 'VERDICT_BLOCK');
       const warnings = withVerdict(made.checks, 'VERDICT_WARN');
+      const unknown = withVerdict(made.checks, 'VERDICT_NOT_CHECKED');
       const hosts = new Set(made.members.map(({ member }) => member?.host)).size;
       const can = made.startable && !blocking.length;
       return [
@@ -120,7 +121,7 @@ export function planScreen(id) {
           h(
             'p.state',
             can
-              ? badge(warnings.length ? 'WARN' : 'PASS', 'can be started')
+              ? badge(warnings.length + unknown.length ? 'WARN' : 'PASS', 'can be started')
               : badge('BLOCK', 'can’t be started'),
           ),
           h(

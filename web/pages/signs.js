@@ -28,7 +28,7 @@ look('cross', '✖', 'bad', 'FAILED,PARTIAL,BLOCK,BLOCKED,UNREACHABLE,lost,revok
 look('stop', '■', 'bad', 'ABORTED');
 look('back', '↩', 'warn', 'ROLLED BACK');
 look('pause', '‖', 'warn', 'PAUSED,STOPPED,ASKING');
-look('mark', '!', 'warn', 'WARN,WAIVED,BUSY,LEFT,cordoned,yellow');
+look('mark', '!', 'warn', 'WARN,WAIVED,NOT CHECKED,BUSY,LEFT,cordoned,yellow');
 look('dot', '·', 'dim', 'PLANNED,PENDING,WAITING');
 
 /** A word that is not above is at work. @param {string} word @returns {Sign} */

@@ -16,6 +16,8 @@ pb::Verdict ToProto(rollout::Verdict verdict) {
       return pb::VERDICT_BLOCK;
     case rollout::Verdict::kWaived:
       return pb::VERDICT_WAIVED;
+    case rollout::Verdict::kNotChecked:
+      return pb::VERDICT_NOT_CHECKED;
   }
   return pb::VERDICT_UNSPECIFIED;
 }
@@ -75,6 +77,7 @@ void ToProto(const rollout::CheckResult& check, pb::CheckResult* out) {
   out->set_remedy(check.remedy);
   out->set_waived_by(check.waived_by);
   out->set_waived_reason(check.waived_reason);
+  out->set_not_checked(check.not_checked || check.verdict == rollout::Verdict::kNotChecked);
 }
 
 void ToProto(const rollout::Wait& wait, pb::Wait* out) {

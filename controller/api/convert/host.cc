@@ -33,6 +33,7 @@ void ToProto(const fleet::HostStatus& status, pb::Host* out, bool brief) {
   if (host.connected_since) ToProto(*host.connected_since, out->mutable_connected_since());
   out->set_cordoned(host.cordoned);
   out->set_agent_version(host.agent_version);
+  for (const std::string& name : host.capabilities) out->add_capabilities(name);
   out->set_engine_version(host.engine_version);
   for (const auto& version : host.compose_versions) out->add_compose_versions(version);
   out->set_engine_error(host.engine_error);

@@ -232,7 +232,7 @@ Exit Discover(Session& session, const ClusterArgs& args) {
   }
   v1::DiscoverClustersResponse response;
   const grpc::Status status =
-      AllClusters(session.connection(), session.Patience(kObserveTimeout), response);
+      AllClusters(session.connection(), session.Patience(kObserveTimeout), response, args.name);
   if (!status.ok()) return session.Fail(status);
   const auto chosen = Choose(response, args.name);
   if (chosen.empty()) {

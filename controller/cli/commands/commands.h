@@ -65,6 +65,7 @@ struct RollBackArgs {
   bool yes = false;
   bool detach = false;
   bool plan_only = false;
+  WaiveArgs waive = {};
 };
 Exit RollBack(Session& session, const RollBackArgs& args);
 // plan, apply, upgrade, restart.

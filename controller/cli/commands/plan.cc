@@ -222,6 +222,8 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   v1::RollBackRolloutRequest request;
   request.set_id(args.id);
   request.set_tier(args.tier);
+  for (const std::string& check : args.waive.checks) request.add_waive(check);
+  request.set_waive_reason(args.waive.reason);
   v1::RollBackRolloutResponse response;
   const grpc::Status status =
       session.Call(session.connection().rollouts(), &Rollouts::RollBackRollout, request, response,

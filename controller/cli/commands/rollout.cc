@@ -226,6 +226,7 @@ void AddRollouts(CLI::App& app, Command& selected) {
          "1 rebuild members from their replicas, 2 put cold copies back, 3 a fresh cluster "
          "from the snapshot; default: the best that is open")
       ->type_name("N");
+  AddWaive(sub, back->waive);
   sub->add_flag("--plan", back->plan_only, "Only say what it would do; start it with drover apply");
   sub->add_flag("-y,--yes", back->yes, "Do not ask");
   sub->add_flag("--detach", back->detach, "Start it and do not watch");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include <set>
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -56,6 +57,27 @@ void AppendCheck(Lines& out, const v1::CheckResult& check, const View& view) {
   }
 }
 
+// Checks with the same reason share an entry: an unreachable cluster leaves most of them open.
+void AppendNotChecked(Lines& out, const Checks& checks, const View& view) {
+  std::set<std::string> reasons;
+  for (const v1::CheckResult& check : checks) {
+    if (check.verdict() != v1::VERDICT_NOT_CHECKED) continue;
+    if (!view.verbose && !reasons.insert(check.evidence()).second) continue;
+    std::vector<std::string> ids;
+    for (const v1::CheckResult& other : checks) {
+      if (other.verdict() == check.verdict() && other.evidence() == check.evidence())
+        ids.push_back(other.id());
+    }
+    const bool alone = view.verbose || ids.size() == 1;
+    AppendWrapped(out,
+                  "not checked " + (alone ? check.id() + " " + check.title() : Join(ids, ", ")), 2,
+                  Tone::kWarn, view);
+    AppendWrapped(out, check.evidence(), kTextColumn, Tone::kDim, view);
+    if (check.remedy().empty()) continue;
+    AppendWrapped(out, "remedy: " + check.remedy(), kTextColumn + 2, Tone::kPlain, view);
+  }
+}
+
 }  // namespace
 
 Lines RenderWaived(const Checks& checks, const View& view) {
@@ -92,12 +114,16 @@ Lines RenderChecks(const Checks& checks, const View& view) {
   Line counts("checks   ");
   counts.Add(std::to_string(CountOf(checks, v1::VERDICT_PASS)) + " passed");
   counts.Add(" · ").Add(Count(warnings, "warning"), warnings > 0 ? Tone::kWarn : Tone::kPlain);
+  if (const size_t open = CountOf(checks, v1::VERDICT_NOT_CHECKED); open > 0) {
+    counts.Add(" · ").Add(std::to_string(open) + " not checked", Tone::kWarn);
+  }
   if (waived > 0) counts.Add(" · ").Add(std::to_string(waived) + " waived", Tone::kWarn);
   counts.Add(" · ").Add(std::to_string(blocking) + " blocking",
                         blocking > 0 ? Tone::kBad : Tone::kPlain);
   Lines out{counts};
   for (const v1::Verdict verdict :
        {v1::VERDICT_BLOCK, v1::VERDICT_WAIVED, v1::VERDICT_WARN, v1::VERDICT_PASS}) {
+    if (verdict == v1::VERDICT_PASS) AppendNotChecked(out, checks, view);
     if (verdict == v1::VERDICT_PASS && !view.verbose) continue;
     for (const v1::CheckResult& check : checks) {
       if (check.verdict() == verdict) AppendCheck(out, check, view);

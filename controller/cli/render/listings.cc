@@ -87,6 +87,12 @@ Lines RenderHost(const v1::Host& host, const View& view) {
   AppendField(out, "last seen", host.connected() ? "now" : Ago(host.last_seen(), view.now));
   if (host.connected()) AppendField(out, "connected", Ago(host.connected_since(), view.now));
   AppendField(out, "agent", host.agent_version());
+  if (!host.capabilities().empty()) {
+    AppendField(
+        out, "supports",
+        Join(std::vector<std::string>(host.capabilities().begin(), host.capabilities().end()),
+             ", "));
+  }
   AppendField(out, "engine", host.engine_version());
   if (!host.engine_error().empty()) {
     out.push_back(Line("engine      ", Tone::kDim).Add(Sanitize(host.engine_error()), Tone::kBad));

@@ -83,7 +83,11 @@ std::string Why(const v1::ClusterOutlook& cluster) {
   std::vector<std::string> ids = Ids(cluster, v1::VERDICT_BLOCK);
   if (ids.empty()) {
     ids = Ids(cluster, v1::VERDICT_WARN);
-    return ids.empty() ? "" : "warnings: " + Join(ids, ", ");
+    std::vector<std::string> parts;
+    if (!ids.empty()) parts.push_back("warnings: " + Join(ids, ", "));
+    ids = Ids(cluster, v1::VERDICT_NOT_CHECKED);
+    if (!ids.empty()) parts.push_back("not checked: " + Join(ids, ", "));
+    return Join(parts, "; ");
   }
   const auto first = std::find_if(
       cluster.checks().begin(), cluster.checks().end(),

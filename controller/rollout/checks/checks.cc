@@ -11,6 +11,33 @@ namespace drover::rollout {
 namespace {
 
 constexpr size_t kMostRemedies = 3;
+constexpr char kUnreachable[] = "the cluster is unreachable";
+
+// Empty if everything was observed.
+std::string MissingSource(const Sources& sources, const CheckInput& in, const Match& match) {
+  if (sources.containers && (match.service == nullptr || !match.service->error.empty())) {
+    return "the agent did not describe " + Place(*match.spec) + " (see P23)";
+  }
+  if (sources.nodes && match.node == nullptr)
+    return "no running node matches " + Place(*match.spec);
+  if (sources.settings && match.node != nullptr &&
+      !in.world.inspection.starts.contains(match.node->id)) {
+    return match.Name() + " did not report its settings (GET _nodes/settings)";
+  }
+  return "";
+}
+
+Finding WithEvidence(const Check& check, const CheckInput& in) {
+  Finding finding = check.run(in);
+  if (finding.verdict != Verdict::kPass) return finding;
+  if (check.relies_on.nodes && !in.world.cluster_error.empty()) return NotChecked(kUnreachable, "");
+  std::vector<std::string> missing;
+  for (const Match& match : in.matches) {
+    std::string reason = MissingSource(check.relies_on, in, match);
+    if (!reason.empty()) missing.push_back(std::move(reason));
+  }
+  return missing.empty() ? finding : NotChecked(Join(missing), "");
+}
 
 std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec& named,
                                   const World& seen, bool only_of_image) {
@@ -26,15 +53,22 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
     if (only_of_image && !check.of_image) continue;
     if (spec.service && !check.of_services) continue;
     if (check.needs_target && request.to_version.empty()) continue;
-    if (check.needs_cluster && !world.cluster_error.empty()) continue;
-    Finding finding = check.run(input);
+    const bool unreachable = check.needs_cluster && !world.cluster_error.empty();
+    Finding finding = unreachable ? NotChecked(kUnreachable, "") : WithEvidence(check, input);
     if (adopts) finding = Soften(input, check.id, std::move(finding));
     if (world.other_works && !finding.remedy.empty() && std::string_view(check.id) != "P29") {
       // Whoever put back what it has changed would work against it.
       finding.remedy = "change nothing now; look again once rollout " + world.other_rollout +
                        " has ended: this may be its work";
     }
-    const CheckResult result = Judge(check, finding, request);
+    // One cause blocks once: P1 for the cluster and P23 for a host, and neither can be waived.
+    Check judged = check;
+    if (unreachable ||
+        std::ranges::any_of(matches, [](const Match& m) { return m.service == nullptr; })) {
+      judged.protects_data = false;
+    }
+    const CheckResult result =
+        Judge(finding.verdict == Verdict::kNotChecked ? judged : check, finding, request);
     results.push_back(check.of_time ? AsPlanned(result) : result);
   }
   return results;
@@ -76,6 +110,12 @@ Finding BlockOf(const std::vector<Problem>& problems) {
 Finding WarnOf(const std::vector<Problem>& problems) {
   Finding finding = BlockOf(problems);
   finding.verdict = Verdict::kWarn;
+  return finding;
+}
+
+Finding NotCheckedOf(const std::vector<Problem>& problems) {
+  Finding finding = BlockOf(problems);
+  finding.verdict = Verdict::kNotChecked;
   return finding;
 }
 

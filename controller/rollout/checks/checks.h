@@ -21,11 +21,19 @@ struct CheckInput {
   Millis expected{};  // that the rollout takes, once that is known
 };
 
+// Made by Pass, Warn, Block or NotChecked.
 struct Finding {
-  Verdict verdict = Verdict::kPass;
+  Verdict verdict = Verdict::kNotChecked;
   std::string evidence, remedy;
   // Of a kBlock that no waiver lifts although the check can be waived: why not.
   std::string final_because;
+};
+
+// What a check's pass relies on, for every node. If it is missing, the result is "not checked".
+struct Sources {
+  bool containers = false;  // the agent described the node's service
+  bool nodes = false;       // the service was matched to a node of the cluster
+  bool settings = false;    // the node reported the settings it was started with
 };
 
 // One file of this folder defines one check: pNUMBER_NAME.cc with a function PNUMBER() that returns
@@ -36,7 +44,7 @@ struct Check {
   const char* asks = "";  // the calls and facts it looks at
   // Why no operator can waive it; empty where one can.
   const char* not_waivable = "";
-  // Needs an answer of the cluster; without one the check is not run, P1 says why.
+  // Needs an answer of the cluster; without one it is listed as not checked.
   bool needs_cluster = true;
   // Needs a target version; skipped by `cluster check` without --to.
   bool needs_target = false;
@@ -46,13 +54,23 @@ struct Check {
   bool of_services = false;
   // Holds at some times only: a plan warns of what would block its start (planning/windows.h).
   bool of_time = false;
+  // "Not checked" blocks. An admin can waive that, even if the check is otherwise not waivable.
+  bool protects_data = false;
+  Sources relies_on = {};
   Finding (*run)(const CheckInput&) = nullptr;
 };
 
 // In the order of their numbers.
 const std::vector<Check>& AllChecks();
 
-inline Finding Pass(std::string evidence) { return {Verdict::kPass, std::move(evidence), "", ""}; }
+inline Finding NotChecked(std::string reason, std::string remedy) {
+  return {Verdict::kNotChecked, std::move(reason), std::move(remedy), ""};
+}
+// `evidence` is what was observed. There is no pass without it.
+inline Finding Pass(std::string evidence) {
+  if (evidence.empty()) return NotChecked("nothing was observed", "");
+  return {Verdict::kPass, std::move(evidence), "", ""};
+}
 inline Finding Warn(std::string evidence, std::string remedy) {
   return {Verdict::kWarn, std::move(evidence), std::move(remedy), ""};
 }
@@ -68,6 +86,7 @@ struct Problem {
 // Blocks with all of them, each with its remedy.
 Finding BlockOf(const std::vector<Problem>& problems);
 Finding WarnOf(const std::vector<Problem>& problems);
+Finding NotCheckedOf(const std::vector<Problem>& problems);
 
 // "a, b and 3 more": at most `limit` names.
 std::string Join(const std::vector<std::string>& names, size_t limit = 5);
@@ -80,6 +99,9 @@ std::string NextSetting(const CheckInput& in, const Match& match, const std::str
 
 // The lowest version among the nodes; nothing where none can be read.
 std::optional<Version> LowestVersion(const ClusterObservation& cluster);
+
+// P31 for the containers that a rollback recreates.
+CheckResult CheckRecreated(const Plan& plan, const World& world);
 
 // waivers.cc: what the operator's waivers make of a finding.
 CheckResult Judge(const Check& check, const Finding& finding, const PlanRequest& request);

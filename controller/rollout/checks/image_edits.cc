@@ -29,14 +29,22 @@ std::string PinnedRemedy(const CheckInput& in, const Match& match, const std::st
          image + " names";
 }
 
-Problem StrangerProblem(const CheckInput& in, const ServicePlace& place, const Sharers& sharers) {
-  const auto& [name, image] = *sharers.strangers.begin();
-  const ServicePlace other{place.host, place.project, name};
-  const ServiceView* service = in.world.Service(place.host, place.project, name);
-  return {"the tag of " + place.Text() + " is also that of " + other.Text() + ", which would get " +
-              image,
-          "give it a tag of its own: let the Compose file name " + service->container->image +
-              " in full for " + name};
+Problem StrangerProblem(const CheckInput& in, const ServicePlace& place, const ImageEdit& edit,
+                        const Sharers& sharers) {
+  std::vector<std::string> others, lines;
+  for (const auto& [name, image] : sharers.strangers) {
+    const ServiceView* service = in.world.Service(place.host, place.project, name);
+    const std::string now = service == nullptr   ? "the present image"
+                            : service->container ? service->container->image
+                                                 : service->image;
+    others.push_back(ServicePlace{place.host, place.project, name}.Text() + ", which would get " +
+                     image);
+    lines.push_back(now + " in full for " + name);
+  }
+  return {"the tag of " + place.Text() + " is also that of " + Join(others, 20) +
+              "; it is set in " + EditedLine(edit),
+          "give it a tag of its own: let the Compose file name " + Join(lines, 20) +
+              ", or write the image of " + place.service + " in full"};
 }
 
 }  // namespace
@@ -61,7 +69,7 @@ Problem EditProblem(const CheckInput& in, const ServicePlace& place, const std::
   if (edit == nullptr) return {};
   if (!edit->error.empty()) return {place.Text() + ": " + edit->error, kAsTold};
   const Sharers sharers = SharersOf(in.spec, in.request, in.world, place, wanted);
-  return sharers.strangers.empty() ? Problem() : StrangerProblem(in, place, sharers);
+  return sharers.strangers.empty() ? Problem() : StrangerProblem(in, place, *edit, sharers);
 }
 
 // Agents of before say here as well what keeps a file from being edited.

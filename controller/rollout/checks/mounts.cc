@@ -28,6 +28,16 @@ std::vector<std::string> DataPaths(const NodeView& node) {
   return node.data_paths;
 }
 
+std::vector<std::string> DataPaths(const ServiceView& service, const NodeView* node) {
+  if (node != nullptr) return DataPaths(*node);
+  const auto named = service.environment.find("path.data");
+  if (named != service.environment.end() && named->second.starts_with('/')) {
+    return {named->second.substr(0, named->second.find(','))};
+  }
+  return {service.image.find("wazuh-indexer") == std::string::npos ? kDefaultDataPath
+                                                                   : "/var/lib/wazuh-indexer"};
+}
+
 std::string SeveralFolders(const std::string& name, const std::vector<std::string>& paths) {
   if (paths.size() < 2) return "";
   std::string list;

@@ -19,6 +19,8 @@ const MountView* MountOf(const ContainerView& container, const std::string& path
 
 // The node's data paths; the image's own where the node names none.
 std::vector<std::string> DataPaths(const NodeView& node);
+// The same if `node` is not null; else path.data of the service's environment, or the image's own.
+std::vector<std::string> DataPaths(const ServiceView& service, const NodeView* node);
 
 // "os-1 keeps its data in 2 folders (/d1, /d2)"; empty where it is one.
 std::string SeveralFolders(const std::string& name, const std::vector<std::string>& paths);

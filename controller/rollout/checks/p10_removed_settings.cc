@@ -144,6 +144,7 @@ Check P10() {
               "GET _cluster/settings, the settings of all indexes and templates, GET "
               "_nodes/settings, the environment in Compose",
           .needs_target = true,
+          .relies_on = {.containers = true, .nodes = true, .settings = true},
           .run = &RunP10};
 }
 

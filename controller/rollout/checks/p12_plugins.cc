@@ -59,8 +59,9 @@ Finding RunP12(const CheckInput& in) {
                  "exact version) and name it with --image");
   }
   if (!seen.unknown.empty()) {
-    return Warn(Join(seen.unknown) + "; looked at again after the prefetch, before anything stops",
-                "nothing to do now");
+    return NotChecked(
+        Join(seen.unknown) + "; looked at again after the prefetch, before anything stops",
+        "nothing to do now");
   }
   return Pass("every plugin that a node runs is in " + PluginFolder() + " of the new image");
 }
@@ -75,6 +76,7 @@ Check P12() {
               "once it is there",
           .needs_target = true,
           .of_image = true,
+          .relies_on = {.containers = true, .nodes = true},
           .run = &RunP12};
 }
 

@@ -57,7 +57,7 @@ Finding RunP13(const CheckInput& in) {
   }
   const Finding finding = Judged(*from, *to);
   if (secured || finding.verdict == Verdict::kPass) return finding;
-  return Warn(
+  return NotChecked(
       "whether the nodes run the security plugin is not known; with it: " + finding.evidence,
       finding.remedy);
 }

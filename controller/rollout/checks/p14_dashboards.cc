@@ -72,6 +72,7 @@ Check P14() {
           .title = "Dashboards fits the target",
           .asks = "companions of the cluster file, the images of the services beside the members",
           .needs_target = true,
+          .relies_on = {.containers = true},
           .run = &RunP14};
 }
 

@@ -1,23 +1,50 @@
 #include <string>
 #include <vector>
 
+#include "common/base/capabilities.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 
 namespace drover::rollout {
 namespace {
 
-std::string DataPathProblem(const Match& match) {
-  if (match.node == nullptr || match.service == nullptr || !match.service->container) return "";
-  for (const std::string& path : DataPaths(*match.node)) {
-    const MountView* mount = MountOf(*match.service->container, path);
+struct DataMounts {
+  std::vector<Problem> lost, anonymous;
+};
+
+void LookAtDataPaths(const Match& match, DataMounts* seen) {
+  if (match.service == nullptr || !match.service->container) return;
+  const ContainerView& container = *match.service->container;
+  for (const std::string& path : DataPaths(*match.service, match.node)) {
+    const MountView* mount = MountOf(container, path);
+    const std::string what = match.Name() + ": " + path +
+                             (match.node == nullptr ? " (assumed to be its data path)" : "");
     if (mount == nullptr) {
-      return match.Name() + ": " + path + " is in the container's own layer";
+      const std::string copy = match.project->working_dir + "/" + match.service->name + "-data";
+      seen->lost.push_back(
+          {what + " is in the container's own layer: recreating the container deletes its data",
+           "before any docker compose up on " + match.spec->host + ": docker stop " +
+               container.name + " && docker cp -a " + container.name + ":" + path + " " + copy +
+               ", give the copy to the container's user (chown -R 1000), and add \"" + copy + ":" +
+               path + "\" under volumes"});
+    } else if (mount->type == "tmpfs") {
+      seen->lost.push_back(
+          {what + " is in memory (tmpfs)",
+           "stopping the container deletes its data: take a snapshot, mount a named volume at " +
+               path + ", then restore the snapshot"});
+    } else if (mount->anonymous) {
+      // Only an agent with the guard verifies that the new container gets the same volume.
+      const bool guarded = match.host->capabilities.contains(capability::kGuardedRecreate);
+      (guarded ? seen->anonymous : seen->lost)
+          .push_back(
+              {what + " is on an anonymous volume: " +
+                   (guarded ? "the new container starts only with the same volume, but docker "
+                              "compose down would detach it"
+                            : "this agent is too old to verify that the new container gets it"),
+               "declare the volume in the Compose file (volumes: {data: {external: true, name: " +
+                   mount->name + "}}) and mount data:" + mount->destination});
     }
-    if (mount->anonymous) return match.Name() + ": " + path + " is on an anonymous volume";
-    if (mount->type == "tmpfs") return match.Name() + ": " + path + " is in memory (tmpfs)";
   }
-  return "";
 }
 
 // Of members with several data paths: agents copy, restore and set aside one folder of a service.
@@ -49,17 +76,17 @@ Finding OfSeveralFolders(const CheckInput& in) {
 }
 
 Finding RunP15(const CheckInput& in) {
-  std::vector<std::string> problems;
+  DataMounts seen;
   for (const Match& match : in.matches) {
-    if (std::string problem = DataPathProblem(match); !problem.empty()) {
-      problems.push_back(std::move(problem));
-    }
+    // A node that the adopted upgrade stopped was checked by that upgrade.
+    if (match.node != nullptr || !in.request.adopt) LookAtDataPaths(match, &seen);
   }
-  if (problems.empty()) return OfSeveralFolders(in);
-  return Block(
-      Join(problems),
-      "a new container would start empty: copy the data into a named volume while the node "
-      "is down, and mount that at the path before a new container is made");
+  if (!seen.lost.empty()) return BlockOf(seen.lost);
+  Finding several = OfSeveralFolders(in);
+  if (seen.anonymous.empty() || several.verdict == Verdict::kBlock) return several;
+  if (several.verdict == Verdict::kWarn)
+    seen.anonymous.push_back({several.evidence, several.remedy});
+  return WarnOf(seen.anonymous);
 }
 
 }  // namespace
@@ -71,6 +98,8 @@ Check P15() {
           .not_waivable =
               "a new container would start empty, and its shards would be gone; or "
               "the cold copy would lack shards",
+          .needs_cluster = false,
+          .relies_on = {.containers = true, .nodes = true},
           .run = &RunP15};
 }
 

@@ -13,6 +13,7 @@ namespace {
 
 constexpr double kDefaultPercent = 85.0;
 constexpr double kAll = 100.0;
+constexpr char kAskForDisks[] = "check that these nodes answer GET _nodes/stats/fs";
 
 // What a disk may use, or has to have free.
 struct Watermark {
@@ -78,7 +79,7 @@ Finding RunP19(const CheckInput& in) {
   const std::string& text = in.world.cluster.low_disk_watermark;
   const Watermark watermark = ParseWatermark(text);
   const bool by_bytes = watermark.free_bytes > 0;
-  std::vector<std::string> full;
+  std::vector<std::string> full, unknown;
   const NodeView* fullest = nullptr;
   const auto shown = [&](const NodeView& node) {
     return by_bytes ? Gigabytes(static_cast<double>(node.disk_free_bytes))
@@ -89,6 +90,7 @@ Finding RunP19(const CheckInput& in) {
                     : *a.disk_used_percent > *b.disk_used_percent;
   };
   for (const NodeView& node : in.world.cluster.nodes) {
+    if (node.HoldsData() && !node.disk_used_percent) unknown.push_back(node.name);
     if (!node.HoldsData() || !node.disk_used_percent) continue;
     if (fullest == nullptr || is_fuller(node, *fullest)) fullest = &node;
     if (*node.disk_used_percent >= watermark.used_percent ||
@@ -105,6 +107,7 @@ Finding RunP19(const CheckInput& in) {
     return Block("disk use at or above the low watermark (" + limit + "): " + Join(full),
                  "free space first: replicas cannot return to a node above the watermark");
   }
+  if (!unknown.empty()) return NotChecked("no disk usage from " + Join(unknown), kAskForDisks);
   return Pass(seen + ", low watermark " + limit);
 }
 

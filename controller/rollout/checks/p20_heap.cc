@@ -31,8 +31,8 @@ Finding RunP20(const CheckInput& in) {
                 "look at the heap over some minutes; upgrade at a quiet time, or add memory");
   }
   if (!unknown.empty()) {
-    return Warn("heap and breakers of " + Join(unknown) + " are not known (GET _nodes/stats)",
-                "check that these nodes answer");
+    return NotChecked("heap and breakers of " + Join(unknown) + " are not known (GET _nodes/stats)",
+                      "check that these nodes answer");
   }
   return Pass("every node uses less than 75% of its heap, no breaker has tripped");
 }

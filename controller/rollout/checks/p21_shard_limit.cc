@@ -78,8 +78,8 @@ bool IsFull(const Pool& remote) {
 
 Finding RunP21(const CheckInput& in) {
   if (!in.world.cluster.max_shards_per_node) {
-    return Warn("cluster.max_shards_per_node is not known (GET _cluster/settings)",
-                "check that the user may read the cluster's settings with their defaults");
+    return NotChecked("cluster.max_shards_per_node is not known (GET _cluster/settings)",
+                      "check that the user may read the cluster's settings with their defaults");
   }
   const Pools pools = PoolsOf(in.world.cluster);
   Finding local = JudgeLocal(pools.local);

@@ -27,6 +27,13 @@ Finding RunP22(const CheckInput& in) {
     return Warn(std::to_string(leaders) + " indexes are followed by another cluster",
                 "upgrade the clusters that follow first, this one after them");
   }
+  const bool may_lead = std::ranges::any_of(in.world.cluster.nodes, [](const NodeView& node) {
+    return !node.plugins || node.plugins->contains("opensearch-cross-cluster-replication");
+  });
+  if (may_lead && !in.world.cluster.replicated_indices) {
+    return NotChecked("no answer to GET _plugins/_replication/leader_stats",
+                      "if other clusters follow this one, upgrade them first");
+  }
   if (followers > 0) {
     return Pass("the cluster follows others (" + std::to_string(followers) +
                 " indexes): it is upgraded before them");

@@ -1,6 +1,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/capabilities.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -65,6 +66,12 @@ Finding RunP23(const CheckInput& in) {
     if (upgrades) add(CompanionProblem(in, companion));
   }
   if (!problems.empty()) return BlockOf(problems);
+  for (const Match& match : in.matches) {
+    if (!upgrades || match.host->capabilities.contains(capability::kGuardedRecreate)) continue;
+    return NotChecked(
+        "the agent on " + match.host->name + " is too old to say what the image edit would change",
+        "upgrade drover-agent on " + match.host->name);
+  }
   return Pass(std::to_string(in.matches.size()) +
               " members: agent connected, Compose file and container agree" + FloatingTags(in));
 }

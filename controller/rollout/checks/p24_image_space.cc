@@ -52,6 +52,8 @@ std::map<std::string, Need> NeedsOfHosts(const CheckInput& in) {
       need.image = std::max(need.image, kTimes * match.service->container->image_bytes);
       need.unknown |= match.service->container->image_bytes == 0;
     }
+    need.unknown |=
+        match.node == nullptr && !in.spec.service && (copies || !in.world.cluster_error.empty());
     if (copies && match.node != nullptr && (of_all || match.node->ManagerEligible())) {
       const auto& stored = in.world.inspection.stored_bytes;
       const auto found = stored.find(match.node->id);
@@ -99,7 +101,7 @@ Finding RunP24(const CheckInput& in) {
                                  " lists old cold copies), or give it a larger disk");
   }
   if (!unknown.empty()) {
-    return Warn(
+    return NotChecked(
         "free space, size of the image or of the data on " + Join(unknown) + " is not known",
         "upgrade the agent there, or look with df and docker system df");
   }
@@ -120,6 +122,7 @@ Check P24() {
           .needs_cluster = false,
           .needs_target = true,
           .of_services = true,
+          .relies_on = {.containers = true},
           .run = &RunP24};
 }
 

@@ -79,9 +79,9 @@ Finding RunP25(const CheckInput& in) {
     return finding;
   }
   if (!seen.unknown.empty()) {
-    return Warn("not known: " + Join(seen.unknown),
-                "upgrade the agents; compare by hand: "
-                "vm.max_map_count 262144, open files 65535");
+    return NotChecked("not known: " + Join(seen.unknown),
+                      "upgrade the agents; compare by hand: "
+                      "vm.max_map_count 262144, open files 65535");
   }
   return Pass("vm.max_map_count is at least 262144, open files at least 65535");
 }
@@ -94,6 +94,7 @@ Check P25() {
           .asks =
               "the agent of each host: vm.max_map_count; GET _nodes/stats/process: "
               "max_file_descriptors; discovery.type and the addresses that each node is bound to",
+          .relies_on = {.containers = true, .nodes = true},
           .run = &RunP25};
 }
 

@@ -12,7 +12,7 @@ constexpr Millis kDay{24LL * 60 * 60 * 1000};
 constexpr Millis kSoon = 30 * kDay;
 
 struct SeenTimes {
-  std::vector<std::string> ended, soon;
+  std::vector<std::string> ended, soon, unknown;
 };
 
 // Not after a rollout could still run: a node cannot join with a certificate that has ended.
@@ -37,7 +37,7 @@ Finding RunP26(const CheckInput& in) {
     AddCertificate("the certificate of " + endpoint.url, endpoint.certificate_ends, in.world.at,
                    &seen);
     if (!endpoint.certificate_ends) {
-      seen.soon.push_back("when the certificate of " + endpoint.url + " ends is not known");
+      seen.unknown.push_back("when the certificate of " + endpoint.url + " ends is not known");
     }
   }
   const auto& certificates = in.world.inspection.certificates;
@@ -64,6 +64,8 @@ Finding RunP26(const CheckInput& in) {
   if (!seen.soon.empty()) {
     return Warn(Join(seen.soon), "set the clock by NTP; replace certificates that end soon");
   }
+  if (!seen.unknown.empty())
+    return NotChecked(Join(seen.unknown), "check it with openssl s_client");
   if (certificates) return Pass("clocks agree, all certificates of the nodes are good for 30 days");
   return Pass(secured ? "clocks agree, certificates of the endpoints are good for 30 days; those "
                         "between the nodes (transport) show with the admin certificate only"
@@ -79,6 +81,7 @@ Check P26() {
               "the clock of each host, the certificates that the endpoints show, the client "
               "certificate; with an admin certificate GET _plugins/_security/api/certificates",
           .needs_cluster = false,
+          .relies_on = {.containers = true, .nodes = true},
           .run = &RunP26};
 }
 

@@ -62,8 +62,8 @@ Finding RunP27(const CheckInput& in) {
                 "killed all the same is recorded as unclean");
   }
   if (!unknown.empty()) {
-    return Warn("what runs in the container of " + Join(unknown) + " is not known",
-                "upgrade the agent there; an image up to 2.14 is stopped by force");
+    return NotChecked("what runs in the container of " + Join(unknown) + " is not known",
+                      "upgrade the agent there; an image up to 2.14 is stopped by force");
   }
   return Pass("SIGTERM reaches the server in every container");
 }
@@ -74,6 +74,7 @@ Check P27() {
   return {.id = "P27",
           .title = "the old image stops when it is asked to",
           .asks = "the process list of each container (GET /containers/ID/top)",
+          .relies_on = {.containers = true, .nodes = true},
           .run = &RunP27};
 }
 

@@ -94,6 +94,7 @@ Check P28() {
               "the cluster spreads copies over",
           .needs_cluster = false,
           .of_services = true,
+          .relies_on = {.containers = true},
           .run = &RunP28};
 }
 

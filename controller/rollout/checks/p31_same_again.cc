@@ -4,65 +4,13 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/checks/recreate.h"
 
 namespace drover::rollout {
 namespace {
 
-std::string Side(const std::string& text) { return text.empty() ? "nothing" : text; }
-
 std::vector<std::string> PathsOf(const Match& match) {
   return match.node == nullptr ? std::vector<std::string>() : DataPaths(*match.node);
-}
-
-// Whether another mount at `destination` changes where one of the node's data folders is.
-bool HoldsData(const Match& match, const std::string& destination) {
-  if (match.node == nullptr) return true;
-  const std::vector<std::string> paths = PathsOf(match);
-  return std::any_of(paths.begin(), paths.end(),
-                     [&](const std::string& path) { return Covers(destination, path); });
-}
-
-// The tag means another image on its host than when the container was made.
-std::string MovedRemedy(const CheckInput& in, const Match& match, const std::string& image) {
-  const std::string& id = match.service->container->image_id;
-  return "give the tag back to what runs: docker tag " + (id.empty() ? "IMAGE-ID" : id) + " " +
-         image + " on " + match.spec->host + "; or upgrade: drover upgrade " + in.spec.name +
-         " --to VERSION";
-}
-
-// Why the container that would be made now may not take the place of the one that runs; empty:
-// it may.
-Problem Harm(const CheckInput& in, const Match& match, const Difference& difference) {
-  const std::string sides = Side(difference.now) + " now, " + Side(difference.next) + " then";
-  const std::string& name = difference.name;
-  switch (difference.kind) {
-    case DifferenceKind::kMount:
-      if (!HoldsData(match, name)) return {};
-      return {"its data at " + name + " would be elsewhere: " + sides,
-              "let the file mount at " + name + " what is there now (" + Side(difference.now) +
-                  "), written in full and not by a variable of somebody's shell"};
-    case DifferenceKind::kVolumeOptions:
-      return {"the volume " + name + " was made with other options: " + sides,
-              "put the options of " + name +
-                  " in the file back to what the volume was made with (" + Side(difference.now) +
-                  "); leave the volume itself alone, the data is in it"};
-    case DifferenceKind::kImage:
-      // An upgrade names another image anyway.
-      if (in.request.kind != Kind::kRestart) return {};
-      return {
-          "a restart would be an upgrade, as " + name + " is another image on its host: " + sides,
-          MovedRemedy(in, match, match.service->image)};
-    case DifferenceKind::kVariable:
-    case DifferenceKind::kSetting:
-      return {};
-  }
-  return {};
-}
-
-std::string Change(const Difference& difference) {
-  if (difference.now.empty()) return difference.name + " is new";
-  if (difference.next.empty()) return difference.name + " goes";
-  return difference.name + " changes";
 }
 
 // Taking the mount away is right only where the node's data is not on it.
@@ -84,12 +32,10 @@ std::string UncoverRemedy(const Match& match, const std::string& at, bool progra
 
 // A mount over what the new image brings: program or plugins would stay those of the old one.
 Problem HiddenProgram(const CheckInput& in, const Match& match) {
-  if (in.request.kind == Kind::kRestart || in.request.to_version.empty()) return {};
-  static const std::string home = PluginFolder().substr(0, PluginFolder().rfind('/'));
+  if (in.request.kind != Kind::kUpgrade || in.request.to_version.empty()) return {};
   for (const MountView& mount : match.service->container->mounts) {
     const std::string& at = mount.destination;
-    const bool program = Covers(at, home) || at == home + "/bin" || at == home + "/lib" ||
-                         at == home + "/modules" || at == home + "/jdk";
+    const bool program = HidesProgram(at);
     if (!program && at != PluginFolder()) continue;
     return {(mount.type == "volume" ? "the volume " + mount.name : mount.source) + " lies over " +
                 at + ", so that the old " + (program ? "program" : "plugins") +
@@ -106,51 +52,106 @@ Problem SeveralContainers(const Match& match) {
           "give each node a service of its own, with its data folder, in the Compose file"};
 }
 
-struct SeenContainers {
-  std::vector<Problem> harms;
-  std::vector<std::string> changes;
-};
+constexpr char kFinalHarm[] =
+    "the node would come back without its data or its network, or as another version than planned";
+constexpr size_t kMostDifferences = 30;
 
-void LookAtContainer(const CheckInput& in, const Match& match, SeenContainers* seen) {
-  const auto harm = [&](Problem problem) {
-    if (problem.empty()) return false;
-    problem.what = Place(*match.spec) + ": " + problem.what;
-    seen->harms.push_back(std::move(problem));
-    return true;
-  };
-  harm(SeveralContainers(match));
-  harm(HiddenProgram(in, match));
-  std::vector<std::string> changes;
-  for (const Difference& difference : match.service->differences) {
-    const bool replaced = difference.kind == DifferenceKind::kImage;
-    if (!harm(Harm(in, match, difference)) && !replaced) changes.push_back(Change(difference));
+// `data` is empty for a container that is not an OpenSearch node.
+void LookAtContainer(const CheckInput& in, const Match& match, const std::vector<std::string>& data,
+                     RecreateFindings* found) {
+  if (match.service == nullptr)
+    return found->unknown.push_back({match.problem, "fix that and check again"});
+  if (!match.service->container) return;  // there is nothing to lose
+  for (const Problem& problem : {SeveralContainers(match), HiddenProgram(in, match)}) {
+    if (problem.empty() || data.empty()) continue;
+    found->harms.push_back({Place(*match.spec) + ": " + problem.what, problem.remedy});
   }
-  if (!changes.empty()) seen->changes.push_back(match.Name() + ": " + Join(changes, 8));
+  JudgeDifferences(in, match, data, found);
+}
+
+void LookAtService(const CheckInput& in, const MemberSpec& place,
+                   const std::vector<std::string>& data, RecreateFindings* found) {
+  ClusterSpec one;
+  one.members = {place};
+  LookAtContainer(in, MatchMembers(one, in.world).front(), data, found);
+}
+
+// Everything is listed, the worst first: a waiver must not hide the rest.
+Finding Summarize(const RecreateFindings& found) {
+  std::vector<std::string> evidence, remedies;
+  std::string remedy;
+  for (const auto* problems : {&found.harms, &found.losses, &found.unknown, &found.changes}) {
+    for (const Problem& problem : *problems) {
+      evidence.push_back(problem.what);
+      if (evidence.size() > kMostDifferences || std::ranges::count(remedies, problem.remedy) > 0)
+        continue;
+      remedies.push_back(problem.remedy);
+      remedy += (remedy.empty() ? "" : "; ") + problem.remedy;
+    }
+  }
+  const std::string all = Join(evidence, kMostDifferences);
+  if (!found.harms.empty()) return Block(all, remedy, kFinalHarm);
+  if (!found.losses.empty())
+    return Block(all, remedy + "; or accept the loss: --waive P31 --reason TEXT");
+  if (!found.unknown.empty()) return NotChecked(all, remedy);
+  if (!found.changes.empty()) return Warn(all, remedy);
+  return Pass(
+      "a dry run of Compose matches each container's configuration, networks and mounts, and no "
+      "file in a writable layer would be lost");
 }
 
 Finding RunP31(const CheckInput& in) {
-  SeenContainers seen;
+  RecreateFindings found;
+  const std::vector<std::string>& asked = in.request.members;
   for (const Match& match : in.matches) {
-    if (match.service != nullptr && match.service->container) LookAtContainer(in, match, &seen);
+    if (!asked.empty() && std::ranges::count(asked, match.Name()) == 0) continue;
+    const bool is_node = !in.spec.service && match.service != nullptr;
+    LookAtContainer(in, match,
+                    is_node ? DataPaths(*match.service, match.node) : std::vector<std::string>(),
+                    &found);
   }
-  if (!seen.harms.empty()) return BlockOf(seen.harms);
-  if (seen.changes.empty()) return Pass("the new containers will be as those that run");
-  return Warn("what the files bring in with the new containers: " + Join(seen.changes, 10),
-              "if that is not meant, put the files back to what the containers were made with");
+  for (const CompanionSpec& companion : in.spec.companions) {
+    if (in.request.kind != Kind::kUpgrade || in.request.to_version.empty()) break;
+    LookAtService(in, {companion.host, companion.project, companion.service, ""}, {}, &found);
+  }
+  return Summarize(found);
 }
 
 }  // namespace
 
 Check P31() {
   return {.id = "P31",
-          .title = "what comes back is what runs",
+          .title = "Compose configuration matches the running container",
           .asks =
-              "what Compose would make of each member now: mounts, image, volumes, variables and "
-              "limits, beside what its container has",
-          .not_waivable =
-              "the node would come back without its data, or as another version than planned",
+              "each container's whole configuration, networks, mounted directories and writable "
+              "layer, against a dry run of Compose with the edited files",
           .needs_cluster = false,
+          .of_services = true,
+          .protects_data = true,
           .run = &RunP31};
+}
+
+CheckResult CheckRecreated(const Plan& plan, const World& world) {
+  const std::vector<Match> none;
+  const CheckInput in{plan.request, plan.spec, world, none};
+  RecreateFindings found;
+  for (const PlannedMember& member : plan.members) {
+    std::vector<std::string> data = member.more_data_paths;
+    if (!member.data_path.empty()) data.push_back(member.data_path);
+    LookAtService(in, {member.host, member.project, member.service, ""}, data, &found);
+  }
+  for (const PlannedMember& companion : plan.companions) {
+    RecreateFindings own;
+    LookAtService(in, {companion.host, companion.project, companion.service, ""}, {}, &own);
+    for (const auto* problems : {&own.harms, &own.losses}) {
+      found.losses.insert(found.losses.end(), problems->begin(), problems->end());
+    }
+    // A companion that cannot be inspected does not hold up the rollback of a cluster.
+    for (const auto* problems : {&own.unknown, &own.changes}) {
+      found.changes.insert(found.changes.end(), problems->begin(), problems->end());
+    }
+  }
+  return Judge(P31(), Summarize(found), plan.request);
 }
 
 }  // namespace drover::rollout

@@ -27,13 +27,23 @@ bool HoldsAnother(const ImageView& image, const std::string& version) {
 struct Seen {
   std::set<std::string> said;
   std::vector<Problem> problems;
-  int there = 0;
+  std::vector<std::string> unknown;
+  int found = 0, versions = 0;
 };
 
 void LookAt(const CheckInput& in, const std::string& host, const ImageView& image, bool of_member,
             Seen* seen) {
   const std::string& version = in.request.to_version;
-  if (image.present) ++seen->there;
+  if (image.present ? image.error.empty() || !image.paths.empty() || !of_member || in.spec.service
+                    : !image.digest.empty()) {
+    ++seen->found;
+  } else {
+    seen->unknown.push_back(image.reference + " on " + host + ": " +
+                            (image.error.empty()
+                                 ? "it is not pulled yet, and its registry did not confirm it"
+                                 : image.error));
+  }
+  if (of_member && !image.paths.empty()) ++seen->versions;
   const std::string repository = ParseImage(image.reference).repository;
   if (!image.present && !image.not_found.empty()) {
     if (!seen->said.insert(image.reference).second) return;
@@ -64,8 +74,14 @@ Finding RunP32(const CheckInput& in) {
     }
   }
   if (!seen.problems.empty()) return BlockOf(seen.problems);
-  return Pass(seen.there > 0 ? "no host lacks an image that its registry does not have"
-                             : "no registry says that an image is missing");
+  if (!seen.unknown.empty() || seen.found == 0) {
+    return NotChecked(
+        seen.unknown.empty() ? "no host reported on the new image" : Join(seen.unknown),
+        "nothing to do now: the image is pulled before anything stops");
+  }
+  return Pass(std::string("every new image is on its host or in its registry; ") +
+              (seen.versions > 0 ? "the pulled ones hold the target version"
+                                 : "the version inside has not been read"));
 }
 
 }  // namespace
@@ -80,6 +96,7 @@ Check P32() {
           .needs_target = true,
           .of_image = true,
           .of_services = true,
+          .relies_on = {.containers = true},
           .run = &RunP32};
 }
 

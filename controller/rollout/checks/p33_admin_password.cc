@@ -54,27 +54,25 @@ std::string FileOf(const CheckInput& in, const Match& match) {
 Finding RunP33(const CheckInput& in) {
   const std::optional<Version> to = ParseVersion(in.request.to_version);
   std::vector<std::string> missing, unknown;
-  std::string remedy;
+  std::vector<std::string> places;
   for (const Match& match : in.matches) {
     if (!to || !AsksForPassword(match, *to)) continue;
     // An agent of before does not say which variables are set, nor what an edit would do.
     const bool told = !match.project->edits.empty();
     (told ? missing : unknown).push_back(match.Name());
-    if (!remedy.empty()) continue;
-    remedy =
-        std::string("write ") + kAdminPassword + " into " + FileOf(in, match) +
-        ", under environment of " + match.service->name + "; its value can stand in " +
-        match.project->working_dir +
-        "/.env. Where the cluster has certificates of its own, DISABLE_INSTALL_DEMO_CONFIG=true "
-        "in its place";
+    places.push_back(FileOf(in, match) + ", under environment of " + match.service->name + " on " +
+                     match.spec->host);
   }
+  const std::string remedy = std::string("write ") + kAdminPassword + " into " + Join(places, 20) +
+                             "; its value can be in the project's .env. If the cluster has its own "
+                             "certificates, set DISABLE_INSTALL_DEMO_CONFIG=true instead";
   const std::string why = std::string(kAdminPassword) +
                           " is not set, and since 2.12 the image ends at its start without it: ";
   if (!missing.empty()) return Block(why + Join(missing), remedy);
   if (!unknown.empty()) {
-    return Warn(std::string("whether ") + kAdminPassword + " is set is not known of " +
-                    Join(unknown) + ", and since 2.12 the image ends at its start without it",
-                "upgrade the agent there; or " + remedy);
+    return NotChecked(std::string("whether ") + kAdminPassword + " is set is not known of " +
+                          Join(unknown) + ", and since 2.12 the image ends at its start without it",
+                      "upgrade the agent there; or " + remedy);
   }
   return Pass("no new container would miss " + std::string(kAdminPassword));
 }
@@ -89,6 +87,7 @@ Check P33() {
           "the resolved configuration of each member: whether OPENSEARCH_INITIAL_ADMIN_PASSWORD "
           "is set (never its value), and its mounts",
       .needs_target = true,
+      .relies_on = {.containers = true, .nodes = true},
       .run = &RunP33};
 }
 

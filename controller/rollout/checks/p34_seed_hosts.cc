@@ -126,6 +126,7 @@ Check P34() {
           .asks =
               "discovery.seed_hosts in the resolved configuration of each member, else in GET "
               "_nodes/settings",
+          .relies_on = {.containers = true, .nodes = true, .settings = true},
           .run = &RunP34};
 }
 

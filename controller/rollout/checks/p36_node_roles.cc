@@ -114,6 +114,7 @@ Check P36() {
   return {.id = "P36",
           .title = "members start with their roles",
           .asks = "GET _nodes: the roles of each node; node.roles in the environment in Compose",
+          .relies_on = {.containers = true, .nodes = true},
           .run = &RunP36};
 }
 

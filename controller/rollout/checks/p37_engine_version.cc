@@ -57,6 +57,11 @@ Finding RunP37(const CheckInput& in) {
              " java -version prints a version there, --waive P37 --reason TEXT"});
   }
   if (!problems.empty()) return BlockOf(problems);
+  for (const Match& match : in.matches) {
+    if (!Crosses(match, *to) || ParseEngine(match.host->engine_version)) continue;
+    return NotChecked("the Docker Engine version of " + match.host->name + " is not known",
+                      "check that docker version shows 20.10.10 or newer there");
+  }
   return Pass("no Docker Engine is too old for the new image");
 }
 
@@ -67,6 +72,7 @@ Check P37() {
           .title = "the Docker Engine can run the new image",
           .asks = "the agent of each host: the version of its Engine",
           .needs_target = true,
+          .relies_on = {.containers = true, .nodes = true},
           .run = &RunP37};
 }
 

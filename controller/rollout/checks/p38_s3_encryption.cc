@@ -75,6 +75,7 @@ Check P38() {
           .title = "snapshots go on in an S3 store",
           .asks = "GET _snapshot/NAME: its settings; s3.client.* in GET _nodes/settings",
           .needs_target = true,
+          .relies_on = {.settings = true},
           .run = &RunP38};
 }
 

@@ -164,6 +164,7 @@ Check P7() {
           .asks =
               "GET _cluster/state/metadata: index.routing.allocation.* of every index; names, "
               "addresses and attributes of the nodes",
+          .relies_on = {.nodes = true},
           .run = &RunP7};
 }
 

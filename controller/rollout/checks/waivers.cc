@@ -25,7 +25,7 @@ Status CheckWaiver(const Waiver& waiver) {
     return InvalidArgument("there is no check " + waiver.check +
                            " to waive; drover cluster check --list names all");
   }
-  if (*check->not_waivable != '\0') {
+  if (*check->not_waivable != '\0' && !check->protects_data) {
     return InvalidArgument(waiver.check + " (" + check->title +
                            ") cannot be waived: " + check->not_waivable);
   }
@@ -50,14 +50,26 @@ CheckResult Judge(const Check& check, const Finding& finding, const PlanRequest&
   result.evidence = finding.evidence;
   result.remedy = finding.remedy;
   const Waiver* waiver = WaiverOf(request, check.id);
+  result.not_checked = finding.verdict == Verdict::kNotChecked;
+  if (result.not_checked) {
+    if (!check.protects_data) return result;
+    // A block, so that every client refuses it, also one that does not know `not_checked`.
+    result.verdict = Verdict::kBlock;
+    result.evidence = "not checked: " + result.evidence;
+    result.remedy += (result.remedy.empty() ? "" : "; or ") +
+                     ("accept the risk as an admin: --waive " + result.id + " --reason TEXT");
+  }
   if (waiver == nullptr) return result;
+  const bool only_unanswered =
+      check.protects_data && !result.not_checked && finding.final_because.empty();
+  const std::string final_because = only_unanswered ? check.not_waivable : finding.final_because;
   if (check.of_time && finding.verdict != Verdict::kBlock) return result;  // it may block later
-  if (finding.verdict != Verdict::kBlock) {
+  if (result.verdict != Verdict::kBlock) {
     result.verdict = Verdict::kWarn;
     result.evidence += "; it was waived by " + waiver->by + " and does not block";
     result.remedy = "leave --waive " + result.id + " away";
-  } else if (!finding.final_because.empty()) {
-    result.remedy += "; --waive does not help here: " + finding.final_because;
+  } else if (!final_because.empty()) {
+    result.remedy += "; --waive does not help here: " + final_because;
   } else {
     result.verdict = Verdict::kWaived;
     result.waived_by = waiver->by;

@@ -165,6 +165,7 @@ struct ContainerView {
   struct Port {
     std::string host_ip;
     int host_port = 0, container_port = 0;
+    bool ephemeral = false;  // Docker chooses the host port at each start
   };
   std::vector<Port> ports;
   std::string restart_policy;  // the Engine's word; empty where the agent does not say
@@ -176,6 +177,7 @@ struct ContainerView {
   };
   std::vector<Process> processes;
   std::vector<std::string> addresses = {};  // in its networks
+  bool host_network = false;
 };
 
 // An image that was asked for, as one host has it.
@@ -198,18 +200,40 @@ struct ImageEdit {
   std::string path;  // the file that would be written
   // Other services that take their image from the same place → what they would get.
   std::map<std::string, std::string> others;
-  std::string error;  // why it cannot be done, and what to do
+  std::string error;                        // why it cannot be done, and what to do
+  int line = 0;                             // the first that would change; 0: none, or not known
+  std::vector<std::string> variables = {};  // that would get another value
   bool operator==(const ImageEdit&) const = default;
 };
 
-enum class DifferenceKind { kMount, kImage, kVolumeOptions, kVariable, kSetting };
+enum class DifferenceKind {
+  kMount,
+  kImage,
+  kVolumeOptions,
+  kVariable,
+  kSetting,
+  kFile,
+  kNetworkOptions
+};
 
 // In what the container that Compose would make now is not the one that is there.
 struct Difference {
   DifferenceKind kind = DifferenceKind::kSetting;
   std::string name;       // "/usr/share/opensearch/data", "path.repo"
   std::string now, next;  // empty: it has none
+  bool loss = false;      // the new container would lack something
+  std::string fix = {};   // what to write in the project's files to keep it
   bool operator==(const Difference&) const = default;
+};
+
+// See drover.agent.v1.Comparison.
+struct ContainerComparison {
+  std::vector<std::string> gaps = {};
+  std::vector<std::string> unverified_mounts = {};
+  std::map<std::string, std::string> unreachable_mounts = {};
+  std::set<int> lost_ports = {};
+  std::vector<int64_t> foreground_pids = {};
+  std::string foreground_error = {};
 };
 
 struct ServiceView {
@@ -223,6 +247,8 @@ struct ServiceView {
   int containers = 0;                        // `container` is one of them
   std::string error = {};                    // why it does not resolve, where others do
   std::set<std::string> set_variables = {};  // of those that were asked for
+  // Set if `differences` covers the whole container.
+  std::optional<ContainerComparison> comparison = std::nullopt;
 };
 
 struct ProjectView {
@@ -261,6 +287,7 @@ struct HostView {
   uint64_t memory_available_bytes = 0;                 // 0: not known
   Millis clock_offset{};                               // the host's clock less the controller's
   std::optional<Time> last_seen, connected_since;
+  std::set<std::string> capabilities = {};  // common/base/capabilities.h
 
   const ProjectView* Project(const std::string& project) const;
 };

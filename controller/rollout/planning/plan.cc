@@ -243,6 +243,7 @@ const std::vector<std::string>& WantedEnvironment() {
                                       "discovery.type",
                                       "discovery.seed_hosts",
                                       "path.repo",
+                                      "path.data",
                                       "DISABLE_INSTALL_DEMO_CONFIG",
                                       "DISABLE_SECURITY_PLUGIN"};
     for (const RemovedSetting& rule : RemovedSettings()) {

@@ -21,13 +21,14 @@ namespace drover::rollout {
 enum class Kind { kUpgrade, kRestart, kRollback };
 enum class Strategy { kRolling, kFull };
 
-enum class Verdict { kPass, kWarn, kBlock, kWaived };
+enum class Verdict { kPass, kWarn, kBlock, kWaived, kNotChecked };
 
 struct CheckResult {
   std::string id, title;
-  Verdict verdict = Verdict::kPass;
+  Verdict verdict = Verdict::kNotChecked;
   std::string evidence, remedy;
   std::string waived_by = {}, waived_reason = {};  // of kWaived
+  bool not_checked = false;  // it could not run; also set if that blocks or was waived
   bool operator==(const CheckResult&) const = default;
 };
 

@@ -40,6 +40,13 @@ void AddSharers(const World& world, Plan* plan) {
     for (PlannedMember& member : *planned) {
       const ServicePlace place{member.host, member.project, member.service};
       member.along = SharersOf(plan->spec, plan->request, world, place, member.to_image).along;
+      const ProjectView* project = world.Project(member.host, member.project);
+      const ImageEdit* edit =
+          project == nullptr ? nullptr : project->Edit(member.service, member.to_image);
+      if (edit == nullptr || (edit->others.empty() && edit->variables.empty())) continue;
+      std::string note = "edits " + EditedLine(*edit);
+      for (const auto& [name, image] : edit->others) note += ", also the image of " + name;
+      AddNote(note, &member);
     }
   }
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/words.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -68,11 +69,17 @@ Sharers SharersOf(const ClusterSpec& spec, const PlanRequest& request, const Wor
     const bool done = runs && HasDoneItsWork(*service, wanted);
     if (done || ImageFor(spec, request, world, other) == image) {
       sharers.along.push_back(name);
-    } else if (runs && service->container->image != image) {
+    } else if (runs ? service->container->image != image
+                    : image != wanted && !IsDashboards(image)) {
       sharers.strangers[name] = image;
     }
   }
   return sharers;
+}
+
+std::string EditedLine(const ImageEdit& edit) {
+  return edit.path + (edit.line == 0 ? "" : ":" + std::to_string(edit.line)) +
+         (edit.variables.empty() ? "" : " (" + Joined(edit.variables, ", ") + ")");
 }
 
 bool IsDashboards(const std::string& image) {

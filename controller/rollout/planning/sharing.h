@@ -21,12 +21,16 @@ struct ServicePlace {
 struct Sharers {
   // Services that are to get that image as well, or have done their work with it.
   std::vector<std::string> along;
-  // Services that run and are to keep their image → what they would get.
+  // Services that are to keep their image → what they would get.
   std::map<std::string, std::string> strangers;
 };
-// Those without a container do not matter. Empty where the host was not asked, or cannot say.
+// A spare node or Dashboards without a container is in neither. Empty where the host was not asked,
+// or cannot say.
 Sharers SharersOf(const ClusterSpec& spec, const PlanRequest& request, const World& world,
                   const ServicePlace& place, const std::string& wanted);
+
+// "/srv/shop/.env:1 (RELEASE)"
+std::string EditedLine(const ImageEdit& edit);
 
 bool IsDashboards(const std::string& image);
 

@@ -64,8 +64,8 @@ StatusOr<rollout::Rollout> SimCoordinator::Start(const std::string& plan_id, con
   return Get(plan_id);
 }
 
-StatusOr<std::shared_ptr<const rollout::Plan>> SimCoordinator::PlanUndo(const std::string&, int,
-                                                                        const std::string&) {
+StatusOr<std::shared_ptr<const rollout::Plan>> SimCoordinator::PlanUndo(
+    const std::string&, int, const std::string&, const std::vector<rollout::Waiver>&) {
   return Unimplemented("no campaign asks for it");
 }
 

@@ -250,5 +250,33 @@ TEST_F(ProjectsTest, AnInstallerWithTheNodesImage) {
   EXPECT_THAT(Text(found.left_out), HasSubstr("h1/nlp/opensearch-plugin-installer"));
 }
 
+TEST_F(ProjectsTest, ANodeOnTheHostNetworkIsAsked) {
+  world_.AddProject("h1", "one", {{.name = "os", .environment = {{"http.port", "9540"}}}});
+  world_.agents.projects[{"h1", "one"}].services[0].container->host_network = true;
+  Single("one", "n1", 9540);
+  EXPECT_THAT(world_.Discover().clusters.at(0).spec.endpoints, ElementsAre("http://10.0.0.1:9540"));
+}
+
+TEST_F(ProjectsTest, AnEphemeralPortAndDataWithoutAVolumeAreNoted) {
+  world_.AddProject("h1", "one", {{.name = "os", .port = 32768}});
+  auto& container = world_.agents.projects[{"h1", "one"}].services[0].container;
+  container->ports[0].ephemeral = true;
+  container->mounts.clear();
+  EXPECT_THAT(Text(world_.Discover().clusters.at(0).notes),
+              AllOf(HasSubstr("ephemeral port 32768"), HasSubstr("deletes its data")));
+}
+
+TEST_F(ProjectsTest, OnlyWhatCanConcernTheNamedClusterIsLeftOut) {
+  world_.AddProject("h1", "one",
+                    {{.name = "os", .image = "shop:1-search", .port = 9200},
+                     {.name = "spare", .image = "shop:1-search", .state = ""},
+                     {.name = "billing", .image = "shop:1-billing", .state = ""}});
+  world_.AddProject("h1", "other", {{.name = "os", .containers = 2}});
+  Single("one", "n1", 9200);
+  EXPECT_THAT(Text(world_.Discover().left_out), HasSubstr("h1/other/os"));
+  EXPECT_THAT(world_.Discover("one").left_out,
+              ElementsAre(AllOf(HasSubstr("spare"), Not(HasSubstr("billing")))));
+}
+
 }  // namespace
 }  // namespace drover::api

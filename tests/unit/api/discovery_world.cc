@@ -70,6 +70,7 @@ void DiscoveryWorld::AddProject(const std::string& host, const std::string& name
     if (!fake.state.empty()) {
       service.container.emplace();
       service.container->name = container;
+      service.container->mounts = {{"volume", "data", "", "/usr/share/opensearch/data"}};
       service.container->state = fake.state;
       service.container->hostname = fake.hostname;
       if (fake.port != 0) service.container->ports.push_back({"0.0.0.0", fake.port, 9200});
@@ -112,7 +113,7 @@ void DiscoveryWorld::Refuse(const std::string& url, const std::string& error) {
   answers_[url].error = url + error;
 }
 
-jobs::Proposals DiscoveryWorld::Discover() {
+jobs::Proposals DiscoveryWorld::Discover(const std::string& focus) {
   jobs::Parts parts;
   parts.agents = &agents;
   parts.fleet = &fleet;
@@ -124,7 +125,7 @@ jobs::Proposals DiscoveryWorld::Discover() {
   const jobs::FoundNodes found = jobs::FindNodes(search);
   jobs::Executor jobs(1, 100);
   return jobs::Propose(search, found,
-                       jobs::SurveyClusters(parts, jobs, found.nodes, search.addresses));
+                       jobs::SurveyClusters(parts, jobs, found.nodes, search.addresses), focus);
 }
 
 std::vector<std::string> Members(const jobs::Proposal& proposal) {

@@ -45,7 +45,7 @@ class DiscoveryWorld {
   // What the client says of that address, as in controller/opensearch.
   void Refuse(const std::string& url, const std::string& error);
 
-  jobs::Proposals Discover();
+  jobs::Proposals Discover(const std::string& focus = "");
 
   rollout::HostView& Host(const std::string& name);
 

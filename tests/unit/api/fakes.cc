@@ -86,7 +86,8 @@ StatusOr<rollout::Rollout> FakeCoordinator::Start(const std::string& plan_id,
 }
 
 StatusOr<std::shared_ptr<const rollout::Plan>> FakeCoordinator::PlanUndo(
-    const std::string& rollout_id, int tier, const std::string& who) {
+    const std::string& rollout_id, int tier, const std::string& who,
+    const std::vector<rollout::Waiver>&) {
   undo_asked.emplace_back(rollout_id, tier);
   by.push_back(who);
   if (!plan) return FailedPrecondition("no way back");

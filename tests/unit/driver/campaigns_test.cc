@@ -77,8 +77,8 @@ class FakeCoordinator final : public Coordinator {
   StatusOr<std::shared_ptr<const rollout::Plan>> GetPlan(const std::string&) override {
     return Unimplemented("fake");
   }
-  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(const std::string&, int,
-                                                          const std::string&) override {
+  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
+      const std::string&, int, const std::string&, const std::vector<rollout::Waiver>&) override {
     return Unimplemented("fake");
   }
   StatusOr<std::vector<rollout::Rollout>> List(const std::string&, size_t) override {

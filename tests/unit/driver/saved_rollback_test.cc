@@ -100,7 +100,7 @@ class SavedRollbackTest : public ::testing::Test {
   }
 
   std::string Plan(const std::string& rollout) {
-    const auto plan = coordinator_->PlanUndo(rollout, 0, "tester");
+    const auto plan = coordinator_->PlanUndo(rollout, 0, "tester", {});
     EXPECT_TRUE(plan.ok()) << plan.status().ToString();
     if (!plan.ok()) return "";
     EXPECT_TRUE((*plan)->Startable());
@@ -108,7 +108,7 @@ class SavedRollbackTest : public ::testing::Test {
   }
 
   std::string WhyNot(const std::string& rollout) {
-    return Message(coordinator_->PlanUndo(rollout, 0, "tester").status());
+    return Message(coordinator_->PlanUndo(rollout, 0, "tester", {}).status());
   }
 
   // That the plan is refused as a stale one and what it undoes is left as it is.
@@ -236,7 +236,7 @@ TEST_F(SavedRollbackTest, APlanIsStaleOnceALaterRolloutChangedImages) {
 
 TEST_F(SavedRollbackTest, APlanThatDoesNotSayWhatItRestsOnIsStale) {
   Keep(PausedStop().rollout());
-  const auto made = coordinator_->PlanUndo("7f3c9a1e", 0, "tester");
+  const auto made = coordinator_->PlanUndo("7f3c9a1e", 0, "tester", {});
   ASSERT_TRUE(made.ok());
   rollout::Plan old = **made;
   old.id = PlanId("0000a1d0");

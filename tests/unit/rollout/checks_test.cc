@@ -64,6 +64,28 @@ TEST(ChecksTest, AClusterThatDoesNotAnswerIsP1AndHostsAreStillChecked) {
   world.cluster_error = "no endpoint answers: connection refused";
   ExpectBlocks(RunOne("P1", world), "connection refused");
   RunOne("P23", world);
+  EXPECT_EQ(RunChecks(UpgradeRequest(), HealthySpec(), world).size(), AllChecks().size());
+  testing::ExpectNotChecked(RunOne("P2", world), "the cluster is unreachable");
+}
+
+TEST(ChecksTest, WithNothingObservedOnlyChecksOfTheControllersOwnStatePass) {
+  World world;
+  world.cluster_error = "connection refused";
+  std::vector<std::string> passed;
+  for (const CheckResult& result : RunChecks(UpgradeRequest(), HealthySpec(), world)) {
+    if (result.verdict == Verdict::kPass) passed.push_back(result.id);
+  }
+  EXPECT_THAT(passed, ::testing::ElementsAre("P29", "P39", "P40"));
+  EXPECT_EQ(Pass("").verdict, Verdict::kNotChecked);
+}
+
+TEST(ChecksTest, MissingFactsOfOneNodeAreNoPass) {
+  World world = HealthyWorld();
+  world.inspection.starts.erase("id-2");
+  world.cluster.nodes[1].disk_used_percent.reset();
+  world.cluster.nodes[1].plugins.reset();
+  for (const char* id : {"P10", "P12", "P19", "P22", "P34", "P38"})
+    testing::ExpectNotChecked(RunOne(id, world), "");
 }
 
 std::string Page(const std::string& name) {
@@ -157,6 +179,13 @@ TEST(WaiverTest, AnUnknownCheckOrNoReasonIsAnError) {
   EXPECT_THAT(Message(CheckWaivers({{"P99", "why", "alice"}})), HasSubstr("--list"));
   EXPECT_THAT(Message(CheckWaivers({{"P16", "", "alice"}})), HasSubstr("--reason"));
   EXPECT_TRUE(CheckWaivers({{"P16", "why", "alice"}}).ok());
+}
+
+TEST(WaiverTest, OfACheckThatCannotBeWaivedOnlyAMissingAnswerCan) {
+  const Check check{.id = "P9", .not_waivable = "data is lost", .protects_data = true};
+  EXPECT_EQ(Judge(check, NotChecked("no answer", ""), UpgradeRequest()).verdict, Verdict::kBlock);
+  EXPECT_EQ(Judge(check, NotChecked("no answer", ""), Waiving("P9")).verdict, Verdict::kWaived);
+  EXPECT_EQ(Judge(check, Block("too old", ""), Waiving("P9")).verdict, Verdict::kBlock);
 }
 
 }  // namespace

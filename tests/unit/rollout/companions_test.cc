@@ -40,6 +40,7 @@ World WorldWithCompanions() {
   World world = HealthyWorld();
   for (const char* host : {"h1", "h2"}) {
     ServiceView service;
+    service.comparison.emplace();
     service.name = "dash";
     service.image = std::string(kDashboards) + ":" + kOld;
     service.container.emplace();

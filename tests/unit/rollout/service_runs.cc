@@ -28,6 +28,7 @@ World ServiceWorld(const ClusterSpec& spec) {
   world.projects.clear();
   for (const MemberSpec& member : spec.members) {
     ServiceView service;
+    service.comparison.emplace();
     service.name = member.service;
     service.image = std::string(kImage) + ":" + kOld;
     ContainerView& container = service.container.emplace();

@@ -46,6 +46,7 @@ World SharedWorld() {
 ServiceView& AddSharer(World& world, const std::string& name, const std::string& image) {
   ProjectView& project = Project(world, "h1");
   ServiceView service;
+  service.comparison.emplace();
   service.name = name;
   service.image = image;
   service.container.emplace();

@@ -114,6 +114,7 @@ World WorldWithCompanions() {
   World world = HealthyWorld();
   for (const char* host : {"h1", "h2"}) {
     ServiceView service;
+    service.comparison.emplace();
     service.name = "dash";
     service.image = std::string(kDash) + ":" + kOld;
     service.container.emplace();

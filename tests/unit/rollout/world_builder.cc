@@ -1,6 +1,7 @@
 #include "tests/unit/rollout/world_builder.h"
 
 #include <gtest/gtest.h>
+#include "common/base/capabilities.h"
 
 namespace drover::rollout::testing {
 namespace {
@@ -36,6 +37,7 @@ ProjectView MakeProject(int i) {
   container.image_bytes = kImageBytes;
   container.processes = {{100, 0, "java"}};
   ServiceView service;
+  service.comparison.emplace();
   service.name = "opensearch";
   service.image = container.image;
   service.container = container;
@@ -96,6 +98,8 @@ World HealthyWorld() {
     HostView host;
     host.name = "h" + std::to_string(i);
     host.known = host.connected = true;
+    host.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison};
+    world.inspection.starts[c.nodes.back().id] = {};
     host.compose_versions = {"docker compose 2.26.1"};
     host.disks = {{"/var/lib/docker", 100 * kImageBytes, 50 * kImageBytes, true}};
     host.kernel_settings = {{"vm.max_map_count", "262144"}};
@@ -202,6 +206,10 @@ void ExpectBlocks(const CheckResult& result, const std::string& evidence) {
 void ExpectWarns(const CheckResult& result, const std::string& evidence) {
   ExpectVerdict(result, Verdict::kWarn, evidence);
   EXPECT_FALSE(result.remedy.empty());
+}
+
+void ExpectNotChecked(const CheckResult& result, const std::string& reason) {
+  ExpectVerdict(result, Verdict::kNotChecked, reason);
 }
 
 void ExpectPasses(const CheckResult& result, const std::string& evidence) {

@@ -38,6 +38,7 @@ CheckResult RunOne(const std::string& id, const World& world,
 // The check blocks, warns or passes with `evidence` in its evidence, and says what to do about it.
 void ExpectBlocks(const CheckResult& result, const std::string& evidence);
 void ExpectWarns(const CheckResult& result, const std::string& evidence);
+void ExpectNotChecked(const CheckResult& result, const std::string& reason);
 void ExpectPasses(const CheckResult& result, const std::string& evidence);
 
 }  // namespace drover::rollout::testing

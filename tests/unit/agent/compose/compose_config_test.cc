@@ -74,20 +74,6 @@ TEST(ComposeConfig, ADollarThatWasPrintedTwiceIsOne) {
   EXPECT_EQ(config->services.at("os1").environment.at("P"), "a$$b");
 }
 
-TEST(ComposeConfig, ReadsLimits) {
-  const auto config = ParseComposeConfig(
-      R"({"services":{"os1":{"mem_limit":"1073741824","ulimits":{"memlock":{"soft":-1,"hard":-1},
-          "nofile":65536}},"os2":{"deploy":{"resources":{"limits":{"memory":"2g"}}}}}})",
-      "lab");
-  ASSERT_TRUE(config.ok());
-  const ResolvedService& os1 = config->services.at("os1");
-  EXPECT_EQ(os1.memory_bytes, 1073741824);
-  ASSERT_EQ(os1.ulimits.size(), 2u);
-  EXPECT_EQ(os1.ulimits[0].soft, -1);
-  EXPECT_EQ(os1.ulimits[1].hard, 65536);
-  EXPECT_EQ(config->services.at("os2").memory_bytes, 2LL << 30);
-}
-
 TEST(ComposeConfig, RefusesOtherText) {
   EXPECT_FALSE(ParseComposeConfig("", "lab").ok());
   EXPECT_FALSE(ParseComposeConfig("{\"services\":", "lab").ok());

@@ -46,6 +46,18 @@ class FakeEngine final : public Engine {
   std::map<std::string, StatusOr<std::string>> registry_digests;  // any other is not known
   std::vector<std::string> registry_asked;
   std::vector<std::string> platforms;  // of pulls
+  StatusOr<ContainerPreview> previewed = NotFound("Compose created no container");
+  std::map<std::string, FileChange> changes;
+  std::map<std::pair<std::string, std::string>, FileStat> files;  // by container and path
+
+  StatusOr<std::map<std::string, FileChange>> ListChanges(const std::string&) override {
+    return changes;
+  }
+
+  StatusOr<FileStat> StatFile(const std::string& id, const std::string& path) override {
+    if (!files.contains({id, path})) return NotFound(path);
+    return files.at({id, path});
+  }
 
   StatusOr<EngineInfo> Info() override {
     if (!down.ok()) return down;
@@ -160,6 +172,7 @@ class FakeEngine final : public Engine {
   // What a command does that makes a container anew: the new one is made, the old one removed, the
   // new one started. An error is the Engine's answer to it.
   Status Replace(const std::string& old, ContainerDetail next, const std::string& state) {
+    if (guarded && !guarded->dry_run_image.empty()) return Internal("dry run");
     next.state = "created";
     const Time started = next.started_at;
     next.started_at = Time{};
@@ -252,6 +265,7 @@ class FakeEngine final : public Engine {
     FakeGuard& operator=(const FakeGuard&) = delete;
     ~FakeGuard() override { engine_->guarded.reset(); }
     Status refusal() const override { return engine_->refusal; }
+    StatusOr<ContainerPreview> preview() const override { return engine_->previewed; }
 
    private:
     FakeEngine* const engine_;

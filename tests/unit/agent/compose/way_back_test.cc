@@ -199,7 +199,7 @@ TEST_F(WayBackTest, AnImageThatIsThereAndCannotBePulledIsUsed) {
   const v1::OperationEnd end = Run(PullOrder());
   EXPECT_EQ(end.state(), v1::OPERATION_STATE_SUCCEEDED) << end.error().message();
   EXPECT_EQ(end.pull_image().image_id(), "sha256:new");
-  EXPECT_THAT(end.pull_image().not_pulled(), HasSubstr("There is no image r:5000/os:2.19.1"));
+  EXPECT_THAT(end.pull_image().not_pulled(), HasSubstr("does not offer r:5000/os:2.19.1"));
 }
 
 TEST_F(WayBackTest, TheFileMayGiveAServiceMoreTimeToStop) {

@@ -42,8 +42,9 @@ class EngineGuardTest : public testing::Test {
     guard_ = *std::move(guard);
   }
 
-  HttpAnswer Ask(const std::string& method, const std::string& target) {
-    const auto answer = Exchange(rules_.socket_path, {method, target, {}, {}},
+  HttpAnswer Ask(const std::string& method, const std::string& target,
+                 const std::string& body = "") {
+    const auto answer = Exchange(rules_.socket_path, {method, target, {}, body},
                                  {steady_clock::now() + Millis(5000), nullptr});
     EXPECT_TRUE(answer.ok()) << answer.status();
     return answer.value_or(HttpAnswer());
@@ -128,6 +129,47 @@ TEST_F(EngineGuardTest, EverythingElseGoesThroughAsItIs) {
 TEST_F(EngineGuardTest, APathThatCannotBeListenedAtIsAnError) {
   rules_.socket_path = folder_.path() + "/" + std::string(120, 'x');
   EXPECT_EQ(engine_->Guard(rules_).status().code(), StatusCode::kUnavailable);
+}
+
+TEST_F(EngineGuardTest, TheKeptContainerKeepsItsNetworks) {
+  server_.Set("POST /v1.41/networks/n/disconnect", {200, {"{}"}});
+  Open();
+  EXPECT_EQ(Ask("POST", "/v1.41/networks/n/disconnect", R"({"Container":"p-os1-1"})").status_code,
+            403);
+  EXPECT_EQ(Ask("DELETE", "/v1.41/networks/n").status_code, 403);
+  EXPECT_THAT(server_.Requests(), Each(StartsWith("GET")));
+  EXPECT_THAT(Message(guard_->refusal()), HasSubstr("recreate a network"));
+  EXPECT_EQ(Ask("POST", "/v1.41/networks/n/disconnect", R"({"Container":"new"})").status_code, 200);
+}
+
+TEST_F(EngineGuardTest, ADryRunOnlyCreatesAndRemovesItsStandIn) {
+  server_.Set("POST /v1.41/containers/create", {201, {R"({"Id":"new"})"}});
+  rules_.dry_run_image = "sha256:abc";
+  Open();
+  Ask("POST", "/v1.41/volumes/create", R"({"Name":"v2"})");
+  Ask("POST", "/v1.41/containers/old/stop");
+  Ask("POST", "/v1.41/containers/create?name=x", R"({"HostConfig":{"Binds":["v2:/data:ro"]}})");
+  Ask("POST", "/v1.41/networks/shop/connect", R"({"Container":"new"})");
+  Ask("DELETE", "/v1.41/containers/old");
+  Ask("POST", "/v1.41/containers/new/start");
+  const auto preview = guard_->preview();
+  ASSERT_TRUE(preview.ok()) << preview.status();
+  EXPECT_EQ(preview->mounts.at(0).name, "v2");
+  EXPECT_FALSE(preview->mounts.at(0).writable);
+  EXPECT_TRUE(preview->fields.contains({"Networks", "shop"}));
+  guard_.reset();
+  std::vector<std::string> writes = server_.Requests();
+  std::erase_if(writes, [](const std::string& request) { return request.starts_with("GET"); });
+  EXPECT_THAT(writes, testing::ElementsAre("POST /v1.41/containers/create",
+                                           StartsWith("DELETE /v1.41/containers/new")));
+}
+
+TEST_F(EngineGuardTest, ADryRunNamesANetworkThatWouldBeRecreated) {
+  server_.Set("GET /networks/1f", {200, {R"({"Name":"p_default"})"}});
+  rules_.dry_run_image = "sha256:abc";
+  Open();
+  Ask("DELETE", "/v1.41/networks/1f");
+  EXPECT_EQ(guard_->preview()->removed_network, "p_default");
 }
 
 }  // namespace

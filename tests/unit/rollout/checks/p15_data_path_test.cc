@@ -17,9 +17,14 @@ TEST(P15Test, DataInTheContainer) {
   World world = HealthyWorld();
   std::vector<MountView>& mounts = Project(world, "h2").services[0].container->mounts;
   mounts[0].anonymous = true;
+  testing::ExpectWarns(RunOne("P15", world), "docker compose down would detach it");
+  world.hosts[1].capabilities.clear();
   ExpectBlocks(RunOne("P15", world), "os-2: /usr/share/opensearch/data is on an anonymous volume");
   mounts.erase(mounts.begin());
   ExpectBlocks(RunOne("P15", world), "in the container's own layer");
+  world.cluster = {};
+  world.cluster_error = "connection refused";
+  ExpectBlocks(RunOne("P15", world), "recreating the container deletes its data");
 }
 
 TEST(P15Test, HonoursPathData) {

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "controller/rollout/checks/checks.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -31,14 +32,14 @@ TEST(P31Test, PassesWhereNothingIsDifferent) { ExpectPasses(RunOne("P31", Health
 TEST(P31Test, OtherDataBlocksAndBothSidesAreSaid) {
   const World world = WithDifference(
       {DifferenceKind::kMount, "/usr/share/opensearch/data", "volume ops_data", "/root/data"});
-  ExpectBlocks(RunOne("P31", world), "volume ops_data now, /root/data then");
+  ExpectBlocks(RunOne("P31", world), "running: volume ops_data; after the restart: /root/data");
   ExpectBlocks(RunOne("P31", world, HealthySpec(), Restart()), "/usr/share/opensearch/data");
 }
 
 TEST(P31Test, AMountAboveTheDataIsOneOfTheData) {
   const World world =
       WithDifference({DifferenceKind::kMount, "/usr/share/opensearch", "/srv/a", "/srv/b"});
-  ExpectBlocks(RunOne("P31", world), "/srv/a now, /srv/b then");
+  ExpectBlocks(RunOne("P31", world), "running: /srv/a; after the restart: /srv/b");
 }
 
 TEST(P31Test, AMovedTagMakesNoUpgradeOfARestart) {
@@ -66,7 +67,8 @@ TEST(P31Test, WhatARestartIsMeantToBringInIsListed) {
       .services[0]
       .differences.push_back({DifferenceKind::kVariable, "path.repo", "", "set"});
   const CheckResult result = RunOne("P31", world, HealthySpec(), Restart());
-  ExpectWarns(result, "os-2: /snap is new and path.repo is new");
+  ExpectWarns(result, "/snap (running: none; after the restart: /srv/snap)");
+  ExpectWarns(result, "path.repo (running: none; after the restart: set)");
 }
 
 TEST(P31Test, SeveralContainersOfOneServiceBlock) {
@@ -95,6 +97,47 @@ TEST(P31Test, AVolumeOverProgramAndDataIsNotSimplyTakenAway) {
   const CheckResult result = RunOne("P31", world);
   ExpectBlocks(result, "the volume prog lies over /usr/share/opensearch");
   EXPECT_EQ(result.remedy.find("the node's data is on that mount too"), 0u) << result.remedy;
+}
+
+Verdict Waived(const World& world) {
+  PlanRequest request = Restart();
+  request.waivers = {{"P31", "checked by hand", "alice"}};
+  return RunOne("P31", world, HealthySpec(), request).verdict;
+}
+
+TEST(P31Test, ALostFileBlocksWithItsCommandAndCanBeWaivedButOtherDataCannot) {
+  const World world = WithDifference({DifferenceKind::kFile, "/os/config/a;b", "added", "", true});
+  ExpectBlocks(RunOne("P31", world), "/os/config/a;b was added inside the container");
+  EXPECT_NE(RunOne("P31", world).remedy.find("docker cp -a 'opensearch-h2:/os/config/a;b'"),
+            std::string::npos);
+  EXPECT_EQ(Waived(world), Verdict::kWaived);
+  EXPECT_EQ(Waived(WithDifference(
+                {DifferenceKind::kMount, "/usr/share/opensearch/data/nodes", "/a", ""})),
+            Verdict::kBlock);
+  EXPECT_EQ(Waived(WithDifference({DifferenceKind::kNetworkOptions, "default", "", ""})),
+            Verdict::kBlock);
+}
+
+TEST(P31Test, AnOldAgentOrAnUnseenDataDirectoryBlocksUntilWaived) {
+  World world = HealthyWorld();
+  auto& comparison = Project(world, "h2").services[0].comparison;
+  comparison->unverified_mounts = {"/usr/share/opensearch/data"};
+  ExpectBlocks(RunOne("P31", world), "cannot see which directory");
+  comparison.reset();
+  world.hosts[1].capabilities.clear();
+  ExpectBlocks(RunOne("P31", world), "not checked: the agent on h2 is too old");
+  EXPECT_TRUE(RunOne("P31", world).not_checked);
+  EXPECT_EQ(Waived(world), Verdict::kWaived);
+}
+
+TEST(P31Test, ARollbackChecksTheContainersThatItRecreates) {
+  const World world =
+      WithDifference({DifferenceKind::kSetting, "Networks.shop", "connected", "", true});
+  Plan plan = testing::HealthyPlan();
+  plan.request.kind = Kind::kRollback;
+  ExpectBlocks(CheckRecreated(plan, world), "Networks.shop");
+  std::erase_if(plan.members, [](const PlannedMember& member) { return member.host == "h2"; });
+  ExpectPasses(CheckRecreated(plan, world), "dry run");
 }
 
 }  // namespace

@@ -1,0 +1,16 @@
+// What an agent announces that it can do. Released names never change.
+#ifndef DROVER_COMMON_BASE_CAPABILITIES_H_
+#define DROVER_COMMON_BASE_CAPABILITIES_H_
+
+namespace drover::capability {
+
+// Keeps the old container until the new one has started, and starts none on other data paths.
+inline constexpr char kGuardedRecreate[] = "guarded-recreate";
+// Compares a whole container with the one that Compose would create.
+inline constexpr char kContainerComparison[] = "container-comparison";
+
+inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison};
+
+}  // namespace drover::capability
+
+#endif  // DROVER_COMMON_BASE_CAPABILITIES_H_

@@ -1,0 +1,60 @@
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/recreate.h"
+
+namespace drover::rollout {
+namespace {
+
+void LookAtEndpoint(const std::string& url, const Match& match, const ContainerView& container,
+                    const ContainerComparison& comparison, std::vector<Problem>* lost) {
+  for (const ContainerView::Port& port : container.ports) {
+    const std::string number = std::to_string(port.host_port);
+    if ((url + "/").find(":" + number + "/") == std::string::npos ||
+        !comparison.lost_ports.contains(port.host_port))
+      continue;
+    const bool anywhere = port.host_ip.empty() || port.host_ip == "0.0.0.0" || port.host_ip == "::";
+    return lost->push_back(
+        {url + " would stop working: " +
+             (port.ephemeral ? "Docker chose the ephemeral port " + number +
+                                   " and chooses another at each start"
+                             : "the Compose file no longer publishes port " + number),
+         "publish a fixed port for " + Place(*match.spec) + ": ports: [\"" +
+             (anywhere ? "" : port.host_ip + ":") + number + ":" +
+             std::to_string(port.container_port) + "\"]"});
+  }
+}
+
+Finding RunP45(const CheckInput& in) {
+  std::vector<Problem> lost, unknown;
+  for (const Match& match : in.matches) {
+    if (match.service == nullptr) continue;
+    const ServiceView& service = *match.service;
+    if (!service.container || !service.comparison) {
+      unknown.push_back(NotCompared(match));
+      continue;
+    }
+    if (!service.comparison->gaps.empty()) {
+      unknown.push_back({"the comparison of " + Place(*match.spec) + " is incomplete", "see P31"});
+    }
+    for (const EndpointView& endpoint : in.world.cluster.endpoints) {
+      if (endpoint.node_name != match.Name()) continue;
+      LookAtEndpoint(endpoint.url, match, *service.container, *service.comparison, &lost);
+    }
+  }
+  if (!lost.empty()) return BlockOf(lost);
+  if (!unknown.empty()) return NotCheckedOf(unknown);
+  return Pass("no endpoint uses a published port that its new container would lack");
+}
+
+}  // namespace
+
+Check P45() {
+  return {.id = "P45",
+          .title = "endpoints keep their ports",
+          .asks =
+              "the endpoints of the cluster file; the published ports of each container and of its "
+              "replacement",
+          .relies_on = {.containers = true, .nodes = true},
+          .run = &RunP45};
+}
+
+}  // namespace drover::rollout

@@ -1,0 +1,200 @@
+#include "controller/rollout/checks/recreate.h"
+#include <algorithm>
+#include "common/base/capabilities.h"
+#include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/planning/wanted_image.h"
+
+namespace drover::rollout {
+namespace {
+
+std::string BothSides(const Difference& difference) {
+  const auto side = [](const std::string& text) { return text.empty() ? "none" : text; };
+  return " (running: " + side(difference.now) + "; after the restart: " + side(difference.next) +
+         ")";
+}
+
+bool OverlapsAny(const std::string& path, const std::vector<std::string>& directories) {
+  return std::ranges::any_of(directories, [&](const std::string& directory) {
+    return Covers(path, directory) || Covers(directory, path);
+  });
+}
+
+// File names come from inside a container, and operators paste the commands.
+std::string ShellWord(const std::string& text) {
+  const bool plain = std::ranges::all_of(text, [](char c) {
+    return (c >= '-' && c <= ':') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_';
+  });
+  if (plain) return text;
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+class DifferenceJudge {
+ public:
+  DifferenceJudge(const CheckInput& in, const Match& match, const std::vector<std::string>& data,
+                  RecreateFindings* found)
+      : in_(in),
+        match_(match),
+        container_(match.service->container.value_or(ContainerView())),
+        data_(data),
+        found_(*found) {}
+
+  void Take(const Difference& difference) {
+    const std::string& name = difference.name;
+    switch (difference.kind) {
+      case DifferenceKind::kMount:
+        return Mount(difference);
+      case DifferenceKind::kFile:
+        return File(difference);
+      case DifferenceKind::kImage:
+        return Image(difference);
+      case DifferenceKind::kVolumeOptions:
+        return Add(&found_.harms,
+                   "the volume " + name + " was made with other options" + BothSides(difference),
+                   "put the options of " + name +
+                       " in the file back to what the volume was made with (" + difference.now +
+                       "); leave the volume itself alone, the data is in it");
+      case DifferenceKind::kNetworkOptions:
+        return Add(&found_.harms,
+                   "the definition of network " + name +
+                       " has changed, so Compose would disconnect its containers and recreate it",
+                   "revert that change under networks in the Compose file; apply it separately, "
+                   "when the whole project can be down");
+      case DifferenceKind::kVariable:
+      case DifferenceKind::kSetting:
+        return Setting(difference,
+                       difference.loss || name == "path.data" || name == "cluster.name");
+    }
+  }
+
+ private:
+  void Add(std::vector<Problem>* list, const std::string& what, const std::string& remedy) {
+    list->push_back({Place(*match_.spec) + ": " + what, remedy});
+  }
+
+  void Setting(const Difference& difference, bool loss) {
+    Add(loss ? &found_.losses : &found_.changes, difference.name + BothSides(difference),
+        difference.fix.empty()
+            ? "if a change is not intended, make the Compose file match the running container"
+            : "to keep it, write under service " + match_.service->name + ": " + difference.fix);
+  }
+
+  void Image(const Difference& difference) {
+    if (in_.request.kind != Kind::kRestart) return;  // the rollout names another image anyway
+    Add(&found_.harms,
+        "a restart would be an upgrade, as " + difference.name + " is another image on its host" +
+            BothSides(difference),
+        "give the tag back to what runs: docker tag " +
+            (container_.image_id.empty() ? "IMAGE-ID" : container_.image_id) + " " +
+            match_.service->image + " on " + match_.spec->host + "; or upgrade: drover upgrade " +
+            in_.spec.name + " --to VERSION");
+  }
+
+  void Mount(const Difference& difference) {
+    const std::string& at = difference.name;
+    std::string remedy =
+        difference.now.empty()
+            ? "remove the mount at " + at + " from the Compose file"
+            : "make the Compose file mount " + difference.now + " at " + at + ", written in full";
+    if (!difference.fix.empty()) remedy = difference.fix + ", or " + remedy;
+    if (OverlapsAny(at, data_)) {
+      return Add(&found_.harms, "its data at " + at + " would be elsewhere" + BothSides(difference),
+                 remedy);
+    }
+    // P31 itself asks to remove the former, and P17 to replace the latter.
+    const bool advised =
+        HidesProgram(at) || at == PluginFolder() ||
+        (HoldsSnapshots(at) && !in_.world.repository.verified && !difference.next.empty());
+    if (difference.loss && !advised) return Add(&found_.losses, at + BothSides(difference), remedy);
+    Setting({difference.kind, at, difference.now, difference.next}, false);
+  }
+
+  void File(const Difference& difference) {
+    const std::string& path = difference.name;
+    const auto holds = [&](const std::string& data) { return Covers(data, path); };
+    if (std::ranges::any_of(data_, holds)) return;  // P15 reports it
+    if (difference.now == "added" && IsPluginOfNewImage(path)) return;
+    Add(difference.loss || HoldsSnapshots(path) ? &found_.losses : &found_.changes,
+        path + " was " + difference.now + " inside the container, and recreating it discards that",
+        KeepFile(difference));
+  }
+
+  std::string KeepFile(const Difference& difference) const {
+    std::string path = difference.name;
+    if (difference.now == "deleted") return "use an image without " + path;
+    if (Covers(PluginFolder(), path) && in_.request.kind != Kind::kRestart) {
+      return "use an image of the target version that contains " + path;
+    }
+    // The keystore is replaced by a rename, which fails on a mounted file. With a configured
+    // opensearch.yml the demo installer writes no certificates.
+    if (path.ends_with("/config/opensearch.keystore") || path.ends_with("/config/opensearch.yml")) {
+      path.erase(path.rfind('/'));
+    }
+    const std::string copy = match_.project->working_dir + "/" + match_.service->name + "-" +
+                             path.substr(path.rfind('/') + 1);
+    return "on " + match_.spec->host + ": docker cp -a " + ShellWord(container_.name + ":" + path) +
+           " " + ShellWord(copy) + ", chown the copy to the container's user, and add \"" + copy +
+           ":" + path + "\" under volumes of " + match_.service->name;
+  }
+
+  bool HoldsSnapshots(const std::string& path) const {
+    return match_.node != nullptr && OverlapsAny(path, match_.node->repo_paths);
+  }
+
+  bool IsPluginOfNewImage(const std::string& path) const {
+    const std::string wanted = WantedImage(in_.request, match_.service->image);
+    return std::ranges::any_of(match_.project->images, [&](const ImageView& image) {
+      return image.reference == wanted && image.entries &&
+             std::ranges::any_of(*image.entries, [&](const std::string& plugin) {
+               return path == PluginFolder() + "/" + plugin;
+             });
+    });
+  }
+
+  const CheckInput& in_;
+  const Match& match_;
+  const ContainerView container_;
+  const std::vector<std::string>& data_;
+  RecreateFindings& found_;
+};
+
+}  // namespace
+
+bool HidesProgram(const std::string& destination) {
+  const std::string home = PluginFolder().substr(0, PluginFolder().rfind('/'));
+  return Covers(destination, home) || destination == home + "/bin" ||
+         destination == home + "/lib" || destination == home + "/modules" ||
+         destination == home + "/jdk";
+}
+
+Problem NotCompared(const Match& match) {
+  const std::string& host = match.spec->host;
+  if (match.host->capabilities.contains(capability::kContainerComparison)) {
+    return {"the agent did not inspect the container of " + Place(*match.spec),
+            "check the service with drover host show " + host};
+  }
+  const bool guarded = match.host->capabilities.contains(capability::kGuardedRecreate);
+  return {"the agent on " + host + " is too old to inspect the whole container" +
+              (guarded ? "" : ", to compare its mounts, or to restart it if the new one fails"),
+          "upgrade drover-agent on " + host};
+}
+
+void JudgeDifferences(const CheckInput& in, const Match& match,
+                      const std::vector<std::string>& data, RecreateFindings* found) {
+  DifferenceJudge judge(in, match, data, found);
+  for (const Difference& difference : match.service->differences) judge.Take(difference);
+  const auto& comparison = match.service->comparison;
+  if (!comparison) return found->unknown.push_back(NotCompared(match));
+  const std::string place = Place(*match.spec) + ": ";
+  for (const std::string& gap : comparison->gaps) {
+    found->unknown.push_back({place + gap, "fix that on " + match.spec->host + " and check again"});
+  }
+  for (const std::string& at : comparison->unverified_mounts) {
+    (OverlapsAny(at, data) ? found->unknown : found->changes)
+        .push_back(
+            {place + "the agent cannot see which directory is mounted at " + at, kShowHostToAgent});
+  }
+}
+
+}  // namespace drover::rollout

@@ -1,0 +1,18 @@
+#include <gtest/gtest.h>
+#include "tests/unit/rollout/world_builder.h"
+
+namespace drover::rollout::testing {
+namespace {
+
+TEST(P45Test, OnlyALostPortOfAnEndpointBlocks) {
+  World world = HealthyWorld();
+  ServiceView& service = Project(world, "h2").services[0];
+  service.container.emplace().ports = {{"0.0.0.0", 32768, 9200, true}};
+  service.comparison.emplace().lost_ports = {32768};
+  ExpectPasses(RunOne("P45", world), "no endpoint");
+  world.cluster.endpoints[1].url = "http://192.0.2.2:32768";
+  ExpectBlocks(RunOne("P45", world), "ephemeral port 32768");
+}
+
+}  // namespace
+}  // namespace drover::rollout::testing
