@@ -61,10 +61,11 @@ Finding RunP33(const CheckInput& in) {
     const bool told = !match.project->edits.empty();
     (told ? missing : unknown).push_back(match.Name());
     places.push_back(FileOf(in, match) + ", under environment of " + match.service->name + " on " +
-                     match.spec->host);
+                     match.spec->host + " (its value can be in " + match.project->working_dir +
+                     "/.env)");
   }
   const std::string remedy = std::string("write ") + kAdminPassword + " into " + Join(places, 20) +
-                             "; its value can be in the project's .env. If the cluster has its own "
+                             ". If the cluster has its own "
                              "certificates, set DISABLE_INSTALL_DEMO_CONFIG=true instead";
   const std::string why = std::string(kAdminPassword) +
                           " is not set, and since 2.12 the image ends at its start without it: ";

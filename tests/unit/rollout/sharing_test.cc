@@ -91,7 +91,7 @@ TEST(SharedVersion, DashboardsGoAlongWhereTheFileIsAhead) {
   EXPECT_EQ(plan.companions[0].from_image, std::string(kDashboards) + ":" + kOld);
 }
 
-TEST(SharedVersion, AnotherProductThatRunsIsNamedAndRefused) {
+TEST(SharedVersion, AnotherProductIsNamedAndRefusedRunningOrNot) {
   World world = SharedWorld();
   AddSharer(world, "logstash", "registry.test:5000/logstash:2.17.1");
   const CheckResult result = RunOne("P23", world, SharedSpec());
@@ -99,7 +99,7 @@ TEST(SharedVersion, AnotherProductThatRunsIsNamedAndRefused) {
   EXPECT_THAT(result.remedy, HasSubstr("a tag of its own"));
   EXPECT_THAT(result.remedy, HasSubstr("registry.test:5000/logstash:2.17.1"));
   testing::Project(world, "h1").services.back().container.reset();
-  testing::ExpectPasses(RunOne("P23", world, SharedSpec()), "");
+  testing::ExpectBlocks(RunOne("P23", world, SharedSpec()), "it is set in /srv/search/");
 }
 
 // A job beside the members that made their certificates with the same image.

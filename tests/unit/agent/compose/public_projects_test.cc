@@ -149,11 +149,9 @@ class Host {
       container.image = ResolveImage(Files(), service).value_or("");
       if (!ParseImageReference(container.image).ok()) container.image = "some/image:1.0.0";
       container.state = "running";
-      container.labels = {{kProjectLabel, row.folder},
-                          {kServiceLabel, service},
-                          {kWorkingDirLabel, place_.working_dir},
-                          {kConfigFilesLabel, labelled},
-                          {kVersionLabel, "2.26.1"}};
+      container.labels = {{kProjectLabel, row.folder},   {kServiceLabel, service},
+                          {kNumberLabel, "1"},           {kWorkingDirLabel, place_.working_dir},
+                          {kConfigFilesLabel, labelled}, {kVersionLabel, "2.26.1"}};
       engine_.containers.push_back(container);
     }
   }

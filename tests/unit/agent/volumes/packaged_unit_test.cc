@@ -32,9 +32,10 @@ std::map<std::string, std::string> Directives() {
 // The bits of the capabilities that the unit leaves; 0 where it names one that is not known here.
 uint64_t BoundingSet() {
   const std::map<std::string, int> known = {
-      {"CAP_CHOWN", CAP_CHOWN},   {"CAP_DAC_OVERRIDE", CAP_DAC_OVERRIDE},
-      {"CAP_FOWNER", CAP_FOWNER}, {"CAP_DAC_READ_SEARCH", CAP_DAC_READ_SEARCH},
-      {"CAP_FSETID", CAP_FSETID}, {"CAP_KILL", CAP_KILL}};
+      {"CAP_CHOWN", CAP_CHOWN},          {"CAP_DAC_OVERRIDE", CAP_DAC_OVERRIDE},
+      {"CAP_FOWNER", CAP_FOWNER},        {"CAP_DAC_READ_SEARCH", CAP_DAC_READ_SEARCH},
+      {"CAP_FSETID", CAP_FSETID},        {"CAP_KILL", CAP_KILL},
+      {"CAP_SYS_PTRACE", CAP_SYS_PTRACE}};
   uint64_t bits = 0;
   std::istringstream names(Directives()["CapabilityBoundingSet"]);
   for (std::string name; names >> name;) {

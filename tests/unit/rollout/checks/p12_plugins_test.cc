@@ -6,8 +6,8 @@ namespace drover::rollout {
 namespace {
 
 using testing::ExpectBlocks;
+using testing::ExpectNotChecked;
 using testing::ExpectPasses;
-using testing::ExpectWarns;
 using testing::HealthySpec;
 using testing::HealthyWorld;
 using testing::kOld;
@@ -29,7 +29,7 @@ TEST(P12Test, AnImageThatIsNotThereYetIsLookedAtLater) {
   image.present = false;
   image.entries.reset();
   const CheckResult result = RunOne("P12", world);
-  ExpectWarns(result, "is not on h2 yet");
+  ExpectNotChecked(result, "is not on h2 yet");
   EXPECT_NE(result.evidence.find("after the prefetch"), std::string::npos);
   EXPECT_EQ(result.remedy, "nothing to do now");
 }
@@ -37,13 +37,14 @@ TEST(P12Test, AnImageThatIsNotThereYetIsLookedAtLater) {
 TEST(P12Test, WhatCannotBeReadIsNoPass) {
   World world = HealthyWorld();
   Project(world, "h2").images[0].error = "Could not find the file";
-  ExpectWarns(RunOne("P12", world), "h2: registry.test:5000/opensearch:2.19.1: Could not find");
+  ExpectNotChecked(RunOne("P12", world),
+                   "h2: registry.test:5000/opensearch:2.19.1: Could not find");
   world = HealthyWorld();
   Project(world, "h2").images.clear();
-  ExpectWarns(RunOne("P12", world), "on h2 is not known");
+  ExpectNotChecked(RunOne("P12", world), "on h2 is not known");
   world = HealthyWorld();
   Node(world, "os-1").plugins.reset();
-  ExpectWarns(RunOne("P12", world), "plugins of os-1 are not known");
+  ExpectNotChecked(RunOne("P12", world), "plugins of os-1 are not known");
 }
 
 TEST(P12Test, ANodeWithoutPluginsNeedsNoLook) {

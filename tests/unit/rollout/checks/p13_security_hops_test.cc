@@ -6,6 +6,7 @@ namespace drover::rollout {
 namespace {
 
 using testing::ExpectBlocks;
+using testing::ExpectNotChecked;
 using testing::ExpectPasses;
 using testing::ExpectWarns;
 using testing::HealthySpec;
@@ -60,7 +61,7 @@ TEST(P13Test, WithoutThePluginItIsNoMatterAndUnknownIsNoPass) {
   ExpectPasses(Hop(At("2.10.0"), "2.13.0"), "no node runs");
   World world = At("2.10.0");
   for (NodeView& node : world.cluster.nodes) node.plugins.reset();
-  ExpectWarns(Hop(world, "2.13.0"), "is not known");
+  ExpectNotChecked(Hop(world, "2.13.0"), "is not known");
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 namespace drover::rollout {
 namespace {
 
+using testing::ExpectNotChecked;
 using testing::ExpectWarns;
 using testing::HealthyWorld;
 using testing::Node;
@@ -22,7 +23,7 @@ TEST(P20Test, HeapAndBreakersWarn) {
 TEST(P20Test, WhatIsNotKnownIsNoPass) {
   World world = HealthyWorld();
   Node(world, "os-3").heap_used_percent.reset();
-  ExpectWarns(RunOne("P20", world), "os-3 are not known");
+  ExpectNotChecked(RunOne("P20", world), "os-3 are not known");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@ namespace drover::rollout {
 namespace {
 
 using testing::ExpectBlocks;
+using testing::ExpectNotChecked;
 using testing::ExpectPasses;
 using testing::ExpectWarns;
 using testing::HealthyWorld;
@@ -28,7 +29,7 @@ TEST(P21Test, TheLimitNowAndWithAMemberDown) {
 TEST(P21Test, ALimitThatIsNotKnownIsNoPass) {
   World world = HealthyWorld();
   world.cluster.max_shards_per_node.reset();
-  ExpectWarns(RunOne("P21", world), "not known");
+  ExpectNotChecked(RunOne("P21", world), "not known");
 }
 
 // Three data nodes and a warm one, with so many shards of searchable snapshots beside the 200

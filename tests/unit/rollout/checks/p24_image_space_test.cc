@@ -6,8 +6,8 @@ namespace drover::rollout {
 namespace {
 
 using testing::ExpectBlocks;
+using testing::ExpectNotChecked;
 using testing::ExpectPasses;
-using testing::ExpectWarns;
 using testing::HealthySpec;
 using testing::HealthyWorld;
 using testing::OldMajorWorld;
@@ -35,10 +35,10 @@ TEST(P24Test, NoRoomForTheImage) {
 TEST(P24Test, WhatIsNotKnownIsNoPass) {
   World world = Unpulled();
   world.hosts[2].disks.clear();
-  ExpectWarns(RunOne("P24", world), "on h3 is not known");
+  ExpectNotChecked(RunOne("P24", world), "on h3 is not known");
   world = Unpulled();
   Project(world, "h1").services[0].container->image_bytes = 0;
-  ExpectWarns(RunOne("P24", world), "on h1 is not known");
+  ExpectNotChecked(RunOne("P24", world), "on h1 is not known");
 }
 
 CheckResult ToTheNextMajor(const World& world) {
@@ -64,10 +64,10 @@ TEST(P24Test, NoRoomForTheColdCopies) {
 TEST(P24Test, WhatANodeStoresIsNotKnown) {
   World world = OldMajorWorld();
   world.inspection.stored_bytes.erase("id-3");
-  ExpectWarns(ToTheNextMajor(world), "on h3 is not known");
+  ExpectNotChecked(ToTheNextMajor(world), "on h3 is not known");
   world = OldMajorWorld();
   world.hosts[0].disks[0].holds_copies = false;
-  ExpectWarns(ToTheNextMajor(world), "on h1 is not known");
+  ExpectNotChecked(ToTheNextMajor(world), "on h1 is not known");
 }
 
 }  // namespace

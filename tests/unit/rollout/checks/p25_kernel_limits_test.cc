@@ -6,6 +6,7 @@ namespace drover::rollout {
 namespace {
 
 using testing::ExpectBlocks;
+using testing::ExpectNotChecked;
 using testing::ExpectPasses;
 using testing::ExpectWarns;
 using testing::HealthyWorld;
@@ -60,10 +61,10 @@ TEST(P25Test, FewOpenFiles) {
 TEST(P25Test, WhatIsNotKnownIsNoPass) {
   World world = HealthyWorld();
   world.hosts[0].kernel_settings.clear();
-  ExpectWarns(RunOne("P25", world), "vm.max_map_count of h1");
+  ExpectNotChecked(RunOne("P25", world), "vm.max_map_count of h1");
   world = HealthyWorld();
   Node(world, "os-1").max_file_descriptors.reset();
-  ExpectWarns(RunOne("P25", world), "open files of os-1");
+  ExpectNotChecked(RunOne("P25", world), "open files of os-1");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@ namespace drover::rollout {
 namespace {
 
 using testing::ExpectBlocks;
+using testing::ExpectNotChecked;
 using testing::ExpectPasses;
 using testing::ExpectWarns;
 using testing::HealthySpec;
@@ -31,7 +32,7 @@ TEST(P26Test, CertificatesOfTheNodes) {
   world.cluster.endpoints[1].certificate_ends = world.at + 3 * kHour;
   ExpectBlocks(RunOne("P26", world), "https://192.0.2.2:9200 ends");
   world.cluster.endpoints[1].certificate_ends.reset();
-  ExpectWarns(RunOne("P26", world), "is not known");
+  ExpectNotChecked(RunOne("P26", world), "is not known");
 }
 
 TEST(P26Test, CertificatesBetweenTheNodes) {

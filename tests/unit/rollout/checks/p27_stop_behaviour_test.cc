@@ -5,6 +5,7 @@
 namespace drover::rollout {
 namespace {
 
+using testing::ExpectNotChecked;
 using testing::ExpectPasses;
 using testing::ExpectWarns;
 using testing::HealthyWorld;
@@ -35,7 +36,7 @@ TEST(P27Test, WhatIsNotKnownIsNoPass) {
   World world = HealthyWorld();
   Container(world, "h3").processes.clear();
   Node(world, "os-3").version = "2.14.0";
-  ExpectWarns(RunOne("P27", world), "os-3 (an image of that kind) is not known");
+  ExpectNotChecked(RunOne("P27", world), "os-3 (an image of that kind) is not known");
 }
 
 }  // namespace

@@ -21,6 +21,8 @@ ImageView& NewImage(World& world, const std::string& host) {
 TEST(P32Test, AnImageThatNoRegistryHasBlocks) {
   World world = HealthyWorld();
   NewImage(world, "h2").present = false;
+  testing::ExpectNotChecked(RunOne("P32", world), "not pulled yet");
+  NewImage(world, "h2").digest = "sha256:1";
   ExpectPasses(RunOne("P32", world), "");  // it will be pulled
   NewImage(world, "h2").not_found = "manifest unknown";
   const CheckResult result = RunOne("P32", world);

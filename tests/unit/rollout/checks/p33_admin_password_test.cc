@@ -6,8 +6,8 @@ namespace drover::rollout {
 namespace {
 
 using testing::ExpectBlocks;
+using testing::ExpectNotChecked;
 using testing::ExpectPasses;
-using testing::ExpectWarns;
 using testing::HealthySpec;
 using testing::HealthyWorld;
 using testing::kImage;
@@ -69,7 +69,14 @@ TEST(P33Test, PassesWhereTheImageDoesNotAsk) {
 TEST(P33Test, AnAgentOfBeforeDoesNotSayIt) {
   World world = Before();
   for (auto& [place, project] : world.projects) project.edits.clear();
-  ExpectWarns(RunOne("P33", world), "is not known of os-2");
+  ExpectNotChecked(RunOne("P33", world), "is not known of os-2");
+}
+
+TEST(P33Test, TheRemedyNamesEveryService) {
+  World world = Before();
+  Project(world, "h3").services[0].environment.erase("DISABLE_SECURITY_PLUGIN");
+  for (const char* place : {"opensearch on h2", "opensearch on h3"})
+    EXPECT_NE(RunOne("P33", world).remedy.find(place), std::string::npos);
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ using testing::UpgradeRequest;
 CheckResult Upgrade(const std::string& from, const std::string& to, const std::string& engine) {
   World world = HealthyWorld();
   for (NodeView& node : world.cluster.nodes) node.version = from;
+  for (HostView& host : world.hosts) host.engine_version = "26.1.3";
   world.hosts[1].engine_version = engine;
   PlanRequest request = UpgradeRequest();
   request.to_version = to;
@@ -28,7 +29,8 @@ TEST(P37Test, AnEngineThatRefusesTheNewBaseSystem) {
     EXPECT_NE(result.remedy.find("docker run --rm registry.test:5000/opensearch:2.19.1"),
               std::string::npos);
   }
-  for (const char* engine : {"20.10.10", "20.10.24+dfsg1", "26.1.3", "4.3.1", ""}) {
+  testing::ExpectNotChecked(Upgrade("2.9.0", "2.19.1", ""), "h2 is not known");
+  for (const char* engine : {"20.10.10", "20.10.24+dfsg1", "26.1.3", "4.3.1"}) {
     ExpectPasses(Upgrade("2.9.0", "2.19.1", engine), "");
   }
 }

@@ -118,7 +118,9 @@ TEST(P7Test, OneNodeIsNoRestriction) {
   World world = With("require.box", "hot");
   world.cluster.nodes.resize(1);
   world.cluster.shards.clear();
-  ExpectPasses(RunOne("P7", world), "");
+  ClusterSpec spec = testing::HealthySpec();
+  spec.members.resize(1);
+  ExpectPasses(RunOne("P7", world, spec), "");
 }
 
 }  // namespace
