@@ -47,7 +47,7 @@ constexpr std::pair<const char*, const char*> kComposeLines[] = {
     {"Networks.*.IPv4Address", "ipv4_address: % under that network"}};
 
 bool FieldMatches(const char* pattern, const FieldName& name) {
-  return fnmatch(pattern, Joined(name, ".").c_str(), FNM_EXTMATCH) == 0;
+  return fnmatch(pattern, drover::Joined(name, ".").c_str(), FNM_EXTMATCH) == 0;
 }
 
 // Without exceptions, and without defaults that only some versions spell out.
@@ -98,7 +98,7 @@ v1::Difference DescribeField(const FieldName& name, const std::string& now,
   };
   v1::Difference difference;
   difference.set_kind(variable ? v1::DIFFERENCE_KIND_VARIABLE : v1::DIFFERENCE_KIND_SETTING);
-  difference.set_name(ValidUtf8(variable ? name.back() : Joined(name, ".")));
+  difference.set_name(ValidUtf8(variable ? name.back() : drover::Joined(name, ".")));
   difference.set_now(shown(now, "set"));
   difference.set_next(shown(next, now.empty() ? "set" : "another value"));
   if (!now.empty()) difference.set_fix(ValidUtf8(line));

@@ -79,7 +79,7 @@ Sharers SharersOf(const ClusterSpec& spec, const PlanRequest& request, const Wor
 
 std::string EditedLine(const ImageEdit& edit) {
   return edit.path + (edit.line == 0 ? "" : ":" + std::to_string(edit.line)) +
-         (edit.variables.empty() ? "" : " (" + Joined(edit.variables, ", ") + ")");
+         (edit.variables.empty() ? "" : " (" + drover::Joined(edit.variables, ", ") + ")");
 }
 
 bool IsDashboards(const std::string& image) {

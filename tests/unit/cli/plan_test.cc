@@ -1,5 +1,6 @@
 // plan, apply, upgrade: what is called, in which order, and how each refusal ends.
 #include "common/base/files.h"
+#include "controller/cli/render/checks.h"
 #include "tests/unit/cli/fake_control.h"
 
 namespace drover::cli {
@@ -411,6 +412,20 @@ TEST_F(PlanTest, JsonOfAnUpgradeIsTheRolloutAlone) {
   EXPECT_TRUE(Has(result.out, "ROLLOUT_STATE_SUCCEEDED"));
   EXPECT_EQ(result.out.front(), '{');
   EXPECT_TRUE(Has(result.err, "plan 7f3c9a1e"));
+}
+
+TEST(RenderChecks, CountsWhatWasNotCheckedAndGivesEachReasonOnce) {
+  Checks checks;
+  for (const char* id : {"P2", "P3"}) {
+    v1::CheckResult& check = *checks.Add();
+    check.set_id(id);
+    check.set_verdict(v1::VERDICT_NOT_CHECKED);
+    check.set_evidence("the cluster is unreachable");
+  }
+  EXPECT_EQ(Print(RenderChecks(checks, View()), View()),
+            "checks   0 passed · 0 warnings · 2 not checked · 0 blocking\n"
+            "  not checked P2, P3\n"
+            "              the cluster is unreachable\n");
 }
 
 }  // namespace

@@ -205,5 +205,18 @@ TEST(ConvertTest, QueryErrorsNameTheHost) {
   EXPECT_EQ(ErrorOf(error, "h1").code(), StatusCode::kInternal);
 }
 
+TEST(Capabilities, AreAnnouncedOrInferredForReleasedAgents) {
+  pb::Hello hello;
+  rollout::HostView host;
+  ApplyHello(hello, &host);
+  EXPECT_TRUE(host.capabilities.empty());
+  hello.mutable_report()->add_policy_summary("verbs: all");
+  ApplyHello(hello, &host);
+  EXPECT_EQ(host.capabilities, std::set<std::string>{"guarded-recreate"});
+  hello.add_capabilities("future");
+  ApplyHello(hello, &host);
+  EXPECT_EQ(host.capabilities, std::set<std::string>{"future"});
+}
+
 }  // namespace
 }  // namespace drover::fleet
