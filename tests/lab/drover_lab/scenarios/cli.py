@@ -93,6 +93,9 @@ def _run_one(scenario: Scenario, programs: Path, strict: bool) -> str:
         result = "failed"
         print(f"{runner.output}\n{scenario.describe()}\nFAILED at {runner.position}: {error}")
         print(f"to repeat: lab scenario run {scenario.name} --bin {programs} --keep{' --strict' if strict else ''}")
+    except KeyboardInterrupt:
+        print(f"{runner.output}\n{scenario.describe()}\ninterrupted at {runner.position}")
+        raise
     finally:
         runner.site.stop_clients()
     details = [f"named by Drover: {difference}" for difference in runner.named]

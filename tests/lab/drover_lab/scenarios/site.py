@@ -19,7 +19,7 @@ class Site:
     def __init__(self, scenario: Scenario) -> None:
         self.scenario = scenario
         repository = distribution.REPOSITORY if scenario.secured else "opensearch"
-        self.spec = specs.plan(NAME, scenario.versions[0], list(scenario.hosts), 1, "256m", scenario.style, None, repository)
+        self.spec = specs.plan(NAME, scenario.versions[0], list(scenario.hosts), 1, "512m", scenario.style, None, repository)
         self.projects = [Project(self.spec, host) for host in scenario.hosts]
         self._images: dict[str, dump.Dump] = {}
 
@@ -45,7 +45,7 @@ class Site:
             VARIATIONS[name].apply(self.projects[0])
 
     def _start(self, project: Project) -> None:
-        project.edit("-Xmx256m", r"\g<0> -XX:MetaspaceSize=256m")  # avoids full collections during a boot
+        project.edit("-Xmx512m", r"\g<0> -XX:MetaspaceSize=256m")  # avoids full collections during a boot
         for name in self.scenario.layout:
             VARIATIONS[name].apply(project)
         hosts.compose(project.host, NAME, "up", "-d", "opensearch", *({"application"} & set(self.scenario.layout)))
