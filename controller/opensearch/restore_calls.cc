@@ -181,7 +181,7 @@ Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool s
   const bool renamed = !plan.prefix.empty();
   json body = {{"indices", NamesOf(plan, streams)},
                {"ignore_unavailable", false},
-               {"include_global_state", plan.global_state},
+               {"include_global_state", plan.global_state && !plan.separate_state},
                {"include_aliases", !renamed},
                {"partial", false}};
   if (renamed) {
@@ -201,7 +201,12 @@ Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool s
                       .body = Dump(body),
                       .timeout = kBeginTimeout,
                       .repeatable = false};
-  return Ask(client, request).status();
+  DROVER_RETURN_IF_ERROR(Ask(client, request).status());
+  if (!plan.separate_state) return OkStatus();
+  request.body = Dump({{"indices", "-*"}, {"include_global_state", true}});
+  const Status state = Ask(client, request).status();
+  return state.ok() ? state
+                    : Annotate(state, "the indexes are being restored, the global state is not");
 }
 
 StatusOr<RestoreProgress> LookAtRestore(RestClient& client,

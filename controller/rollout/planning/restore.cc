@@ -163,7 +163,7 @@ std::set<std::string> WantedBy(const RestoreSnapshot& order, const SnapshotView&
     const bool any = std::any_of(all.begin(), all.end(), [&wanted](const std::string& name) {
       return wanted.contains(name);
     });
-    if (any) wanted.insert(all.begin(), all.end());
+    if (any || order.global_state) wanted.insert(all.begin(), all.end());
   }
   return wanted;
 }
@@ -287,6 +287,8 @@ StatusOr<RestorePlan> PlanRestore(const RestoreRequest& request, const SnapshotV
     return NothingToRestore(plan, snapshot);
   }
   plan.streams = WholeStreams(plan, snapshot);
+  plan.separate_state = plan.global_state && !plan.indices.empty() &&
+                        plan.streams.size() < snapshot.data_streams.size();
   return plan;
 }
 

@@ -67,6 +67,9 @@ struct RestorePlan {
   bool global_state = false;
   // Data streams of which every backing index comes back under its own name.
   std::vector<std::string> streams = {};
+  // The global state needs a request of its own. OpenSearch fails a request that has the global
+  // state and some indexes, but not the backing indexes of every data stream.
+  bool separate_state = false;
 };
 
 // FAILED_PRECONDITION where the snapshot is no backup (partial, failed, running), was taken by a
@@ -97,6 +100,7 @@ struct Refill {
 // missing. A restored index keeps its age, so one that is younger than the snapshot was made in the
 // new cluster: a plugin's own gives way, FAILED_PRECONDITION names those that somebody else made.
 // Backing indexes of a data stream come back all at once, whichever of them is wanted.
+// Every data stream is restored together with the global state.
 StatusOr<Refill> PlanRefill(const RestoreSnapshot& order, const SnapshotView& snapshot,
                             const ClusterObservation& cluster, bool is_admin);
 
