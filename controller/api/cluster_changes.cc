@@ -35,8 +35,9 @@ Flat Flatten(const rollout::ClusterSpec& spec) {
   Flat flat;
   flat["endpoints"] = Joined(spec.endpoints, ", ");
   flat["tls.ca"] = spec.tls.ca;
-  flat["auth.client_certificate"] = spec.tls.client_certificate;
-  flat["auth.client_key"] = spec.tls.client_key;
+  flat["tls.server_name"] = spec.tls.server_name;
+  flat["tls.client_certificate"] = spec.tls.client_certificate;
+  flat["tls.client_key"] = spec.tls.client_key;
   flat["auth.username"] = spec.auth.username;
   flat["auth.password_file"] = spec.auth.password_file;
   flat["snapshot.repository"] = spec.snapshot.repository;

@@ -149,7 +149,13 @@ class Reader {
   void ReadTls(const YAML::Node& node) {
     std::vector<Field> fields = {Path("tls", "ca", spec_.tls.ca)};
     AddCertificate("tls", fields);
+    fields.push_back(Text("tls", "server_name", false, "a host name", spec_.tls.server_name));
     ReadFields(node, "tls", fields, problems_);
+    if (!HasOnlyHostNameCharacters(spec_.tls.server_name)) {
+      problems_.Add(node["server_name"].Mark(),
+                    "tls.server_name: expected a host name from the nodes' certificate, without "
+                    "scheme, port or wildcard");
+    }
     CheckPair(node, "client_certificate", spec_.tls.client_certificate, "client_key",
               spec_.tls.client_key);
   }

@@ -42,4 +42,10 @@ std::string NormalizedEndpoint(const std::string& url) {
   return plain;
 }
 
+bool HasOnlyHostNameCharacters(const std::string& name) {
+  return std::all_of(name.begin(), name.end(), [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_';
+  });
+}
+
 }  // namespace drover::clusterfile

@@ -17,6 +17,8 @@ std::string EndpointProblem(const std::string& url);
 // Without a slash at the end, scheme and host in small letters.
 std::string NormalizedEndpoint(const std::string& url);
 
+bool HasOnlyHostNameCharacters(const std::string& name);
+
 }  // namespace drover::clusterfile
 
 #endif  // DROVER_CONTROLLER_CLUSTERFILE_VALUES_H_

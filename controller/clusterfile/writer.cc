@@ -85,10 +85,12 @@ void WriteAccess(const ClusterSpec& spec, YAML::Emitter& out) {
     Key(out, "tls");
     Line line(out);
     line.AddUnlessEmpty("ca", tls.ca);
+    line.AddUnlessEmpty("server_name", tls.server_name);
     line.AddUnlessEmpty("client_certificate", tls.client_certificate);
     line.AddUnlessEmpty("client_key", tls.client_key);
   } else if (https) {
     Remark(out, "tls: {ca: /etc/drover/ca.pem}   where the nodes' authority is not the system's");
+    Remark(out, "  with the demo certificates, add server_name: node-0.example.com to tls");
   }
   if (!spec.auth.username.empty()) {
     Key(out, "auth");

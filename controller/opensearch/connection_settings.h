@@ -14,6 +14,7 @@ struct ConnectionSettings {
   std::string ca_pem;                                  // empty: the system's authorities
   std::string client_certificate_pem, client_key_pem;  // both or none
   std::string username, password;                      // both or none
+  std::string server_name = {};                        // empty: the host of the URL
 };
 
 // Reads the files that `spec` names, afresh at each call, so that a changed file is in force with

@@ -38,21 +38,25 @@ void SetBlob(CURL* easy, CURLoption option, const std::string& bytes) {
   curl_easy_setopt(easy, option, &blob);
 }
 
-// "Expire date:Nov 23 10:00:00 2027 GMT" of the first certificate, the server's own.
-std::optional<Time> CertificateEnds(CURL* easy) {
-  constexpr std::string_view kKey = "Expire date:";
+// The value after `key` in the server's own certificate; empty if there is none.
+std::string CertificateField(CURL* easy, std::string_view key) {
   curl_certinfo* chain = nullptr;
   if (curl_easy_getinfo(easy, CURLINFO_CERTINFO, &chain) != CURLE_OK || chain == nullptr ||
       chain->num_of_certs < 1) {
-    return std::nullopt;
+    return "";
   }
   for (const curl_slist* entry = chain->certinfo[0]; entry != nullptr; entry = entry->next) {
     const std::string_view text = entry->data;
-    if (!text.starts_with(kKey)) continue;
-    const time_t seconds = curl_getdate(entry->data + kKey.size(), nullptr);
-    if (seconds > 0) return FromUnixMillis(static_cast<int64_t>(seconds) * 1000);
+    if (text.starts_with(key)) return std::string(text.substr(key.size()));
   }
-  return std::nullopt;
+  return "";
+}
+
+// "Expire date:Nov 23 10:00:00 2027 GMT" of the first certificate, the server's own.
+std::optional<Time> CertificateEnds(CURL* easy) {
+  const time_t seconds = curl_getdate(CertificateField(easy, "Expire date:").c_str(), nullptr);
+  if (seconds <= 0) return std::nullopt;
+  return FromUnixMillis(static_cast<int64_t>(seconds) * 1000);
 }
 
 // An easy handle with all it points to.
@@ -63,10 +67,13 @@ class Handle {
     if (easy_ == nullptr) return;
     SetRequest();
     SetConnection(settings);
+    SetServerName(settings.server_name);
   }
   ~Handle() {
     curl_easy_cleanup(easy_);
     curl_slist_free_all(headers_);
+    curl_slist_free_all(connect_to_);
+    curl_url_cleanup(url_);
   }
   Handle(const Handle&) = delete;
   Handle& operator=(const Handle&) = delete;
@@ -85,6 +92,10 @@ class Handle {
     transfer_.os_errno = static_cast<int>(os_errno);
     transfer_.sent = request_bytes > 0;
     transfer_.certificate_ends = CertificateEnds(easy_);
+    transfer_.certificate_names = CertificateField(easy_, "X509v3 Subject Alternative Name:");
+    if (transfer_.certificate_names.empty()) {
+      transfer_.certificate_names = CertificateField(easy_, "Subject:");
+    }
   }
 
  private:
@@ -106,6 +117,23 @@ class Handle {
     curl_easy_setopt(easy_, CURLOPT_ERRORBUFFER, error_);
     curl_easy_setopt(easy_, CURLOPT_PRIVATE, this);
     curl_easy_setopt(easy_, CURLOPT_USERAGENT, "drover");
+  }
+
+  // The URL gets the name, which libcurl sends and verifies; the connection goes to the endpoint.
+  void SetServerName(const std::string& name) {
+    if (name.empty() || !transfer_.url.starts_with("https://")) return;
+    url_ = curl_url();
+    char* host = nullptr;
+    if (curl_url_set(url_, CURLUPART_URL, transfer_.url.c_str(), 0) != CURLUE_OK ||
+        curl_url_get(url_, CURLUPART_HOST, &host, 0) != CURLUE_OK) {
+      return;
+    }
+    connect_to_ = curl_slist_append(nullptr, ("::" + std::string(host) + ":").c_str());
+    curl_free(host);
+    if (connect_to_ == nullptr) return;
+    curl_url_set(url_, CURLUPART_HOST, name.c_str(), 0);
+    curl_easy_setopt(easy_, CURLOPT_CONNECT_TO, connect_to_);
+    curl_easy_setopt(easy_, CURLOPT_CURLU, url_);
   }
 
   void SetConnection(const ConnectionSettings& settings) {
@@ -140,6 +168,8 @@ class Handle {
 
   CURL* easy_;
   curl_slist* headers_ = nullptr;
+  curl_slist* connect_to_ = nullptr;
+  CURLU* url_ = nullptr;
   char error_[CURL_ERROR_SIZE] = {};
   Sink sink_;
   Transfer& transfer_;

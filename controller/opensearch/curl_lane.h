@@ -36,7 +36,8 @@ struct Transfer {
   std::string answer;
   // Of the certificate that the server showed; nothing over a connection that was kept.
   std::optional<Time> certificate_ends = std::nullopt;
-  size_t endpoint = 0;  // the caller's own note
+  size_t endpoint = 0;                 // the caller's own note
+  std::string certificate_names = {};  // "DNS:localhost, IP Address:127.0.0.1"
 };
 
 // Runs transfers side by side and keeps their connections open for the next Run. One thread at a

@@ -23,7 +23,8 @@ std::string DescribeCertificate(const Transfer& transfer, const rollout::Cluster
   // libcurl compares names itself, after OpenSSL has accepted the certificate.
   if (Contains(transfer.curl_detail, "subject name")) {
     return "its certificate is for another name or address (" + transfer.curl_detail +
-           "): use a name that is in it under endpoints, or give the node one with this name";
+           "); it has " + transfer.certificate_names +
+           ": set tls.server_name to one of these names, or use one under endpoints";
   }
   switch (transfer.verify_result) {
     case X509_V_ERR_CERT_HAS_EXPIRED:

@@ -239,6 +239,7 @@ void ToProto(const rollout::ClusterSpec& spec, v1::ClusterSpec* out) {
   out->mutable_tls()->set_ca(spec.tls.ca);
   out->mutable_tls()->set_client_certificate(spec.tls.client_certificate);
   out->mutable_tls()->set_client_key(spec.tls.client_key);
+  out->mutable_tls()->set_server_name(spec.tls.server_name);
   out->mutable_auth()->set_username(spec.auth.username);
   out->mutable_auth()->set_password_file(spec.auth.password_file);
   ToProto(spec.snapshot, out->mutable_snapshot());
@@ -255,7 +256,8 @@ rollout::ClusterSpec FromProto(const v1::ClusterSpec& stored) {
   rollout::ClusterSpec spec;
   spec.name = stored.name();
   spec.endpoints = Strings(stored.endpoints());
-  spec.tls = {stored.tls().ca(), stored.tls().client_certificate(), stored.tls().client_key()};
+  spec.tls = {stored.tls().ca(), stored.tls().client_certificate(), stored.tls().client_key(),
+              stored.tls().server_name()};
   spec.auth = {stored.auth().username(), stored.auth().password_file()};
   spec.snapshot = FromProto(stored.snapshot());
   for (const auto& member : stored.members()) spec.members.push_back(FromProto(member));

@@ -36,7 +36,7 @@ DROVER_FIELDS(Waiver, check, reason, by)
 DROVER_FIELDS(MemberSpec, host, project, service, node)
 DROVER_FIELDS(CompanionSpec, host, project, service, image)
 DROVER_FIELDS(RepositorySpec, repository, type, settings, shared_folder)
-DROVER_FIELDS(TlsSpec, ca, client_certificate, client_key)
+DROVER_FIELDS(TlsSpec, ca, client_certificate, client_key, server_name)
 DROVER_FIELDS(AuthSpec, username, password_file)
 DROVER_FIELDS(Rules, max_unavailable, join_timeout, recover_stall, snapshot_stall, stop_timeout,
               pull_timeout, pause_after, recovery_concurrency, max_unavailable_percent, whole_zones,

@@ -51,6 +51,8 @@ struct RepositorySpec {
 struct TlsSpec {
   std::string ca;                              // path; empty: the system's
   std::string client_certificate, client_key;  // paths
+  // The name that the nodes' certificates are verified against; empty: the endpoint's host.
+  std::string server_name = {};
   bool operator==(const TlsSpec&) const = default;
 };
 

@@ -34,6 +34,7 @@ Leaf MakeLeaf(const Authority& authority, const std::string& address, Time not_b
   crypto::CertificateFields fields;
   fields.common_name = "os-1";
   fields.ip_addresses = {address};
+  fields.dns_names = {"node-0.invalid"};
   fields.not_before = not_before;
   fields.not_after = not_after;
   fields.for_server = true;
@@ -181,6 +182,21 @@ TEST_F(TlsTest, TakesAChangedAuthorityWithTheNextCall) {
   WriteTemporary("ca.pem", other.certificate);
   const auto answer = client.Call({.path = "/"});
   EXPECT_TRUE(answer.ok()) << answer.status();
+}
+
+TEST_F(TlsTest, Issue32ServerNameIsVerifiedInPlaceOfTheAddress) {
+  Listen(MakeLeaf(authority_, "127.0.0.9"));
+  ExpectRefused("DNS:node-0.invalid");
+  spec_.tls.server_name = "node-1.invalid";
+  ExpectRefused("set tls.server_name");
+  spec_.tls.server_name = "node-0.invalid";
+  EXPECT_TRUE(Ask().ok()) << Ask();
+}
+
+TEST_F(TlsTest, ServerNameDoesNotReplaceTheCertificateAuthority) {
+  Listen(MakeLeaf(MakeAuthority("another CA")));
+  spec_.tls.server_name = "node-0.invalid";
+  ExpectRefused("not trusted");
 }
 
 }  // namespace
