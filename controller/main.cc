@@ -104,9 +104,19 @@ fleet::AuthorityOptions AuthorityOptionsOf(const config::Config& config) {
 }
 
 driver::LiveCoordinator::SpecFinder FindSpecIn(store::ClusterStore& clusters) {
-  return [&clusters](const std::string& name) -> StatusOr<rollout::ClusterSpec> {
+  // Every call of a rollout asks, so a file is parsed only when it has changed.
+  struct Parsed {
+    std::mutex mutex;
+    std::map<std::string, std::pair<std::string, StatusOr<rollout::ClusterSpec>>> by_name;
+  };
+  const auto parsed = std::make_shared<Parsed>();
+  return [&clusters, parsed](const std::string& name) -> StatusOr<rollout::ClusterSpec> {
     DROVER_ASSIGN_OR_RETURN(const store::ClusterRecord record, clusters.GetCluster(name));
-    return clusterfile::ParseClusterFile(record.file, "cluster " + name);
+    const std::lock_guard lock(parsed->mutex);
+    auto& [file, spec] = parsed->by_name[name];
+    if (file != record.file) spec = clusterfile::ParseClusterFile(record.file, "cluster " + name);
+    file = record.file;
+    return spec;
   };
 }
 

@@ -127,7 +127,9 @@ Status ClusterService::Apply(const Caller& caller, const pb::ApplyClusterRequest
   const std::string active = ActiveRollout(spec.name);
   response->mutable_cluster()->set_active_rollout(active);
   if (!active.empty() && !changes.empty()) {
-    changes.push_back("warning: rollout " + active + " goes on with the file as it was");
+    changes.push_back("warning: rollout " + active +
+                      " uses endpoints, tls and auth of this file from now on, if the same cluster "
+                      "answers; other changes apply to the next rollout");
   }
   for (const auto& warning : Warnings(spec, hosts)) changes.push_back(warning);
   for (const auto& warning : OtherNames(spec)) changes.push_back(warning);

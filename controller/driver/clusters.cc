@@ -4,9 +4,11 @@
 
 namespace drover::driver {
 
-Clusters::Clusters(opensearch::ClusterApiFactory factory) : factory_(std::move(factory)) {}
+Clusters::Clusters(opensearch::ClusterApiFactory factory, FindSpec find_spec)
+    : factory_(std::move(factory)), find_spec_(std::move(find_spec)) {}
 
-StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(const rollout::ClusterSpec& of) {
+StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(
+    const rollout::ClusterSpec& of, const rollout::ClusterIdentity& identity) {
   // A plan can have more companions than its cluster's file; they are none of a client's business,
   // and neither is what people choose the cluster by.
   rollout::ClusterSpec spec = of;
@@ -14,11 +16,19 @@ StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(const rollout::C
   spec.labels.clear();
   spec.stay.clear();
   spec.windows.clear();
+  if (!identity.empty() && find_spec_) {
+    if (const auto applied = find_spec_(spec.name); applied.ok() && !applied->service) {
+      spec.endpoints = applied->endpoints;
+      spec.tls = applied->tls;
+      spec.auth = applied->auth;
+    }
+  }
   const std::lock_guard<std::mutex> lock(mutex_);
-  const auto it = entries_.find(spec.name);
-  if (it != entries_.end() && it->second.spec == spec) return it->second.api;
+  Entry& entry = entries_[{spec.name, !identity.empty()}];
+  if (entry.api != nullptr && entry.spec == spec && entry.identity == identity) return entry.api;
   DROVER_ASSIGN_OR_RETURN(std::shared_ptr<opensearch::ClusterApi> api, factory_(spec));
-  entries_[spec.name] = {spec, api};
+  api->Bind(identity);
+  entry = {spec, identity, api};
   return api;
 }
 

@@ -63,7 +63,7 @@ LiveCoordinator::LiveCoordinator(store::RolloutStore& store, fleet::Agents& agen
       agents_(agents),
       find_spec_(std::move(find_spec)),
       clock_(clock),
-      clusters_(std::move(clusters)),
+      clusters_(std::move(clusters), find_spec_),
       observer_(clusters_, agents, leftovers, clock),
       intake_(loop_, clock),
       loop_(clock),

@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "controller/opensearch/refill.h"
 #include "controller/opensearch/upgrade_snapshots.h"
+#include "controller/rollout/identity.h"
 
 namespace drover::driver {
 namespace {
@@ -27,8 +28,7 @@ constexpr Millis kInspectTimeout{15'000};
 rollout::SnapshotOrigin OriginOf(const rollout::Rollout& rollout) {
   rollout::SnapshotOrigin origin;
   origin.rollout = rollout.id.str();
-  const auto uuid = rollout.plan->fingerprint.find("cluster uuid");
-  if (uuid != rollout.plan->fingerprint.end()) origin.cluster_uuid = uuid->second;
+  origin.cluster_uuid = rollout.plan->ClusterUuid();
   origin.from_version = rollout.plan->from_version;
   origin.to_version = rollout.plan->Target();
   for (const auto& setting : rollout.settings) origin.settings[setting.name] = setting.before;
@@ -82,6 +82,7 @@ struct LiveEffects::Job {
   rollout::ActionId id;
   std::shared_ptr<const rollout::Plan> plan;
   rollout::SnapshotOrigin origin;  // of a snapshot that is to be taken
+  rollout::ClusterIdentity identity;
 };
 
 LiveEffects::LiveEffects(Clusters& clusters, fleet::Agents& agents, WorldObserver& observer,
@@ -107,7 +108,8 @@ void LiveEffects::OnCluster(WorkerPool& workers, const Job& job,
                             std::function<rollout::EventBody(const std::string& error)> failed) {
   workers.Run([this, job, call = std::move(call), failed = std::move(failed)] {
     if (stopped_) return;
-    StatusOr<std::shared_ptr<opensearch::ClusterApi>> api = clusters_.Get(job.plan->spec);
+    StatusOr<std::shared_ptr<opensearch::ClusterApi>> api =
+        clusters_.Get(job.plan->spec, job.identity);
     rollout::EventBody body = api.ok() ? call(**api) : failed(Message(api.status()));
     if (!stopped_) report_(job.rollout, std::move(body));
   });
@@ -121,7 +123,8 @@ void LiveEffects::FollowSnapshot(const Job& job, const rollout::TakeSnapshot& or
       report_(job.rollout,
               rollout::SnapshotSeen{job.id, std::move(view), error, std::move(deleted)});
     };
-    StatusOr<std::shared_ptr<opensearch::ClusterApi>> api = clusters_.Get(job.plan->spec);
+    StatusOr<std::shared_ptr<opensearch::ClusterApi>> api =
+        clusters_.Get(job.plan->spec, job.identity);
     if (!api.ok()) return report({}, Message(api.status()));
     if (stopped_) return;
     const Status begun = BeginSnapshot(**api, order, job.origin);
@@ -243,6 +246,7 @@ struct LiveEffects::Performer {
       options.preflight = observe.with_hosts && !observe.with_explanation &&
                           (observe.with_repository || job.plan->undo);
       if (options.preflight && !job.plan->undo) options.inspection = options.images = true;
+      options.identity = job.identity;
       if (observe.with_way_back) {
         options.way_back = {job.plan->repository.name, job.plan->snapshot};
       }
@@ -346,10 +350,13 @@ struct LiveEffects::Performer {
     const rollout::ActionId id = job.id;
     self.OnCluster(
         self.waits_, job,
-        [id](opensearch::ClusterApi& api) -> rollout::EventBody {
+        [id,
+         is_new = !job.identity.nodes.empty()](opensearch::ClusterApi& api) -> rollout::EventBody {
           StatusOr<std::vector<rollout::NodeView>> nodes = api.Nodes();
-          if (!nodes.ok()) return rollout::NodesSeen{id, {}, Message(nodes.status())};
-          return rollout::NodesSeen{id, std::move(*nodes), ""};
+          rollout::NodesSeen seen{id, {}, ErrorOf(nodes.status())};
+          if (!nodes.ok() || is_new) seen.endpoints = api.Identify();
+          if (nodes.ok()) seen.nodes = std::move(*nodes);
+          return seen;
         },
         [id](const std::string& error) -> rollout::EventBody {
           return rollout::NodesSeen{id, {}, error};
@@ -366,7 +373,7 @@ struct LiveEffects::Performer {
 
 void LiveEffects::Perform(const rollout::Rollout& rollout, const rollout::Outstanding& action) {
   if (stopped_) return;
-  Job job{rollout.id, action.id, rollout.plan, {}};
+  Job job{rollout.id, action.id, rollout.plan, {}, rollout::IdentityOf(rollout)};
   if (std::holds_alternative<rollout::TakeSnapshot>(action.action)) job.origin = OriginOf(rollout);
   std::visit(Performer{*this, std::move(job)}, action.action);
 }

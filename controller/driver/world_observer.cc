@@ -311,7 +311,8 @@ void WorldObserver::FindAdoptable(const rollout::ClusterSpec& spec, opensearch::
 
 std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
     const rollout::ClusterSpec& spec, const ObserveOptions& options, rollout::World* world) {
-  const StatusOr<std::shared_ptr<opensearch::ClusterApi>> client = clusters_.Get(spec);
+  const StatusOr<std::shared_ptr<opensearch::ClusterApi>> client =
+      clusters_.Get(spec, options.identity);
   if (!client.ok()) {
     world->cluster_error = Message(client.status());
     return nullptr;

@@ -33,6 +33,7 @@ struct ObserveOptions {
   // verification fails.
   bool register_repository = false;
   SnapshotName way_back = {};  // of World::way_back
+  rollout::ClusterIdentity identity = {};
 };
 
 // Thread safe; blocks for as long as the slowest answer takes, bounded. Made at the controller's

@@ -38,6 +38,10 @@ class ClusterApi {
  public:
   virtual ~ClusterApi() = default;
 
+  // From now on an endpoint of another cluster counts as unreachable, and is sent nothing but GET
+  // /. A client that was never bound binds itself to the first cluster that it observes.
+  virtual void Bind(const rollout::ClusterIdentity& /*identity*/) {}
+
   // Everything that the checks and the batch rules read, as of now. Asks every endpoint for its
   // identity, the rest of one of them.
   virtual StatusOr<rollout::ClusterObservation> Observe() = 0;

@@ -203,6 +203,7 @@ StatusOr<rollout::ClusterObservation> ObserveCluster(RestClient& client, bool ga
     cluster.replicated_indices = ParseReplicated(answers.Like(kReplication));
   }
   DROVER_RETURN_IF_ERROR(answers.status());
+  if (cluster.cluster_uuid != rollout::kNoClusterUuid) client.Bind({cluster.cluster_uuid});
   AddNoHome(client, cluster);
   return cluster;
 }

@@ -1,10 +1,12 @@
 #include "controller/opensearch/rest_client.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "common/base/log.h"
 #include "controller/opensearch/json_access.h"
+#include "controller/opensearch/parse_nodes.h"
 #include "controller/opensearch/refusal.h"
 #include "controller/opensearch/transfer_failure.h"
 
@@ -31,6 +33,17 @@ bool MeansAskAnother(long status) {
 // Endpoints that hang one after the other do not add up for ever.
 std::chrono::steady_clock::time_point GiveUpAt(const RestRequest& request) {
   return std::chrono::steady_clock::now() + 2 * request.timeout;
+}
+
+// Why the endpoint is not one of the wanted cluster; empty if it is.
+std::string IdentityMismatch(const rollout::ClusterIdentity& wanted,
+                             const rollout::EndpointView& seen) {
+  if (seen.cluster_uuid.empty()) return "GET / shows no cluster UUID";
+  if (seen.cluster_uuid == rollout::kNoClusterUuid) return "its node has not joined a cluster yet";
+  const bool by_name = wanted.uuid.empty();
+  if (by_name ? wanted.nodes.contains(seen.node_name) : seen.cluster_uuid == wanted.uuid) return "";
+  return "another cluster answers there: node " + seen.node_name + " of " + seen.cluster_name +
+         ", UUID " + seen.cluster_uuid + (by_name ? "" : " instead of " + wanted.uuid);
 }
 
 std::string QuotedBody(const std::string& body) {
@@ -87,6 +100,34 @@ RestClient::RestClient(rollout::ClusterSpec spec, RestOptions options,
       transport_(std::move(transport)),
       endpoints_(spec_.endpoints, options.endpoint_memory) {}
 
+void RestClient::Bind(const rollout::ClusterIdentity& identity) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (!identity_) identity_ = identity;
+}
+
+RestClient::Judgement RestClient::Send(const ConnectionSettings& settings,
+                                       const RestRequest& request, size_t endpoint) {
+  std::vector<Transfer> transfers{MakeTransfer(request, endpoint)};
+  Run(settings, transfers);
+  return Judge(request, endpoint, transfers[0]);
+}
+
+RestClient::Judgement RestClient::CheckIdentity(const ConnectionSettings& settings, size_t endpoint,
+                                                Millis timeout) {
+  std::unique_lock<std::mutex> lock(mutex_);
+  const rollout::ClusterIdentity wanted = identity_.value_or(rollout::ClusterIdentity());
+  lock.unlock();
+  if (wanted.empty()) return {};
+  RestRequest request = IdentityRequest();
+  request.timeout = std::min(request.timeout, timeout);
+  Judgement judgement = Send(settings, request, endpoint);
+  if (judgement.verdict != Verdict::kAnswered) return judgement;
+  const std::string mismatch =
+      IdentityMismatch(wanted, ParseIdentity(ParseJson(judgement.result->body)));
+  if (mismatch.empty()) return judgement;
+  return {Verdict::kAskNext, Unavailable(endpoints_.url(endpoint) + ": " + mismatch), mismatch};
+}
+
 StatusOr<RestAnswer> RestClient::Call(const RestRequest& request,
                                       const std::vector<std::string>& avoid_nodes) {
   return CallSome(request, avoid_nodes, endpoints_.size());
@@ -106,9 +147,8 @@ StatusOr<RestAnswer> RestClient::CallSome(const RestRequest& request,
   for (const size_t endpoint : endpoints_.Order(avoid_nodes)) {
     if (reasons.size() == attempts) break;
     if (!reasons.empty() && std::chrono::steady_clock::now() >= give_up) break;
-    std::vector<Transfer> transfers{MakeTransfer(request, endpoint)};
-    Run(settings, transfers);
-    Judgement judgement = Judge(request, endpoint, transfers[0]);
+    Judgement judgement = CheckIdentity(settings, endpoint, request.timeout);
+    if (judgement.verdict == Verdict::kAnswered) judgement = Send(settings, request, endpoint);
     Note(endpoint, judgement);
     if (judgement.verdict == Verdict::kAnswered) endpoints_.Prefer(endpoint);
     if (judgement.verdict != Verdict::kAskNext) return std::move(judgement.result);
@@ -130,8 +170,13 @@ StatusOr<RestClient::Survey> RestClient::AskAll(const std::vector<RestRequest>& 
   std::vector<std::string> reasons;
   for (const size_t endpoint : endpoints_.Order({})) {
     if (!reasons.empty() && std::chrono::steady_clock::now() >= give_up) break;
-    const Judgement judgement = AskRound(settings, requests, endpoint, unknown, survey);
-    unknown.clear();
+    Judgement judgement = CheckIdentity(settings, endpoint, requests.front().timeout);
+    if (judgement.verdict == Verdict::kGiveUp) return judgement.result.status();
+    if (judgement.verdict == Verdict::kAnswered) {
+      judgement = AskRound(settings, requests, endpoint, std::exchange(unknown, {}), survey);
+    } else {
+      Note(endpoint, judgement);
+    }
     if (judgement.failure.empty()) {
       endpoints_.Prefer(endpoint);
       return survey;

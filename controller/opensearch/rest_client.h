@@ -15,6 +15,7 @@
 #include "controller/opensearch/endpoint_pool.h"
 #include "controller/opensearch/transport.h"
 #include "controller/rollout/planning/cluster_spec.h"
+#include "controller/rollout/planning/observation.h"
 
 namespace drover::opensearch {
 
@@ -52,6 +53,9 @@ class RestClient {
   RestClient(rollout::ClusterSpec spec, RestOptions options,
              std::shared_ptr<Transport> transport = nullptr);
 
+  // See ClusterApi::Bind. Only the first call has an effect.
+  void Bind(const rollout::ClusterIdentity& identity);
+
   // Asks one endpoint after the other until one answers.
   StatusOr<RestAnswer> Call(const RestRequest& request,
                             const std::vector<std::string>& avoid_nodes = {});
@@ -88,6 +92,10 @@ class RestClient {
 
   StatusOr<RestAnswer> CallSome(const RestRequest& request,
                                 const std::vector<std::string>& avoid_nodes, size_t attempts);
+  Judgement Send(const ConnectionSettings& settings, const RestRequest& request, size_t endpoint);
+  // kAnswered if the client may talk to the cluster at `endpoint`. Asked before every request: an
+  // address can change hands at any time.
+  Judgement CheckIdentity(const ConnectionSettings& settings, size_t endpoint, Millis timeout);
   // Asks `endpoint` everything and each of `unknown` who it is; the first failure of `endpoint`.
   Judgement AskRound(const ConnectionSettings& settings, const std::vector<RestRequest>& requests,
                      size_t endpoint, const std::vector<size_t>& unknown, Survey& survey);
@@ -109,6 +117,7 @@ class RestClient {
   std::mutex mutex_;
   std::vector<std::unique_ptr<CurlLane>> idle_lanes_;  // guarded by mutex_
   std::map<size_t, Time> certificate_ends_;            // guarded by mutex_; by endpoint
+  std::optional<rollout::ClusterIdentity> identity_;   // guarded by mutex_
 };
 
 // The cluster's own reason in an answer that is no success: "type: reason" of its error, or the

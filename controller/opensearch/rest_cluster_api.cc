@@ -105,6 +105,8 @@ class RestClusterApi final : public ClusterApi {
  public:
   explicit RestClusterApi(const rollout::ClusterSpec& spec) : client_(spec, RestOptions{}) {}
 
+  void Bind(const rollout::ClusterIdentity& identity) override { client_.Bind(identity); }
+
   StatusOr<rollout::ClusterObservation> Observe() override { return ObserveCluster(client_); }
   StatusOr<rollout::ClusterObservation> ObserveForGate() override {
     return ObserveCluster(client_, /*gates=*/true);

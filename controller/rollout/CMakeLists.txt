@@ -67,6 +67,7 @@ drover_room(drover_rollout
     full_stop.cc
     gate_step.cc
     host_locks.cc
+    identity.cc
     joining.cc
     kept.cc
     leaving.cc

@@ -74,6 +74,8 @@ struct NodesSeen {
   ActionId id;
   std::vector<NodeView> nodes;
   std::string error;
+  // Who answers at each endpoint: after an error, and while the UUID of the cluster is unknown.
+  std::vector<EndpointView> endpoints = {};
 };
 struct ContainerSeen {
   ActionId id;

@@ -223,6 +223,8 @@ struct Rollout {
   // The name of the cold copies that the members' volumes get now; empty where none was begun since
   // a member served last.
   std::string copies;
+  // Of the cluster that a tier 3 rollback has created; empty until it has formed.
+  std::string new_uuid;
 
   uint64_t next_action = 1;
   uint64_t sequence = 0;  // of the last event committed

@@ -4,6 +4,7 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/identity.h"
 
 namespace drover::rollout {
 namespace {
@@ -169,6 +170,7 @@ struct Dispatch {
   void operator()(const Observed& event) {
     const std::optional<Outstanding> o = e.Take(event.id);
     if (!o) return;
+    LearnNewUuid(event.world.cluster.endpoints, &e.r());
     if (event.world.cluster_error.empty()) e.r().health = event.world.cluster.health.status;
     switch (e.r().phase) {
       case Phase::kChecking:
@@ -238,6 +240,7 @@ struct Dispatch {
   void operator()(const NodesSeen& event) {
     const std::optional<Outstanding> o = e.Take(event.id);
     if (!o) return;
+    LearnNewUuid(event.endpoints, &e.r());
     if (e.r().phase == Phase::kRestoring) return OnRestoringNodes(e, event);
     if (o->member != kOwnSlot) OnMemberNodes(e, o->member, event);
   }

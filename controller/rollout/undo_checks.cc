@@ -70,8 +70,7 @@ std::string MissingCopies(const Plan& plan, const World& world) {
 
 // The cluster that took the snapshot, and not one that an earlier rollback has begun anew.
 bool IsSameCluster(const Plan& plan, const World& world) {
-  const auto uuid = plan.fingerprint.find("cluster uuid");
-  return uuid != plan.fingerprint.end() && uuid->second == world.cluster.cluster_uuid;
+  return !plan.ClusterUuid().empty() && plan.ClusterUuid() == world.cluster.cluster_uuid;
 }
 
 // A fresh cluster holds what its snapshot does: without it the old data would be gone from the

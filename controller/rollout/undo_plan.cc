@@ -4,6 +4,7 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/identity.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/restore.h"
@@ -303,6 +304,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   undo.tier = request.tier;
   undo.loss = way.loss;
   undo.lossy = way.lossy;
+  undo.start_uuid = UuidIfRunBy(undone.plan->members, world);
   AddDebts(undone, &undo);
   if (request.tier == 2) {
     undo.operations = undone.operations;

@@ -110,6 +110,7 @@ void ToProto(const rollout::Undo& undo, v1::Undo* out) {
   SetStrings(undo.exclusions, out->mutable_exclusions());
   for (const auto& group : undo.restore) SetStrings(group, out->add_restore()->mutable_indices());
   SetMap(undo.basis, out->mutable_basis());
+  out->set_start_uuid(undo.start_uuid);
 }
 
 rollout::Undo FromProto(const v1::Undo& stored) {
@@ -125,6 +126,7 @@ rollout::Undo FromProto(const v1::Undo& stored) {
   undo.exclusions = Strings(stored.exclusions());
   for (const auto& group : stored.restore()) undo.restore.push_back(Strings(group.indices()));
   undo.basis = StdMap(stored.basis());
+  undo.start_uuid = stored.start_uuid();
   return undo;
 }
 

@@ -50,7 +50,7 @@ DROVER_FIELDS(PlanRequest, cluster, kind, strategy, to_version, image, adopt, me
               tier, own_backup)
 DROVER_FIELDS(OwnBackup, name, reason, by)
 DROVER_FIELDS(Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations, copies,
-              restore, basis)
+              restore, basis, start_uuid)
 DROVER_FIELDS(HopNeed, kind, text, names)
 DROVER_FIELDS(Hop, from, to, needs)
 DROVER_FIELDS(SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings, policies)
@@ -116,7 +116,8 @@ DROVER_FIELDS(Rollout, id, plan, phase, resume_phase, after_restore, reason, pau
               snapshot_done, flushed, looked, rerouted, restore_since, attempts, progress_at,
               progress_mark, settle_until, health, wait, outstanding, lost_hosts, rollback,
               operations, repository_looked, repository_registered, restored_groups, copies,
-              next_action, sequence, created_at, started_at, ended_at, started_by, outcome, checks)
+              new_uuid, next_action, sequence, created_at, started_at, ended_at, started_by,
+              outcome, checks)
 #undef DROVER_FIELDS
 
 inline std::tuple<> Fields(rollout::ClearArchived&) { return {}; }

@@ -89,7 +89,9 @@ std::string ChangedSettings(const Rollout& rollout) {
   std::vector<std::string> parts;
   for (const rollout::RecordedSetting& setting : rollout.settings) {
     if (!setting.changed) continue;
-    parts.push_back(ShortSetting(setting.name) + " " + setting.now.value_or("default"));
+    // Until the cluster confirms the restored value, ours may still be in force.
+    const auto& value = setting.now == setting.before && setting.ours ? setting.ours : setting.now;
+    parts.push_back(ShortSetting(setting.name) + " " + value.value_or("default"));
   }
   for (const rollout::VotingExclusion& exclusion : rollout.exclusions) {
     if (exclusion.set) parts.push_back("vote moved from " + exclusion.node);

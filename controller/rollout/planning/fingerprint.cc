@@ -44,6 +44,11 @@ std::map<std::string, std::string> Fingerprint(const ClusterSpec& spec, const Wo
   return print;
 }
 
+std::string Plan::ClusterUuid() const {
+  const auto found = fingerprint.find("cluster uuid");
+  return found == fingerprint.end() ? "" : found->second;
+}
+
 std::vector<std::string> Differences(const std::map<std::string, std::string>& planned,
                                      const std::map<std::string, std::string>& now) {
   std::vector<std::string> out;

@@ -23,6 +23,18 @@ struct EndpointView {
   std::optional<Time> certificate_ends = std::nullopt;
 };
 
+// Which cluster a client may talk to. Empty: any.
+struct ClusterIdentity {
+  std::string uuid = {};
+  // Until a new cluster has reported its UUID: the names that its nodes can have.
+  std::set<std::string> nodes = {};
+  bool empty() const { return uuid.empty() && nodes.empty(); }
+  bool operator==(const ClusterIdentity&) const = default;
+};
+
+// The cluster UUID that a node reports before it has joined a cluster.
+inline constexpr char kNoClusterUuid[] = "_na_";
+
 struct HealthView {
   std::string status;  // "green", "yellow", "red"
   bool timed_out = false;

@@ -147,6 +147,9 @@ struct Undo {
   // What of the undone rollout the plan rests on (undo_basis.h), compared at the start. Empty in
   // plans from before it was kept: they do not start.
   std::map<std::string, std::string> basis;
+  // Of the cluster that runs before the rollback; an earlier tier 3 rollback may have replaced the
+  // one that was backed up. Empty: it did not answer.
+  std::string start_uuid = {};
   bool operator==(const Undo&) const = default;
 };
 
@@ -256,6 +259,8 @@ struct Plan {
   // Every member is down at the same time (opensearch.md M3).
   bool StopsAll() const { return request.strategy == Strategy::kFull; }
   bool Startable() const;  // no check blocks
+  // Of the cluster that was observed; in a rollback, of the one that was backed up.
+  std::string ClusterUuid() const;
   // A restart makes the containers again from the images that their hosts have: nothing is pulled,
   // no file is edited.
   bool ChangesImages() const { return request.kind != Kind::kRestart; }

@@ -1,0 +1,76 @@
+#include "controller/rollout/identity.h"
+#include <algorithm>
+#include <set>
+#include "controller/rollout/planning/match.h"
+
+namespace drover::rollout {
+namespace {
+
+// A node without node.name is named after its container.
+std::set<std::string> NodeNamesOf(const Rollout& rollout, size_t i) {
+  constexpr size_t kHostNameLength = 12;
+  std::set<std::string> names = {rollout.plan->members[i].name,
+                                 rollout.members[i].container.substr(0, kHostNameLength)};
+  names.erase("");
+  return names;
+}
+
+bool HasFormed(const EndpointView& endpoint) {
+  return endpoint.error.empty() && !endpoint.cluster_uuid.empty() &&
+         endpoint.cluster_uuid != kNoClusterUuid;
+}
+
+}  // namespace
+
+std::string UuidAtStart(const Plan& plan) {
+  return plan.undo && !plan.undo->start_uuid.empty() ? plan.undo->start_uuid : plan.ClusterUuid();
+}
+
+ClusterIdentity IdentityOf(const Rollout& rollout) {
+  const Plan& plan = *rollout.plan;
+  if (plan.OfService()) return {};
+  if (!plan.undo || !plan.StopsAll()) return {plan.ClusterUuid()};
+  const bool replaced = std::any_of(rollout.members.begin(), rollout.members.end(),
+                                    [](const MemberState& m) { return m.volume_changed; });
+  if (!replaced) return {UuidAtStart(plan)};
+  if (plan.undo->tier != 3) return {plan.ClusterUuid()};
+  ClusterIdentity identity{rollout.new_uuid};
+  for (size_t i = 0; identity.uuid.empty() && i < rollout.members.size(); ++i) {
+    identity.nodes.merge(NodeNamesOf(rollout, i));
+  }
+  return identity;
+}
+
+void LearnNewUuid(const std::vector<EndpointView>& endpoints, Rollout* rollout) {
+  const std::set<std::string> nodes = IdentityOf(*rollout).nodes;
+  for (const EndpointView& endpoint : endpoints) {
+    if (!nodes.contains(endpoint.node_name) || !HasFormed(endpoint)) continue;
+    if (endpoint.cluster_uuid == UuidAtStart(*rollout->plan)) continue;
+    rollout->new_uuid = endpoint.cluster_uuid;
+    return;
+  }
+}
+
+const EndpointView* InAnotherCluster(const Rollout& rollout, size_t i,
+                                     const std::vector<EndpointView>& endpoints) {
+  const std::string uuid = IdentityOf(rollout).uuid;
+  for (const EndpointView& endpoint : endpoints) {
+    if (uuid.empty() || !HasFormed(endpoint) || endpoint.cluster_uuid == uuid) continue;
+    if (NodeNamesOf(rollout, i).contains(endpoint.node_name)) return &endpoint;
+  }
+  return nullptr;
+}
+
+std::string UuidIfRunBy(const std::vector<PlannedMember>& members, const World& world) {
+  for (const PlannedMember& member : members) {
+    const ServiceView* service = world.Service(member.host, member.project, member.service);
+    const std::string container =
+        service != nullptr && service->container ? service->container->id : "";
+    if (NodeOf(member, world.cluster.nodes, container) != nullptr) {
+      return world.cluster.cluster_uuid;
+    }
+  }
+  return "";
+}
+
+}  // namespace drover::rollout
