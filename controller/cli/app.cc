@@ -103,6 +103,15 @@ void AddCommands(CLI::App& app, Command& selected) {
   OnRunLocally(app.add_subcommand("version", "Print the version"), selected, args, &PrintVersion);
 }
 
+// Scripts pass --yes without knowing which commands ask.
+void AcceptYesEverywhere(CLI::App& app) {
+  const auto commands = app.get_subcommands([](CLI::App*) { return true; });
+  for (CLI::App* command : commands) AcceptYesEverywhere(*command);
+  if (commands.empty() && app.get_option_no_throw("--yes") == nullptr) {
+    app.add_flag("-y,--yes")->group("");
+  }
+}
+
 // The deepest command that was named, to know which names could have been meant below it.
 CLI::App* Deepest(CLI::App& app) {
   CLI::App* at = &app;
@@ -179,6 +188,7 @@ std::unique_ptr<CLI::App> MakeApp(GlobalOptions& options, Command& selected,
   app->set_version_flag("--version", "drover " + version);
   AddGlobals(*app, options);
   AddCommands(*app, selected);
+  AcceptYesEverywhere(*app);
   return app;
 }
 

@@ -165,6 +165,9 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
 
 void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end) {
   if (end.state == OperationState::kSucceeded) {
+    if (e.member(i).failure->other_data) {
+      return Settle(e, i, "its container was stopped, so that clients do not write to it");
+    }
     e.member(i).crashed = true;
     return Settle(e, i, "its container kept ending and was stopped; its volume is kept");
   }

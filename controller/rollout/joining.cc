@@ -1,6 +1,7 @@
 // ROLLING: a member whose container was made comes back into the cluster (opensearch.md M1 steps 13
 // and 14).
 #include "controller/rollout/engine.h"
+#include "controller/rollout/identity.h"
 
 namespace drover::rollout {
 namespace {
@@ -35,6 +36,20 @@ void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
   }
 }
 
+// Clients must not write to it.
+void OnOtherData(Engine& e, int i, const std::string& what, const std::string& evidence) {
+  FailMember(e, i,
+             what +
+                 ": its data path is empty or another one. Make its mount lead to the original "
+                 "data, run docker compose up -d " +
+                 e.planned(i).service + ", then resume",
+             evidence);
+  MemberState& m = e.member(i);
+  m.stopped = true;
+  m.failure->other_data = true;
+  m.failure->aftermath = Aftermath::kStop;
+}
+
 void OnOtherVersion(Engine& e, int i, const std::string& version) {
   e.member(i).version = version;
   e.member(i).new_image_sure = true;
@@ -50,6 +65,10 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
   const PlannedMember& planned = e.planned(i);
   const NodeView* node = seen.error.empty() ? NodeOf(e, i, seen.nodes) : nullptr;
   if (node == nullptr) {
+    if (const auto* other = InAnotherCluster(e.r(), static_cast<size_t>(i), seen.endpoints)) {
+      return OnOtherData(e, i, "formed another cluster",
+                         "GET " + other->url + "/: cluster UUID " + other->cluster_uuid);
+    }
     if (e.Expired(i, e.rules().join_timeout)) {
       const std::string& mark = e.member(i).progress_mark;
       return FailMember(e, i, "did not join within " + FormatDuration(e.rules().join_timeout),
@@ -64,8 +83,8 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
   // An adopted member that was down has none that is known; on an empty volume it gets a new one.
   const bool keeps_id = !planned.node_id.empty() && planned.volume != VolumeChange::kSetAside;
   if (keeps_id && node->id != planned.node_id) {
-    return FailMember(e, i, "joined with another node id: its data path is empty or another one",
-                      "GET _nodes: " + node->id + ", before " + planned.node_id);
+    return OnOtherData(e, i, "joined with another node id",
+                       "GET _nodes: " + node->id + ", before " + planned.node_id);
   }
   MarkUpgraded(e, i);
   e.EndCell(i, Cell::kJoin);

@@ -110,7 +110,9 @@ std::string SoleManagerDown(const Engine& e) {
     const std::string id = e.r().id.str();
     return "; its only cluster manager " + e.planned(i).name +
            " is down: mend the cause, then drover rollout resume " + id +
-           "; or drover rollout abort " + id + " starts it as it is";
+           (m.failure && m.failure->other_data
+                ? ""
+                : "; or drover rollout abort " + id + " starts it as it is");
   }
   return "";
 }

@@ -83,6 +83,8 @@ struct MemberFailure {
   std::string reason, evidence;
   std::vector<std::string> log_lines;
   Aftermath aftermath = Aftermath::kLog;
+  // The node started on data that is not its own. It is stopped, and only a resume starts it again.
+  bool other_data = false;
   bool operator==(const MemberFailure&) const = default;
 };
 

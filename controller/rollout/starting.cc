@@ -203,6 +203,7 @@ bool AnyAwaited(const Engine& e) {
 
 bool StartsAgain(const Engine& e, const MemberState& m) {
   if (!m.stopped || m.awaited || !m.fate.empty()) return false;
+  if (m.failure && m.failure->other_data) return false;
   if (MixesVersions(e)) return false;
   // A cluster that is to be undone serves nobody meanwhile, so that nothing is written to it.
   const bool undoes = e.plan().undo && e.plan().StopsAll();

@@ -53,6 +53,7 @@ void ToProto(const rollout::MemberFailure& failure, v1::MemberFailure* out) {
   out->set_evidence(failure.evidence);
   SetStrings(failure.log_lines, out->mutable_log_lines());
   out->set_aftermath(store::ToProto(failure.aftermath));
+  out->set_other_data(failure.other_data);
 }
 
 rollout::MemberFailure FromProto(const v1::MemberFailure& stored, DecodeErrors* errors) {
@@ -66,6 +67,7 @@ rollout::MemberFailure FromProto(const v1::MemberFailure& stored, DecodeErrors* 
       stored.aftermath() == v1::AFTERMATH_UNSPECIFIED
           ? rollout::Aftermath::kLook
           : store::FromProto<rollout::Aftermath>(stored.aftermath(), "aftermath", errors);
+  failure.other_data = stored.other_data();
   return failure;
 }
 

@@ -68,7 +68,7 @@ DROVER_FIELDS(HomelessReplicas, index, shard, replicas)
 
 DROVER_FIELDS(Wait, reason, since, until, ends_when, before, before_since, told)
 DROVER_FIELDS(CellTimes, started_at, ended_at, failed, text)
-DROVER_FIELDS(MemberFailure, step, reason, evidence, log_lines, aftermath)
+DROVER_FIELDS(MemberFailure, step, reason, evidence, log_lines, aftermath, other_data)
 DROVER_FIELDS(MemberState, step, cells, prefetched, digest, image_id, version, set_image,
               file_uncertain, stopped, new_image_ran, new_image_sure, renewed, unclean_stop,
               crashed, cold_copy, copied_at, volume_changed, aside, container, former, skipped,

@@ -104,7 +104,10 @@ std::string ChangedSettings(const Rollout& rollout) {
 std::string RollbackNow(const Rollout& rollout) {
   if (rollout.plan->request.kind == Kind::kRollback || rollout.plan->OfService()) return "";
   if (rollout.plan->request.kind == Kind::kRestart) {
-    return HasEnded(rollout.phase)
+    const bool other_data =
+        std::any_of(rollout.members.begin(), rollout.members.end(),
+                    [](const MemberState& m) { return m.failure && m.failure->other_data; });
+    return HasEnded(rollout.phase) || other_data
                ? ""
                : "none is needed: the image stays, so any member may be started again as it is";
   }
