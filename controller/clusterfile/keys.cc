@@ -1,22 +1,10 @@
 #include "controller/clusterfile/keys.h"
 
 #include <algorithm>
-#include <array>
-#include <cctype>
 #include <numeric>
 
 namespace drover::clusterfile {
 namespace {
-
-// Small letters without separators: max-unavailable and maxUnavailable are near max_unavailable.
-std::string Plain(const std::string& key) {
-  std::string plain;
-  for (const char c : key) {
-    if (c == '_' || c == '-' || c == '.') continue;
-    plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  return plain;
-}
 
 // Levenshtein's distance.
 size_t Distance(const std::string& a, const std::string& b) {
@@ -37,26 +25,16 @@ size_t Distance(const std::string& a, const std::string& b) {
 }  // namespace
 
 std::string Nearest(const std::string& word, const std::vector<std::string>& known) {
-  const std::string plain = Plain(word);
+  const std::string plain = PlainKey(word);
   std::string nearest;
   size_t best = 1 + std::max<size_t>(1, plain.size() / 3);
   for (const std::string& candidate : known) {
-    const size_t distance = Distance(plain, Plain(candidate));
+    const size_t distance = Distance(plain, PlainKey(candidate));
     if (distance >= best) continue;
     best = distance;
     nearest = candidate;
   }
   return nearest;
-}
-
-bool NamesSecret(const std::string& key) {
-  static constexpr std::array<const char*, 9> kSecrets = {"password", "passwd",    "pass",
-                                                          "secret",   "secretkey", "token",
-                                                          "apikey",   "accesskey", "sastoken"};
-  const std::string plain = Plain(key);
-  return std::find(kSecrets.begin(), kSecrets.end(), plain) != kSecrets.end() ||
-         plain.ends_with("password") || plain.ends_with("secret") || plain.ends_with("secretkey") ||
-         plain.ends_with("token") || plain.ends_with("accesskey");
 }
 
 }  // namespace drover::clusterfile

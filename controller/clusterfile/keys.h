@@ -4,14 +4,12 @@
 
 #include <string>
 #include <vector>
+#include "common/base/secret_names.h"
 
 namespace drover::clusterfile {
 
 // The one of `known` that differs from `word` by the fewest letters, "" where none is near.
 std::string Nearest(const std::string& word, const std::vector<std::string>& known);
-
-// True for keys whose value would be a secret: password, token, secret_key, api-key, …
-bool NamesSecret(const std::string& key);
 
 }  // namespace drover::clusterfile
 

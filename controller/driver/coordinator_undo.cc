@@ -58,6 +58,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
                          .preflight = true,
                          .operations = true,
                          .request = request};
+  options.inventory = true;
   if (request.tier == 3) {
     options.way_back = {undone.plan->SnapshotRepository(), undone.plan->snapshot};
   }

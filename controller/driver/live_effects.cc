@@ -247,6 +247,7 @@ struct LiveEffects::Performer {
                           (observe.with_repository || job.plan->undo);
       if (options.preflight && !job.plan->undo) options.inspection = options.images = true;
       options.identity = job.identity;
+      options.inventory = options.count = observe.with_inventory;
       if (observe.with_way_back) {
         options.way_back = {job.plan->repository.name, job.plan->snapshot};
       }
@@ -278,11 +279,19 @@ struct LiveEffects::Performer {
     Call([put](opensearch::ClusterApi& api) { return api.PutSettings(put.persistent, {}); });
   }
   void operator()(const rollout::ClearArchived&) {
+    CallForNames([](opensearch::ClusterApi& api) { return api.ClearArchivedSettings(); });
+  }
+  void operator()(const rollout::RestoreMetadata& order) {
+    CallForNames(
+        [order](opensearch::ClusterApi& api) { return opensearch::RestoreMetadata(api, order); });
+  }
+  void CallForNames(
+      std::function<StatusOr<std::vector<std::string>>(opensearch::ClusterApi&)> call) {
     const rollout::ActionId id = job.id;
     self.OnCluster(
         self.calls_, job,
-        [id](opensearch::ClusterApi& api) -> rollout::EventBody {
-          StatusOr<std::vector<std::string>> names = api.ClearArchivedSettings();
+        [id, call = std::move(call)](opensearch::ClusterApi& api) -> rollout::EventBody {
+          StatusOr<std::vector<std::string>> names = call(api);
           if (!names.ok()) return rollout::CallEnded{id, Message(names.status())};
           return rollout::CallEnded{id, "", std::move(*names)};
         },

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "common/base/files.h"
+#include "common/base/secret_names.h"
 #include "common/crypto/crypto.h"
 #include "controller/driver/open_times.h"
 #include "controller/opensearch/settled.h"
@@ -340,6 +341,10 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
     const StatusOr<std::string> security = api.CheckSecurityUpgrade();
     world->cluster.security_upgrade = security.ok() ? *security : Message(security.status());
   }
+  if (options.inventory) {
+    // A refresh would wait for unassigned primaries.
+    world->contents = api.ReadContents(options.count && world->cluster.health.status != "red");
+  }
   if (options.operations) api.AddOperations(&world->cluster);
   if (!options.way_back.snapshot.empty()) ObserveWayBack(options.way_back, api, world);
   if (options.request.adopt) FindAdoptable(spec, api, world);
@@ -347,6 +352,10 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   if (!options.repository && options.way_back.snapshot.empty()) return;
   auto used = api.RepositoriesInUse(world->cluster);
   if (used.ok()) world->repositories_in_use = std::move(*used);
+  // Plans store these.
+  const auto is_secret = [](const auto& setting) { return NamesSecret(setting.first); };
+  std::erase_if(world->repository.settings, is_secret);
+  for (auto& one : world->repositories_in_use) std::erase_if(one.settings, is_secret);
 }
 
 std::shared_ptr<WorldObserver::ProjectAnswers> WorldObserver::Ask(const rollout::ClusterSpec& spec,
@@ -370,7 +379,9 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
   world.at = clock_.Now();
   world.open = OpenTimesOf(spec.windows, world.at);
   world.client_certificate_ends = EndOfCertificate(spec.tls.client_certificate);
-  if (options.hosts) world.hosts = options.reconnected ? HostsOnceConnected(spec) : agents_.Hosts();
+  if (options.hosts || options.inventory) {
+    world.hosts = options.reconnected ? HostsOnceConnected(spec) : agents_.Hosts();
+  }
   // What is asked of the hosts depends on the version that the nodes run.
   const auto api = ObserveCluster(spec, options, &world);
   const auto answers = options.hosts ? Ask(spec, options, world) : nullptr;

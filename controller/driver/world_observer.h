@@ -34,6 +34,8 @@ struct ObserveOptions {
   bool register_repository = false;
   SnapshotName way_back = {};  // of World::way_back
   rollout::ClusterIdentity identity = {};
+  bool inventory = false;  // World::contents, and World::hosts as last reported
+  bool count = false;      // with it: refresh the indexes and count their documents
 };
 
 // Thread safe; blocks for as long as the slowest answer takes, bounded. Made at the controller's

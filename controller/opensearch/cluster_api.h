@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/rollout/planning/cluster_spec.h"
+#include "controller/rollout/planning/inventory.h"
 #include "controller/rollout/planning/observation.h"
 #include "controller/rollout/planning/restore.h"
 
@@ -100,6 +101,12 @@ class ClusterApi {
 
   // What only checks ask, of the cluster that was seen.
   virtual rollout::Inspection Inspect(const rollout::ClusterObservation& /*seen*/) { return {}; }
+
+  // For an inventory. With `count` it refreshes the open indexes and counts their documents.
+  virtual rollout::ClusterContents ReadContents(bool /*count*/) { return {}; }
+  virtual Status CloseIndex(const std::string& index) {
+    return Unimplemented("index " + index + " cannot be closed through this client");
+  }
 
   // Inspection::admin alone.
   virtual std::optional<bool> IsAdmin() { return std::nullopt; }

@@ -219,4 +219,9 @@ StatusOr<std::vector<rollout::NodeView>> ObserveNodes(RestClient& client) {
   return ParseNodes(json);
 }
 
+StatusOr<nlohmann::json> AskJson(RestClient& client, const RestRequest& request) {
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
+  return SuccessJson(request, answer);
+}
+
 }  // namespace drover::opensearch

@@ -26,6 +26,9 @@ StatusOr<std::vector<rollout::NodeView>> ObserveNodes(RestClient& client);
 StatusOr<nlohmann::json> SuccessJson(const RestRequest& request, const RestAnswer& answer,
                                      long also = 200);
 
+// Sends the request; an answer that is not a success is an error.
+StatusOr<nlohmann::json> AskJson(RestClient& client, const RestRequest& request);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_OBSERVE_H_

@@ -55,4 +55,25 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
                               " by itself, which was deleted; keep clients and Dashboards away");
 }
 
+StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
+                                                   const rollout::RestoreMetadata& order) {
+  std::vector<std::string> refusals;
+  const auto note = [&refusals](const std::string& what, const Status& status) {
+    if (status.code() == StatusCode::kUnavailable) return status;
+    if (!status.ok()) refusals.push_back(what + ": " + Message(status));
+    return OkStatus();
+  };
+  for (const rollout::RepositorySpec& one : order.repositories) {
+    const auto now = api.GetRepository(one.repository);
+    // It may have settings that the cluster does not show.
+    if (now.ok() && now->type == one.type && now->settings == one.settings) continue;
+    DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",
+                                now.ok() ? api.RegisterRepository(one) : now.status()));
+  }
+  for (const std::string& index : order.closed_indices) {
+    DROVER_RETURN_IF_ERROR(note("closing index " + index + " failed", api.CloseIndex(index)));
+  }
+  return refusals;
+}
+
 }  // namespace drover::opensearch

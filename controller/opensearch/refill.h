@@ -13,6 +13,10 @@ namespace drover::opensearch {
 // call. FAILED_PRECONDITION names what stands in the way, for an operator to take away.
 Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order);
 
+// Returns a sentence for each request that the cluster refused; UNAVAILABLE if it did not answer.
+StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
+                                                   const rollout::RestoreMetadata& order);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_REFILL_H_

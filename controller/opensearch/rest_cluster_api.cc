@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "controller/opensearch/cluster_api.h"
+#include "controller/opensearch/contents.h"
 #include "controller/opensearch/inspect.h"
 #include "controller/opensearch/json_access.h"
 #include "controller/opensearch/observe.h"
@@ -18,6 +19,7 @@
 #include "controller/opensearch/retry_shards.h"
 #include "controller/opensearch/searchable_snapshots.h"
 #include "controller/opensearch/security_check.h"
+#include "controller/opensearch/settings_calls.h"
 #include "controller/opensearch/snapshot_calls.h"
 
 namespace drover::opensearch {
@@ -28,7 +30,6 @@ using std::chrono::steady_clock;
 constexpr long kNotFound = 404;
 constexpr long kTimedOut = 408;
 constexpr long kConflict = 409;
-constexpr Millis kSettingsTimeout{40'000};  // the cluster's own limit is 30 s
 // A shard without a primary is waited for 60 s by the cluster itself; then it is a partial failure.
 constexpr Millis kExclusionWait{30'000};
 constexpr Millis kFlushTimeout{90'000};
@@ -49,14 +50,6 @@ bool ReasonHas(const RestAnswer& answer, const char* part) {
   return FailureReason(answer).find(part) != std::string::npos;
 }
 
-nlohmann::json ToJson(const SettingChanges& changes) {
-  nlohmann::json json = nlohmann::json::object();
-  for (const auto& [key, value] : changes) {
-    json[key] = value ? nlohmann::json(*value) : nlohmann::json();
-  }
-  return json;
-}
-
 std::string HealthPath(const rollout::HealthCondition& condition, Millis timeout) {
   std::string path =
       "/_cluster/health?wait_for_events=languid&timeout=" + std::to_string(timeout.count()) + "ms";
@@ -65,40 +58,6 @@ std::string HealthPath(const rollout::HealthCondition& condition, Millis timeout
   if (condition.no_initializing_shards) path += "&wait_for_no_initializing_shards=true";
   if (condition.no_relocating_shards) path += "&wait_for_no_relocating_shards=true";
   return path;
-}
-
-// What reads back otherwise than it was put, as a sentence; empty where all is as put. A null with
-// a wildcard ("archived.*") stands for every key that it matches.
-std::string Difference(const std::string& kind, const SettingChanges& changes,
-                       const std::map<std::string, std::string>& now) {
-  for (const auto& [key, value] : changes) {
-    const bool wildcard = !value && !key.empty() && key.back() == '*';
-    const std::string prefix = wildcard ? key.substr(0, key.size() - 1) : key;
-    const auto found = wildcard ? now.lower_bound(prefix) : now.find(key);
-    const bool present =
-        found != now.end() && (!wildcard || found->first.compare(0, prefix.size(), prefix) == 0);
-    if (present != value.has_value() || (present && found->second != *value)) {
-      return kind + " setting " + (present ? found->first : key) + " was put as " +
-             (value ? "\"" + *value + "\"" : "its default") + " and reads back as " +
-             (present ? "\"" + found->second + "\"" : "its default");
-    }
-  }
-  return "";
-}
-
-// A transient setting that takes the place of a persistent one just put; empty where there is none.
-std::string Override(const SettingChanges& persistent, const SettingChanges& transient,
-                     const std::map<std::string, std::string>& transient_now) {
-  for (const auto& [key, value] : persistent) {
-    const auto found = transient_now.find(key);
-    if (!value || found == transient_now.end() || found->second == *value) continue;
-    if (transient.count(key) > 0) continue;
-    return "persistent setting " + key + " = \"" + *value +
-           "\" has no effect: the transient one is \"" + found->second +
-           "\" and comes first; remove it with PUT _cluster/settings " + "{\"transient\":{\"" +
-           key + "\":null}}";
-  }
-  return "";
 }
 
 class RestClusterApi final : public ClusterApi {
@@ -143,44 +102,20 @@ class RestClusterApi final : public ClusterApi {
   }
 
   Status PutSettings(const SettingChanges& persistent, const SettingChanges& transient) override {
-    RestRequest request{.method = "PUT", .path = "/_cluster/settings", .timeout = kSettingsTimeout};
-    nlohmann::json body = nlohmann::json::object();
-    if (!persistent.empty()) body["persistent"] = ToJson(persistent);
-    if (!transient.empty()) body["transient"] = ToJson(transient);
-    if (body.empty()) return OkStatus();
-    request.body = Dump(body);
-    DROVER_RETURN_IF_ERROR(Ask(request).status());
-    DROVER_ASSIGN_OR_RETURN(
-        const nlohmann::json now,
-        Ask({.path = "/_cluster/settings?flat_settings=true", .timeout = kSettingsTimeout}));
-    rollout::ClusterObservation settings;
-    AddClusterSettings(now, settings);
-    std::string problem = Difference("persistent", persistent, settings.persistent_settings);
-    if (problem.empty()) {
-      problem = Difference("transient", transient, settings.transient_settings);
-    }
-    if (problem.empty()) problem = Override(persistent, transient, settings.transient_settings);
-    return problem.empty() ? OkStatus()
-                           : FailedPrecondition("cluster " + client_.spec().name + ": " + problem);
+    return opensearch::PutSettings(client_, persistent, transient);
+  }
+  StatusOr<std::vector<std::string>> ClearArchivedSettings() override {
+    return opensearch::ClearArchivedSettings(client_);
   }
 
-  StatusOr<std::vector<std::string>> ClearArchivedSettings() override {
-    static constexpr char kArchived[] = "archived.";
-    DROVER_ASSIGN_OR_RETURN(
-        const nlohmann::json now,
-        Ask({.path = "/_cluster/settings?flat_settings=true", .timeout = kSettingsTimeout}));
-    rollout::ClusterObservation settings;
-    AddClusterSettings(now, settings);
-    std::vector<std::string> names;
-    for (const auto* kind : {&settings.persistent_settings, &settings.transient_settings}) {
-      for (const auto& [name, value] : *kind) {
-        if (name.starts_with(kArchived)) names.push_back(name);
-      }
-    }
-    if (names.empty()) return names;
-    const SettingChanges none = {{std::string(kArchived) + "*", std::nullopt}};
-    DROVER_RETURN_IF_ERROR(PutSettings(none, none));
-    return names;
+  rollout::ClusterContents ReadContents(bool count) override {
+    return opensearch::ReadContents(client_, count);
+  }
+  Status CloseIndex(const std::string& index) override {
+    return Ask({.method = "POST",
+                .path = "/" + Escape(index) + "/_close",
+                .timeout = kFlushTimeout})
+        .status();
   }
 
   void AddOperations(rollout::ClusterObservation* seen) override {
@@ -372,10 +307,7 @@ class RestClusterApi final : public ClusterApi {
   Status StartSnapshotPolicy(const std::string& name) override { return SetPolicy(name, "_start"); }
 
  private:
-  StatusOr<nlohmann::json> Ask(const RestRequest& request) {
-    DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
-    return SuccessJson(request, answer);
-  }
+  StatusOr<nlohmann::json> Ask(const RestRequest& request) { return AskJson(client_, request); }
 
   // NOT_FOUND where there is nothing.
   Status Delete(const std::string& path) {

@@ -27,11 +27,6 @@ constexpr char kNoRoleHelps[] = "no permissions for []";
 // empty primary.
 constexpr char kAftermath[] = "restore_in_progress";
 
-StatusOr<json> Ask(RestClient& client, const RestRequest& request) {
-  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
-  return SuccessJson(request, answer);
-}
-
 // A sentence where the cluster has given the primary up; empty where it still tries.
 std::string GivenUp(RestClient& client, const std::string& index, const std::string& number,
                     const json& copy) {
@@ -43,9 +38,9 @@ std::string GivenUp(RestClient& client, const std::string& index, const std::str
   }
   const json shard = {{"index", index}, {"shard", Integer(json(number))}, {"primary", true}};
   const StatusOr<json> explained =
-      Ask(client, {.method = "POST",
-                   .path = "/_cluster/allocation/explain?include_yes_decisions=false",
-                   .body = Dump(shard)});
+      AskJson(client, {.method = "POST",
+                       .path = "/_cluster/allocation/explain?include_yes_decisions=false",
+                       .body = Dump(shard)});
   return explained.ok() ? ExplainShard(*explained) : by_itself;
 }
 
@@ -84,8 +79,8 @@ StatusOr<std::vector<std::string>> MissingStreams(RestClient& client,
                                                   const rollout::RestorePlan& plan) {
   if (plan.streams.empty()) return std::vector<std::string>();
   DROVER_ASSIGN_OR_RETURN(const json answer,
-                          Ask(client, {.path = "/_data_stream?filter_path=data_streams.name",
-                                       .timeout = kCountTimeout}));
+                          AskJson(client, {.path = "/_data_stream?filter_path=data_streams.name",
+                                           .timeout = kCountTimeout}));
   std::set<std::string> there;
   for (const json& stream : At(answer, {"data_streams"})) there.insert(Text(At(stream, {"name"})));
   std::vector<std::string> missing;
@@ -201,10 +196,10 @@ Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool s
                       .body = Dump(body),
                       .timeout = kBeginTimeout,
                       .repeatable = false};
-  DROVER_RETURN_IF_ERROR(Ask(client, request).status());
+  DROVER_RETURN_IF_ERROR(AskJson(client, request).status());
   if (!plan.separate_state) return OkStatus();
   request.body = Dump({{"indices", "-*"}, {"include_global_state", true}});
-  const Status state = Ask(client, request).status();
+  const Status state = AskJson(client, request).status();
   return state.ok() ? state
                     : Annotate(state, "the indexes are being restored, the global state is not");
 }
@@ -213,13 +208,14 @@ StatusOr<RestoreProgress> LookAtRestore(RestClient& client,
                                         const std::vector<std::string>& indices) {
   // Of all indexes: thousands of names do not fit into an address.
   DROVER_ASSIGN_OR_RETURN(
-      const json state, Ask(client, {.path = "/_cluster/state/routing_table?filter_path="
-                                             "routing_table.indices.*.shards.*.state,"
-                                             "routing_table.indices.*.shards.*.primary,"
-                                             "routing_table.indices.*.shards.*.unassigned_info"}));
+      const json state,
+      AskJson(client, {.path = "/_cluster/state/routing_table?filter_path="
+                               "routing_table.indices.*.shards.*.state,"
+                               "routing_table.indices.*.shards.*.primary,"
+                               "routing_table.indices.*.shards.*.unassigned_info"}));
   DROVER_ASSIGN_OR_RETURN(
       const json recovery,
-      Ask(client, {.path = "/_recovery?filter_path=*.shards.type,*.shards.index.size"}));
+      AskJson(client, {.path = "/_recovery?filter_path=*.shards.type,*.shards.index.size"}));
   RestoreProgress progress;
   for (const std::string& index : indices) {
     AddShards(client, index, At(state, {"routing_table", "indices", index.c_str()}), &progress);
@@ -231,9 +227,10 @@ StatusOr<RestoreProgress> LookAtRestore(RestClient& client,
 StatusOr<uint64_t> CountDocuments(RestClient& client, const std::string& index) {
   const RestRequest refresh{
       .method = "POST", .path = "/" + Escape(index) + "/_refresh", .timeout = kCountTimeout};
-  DROVER_RETURN_IF_ERROR(Ask(client, refresh).status());
-  DROVER_ASSIGN_OR_RETURN(const json count, Ask(client, {.path = "/" + Escape(index) + "/_count",
-                                                         .timeout = kCountTimeout}));
+  DROVER_RETURN_IF_ERROR(AskJson(client, refresh).status());
+  DROVER_ASSIGN_OR_RETURN(
+      const json count,
+      AskJson(client, {.path = "/" + Escape(index) + "/_count", .timeout = kCountTimeout}));
   return Unsigned(At(count, {"count"}));
 }
 

@@ -33,6 +33,7 @@ drover_room(drover_planning
     planning/fingerprint.cc
     planning/gates.cc
     planning/grouping.cc
+    planning/inventory.cc
     planning/match.cc
     planning/observation.cc
     planning/own_repository.cc
@@ -59,6 +60,7 @@ drover_room(drover_planning
 drover_room(drover_rollout
   SOURCES
     companions.cc
+    comparing.cc
     control.cc
     engine.cc
     failing.cc

@@ -11,6 +11,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/time.h"
+#include "controller/rollout/planning/cluster_spec.h"
 #include "controller/rollout/planning/observation.h"
 #include "controller/rollout/planning/operation.h"
 #include "controller/rollout/planning/restore.h"
@@ -38,6 +39,8 @@ struct ObserveWorld {  // → Observed
   bool with_operations = false;
   // Of a rollback of tier 3: look at the snapshot that it goes back to (World::way_back).
   bool with_way_back = false;
+  // Read World::contents, and what the hosts last reported.
+  bool with_inventory = false;
   // What a gate, or a recovery, asks while members are rolled.
   bool OfClusterAlone() const { return !with_hosts && !with_repository && !with_explanation; }
   bool operator==(const ObserveWorld&) const = default;
@@ -85,6 +88,13 @@ struct RegisterRepository {  // → CallEnded
   bool operator==(const RegisterRepository&) const = default;
 };
 // rollout::RestoreSnapshot (planning/restore.h) → CallEnded
+// Restores what no snapshot contains: the registrations of repositories, and that indexes are
+// closed.
+struct RestoreMetadata {  // → CallEnded, with a sentence in `names` for each refusal
+  std::vector<RepositorySpec> repositories;
+  std::vector<std::string> closed_indices;
+  bool operator==(const RestoreMetadata&) const = default;
+};
 // Has the cluster try again the shards that it has given up (five failed tries each).
 struct RetryFailedShards {  // → CallEnded
   bool operator==(const RetryFailedShards&) const = default;
@@ -135,11 +145,11 @@ struct SetTimer {  // → TimerFired
   bool operator==(const SetTimer&) const = default;
 };
 
-using Action =
-    std::variant<ObserveWorld, StartOperation, CancelOperation, TakeSnapshot, DeleteSnapshot,
-                 PutSettings, ClearArchived, Flush, RetryFailedShards, AddVotingExclusion,
-                 ClearVotingExclusions, StopPolicies, StartPolicies, AwaitHealth, ReadNodes,
-                 ReadContainer, ReadLog, SetTimer, RegisterRepository, RestoreSnapshot>;
+using Action = std::variant<ObserveWorld, StartOperation, CancelOperation, TakeSnapshot,
+                            DeleteSnapshot, PutSettings, ClearArchived, Flush, RetryFailedShards,
+                            AddVotingExclusion, ClearVotingExclusions, StopPolicies, StartPolicies,
+                            AwaitHealth, ReadNodes, ReadContainer, ReadLog, SetTimer,
+                            RegisterRepository, RestoreSnapshot, RestoreMetadata>;
 
 }  // namespace drover::rollout
 

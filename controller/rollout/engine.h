@@ -396,7 +396,7 @@ bool PausesBeforeNoReturn(Engine& e, const std::vector<int>& stopping,
 // A refusal that names archived settings: they are taken away before the next try.
 void NoteArchived(Engine& e, const std::string& error);
 void OnArchivedCleared(Engine& e, const CallEnded& ended);
-// How the settings are once those that the rollout changed are back, for the outcome.
+// The archived settings that the rollout removed, for the outcome; empty if there are none.
 std::string DescribeSettings(const Engine& e);
 
 // rollback.cc

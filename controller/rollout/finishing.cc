@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/rollout/checks/repository_state.h"
+#include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/gates.h"
@@ -36,24 +37,6 @@ std::string WrongVersions(const Engine& e, const ClusterObservation& cluster) {
 bool AnySkipped(const Engine& e) {
   return std::any_of(e.r().members.begin(), e.r().members.end(),
                      [](const MemberState& m) { return m.skipped; });
-}
-
-void CountDocuments(Engine& e, const ClusterObservation& cluster) {
-  uint64_t before = 0, after = 0;
-  for (const auto& [index, docs] : e.plan().documents) {
-    const auto it = std::find_if(cluster.indices.begin(), cluster.indices.end(),
-                                 [&, name = index](const IndexView& i) { return i.name == name; });
-    const uint64_t now = it == cluster.indices.end() ? 0 : it->docs.value_or(0);
-    before += docs;
-    after += now;
-    if (now < docs) {
-      e.r().outcome.push_back("index " + index + ": " + std::to_string(now) + " documents, " +
-                              std::to_string(docs) +
-                              " before: deleted by clients, or look into it");
-    }
-  }
-  e.r().outcome.push_back("documents: " + std::to_string(before) + " before, " +
-                          std::to_string(after) + " now");
 }
 
 // Of a cluster that was filled from its snapshot: what did not come back, closed indexes too, whose
@@ -108,9 +91,8 @@ void AddUndone(Engine& e) {
   }
 }
 
-// `versions` and `settings` are what is not as it should be.
-void SayOutcome(Engine& e, const World& world, const std::string& versions,
-                const std::string& settings) {
+// `versions` is what is not as it should be.
+void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   // What the repository's look has said, which is not repeated.
   const std::vector<std::string> repository = std::exchange(e.r().outcome, {});
   if (versions.empty()) {
@@ -122,15 +104,14 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions,
   } else {
     e.r().outcome = WhoRunsWhat(e, world);
   }
-  e.r().outcome.push_back(settings.empty()
-                              ? DescribeSettings(e)
-                              : "settings changed by somebody else meanwhile: " + settings);
+  e.r().outcome.push_back(CompareSettings(e, world));
+  for (std::string& line : CompareContents(e, world)) e.r().outcome.push_back(std::move(line));
   const GateVerdict recovered =
       HasRecovered(world.cluster, e.plan().homeless, Missing(e, world.cluster));
   for (const std::string& why : recovered.explained) {
     e.r().outcome.push_back("yellow: " + why);
   }
-  CountDocuments(e, world.cluster);
+  for (std::string& line : CompareDocuments(e, world)) e.r().outcome.push_back(std::move(line));
   AddMissing(e, world);
   if (!world.cluster.security_upgrade.empty()) {
     e.r().outcome.push_back("security: " + world.cluster.security_upgrade);
@@ -168,7 +149,7 @@ void AdvanceFinishing(Engine& e) {
     PutRecorded(e, "restore", settings);
   } else if (OweExclusions(e.r())) {
     ClearExclusions(e);
-  } else if (AwaitsLostAnswer(e)) {
+  } else if (RestoresMetadata(e) || AwaitsLostAnswer(e)) {
     // Then policies and the last look.
   } else if (e.r().policies_stopped) {
     e.Do(kOwnSlot, "policies", StartPolicies{e.r().stopped_policies});
@@ -180,6 +161,7 @@ void AdvanceFinishing(Engine& e) {
     ObserveWorld look{AnySkipped(e) || repository, repository, true};
     look.with_operations = e.plan().StopsAll();
     look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
+    look.with_inventory = true;
     e.Do(kOwnSlot, "verify", look);
   }
 }
@@ -209,7 +191,7 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   if ((!versions.empty() || !settings.empty()) && ++e.r().attempts < kMaxAttempts) {
     return e.RetryLater(kOwnSlot, kFinalRetry);
   }
-  SayOutcome(e, seen.world, versions, settings);
+  SayOutcome(e, seen.world, versions);
   const std::string left = CompanionsLeft(e);
   if (!left.empty()) e.r().outcome.push_back("companions left as they were (skipped): " + left);
   AddUndone(e);

@@ -1,6 +1,7 @@
 // What a rollout leaves behind, said from what is seen at its end and not from memory.
 #include <map>
 
+#include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
 
 namespace drover::rollout {
@@ -49,8 +50,9 @@ std::string VersionsFromMemory(const Engine& e) {
 }
 
 void AddStoppedCompanions(const Engine& e, const World& world, std::vector<std::string>* lines) {
+  const bool asked = !world.projects.empty() || e.r().phase == Phase::kRestoring;
   for (const PlannedMember& companion : e.plan().companions) {
-    if (world.hosts.empty() || Runs(companion, world)) continue;
+    if (!asked || Runs(companion, world)) continue;
     lines->push_back(companion.name + " on " + companion.host +
                      " does not run: " + ContainerLine(companion, world));
   }
@@ -70,14 +72,19 @@ bool OwesWhatIsUnsure(Engine& e) {
   return owes;
 }
 
-void Conclude(Engine& e, std::vector<std::string> lines) {
+void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   for (int i = 0; i < e.slots(); ++i) {
     if (const std::string& fate = e.member(i).fate; !fate.empty()) lines.push_back(fate);
   }
   if (const std::string left = CompanionsLeft(e); !left.empty() && e.r().batch > 0) {
     lines.push_back("companions that were not brought to " + e.plan().Target() + ": " + left);
   }
-  lines.push_back("settings: put back");
+  const bool compares = e.r().after_restore != Phase::kPaused && !e.plan().OfService();
+  lines.push_back(compares && world.cluster_error.empty() ? CompareSettings(e, world)
+                                                          : "settings: put back");
+  if (compares) {
+    for (std::string& line : CompareContents(e, world)) lines.push_back(std::move(line));
+  }
   const bool kept = e.r().snapshot_done && !e.plan().snapshot.empty();
   if (kept) lines.push_back("snapshot: " + e.plan().snapshot + " is kept");
   lines.insert(lines.end(), e.r().outcome.begin(), e.r().outcome.end());
@@ -117,16 +124,17 @@ void OnRestoringObserved(Engine& e, const World& world) {
     std::vector<std::string> lines = {"the cluster does not answer (" + world.cluster_error +
                                       "); as far as is known: " + VersionsFromMemory(e)};
     AddStoppedCompanions(e, world, &lines);
-    return Conclude(e, std::move(lines));
+    return Conclude(e, world, std::move(lines));
   }
   NoteWayBack(e, world);
   if (MarkLate(e, world.cluster) || MarkLateExclusions(e, world.cluster)) return;
   std::vector<std::string> lines = WhoRunsWhat(e, world);
   AddFilesAhead(e, world, &lines);
-  if (const std::string foreign = ForeignSettings(e, world.cluster); !foreign.empty()) {
+  const std::string foreign = ForeignSettings(e, world.cluster);
+  if (!foreign.empty() && e.r().after_restore == Phase::kPaused) {
     lines.push_back("settings changed by somebody else meanwhile: " + foreign);
   }
-  Conclude(e, std::move(lines));
+  Conclude(e, world, std::move(lines));
 }
 
 }  // namespace drover::rollout

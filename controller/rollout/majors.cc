@@ -87,9 +87,8 @@ std::string DescribeSettings(const Engine& e) {
     names += (names.empty() ? "" : ", ") + name +
              (successor.empty() ? "" : " (it is called " + successor + ")");
   }
-  if (names.empty()) return "settings: as before";
-  return "settings: those that " + e.plan().Target() + " does not know were taken away: " + names +
-         "; the others are as before";
+  if (names.empty()) return "";
+  return "those that " + e.plan().Target() + " does not know were taken away: " + names;
 }
 
 }  // namespace drover::rollout

@@ -2,6 +2,7 @@
 // M1 steps 0–4).
 #include <algorithm>
 
+#include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/pause_cause.h"
 #include "controller/rollout/planning/backup.h"
@@ -183,6 +184,7 @@ void AdvanceChecking(Engine& e) {
   ObserveWorld look{true, !e.plan().undo};
   look.with_operations = e.plan().undo && e.plan().undo->tier == 2;
   look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
+  look.with_inventory = true;
   e.Do(kOwnSlot, "check", look);
 }
 
@@ -216,6 +218,7 @@ void OnCheckingObserved(Engine& e, const World& world) {
     return Refuse(e, Refused::kStale, world, "the plan is stale: " + lost);
   }
   SayWaived(e, checks);
+  RecordInventory(e, world);
   if (e.plan().undo) return OnUndoChecked(e, world);
   if (e.plan().adopted) return BeginAdopted(e, world);
   if (e.plan().OfService()) return EnterAtBoundary(e, Phase::kPrefetching);

@@ -179,7 +179,9 @@ void AdvanceRestoring(Engine& e) {
   } else if (!e.r().looked && WasTouched(e.r())) {
     e.WaitFor(kOwnSlot, "a last look: who runs which version, and are the settings back",
               std::nullopt, "the cluster and the hosts answer");
-    e.Do(kOwnSlot, "look", ObserveWorld{true, false});
+    ObserveWorld look{true, false};
+    look.with_inventory = e.r().after_restore != Phase::kPaused;
+    e.Do(kOwnSlot, "look", look);
   } else {
     End(e);
   }

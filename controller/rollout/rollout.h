@@ -227,6 +227,7 @@ struct Rollout {
   std::string copies;
   // Of the cluster that a tier 3 rollback has created; empty until it has formed.
   std::string new_uuid;
+  bool metadata_restored = false;  // the RestoreMetadata of a rollback has ended
 
   uint64_t next_action = 1;
   uint64_t sequence = 0;  // of the last event committed
@@ -235,6 +236,9 @@ struct Rollout {
   std::string started_by;
   std::vector<std::string> outcome;
   std::vector<CheckResult> checks;  // of the last time they ran
+  // From before the first change; stored with the checks. Null if an earlier release began the
+  // rollout.
+  std::shared_ptr<const Inventory> inventory;
 };
 
 }  // namespace drover::rollout

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
 
@@ -211,6 +212,7 @@ struct Dispatch {
     }
     if (std::holds_alternative<ClearArchived>(o->action)) return OnArchivedCleared(e, event);
     if (std::holds_alternative<PutSettings>(o->action)) NoteArchived(e, event.error);
+    if (std::holds_alternative<RestoreMetadata>(o->action)) OnMetadataRestored(e, event);
     // In whatever state: one that was begun in PAUSED may end after a resume.
     const bool started = std::holds_alternative<StartPolicies>(o->action) && event.error.empty();
     if (started) e.r().policies_stopped = false;

@@ -228,6 +228,29 @@ void AddRepositoriesInUse(const Rollout& undone, const World& world, Plan* plan)
                       " do not come back: no such repository is registered";
 }
 
+// What the cluster has to contain afterwards, and which of its present objects that leaves out.
+void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
+  Undo& undo = *plan->undo;
+  if (undone.inventory) {
+    undo.expected = *undone.inventory;
+  } else if (const RepositoryView& known = undone.plan->repository; known.exists) {
+    undo.expected.repositories = {{known.name, known.type, known.settings}};
+  }
+  if (undo.start_uuid != plan->ClusterUuid()) return;
+  const Inventory now = TakeInventory(plan->spec, world);
+  TakeRepositories(now, &undo.expected);
+  std::vector<std::string> newer;
+  for (const char* section : {kIndexSection, kMetadataSection, kSettingSection}) {
+    const SectionChanges changes = CompareSection(section, undo.expected, now);
+    newer.insert(newer.end(), changes.added.begin(), changes.added.end());
+    newer.insert(newer.end(), changes.changed.begin(), changes.changed.end());
+  }
+  for (const RecordedSetting& ours : undone.settings) std::erase(newer, SettingObject(ours.name));
+  if (newer.empty()) return;
+  undo.loss += "; created or changed since rollout " + undo.rollout +
+               " began, and not kept: " + Join(newer, 20);
+}
+
 void Expect(const Rollout& undone, const History& history, Plan* plan) {
   constexpr Millis kGuessMember{15'000};
   const Millis member = history.rollouts > 0 ? history.member : kGuessMember;
@@ -323,6 +346,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
       uuid != undone.plan->fingerprint.end()) {
     plan.fingerprint.insert(*uuid);
   }
+  if (plan.StopsAll()) AddInventory(undone, world, &plan);
   plan.checks = RunUndoChecks(plan, world);
   Expect(undone, history, &plan);
   return plan;

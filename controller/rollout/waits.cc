@@ -61,6 +61,9 @@ struct Describe {
   Words operator()(const RestoreSnapshot& order) const {
     return {"snapshot " + order.snapshot + " to be asked back", "the cluster answers", {}};
   }
+  Words operator()(const RestoreMetadata&) const {
+    return {"repositories to be registered and indexes to be closed", "the cluster answers", {}};
+  }
   Words operator()(const AwaitHealth& await) const {
     return {"the cluster's health", "the cluster answers", e.now() + await.timeout};
   }

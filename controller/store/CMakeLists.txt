@@ -7,7 +7,9 @@ drover_room(drover_store
     convert_action.cc
     convert_campaign.cc
     convert_enums.cc
+    convert_inventory.cc
     convert_plan.cc
+    convert_spec.cc
     convert_rollout.cc
     data_folder.cc
     database.cc

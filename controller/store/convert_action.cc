@@ -80,6 +80,7 @@ struct ActionWriter {
     out->mutable_observe_world()->set_with_images(action.with_images);
     out->mutable_observe_world()->set_with_operations(action.with_operations);
     out->mutable_observe_world()->set_with_way_back(action.with_way_back);
+    out->mutable_observe_world()->set_with_inventory(action.with_inventory);
   }
   void operator()(const rollout::StartOperation& action) const {
     v1::StartOperation* start = out->mutable_start_operation();
@@ -120,6 +121,11 @@ struct ActionWriter {
     out->mutable_register_repository()->set_name(action.name);
     out->mutable_register_repository()->set_type(action.type);
     SetMap(action.settings, out->mutable_register_repository()->mutable_settings());
+  }
+  void operator()(const rollout::RestoreMetadata& action) const {
+    v1::RestoreMetadata* restore = out->mutable_restore_metadata();
+    for (const auto& one : action.repositories) store::ToProto(one, restore->add_repositories());
+    SetStrings(action.closed_indices, restore->mutable_closed_indices());
   }
   void operator()(const rollout::RestoreSnapshot& action) const {
     v1::RestoreSnapshot* restore = out->mutable_restore_snapshot();
@@ -210,6 +216,14 @@ rollout::Verb ReadVerb(const v1::StartOperation& stored, DecodeErrors* errors) {
   return {};
 }
 
+rollout::Action ReadRestoreMetadata(const v1::RestoreMetadata& stored) {
+  rollout::RestoreMetadata action{{}, Strings(stored.closed_indices())};
+  for (const auto& one : stored.repositories()) {
+    action.repositories.push_back(store::FromProto(one));
+  }
+  return action;
+}
+
 rollout::Action ReadStart(const v1::StartOperation& stored, DecodeErrors* errors) {
   rollout::OperationOrder order;
   order.id = OperationId(stored.operation_id());
@@ -247,7 +261,8 @@ rollout::Action ReadAction(const v1::Outstanding& stored, DecodeErrors* errors) 
       return rollout::ObserveWorld{
           stored.observe_world().with_hosts(),       stored.observe_world().with_repository(),
           stored.observe_world().with_explanation(), stored.observe_world().with_images(),
-          stored.observe_world().with_operations(),  stored.observe_world().with_way_back()};
+          stored.observe_world().with_operations(),  stored.observe_world().with_way_back(),
+          stored.observe_world().with_inventory()};
     case v1::Outstanding::kStartOperation:
       return ReadStart(stored.start_operation(), errors);
     case v1::Outstanding::kCancelOperation:
@@ -276,6 +291,8 @@ rollout::Action ReadAction(const v1::Outstanding& stored, DecodeErrors* errors) 
           stored.restore_snapshot().repository(), stored.restore_snapshot().snapshot(),
           Strings(stored.restore_snapshot().indices()), stored.restore_snapshot().global_state(),
           stored.restore_snapshot().rest()};
+    case v1::Outstanding::kRestoreMetadata:
+      return ReadRestoreMetadata(stored.restore_metadata());
     case v1::Outstanding::kRetryFailedShards:
       return rollout::RetryFailedShards{};
     case v1::Outstanding::kAddVotingExclusion:

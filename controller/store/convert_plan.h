@@ -21,10 +21,16 @@ namespace drover::store {
 void ToProto(const rollout::Plan& plan, v1::Plan* out);
 void ToProto(const rollout::PlanRequest& request, v1::PlanRequest* out);
 void ToProto(const rollout::CheckResult& check, v1::CheckResult* out);
+void ToProto(const rollout::ClusterSpec& spec, v1::ClusterSpec* out);
+void ToProto(const rollout::RepositorySpec& repository, v1::RepositorySpec* out);
+void ToProto(const rollout::Inventory& inventory, v1::Inventory* out);
 
 rollout::Plan FromProto(const v1::Plan& stored, DecodeErrors* errors);
 rollout::PlanRequest FromProto(const v1::PlanRequest& stored, DecodeErrors* errors);
 rollout::CheckResult FromProto(const v1::CheckResult& stored, DecodeErrors* errors);
+rollout::ClusterSpec FromProto(const v1::ClusterSpec& stored);
+rollout::RepositorySpec FromProto(const v1::RepositorySpec& stored);
+rollout::Inventory FromProto(const v1::Inventory& stored);
 
 // Helpers of both conversions.
 inline std::vector<std::string> Strings(

@@ -144,12 +144,14 @@ Status SqliteStore::WriteState(const rollout::Rollout& rollout, int64_t* number)
     UpdateRow(rollout, row);
   }
   *number = row->number;
-  if (row->checks == rollout.checks) return OkStatus();
+  if (row->checks == rollout.checks && row->inventory == rollout.inventory) return OkStatus();
   v1::CheckResults checks;
   for (const auto& check : rollout.checks) ToProto(check, checks.add_checks());
+  if (rollout.inventory) ToProto(*rollout.inventory, checks.mutable_inventory());
   const std::string bytes = checks.SerializeAsString();
   Use(rollouts_.set_checks, row->number, Blob{bytes}).Run();
   row->checks = rollout.checks;
+  row->inventory = rollout.inventory;
   return OkStatus();
 }
 
@@ -194,6 +196,9 @@ StatusOr<rollout::Rollout> SqliteStore::ReadRollout(const Use& row) {
     DROVER_RETURN_IF_ERROR(row.Parse(1, &checks));
     for (const auto& check : checks.checks()) {
       rollout.checks.push_back(FromProto(check, &errors));
+    }
+    if (checks.has_inventory()) {
+      rollout.inventory = std::make_shared<const rollout::Inventory>(FromProto(checks.inventory()));
     }
   }
   DROVER_RETURN_IF_ERROR(errors.status());

@@ -78,6 +78,7 @@ class SqliteStore final : public Store {
     std::optional<int64_t> ended_as;
     // As stored; nothing: not known.
     std::optional<std::vector<rollout::CheckResult>> checks;
+    std::shared_ptr<const rollout::Inventory> inventory;
   };
 
   struct RolloutStatements {

@@ -167,6 +167,11 @@ struct SimReach::Performer {
   void operator()(const rollout::RegisterRepository& order) {
     Change([order](SimCluster& cluster) { cluster.Register(order.name); });
   }
+  void operator()(const rollout::RestoreMetadata& order) {
+    Change([order](SimCluster& cluster) {
+      for (const auto& one : order.repositories) cluster.Register(one.repository);
+    });
+  }
   void operator()(const rollout::RestoreSnapshot& order) {
     Change([order](SimCluster& cluster) {
       cluster.RestoreIndices(order.indices, order.global_state, order.rest);

@@ -49,8 +49,10 @@ DROVER_FIELDS(PlanRequest, cluster, kind, strategy, to_version, image, adopt, me
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup)
 DROVER_FIELDS(OwnBackup, name, reason, by)
+DROVER_FIELDS(InventorySection, objects, error)
+DROVER_FIELDS(Inventory, at, sections, repositories, documents)
 DROVER_FIELDS(Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations, copies,
-              restore, basis, start_uuid)
+              restore, basis, start_uuid, expected)
 DROVER_FIELDS(HopNeed, kind, text, names)
 DROVER_FIELDS(Hop, from, to, needs)
 DROVER_FIELDS(SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings, policies)
@@ -90,7 +92,7 @@ DROVER_FIELDS(RestoreVolume, service, path, name, aside)
 DROVER_FIELDS(SetAsideVolume, service, path, name)
 DROVER_FIELDS(OperationOrder, id, host, project, verb, deadline, begin_by)
 DROVER_FIELDS(ObserveWorld, with_hosts, with_repository, with_explanation, with_images,
-              with_operations, with_way_back)
+              with_operations, with_way_back, with_inventory)
 DROVER_FIELDS(StartOperation, order)
 DROVER_FIELDS(CancelOperation, host, operation)
 DROVER_FIELDS(TakeSnapshot, repository, name, parent)
@@ -99,6 +101,7 @@ DROVER_FIELDS(PutSettings, persistent)
 DROVER_FIELDS(Flush, times)
 DROVER_FIELDS(RegisterRepository, name, type, settings)
 DROVER_FIELDS(RestoreSnapshot, repository, snapshot, indices, global_state, rest)
+DROVER_FIELDS(RestoreMetadata, repositories, closed_indices)
 DROVER_FIELDS(AddVotingExclusion, nodes)
 DROVER_FIELDS(StopPolicies, names)
 DROVER_FIELDS(StartPolicies, names)
@@ -116,8 +119,8 @@ DROVER_FIELDS(Rollout, id, plan, phase, resume_phase, after_restore, reason, pau
               snapshot_done, flushed, looked, rerouted, restore_since, attempts, progress_at,
               progress_mark, settle_until, health, wait, outstanding, lost_hosts, rollback,
               operations, repository_looked, repository_registered, restored_groups, copies,
-              new_uuid, next_action, sequence, created_at, started_at, ended_at, started_by,
-              outcome, checks)
+              new_uuid, metadata_restored, next_action, sequence, created_at, started_at, ended_at,
+              started_by, outcome, checks, inventory)
 #undef DROVER_FIELDS
 
 inline std::tuple<> Fields(rollout::ClearArchived&) { return {}; }
@@ -184,6 +187,11 @@ class Filler {
     v[key] = std::nullopt;
   }
   void Fill(std::shared_ptr<const rollout::Plan>&) {}
+  void Fill(std::shared_ptr<const rollout::Inventory>& v) {
+    rollout::Inventory inventory;
+    Fill(inventory);
+    v = std::make_shared<const rollout::Inventory>(inventory);
+  }
   template <typename... Ts>
   void Fill(std::variant<Ts...>& v) {
     std::visit([this](auto& alternative) { Fill(alternative); }, v);
@@ -232,7 +240,7 @@ bool SameItems(const T& a, const T& b) {
 
 template <typename T>
 bool Same(const T& a, const T& b) {
-  if constexpr (std::is_same_v<T, std::shared_ptr<const rollout::Plan>>) {
+  if constexpr (requires { typename T::element_type; }) {
     return a == b || (a && b && Same(*a, *b));
   } else if constexpr (requires { a.begin(), a.end(), a.size(); }) {
     return SameItems(a, b);  // a vector has an operator== whether or not its items have one

@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/rollout/planning/cluster_spec.h"
+#include "controller/rollout/planning/inventory.h"
 #include "controller/rollout/planning/observation.h"
 #include "controller/rollout/planning/operation.h"
 #include "controller/rollout/planning/paths.h"
@@ -150,6 +151,9 @@ struct Undo {
   // Of the cluster that runs before the rollback; an earlier tier 3 rollback may have replaced the
   // one that was backed up. Empty: it did not answer.
   std::string start_uuid = {};
+  // If the data of every node is replaced: what the cluster contained when that data was saved,
+  // with the repositories that it had last.
+  Inventory expected = {};
   bool operator==(const Undo&) const = default;
 };
 
@@ -197,7 +201,8 @@ struct World {
   std::optional<Time> client_certificate_ends;
   // Hosts on which a rollout of another cluster has members down now → "rollout 7f3c9a1e of logs".
   std::map<std::string, std::string> busy_hosts = {};
-  OpenTimes open = {};  // of the cluster's windows, where it has some
+  OpenTimes open = {};            // of the cluster's windows, where it has some
+  ClusterContents contents = {};  // if an inventory is to be taken
 
   const HostView* Host(const std::string& name) const;
   const ProjectView* Project(const std::string& host, const std::string& project) const;

@@ -238,6 +238,10 @@ struct Model {
     h.repository = order;
     return CallEnded{action.id, Silence()};
   }
+  EventBody operator()(const RestoreMetadata& order) {
+    h.metadata = order;
+    return CallEnded{action.id, Silence()};
+  }
   EventBody operator()(const RestoreSnapshot& order) {
     h.restored.push_back(order);
     return CallEnded{action.id, Silence()};

@@ -75,6 +75,7 @@ class Harness {
   int flushes = 0;
   std::optional<RegisterRepository> repository;
   std::vector<RestoreSnapshot> restored;
+  RestoreMetadata metadata;
   // Cluster settings that a newer version has archived: while there are some, no change is taken.
   std::set<std::string> archived;
 

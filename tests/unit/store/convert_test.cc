@@ -79,6 +79,7 @@ TEST(ConvertTest, RolloutRoundTrip) {
   EXPECT_TRUE(errors.status().ok()) << errors.status();
   EXPECT_THAT(back.checks, IsEmpty());
   back.checks = rollout.checks;  // they have a row of their own
+  back.inventory = rollout.inventory;
   EXPECT_TRUE(Same(back, rollout)) << message.DebugString();
 }
 

@@ -1,0 +1,27 @@
+#include "common/base/secret_names.h"
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+namespace drover {
+
+std::string PlainKey(const std::string& key) {
+  std::string plain;
+  for (const char c : key) {
+    if (c == '_' || c == '-' || c == '.') continue;
+    plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  }
+  return plain;
+}
+
+bool NamesSecret(const std::string& key) {
+  static constexpr std::array<const char*, 9> kSecrets = {"password", "passwd",    "pass",
+                                                          "secret",   "secretkey", "token",
+                                                          "apikey",   "accesskey", "sastoken"};
+  const std::string plain = PlainKey(key);
+  return std::find(kSecrets.begin(), kSecrets.end(), plain) != kSecrets.end() ||
+         plain.ends_with("password") || plain.ends_with("secret") || plain.ends_with("secretkey") ||
+         plain.ends_with("token") || plain.ends_with("accesskey");
+}
+
+}  // namespace drover

@@ -1,0 +1,19 @@
+// Reads what an inventory needs from a cluster.
+#ifndef DROVER_CONTROLLER_OPENSEARCH_CONTENTS_H_
+#define DROVER_CONTROLLER_OPENSEARCH_CONTENTS_H_
+
+#include <nlohmann/json_fwd.hpp>
+#include "controller/opensearch/rest_client.h"
+#include "controller/rollout/planning/inventory.h"
+
+namespace drover::opensearch {
+
+// Every object in the "metadata" of the cluster state, also of kinds that Drover does not know.
+rollout::InventorySection ParseMetadata(const nlohmann::json& metadata);
+
+// See ClusterApi::ReadContents.
+rollout::ClusterContents ReadContents(RestClient& client, bool count);
+
+}  // namespace drover::opensearch
+
+#endif  // DROVER_CONTROLLER_OPENSEARCH_CONTENTS_H_

@@ -1,0 +1,84 @@
+// What a cluster and its Compose projects contain, recorded before a rollout and compared after it.
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_INVENTORY_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_INVENTORY_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+#include "common/base/time.h"
+#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/rollout/planning/observation.h"
+#include "controller/rollout/planning/operation.h"
+
+namespace drover::rollout {
+
+// The objects that one source lists.
+struct InventorySection {
+  // "alias orders" → its state, or a checksum of its definition. Never the definition itself, which
+  // can hold secrets.
+  std::map<std::string, std::string> objects = {};
+  std::string error = {};  // why the source could not be read
+  bool operator==(const InventorySection&) const = default;
+};
+
+inline constexpr char kIndexSection[] = "indexes";
+inline constexpr char kMetadataSection[] = "metadata";
+inline constexpr char kPluginSection[] = "plugins";
+inline constexpr char kRepositorySection[] = "repositories";
+inline constexpr char kSettingSection[] = "settings";
+inline constexpr char kServiceSections[] = "services on ";  // followed by a host
+
+// Stands for the value of a repository setting that holds a secret.
+inline constexpr char kOmittedSecret[] = "<secret>";
+
+struct Inventory {
+  Time at{};
+  std::map<std::string, InventorySection> sections = {};
+  // No snapshot contains the registrations of repositories.
+  std::vector<RepositorySpec> repositories = {};
+  // By index, counted after a refresh; empty if the refresh failed.
+  std::map<std::string, uint64_t> documents = {};
+  bool operator==(const Inventory&) const = default;
+};
+
+// What an inventory needs of a cluster in addition to a ClusterObservation.
+struct ClusterContents {
+  InventorySection metadata = {{}, "it was not requested"};
+  std::vector<RepositoryView> repositories = {};
+  std::string repositories_error = "they were not requested";
+  std::map<std::string, uint64_t> documents = {};
+  std::map<std::string, Time> deleted_indices = {};  // the cluster's index graveyard
+};
+
+struct World;
+Inventory TakeInventory(const ClusterSpec& spec, const World& world);
+
+// Eight hexadecimal digits: enough to notice a change, too few to recover the text.
+std::string Checksum(const std::string& text);
+
+// Replaces each secret with kOmittedSecret.
+std::map<std::string, std::string> WithoutSecrets(std::map<std::string, std::string> settings);
+bool LacksSecret(const RepositorySpec& repository);
+
+// How the sections name these objects.
+std::string IndexObject(const std::string& name);
+std::string RepositoryObject(const std::string& name);
+std::string SettingObject(const std::string& name);
+
+std::vector<std::string> ClosedIndices(const Inventory& inventory);
+
+// Replaces the repositories of `older` with those of `newer`, if these could be read.
+void TakeRepositories(const Inventory& newer, Inventory* older);
+
+struct SectionChanges {
+  std::vector<std::string> missing, changed, added;
+  std::string error;  // why nothing could be compared
+};
+SectionChanges CompareSection(const std::string& section, const Inventory& before,
+                              const Inventory& now);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_INVENTORY_H_
