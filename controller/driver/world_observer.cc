@@ -335,6 +335,7 @@ std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
 void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveOptions& options,
                                 opensearch::ClusterApi& api, rollout::World* world) {
   if (options.inspection) world->inspection = api.Inspect(world->cluster);
+  if (options.settled) world->permissions = api.ProbePermissions(world->cluster);
   if (options.explanation) {
     const StatusOr<std::string> why = api.ExplainAllocation();
     if (why.ok()) world->cluster.explanation = *why;

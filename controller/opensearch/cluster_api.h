@@ -102,6 +102,12 @@ class ClusterApi {
   // What only checks ask, of the cluster that was seen.
   virtual rollout::Inspection Inspect(const rollout::ClusterObservation& /*seen*/) { return {}; }
 
+  // Changes nothing; see permissions.h.
+  virtual std::vector<rollout::PermissionView> ProbePermissions(
+      const rollout::ClusterObservation& /*seen*/) {
+    return {};
+  }
+
   // For an inventory. With `count` it refreshes the open indexes and counts their documents.
   virtual rollout::ClusterContents ReadContents(bool /*count*/) { return {}; }
   virtual Status CloseIndex(const std::string& index) {

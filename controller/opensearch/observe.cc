@@ -8,6 +8,7 @@
 #include "controller/opensearch/parse_cluster.h"
 #include "controller/opensearch/parse_indices.h"
 #include "controller/opensearch/parse_nodes.h"
+#include "controller/opensearch/parse_tasks.h"
 
 namespace drover::opensearch {
 namespace {
@@ -20,6 +21,7 @@ enum Question : size_t {
   kState,
   kSettings,
   kRecovery,
+  kTasks,
   // No gate reads these.
   kIndexStats,
   kPolicies,
@@ -98,6 +100,7 @@ const std::vector<RestRequest>& Questions() {
                "defaults.*max_shards_per_node,defaults.*max_remote_capable_shards_per_node"},
       {.path = "/_recovery?active_only=true&filter_path=*.shards.index.size,*.shards.index.files,"
                "*.shards.translog.recovered"},
+      {.path = kTasksPath},
       {.path = "/_stats/docs,store?level=indices&expand_wildcards=all&forbid_closed_indices=false&"
                "filter_path=indices.*.primaries.docs.count,indices.*.total.store.size_in_bytes"},
       // The plugin gives 20 by itself; this is the most that a search may give.
@@ -115,9 +118,13 @@ class Answers {
 
   // Null and an error where the question was not answered with a success.
   nlohmann::json Need(Question question, long also = 200) {
-    if (!answers_[question].ok()) return Fail(answers_[question].status());
-    StatusOr<nlohmann::json> json = SuccessJson(Questions()[question], *answers_[question], also);
+    StatusOr<nlohmann::json> json = Try(question, also);
     return json.ok() ? *json : Fail(json.status());
+  }
+
+  StatusOr<nlohmann::json> Try(Question question, long also = 200) const {
+    if (!answers_[question].ok()) return answers_[question].status();
+    return SuccessJson(Questions()[question], *answers_[question], also);
   }
 
   // Null where it was not: a plugin that is not there, or a user who may not ask this.
@@ -195,6 +202,11 @@ StatusOr<rollout::ClusterObservation> ObserveCluster(RestClient& client, bool ga
   cluster.shards = ParseShards(state);
   AddClusterSettings(answers.Need(kSettings), cluster);
   cluster.recovery = ParseRecovery(answers.Like(kRecovery));
+  if (const auto tasks = answers.Try(kTasks); tasks.ok()) {
+    AddTasks(*tasks, cluster);
+  } else {
+    cluster.tasks_error = Message(tasks.status());
+  }
   if (!gates) {
     AddIndexStats(answers.Like(kIndexStats), cluster.indices);
     cluster.snapshot_policies = ParseSnapshotPolicies(answers.Like(kPolicies));

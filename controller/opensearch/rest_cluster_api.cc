@@ -14,6 +14,7 @@
 #include "controller/opensearch/parse_cluster.h"
 #include "controller/opensearch/parse_indices.h"
 #include "controller/opensearch/parse_snapshots.h"
+#include "controller/opensearch/permissions.h"
 #include "controller/opensearch/rest_client.h"
 #include "controller/opensearch/restore_calls.h"
 #include "controller/opensearch/retry_shards.h"
@@ -160,6 +161,10 @@ class RestClusterApi final : public ClusterApi {
 
   rollout::Inspection Inspect(const rollout::ClusterObservation& seen) override {
     return InspectCluster(client_, seen);
+  }
+  std::vector<rollout::PermissionView> ProbePermissions(
+      const rollout::ClusterObservation& seen) override {
+    return opensearch::ProbePermissions(client_, seen);
   }
   std::optional<bool> IsAdmin() override { return opensearch::IsAdmin(client_); }
 

@@ -45,8 +45,12 @@ std::string DescribeUpgradeCheck(const RestAnswer& answer) {
 }
 
 StatusOr<std::string> CheckSecurityUpgrade(RestClient& client) {
-  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call({.path = kPath}));
-  return DescribeUpgradeCheck(answer);
+  const StatusOr<RestAnswer> answer = client.Call({.path = kPath});
+  if (answer.status().code() == StatusCode::kPermissionDenied) {
+    return DescribeUpgradeCheck({403, "", ""});
+  }
+  if (!answer.ok()) return answer.status();
+  return DescribeUpgradeCheck(*answer);
 }
 
 }  // namespace drover::opensearch

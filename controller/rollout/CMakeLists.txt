@@ -84,6 +84,7 @@ drover_room(drover_rollout
     restoring.cc
     rollback.cc
     rolling.cc
+    running_tasks.cc
     serving.cc
     settings.cc
     shared_files.cc

@@ -120,6 +120,9 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
     e.Say("inventory.missing", lines.back(), kOwnSlot, {{"count", std::to_string(missing.size())}});
   }
   AddRegistrations(before, now, &lines);
+  for (const auto& [id, task] : e.r().interrupted_tasks) {
+    lines.push_back("interrupted: " + task + "; check its result and run it again");
+  }
   for (const auto& [reason, names] : unread) {
     lines.push_back("not compared: " + Join(names) + ": " + reason);
   }

@@ -8,6 +8,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/rollback.h"
+#include "controller/rollout/running_tasks.h"
 
 namespace drover::rollout {
 namespace {
@@ -90,6 +91,7 @@ void GoOn(Engine& e, const std::vector<int>& batch, const World& world) {
       PassUpgraded(e, {i});
     } else {
       if (node != nullptr && !MixesVersions(e)) GiveUpCopies(e, i);
+      if (node != nullptr) RecordInterruptedTasks(e, world.cluster);
       e.EnterStep(i, MemberStep::kStop);
     }
   }
@@ -127,8 +129,10 @@ void OnFullStopGate(Engine& e, const std::vector<int>& batch, const World& world
     verdict.holds = false;
     verdict.reasons.insert(verdict.reasons.begin(), e.planned(i).name + " is not in the cluster");
   }
+  if (verdict.holds) verdict = TasksAllowStop(e, world.cluster);
   if (!verdict.holds) return OnGateClosed(e, batch, verdict, world.cluster, next);
   e.r().progress_at.reset();
+  if (next == MemberStep::kStop) RecordInterruptedTasks(e, world.cluster);
   for (int i : batch) e.EnterStep(i, next);
 }
 

@@ -10,6 +10,7 @@
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/grouping.h"
 #include "controller/rollout/recovering.h"
+#include "controller/rollout/running_tasks.h"
 #include "controller/rollout/serving.h"
 
 namespace drover::rollout {
@@ -54,9 +55,7 @@ Allowances AllowancesFor(const Engine& e, const std::vector<int>& stopping) {
   allowed.min_copies = e.rules().min_copies;
   allowed.downtime = std::any_of(stopping.begin(), stopping.end(),
                                  [&](int i) { return TakesClusterDown(e.plan(), i); });
-  const std::vector<Waiver>& waivers = e.plan().request.waivers;
-  allowed.gaps = std::any_of(waivers.begin(), waivers.end(),
-                             [](const Waiver& waiver) { return waiver.check == "P16"; });
+  allowed.gaps = e.plan().request.Waives("P16");
   return allowed;
 }
 
@@ -412,10 +411,12 @@ void OnGate(Engine& e, const std::vector<int>& batch, const World& world, Member
     const std::string node = VoteToMove(e, world.cluster, NodeIds(e, stopping, world.cluster));
     if (!node.empty()) return ExcludesAnother(e, node) ? ClearExclusions(e) : MoveVote(e, node);
   }
+  if (verdict.holds) verdict = TasksAllowStop(e, world.cluster);
   if (!verdict.holds) return OnGateClosed(e, stopping, verdict, world.cluster, next);
   if (next == MemberStep::kFreeze && PausesBeforeNoReturn(e, stopping, world.cluster)) return;
   e.r().progress_at.reset();
   e.r().rerouted = false;
+  if (!begins) RecordInterruptedTasks(e, world.cluster);
   for (int i : stopping) e.EnterStep(i, next);
 }
 

@@ -285,7 +285,11 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
                    "loss (tier 1)");
   }
   if (!plan.snapshot.empty()) {
-    ways.push_back("at any time: a fresh cluster of " + old +
+    const bool needs_admin =
+        !plan.spec.auth.username.empty() && plan.spec.tls.client_certificate.empty();
+    const std::string when =
+        needs_admin ? "once the cluster file names the admin certificate" : "at any time";
+    ways.push_back(when + ": a fresh cluster of " + old +
                    " from the snapshot, loses what was written since (tier 3)");
   }
   if (const std::string own = OwnBackupOf(plan); !own.empty()) {

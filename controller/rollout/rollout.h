@@ -228,6 +228,8 @@ struct Rollout {
   // Of the cluster that a tier 3 rollback has created; empty until it has formed.
   std::string new_uuid;
   bool metadata_restored = false;  // the RestoreMetadata of a rollback has ended
+  // Tasks that were running when a node stopped: ID → description.
+  std::map<std::string, std::string> interrupted_tasks;
 
   uint64_t next_action = 1;
   uint64_t sequence = 0;  // of the last event committed

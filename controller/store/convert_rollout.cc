@@ -249,6 +249,7 @@ void ToProto(const rollout::Rollout& rollout, v1::RolloutState* out) {
   out->set_restored_groups(rollout.restored_groups);
   out->set_copies(rollout.copies);
   out->set_new_uuid(rollout.new_uuid);
+  SetMap(rollout.interrupted_tasks, out->mutable_interrupted_tasks());
   out->set_metadata_restored(rollout.metadata_restored);
   out->set_repository_looked(rollout.repository_looked);
   if (rollout.settle_until) out->set_settle_until_ms(ToUnixMillis(*rollout.settle_until));
@@ -307,6 +308,7 @@ rollout::Rollout FromProto(const v1::RolloutState& stored, DecodeErrors* errors)
   rollout.restored_groups = stored.restored_groups();
   rollout.copies = stored.copies();
   rollout.new_uuid = stored.new_uuid();
+  rollout.interrupted_tasks = StdMap(stored.interrupted_tasks());
   rollout.metadata_restored = stored.metadata_restored();
   rollout.repository_looked = stored.repository_looked();
   rollout.settle_until = OptionalTime(stored.has_settle_until_ms(), stored.settle_until_ms());

@@ -119,8 +119,8 @@ DROVER_FIELDS(Rollout, id, plan, phase, resume_phase, after_restore, reason, pau
               snapshot_done, flushed, looked, rerouted, restore_since, attempts, progress_at,
               progress_mark, settle_until, health, wait, outstanding, lost_hosts, rollback,
               operations, repository_looked, repository_registered, restored_groups, copies,
-              new_uuid, metadata_restored, next_action, sequence, created_at, started_at, ended_at,
-              started_by, outcome, checks, inventory)
+              new_uuid, metadata_restored, interrupted_tasks, next_action, sequence, created_at,
+              started_at, ended_at, started_by, outcome, checks, inventory)
 #undef DROVER_FIELDS
 
 inline std::tuple<> Fields(rollout::ClearArchived&) { return {}; }

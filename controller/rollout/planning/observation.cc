@@ -74,4 +74,9 @@ const NodeView* ClusterObservation::SoleManager() const {
   return sole;
 }
 
+std::string TaskView::ToString() const {
+  return action + " task " + id + " (" + std::to_string(done) + " of " + std::to_string(total) +
+         " documents)";
+}
+
 }  // namespace drover::rollout

@@ -165,6 +165,25 @@ struct RecoveryView {
   uint64_t translog_done = 0;  // operations replayed
 };
 
+// A running reindex, update by query or delete by query. It ends when a node that it reads from
+// stops.
+struct TaskView {
+  std::string id, action;
+  uint64_t done = 0, total = 0;  // documents
+  Millis running{};
+  std::string ToString() const;  // "reindex task ID (150 of 6000 documents)"
+};
+
+// What a permission is needed for.
+enum class PermissionUse { kEveryRollout, kSnapshot, kUpgradeRepository, kOptional };
+
+struct PermissionView {
+  std::string action;  // as a role names it
+  PermissionUse use = PermissionUse::kEveryRollout;
+  bool denied = false;
+  std::string error = {};  // the refusal, or why the cluster could not be asked
+};
+
 struct ClusterObservation {
   Time at{};
   std::vector<EndpointView> endpoints;
@@ -193,6 +212,8 @@ struct ClusterObservation {
   std::string explanation;
   // What the security plugin would change of its configuration after an upgrade; the same.
   std::string security_upgrade;
+  std::vector<TaskView> tasks;
+  std::string tasks_error;  // why `tasks` may be incomplete
 
   const NodeView* NodeNamed(const std::string& name) const;
   const NodeView* NodeWithId(const std::string& id) const;

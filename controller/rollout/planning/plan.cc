@@ -222,6 +222,11 @@ const ServiceView* World::Service(const std::string& host, const std::string& pr
   return found == nullptr ? nullptr : found->Service(service);
 }
 
+bool PlanRequest::Waives(const std::string& check) const {
+  return std::any_of(waivers.begin(), waivers.end(),
+                     [&check](const Waiver& waiver) { return waiver.check == check; });
+}
+
 bool Plan::Startable() const {
   return std::none_of(checks.begin(), checks.end(),
                       [](const CheckResult& c) { return c.verdict == Verdict::kBlock; });

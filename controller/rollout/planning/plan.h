@@ -126,6 +126,7 @@ struct PlanRequest {
   std::string undoes = {};
   int tier = 0;
   std::optional<OwnBackup> own_backup = {};
+  bool Waives(const std::string& check) const;
   bool operator==(const PlanRequest&) const = default;
 };
 
@@ -201,8 +202,9 @@ struct World {
   std::optional<Time> client_certificate_ends;
   // Hosts on which a rollout of another cluster has members down now → "rollout 7f3c9a1e of logs".
   std::map<std::string, std::string> busy_hosts = {};
-  OpenTimes open = {};            // of the cluster's windows, where it has some
-  ClusterContents contents = {};  // if an inventory is to be taken
+  OpenTimes open = {};                           // of the cluster's windows, where it has some
+  ClusterContents contents = {};                 // if an inventory is to be taken
+  std::vector<PermissionView> permissions = {};  // of Drover's user, if the look is for checks
 
   const HostView* Host(const std::string& name) const;
   const ProjectView* Project(const std::string& host, const std::string& project) const;

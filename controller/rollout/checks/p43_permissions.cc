@@ -1,0 +1,50 @@
+#include <string>
+#include <vector>
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/backup.h"
+
+namespace drover::rollout {
+namespace {
+
+bool IsPermissionUsed(const CheckInput& in, PermissionUse use) {
+  if (use == PermissionUse::kEveryRollout || use == PermissionUse::kOptional) return true;
+  if (in.request.adopt || ChooseBackup(in) != Backup::kSnapshot) return false;
+  return use == PermissionUse::kSnapshot ||
+         (in.request.kind == Kind::kUpgrade && !in.spec.snapshot.shared_folder);
+}
+
+Finding RunP43(const CheckInput& in) {
+  if (!in.spec.HasCredentials()) return Pass("the cluster answers without credentials");
+  std::vector<std::string> required, optional;
+  std::string refusal;
+  std::string unknown = in.world.permissions.empty() ? "no permission was tried" : "";
+  for (const PermissionView& one : in.world.permissions) {
+    if (one.error.empty() || !IsPermissionUsed(in, one.use)) continue;
+    if (!one.denied) {
+      unknown = one.action + ": " + one.error;
+    } else if (one.use == PermissionUse::kOptional) {
+      optional.push_back(one.action);
+    } else {
+      required.push_back(one.action);
+      refusal = one.error;
+    }
+  }
+  const std::string remedy = "add them to the role of Drover's user: see docs/permissions.md";
+  if (!required.empty()) return Block("denied: " + Join(required) + " (" + refusal + ")", remedy);
+  if (!unknown.empty()) return NotChecked(unknown, "run the check again");
+  if (!optional.empty()) {
+    return Warn("denied: " + Join(optional) + "; the rollout can run without them", remedy);
+  }
+  return Pass("the cluster authorized a trial of each request that the rollout needs");
+}
+
+}  // namespace
+
+Check P43() {
+  return {.id = "P43",
+          .title = "the user has the permissions for the rollout",
+          .asks = "for each permission, a request that cannot take effect",
+          .run = &RunP43};
+}
+
+}  // namespace drover::rollout
