@@ -34,6 +34,7 @@ json Template(const std::string& pattern, const json& content) {
 RestOptions Options() {
   RestOptions options;
   options.answer_limit = kAnswerLimit;
+  options.bind_to_first_cluster = true;
   return options;
 }
 

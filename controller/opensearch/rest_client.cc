@@ -116,14 +116,19 @@ RestClient::Judgement RestClient::CheckIdentity(const ConnectionSettings& settin
                                                 Millis timeout) {
   std::unique_lock<std::mutex> lock(mutex_);
   const rollout::ClusterIdentity wanted = identity_.value_or(rollout::ClusterIdentity());
+  const bool binds = !identity_ && options_.bind_to_first_cluster;
   lock.unlock();
-  if (wanted.empty()) return {};
+  if (wanted.empty() && !binds) return {};
   RestRequest request = IdentityRequest();
   request.timeout = std::min(request.timeout, timeout);
   Judgement judgement = Send(settings, request, endpoint);
   if (judgement.verdict != Verdict::kAnswered) return judgement;
-  const std::string mismatch =
-      IdentityMismatch(wanted, ParseIdentity(ParseJson(judgement.result->body)));
+  const rollout::EndpointView seen = ParseIdentity(ParseJson(judgement.result->body));
+  if (binds && seen.cluster_uuid != rollout::kNoClusterUuid) {
+    Bind({seen.cluster_uuid});
+    return judgement;
+  }
+  const std::string mismatch = IdentityMismatch(wanted, seen);
   if (mismatch.empty()) return judgement;
   return {Verdict::kAskNext, Unavailable(endpoints_.url(endpoint) + ": " + mismatch), mismatch};
 }

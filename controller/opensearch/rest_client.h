@@ -42,6 +42,7 @@ struct RestOptions {
   Millis identity_timeout{5'000};
   Millis endpoint_memory{5'000};  // how long a failed endpoint stays behind the others
   size_t answer_limit = 64 * 1024 * 1024;
+  bool bind_to_first_cluster = false;  // for a long job that makes no observation
 };
 
 // Thread safe. Every call reads the spec's files (CA, certificate, password) afresh and fails with
