@@ -33,6 +33,12 @@ rollout::SnapshotOrigin OriginOf(const rollout::Rollout& rollout) {
   origin.to_version = rollout.plan->Target();
   for (const auto& setting : rollout.settings) origin.settings[setting.name] = setting.before;
   origin.policies = rollout.stopped_policies;
+  origin.mixed_versions = rollout.plan->mixed_versions;
+  for (const auto* planned : {&rollout.plan->members, &rollout.plan->companions}) {
+    for (const rollout::PlannedMember& one : *planned) {
+      if (one.from_image != one.to_image) origin.images.emplace(one.to_image, one.from_image);
+    }
+  }
   return origin;
 }
 

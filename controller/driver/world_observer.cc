@@ -348,7 +348,12 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   }
   if (options.operations) api.AddOperations(&world->cluster);
   if (!options.way_back.snapshot.empty()) ObserveWayBack(options.way_back, api, world);
-  if (options.request.adopt) FindAdoptable(spec, api, world);
+  const auto& nodes = world->cluster.nodes;
+  const bool mixed = options.inspection && !spec.snapshot.repository.empty() &&
+                     std::any_of(nodes.begin(), nodes.end(), [&nodes](const auto& node) {
+                       return node.version != nodes.front().version;
+                     });
+  if (options.request.adopt || mixed) FindAdoptable(spec, api, world);
   if (options.repository) ObserveRepository(spec, api, options.register_repository, world);
   if (!options.repository && options.way_back.snapshot.empty()) return;
   auto used = api.RepositoriesInUse(world->cluster);

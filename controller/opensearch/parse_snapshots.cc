@@ -128,16 +128,15 @@ nlohmann::json ToMetadata(const rollout::SnapshotOrigin& origin) {
       metadata["unset"].push_back(name);
     }
   }
+  if (origin.mixed_versions) metadata["mixed"] = true;
   metadata["policies"] = nlohmann::json::array();
-  for (const std::string& policy : origin.policies) {
-    metadata["policies"].push_back(policy);
-    if (metadata.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace).size() <=
-        kMaxMetadataBytes) {
-      continue;
-    }
-    metadata["policies"].erase(metadata["policies"].size() - 1);
-    break;
-  }
+  const auto add_if_it_fits = [&metadata](const char* list, const std::string& text) {
+    nlohmann::json longer = metadata;
+    longer[list].push_back(text);
+    if (Dump(longer).size() <= kMaxMetadataBytes) metadata = std::move(longer);
+  };
+  for (const std::string& policy : origin.policies) add_if_it_fits("policies", policy);
+  for (const auto& [to, from] : origin.images) add_if_it_fits("images", from + " " + to);
   return metadata;
 }
 
@@ -157,6 +156,11 @@ std::optional<rollout::SnapshotOrigin> ParseOrigin(const nlohmann::json& metadat
   }
   for (const std::string& name : Texts(At(metadata, {"unset"}))) origin.settings[name];
   origin.policies = Texts(At(metadata, {"policies"}));
+  origin.mixed_versions = Truth(At(metadata, {"mixed"}));
+  for (const std::string& pair : Texts(At(metadata, {"images"}))) {
+    const size_t space = pair.find(' ');
+    if (space != std::string::npos) origin.images[pair.substr(space + 1)] = pair.substr(0, space);
+  }
   return origin;
 }
 

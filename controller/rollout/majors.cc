@@ -45,8 +45,10 @@ bool PausesBeforeNoReturn(Engine& e, const std::vector<int>& stopping,
   }
   e.r().no_return_announced = true;
   const std::string old = std::to_string(ParseVersion(e.plan().from_version)->major) + ".x";
-  const std::string backup = e.plan().snapshot.empty() ? "your own backup " + OwnBackupOf(e.plan())
-                                                       : "the snapshot " + e.plan().snapshot;
+  const std::string backup =
+      e.plan().mixed_versions     ? "a backup from before the first node was upgraded"
+      : e.plan().snapshot.empty() ? "your own backup " + OwnBackupOf(e.plan())
+                                  : "the snapshot " + e.plan().snapshot;
   const std::string text = kNoReturnAhead + NamesOf(e, stopping) + " is the last to run " + old +
                            "; once stopped, no node of " + old + " may join any more, and only " +
                            backup + ", restored into a new cluster, leads back";

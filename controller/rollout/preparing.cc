@@ -128,6 +128,15 @@ void TakeOver(Engine& e, const ClusterObservation& cluster) {
   for (int i = 0; i < e.members(); ++i) e.member(i).stopped = e.planned(i).node_id.empty();
 }
 
+// Nodes that somebody else has upgraded count for a rollback from the start.
+void NoteUpgradedNodes(Engine& e, const ClusterObservation& cluster) {
+  if (e.plan().request.kind != Kind::kUpgrade || e.plan().OfService()) return;
+  for (int i = 0; i < e.members(); ++i) {
+    const NodeView* node = NodeOf(e, i, cluster.nodes);
+    if (node != nullptr && IsDone(e, i, *node)) MarkUpgraded(e, i);
+  }
+}
+
 // The snapshot is there; a new one would be of a cluster that is half upgraded.
 void BeginAdopted(Engine& e, const World& world) {
   if (!world.adoptable || world.adoptable->name != e.plan().snapshot) {
@@ -219,6 +228,7 @@ void OnCheckingObserved(Engine& e, const World& world) {
   }
   SayWaived(e, checks);
   RecordInventory(e, world);
+  NoteUpgradedNodes(e, world.cluster);
   if (e.plan().undo) return OnUndoChecked(e, world);
   if (e.plan().adopted) return BeginAdopted(e, world);
   if (e.plan().OfService()) return EnterAtBoundary(e, Phase::kPrefetching);

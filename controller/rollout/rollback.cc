@@ -129,6 +129,12 @@ WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
   return way;
 }
 
+std::string WhyNoTierThree(const Plan& plan) {
+  return "some nodes ran " + plan.Target() +
+         " before the snapshot, so it can be restored only into " + plan.Target() + " or newer; " +
+         plan.from_version + " needs a backup of your own from before that";
+}
+
 WayBack Fresh(const Rollout& rollout) {
   WayBack way;
   const std::string own = OwnBackupOf(*rollout.plan);
@@ -138,6 +144,10 @@ WayBack Fresh(const Rollout& rollout) {
   }
   if (!rollout.snapshot_done || rollout.plan->snapshot.empty()) {
     way.because = "there is no finished snapshot";
+    return way;
+  }
+  if (rollout.plan->mixed_versions) {
+    way.because = WhyNoTierThree(*rollout.plan);
     return way;
   }
   way.tier = 3;
@@ -261,7 +271,7 @@ WayBack FindWayBack(const Rollout& rollout, const ClusterObservation* cluster, i
   for (const int next : full ? std::vector<int>{2, 3} : std::vector<int>{1, 3}) {
     way = OfTier(rollout, cluster, next);
     if (way.tier != kNoTier) break;
-    if (because.empty()) because = way.because;
+    if (because.empty() || rollout.plan->mixed_versions) because = way.because;
   }
   if (way.tier != kNoTier || because.empty()) way.because = because;
   return way;
@@ -273,7 +283,7 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
   const std::string& old = plan.from_version;
   std::vector<std::string> ways;
   // One that goes on with another's upgrade finds members that have left the old version.
-  if (!plan.adopted) {
+  if (!plan.adopted && !plan.mixed_versions) {
     ways.push_back("until a member starts " + plan.Target() + ": abort, no loss (tier 0)");
   }
   if (plan.StopsAll()) {
@@ -284,7 +294,9 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
                    ", and no index is newer: the upgraded members are rebuilt from the others, no "
                    "loss (tier 1)");
   }
-  if (!plan.snapshot.empty()) {
+  if (!plan.snapshot.empty() && plan.mixed_versions) {
+    ways.push_back("after that: none, as " + WhyNoTierThree(plan));
+  } else if (!plan.snapshot.empty()) {
     const bool needs_admin =
         !plan.spec.auth.username.empty() && plan.spec.tls.client_certificate.empty();
     const std::string when =

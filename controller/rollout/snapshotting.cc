@@ -24,7 +24,7 @@ std::string SnapshotProblem(const Engine& e, const SnapshotSeen& seen) {
            " of " + std::to_string(snapshot.shards_total) + " shards failed" +
            (snapshot.failures.empty() ? "" : ": " + snapshot.failures.front());
   }
-  if (snapshot.version != e.plan().from_version) {
+  if (snapshot.version != e.plan().from_version && !e.plan().mixed_versions) {
     return "it was taken by version " + snapshot.version + ", not " + e.plan().from_version;
   }
   std::set<std::string> settled(snapshot.indices.begin(), snapshot.indices.end());

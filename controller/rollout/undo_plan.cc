@@ -7,6 +7,7 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/restore.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/version.h"
@@ -100,7 +101,9 @@ std::string SeveralFoldersOf(const PlannedMember& member, const World& world) {
 
 // What a floating tag meant then may be another version by now: the exact one goes back, where its
 // registry has it.
-std::string ImageBefore(const PlannedMember& was, const std::string& version, const World& world) {
+std::string ImageBefore(PlannedMember was, const Plan& undone, const World& world) {
+  const std::string& version = undone.from_version;
+  was.from_image = OriginalImage(was, undone);
   const std::string exact = WithTag(was.from_image, version);
   const bool pinned = !ParseImage(was.from_image).digest.empty();
   if (pinned || KindOfTag(was.from_image, version) != TagKind::kFloating) return was.from_image;
@@ -112,10 +115,10 @@ std::string ImageBefore(const PlannedMember& was, const std::string& version, co
 }
 
 // The member as it is now, on its way back to the image from before.
-StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
-                                  const std::string& version, const World& world) {
+StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change, const Plan& undone,
+                                  const World& world) {
   PlannedMember member = was;
-  member.to_image = ImageBefore(was, version, world);
+  member.to_image = ImageBefore(was, undone, world);
   member.from_image = was.to_image;
   member.cold_copy.clear();
   member.batch = 0;
@@ -155,7 +158,7 @@ void AddMembers(const Rollout& undone, const World& world, Plan* plan, Status* s
       continue;
     }
     StatusOr<PlannedMember> member =
-        Returning(was, ChangeOf(tier, undone.members[i]), undone.plan->from_version, world);
+        Returning(was, ChangeOf(tier, undone.members[i]), *undone.plan, world);
     if (!member.ok()) {
       *status = member.status();
       return;
@@ -168,9 +171,21 @@ void AddMembers(const Rollout& undone, const World& world, Plan* plan, Status* s
 }
 
 void AddCompanions(const Rollout& undone, const World& world, Plan* plan) {
-  for (const PlannedMember& was : undone.plan->companions) {
+  std::vector<PlannedMember> companions = undone.plan->companions;
+  // A plan that adopts leaves out those that were upgraded before it.
+  for (const CompanionSpec& spec : undone.plan->spec.companions) {
+    const bool planned =
+        std::any_of(companions.begin(), companions.end(), [&spec](const PlannedMember& one) {
+          return one.host == spec.host && one.project == spec.project &&
+                 one.service == spec.service;
+        });
+    if (planned || !undone.plan->adopted) continue;
+    companions.push_back(ToPlanned(spec, undone.plan->Target()));
+    companions.back().from_image = companions.back().to_image;
+  }
+  for (const PlannedMember& was : companions) {
     const ServiceView* service = world.Service(was.host, was.project, was.service);
-    const std::string before = ImageBefore(was, undone.plan->from_version, world);
+    const std::string before = ImageBefore(was, *undone.plan, world);
     if (service == nullptr || service->image == before) continue;
     PlannedMember companion = was;
     companion.from_image = service->image;
@@ -265,6 +280,16 @@ void Expect(const Rollout& undone, const History& history, Plan* plan) {
 }
 
 }  // namespace
+
+std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
+  if (plan.adopted && plan.adopted->images.contains(member.from_image)) {
+    return plan.adopted->images.at(member.from_image);
+  }
+  if (!plan.adopted && !plan.mixed_versions) return member.from_image;
+  const bool upgraded =
+      member.from_image == member.to_image || ParseImage(member.from_image).tag == plan.Target();
+  return upgraded ? WithTag(member.from_image, plan.from_version) : member.from_image;
+}
 
 const std::string& CopiesOf(const Plan& plan) {
   return plan.undo->copies.empty() ? plan.snapshot : plan.undo->copies;

@@ -20,6 +20,9 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& undone, int tier, const World& 
 StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const Rollout& undone,
                             const ClusterSpec& spec, const World& world, const History& history);
 
+// The image that a member ran before the upgrade, also if `plan` found it upgraded already.
+std::string OriginalImage(const PlannedMember& member, const Plan& plan);
+
 // The name of the cold copies that a rollback puts back.
 const std::string& CopiesOf(const Plan& plan);
 

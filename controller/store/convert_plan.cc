@@ -139,6 +139,8 @@ void ToProto(const rollout::SnapshotOrigin& origin, v1::SnapshotOrigin* out) {
   out->set_to_version(origin.to_version);
   ToProto(origin.settings, out->mutable_settings());
   for (const std::string& policy : origin.policies) out->add_policies(policy);
+  SetMap(origin.images, out->mutable_images());
+  out->set_mixed_versions(origin.mixed_versions);
 }
 
 rollout::SnapshotOrigin FromProto(const v1::SnapshotOrigin& stored) {
@@ -149,6 +151,8 @@ rollout::SnapshotOrigin FromProto(const v1::SnapshotOrigin& stored) {
   origin.to_version = stored.to_version();
   origin.settings = FromProto(stored.settings());
   origin.policies.assign(stored.policies().begin(), stored.policies().end());
+  origin.images = StdMap(stored.images());
+  origin.mixed_versions = stored.mixed_versions();
   return origin;
 }
 
@@ -287,6 +291,7 @@ void ToProto(const rollout::Plan& plan, v1::Plan* out) {
   if (plan.undo) ToProto(*plan.undo, out->mutable_undo());
   out->set_managers_answer(plan.managers_answer);
   out->set_slowed_by(plan.slowed_by);
+  out->set_mixed_versions(plan.mixed_versions);
   out->set_backup(ToProto(plan.backup));
 }
 
@@ -326,6 +331,7 @@ rollout::Plan FromProto(const v1::Plan& stored, DecodeErrors* errors) {
   if (stored.has_undo()) plan.undo = FromProto(stored.undo());
   plan.managers_answer = stored.managers_answer();
   plan.slowed_by = stored.slowed_by();
+  plan.mixed_versions = stored.mixed_versions();
   // Of a controller from before there were others: a snapshot.
   if (stored.backup() != v1::BACKUP_UNSPECIFIED) {
     plan.backup = FromProto<rollout::Backup>(stored.backup(), "backup", errors);

@@ -55,7 +55,8 @@ DROVER_FIELDS(Undo, rollout, tier, loss, lossy, settings, policies, exclusions, 
               restore, basis, start_uuid, expected)
 DROVER_FIELDS(HopNeed, kind, text, names)
 DROVER_FIELDS(Hop, from, to, needs)
-DROVER_FIELDS(SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings, policies)
+DROVER_FIELDS(SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings, policies,
+              images, mixed_versions)
 DROVER_FIELDS(PlannedMember, name, host, project, service, node_id, roles, from_image, to_image,
               elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths, image_id,
               stop_grace, along, kept_out)
@@ -65,7 +66,8 @@ DROVER_FIELDS(RepositoryView, name, type, exists, settings, verified, verified_n
 DROVER_FIELDS(Plan, id, request, spec, from_version, members, companions, others, batches, checks,
               repository, backup, snapshot, own_repository, repositories_in_use, observed_nodes,
               documents, expected, expected_from, created_at, created_by, fingerprint, adopted,
-              downtime_of, downtime, homeless, hops, undo, managers_answer, slowed_by)
+              downtime_of, downtime, homeless, hops, undo, managers_answer, slowed_by,
+              mixed_versions)
 DROVER_FIELDS(HomelessReplicas, index, shard, replicas)
 
 DROVER_FIELDS(Wait, reason, since, until, ends_when, before, before_since, told)

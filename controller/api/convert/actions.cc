@@ -129,7 +129,8 @@ std::string WhoStays(const Rollout& rollout) {
 bool CanRollBack(const Rollout& rollout) {
   if (rollout.plan->OfService()) return false;
   if (rollout.plan->request.kind != Kind::kUpgrade || !rollout::NewImageRan(rollout)) return false;
-  return !rollout.plan->snapshot.empty() || rollout.plan->StopsAll() ||
+  return (!rollout.plan->snapshot.empty() && !rollout.plan->mixed_versions) ||
+         rollout.plan->StopsAll() ||
          std::any_of(rollout.members.begin(), rollout.members.end(),
                      [](const MemberState& member) { return !member.new_image_ran; });
 }

@@ -18,6 +18,31 @@ std::vector<std::string> UnmatchedNodes(const CheckInput& in) {
   return names;
 }
 
+Finding JudgeMixedVersions(const CheckInput& in, std::vector<std::string> versions) {
+  std::sort(versions.begin(), versions.end(),
+            [](const auto& a, const auto& b) { return ParseVersion(a) < ParseVersion(b); });
+  const std::string evidence = "nodes run several versions: " + Join(versions);
+  const std::string& newest = versions.back();
+  const auto& snapshot = in.world.adoptable;
+  const bool adoptable = versions.size() == 2 && snapshot && snapshot->origin &&
+                         snapshot->origin->from_version == versions.front() &&
+                         snapshot->origin->to_version == newest;
+  const std::string adopt = "drover cluster adopt " + in.spec.name +
+                            " finishes the earlier upgrade and keeps its snapshot for a rollback";
+  const bool finishes = !in.request.adopt && in.request.to_version == newest &&
+                        in.request.strategy == Strategy::kRolling;
+  if (finishes) {
+    return Warn(evidence + "; the others are upgraded to " + newest,
+                adoptable
+                    ? adopt
+                    : "keep a backup from before the first node was upgraded: " + versions.front() +
+                          " may be unable to read a snapshot that is taken now");
+  }
+  return Block(evidence, adoptable ? adopt
+                                   : "finish with a rolling upgrade first: drover upgrade " +
+                                         in.spec.name + " --to " + newest);
+}
+
 Finding RunP4(const CheckInput& in) {
   std::vector<std::string> problems;
   bool any_away = false;
@@ -36,12 +61,7 @@ Finding RunP4(const CheckInput& in) {
   }
   std::set<std::string> versions;
   for (const NodeView& node : in.world.cluster.nodes) versions.insert(node.version);
-  if (versions.size() > 1) {
-    return Block("nodes run several versions: " +
-                     Join(std::vector<std::string>(versions.begin(), versions.end())),
-                 "an earlier upgrade has not ended: drover cluster adopt " + in.spec.name +
-                     " goes on with it");
-  }
+  if (versions.size() > 1) return JudgeMixedVersions(in, {versions.begin(), versions.end()});
   return Pass(std::to_string(in.matches.size()) + " members, all at " +
               (versions.empty() ? "?" : *versions.begin()));
 }

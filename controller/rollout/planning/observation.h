@@ -134,7 +134,9 @@ struct SnapshotOrigin {
   std::string from_version, to_version;
   // Settings that the rollout changes → what they were before; no value: not set.
   std::map<std::string, std::optional<std::string>> settings;
-  std::vector<std::string> policies;  // that were running before
+  std::vector<std::string> policies;               // that were running before
+  std::map<std::string, std::string> images = {};  // new image → the one that it replaces
+  bool mixed_versions = false;                     // Plan::mixed_versions
   bool operator==(const SnapshotOrigin&) const = default;
 };
 

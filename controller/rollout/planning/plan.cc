@@ -27,8 +27,8 @@ constexpr Millis kGuessMember{15'000};
 constexpr char kByHand[] =
     "By hand: start every stopped member with the image in its Compose file, put "
     "cluster.routing.allocation.enable and cluster.routing.rebalance.enable back (null is the "
-    "default), start the snapshot policies again, and bring the members that are behind to the "
-    "version of the others";
+    "default), start the snapshot policies again, and finish with drover upgrade --to the version "
+    "of the newest nodes";
 // In an image reference: the version of the hop.
 
 Status CheckRestart(const PlanRequest& request) {
@@ -102,6 +102,12 @@ StatusOr<PlanRequest> CompleteRequest(const PlanRequest& wanted, const ClusterSp
                          request.to_version + ": end it first, then plan the next one");
 }
 
+bool IsPartlyAt(const std::string& version, const ClusterObservation& cluster) {
+  const auto is_at = [&version](const NodeView& node) { return node.version == version; };
+  return std::any_of(cluster.nodes.begin(), cluster.nodes.end(), is_at) &&
+         !std::all_of(cluster.nodes.begin(), cluster.nodes.end(), is_at);
+}
+
 bool ManagersAnswer(const ClusterObservation& cluster) {
   return std::any_of(cluster.endpoints.begin(), cluster.endpoints.end(),
                      [&](const EndpointView& endpoint) {
@@ -147,6 +153,7 @@ void Adopt(const World& world, Plan* plan) {
   const std::string& repository = world.adoptable->repository;
   plan->own_repository = repository == plan->spec.snapshot.repository ? "" : repository;
   plan->from_version = plan->adopted->from_version;
+  plan->mixed_versions = plan->adopted->mixed_versions;
   for (const PlannedMember& member : plan->members) {
     if (member.node_id.empty()) ++plan->observed_nodes;
   }
@@ -302,10 +309,11 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
     plan.members.push_back(ToPlanned(match, request, world.cluster));
   }
   DROVER_RETURN_IF_ERROR(SelectMembers(request.members, &plan));
+  plan.mixed_versions = !plan.OfService() && IsPartlyAt(request.to_version, world.cluster);
   plan.batches =
       plan.StopsAll()    ? 1
       : plan.OfService() ? AssignServiceBatches(spec.rules, &plan.members)
-      : request.adopt
+      : request.adopt || plan.mixed_versions
           ? AssignAdoptedBatches(world.cluster, spec.rules, request.to_version, &plan.members)
           : AssignBatches(world.cluster, spec.rules, request.kind, &plan.members);
   if (!plan.StopsAll()) plan.slowed_by = WhatSlows(world.cluster, spec.rules, plan.members);

@@ -260,6 +260,9 @@ struct Plan {
   bool managers_answer = false;
   // Where several members may be down at once: what makes most of the batches; empty: no one thing.
   std::string slowed_by = {};
+  // Some nodes ran the target version before the snapshot, so the old version may be unable to read
+  // it.
+  bool mixed_versions = false;
 
   // Its members form no cluster: nothing is asked of one, and nothing is changed in it.
   bool OfService() const { return spec.service.has_value(); }

@@ -82,6 +82,17 @@ PlannedMember ToPlanned(const Match& match, const PlanRequest& request,
   return member;
 }
 
+PlannedMember ToPlanned(const CompanionSpec& spec, const std::string& version) {
+  PlannedMember companion;
+  companion.host = spec.host;
+  companion.project = spec.project;
+  companion.service = spec.service;
+  companion.name = spec.service + "@" + spec.host;
+  companion.roles = {"companion"};
+  companion.to_image = CompanionImage(spec, version);
+  return companion;
+}
+
 void AddNote(const std::string& text, PlannedMember* member) {
   member->note += (member->note.empty() ? "" : "; ") + text;
 }
@@ -110,13 +121,7 @@ Status SelectMembers(const std::vector<std::string>& names, Plan* plan) {
 void AddCompanions(const World& world, Plan* plan) {
   if (!plan->ChangesImages()) return;
   for (const CompanionSpec& spec : plan->spec.companions) {
-    PlannedMember companion;
-    companion.host = spec.host;
-    companion.project = spec.project;
-    companion.service = spec.service;
-    companion.name = spec.service + "@" + spec.host;
-    companion.roles = {"companion"};
-    companion.to_image = CompanionImage(spec, plan->Target());
+    PlannedMember companion = ToPlanned(spec, plan->Target());
     const ServiceView* service = world.Service(spec.host, spec.project, spec.service);
     if (service != nullptr) {
       const bool ahead = service->container && service->image == companion.to_image &&

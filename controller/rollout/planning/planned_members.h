@@ -26,6 +26,9 @@ void AddCompanions(const World& world, Plan* plan);
 // Notes of which volumes copies are made before the new image opens them.
 void AddColdCopies(const ClusterObservation& cluster, Plan* plan);
 
+// A companion on its way to `version`, without what its host says of it.
+PlannedMember ToPlanned(const CompanionSpec& spec, const std::string& version);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_PLANNED_MEMBERS_H_
