@@ -90,6 +90,7 @@ const std::map<std::string, Role>& RequiredRoles() {
       {"RolloutService/ResumeRollout", Role::kOperator},
       {"RolloutService/AbortRollout", Role::kOperator},
       {"RolloutService/ApproveRollout", Role::kOperator},
+      {"RolloutService/CloseRollout", Role::kAdmin},
       {"RolloutService/RollBackRollout", Role::kAdmin},
       {"RolloutService/WaiveCheck", Role::kAdmin},
       {"IndexService/ListIndexes", Role::kViewer},

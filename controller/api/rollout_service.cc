@@ -216,6 +216,16 @@ grpc::ServerUnaryReactor* RolloutService::AbortRollout(grpc::CallbackServerConte
       });
 }
 
+grpc::ServerUnaryReactor* RolloutService::CloseRollout(grpc::CallbackServerContext* context,
+                                                       const pb::CloseRolloutRequest* request,
+                                                       pb::CloseRolloutResponse* response) {
+  return Unary<pb::CloseRolloutRequest, pb::CloseRolloutResponse>(
+      desk_, context, request, response, "RolloutService/CloseRollout",
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        return Ask(parts_, caller, rollout::Request::kClose, question.reason(), question, answer);
+      });
+}
+
 grpc::ServerUnaryReactor* RolloutService::ApproveRollout(grpc::CallbackServerContext* context,
                                                          const pb::ApproveRolloutRequest* request,
                                                          pb::ApproveRolloutResponse* response) {

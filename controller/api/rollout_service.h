@@ -40,6 +40,9 @@ class RolloutService final : public pb::RolloutService::CallbackService {
   grpc::ServerUnaryReactor* AbortRollout(grpc::CallbackServerContext* context,
                                          const pb::AbortRolloutRequest* request,
                                          pb::AbortRolloutResponse* response) override;
+  grpc::ServerUnaryReactor* CloseRollout(grpc::CallbackServerContext* context,
+                                         const pb::CloseRolloutRequest* request,
+                                         pb::CloseRolloutResponse* response) override;
   grpc::ServerUnaryReactor* ApproveRollout(grpc::CallbackServerContext* context,
                                            const pb::ApproveRolloutRequest* request,
                                            pb::ApproveRolloutResponse* response) override;

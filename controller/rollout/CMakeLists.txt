@@ -59,6 +59,7 @@ drover_room(drover_planning
 # The engine: Step.
 drover_room(drover_rollout
   SOURCES
+    closing.cc
     companions.cc
     comparing.cc
     control.cc

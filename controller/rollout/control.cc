@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/rollout/closing.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/pause_cause.h"
@@ -152,6 +153,8 @@ std::string Name(Request request) {
       return "approve";
     case Request::kHandOver:
       return "hand over";
+    case Request::kClose:
+      return "close";
   }
   return "unknown";
 }
@@ -179,7 +182,8 @@ Status CanAsk(const Rollout& rollout, Request request) {
     case Request::kAbort:
       if (rollout.phase == Phase::kRestoring && rollout.after_restore != Phase::kPaused) {
         return FailedPrecondition("rollout " + id + " is on its way to " +
-                                  Name(rollout.after_restore) + " already");
+                                  Name(rollout.after_restore) + " already; drover rollout show " +
+                                  id + " says what it waits for");
       }
       // Where the cluster is down, what it has taken over would keep it from its end.
       if (rollout.plan->undo && rollout.phase == Phase::kChecking) {
@@ -194,6 +198,8 @@ Status CanAsk(const Rollout& rollout, Request request) {
     case Request::kHandOver:
       if (paused || WaitsForTheClusterAlone(rollout)) return OkStatus();
       return FailedPrecondition("rollout " + id + " is " + state + ", not paused");
+    case Request::kClose:
+      return OkStatus();
   }
   return Internal("unknown request");
 }
@@ -230,6 +236,11 @@ void OnAsked(Engine& e, const Asked& asked) {
     case Request::kHandOver:
       // Members stay as they are, and what is owed is put back by the rollback.
       e.r().reason = asked.reason;
+      return e.Enter(Phase::kAborted);
+    case Request::kClose:
+      e.r().reason = "closed by " + asked.by + (asked.reason.empty() ? "" : ": " + asked.reason);
+      e.r().outcome = CleanupLeft(e.r());
+      LeaveWhatCanBeLeft(e);
       return e.Enter(Phase::kAborted);
   }
 }

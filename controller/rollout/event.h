@@ -18,7 +18,9 @@ enum class Request {
   kAbort,
   kApprove,
   // A paused rollout leaves what is left to the rollback that undoes it.
-  kHandOver
+  kHandOver,
+  // Ends it at once, whatever is left to clean up.
+  kClose
 };
 
 struct Asked {

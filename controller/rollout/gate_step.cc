@@ -327,7 +327,8 @@ void LookAtSoleManager(Engine& e, const std::vector<int>& batch) {
   // It would go the whole way alone, its volume copied and its image set while the others serve.
   if (e.plan().StopsAll()) return;
   for (int i : batch) {
-    if (!TakesClusterDown(e.plan(), i) || e.Busy(i)) continue;
+    // A node that the rollout stopped may be the one behind the only endpoint.
+    if ((!TakesClusterDown(e.plan(), i) && !e.member(i).stopped) || e.Busy(i)) continue;
     const PlannedMember& planned = e.planned(i);
     e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
   }
@@ -335,7 +336,7 @@ void LookAtSoleManager(Engine& e, const std::vector<int>& batch) {
 
 void OnGateContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!seen.connected || !AgentsAreThere(e, e.Batch()).holds) return;
-  if (seen.container && !IsDown(*seen.container)) return;
+  if (seen.container && !IsDown(*seen.container) && seen.container->state != "created") return;
   e.Drop(kOwnSlot);
   Hold(e, e.Batch(), {i});
   e.r().progress_at.reset();

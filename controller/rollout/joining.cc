@@ -6,6 +6,9 @@
 namespace drover::rollout {
 namespace {
 
+// Until then it is no news that the endpoint of a starting node does not answer.
+constexpr Millis kUsualBoot{60'000};
+
 // A report may still show the container from before. By its id where it is known: the clocks of
 // hosts do not agree with the controller's.
 bool IsFromBefore(const Engine& e, int i, const ContainerView& container) {
@@ -73,7 +76,13 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
       const std::string& mark = e.member(i).progress_mark;
       return FailMember(e, i, "did not join within " + FormatDuration(e.rules().join_timeout),
                         "GET _nodes does not list " + planned.name + "; its container " +
-                            (mark.empty() ? "was not seen" : "has not ended: " + mark));
+                            (mark.empty() ? "was not seen" : "has not ended: " + mark) +
+                            (seen.error.empty() ? "" : "; " + seen.error));
+    }
+
+    if (!seen.error.empty() && e.now() - e.ProgressSince(i) > kUsualBoot &&
+        IsNews(e, i, seen.error)) {
+      e.Say("cluster.error", seen.error, i);
     }
     e.Do(i, "container", ReadContainer{planned.host, planned.project, planned.service});
     return;

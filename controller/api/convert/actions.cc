@@ -77,6 +77,13 @@ class Offer {
   void Watch() { Add("Shows how it goes on.", "drover rollout watch " + id_); }
   void Events() { Add("Shows all that happened.", "drover events --rollout " + id_); }
 
+  void Close() {
+    Add("If the cluster's endpoints or credentials have changed: correct its file.",
+        "drover cluster apply FILE");
+    Add("If it cannot finish: ends it, and lists what is left to do by hand.",
+        "drover rollout close " + id_);
+  }
+
   void RollBack() {
     const rollout::Plan& plan = *rollout_.plan;
     pb::Action action =
@@ -218,6 +225,7 @@ void AddRunning(const Rollout& rollout, Offer* offer) {
   }
   offer->Ask({Request::kAbort, "", ""},
              "Starts stopped members again, then ends." + WhoStays(rollout));
+  if (rollout.phase == Phase::kRestoring && !IsPausing(rollout)) offer->Close();
 }
 
 void AddAction(const pb::Action& action, pb::Rollout* out) {

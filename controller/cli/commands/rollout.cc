@@ -21,6 +21,7 @@ struct RolloutArgs {
   uint64_t since = 0;
   bool watch = false;
   bool through_pauses = false;
+  bool yes = false;
   // Of campaigns.
   bool retry = false;
   bool now = false;
@@ -161,6 +162,29 @@ Exit Abort(Session& session, const RolloutArgs& args) {
   return Control(session, args, v1::CAMPAIGN_REQUEST_ABORT, request, &Rollouts::AbortRollout);
 }
 
+Exit CloseOne(Session& session, const RolloutArgs& args) {
+  v1::Rollout rollout;
+  if (const grpc::Status found = Get(session, args.id, rollout); !found.ok()) {
+    return session.Fail(found);
+  }
+  const std::string question =
+      "Close rollout " + Sanitize(rollout.id()) + " of " + Sanitize(rollout.cluster()) +
+      "? Drover will neither restore its settings nor start its stopped nodes.";
+  if (!HasEnded(rollout.state()) && !session.Confirm(question, args.yes)) return Exit::kError;
+  v1::CloseRolloutRequest request;
+  request.set_id(rollout.id());
+  request.set_reason(args.reason);
+  v1::CloseRolloutResponse response;
+  const grpc::Status status =
+      session.Call(session.connection().rollouts(), &Rollouts::CloseRollout, request, response);
+  if (!status.ok()) return session.Fail(status);
+  // Not wrapped: the requests are there to be copied.
+  Lines lines{Line("rollout " + Sanitize(rollout.id()) + " of " + Sanitize(rollout.cluster()) +
+                   " is closed")};
+  for (const std::string& line : response.rollout().outcome()) lines.emplace_back(Sanitize(line));
+  return session.Show(response.rollout(), lines);
+}
+
 CLI::App* AddOne(CLI::App* group, Command& selected, std::shared_ptr<RolloutArgs> args,
                  const std::string& name, const std::string& what,
                  Exit (*run)(Session&, const RolloutArgs&)) {
@@ -210,6 +234,10 @@ void AddRollouts(CLI::App& app, Command& selected) {
   sub->add_option("--reason", args->reason, "For the record");
   AddNow(sub, *args);
   sub->add_flag("-w,--watch", args->watch, "Then watch it");
+  sub = AddOne(group, selected, args, "close",
+               "End a rollout that cannot finish, and print what is left to do by hand", &CloseOne);
+  sub->add_option("--reason", args->reason, "For the record");
+  sub->add_flag("-y,--yes", args->yes, "Do not ask");
   sub = AddOne(group, selected, args, "approve", "Let it go on where it waits for you", &Approve);
   sub->add_option("--by", args->by,
                   "Who or what gave the approval, for the record; then it goes on from no failure")

@@ -10,7 +10,7 @@ Finding RunP29(const CheckInput& in) {
   if (other.empty()) return Pass("no other rollout of " + in.spec.name + " runs");
   return Block("rollout " + other + " of " + in.spec.name + " has not ended",
                "wait for it (drover rollout watch " + other + ") or end it (drover rollout abort " +
-                   other + ")");
+                   other + "); if an abort cannot finish: drover rollout close " + other);
 }
 
 }  // namespace

@@ -1,0 +1,92 @@
+#include "controller/rollout/closing.h"
+#include "controller/rollout/checks/calls.h"
+#include "controller/rollout/comparing.h"
+#include "controller/rollout/engine.h"
+#include "controller/rollout/identity.h"
+
+namespace drover::rollout {
+namespace {
+
+std::vector<std::string> RequestsLeft(const Rollout& rollout) {
+  std::vector<std::string> requests;
+  Settings settings = SettingsToRestore(rollout);
+  for (const RecordedSetting& setting : rollout.settings) {
+    // A request whose answer was lost can take effect after the setting was restored.
+    if (setting.ours && rollout.settle_until) settings[setting.name] = setting.before;
+  }
+  if (!settings.empty()) requests.push_back(PutClusterSettings("persistent", settings));
+  if (OweExclusions(rollout)) {
+    requests.emplace_back("DELETE _cluster/voting_config_exclusions?wait_for_removal=false");
+  }
+  for (const std::string& policy : rollout.stopped_policies) {
+    if (rollout.policies_stopped || rollout.settle_until) {
+      requests.push_back("POST _plugins/_sm/policies/" + policy + "/_start");
+    }
+  }
+  const Plan& plan = *rollout.plan;
+  if (rollout.snapshot.started_at && !rollout.snapshot_done) {
+    requests.push_back("DELETE _snapshot/" + plan.SnapshotRepository() + "/" + plan.snapshot);
+    if (!plan.own_repository.empty()) requests.push_back("DELETE _snapshot/" + plan.own_repository);
+  }
+  if (!plan.undo || plan.undo->tier != 3 || !NewImageRan(rollout) || rollout.metadata_restored) {
+    return requests;
+  }
+  const Inventory expected = ExpectedInventory(rollout);
+  for (const RepositorySpec& one : expected.repositories) {
+    requests.push_back(
+        PutRepository(one.repository, one.type, {one.settings.begin(), one.settings.end()}));
+  }
+  return requests;
+}
+
+// Empty if the container and its file need nothing.
+std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
+  const std::string who = planned.name + " on " + planned.host;
+  const std::string image = m.new_image_ran ? planned.to_image : planned.from_image;
+  if (m.volume_changed && m.aside.empty()) {
+    return who + ": its data may be partly moved to .drover-kept; do not start it by hand";
+  }
+  if (m.failure && m.failure->other_data) {
+    return who + ": make its mount lead to the original data before you start it";
+  }
+  if (m.stopped) {
+    return who + " may be down: check that its Compose file names " + image +
+           ", then run in project " + planned.project + ": docker compose up -d --no-deps " +
+           planned.service;
+  }
+  const bool edited =
+      !m.new_image_ran && m.step != MemberStep::kDone && (m.file_uncertain || !m.set_image.empty());
+  return edited ? who + ": check that its Compose file names " + image : "";
+}
+
+}  // namespace
+
+std::vector<std::string> CleanupLeft(const Rollout& rollout) {
+  std::vector<std::string> lines;
+  const Plan& plan = *rollout.plan;
+  for (const Outstanding& one : rollout.outstanding) {
+    const auto* start = std::get_if<StartOperation>(&one.action);
+    if (start == nullptr) continue;
+    lines.push_back(VerbName(start->order.verb) + " on " + start->order.host +
+                    " may still run, until " + FormatTime(start->order.deadline));
+  }
+  for (size_t i = 0; i < rollout.members.size(); ++i) {
+    lines.push_back(ContainerLeft(plan.members[i], rollout.members[i]));
+  }
+  for (size_t i = 0; i < rollout.companions.size(); ++i) {
+    lines.push_back(ContainerLeft(plan.companions[i], rollout.companions[i]));
+  }
+  std::erase(lines, "");
+  if (const std::vector<std::string> requests = RequestsLeft(rollout); !requests.empty()) {
+    const std::string uuid = IdentityOf(rollout).uuid;
+    lines.push_back("send these requests to " + plan.spec.name +
+                    (uuid.empty() ? "" : ", if GET / shows cluster_uuid " + uuid) + ":");
+    lines.insert(lines.end(), requests.begin(), requests.end());
+  }
+  if (lines.empty())
+    lines.emplace_back("the rollout has no setting to restore and no node to start");
+  lines.emplace_back("not compared: the cluster was not contacted");
+  return lines;
+}
+
+}  // namespace drover::rollout
