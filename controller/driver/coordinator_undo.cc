@@ -58,7 +58,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
                          .preflight = true,
                          .operations = true,
                          .request = request};
-  options.inventory = true;
+  options.inventory = options.images = true;
+  options.returning = rollout::ReturningMembers(undone, seen);
   if (request.tier == 3) {
     options.way_back = {undone.plan->SnapshotRepository(), undone.plan->snapshot};
   }

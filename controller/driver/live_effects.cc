@@ -254,6 +254,7 @@ struct LiveEffects::Performer {
       if (options.preflight && !job.plan->undo) options.inspection = options.images = true;
       options.identity = job.identity;
       options.inventory = options.count = observe.with_inventory;
+      if (job.plan->undo && observe.with_hosts) options.returning = job.plan->members;
       if (observe.with_way_back) {
         options.way_back = {job.plan->repository.name, job.plan->snapshot};
       }

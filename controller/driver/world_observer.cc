@@ -13,6 +13,7 @@
 #include "common/base/secret_names.h"
 #include "common/crypto/crypto.h"
 #include "controller/driver/open_times.h"
+#include "controller/opensearch/refill.h"
 #include "controller/opensearch/settled.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 #include "controller/rollout/checks/checks.h"
@@ -125,6 +126,13 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   if (service != nullptr) AskAboutImage(options.request, *service, question);
   if (options.preflight) question->compared_services.push_back(member.service);
   question->processes = options.images || options.preflight;
+  rollout::PlanRequest request = options.request;
+  for (const rollout::PlannedMember& one : options.returning) {
+    if (one.host == member.host && one.project == member.project && one.service == member.service) {
+      request.image = one.to_image;
+    }
+  }
+  if (service != nullptr) AskAboutImage(request, *service, question);
   if (!options.images) return;
   question->image_folder = rollout::PluginFolder();
   if (options.request.to_version.empty()) return;
@@ -348,6 +356,9 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   }
   if (options.operations) api.AddOperations(&world->cluster);
   if (!options.way_back.snapshot.empty()) ObserveWayBack(options.way_back, api, world);
+  if (options.images && world->way_back && rollout::IsWhole(*world->way_back)) {
+    world->restore_validation = opensearch::ValidateRefill(api, *world->way_back);
+  }
   const auto& nodes = world->cluster.nodes;
   const bool mixed = options.inspection && !spec.snapshot.repository.empty() &&
                      std::any_of(nodes.begin(), nodes.end(), [&nodes](const auto& node) {

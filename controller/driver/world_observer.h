@@ -36,6 +36,8 @@ struct ObserveOptions {
   rollout::ClusterIdentity identity = {};
   bool inventory = false;  // World::contents, and World::hosts as last reported
   bool count = false;      // with it: refresh the indexes and count their documents
+  // Of a rollback: the hosts are asked about the `to_image` of each of these.
+  std::vector<rollout::PlannedMember> returning = {};
 };
 
 // Thread safe; blocks for as long as the slowest answer takes, bounded. Made at the controller's

@@ -163,6 +163,11 @@ class ClusterApi {
   // Begins a restore and returns at once. A `sample` has no replicas, is hidden, and takes no
   // aliases with it, like everything that comes back under another name.
   virtual Status BeginRestore(const rollout::RestorePlan& plan, bool sample) = 0;
+  // Has the cluster authorize the restore and read the snapshot's metadata for it, and restores
+  // nothing.
+  virtual Status ValidateRestore(const rollout::RestorePlan& /*plan*/) {
+    return Unimplemented("this client cannot validate a restore");
+  }
   // Those of the snapshot's indexes that the security plugin lets only the admin certificate
   // restore (plugins.security.system_indices, and what plugins have registered). The cluster does
   // not tell its list, so the user's right to each is tried, which restores nothing. Empty where

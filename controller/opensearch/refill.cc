@@ -76,4 +76,24 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
   return refusals;
 }
 
+Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot) {
+  rollout::ClusterObservation empty;
+  empty.nodes.emplace_back().version = snapshot.version;
+  const bool is_admin = api.IsAdmin().value_or(false);
+  rollout::RestoreSnapshot first{snapshot.repository, snapshot.name, snapshot.indices, true};
+  std::erase_if(first.indices, [is_admin](const std::string& name) {
+    return !name.starts_with(".") || (rollout::NeedsAdmin(name) && !is_admin);
+  });
+  for (const auto& order : {first, {snapshot.repository, snapshot.name, {}, true, true}}) {
+    DROVER_ASSIGN_OR_RETURN(const rollout::Refill refill,
+                            rollout::PlanRefill(order, snapshot, empty, is_admin));
+    if (refill.indices.empty()) continue;
+    DROVER_ASSIGN_OR_RETURN(
+        const rollout::RestorePlan plan,
+        rollout::PlanRestore({refill.indices, "", true, is_admin}, snapshot, empty));
+    DROVER_RETURN_IF_ERROR(api.ValidateRestore(plan));
+  }
+  return OkStatus();
+}
+
 }  // namespace drover::opensearch

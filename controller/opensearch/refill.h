@@ -17,6 +17,9 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
                                                    const rollout::RestoreMetadata& order);
 
+// Validates, on the cluster that runs now, the requests that would fill an empty one.
+Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_REFILL_H_

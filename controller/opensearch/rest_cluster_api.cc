@@ -296,6 +296,9 @@ class RestClusterApi final : public ClusterApi {
   Status BeginRestore(const rollout::RestorePlan& plan, bool sample) override {
     return opensearch::BeginRestore(client_, plan, sample);
   }
+  Status ValidateRestore(const rollout::RestorePlan& plan) override {
+    return opensearch::ValidateRestore(client_, plan);
+  }
   StatusOr<RestoreProgress> LookAtRestore(const std::vector<std::string>& indices) override {
     return opensearch::LookAtRestore(client_, indices);
   }

@@ -204,6 +204,25 @@ Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool s
                     : Annotate(state, "the indexes are being restored, the global state is not");
 }
 
+// As in AreKept, the request fails at its first index, after the metadata of all were read.
+Status ValidateRestore(RestClient& client, const rollout::RestorePlan& plan) {
+  // Without an index nothing would keep the global state from being restored.
+  if (plan.indices.empty()) return OkStatus();
+  const json body = {{"indices", NamesOf(plan, plan.streams)},
+                     {"ignore_unavailable", false},
+                     {"include_global_state", plan.global_state && !plan.separate_state},
+                     {"partial", false},
+                     {"ignore_index_settings", {"index.number_of_shards"}}};
+  const Status refusal = AskJson(client, {.method = "POST",
+                                          .path = RestorePath(plan.repository, plan.snapshot),
+                                          .body = Dump(body),
+                                          .timeout = kBeginTimeout})
+                             .status();
+  const bool as_intended =
+      Message(refusal).find("[index.number_of_shards] on restore") != std::string::npos;
+  return as_intended ? OkStatus() : refusal;
+}
+
 StatusOr<RestoreProgress> LookAtRestore(RestClient& client,
                                         const std::vector<std::string>& indices) {
   // Of all indexes: thousands of names do not fit into an address.

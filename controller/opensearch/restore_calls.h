@@ -21,6 +21,8 @@ std::vector<std::string> KeptForAdmin(RestClient& client, const std::string& rep
                                       const std::vector<std::string>& indices);
 StatusOr<uint64_t> CountDocuments(RestClient& client, const std::string& index);
 
+Status ValidateRestore(RestClient& client, const rollout::RestorePlan& plan);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_RESTORE_CALLS_H_

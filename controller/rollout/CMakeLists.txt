@@ -96,6 +96,7 @@ drover_room(drover_rollout
     undo_basis.cc
     undo_checks.cc
     undo_plan.cc
+    undo_validation.cc
     undoing.cc
     volumes.cc
     voting.cc

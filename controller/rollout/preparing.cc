@@ -8,6 +8,7 @@
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/undo_plan.h"
+#include "controller/rollout/undo_validation.h"
 
 namespace drover::rollout {
 namespace {
@@ -111,6 +112,17 @@ void BeginRolling(Engine& e) {
                    "; go on with drover rollout approve " + e.r().id.str());
 }
 
+// It pauses instead of failing: its cluster may be down.
+void OnRollbackImagesSeen(Engine& e, const World& world) {
+  const CheckResult check = CheckRollbackImages(e.plan(), world);
+  Replace(check, &e.r().checks);
+  if (check.verdict != Verdict::kBlock) return BeginRolling(e);
+  // The operator replaces the image, and the next check looks at that one.
+  for (MemberState& m : e.r().members) m.image_id.clear();
+  BeginRestore(e, Phase::kPaused,
+               check.id + " " + check.title + ": " + check.evidence + "; " + check.remedy);
+}
+
 // What the rollout before changed counts as changed by this one, to be put back in every ending.
 void TakeOver(Engine& e, const ClusterObservation& cluster) {
   for (const auto& [name, before] : e.plan().adopted->settings) {
@@ -194,6 +206,7 @@ void AdvanceChecking(Engine& e) {
   look.with_operations = e.plan().undo && e.plan().undo->tier == 2;
   look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
   look.with_inventory = true;
+  look.with_images = e.plan().undo.has_value();
   e.Do(kOwnSlot, "check", look);
 }
 
@@ -258,8 +271,8 @@ void AdvancePrefetching(Engine& e) {
     }
   }
   if (e.Busy(kOwnSlot)) return;
-  // The image has run here before, or nothing is known of what should be in it.
-  if (e.plan().undo || e.plan().OfService()) return BeginRolling(e);
+  // A rollback has checked the images that it did not pull. Of a service's image nothing is known.
+  if ((e.plan().undo && digest_of.empty()) || e.plan().OfService()) return BeginRolling(e);
   e.WaitFor(kOwnSlot, "a look into the new image on every host", std::nullopt,
             "the cluster and the hosts answered");
   e.Do(kOwnSlot, "images", ObserveWorld{true, false, false, true});
@@ -267,6 +280,7 @@ void AdvancePrefetching(Engine& e) {
 
 void OnPrefetchingObserved(Engine& e, const World& world) {
   if (AwaitsAgents(e, world)) return;
+  if (e.plan().undo) return OnRollbackImagesSeen(e, world);
   if (!world.cluster_error.empty()) {
     if (++e.r().attempts < kMaxAttempts) return e.RetryLater(kOwnSlot, kRetryDelay);
     return BeginRestore(e, Phase::kFailed,

@@ -7,6 +7,7 @@
 #include "controller/rollout/planning/restore.h"
 #include "controller/rollout/rollback.h"
 #include "controller/rollout/undo_plan.h"
+#include "controller/rollout/undo_validation.h"
 
 namespace drover::rollout {
 namespace {
@@ -210,6 +211,8 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
     results.push_back(Result("B5", "a new cluster forms", NewClusterForms(plan, world)));
   }
   results.push_back(CheckRecreated(plan, world));
+  results.push_back(CheckRollbackImages(plan, world));
+  if (plan.undo->tier == 3) results.push_back(CheckRestoreRequests(world));
   return results;
 }
 

@@ -291,6 +291,12 @@ std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
   return upgraded ? WithTag(member.from_image, plan.from_version) : member.from_image;
 }
 
+std::vector<PlannedMember> ReturningMembers(const Rollout& undone, const World& world) {
+  std::vector<PlannedMember> members = undone.plan->members;
+  for (PlannedMember& member : members) member.to_image = ImageBefore(member, *undone.plan, world);
+  return members;
+}
+
 const std::string& CopiesOf(const Plan& plan) {
   return plan.undo->copies.empty() ? plan.snapshot : plan.undo->copies;
 }

@@ -23,6 +23,9 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
 // The image that a member ran before the upgrade, also if `plan` found it upgraded already.
 std::string OriginalImage(const PlannedMember& member, const Plan& plan);
 
+// The members of `undone`, each with the image that it would return to as its `to_image`.
+std::vector<PlannedMember> ReturningMembers(const Rollout& undone, const World& world);
+
 // The name of the cold copies that a rollback puts back.
 const std::string& CopiesOf(const Plan& plan);
 

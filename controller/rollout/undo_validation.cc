@@ -1,0 +1,75 @@
+#include "controller/rollout/undo_validation.h"
+#include <algorithm>
+#include <string>
+#include <vector>
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/wanted_image.h"
+
+namespace drover::rollout {
+namespace {
+
+Finding JudgeRollbackImage(const Plan& plan, const PlannedMember& member, const World& world) {
+  const std::string& version = plan.Target();
+  const std::string what = member.to_image + " on " + member.host;
+  const std::string remedy = "pull or load an image of OpenSearch " + version +
+                             " there, and give it that name with docker tag";
+  const ProjectView* project = world.Project(member.host, member.project);
+  for (const ImageView& image : project == nullptr ? std::vector<ImageView>() : project->images) {
+    if (image.reference != member.to_image) continue;
+    if (!image.present && !image.not_found.empty()) {
+      return Block(what + " is missing, also in its registry: " + image.not_found, remedy);
+    }
+    if (!image.present)
+      return NotChecked(what + " is not pulled yet",
+                        "nothing to do: it is checked before any node stops");
+    const auto is_library = [&version](const std::string& path) {
+      return path.ends_with("/" + LibraryOf(version));
+    };
+    if (std::any_of(image.paths.begin(), image.paths.end(), is_library)) return Pass(what);
+    if (!image.paths.empty())
+      return Block(what + " does not contain OpenSearch " + version, remedy);
+  }
+  return NotChecked("the version in " + what + " could not be read",
+                    "make sure that it is " + version);
+}
+
+Finding JudgeRollbackImages(const Plan& plan, const World& world) {
+  Finding all = Pass("the image of each node contains OpenSearch " + plan.Target());
+  for (const PlannedMember& member : plan.members) {
+    Finding one = JudgeRollbackImage(plan, member, world);
+    if (one.verdict == Verdict::kBlock) return one;
+    if (one.verdict != Verdict::kPass) all = one;
+  }
+  return all;
+}
+
+Finding JudgeRestoreRequests(const World& world) {
+  const Status status =
+      world.restore_validation.value_or(Unavailable("no running cluster could read the snapshot"));
+  if (status.ok())
+    return Pass("the cluster authorized each request and read the snapshot's metadata for it");
+  if (status.code() == StatusCode::kFailedPrecondition ||
+      status.code() == StatusCode::kPermissionDenied) {
+    return Block(Message(status), "fix that first: the new cluster would stay empty");
+  }
+  return NotChecked(Message(status),
+                    "if the restore fails, drover rollout revert brings the present data back");
+}
+
+}  // namespace
+
+CheckResult CheckRollbackImages(const Plan& plan, const World& world) {
+  return Judge({.id = "B6",
+                .title = "the images contain the earlier version",
+                .not_waivable = "another version cannot use the restored data"},
+               JudgeRollbackImages(plan, world), plan.request);
+}
+
+CheckResult CheckRestoreRequests(const World& world) {
+  return Judge({.id = "B7",
+                .title = "the restore requests are valid",
+                .not_waivable = "the cluster would be left empty"},
+               JudgeRestoreRequests(world), {});
+}
+
+}  // namespace drover::rollout
