@@ -38,6 +38,13 @@ bool HasName(const Descriptor& folder, const std::string& name) {
   return ::fstatat(folder.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
+// The directory in kKeptFolder whose contents take the place of those that are set aside: retained
+// data of that name, or else the staged cold copy.
+std::string ReplacementName(const Opened& opened, const VolumePlace& place,
+                            const KeptRecord& record) {
+  return HasName(opened.kept, record.restored) ? record.restored : kStaging + place.name;
+}
+
 StatusOr<std::vector<std::string>> Contents(const Descriptor& volume, const std::string& path) {
   DROVER_ASSIGN_OR_RETURN(std::vector<std::string> names, NamesIn(volume, path));
   std::erase(names, kKeptFolder);
@@ -141,7 +148,7 @@ Status KeptVolumes::MoveAside(const VolumePlace& place, KeptRecord* record,
                               const StillStopped& still_stopped) const {
   DROVER_ASSIGN_OR_RETURN(const Opened opened, Open(record->source));
   const std::string aside_path = opened.KeptPath() + "/" + place.name;
-  const std::string staging = kStaging + place.name;
+  const std::string staging = ReplacementName(opened, place, *record);
   if (!record->restored.empty() && !HasName(opened.kept, staging)) {
     return FailedPrecondition(opened.KeptPath() + "/" + staging +
                               " is gone, which was to take the place of what is in " + opened.path +
@@ -160,7 +167,7 @@ Status KeptVolumes::MoveAside(const VolumePlace& place, KeptRecord* record,
 Status KeptVolumes::PutInPlace(const VolumePlace& place, KeptRecord* record,
                                const StillStopped& still_stopped) const {
   DROVER_ASSIGN_OR_RETURN(const Opened opened, Open(record->source));
-  const std::string staging = kStaging + place.name;
+  const std::string staging = ReplacementName(opened, place, *record);
   // It is gone where only the record of that is missing.
   if (HasName(opened.kept, staging)) {
     DROVER_RETURN_IF_ERROR(still_stopped());
@@ -247,6 +254,17 @@ StatusOr<KeptVolumes::Kept> KeptVolumes::Restore(
   if (record) DROVER_RETURN_IF_ERROR(CheckBefore(*record, place, source, copy_name));
   if (record) DROVER_RETURN_IF_ERROR(Advance(place, &*record, still_stopped));
   if (record && record->restored == copy_name) return Told(*record, place);
+  const VolumePlace retained_place{place.project, place.service, copy_name};
+  DROVER_ASSIGN_OR_RETURN(std::optional<KeptRecord> retained, LoadMoved(retained_place));
+  if (retained && !record) {
+    DROVER_RETURN_IF_ERROR(CheckBefore(*retained, retained_place, source, retained->restored));
+    // A move that was interrupted is finished first, so that all the data is in one place.
+    DROVER_RETURN_IF_ERROR(Advance(retained_place, &*retained, still_stopped));
+    DROVER_RETURN_IF_ERROR(Begin(source, place, &record.emplace()));
+    record->restored = copy_name;
+    DROVER_RETURN_IF_ERROR(Advance(place, &*record, still_stopped));
+    return Told(*record, place);
+  }
   DROVER_ASSIGN_OR_RETURN(
       const ColdCopies::Copy copy,
       copies.Find({.project = place.project, .service = place.service, .name = copy_name}));

@@ -52,6 +52,8 @@ class KeptVolumes {
   // and compares with the copy's own sum: until that is done nothing has moved, and an error leaves
   // everything as it was. Where SetAside was called under that name before, `source` must be empty.
   // Done before with that copy nothing moves; FAILED_PRECONDITION where it was another one.
+  // If `copy_name` names what was set aside in `source` earlier, that is moved back; nothing is
+  // copied.
   StatusOr<Kept> Restore(const VolumePlace& place, const std::string& source,
                          const std::string& copy_name, const ColdCopies& copies,
                          const CopyOptions& options, const StillStopped& still_stopped);

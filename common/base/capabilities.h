@@ -8,8 +8,10 @@ namespace drover::capability {
 inline constexpr char kGuardedRecreate[] = "guarded-recreate";
 // Compares a whole container with the one that Compose would create.
 inline constexpr char kContainerComparison[] = "container-comparison";
+// RestoreVolume also moves retained data back.
+inline constexpr char kRetainedRestore[] = "retained-restore";
 
-inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison};
+inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison, kRetainedRestore};
 
 }  // namespace drover::capability
 

@@ -83,6 +83,7 @@ drover_room(drover_rollout
     pulling.cc
     recovering.cc
     restoring.cc
+    revert_plan.cc
     rollback.cc
     rolling.cc
     running_tasks.cc

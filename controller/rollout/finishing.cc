@@ -22,7 +22,7 @@ std::string WrongVersions(const Engine& e, const ClusterObservation& cluster) {
   for (int i = 0; i < e.members(); ++i) {
     const PlannedMember& member = e.planned(i);
     const NodeView* node = NodeOf(e, i, cluster.nodes);
-    const bool there = node != nullptr && node->version == e.plan().Target();
+    const bool there = node != nullptr && node->version == e.plan().TargetOf(member);
     const bool renewed = e.r().members[static_cast<size_t>(i)].renewed;
     if (there && (e.plan().ChangesImages() || renewed)) continue;
     wrong += (wrong.empty() ? "" : ", ") + member.name + " " +
@@ -82,8 +82,11 @@ void NoteRepository(Engine& e, const World& world) {
 // Of a rollback: what it cost, and what is kept of before.
 void AddUndone(Engine& e) {
   if (!e.plan().undo) return;
-  e.r().outcome.push_back("rollback of " + e.plan().undo->rollout + ": tier " +
-                          std::to_string(e.plan().undo->tier) + ", " + e.plan().undo->loss);
+  e.r().outcome.push_back((e.plan().Reverts()
+                               ? "reverted rollback " + e.plan().undo->reverts
+                               : "rollback of " + e.plan().undo->rollout + ": tier " +
+                                     std::to_string(e.plan().undo->tier)) +
+                          ", " + e.plan().undo->loss);
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).aside.empty()) continue;
     e.r().outcome.push_back("kept: the volume of " + e.planned(i).name + " from before, in " +
@@ -95,7 +98,7 @@ void AddUndone(Engine& e) {
 void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   // What the repository's look has said, which is not repeated.
   const std::vector<std::string> repository = std::exchange(e.r().outcome, {});
-  if (versions.empty()) {
+  if (versions.empty() && !e.plan().Reverts()) {
     const std::string all = std::to_string(e.plan().members.size());
     e.r().outcome.push_back((e.plan().ChangesImages()
                                  ? "versions: all " + all + " members at "

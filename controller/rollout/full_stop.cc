@@ -7,6 +7,7 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/gates.h"
+#include "controller/rollout/revert_plan.h"
 #include "controller/rollout/rollback.h"
 #include "controller/rollout/running_tasks.h"
 
@@ -165,6 +166,8 @@ std::string StandsBetween(const Rollout& rollout) {
       "Go on: drover rollout resume " +
       id;
   if (rollout.plan->undo) {
+    if (IsRevertible(rollout))
+      text += "; or return to the state before: drover rollout revert " + id;
     if (rollout.plan->snapshot.empty()) return text;
     return text + "; or another way back: drover rollout rollback " + rollout.plan->undo->rollout +
            " --tier 3";

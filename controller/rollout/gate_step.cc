@@ -242,7 +242,7 @@ std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster
 bool IsDone(const Engine& e, int i, const NodeView& node) {
   const bool shows = e.plan().ChangesImages() && !e.plan().undo;
   if (!shows && !e.r().members[static_cast<size_t>(i)].renewed) return false;
-  if (node.version != e.plan().Target()) return false;
+  if (node.version != e.plan().TargetOf(e.planned(i))) return false;
   const bool begins_anew = e.planned(i).volume == VolumeChange::kSetAside;
   return (node.id == e.planned(i).node_id) != begins_anew;
 }

@@ -56,7 +56,8 @@ void OnOtherData(Engine& e, int i, const std::string& what, const std::string& e
 void OnOtherVersion(Engine& e, int i, const std::string& version) {
   e.member(i).version = version;
   e.member(i).new_image_sure = true;
-  FailMember(e, i, "joined with version " + version + " instead of " + e.plan().Target(),
+  FailMember(e, i,
+             "joined with version " + version + " instead of " + e.plan().TargetOf(e.planned(i)),
              "GET _nodes; image " + e.planned(i).to_image);
   // What was prefetched is not what its tag says: the operator puts another one in its place.
   for (MemberState& m : e.r().members) m.image_id.clear();
@@ -88,7 +89,7 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
     return;
   }
   e.member(i).stopped = false;
-  if (node->version != e.plan().Target()) return OnOtherVersion(e, i, node->version);
+  if (node->version != e.plan().TargetOf(e.planned(i))) return OnOtherVersion(e, i, node->version);
   // An adopted member that was down has none that is known; on an empty volume it gets a new one.
   const bool keeps_id = !planned.node_id.empty() && planned.volume != VolumeChange::kSetAside;
   if (keeps_id && node->id != planned.node_id) {
@@ -109,7 +110,7 @@ void AwaitJoin(Engine& e, int i) {
                      std::nullopt, "GET _nodes lists it, or the agent connects");
   }
   e.WaitFor(i, planned.name + " in the cluster", e.ProgressSince(i) + e.rules().join_timeout,
-            "GET _nodes lists it with " + e.plan().Target());
+            "GET _nodes lists it with " + e.plan().TargetOf(e.planned(i)));
 }
 
 void OnJoinContainer(Engine& e, int i, const ContainerSeen& seen) {

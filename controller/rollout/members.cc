@@ -323,7 +323,7 @@ void FailMember(Engine& e, int i, const std::string& reason, const std::string& 
 
 void MarkUpgraded(Engine& e, int i) {
   MemberState& m = e.member(i);
-  m.version = e.plan().Target();
+  m.version = e.plan().TargetOf(e.planned(i));
   m.stopped = false;
   m.new_image_ran = m.new_image_sure = e.plan().ChangesImages();
 }

@@ -198,7 +198,7 @@ const Rollout* UndoneBy(const std::string& id, const std::vector<Rollout>& rollo
   const auto found = std::find_if(rollouts.begin(), rollouts.end(), [&id](const Rollout& other) {
     return other.phase == Phase::kRolledBack && other.plan->undo && other.plan->undo->rollout == id;
   });
-  return found == rollouts.end() ? nullptr : &*found;
+  return found == rollouts.end() || found->plan->Reverts() ? nullptr : &*found;
 }
 
 std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObservation* cluster) {

@@ -52,7 +52,8 @@ bool PromisesNoLoss(const Plan& plan);
 // Whether the new image of the rollout has run on any member.
 bool NewImageRan(const Rollout& rollout);
 
-// The one of `rollouts` that has undone the rollout `id`; null where none has.
+// The one of `rollouts` that has undone the rollout `id`; null where none has, or if that was
+// reverted. `rollouts` are the newest first.
 const Rollout* UndoneBy(const std::string& id, const std::vector<Rollout>& rollouts);
 
 // Members whose volume the new image has opened and that do not run the old version again; indexes

@@ -5,6 +5,7 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/restore.h"
+#include "controller/rollout/revert_plan.h"
 #include "controller/rollout/rollback.h"
 #include "controller/rollout/undo_plan.h"
 #include "controller/rollout/undo_validation.h"
@@ -108,6 +109,7 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
 
 Finding WayHolds(const Plan& plan, const World& world) {
   const Undo& undo = *plan.undo;
+  if (plan.Reverts()) return CheckRetainedData(plan, world);
   if (undo.tier == 3) return SnapshotHolds(plan, world);
   const bool answers = world.cluster_error.empty();
   if (undo.tier == 1) {

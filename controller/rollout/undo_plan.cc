@@ -29,15 +29,21 @@ Status CheckUndoable(const Rollout& undone) {
                               "that it had: drover upgrade " +
                               name + " --to " + undone.plan->from_version);
   }
+  if (undone.plan->Reverts()) {
+    return FailedPrecondition("rollout " + id +
+                              " is a revert; to roll back again: drover rollout rollback " +
+                              undone.plan->undo->rollout);
+  }
   if (undone.plan->undo && undone.phase == Phase::kRolledBack) {
     return FailedPrecondition("rollout " + id + " is a rollback and has undone rollout " +
                               undone.plan->undo->rollout + "; to upgrade again: drover upgrade " +
                               undone.plan->spec.name + " --to VERSION");
   }
   if (undone.plan->undo) {
-    return FailedPrecondition("rollout " + id + " is itself a rollback; to go another way back: " +
-                              "drover rollout rollback " + undone.plan->undo->rollout +
-                              " --tier N");
+    return FailedPrecondition(
+        "rollout " + id + " is itself a rollback; to go another way back: " +
+        "drover rollout rollback " + undone.plan->undo->rollout +
+        " --tier N; to return to the state before it: drover rollout revert " + id);
   }
   if (!undone.plan->ChangesImages()) {
     return FailedPrecondition("rollout " + id +
@@ -132,6 +138,11 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   const bool has_container = service != nullptr && service->container;
   member.image_id = has_container ? service->container->image_id : "";
   member.data_path = DataPathOf(was, world);
+  // An earlier rollback may have given it another one, and a revert returns to the present one.
+  const NodeView* node = NodeOf(was, world.cluster.nodes);
+  if (node != nullptr && change == VolumeChange::kSetAside && node->version == undone.Target()) {
+    member.node_id = node->id;
+  }
   if (member.data_path.empty() && change != VolumeChange::kNone) {
     return FailedPrecondition(
         "where " + was.name +

@@ -36,6 +36,8 @@ Finding JudgeRollbackImage(const Plan& plan, const PlannedMember& member, const 
 Finding JudgeRollbackImages(const Plan& plan, const World& world) {
   Finding all = Pass("the image of each node contains OpenSearch " + plan.Target());
   for (const PlannedMember& member : plan.members) {
+    if (plan.TargetOf(member) != plan.Target())
+      continue;  // it keeps the image that the rollback checked
     Finding one = JudgeRollbackImage(plan, member, world);
     if (one.verdict == Verdict::kBlock) return one;
     if (one.verdict != Verdict::kPass) all = one;

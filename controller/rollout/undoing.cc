@@ -58,8 +58,11 @@ void OnUndoChecked(Engine& e, const World& world) {
   NoteImages(e, world);
   e.r().snapshot_done = true;
   e.r().snapshot.state = "SUCCESS";
-  e.Say("rollout.undoes", "undoes rollout " + e.plan().undo->rollout + ", tier " +
-                              std::to_string(e.plan().undo->tier) + ": " + e.plan().undo->loss);
+  e.Say("rollout.undoes",
+        (e.plan().Reverts() ? "reverts rollback " + e.plan().undo->reverts
+                            : "undoes rollout " + e.plan().undo->rollout + ", tier " +
+                                  std::to_string(e.plan().undo->tier)) +
+            ": " + e.plan().undo->loss);
   e.r().resume_phase = Phase::kPrefetching;
   if (e.r().pause_asked) return BeginRestore(e, Phase::kPaused, kAskedToPause);
   e.Enter(Phase::kPrefetching);

@@ -2,6 +2,7 @@
 // or the change that a rollback makes (opensearch.md M2 d, M3 step 5, M4).
 #include "common/base/time_name.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/revert_plan.h"
 #include "controller/rollout/rollback.h"
 #include "controller/rollout/undo_plan.h"
 
@@ -27,7 +28,7 @@ std::string CopiesName(const RolloutId& rollout, Time begun) {
 void OrderVolume(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
   MemberState& m = e.member(i);
-  const std::string aside = "drover-" + e.r().id.str();
+  const std::string aside = RetainedName(e.r().id);
   if (planned.volume == VolumeChange::kNone) {
     if (e.r().copies.empty()) e.r().copies = CopiesName(e.r().id, e.now());
     e.Order(i, "copy", CopyVolume{planned.service, planned.cold_copy, e.r().copies}, kCopyLimit);
@@ -48,7 +49,7 @@ void OrderVolume(Engine& e, int i) {
 
 // Another node may have died since the gate: what this one holds may now be the last copy.
 void AdvanceVolume(Engine& e, int i) {
-  const bool others_serve = e.planned(i).volume == VolumeChange::kSetAside && !e.plan().StopsAll();
+  const bool others_serve = e.planned(i).volume != VolumeChange::kNone && !e.plan().StopsAll();
   if (!others_serve) return OrderVolume(e, i);
   e.Do(i, "copies", ObserveWorld{false, false});
 }
@@ -101,12 +102,13 @@ void GiveUpCopies(Engine& e, int i) {
 
 void OnVolumeChanged(Engine& e, int i, const OperationEnd& end) {
   e.member(i).aside = end.aside;
-  if (e.planned(i).volume == VolumeChange::kRestore) OweWhatCopiesHold(e);
+  if (e.planned(i).volume == VolumeChange::kRestore && e.plan().StopsAll()) OweWhatCopiesHold(e);
   const bool restored = e.planned(i).volume == VolumeChange::kRestore;
   e.Say("member.volume",
         e.planned(i).name +
-            (restored ? ": its volume is as in the cold copy " + end.copy
-                      : std::string(": its volume starts empty")) +
+            (e.plan().Reverts() ? ": its data from before the rollback is back"
+             : restored         ? ": its volume is as in the cold copy " + end.copy
+                                : std::string(": its volume starts empty")) +
             "; what was there is kept in " + end.aside + " on " + e.planned(i).host,
         i, {{"aside", end.aside}, {"bytes", std::to_string(end.bytes)}});
 }

@@ -111,6 +111,7 @@ void ToProto(const rollout::Undo& undo, v1::Undo* out) {
   for (const auto& group : undo.restore) SetStrings(group, out->add_restore()->mutable_indices());
   SetMap(undo.basis, out->mutable_basis());
   out->set_start_uuid(undo.start_uuid);
+  out->set_reverts(undo.reverts);
   store::ToProto(undo.expected, out->mutable_expected());
 }
 
@@ -128,6 +129,7 @@ rollout::Undo FromProto(const v1::Undo& stored) {
   for (const auto& group : stored.restore()) undo.restore.push_back(Strings(group.indices()));
   undo.basis = StdMap(stored.basis());
   undo.start_uuid = stored.start_uuid();
+  undo.reverts = stored.reverts();
   undo.expected = store::FromProto(stored.expected());
   return undo;
 }
@@ -168,6 +170,7 @@ void ToProto(const rollout::PlannedMember& member, v1::PlannedMember* out) {
   out->set_elected_manager(member.elected_manager);
   out->set_batch(member.batch);
   out->set_note(member.note);
+  out->set_to_version(member.to_version);
   out->set_cold_copy(member.cold_copy);
   out->set_data_path(member.data_path);
   out->set_volume(store::ToProto(member.volume));
@@ -193,6 +196,7 @@ rollout::PlannedMember FromProto(const v1::PlannedMember& stored, DecodeErrors* 
   member.elected_manager = stored.elected_manager();
   member.batch = stored.batch();
   member.note = stored.note();
+  member.to_version = stored.to_version();
   member.cold_copy = stored.cold_copy();
   member.data_path = stored.data_path();
   member.more_data_paths = Strings(stored.more_data_paths());

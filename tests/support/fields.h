@@ -52,14 +52,14 @@ DROVER_FIELDS(OwnBackup, name, reason, by)
 DROVER_FIELDS(InventorySection, objects, error)
 DROVER_FIELDS(Inventory, at, sections, repositories, documents)
 DROVER_FIELDS(Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations, copies,
-              restore, basis, start_uuid, expected)
+              restore, basis, start_uuid, expected, reverts)
 DROVER_FIELDS(HopNeed, kind, text, names)
 DROVER_FIELDS(Hop, from, to, needs)
 DROVER_FIELDS(SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings, policies,
               images, mixed_versions)
 DROVER_FIELDS(PlannedMember, name, host, project, service, node_id, roles, from_image, to_image,
               elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths, image_id,
-              stop_grace, along, kept_out)
+              stop_grace, along, kept_out, to_version)
 DROVER_FIELDS(KeptOut, rule, other, reason)
 DROVER_FIELDS(RepositoryView, name, type, exists, settings, verified, verified_node_ids,
               verify_error)

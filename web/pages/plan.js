@@ -131,7 +131,12 @@ export function planScreen(id) {
           ),
         ),
         made.undoes &&
-          h('p.reason', `undoes rollout ${made.undoes} by tier ${made.tier}: ${made.loss}`),
+          h(
+            'p.reason',
+            made.reverts
+              ? `reverts rollback ${made.reverts}: ${made.loss}`
+              : `undoes rollout ${made.undoes} by tier ${made.tier}: ${made.loss}`,
+          ),
         changes.length > 0 &&
           section(
             'Changed since it was made',

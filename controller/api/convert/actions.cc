@@ -7,6 +7,7 @@
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/pause_cause.h"
+#include "controller/rollout/revert_plan.h"
 #include "controller/rollout/rollback.h"
 
 namespace drover::api {
@@ -76,6 +77,12 @@ class Offer {
   void Show() { Add("Shows it, member by member.", "drover rollout show " + id_); }
   void Watch() { Add("Shows how it goes on.", "drover rollout watch " + id_); }
   void Events() { Add("Shows all that happened.", "drover events --rollout " + id_); }
+
+  void Revert() {
+    if (!rollout::IsRevertible(rollout_)) return;
+    Add("Returns to the data and version from before this rollback.",
+        "drover rollout revert " + id_);
+  }
 
   void Close() {
     Add("If the cluster's endpoints or credentials have changed: correct its file.",
@@ -175,6 +182,7 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   offer->Ask({Request::kAbort, "", ""},
              (failed.empty() ? "Ends here." : "Starts stopped members again, then ends.") +
                  WhoStays(rollout));
+  offer->Revert();
   // Of a full stop between two versions; a rollback that rests on cold copies has no other way.
   const bool between =
       MustGoOnOrBack(rollout) && (!rollout.plan->undo || !rollout.plan->snapshot.empty());
@@ -203,6 +211,7 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   }
   offer->Show();
   offer->Events();
+  offer->Revert();
   if (plan.undo && !plan.undo->rollout.empty()) {
     offer->Add("Plans the way back anew.", "drover rollout rollback " + plan.undo->rollout);
   } else if (CanRollBack(rollout)) {

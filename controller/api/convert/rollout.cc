@@ -346,6 +346,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
     out->set_undoes(plan.undo->rollout);
     out->set_tier(Count(plan.undo->tier));
     out->set_loss(plan.undo->loss);
+    out->set_reverts(plan.undo->reverts);
   }
 }
 
@@ -377,6 +378,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   out->set_refusal(ToProto(rollout.refused));
   for (const auto& change : rollout.changes) out->add_changes(change);
   if (plan.undo) out->set_undoes(plan.undo->rollout);
+  if (plan.undo) out->set_reverts(plan.undo->reverts);
 }
 
 }  // namespace drover::api

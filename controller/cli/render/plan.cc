@@ -194,7 +194,9 @@ Lines RenderPlan(const v1::Plan& plan, const View& view) {
   Lines out{head, Line()};
   if (!plan.undoes().empty()) {
     AppendWrapped(out,
-                  "undoes rollout " + plan.undoes() + " by tier " + std::to_string(plan.tier()) +
+                  (plan.reverts().empty() ? "undoes rollout " + plan.undoes() + " by tier " +
+                                                std::to_string(plan.tier())
+                                          : "reverts rollback " + plan.reverts()) +
                       ": " + plan.loss(),
                   0, Tone::kBold, view);
     out.emplace_back();

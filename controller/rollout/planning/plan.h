@@ -77,6 +77,8 @@ struct PlannedMember {
   // Other services of its project that get their new image by the same edit.
   std::vector<std::string> along = {};
   KeptOut kept_out = {};
+  std::string to_version =
+      {};  // if it is not the plan's target: a revert can return to mixed versions
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -155,6 +157,9 @@ struct Undo {
   // If the data of every node is replaced: what the cluster contained when that data was saved,
   // with the repositories that it had last.
   Inventory expected = {};
+  // Of a revert: the rollback of `rollout` whose retained data returns. It works as tier 2, with
+  // that data as `copies`.
+  std::string reverts = {};
   bool operator==(const Undo&) const = default;
 };
 
@@ -188,7 +193,7 @@ struct World {
   std::string adoptable_error = {};  // why that could not be found out; empty: it could
   Inspection inspection;             // where the look is for checks
   // Where the request goes back to cold copies: "HOST/PROJECT/SERVICE NAME" of each that its host
-  // keeps, of the hosts that said so.
+  // keeps, of the hosts that said so. Data that a rollback retained is listed in the same way.
   std::set<std::string> cold_copies, hosts_with_copies_told;
   // Where the request goes back to a snapshot: that one, with an empty state where it is gone;
   // nothing where it was not looked for or could not be asked for, and then why.
@@ -282,6 +287,10 @@ struct Plan {
   }
   // The version that every member runs at the end.
   const std::string& Target() const { return ChangesImages() ? request.to_version : from_version; }
+  const std::string& TargetOf(const PlannedMember& member) const {
+    return member.to_version.empty() ? Target() : member.to_version;
+  }
+  bool Reverts() const { return undo && !undo->reverts.empty(); }
 };
 
 // The request for the first hop of its way, by the versions that the cluster runs now; as it is

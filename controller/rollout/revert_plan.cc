@@ -1,0 +1,166 @@
+#include "controller/rollout/revert_plan.h"
+#include <algorithm>
+#include <set>
+#include <utility>
+#include "common/base/capabilities.h"
+#include "controller/rollout/engine.h"
+#include "controller/rollout/identity.h"
+#include "controller/rollout/undo_plan.h"
+
+namespace drover::rollout {
+namespace {
+
+std::set<std::string> NodesWithReplacedData(const Rollout& rollback) {
+  std::set<std::string> names;
+  for (size_t i = 0; i < rollback.members.size(); ++i) {
+    if (rollback.members[i].volume_changed) names.insert(rollback.plan->members[i].name);
+  }
+  return names;
+}
+
+// The member of a rollback, on its way to the image and the data that it had before.
+PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& upgrade) {
+  std::swap(member.from_image, member.to_image);
+  for (size_t i = 0; i < upgrade.members.size(); ++i) {
+    const PlannedMember& was = upgrade.plan->members[i];
+    if (was.name != member.name) continue;
+    // Not by its file: that may be shared, or was edited by hand.
+    member.to_image = upgrade.members[i].new_image_ran ? was.to_image : member.from_image;
+    if (!upgrade.members[i].new_image_ran) member.to_version = upgrade.plan->from_version;
+  }
+  member.volume = data_replaced ? VolumeChange::kRestore : VolumeChange::kNone;
+  member.note = data_replaced ? "gets its data from before the rollback" : "keeps its data";
+  return member;
+}
+
+// The retained data has the settings that the upgrade had not restored.
+Undo ReversedUndo(const Rollout& rollback) {
+  const Undo& before = *rollback.plan->undo;
+  Undo undo;
+  undo.rollout = before.rollout;
+  undo.reverts = rollback.id.str();
+  undo.tier = 2;
+  undo.copies = RetainedName(rollback.id);
+  undo.lossy = rollback.plan->StopsAll();
+  undo.loss =
+      undo.lossy ? "loses what was written since the rollback replaced the data" : "no loss";
+  undo.settings = SettingsToRestore(rollback);
+  undo.settings.insert(before.settings.begin(), before.settings.end());
+  undo.policies = rollback.stopped_policies;
+  for (const VotingExclusion& one : rollback.exclusions) undo.exclusions.push_back(one.node);
+  if (rollback.inventory) undo.expected = *rollback.inventory;
+  return undo;
+}
+
+}  // namespace
+
+std::string RetainedName(const RolloutId& rollback) { return "drover-" + rollback.str(); }
+
+bool IsRevertible(const Rollout& rollout) {
+  return rollout.plan->undo && !rollout.plan->Reverts() && !NodesWithReplacedData(rollout).empty();
+}
+
+StatusOr<const Rollout*> FindRollbackToRevert(const RolloutId& named,
+                                              const std::vector<Rollout>& newest) {
+  const auto found = std::find_if(newest.begin(), newest.end(),
+                                  [&named](const Rollout& one) { return one.id == named; });
+  if (found == newest.end() || !IsRevertible(*found)) {
+    return FailedPrecondition("rollout " + named.str() +
+                              " is not a recent rollback that has replaced data, so there is "
+                              "nothing to revert; see drover rollout show " +
+                              named.str());
+  }
+  const Rollout* first = nullptr;
+  std::set<std::string> replaced;
+  for (auto it = newest.begin(); it != newest.end(); ++it) {
+    if (!it->plan->ChangesImages() || !NewImageRan(*it)) continue;
+    if (!IsRevertible(*it) || it->plan->undo->rollout != found->plan->undo->rollout) {
+      if (it > found) break;
+      return FailedPrecondition("rollback " + named.str() + " cannot be reverted: rollout " +
+                                it->id.str() + " has changed the cluster since");
+    }
+
+    first = &*it;
+    replaced.merge(NodesWithReplacedData(*it));
+  }
+  if (first != nullptr && replaced == NodesWithReplacedData(*first)) return first;
+  return FailedPrecondition(
+      "several rollbacks each retained a part of the data; finish with drover rollout rollback " +
+      found->plan->undo->rollout);
+}
+
+Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgrade,
+                 const ClusterSpec& spec) {
+  Plan plan = *rollback.plan;
+  plan.id = id;
+  plan.spec = spec;
+  plan.undo = ReversedUndo(rollback);
+  plan.request.tier = plan.undo->tier;
+  std::swap(plan.from_version, plan.request.to_version);
+  plan.fingerprint["cluster uuid"] = UuidAtStart(*rollback.plan);
+  plan.members.clear();
+  for (size_t i = 0; i < rollback.members.size(); ++i) {
+    const bool replaced = rollback.members[i].volume_changed;
+    PlannedMember member = Reversed(rollback.plan->members[i], replaced, upgrade);
+    if (!plan.StopsAll() && !replaced) {
+      plan.others.push_back(std::move(member));
+    } else {
+      // The last one that the rollback reached may be down, so it goes first.
+      plan.members.insert(plan.members.begin(), std::move(member));
+    }
+  }
+  if (!plan.StopsAll()) {
+    plan.batches = 0;
+    for (PlannedMember& member : plan.members) member.batch = plan.batches++;
+  }
+  for (PlannedMember& one : plan.companions) std::swap(one.from_image, one.to_image);
+  return plan;
+}
+
+void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan) {
+  plan->created_at = world.at;
+  plan->undo->start_uuid = UuidIfRunBy(plan->members, world);
+  std::set<std::string> confirmed;  // nodes whose agents reported the move
+  for (size_t i = 0; i < rollback.members.size(); ++i) {
+    if (!rollback.members[i].aside.empty()) confirmed.insert(rollback.plan->members[i].name);
+  }
+  for (auto* planned : {&plan->members, &plan->companions}) {
+    for (PlannedMember& one : *planned) {
+      const ServiceView* service = world.Service(one.host, one.project, one.service);
+      if (service != nullptr && !service->image.empty()) one.from_image = service->image;
+      one.image_id = service != nullptr && service->container ? service->container->image_id : "";
+      const bool never_moved = !confirmed.contains(one.name) &&
+                               world.hosts_with_copies_told.contains(one.host) &&
+                               !world.cold_copies.contains(CopyName(one, plan->undo->copies));
+      if (one.volume == VolumeChange::kRestore && never_moved) {
+        one.volume = VolumeChange::kNone;
+        one.note = "keeps its data";
+      }
+    }
+  }
+  plan->checks = RunUndoChecks(*plan, world);
+}
+
+Finding CheckRetainedData(const Plan& plan, const World& world) {
+  for (const PlannedMember& member : plan.members) {
+    if (member.volume != VolumeChange::kRestore) continue;
+    const HostView* host = world.Host(member.host);
+    if (host == nullptr || !world.hosts_with_copies_told.contains(member.host)) {
+      return Block(member.host + " did not list its retained data",
+                   "check its agent, then try again");
+    }
+    if (!host->capabilities.contains(capability::kRetainedRestore)) {
+      return Block("the agent of " + member.host + " cannot move retained data back",
+                   "upgrade drover-agent there");
+    }
+    if (!world.cold_copies.contains(CopyName(member, plan.undo->copies))) {
+      return Block("the retained data " + plan.undo->copies + " of " + member.name +
+                       " is no longer on " + member.host,
+                   "see what is left: drover leftovers " + plan.spec.name);
+    }
+  }
+  if (!plan.undo->lossy) return Pass("each host has the retained data");
+  return Warn(plan.undo->loss, "nothing to do: the present data is retained in its turn");
+}
+
+}  // namespace drover::rollout
