@@ -24,9 +24,11 @@ PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& 
   for (size_t i = 0; i < upgrade.members.size(); ++i) {
     const PlannedMember& was = upgrade.plan->members[i];
     if (was.name != member.name) continue;
-    // Not by its file: that may be shared, or was edited by hand.
-    member.to_image = upgrade.members[i].new_image_ran ? was.to_image : member.from_image;
-    if (!upgrade.members[i].new_image_ran) member.to_version = upgrade.plan->from_version;
+    // Nodes that share an image line are all recreated from it, and only the newer version reads
+    // all data.
+    const bool upgraded = upgrade.members[i].new_image_ran || !was.along.empty();
+    member.to_image = upgraded ? was.to_image : member.from_image;
+    if (!upgraded) member.to_version = upgrade.plan->from_version;
   }
   member.volume = data_replaced ? VolumeChange::kRestore : VolumeChange::kNone;
   member.note = data_replaced ? "gets its data from before the rollback" : "keeps its data";

@@ -66,6 +66,7 @@ class RollbackTest : public WayBackTest {
     Call("PUT", "/_index_template/streams",
          R"({"index_patterns": ["stream-*"], "data_stream": {}})");
     Call("PUT", "/_data_stream/stream-one");
+    Call("PUT", "/.kibana_1");
     WriteToStream();
     Call("PUT", "/closed-one/_doc/1?refresh=true", R"({"n": 1})");
     Call("POST", "/closed-one/_close");
@@ -78,8 +79,10 @@ class RollbackTest : public WayBackTest {
   int Count(const std::string& index) {
     return Call("GET", "/" + index + "/_count").value("count", -1);
   }
-  // The stream takes documents again, and the index has come back open. Both are taken away.
+  // The stream takes documents again, and the index is closed again. All are taken away.
   void ExpectStreamAndClosedIndex() {
+    EXPECT_EQ(Call("GET", "/_cat/indices/closed-one?format=json")[0]["status"], "close");
+    Call("POST", "/closed-one/_open?wait_for_active_shards=1");
     EXPECT_EQ(Count("closed-one"), 1);
     EXPECT_EQ(Count("stream-one"), 1);
     WriteToStream();
@@ -87,6 +90,7 @@ class RollbackTest : public WayBackTest {
     EXPECT_EQ(Call("GET", "/_data_stream/stream-one")["data_streams"].size(), 1u);
     Call("DELETE", "/_data_stream/stream-one");
     Call("DELETE", "/closed-one");
+    Call("DELETE", "/.kibana_1");
   }
 
   std::string PlanOf(const Arguments& options = {}) {

@@ -4,7 +4,7 @@ add_library(drover_simulation STATIC
   promises.cc run_checks.cc run_faults.cc scenario.cc sim_agent.cc sim_cluster.cc sim_cluster_view.cc sim_companion.cc sim_controller.cc sim_file.cc sim_former.cc sim_host.cc
   sim_network.cc sim_reach.cc
   sim_rest.cc sim_snapshots.cc sim_volumes.cc sim_world.cc run_undo.cc simulation.cc world_faults.cc)
-target_link_libraries(drover_simulation PUBLIC drover_driver drover_opensearch drover_store drover_rollout drover_base
+target_link_libraries(drover_simulation PUBLIC drover_convert drover_driver drover_opensearch drover_store drover_rollout drover_base
                       PRIVATE drover_options)
 
 add_executable(drover_simulate simulate_main.cc)

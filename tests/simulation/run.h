@@ -73,6 +73,7 @@ class Simulation {
   bool OperatorWaits();
   void OperatorStarts();
   void OperatorLooks();
+  void FollowSuggestion(bool gives_up);
   void CheckFormers();
   void CheckSuccess();
   void CheckUndisturbed();

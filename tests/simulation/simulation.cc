@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "controller/api/convert/actions.h"
+#include "controller/rollout/control.h"
 #include "tests/simulation/run.h"
 
 namespace drover::simulation {
@@ -181,6 +183,24 @@ void Simulation::OperatorStarts() {
   if (!runs) schedule_.After(Millis(1'000), [this] { OperatorStarts(); });
 }
 
+// The operator types only what Drover suggests, and never closes: a run that does not end is a dead
+// end.
+void Simulation::FollowSuggestion(bool gives_up) {
+  const rollout::Rollout& rollout = Active().rollout();
+  std::optional<rollout::Request> chosen;
+  for (const control::v1::Action& action : api::ActionsOf(rollout)) {
+    for (const auto request :
+         {rollout::Request::kResume, rollout::Request::kApprove, rollout::Request::kAbort}) {
+      if (action.command() != "drover rollout " + Name(request) + " " + rollout.id.str()) continue;
+      if (!chosen || (gives_up && request == rollout::Request::kAbort)) chosen = request;
+    }
+  }
+  if (chosen) return Active().Ask(*chosen);
+  if (rollout.phase == Phase::kPaused) {
+    promises_.Violated("dead end: paused, and no command is suggested: " + rollout.reason);
+  }
+}
+
 // After an end as well: the one that is in charge then may be another controller, which has not
 // ended.
 void Simulation::OperatorLooks() {
@@ -190,7 +210,7 @@ void Simulation::OperatorLooks() {
   if (calm_ && Active().rollout().phase == Phase::kPaused) {
     // Between two clusters nothing can be aborted.
     const bool resume = resumes_++ < kMaxResumes || scenario_.undo > 1;
-    Active().Ask(resume ? rollout::Request::kResume : rollout::Request::kAbort);
+    FollowSuggestion(!resume);
   }
   // Where nothing that can be elected runs and Drover does not know why: a controller that was
   // fenced had stopped it, or it ended after its turn.
@@ -203,7 +223,7 @@ void Simulation::OperatorLooks() {
   // Where what was stopped is what the cluster lacks to take its settings back.
   const bool stuck = calm_ && Active().rollout().phase == Phase::kRestoring;
   looks_stuck_ = stuck ? looks_stuck_ + 1 : 0;
-  if (looks_stuck_ > kMaxStuckLooks) Active().Ask(rollout::Request::kAbort);
+  if (looks_stuck_ > kMaxStuckLooks) FollowSuggestion(true);
 }
 
 Outcome Simulation::Run() {

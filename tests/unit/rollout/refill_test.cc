@@ -115,5 +115,15 @@ TEST_F(RefillTest, ADataStreamThatAClientHasMadeIsNamed) {
   EXPECT_THAT(Refused(), HasSubstr("data stream web was made in the new cluster"));
 }
 
+TEST_F(RefillTest, Issue32TheGlobalStateBringsEveryDataStream) {
+  snapshot.indices.push_back(".ds-events-000001");
+  snapshot.data_streams = {"events"};
+  order = {"", "", {".kibana_1"}, true};
+  EXPECT_THAT(Planned().indices, ElementsAre(".ds-events-000001", ".kibana_1"));
+  snapshot.version = cluster.nodes.emplace_back().version = "2.19.1";
+  EXPECT_FALSE(PlanRestore({Planned().indices, "", true}, snapshot, cluster)->separate_state);
+  EXPECT_TRUE(PlanRestore({{".kibana_1"}, "", true}, snapshot, cluster)->separate_state);
+}
+
 }  // namespace
 }  // namespace drover::rollout

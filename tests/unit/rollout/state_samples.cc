@@ -338,6 +338,7 @@ const std::vector<NamedEvent>& NamedEvents() {
        }},
       AskedTo(Request::kApprove, "approve"),
       AskedTo(Request::kHandOver, "hand over"),
+      AskedTo(Request::kClose, "close"),
       AskedTo(Request::kAbort, "abort"),
       {"agent connected", [](const Sample&) { return AgentConnected{"h2"}; }},
       {"agent lost",

@@ -65,6 +65,21 @@ Sample RegistersAgain() {
   });
 }
 
+// The cluster did not answer the request that registers its repositories again.
+Sample RestoresMetadataAgain() {
+  Harness h = Undoing(3);
+  Plan plan = *h.rollout().plan;
+  plan.undo->expected.repositories = {HealthySpec().snapshot};
+  h = Back(h, plan);
+  h.override = [](const Outstanding& action) -> std::optional<EventBody> {
+    if (!std::holds_alternative<RestoreMetadata>(action.action)) return std::nullopt;
+    return CallEnded{action.id, "no endpoint answers"};
+  };
+  return Until(h, [](const Harness& now) {
+    return now.rollout().phase == Phase::kFinishing && Awaits<SetTimer>(now);
+  });
+}
+
 Condition Changes() {
   return [](const Harness& h) { return StepOf(h) == MemberStep::kCopy && Works(h); };
 }
@@ -93,6 +108,7 @@ Sample LooksForCopies() {
 std::map<std::string, Sample> RolloutSamplesOfUndo() {
   return {
       {"PAUSED (between versions)", Take(Between())},
+      {"FINISHING (metadata again)", RestoresMetadataAgain()},
       {"CHECKING (undoes)",
        UndoingUntil(2, [](const Harness& h) { return h.rollout().phase == Phase::kChecking; })},
       {"FINISHING (undoes)", UndoingUntil(3,

@@ -340,5 +340,22 @@ TEST_F(CrashTest, WhatWasCopiedAndIsGoneIsNotTakenForRestored) {
   EXPECT_EQ(Restore().status().code(), StatusCode::kFailedPrecondition);
 }
 
+TEST_F(KeptVolumesTest, RetainedDataMovesBackAlsoAfterAnInterruption) {
+  ASSERT_TRUE(Restore().ok());
+  const auto revert = [this] {
+    return kept_.Restore({"lab", "os1", "revert-3"}, Volume(), "rollback-2", copies_, {},
+                         [this] { return Asked(); });
+  };
+  IsStoppedFor(1);
+  EXPECT_FALSE(revert().ok());
+  IsStoppedFor(10);
+  for (int call = 0; call < 2; ++call) {
+    ASSERT_TRUE(revert().ok());
+    EXPECT_EQ(Sum(), new_);
+    EXPECT_EQ(FolderSum(Kept("revert-3")), old_);
+    EXPECT_EQ(kept_.List().size(), 1u);
+  }
+}
+
 }  // namespace
 }  // namespace drover::agent
