@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/identity.h"
@@ -265,6 +266,12 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   if (undo.start_uuid != plan->ClusterUuid()) return;
   const Inventory now = TakeInventory(plan->spec, world);
   TakeRepositories(now, &undo.expected);
+  for (const RepositorySpec& one : undo.expected.repositories) {
+    if (undo.tier != 3 || !LacksSecret(one)) continue;
+    undo.loss +=
+        "; repository " + one.repository + " has a secret, so register it yourself afterwards: " +
+        PutRepository(one.repository, one.type, {one.settings.begin(), one.settings.end()});
+  }
   std::vector<std::string> newer;
   for (const char* section : {kIndexSection, kMetadataSection, kSettingSection}) {
     const SectionChanges changes = CompareSection(section, undo.expected, now);
