@@ -249,14 +249,19 @@ grpc::ServerUnaryReactor* RolloutService::RollBackRollout(grpc::CallbackServerCo
         const auto undone = parts_.coordinator->Get(question.id());
         if (!undone.ok()) return rpc::ToGrpc(undone.status());
         ShowTo(caller, *undone, parts_.clock->Now(), answer->mutable_rollout());
-        if (question.tier() == 0 && OnlyStops(*undone)) return grpc::Status(grpc::Status::OK);
+        if (!question.revert() && question.tier() == 0 && OnlyStops(*undone)) {
+          return grpc::Status(grpc::Status::OK);
+        }
         const auto waivers = WaiversOf(question, caller.name);
         Status may = waivers.empty() ? OkStatus() : Authorize(caller, "RolloutService/WaiveCheck");
         if (may.ok()) may = rollout::CheckWaivers(waivers);
         if (!may.ok()) return rpc::ToGrpc(may);
-        const auto plan = parts_.coordinator->PlanUndo(
-            undone->id.str(), static_cast<int>(std::min(question.tier(), 9U)), caller.name,
-            waivers);
+        const auto plan =
+            question.revert()
+                ? parts_.coordinator->PlanRevert(undone->id.str(), caller.name, waivers)
+                : parts_.coordinator->PlanUndo(undone->id.str(),
+                                               static_cast<int>(std::min(question.tier(), 9U)),
+                                               caller.name, waivers);
         if (!plan.ok()) return rpc::ToGrpc(plan.status());
         ToProto(**plan, answer->mutable_plan());
         return grpc::Status(grpc::Status::OK);

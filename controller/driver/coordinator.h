@@ -62,6 +62,12 @@ class Coordinator {
   virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
       const std::string& rollout_id, int tier, const std::string& by,
       const std::vector<rollout::Waiver>& waivers) = 0;
+  // Plans the return to the state before a rollback that is paused or has ended.
+  virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(
+      const std::string& /*rollback_id*/, const std::string& /*by*/,
+      const std::vector<rollout::Waiver>& /*waivers*/) {
+    return Unimplemented("this coordinator reverts no rollback");
+  }
   // Pause, resume, abort, approve. FAILED_PRECONDITION where it makes no sense in this state, and
   // says what would.
   virtual StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,

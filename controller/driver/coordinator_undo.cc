@@ -2,6 +2,7 @@
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/new_id.h"
 #include "controller/rollout/control.h"
+#include "controller/rollout/revert_plan.h"
 #include "controller/rollout/rollback.h"
 #include "controller/rollout/undo_basis.h"
 #include "controller/rollout/undo_plan.h"
@@ -34,6 +35,37 @@ Status CheckNewest(const rollout::Rollout& undone, const std::vector<rollout::Ro
   return OkStatus();
 }
 
+Status SetRollbackWaivers(const std::vector<rollout::Waiver>& waivers,
+                          rollout::PlanRequest* request) {
+  for (const rollout::Waiver& waiver : waivers) {
+    if (waiver.check == "P31" || waiver.check == "P42") continue;
+    return InvalidArgument("a rollback can waive only P31 and P42, not " + waiver.check);
+  }
+  request->waivers = waivers;
+  return OkStatus();
+}
+
+ObserveOptions RollbackOptions(const rollout::PlanRequest& request,
+                               std::vector<rollout::PlannedMember> returning) {
+  return {.repository = false,
+          .reconnected = true,
+          .images = true,
+          .preflight = true,
+          .operations = true,
+          .request = request,
+          .inventory = true,
+          .returning = std::move(returning)};
+}
+
+std::string RolloutInTheWay(const std::vector<rollout::Rollout>& rollouts) {
+  for (const rollout::Rollout& rollout : rollouts) {
+    // The undone one and a rollback of it hand over.
+    if (rollout::HasEnded(rollout.phase)) continue;
+    if (!rollout::CanAsk(rollout, rollout::Request::kHandOver).ok()) return rollout.id.str();
+  }
+  return "";
+}
+
 }  // namespace
 
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
@@ -48,36 +80,43 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   const rollout::World seen =
       observer_.Observe(spec, {.hosts = false, .repository = false, .operations = true});
   DROVER_ASSIGN_OR_RETURN(rollout::PlanRequest request, rollout::UndoRequest(undone, tier, seen));
-  for (const rollout::Waiver& waiver : waivers) {
-    if (waiver.check != "P31")
-      return InvalidArgument("a rollback can waive only P31, not " + waiver.check);
-    request.waivers.push_back(waiver);
-  }
-  ObserveOptions options{.repository = false,
-                         .reconnected = true,
-                         .preflight = true,
-                         .operations = true,
-                         .request = request};
-  options.inventory = options.images = true;
-  options.returning = rollout::ReturningMembers(undone, seen);
+  DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &request));
+  ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));
   if (request.tier == 3) {
     options.way_back = {undone.plan->SnapshotRepository(), undone.plan->snapshot};
   }
   rollout::World world = observer_.Observe(spec, options);
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> now,
                           store_.ListRollouts(cluster, kNewestToUndo));
-  for (const rollout::Rollout& rollout : now) {
-    // The undone one and a rollback of it hand over.
-    if (rollout::HasEnded(rollout.phase)) continue;
-    if (rollout::CanAsk(rollout, rollout::Request::kHandOver).ok()) continue;
-    world.other_rollout = rollout.id.str();
-  }
+  world.other_rollout = RolloutInTheWay(now);
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(cluster));
   DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, rollout::MakeUndoPlan(PlanId(NewId()), request,
                                                                     undone, spec, world, history));
   plan.created_by = by;
   // As they were before the look, which takes its time: what goes on meanwhile makes it stale.
   plan.undo->basis = rollout::BasisOf(undone, newest);
+  DROVER_RETURN_IF_ERROR(store_.SavePlan(plan));
+  return std::make_shared<const rollout::Plan>(std::move(plan));
+}
+
+StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
+    const std::string& rollback_id, const std::string& by,
+    const std::vector<rollout::Waiver>& waivers) {
+  DROVER_ASSIGN_OR_RETURN(const rollout::Rollout named, Get(rollback_id));
+  const std::string& cluster = named.plan->spec.name;
+  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest,
+                          store_.ListRollouts(cluster, kNewestToUndo));
+  DROVER_ASSIGN_OR_RETURN(const rollout::Rollout* rollback,
+                          rollout::FindRollbackToRevert(named.id, newest));
+  DROVER_ASSIGN_OR_RETURN(const rollout::Rollout upgrade, Get(rollback->plan->undo->rollout));
+  DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
+  rollout::Plan plan = rollout::DraftRevert(PlanId(NewId()), *rollback, upgrade, spec);
+  DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &plan.request));
+  rollout::World world = observer_.Observe(spec, RollbackOptions(plan.request, plan.members));
+  world.other_rollout = RolloutInTheWay(newest);
+  rollout::CompleteRevert(*rollback, world, &plan);
+  plan.created_by = by;
+  plan.undo->basis = rollout::BasisOf(upgrade, newest);
   DROVER_RETURN_IF_ERROR(store_.SavePlan(plan));
   return std::make_shared<const rollout::Plan>(std::move(plan));
 }
@@ -89,7 +128,10 @@ Status LiveCoordinator::CheckStillFits(const rollout::Plan& plan, Refusal* refus
   if (const rollout::Rollout* active = driver_->Find(id)) undone = *active;
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest,
                           store_.ListRollouts(plan.request.cluster, kNewestToUndo));
-  if (const Status status = CheckNewest(undone, newest); !status.ok()) {
+  const Status status =
+      plan.Reverts() ? rollout::FindRollbackToRevert(RolloutId(plan.undo->reverts), newest).status()
+                     : CheckNewest(undone, newest);
+  if (!status.ok()) {
     refusal->reason = RefusalReason::kStale;
     refusal->changes = {Message(status)};
     return FailedPrecondition("the plan is stale: " + Message(status));
@@ -98,10 +140,10 @@ Status LiveCoordinator::CheckStillFits(const rollout::Plan& plan, Refusal* refus
   if (changes.empty()) return OkStatus();
   refusal->reason = RefusalReason::kStale;
   refusal->changes = changes;
-  return FailedPrecondition("the plan is stale: rollout " + id.str() +
-                            " has gone on since this plan was made; plan anew: drover rollout "
-                            "rollback " +
-                            id.str());
+  return FailedPrecondition(
+      "the plan is stale: rollout " + id.str() +
+      " has gone on since this plan was made; plan anew: drover rollout " +
+      (plan.Reverts() ? "revert " + plan.undo->reverts : "rollback " + id.str()));
 }
 
 // A rollback first ends what it undoes: what that still owes is in the plan.

@@ -54,6 +54,9 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
       const std::string& rollout_id, int tier, const std::string& by,
       const std::vector<rollout::Waiver>& waivers) override;
+  StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(
+      const std::string& rollback_id, const std::string& by,
+      const std::vector<rollout::Waiver>& waivers) override;
   StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,
                                  const rollout::Asked& asked) override;
   StatusOr<rollout::Rollout> Get(const std::string& rollout_id) override;

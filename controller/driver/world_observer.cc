@@ -123,7 +123,7 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   question->environment_keys = rollout::WantedEnvironment();
   question->variable_names = {rollout::kAdminPassword};
   question->verbs = VerbsFor(options.request, cluster, service);
-  if (service != nullptr) AskAboutImage(options.request, *service, question);
+
   if (options.preflight) question->compared_services.push_back(member.service);
   question->processes = options.images || options.preflight;
   rollout::PlanRequest request = options.request;

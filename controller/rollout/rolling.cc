@@ -270,6 +270,10 @@ void OnRefused(Engine& e, const std::vector<int>& batch, const std::string& erro
   if (freezing && e.r().attempts >= kMaxAttempts) {
     return BeginRestore(e, Phase::kPaused, "the cluster refused the settings: " + error);
   }
+  // A rollback that is refused has to be paused before it can be reverted.
+  if (e.plan().undo && e.r().pause_asked) {
+    return BeginRestore(e, Phase::kPaused, kAskedToPause + ("; the cluster refused: " + error));
+  }
   if (PausesOfSilence(e, error)) return;
   if (AllAt(e, batch, MemberStep::kPending)) LookAtSoleManager(e, batch);
   e.WaitFor(kOwnSlot, "the cluster: " + error, RecoverUntil(e), "the cluster takes the call");

@@ -13,7 +13,7 @@ GateVerdict TasksAllowStop(const Engine& e, const ClusterObservation& cluster) {
   tasks.reserve(cluster.tasks.size());
   for (const TaskView& task : cluster.tasks) tasks.push_back(task.ToString());
   if (!tasks.empty()) verdict.reasons.push_back("that would interrupt " + Join(tasks));
-  // A rollback takes no waivers.
+  // A node that hangs may be the reason for a rollback.
   if (!cluster.tasks_error.empty() && !e.plan().undo) {
     verdict.reasons.push_back("the running tasks are unknown: " + cluster.tasks_error);
   }

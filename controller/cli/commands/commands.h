@@ -66,6 +66,7 @@ struct RollBackArgs {
   bool detach = false;
   bool plan_only = false;
   WaiveArgs waive = {};
+  bool revert = false;
 };
 Exit RollBack(Session& session, const RollBackArgs& args);
 // plan, apply, upgrade, restart.

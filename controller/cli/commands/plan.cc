@@ -222,6 +222,7 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   v1::RollBackRolloutRequest request;
   request.set_id(args.id);
   request.set_tier(args.tier);
+  request.set_revert(args.revert);
   for (const std::string& check : args.waive.checks) request.add_waive(check);
   request.set_waive_reason(args.waive.reason);
   v1::RollBackRolloutResponse response;
@@ -229,6 +230,9 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
       session.Call(session.connection().rollouts(), &Rollouts::RollBackRollout, request, response,
                    kObserveTimeout);
   if (!status.ok()) return session.Fail(status);
+  if (args.revert && response.plan().reverts().empty()) {
+    return session.Fail("this controller cannot revert a rollback: upgrade drover-controller");
+  }
   if (!response.has_plan()) return AbortInstead(session, args, response.rollout());
   if (!args.plan_only) return Start(session, start, response.plan());
   const Exit exit = session.Show(response.plan(), RenderPlan(response.plan(), session.OutView()));

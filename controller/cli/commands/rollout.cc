@@ -194,6 +194,24 @@ CLI::App* AddOne(CLI::App* group, Command& selected, std::shared_ptr<RolloutArgs
   return sub;
 }
 
+void AddRollBackOptions(CLI::App* sub, Command& selected,
+                        const std::shared_ptr<RollBackArgs>& back) {
+  AddWaive(sub, back->waive);
+  sub->add_flag("--plan", back->plan_only, "Only say what it would do; start it with drover apply");
+  sub->add_flag("-y,--yes", back->yes, "Do not ask");
+  sub->add_flag("--detach", back->detach, "Start it and do not watch");
+  OnRun(sub, selected, back, &RollBack);
+}
+
+void AddRevert(CLI::App* group, Command& selected) {
+  auto args = std::make_shared<RollBackArgs>();
+  args->revert = true;
+  CLI::App* sub =
+      group->add_subcommand("revert", "Return to the data and version from before a rollback");
+  AddName(sub, "id", args->id, "ROLLOUT", "Id of the rollback, its beginning, or its cluster");
+  AddRollBackOptions(sub, selected, args);
+}
+
 void AddNow(CLI::App* sub, RolloutArgs& args) {
   sub->add_flag(
       "--now", args.now,
@@ -254,11 +272,8 @@ void AddRollouts(CLI::App& app, Command& selected) {
          "1 rebuild members from their replicas, 2 put cold copies back, 3 a fresh cluster "
          "from the snapshot; default: the best that is open")
       ->type_name("N");
-  AddWaive(sub, back->waive);
-  sub->add_flag("--plan", back->plan_only, "Only say what it would do; start it with drover apply");
-  sub->add_flag("-y,--yes", back->yes, "Do not ask");
-  sub->add_flag("--detach", back->detach, "Start it and do not watch");
-  OnRun(sub, selected, back, &RollBack);
+  AddRollBackOptions(sub, selected, back);
+  AddRevert(group, selected);
 }
 
 }  // namespace drover::cli

@@ -33,12 +33,11 @@ Finding RunP42(const CheckInput& in) {
 }  // namespace
 
 Check P42() {
-  Check check{.id = "P42",
-              .title = "no long task would be interrupted",
-              .asks = "GET _tasks: reindex, update by query and delete by query on all nodes",
-              .run = &RunP42};
-  check.protects_data = true;
-  return check;
+  return {.id = "P42",
+          .title = "no long task would be interrupted",
+          .asks = "GET _tasks: reindex, update by query and delete by query on all nodes",
+          .protects_data = true,
+          .run = &RunP42};
 }
 
 }  // namespace drover::rollout
