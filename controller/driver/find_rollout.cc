@@ -14,6 +14,15 @@ constexpr size_t kNamed = 6;
 StatusOr<RolloutId> FindRollout(store::RolloutStore& store, const std::string& said) {
   // However many came after it, and without reading them.
   if (store.LoadRollout(RolloutId(said)).ok()) return RolloutId(said);
+  // A name such as "db" can also begin the ID of a rollout of another cluster.
+  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> of_cluster,
+                          store.ListRollouts(said, kNewestOfCluster));
+  if (!said.empty() && !of_cluster.empty()) {
+    const auto running =
+        std::find_if(of_cluster.begin(), of_cluster.end(),
+                     [](const rollout::Rollout& one) { return !rollout::HasEnded(one.phase); });
+    return (running == of_cluster.end() ? of_cluster.front() : *running).id;
+  }
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> all,
                           store.ListRollouts("", kRecentRollouts));
   std::vector<RolloutId> found;
@@ -26,14 +35,6 @@ StatusOr<RolloutId> FindRollout(store::RolloutStore& store, const std::string& s
   if (!found.empty()) {
     return InvalidArgument("'" + said + "' fits " + std::to_string(found.size()) +
                            " rollouts; give more of the id");
-  }
-  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> of_cluster,
-                          store.ListRollouts(said, kNewestOfCluster));
-  if (!of_cluster.empty()) {
-    const auto running =
-        std::find_if(of_cluster.begin(), of_cluster.end(),
-                     [](const rollout::Rollout& one) { return !rollout::HasEnded(one.phase); });
-    return (running == of_cluster.end() ? of_cluster.front() : *running).id;
   }
   return NotFound("there is no rollout '" + said + "', and none of a cluster of that name" +
                   (names.empty() ? "; none has run yet" : "; the newest are" + names));

@@ -57,5 +57,11 @@ TEST_F(FindRolloutTest, ByItsCluster) {
   EXPECT_EQ(Find("logs"), "33333333");
 }
 
+TEST_F(FindRolloutTest, Issue34AClusterNameWinsOverTheBeginningOfAnId) {
+  Add("dbc05878", "logs", Phase::kRolling);
+  Add("11111111", "db", Phase::kRolling);
+  EXPECT_EQ(Find("db"), "11111111");
+}
+
 }  // namespace
 }  // namespace drover::driver
