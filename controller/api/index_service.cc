@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/api/stream.h"
 #include "controller/api/unary.h"
 #include "controller/jobs/reindex_run.h"
 #include "controller/rollout/planning/paths.h"

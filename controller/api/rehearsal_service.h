@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "controller/api/desk.h"
+#include "controller/api/stream.h"
 #include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/parts.h"
 #include "controller/jobs/rehearsal_run.h"
