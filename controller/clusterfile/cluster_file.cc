@@ -363,15 +363,15 @@ StatusOr<ClusterSpec> ParseClusterFile(const std::string& text, const std::strin
   }
   ClusterSpec spec;
   try {
-    const std::vector<YAML::Node> documents = YAML::LoadAll(text);
-    if (documents.size() > 1) {
-      problems.Add(documents[1].Mark(), "a second document begins; expected one cluster a file");
-    } else if (documents.empty() || documents[0].IsNull()) {
+    const YAML::Node document = YAML::Load(text);
+    if (const std::optional<YAML::Mark> second = SecondDocument(text)) {
+      problems.Add(*second, "a second document begins; expected one cluster a file");
+    } else if (document.IsNull()) {
       return InvalidArgument(file_name +
                              ":1:1: the file is empty; expected a cluster: name, "
                              "endpoints, snapshot, members");
     } else {
-      Reader(spec, problems).Read(documents[0]);
+      Reader(spec, problems).Read(document);
     }
   } catch (const YAML::Exception& e) {
     problems.Add(e.mark, "not valid YAML: " + e.msg);

@@ -5,6 +5,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -71,6 +72,10 @@ int ReadInt(const YAML::Node& node, const std::string& what, int least, Problems
 // A duration above zero and of at most a week, "90s"; a problem and `otherwise` where it is none.
 Millis ReadDuration(const YAML::Node& node, const std::string& what, Millis otherwise,
                     Problems& problems);
+
+// Where a second document begins; throws as YAML::Load does. YAML::LoadAll never returns from some
+// malformed texts, such as ",".
+std::optional<YAML::Mark> SecondDocument(const std::string& text);
 
 }  // namespace drover::clusterfile
 

@@ -226,5 +226,9 @@ TEST(ClusterFile, BoundsTheNumberOfProblems) {
   EXPECT_THAT(message, HasSubstr("and 83 more"));
 }
 
+TEST(ClusterFile, AStrayCommaIsAnError) {
+  for (const char* text : {",", "{name: a},"}) EXPECT_FALSE(ParseClusterFile(text, "f").ok());
+}
+
 }  // namespace
 }  // namespace drover::clusterfile
