@@ -99,9 +99,10 @@ TEST(CheckPagesTest, EachCheckHasItsPage) {
   for (const CheckDefinition& check : CheckDefinitions()) {
     const std::string page = Page(check.id + ".md");
     EXPECT_THAT(page, StartsWith("# " + check.id + ": " + check.title + "\n"));
-    for (const char* part : {"**Asks.**", "**Prevents.**", "**To mend.**", "**Waiver.**"}) {
+    for (const char* part : {"**Asks.**", "**Prevents.**", "**Waiver.**"}) {
       EXPECT_THAT(page, HasSubstr(part)) << check.id;
     }
+    EXPECT_THAT(page, ::testing::AnyOf(HasSubstr("**To fix.**"), HasSubstr("**To mend.**")));
     EXPECT_THAT(
         page, HasSubstr(check.not_waivable.empty() ? "It can be waived"
                                                    : "It cannot be waived: " + check.not_waivable));
