@@ -153,7 +153,8 @@ void TakeUp(Engine& e, int batch) {
 bool PutsOffElected(Engine& e, const std::vector<int>& stopping,
                     const ClusterObservation& cluster) {
   const auto elected = std::find_if(stopping.begin(), stopping.end(), [&](int i) {
-    return NodeOf(e, i, cluster.nodes)->id == cluster.manager_node_id;
+    const NodeView* node = NodeOf(e, i, cluster.nodes);
+    return node != nullptr && node->id == cluster.manager_node_id;
   });
   const std::vector<int> left = BatchesLeft(e);
   if (elected == stopping.end() || left.empty()) return false;
@@ -164,6 +165,7 @@ bool PutsOffElected(Engine& e, const std::vector<int>& stopping,
   e.Say("rollout.order",
         name + " is the elected cluster manager by now and goes last; the order is " + order,
         kOwnSlot, {{"elected", name}, {"order", order}});
+  for (int i : stopping) e.EnterStep(i, MemberStep::kPending);
   TakeUp(e, left.front());
   return true;
 }
@@ -396,9 +398,10 @@ void OnGate(Engine& e, const std::vector<int>& batch, const World& world, Member
       return PassDown(e, groups.down);
     }
     stopping = groups.up;
-    if (PutsOffElected(e, stopping, world.cluster)) return;
     if (e.plan().OfService()) return OnServiceGate(e, batch, world);
   }
+  // Also after the flush: an election can come at any time.
+  if (PutsOffElected(e, stopping, world.cluster)) return;
   GateVerdict verdict = MayStopNow(e, stopping, world.cluster);
   if (next == MemberStep::kFreeze && !verdict.holds && stopping.size() > 1) {
     const std::vector<int> some = ThoseThatMay(e, stopping, world.cluster);

@@ -251,5 +251,7 @@ TEST(Found, AMemberThatTheOtherControllerLeftStopped) {
   ExpectKept(scenario);
 }
 
+TEST(Found, Issue32AnElectionBetweenTheGateAndTheStop) { ExpectKept(MakeScenario(3100079721)); }
+
 }  // namespace
 }  // namespace drover::simulation

@@ -300,7 +300,9 @@ void Promises::CheckOrder(const rollout::Rollout& rollout) {
   for (size_t i = 0; i < rollout.members.size(); ++i) {
     const rollout::MemberState& member = rollout.members[i];
     const std::string& name = rollout.plan->members[i].name;
-    if (member.step == rollout::MemberStep::kFreeze && name == elected_) elected = name;
+    const bool goes =
+        member.step == rollout::MemberStep::kFreeze || member.step == rollout::MemberStep::kStop;
+    if (goes && name == elected_) elected = name;
     if (member.step == rollout::MemberStep::kPending && !member.skipped) left = name;
   }
   if (elected.empty() || left.empty()) return;

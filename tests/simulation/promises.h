@@ -29,10 +29,9 @@ class Promises {
   // Something that Drover did not order took a node away or broke an index.
   void OnDisturbance() { disturbed_at_ = schedule_.now(); }
   // A controller reads the whole cluster.
-  void OnObserved() {
-    observed_at_ = schedule_.now();
-    elected_ = cluster_.Elected();
-  }
+  void OnObserved() { observed_at_ = schedule_.now(); }
+  // The answer reaches the controller. A look that timed out tells it nothing.
+  void OnElectedSeen(const std::string& name) { elected_ = name; }
   // A controller performs an action; `committed` is the rollout as its store has it.
   void OnAction(const rollout::Rollout& committed, const rollout::Outstanding& action);
   // A controller has committed a state.

@@ -220,14 +220,14 @@ TEST_F(PromisesTest, TheElectedClusterManagerBeforeAnother) {
   rollout_.members.resize(2);
   rollout_.members[0].step = rollout::MemberStep::kFreeze;
   cluster_.MoveElection();
-  promises_.OnObserved();
+  promises_.OnElectedSeen(cluster_.Elected());
   promises_.OnCommitted(rollout_);
   EXPECT_EQ(promises_.violation(), "");
   cluster_.MoveElection();
   EXPECT_EQ(cluster_.Elected(), "os-2") << "an election takes its time";
   schedule_.RunNext();
   cluster_.MoveElection();
-  promises_.OnObserved();
+  promises_.OnElectedSeen(cluster_.Elected());
   promises_.OnCommitted(rollout_);
   EXPECT_TRUE(Broken("order")) << promises_.violation();
 }

@@ -13,7 +13,13 @@ constexpr Millis kSnapshotPoll{500};
 }  // namespace
 
 void SimReach::Answer(uint64_t life, const EventBody& body) {
-  if (life == current_life()) Give(body);
+  if (life != current_life()) return;
+  if (const auto* seen = std::get_if<rollout::Observed>(&body)) {
+    const rollout::ClusterObservation& cluster = seen->world.cluster;
+    const rollout::NodeView* elected = cluster.NodeWithId(cluster.manager_node_id);
+    around_.promises.OnElectedSeen(elected == nullptr ? "" : elected->name);
+  }
+  Give(body);
 }
 
 int SimReach::HostOf(const std::string& name, const std::string& id) const {
