@@ -71,8 +71,9 @@ struct RolloutView {
   bool pausing = false;  // of kRuns: it was asked to pause
   bool settles = false;  // of kRuns: it puts back what it changed, then pauses
   std::string reason = {};
-  std::string target = {};      // the version at its end
-  bool at_last_version = true;  // no further hop follows
+  std::string target = {};       // the version at its end
+  bool at_last_version = true;   // no further hop follows
+  bool awaits_approval = false;  // only a request to the rollout itself continues it
 };
 struct RolloutSeen {
   std::string id;

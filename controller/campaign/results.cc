@@ -196,6 +196,8 @@ void Steer(Engine& e, ClusterState& cluster, const RolloutView& view) {
   const bool hold = WaitsWithTheLine(e.c(), cluster);
   if (hold && !cluster.held && view.state == State::kRuns && !view.pausing) {
     HoldBack(e, cluster);
+  } else if (!hold && view.awaits_approval) {
+    cluster.held = false;
   } else if (!hold && cluster.held && view.state == State::kPaused) {
     e.Do(AskRollout{cluster.plan, rollout::Request::kResume});
   } else if (!hold && cluster.held && !view.pausing && view.sequence >= cluster.held_at) {

@@ -217,6 +217,10 @@ campaign::RolloutView ViewOf(const rollout::Rollout& rollout, const rollout::Pla
   view.touched = rollout::HasStopped(rollout);
   view.settles = rollout::IsPausing(rollout);
   view.pausing = rollout.pause_asked || view.settles;
+  // The reason names the rule also if a pause was requested at the same time.
+  view.awaits_approval = (view.state == State::kPaused || view.settles) &&
+                         (rollout.reason.find(rollout::kPausesAfter) != std::string::npos ||
+                          rollout.reason.starts_with(rollout::kNoReturnAhead));
   view.reason = rollout.reason;
   view.target = rollout.plan->Target();
   view.at_last_version = !rollout.plan->ChangesImages() || view.target == wanted.to_version;

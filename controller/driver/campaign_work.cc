@@ -57,6 +57,12 @@ CampaignWork::Answer CampaignWork::Do(const campaign::ReadRollout& action,
 
 CampaignWork::Answer CampaignWork::Do(const campaign::AskRollout& action,
                                       const campaign::Campaign& campaign) {
+  if (action.request == rollout::Request::kResume) {
+    const auto now = coordinator_.Get(action.id);
+    if (!now.ok() || ViewOf(*now, campaign.wanted).awaits_approval) {
+      return Read(action.id, campaign, true);
+    }
+  }
   const rollout::Asked asked{action.request, campaign.started_by, "campaign " + campaign.id};
   if (const auto done = coordinator_.Ask(action.id, asked); !done.ok()) {
     LogInfo("driver", "campaign " + campaign.id + ": " + Message(done.status()));
