@@ -265,7 +265,10 @@ Lines RenderEnding(const v1::Rollout& rollout, const View& view) {
   }
   AppendBlock(out, Outcome(rollout, view));
   const bool running = !HasEnded(rollout.state()) && rollout.state() != v1::ROLLOUT_STATE_PAUSED;
-  if (!running) AppendBlock(out, NextCommands(rollout, view));
+  // Without a limit, only an operator may be able to end the wait.
+  const bool may_hang = rollout.state() == v1::ROLLOUT_STATE_RESTORING && rollout.has_wait() &&
+                        !rollout.wait().has_until();
+  if (!running || may_hang) AppendBlock(out, NextCommands(rollout, view));
   return out;
 }
 
