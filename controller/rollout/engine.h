@@ -357,6 +357,11 @@ void PutRecorded(Engine& e, const std::string& step, const Settings& wanted);
 // `put` is in the cluster: what is as before is no longer changed.
 void MarkPut(Engine& e, const Settings& put);
 RecordedSetting* FindSetting(Engine& e, const std::string& name);
+// The value that a rollout gives to one of the settings that it records.
+std::string RollingValue(const Engine& e, const std::string& name);
+// This state may come from a backup, and the rollout may have changed its settings since: from now
+// on their rolling values count as its own.
+void ClaimRollingValues(Engine& e);
 // A call that changes the cluster ended with an error: whether and when it lands is not known.
 void NoteLostAnswer(Engine& e);
 // A call that stops the policies has failed and was about to be tried again: it may have landed, or

@@ -28,13 +28,13 @@ void EnterAll(Engine& e, const std::vector<int>& batch, MemberStep step) {
 }
 
 void Freeze(Engine& e) {
-  Settings wanted = {{kAllocation, "primaries"}};
+  Settings wanted = {{kAllocation, RollingValue(e, kAllocation)}};
   // Once, for the whole rollout: primaries must not drift to new nodes.
   const RecordedSetting* rebalance = FindSetting(e, kRebalance);
-  if (rebalance != nullptr && !rebalance->changed) wanted[kRebalance] = "none";
+  if (rebalance != nullptr && !rebalance->changed) wanted[kRebalance] = RollingValue(e, kRebalance);
   const RecordedSetting* concurrency = FindSetting(e, kConcurrency);
   if (concurrency != nullptr && !concurrency->changed) {
-    wanted[kConcurrency] = std::to_string(e.rules().recovery_concurrency);
+    wanted[kConcurrency] = RollingValue(e, kConcurrency);
   }
   e.WaitFor(kOwnSlot, "replica allocation to be frozen", std::nullopt,
             "the settings read back as they were put");

@@ -48,6 +48,18 @@ void PutRecorded(Engine& e, const std::string& step, const Settings& wanted) {
   e.Do(kOwnSlot, step, PutSettings{wanted});
 }
 
+std::string RollingValue(const Engine& e, const std::string& name) {
+  if (name == kAllocation) return "primaries";
+  return name == kRebalance ? "none" : std::to_string(e.rules().recovery_concurrency);
+}
+
+void ClaimRollingValues(Engine& e) {
+  for (RecordedSetting& setting : e.r().settings) {
+    const std::string value = RollingValue(e, setting.name);
+    if (!setting.ours && value != setting.before) setting.ours = value;
+  }
+}
+
 void NoteLostAnswer(Engine& e) { e.r().settle_until = e.now() + kPutLands; }
 
 void OwePoliciesOfLostAnswer(Engine& e) {

@@ -277,6 +277,7 @@ struct Dispatch {
     e.Say("controller.recovered",
           "the controller started again; the rollout goes on in " + Name(e.r().phase));
     e.RestartClocks(-1);
+    ClaimRollingValues(e);
     SkipNumbers();
     // Nobody is connected to a controller that has just started.
     for (int i = 0; i < e.slots(); ++i) {

@@ -253,5 +253,9 @@ TEST(Found, AMemberThatTheOtherControllerLeftStopped) {
 
 TEST(Found, Issue32AnElectionBetweenTheGateAndTheStop) { ExpectKept(MakeScenario(3100079721)); }
 
+TEST(Found, Issue32ABackupFromBeforeTheFirstChangeOfSettings) {
+  ExpectKept(MakeScenario(3100014463));
+}
+
 }  // namespace
 }  // namespace drover::simulation
