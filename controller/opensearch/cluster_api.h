@@ -114,6 +114,10 @@ class ClusterApi {
     return Unimplemented("index " + index + " cannot be closed through this client");
   }
 
+  // Has every node read the security index again. UNAVAILABLE until the plugin has initialized: the
+  // admin certificate works before that, and no user does.
+  virtual Status ReloadSecurity() { return OkStatus(); }
+
   // Inspection::admin alone.
   virtual std::optional<bool> IsAdmin() { return std::nullopt; }
 

@@ -38,6 +38,9 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
   rollout::RestoreRequest request;
   request.global_state = order.global_state;
   request.is_admin = api.IsAdmin().value_or(false);
+  // The first group had the security index. Its users should not wait for all the data;
+  // RestoreMetadata insists.
+  if (request.is_admin && !order.global_state) api.ReloadSecurity().IgnoreError();
   DROVER_ASSIGN_OR_RETURN(rollout::Refill refill,
                           rollout::PlanRefill(order, snapshot, cluster, request.is_admin));
   request.indices = std::move(refill.indices);
@@ -73,6 +76,8 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
   for (const std::string& index : order.closed_indices) {
     DROVER_RETURN_IF_ERROR(note("closing index " + index + " failed", api.CloseIndex(index)));
   }
+  // A restore of the security index does not replace the users that the new cluster began with.
+  DROVER_RETURN_IF_ERROR(note("reloading the security configuration failed", api.ReloadSecurity()));
   return refusals;
 }
 

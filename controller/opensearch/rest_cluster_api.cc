@@ -166,6 +166,7 @@ class RestClusterApi final : public ClusterApi {
       const rollout::ClusterObservation& seen) override {
     return opensearch::ProbePermissions(client_, seen);
   }
+  Status ReloadSecurity() override { return opensearch::ReloadSecurity(client_); }
   std::optional<bool> IsAdmin() override { return opensearch::IsAdmin(client_); }
 
   StatusOr<std::string> ExplainAllocation() override {

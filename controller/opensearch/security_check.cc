@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "controller/opensearch/inspect.h"
 #include "controller/opensearch/json_access.h"
 
 namespace drover::opensearch {
@@ -51,6 +52,18 @@ StatusOr<std::string> CheckSecurityUpgrade(RestClient& client) {
   }
   if (!answer.ok()) return answer.status();
   return DescribeUpgradeCheck(*answer);
+}
+
+Status ReloadSecurity(RestClient& client) {
+  if (client.spec().tls.client_certificate.empty() || IsAdmin(client) == false) return OkStatus();
+  for (const RestRequest& request : {RestRequest{"DELETE", "/_plugins/_security/api/cache"},
+                                     RestRequest{"GET", "/_plugins/_security/health"}}) {
+    DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
+    if (answer.status < 400) continue;
+    const Status failure = FailureStatus(request, answer);
+    return answer.status < 500 ? failure : Unavailable(Message(failure));
+  }
+  return OkStatus();
 }
 
 }  // namespace drover::opensearch

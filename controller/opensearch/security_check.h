@@ -16,6 +16,9 @@ std::string DescribeUpgradeCheck(const RestAnswer& answer);
 // Asks one node. UNAVAILABLE where none answers.
 StatusOr<std::string> CheckSecurityUpgrade(RestClient& client);
 
+// See ClusterApi::ReloadSecurity.
+Status ReloadSecurity(RestClient& client);
+
 }  // namespace drover::opensearch
 
 #endif  // DROVER_CONTROLLER_OPENSEARCH_SECURITY_CHECK_H_

@@ -158,7 +158,7 @@ bool RestoresMetadata(Engine& e) {
   std::erase_if(order.repositories, LacksSecret);
   // A restore opens every index.
   if (e.plan().undo->tier == 3) order.closed_indices = ClosedIndices(expected);
-  if (order == RestoreMetadata()) return false;
+  if (order == RestoreMetadata() && !e.plan().spec.HasCredentials()) return false;
   e.Do(kOwnSlot, "metadata", std::move(order));
   return true;
 }
