@@ -173,7 +173,7 @@ const std::vector<Refusal> kRefusals = {
      "name:", "1:1: name has no value; give it one or remove the key"},
     {"NoYaml", "tls: {ca: /etc/drover/search-ca.pem}", "tls: {ca: [}", "3:12: not valid YAML: "},
     {"TwoDocuments", "tls: {ca: /etc/drover/search-ca.pem}", "---\nname: b",
-     "4:1: a second document begins; expected one cluster a file"},
+     "3:1: a second document begins; expected one cluster a file"},
 };
 
 INSTANTIATE_TEST_SUITE_P(Table, ClusterFileRefuses, ::testing::ValuesIn(kRefusals),
