@@ -32,7 +32,8 @@ def namespace_path(host: str) -> Path:
 def set_up() -> None:
     """Makes the bridge and what belongs to it; what is there already stays."""
     if not Path(f"/sys/class/net/{BRIDGE}").exists():
-        run(["ip", "link", "add", BRIDGE, "type", "bridge"])
+        # Otherwise it takes the lowest address of its ports, and the hosts lose it when that port goes.
+        run(["ip", "link", "add", BRIDGE, "address", "02:00:0a:4d:00:01", "type", "bridge"])
     run(["ip", "addr", "replace", f"{BRIDGE_ADDRESS}/{PREFIX_LENGTH}", "dev", BRIDGE])
     run(["ip", "link", "set", BRIDGE, "up"])
     if not succeeds(["iptables", "-w", "-C", *FORWARD_RULE]):
