@@ -118,6 +118,7 @@ class LongDeadEndTest : public DeadEndTest {};
 
 TEST_F(LongDeadEndTest, AManualUpgradeIsFinished) {
   ASSERT_NO_FATAL_FAILURE(Bring("ends", "2.17.1", {"2.19.1"}, {"--style", "plain"}));
+  Watch();
   MustLab({"cluster", "by-hand", name(), "h3", "--to", "2.19.1"});
   WaitUntil(
       "a plan",
@@ -125,8 +126,8 @@ TEST_F(LongDeadEndTest, AManualUpgradeIsFinished) {
         return Drover({"plan", name(), "--to", "2.19.1"}).exit_code == 0;
       },
       Millis(180'000));
-  RollBy({"upgrade", name(), "--to", "2.19.1", "--yes"},
-         {.version = "2.19.1", .stops = {{"os-3", 0}}, .is_one_rollout = false});
+  Expect(0, {"upgrade", name(), "--to", "2.19.1", "--yes"});
+  ExpectKept({.version = "2.19.1", .is_one_rollout = false});
   EXPECT_THAT(Show(), HasSubstr("restored only into 2.19.1"));
 }
 
