@@ -1,4 +1,4 @@
-# Every library is a Debian bookworm package; docs/dependencies.md says why each one.
+# Every library is a Debian bookworm package; docs/internals/dependencies.md says why each one.
 # Protobuf has no config file in Debian and must come before gRPC (whose config needs its targets).
 set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)

@@ -20,7 +20,7 @@
 # For programs. Without `may` a token is good for all that its role may.
 #tokens: [{name: prometheus, role: viewer, file: prometheus.token, may: [metrics]}]
 
-# Whom to tell when a rollout needs somebody, and which system may let one go on: docs/notifications.md.
+# Whom to tell when a rollout needs somebody, and which system may let one go on: docs/how-to/notifications.md.
 #notify: [{name: ops, type: slack, url_file: slack.url, clusters: [search-*], tell: needs-you}]
 #ask: [{clusters: [search-*], url: "https://change.example/drover", secret_file: desk.secret, every: 30s, until: 12h}]
 

@@ -111,7 +111,7 @@ def table(rows: list) -> str:
 
 
 def record(rows: list) -> None:
-    """Puts its part into docs/benchmarks.md, in place of the one from before."""
+    """Puts its part into docs/reference/benchmarks.md, in place of the one from before."""
     head = ("## Cold copies of volumes (`scripts/bench copy`)\n\n"
             "Volumes of three hosts, all copied at the same time, as a full stop does it, but here on one disk; and one of them alone.\n"
             "Nothing of them is in memory at the start. A cold copy is copied, summed, compared in samples, and on the disk when it counts;\n"

@@ -229,7 +229,7 @@ def table_of(found: dict[str, float], hosts: int) -> str:
 
 
 def record(text: str) -> None:
-    """Puts its part into docs/benchmarks.md, in place of the one from before."""
+    """Puts its part into docs/reference/benchmarks.md, in place of the one from before."""
     head = ("## One controller, many agents (`scripts/bench fleet`)\n\n"
             "The agents are played by one process on the controller's own machine: each has its connection, certificate, report and\n"
             "answers, and none has Docker. Times have the players' work in them, CPU is the controller's alone. The nodes of the played\n"

@@ -45,7 +45,7 @@ def table(rows: list) -> str:
 
 
 def record(rows: list, runs: int) -> None:
-    """Puts its part into docs/benchmarks.md, in place of the one from before."""
+    """Puts its part into docs/reference/benchmarks.md, in place of the one from before."""
     steps = ", ".join(f"{r['stood_at']} {r['action_ms']}" for r in rows[:len(rows) // runs])
     head = ("## After kill -9 of the controller (`scripts/bench recovery`)\n\n"
             "Killed at each step of a real upgrade under load, three hosts, and started again at once. Its next action is what it\n"

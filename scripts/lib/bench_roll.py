@@ -15,7 +15,7 @@ ROOT = Path(__file__).resolve().parent.parent.parent
 LAB = ROOT / "tests/lab/lab"
 HOME = Path(os.environ.get("LAB") or "/var/lib/drover-lab")
 BIN = ROOT / "build/release/bin"
-PAGE = ROOT / "docs/benchmarks.md"
+PAGE = ROOT / "docs/reference/benchmarks.md"
 # The first of the other parts begins with it.
 OTHERS = "<!-- "
 NAME, FROM, TO, HOSTS = "bench", "2.17.1", "2.19.1", "h1,h2,h3"
@@ -133,7 +133,7 @@ def machine() -> str:
 
 
 def put_part(begin: str, end: str, head: str, runs: str, text: str) -> None:
-    """Puts a benchmark's part into docs/benchmarks.md, in place of the one from before."""
+    """Puts a benchmark's part into docs/reference/benchmarks.md, in place of the one from before."""
     commit = subprocess.run(["git", "describe", "--always", "--dirty"], cwd=ROOT, capture_output=True, text=True, check=False)
     part = f"{begin}\n{head}\n\n{time.strftime('%Y-%m-%d')}, commit {commit.stdout.strip()}, {machine()}, {runs}.\n\n{text}\n\n{end}"
     page = re.sub(f"{re.escape(begin)}.*?{re.escape(end)}", "", PAGE.read_text(encoding="utf-8"), flags=re.DOTALL)
@@ -141,7 +141,7 @@ def put_part(begin: str, end: str, head: str, runs: str, text: str) -> None:
 
 
 def record(result: dict, runs: int) -> None:
-    """Writes docs/benchmarks.md."""
+    """Writes docs/reference/benchmarks.md."""
     commit = subprocess.run(["git", "describe", "--always", "--dirty"], cwd=ROOT, capture_output=True, text=True, check=False)
     # The other benchmarks' parts stay.
     others = PAGE.read_text(encoding="utf-8").partition(OTHERS)

@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 
 // Its links are examples.
 constexpr std::string_view kTemplate = "docs/adr/template.md";
-constexpr std::string_view kRules = "docs/opensearch-rules.md";
+constexpr std::string_view kRules = "docs/internals/opensearch-rules.md";
 
 struct Link {
   std::string page;    // relative to the root of the tree

@@ -1,4 +1,5 @@
-// The walls of docs/architecture.md ("Who must not know whom"), read off the #include lines.
+// The walls of docs/internals/architecture.md ("Who must not know whom"), read off the #include
+// lines.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -16,7 +16,7 @@ StatusOr<std::shared_ptr<grpc::Channel>> Connect(const std::string& address,
   if (!pem.ok()) {
     return Annotate(pem.status(),
                     "the page needs a certificate of its own, made with drover "
-                    "operator create (docs/web.md)");
+                    "operator create (docs/how-to/web-server.md)");
   }
   const StatusOr<rpc::IdentityFile> file = rpc::ParseIdentityFile(*pem);
   if (!file.ok()) return Annotate(file.status(), certificate_path);

@@ -29,7 +29,8 @@ Finding RunP43(const CheckInput& in) {
       refusal = one.error;
     }
   }
-  const std::string remedy = "add them to the role of Drover's user: see docs/permissions.md";
+  const std::string remedy =
+      "add them to the role of Drover's user: see docs/reference/permissions.md";
   if (!required.empty()) return Block("denied: " + Join(required) + " (" + refusal + ")", remedy);
   if (!unknown.empty()) return NotChecked(unknown, "run the check again");
   if (!optional.empty()) {

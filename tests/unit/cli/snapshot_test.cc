@@ -126,7 +126,7 @@ TEST_F(SnapshotTest, SetupPrintsTheLinesAndAsksNothing) {
 }
 
 TEST_F(SnapshotTest, TheManualHasEveryCommand) {
-  const auto manual = ReadFile(std::string(DROVER_SOURCE_DIR) + "/docs/cli.md");
+  const auto manual = ReadFile(std::string(DROVER_SOURCE_DIR) + "/docs/reference/cli.md");
   ASSERT_TRUE(manual.ok()) << manual.status();
   for (const char* command : {"create", "setup", "verify", "restore", "prove", "delete", "prune"}) {
     EXPECT_THAT(Run({"snapshot", "--help"}).out, HasSubstr(command));

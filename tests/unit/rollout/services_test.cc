@@ -1,4 +1,4 @@
-// Services: members that form no cluster (docs/services.md).
+// Services: members that form no cluster (docs/how-to/services.md).
 #include "controller/rollout/planning/services.h"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// docs/state-machine.md is the table of what Step() does; this test reads it.
+// docs/internals/state-machine.md is the table of what Step() does; this test reads it.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -20,7 +20,7 @@ using ::testing::IsEmpty;
 constexpr char kRow[] = "| STOP | operation succeeded ";
 
 std::string Page() {
-  const StatusOr<std::string> text = ReadFile(DROVER_SOURCE_DIR "/docs/state-machine.md");
+  const StatusOr<std::string> text = ReadFile(DROVER_SOURCE_DIR "/docs/internals/state-machine.md");
   EXPECT_TRUE(text.ok()) << text.status();
   return text.ok() ? *text : "";
 }
