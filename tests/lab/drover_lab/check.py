@@ -3,11 +3,11 @@
 import os
 import shutil
 
-from . import hosts, network, processes, settings
-from .engine import DOCKER, DOCKERD, Engine, remove_cgroups
+from . import docker_releases, hosts, network, processes, settings
+from .engine import DOCKER, Engine, remove_cgroups
 from .shell import LabError, run
 
-PROGRAMS = ("ip", "iptables", "nsenter", "umount", DOCKER, DOCKERD)
+PROGRAMS = ("ip", "iptables", "nsenter", "umount")
 FOLDER = "drover-lab-check-"
 PROBE = "lab-probe"
 PROBE_STATUS = 7
@@ -24,6 +24,7 @@ def why_not() -> str:
     if any(hosts.engine(host).answers() for host in hosts.names()):
         return ""
     try:
+        docker_releases.install()
         _try_one()
     except (LabError, OSError) as e:
         return " ".join(str(e).split())

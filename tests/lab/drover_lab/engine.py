@@ -1,16 +1,16 @@
 """One Docker Engine: a dockerd that has a folder and a cgroup of its own and runs in a given network namespace."""
 
+import json
 import os
 import signal
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import processes, settings
+from . import docker_releases, processes, settings
 from .shell import run, wait_until, write_file
 
-DOCKER = "/usr/bin/docker"
-DOCKERD = "/usr/sbin/dockerd"
+DOCKER = str(docker_releases.MIDDLE.client)  # speaks the API version of every Engine in the lab
 NSENTER = "/usr/bin/nsenter"  # in full: a host's PATH holds only its Docker
 CGROUP = "drover-lab"
 PARTS = {"dockerd", "containerd", "docker-proxy", "containerd-shim-runc-v2", "runc", "docker-init"}
@@ -54,12 +54,18 @@ class Engine:
         """Starts dockerd; await_answer tells when it is usable."""
         for folder in ("run", "data"):
             (self.base / folder).mkdir(parents=True, exist_ok=True)
-        write_file(self.base / "daemon.json", "{}\n")
+        release = docker_releases.of_host(self.name)
+        store = {"features": {"containerd-snapshotter": True}} if release.containerd_store else {"storage-driver": "overlay2"}
+        write_file(self.base / "daemon.json", json.dumps(store))
+        variables = {"PATH": f"{release.search_path}:{docker_releases.OLDEST.search_path}:{os.environ['PATH']}"}
+        if release is docker_releases.NEWEST:
+            variables["DOCKER_MIN_API_VERSION"] = "1.44"  # as in Engine 29
         argv = entered(namespace, [
-            DOCKERD, "--config-file", self.base / "daemon.json", "--data-root", self.base / "data",
+            release.root / "usr/sbin/dockerd", "--init-path", docker_releases.OLDEST.root / "usr/bin/tini-static",
+            "--config-file", self.base / "daemon.json", "--data-root", self.base / "data",
             "--exec-root", self.base / "run/exec", "--pidfile", self.base / "run/docker.pid",
             "-H", f"unix://{self.socket}", "--insecure-registry", settings.REGISTRY, "--registry-mirror",
-            f"http://{settings.REGISTRY}", "--storage-driver", "overlay2",
+            f"http://{settings.REGISTRY}",
             "--add-runtime", f"within-limits={settings.SOURCE / 'recipe/within-limits'}",
             "--default-runtime", "within-limits",
             "--dns", "127.0.0.1",  # otherwise containers get the machine's name servers, or public ones
@@ -68,7 +74,7 @@ class Engine:
             "--containerd-plugins-namespace", f"drover-{self.name}-plugins"])
         with open(self.log, "ab") as log:
             subprocess.Popen(argv, stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/", start_new_session=True,
-                             env=closed_environment())
+                             env=closed_environment() | variables)
 
     def answers(self) -> bool:
         """Whether it runs and answers."""

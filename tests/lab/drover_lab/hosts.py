@@ -10,12 +10,11 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from . import compose_plugin, network, processes, registry, settings
+from . import docker_releases, network, processes, registry, settings
+from .docker_releases import COMPOSE_V1
 from .engine import DOCKER, Engine, closed_environment, entered, is_part, remove_cgroups, unmount_below
 from .settings import BUILDER, HOSTS, LAB
 from .shell import LabError, run, say, write_file
-
-COMPOSE_V1 = "/usr/bin/docker-compose"
 
 
 def folder(host: str) -> Path:
@@ -47,10 +46,11 @@ def bring_up(count: int, compose_v1: str) -> None:
     LAB.mkdir(parents=True, exist_ok=True)
     network.set_up()
     registry.start()
-    plugin = compose_plugin.path()
+    docker_releases.install()
     wanted = [f"h{i}" for i in range(1, count + 1)]
     for host in wanted:
-        _write_environment(host, None if host == compose_v1 else plugin)
+        release = docker_releases.MIDDLE if host == "h2" else docker_releases.of_host(host)
+        _write_environment(host, None if host == compose_v1 else release.compose_plugin)
     start(wanted)
 
 
@@ -59,6 +59,7 @@ def bring_up_builder() -> None:
     LAB.mkdir(parents=True, exist_ok=True)
     network.set_up()
     registry.start()
+    docker_releases.install()
     _write_environment(BUILDER, None)
     start([BUILDER])
 
@@ -99,7 +100,9 @@ def reboot(host: str) -> None:
 
 def set_disk(host: str, state: str) -> None:
     """Makes the place where the Engine keeps what it downloads a file system without room ("full"), or takes it away."""
-    place = engine(host).base / "data/tmp"
+    ingest = "containerd/daemon/io.containerd.content.v1.content/ingest"
+    place = engine(host).base / "data" / (ingest if docker_releases.of_host(host).containerd_store else "tmp")
+    place.mkdir(parents=True, exist_ok=True)
     unmount_below(place)
     if state == "full":
         run(["mount", "-t", "tmpfs", "-o", "size=64k", "drover-lab-full", place])
@@ -165,7 +168,7 @@ def _write_environment(host: str, plugin) -> None:
     plugins = base / "docker-config/cli-plugins"
     for path in (base / "bin", plugins, base / "projects"):
         path.mkdir(parents=True, exist_ok=True)
-    _link(base / "bin/docker", DOCKER)
+    _link(base / "bin/docker", docker_releases.of_host(host).client)
     _link(plugins / "docker-compose", plugin)
     _link(base / "bin/docker-compose", None if plugin else COMPOSE_V1)
     write_file(base / "env", f"DOCKER_HOST=unix://{engine(host).socket}\nDOCKER_CONFIG={base}/docker-config\n"

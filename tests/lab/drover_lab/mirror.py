@@ -25,27 +25,26 @@ def address() -> str:
                    "mirror of the machine's own release; add a Debian source")
 
 
-def download(package: str, target: Path) -> None:
-    """Unpacks a package of the next Debian release into target; the machine's own packages stay as they are."""
-    work = settings.CACHE / "apt"
+def download(suite: str, packages: tuple[str, ...], target: Path, *, with_dependencies: bool = False) -> None:
+    """Unpacks packages of a Debian suite into target; the machine's own packages stay as they are."""
+    work = settings.CACHE / "apt" / suite
     for name in ("lists/partial", "archives/partial"):
         (work / name).mkdir(parents=True, exist_ok=True)
-    write_file(work / "sources.list", f"deb [signed-by={KEYRING}] {address()} {NEXT_RELEASE} main\n")
+    write_file(work / "sources.list", f"deb [signed-by={KEYRING}] {address()} {suite} main\n")
     options = ["-o", f"Dir::Etc::SourceList={work}/sources.list", "-o", "Dir::Etc::SourceParts=-",
                "-o", f"Dir::State::Lists={work}/lists", "-o", f"Dir::Cache={work}", "-o", "APT::Sandbox::User=root",
-               "-o", "Acquire::Languages=none"]
+               "-o", "Acquire::Languages=none", "-o", "Dir::State::status=/dev/null", "-o", "Debug::NoLocking=true"]
+    verb = ["install", "--download-only", "--no-install-recommends"] if with_dependencies else ["download"]
 
     def fetch() -> None:
-        for old in work.glob("*.deb"):
+        for old in work.glob("archives/*.deb"):
             old.unlink()
         run(["apt-get", *options, "-qq", "update"])
-        run(["apt-get", *options, "-qq", "download", f"{package}/{NEXT_RELEASE}"], cwd=work)
+        run(["apt-get", *options, "-qq", *verb, *packages], cwd=work / "archives")
 
-    retry(f"{package} from {NEXT_RELEASE}", fetch)
-    archives = list(work.glob("*.deb"))
-    if len(archives) != 1:
-        raise LabError(f"apt-get download {package}/{NEXT_RELEASE} left {len(archives)} files in {work}, expected one")
-    run(["dpkg-deb", "-x", archives[0], target])
+    retry(f"{', '.join(packages)} from {suite}", fetch)
+    for archive in work.glob("archives/*.deb"):
+        run(["dpkg-deb", "-x", archive, target])
 
 
 def proxy_environment() -> dict:
