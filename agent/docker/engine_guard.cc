@@ -320,8 +320,8 @@ GuardedCall ReadGuardedCall(const std::string& method, const std::string& target
     if (method == "POST" && network.ends_with("/disconnect")) return {Kind::kDisconnect, ""};
   }
   const std::string named = after("/containers/");
-  if (named == "json") return {Kind::kListContainers, ""};
-  if (named.empty() || named == "create" || named == "prune") return {};
+  if (method == "GET" && named == "json") return {Kind::kListContainers, ""};
+  if (named.empty() || (method == "POST" && (named == "create" || named == "prune"))) return {};
   const size_t slash = named.find('/');
   const std::string container = named.substr(0, slash);
   if (slash == std::string::npos) {
