@@ -8,4 +8,3 @@ drover_program(drover-agent static
   SOURCES main.cc
   DEPENDS drover_session drover_journal drover_compose drover_volumes drover_docker drover_policy drover_process
           drover_rpc drover_crypto drover_agent_proto drover_base)
-target_compile_definitions(drover-agent PRIVATE DROVER_VERSION="${PROJECT_VERSION}")

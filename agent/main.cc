@@ -20,6 +20,7 @@
 #include "agent/session/identity.h"
 #include "agent/session/join.h"
 #include "agent/session/session.h"
+#include "common/base/build_version.h"
 #include "common/base/files.h"
 #include "common/base/log.h"
 #include "common/base/notify.h"
@@ -214,7 +215,7 @@ int Main(int argc, char** argv) {
   Settings settings;
   JoinRequest join;
   CLI::App app("Drover's agent: runs Compose verbs on this Docker host for its controller.");
-  app.set_version_flag("--version", std::string("drover-agent ") + DROVER_VERSION);
+  app.set_version_flag("--version", std::string("drover-agent ") + BuildVersion());
   app.fallthrough();
   app.add_option("--state-dir", settings.state_folder, "Folder of identity and journal")
       ->envname("DROVER_AGENT_STATE_DIR")
@@ -245,7 +246,7 @@ int Main(int argc, char** argv) {
   UseLogLevel(settings.log_level);
   if (join_command->parsed()) return RunJoin(std::move(join), settings);
   if (status_command->parsed()) return PrintStatus(settings);
-  return Run(settings, DROVER_VERSION);
+  return Run(settings, BuildVersion());
 }
 
 }  // namespace

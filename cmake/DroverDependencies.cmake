@@ -1,4 +1,4 @@
-# Every library is a Debian bookworm package; docs/internals/dependencies.md says why each one.
+# Every library is a Debian package; docs/internals/dependencies.md says why each one.
 # Protobuf has no config file in Debian and must come before gRPC (whose config needs its targets).
 set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)
@@ -16,7 +16,8 @@ find_package(nlohmann_json CONFIG REQUIRED)
 find_package(Boost REQUIRED)
 # For programs of many small allocations; a sanitizer brings its own.
 if(NOT DROVER_SANITIZER)
-  find_library(DROVER_TCMALLOC NAMES libtcmalloc_minimal.so.4 REQUIRED)
+  find_library(DROVER_libtcmalloc_minimal.a NAMES libtcmalloc_minimal.a REQUIRED)
+  set(DROVER_TCMALLOC ${DROVER_libtcmalloc_minimal.a})
 endif()
 if(DROVER_BUILD_TESTS)
   find_package(GTest CONFIG REQUIRED)

@@ -13,14 +13,18 @@ function(drover_room name)
   endif()
 endfunction()
 
-# drover_program(NAME static|shared SOURCES... DEPENDS rooms...)
+# drover_program(NAME static|portable|shared SOURCES... DEPENDS rooms...)
 function(drover_program name runtime)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPENDS" ${ARGN})
   if(DROVER_SANITIZER)
     set(runtime shared) # a sanitizer's runtime cannot be part of a static file
   endif()
   add_executable(${name} ${ARG_SOURCES})
-  target_link_libraries(${name} PRIVATE drover_options ${ARG_DEPENDS} drover_${runtime}_runtime)
+  if(runtime STREQUAL "portable")
+    # The linker uses the first library called libcurl.so.4.
+    target_link_libraries(${name} PRIVATE -Wl,--push-state,--no-as-needed drover_curl_import -Wl,--pop-state)
+  endif()
+  target_link_libraries(${name} PRIVATE drover_options ${ARG_DEPENDS} drover_build_version drover_${runtime}_runtime)
 endfunction()
 
 # drover_test(NAME LABEL SOURCES... DEPENDS ... [TIMEOUT seconds])

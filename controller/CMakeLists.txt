@@ -4,9 +4,8 @@ foreach(room rollout campaign clusterfile opensearch store fleet driver metrics 
   endif()
 endforeach()
 
-drover_program(drover-controller shared
+drover_program(drover-controller portable
   SOURCES main.cc
   DEPENDS drover_api drover_numbers drover_driver drover_fleet drover_store drover_opensearch drover_cluster_file
           drover_config drover_rollout drover_rpc drover_crypto drover_base CURL::libcurl
-          gRPC::grpc++_reflection ${DROVER_TCMALLOC})
-target_compile_definitions(drover-controller PRIVATE DROVER_VERSION="${PROJECT_VERSION}")
+          ${DROVER_GRPC_REFLECTION} ${DROVER_TCMALLOC})

@@ -19,6 +19,7 @@
 #include <optional>
 #include <string>
 
+#include "common/base/build_version.h"
 #include "common/base/log.h"
 #include "common/base/notify.h"
 #include "common/rpc/channel.h"
@@ -168,7 +169,7 @@ struct Controller {
 
 void Controller::MakeControl(const jobs::Parts& parts) {
   numbers = std::make_unique<metrics::Numbers>(*coordinator, *gateway, *store, *store, clock,
-                                               DROVER_VERSION);
+                                               BuildVersion());
   api::ControlOptions options;
   options.campaigns = campaigns.get();
   options.metrics = [this] { return numbers->Text(); };
@@ -218,7 +219,7 @@ Status Controller::Build() {
   parts.parse_cluster_file = clusterfile::ParseClusterFile;
   parts.write_cluster_file = clusterfile::WriteClusterFile;
   parts.clock = &clock;
-  parts.info = {DROVER_VERSION,       clock.Now(),        options.epoch,
+  parts.info = {BuildVersion(),       clock.Now(),        options.epoch,
                 config.agent_address, config.data_folder, [this] { return agent_port->Problem(); }};
   campaigns = std::make_unique<driver::LiveCampaigns>(
       *store, *coordinator, [this] { return gateway->Hosts(); },
@@ -302,7 +303,7 @@ int Run(const config::Config& config) {
   controller.config = config;
   if (const Status status = controller.Build(); !status.ok()) return Fail(status);
   if (const Status status = controller.Serve(); !status.ok()) return Fail(status);
-  LogInfo(kRoom, std::string("drover-controller ") + DROVER_VERSION + " serves agents on " +
+  LogInfo(kRoom, std::string("drover-controller ") + BuildVersion() + " serves agents on " +
                      config.agent_listen + " (they dial " + config.agent_address +
                      ") and operators on " + config.control_socket);
   Notify("READY=1");
@@ -343,7 +344,7 @@ int RunRestore(const config::CommandLine& command) {
 
 int main(int argc, char** argv) {
   const drover::config::CommandLine command =
-      drover::config::ReadCommandLine(argc, argv, DROVER_VERSION);
+      drover::config::ReadCommandLine(argc, argv, drover::BuildVersion());
   if (command.exit_code) return *command.exit_code;
   switch (command.command) {
     case drover::config::Command::kBackUp:

@@ -23,5 +23,4 @@ drover_room(drover_web_site
 
 add_subdirectory(pages)
 
-drover_program(drover-web shared SOURCES main.cc DEPENDS drover_web_site drover_web_notify drover_web_config drover_web_pages)
-target_compile_definitions(drover-web PRIVATE DROVER_VERSION="${PROJECT_VERSION}")
+drover_program(drover-web portable SOURCES main.cc DEPENDS drover_web_site drover_web_notify drover_web_config drover_web_pages)

@@ -9,6 +9,7 @@
 #include <random>
 #include <string>
 
+#include "common/base/build_version.h"
 #include "common/base/log.h"
 #include "common/base/notify.h"
 #include "common/base/time.h"
@@ -138,7 +139,7 @@ Status Serve(const CommandLine& command, const sigset_t& signals) {
   Door door(TokensOf(config), ProxyOf(config), *sessions, clock);
   const Pages pages(EmbeddedFiles(), command.pages);
   Messenger messenger(config, controller, clock);
-  SiteOptions options{DROVER_VERSION, UrlOf(config)};
+  SiteOptions options{BuildVersion(), UrlOf(config)};
   options.more_metrics = [&messenger] { return messenger.Metrics(); };
   Site site(options, controller, door, *sessions, pages);
   DROVER_ASSIGN_OR_RETURN(
@@ -147,7 +148,7 @@ Status Serve(const CommandLine& command, const sigset_t& signals) {
                      [&site](const Request& request, std::shared_ptr<Answer> answer) {
                        site.Handle(request, std::move(answer));
                      }));
-  LogInfo(kRoom, std::string("drover-web ") + DROVER_VERSION + " listens on " +
+  LogInfo(kRoom, std::string("drover-web ") + BuildVersion() + " listens on " +
                      config.listen_address + " port " + std::to_string(server->port()) +
                      ", for the controller at " + config.controller);
   messenger.Start([&site] { return notify::Fleet{site.place().fleet, site.place().url}; });
@@ -213,7 +214,7 @@ int TestNotify(const Config& config, const std::string& name) {
 int main(int argc, char** argv) {
   using drover::web::Command;
   const auto command =
-      drover::web::ReadCommandLine(argc, argv, DROVER_VERSION, [](const std::string& name) {
+      drover::web::ReadCommandLine(argc, argv, drover::BuildVersion(), [](const std::string& name) {
         return name == "metrics" || drover::web::FindCall(name) != nullptr;
       });
   if (command.exit_code) return *command.exit_code;

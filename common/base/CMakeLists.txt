@@ -2,3 +2,17 @@ drover_room(drover_base
   SOURCES files.cc log.cc notify.cc person_name.cc secret_names.cc selector.cc status.cc time.cc time_name.cc time_zone.cc words.cc)
 # The log is the one user of spdlog; header-only, so that static programs need no library of it.
 target_compile_definitions(drover_base PRIVATE FMT_HEADER_ONLY=1 SPDLOG_FMT_EXTERNAL=1)
+
+add_library(drover_glibc_compat OBJECT glibc_compat.cc)
+target_link_libraries(drover_glibc_compat PRIVATE drover_options)
+
+# Checked at every build. A new commit recompiles only this file, and only the programs link it.
+add_custom_target(drover_identify_build
+  COMMAND ${CMAKE_COMMAND} -D SOURCE=${PROJECT_SOURCE_DIR} -D VERSION=${PROJECT_VERSION}
+          -P ${PROJECT_SOURCE_DIR}/cmake/IdentifyBuild.cmake
+  BYPRODUCTS ${PROJECT_BINARY_DIR}/build_version.cc
+  WORKING_DIRECTORY ${PROJECT_BINARY_DIR}
+  COMMENT "Identifying the build")
+drover_room(drover_build_version SOURCES ${PROJECT_BINARY_DIR}/build_version.cc)
+add_dependencies(drover_build_version drover_identify_build)
+set_target_properties(drover_build_version drover_glibc_compat PROPERTIES UNITY_BUILD OFF)

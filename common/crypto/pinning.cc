@@ -1,5 +1,6 @@
 #include <poll.h>
 #include <signal.h>
+#include <sys/socket.h>
 
 #include <chrono>
 
@@ -35,9 +36,24 @@ bool WaitFor(BIO* bio, bool to_write, SteadyTime until) {
   return MillisLeft(until) > 0 && ::poll(&entry, 1, MillisLeft(until)) > 0;
 }
 
+// OpenSSL reports a failed lookup only as "system lib".
+Status ConnectFailure(BIO* bio, const std::string& address) {
+  const std::string reason = TakeOpensslError();
+  const char* host = BIO_get_conn_hostname(bio);
+  if (host == nullptr || BIO_get_conn_port(bio) == nullptr) return NoAnswer(address, reason);
+  BIO_ADDRINFO* found = nullptr;
+  if (BIO_lookup(host, nullptr, BIO_LOOKUP_CLIENT, AF_UNSPEC, SOCK_STREAM, &found) == 1) {
+    BIO_ADDRINFO_free(found);
+    return NoAnswer(address, reason);
+  }
+  TakeOpensslError();
+  return Unavailable("cannot reach the controller at " + address + ": the name " + host +
+                     " does not resolve; add it to DNS or /etc/hosts, or use an IP address");
+}
+
 Status Connect(BIO* bio, const std::string& address, SteadyTime until) {
   while (BIO_do_connect(bio) <= 0) {
-    if (!BIO_should_retry(bio)) return NoAnswer(address, TakeOpensslError());
+    if (!BIO_should_retry(bio)) return ConnectFailure(bio, address);
     if (!WaitFor(bio, true, until)) return NoAnswer(address, "no answer in time");
   }
   return OkStatus();

@@ -37,14 +37,6 @@ grpc::ChannelArguments ClientArguments() {
   return arguments;
 }
 
-// Without the authority's certificate: to read it once more would cost the controller a fifth of
-// the handshake.
-std::string ShownChain(const Identity& identity) {
-  const std::string& chain = identity.certificate_chain;
-  if (chain == identity.ca || !chain.ends_with(identity.ca)) return chain;
-  return chain.substr(0, chain.size() - identity.ca.size());
-}
-
 std::shared_ptr<grpc::ServerCredentials> FromProvider(
     std::shared_ptr<grpc::experimental::CertificateProviderInterface> provider) {
   grpc::experimental::TlsServerCredentialsOptions options(std::move(provider));
@@ -62,7 +54,7 @@ std::shared_ptr<grpc::Channel> MakeTlsChannel(const std::string& address,
   // gRPC takes an empty CA as "the machine's": any public CA could then answer as the controller.
   options.pem_root_certs = identity.ca.empty() ? "no authority was given" : identity.ca;
   options.pem_private_key = identity.key;
-  options.pem_cert_chain = ShownChain(identity);
+  options.pem_cert_chain = identity.certificate_chain;
   grpc::ChannelArguments arguments = ClientArguments();
   arguments.SetSslTargetNameOverride(kControllerName);
   return grpc::CreateCustomChannel(address, grpc::SslCredentials(options), arguments);

@@ -2,9 +2,9 @@
 
 #include <absl/synchronization/mutex.h>
 #include <grpc/support/log.h>
+#include <nss.h>
 
 #include "common/base/log.h"
-#include "common/crypto/tls_connections.h"
 
 namespace drover::rpc {
 
@@ -13,12 +13,13 @@ void SetUpGrpc() {
   // Debian builds Abseil as for debugging: the order of all locks is kept in a graph, which takes
   // memory for each connection, and a cycle in it ends the program.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
-  crypto::KeepConnectionsSmall();
 }
 
 void SetUpGrpcClient() {
   SetUpGrpc();
-  crypto::ShowOwnCertificatesAlone();
+  // Other sources in nsswitch.conf are modules of the host's glibc, which crash a static program.
+  __nss_configure_lookup("hosts", "files dns");
+  __nss_configure_lookup("services", "files");
 }
 
 }  // namespace drover::rpc

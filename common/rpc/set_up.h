@@ -5,11 +5,11 @@
 namespace drover::rpc {
 
 // gRPC's own lines go to Drover's log, at debug: the reasons of refused handshakes are only there.
-// Its locks are not watched for deadlocks, and TLS connections keep no more than they need.
+// Its locks are not watched for deadlocks.
 void SetUpGrpc();
 
-// The same for a program whose every TLS connection goes to a controller, which has the authority's
-// certificate and is not shown it again.
+// The same for the static programs. Host names are resolved by /etc/hosts and DNS only, as gRPC
+// resolves them.
 void SetUpGrpcClient();
 
 }  // namespace drover::rpc

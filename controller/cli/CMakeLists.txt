@@ -12,4 +12,3 @@ drover_room(drover_cli
   DEPENDS drover_control_proto drover_rpc drover_crypto drover_base)
 
 drover_program(drover static SOURCES main.cc DEPENDS drover_cli)
-target_compile_definitions(drover PRIVATE DROVER_VERSION="${PROJECT_VERSION}")

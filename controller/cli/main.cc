@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/base/build_version.h"
 #include "common/rpc/set_up.h"
 #include "controller/cli/app.h"
 
@@ -71,7 +72,7 @@ int main(int argc, char** argv) {
   };
   env.clock = &clock;
   env.interrupts = &interrupts;
-  env.version = DROVER_VERSION;
+  env.version = drover::BuildVersion();
   const drover::cli::Exit exit =
       drover::cli::Run(std::vector<std::string>(argv + 1, argv + argc), env);
   std::cout.flush();

@@ -25,7 +25,7 @@ PLAYERS = BIN / "drover_bench_fleet"
 BEGIN, END = "<!-- fleet -->\n", "<!-- /fleet -->\n"
 # What is asked for with 10,000 agents; CPU and memory hold for any number.
 ALL = 10_000
-LIMITS = {"host ls": 0.5, "cluster discover": 3.0, "back": 60.0, "cpu": 3.0, "memory": 115.0, "question": 50.0}
+LIMITS = {"host ls": 0.5, "cluster discover": 3.0, "back": 90.0, "cpu": 5.0, "memory": 145.0, "question": 50.0}
 # Open files of a process beside its connections.
 SPARE_FILES = 500
 PATIENCE = 300

@@ -27,7 +27,8 @@ struct Room {
 const std::vector<Room> kRooms = {
     {"common/base", {"absl/"}},
     {"common/crypto", {"common/base/", "openssl/"}},
-    {"common/rpc", {"common/base/", "common/crypto/", "grpc", "google/", "absl/synchronization/"}},
+    {"common/rpc",
+     {"common/base/", "common/crypto/", "grpc", "google/", "absl/synchronization/", "nss.h"}},
     {"common/metrics", {"common/base/"}},
     {"agent/process", {"common/base/"}},
     {"agent/docker", {"common/base/", "boost/", "nlohmann/"}},

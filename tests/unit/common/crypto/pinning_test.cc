@@ -69,6 +69,13 @@ TEST(PinningSilenceTest, SilentServerIsUnavailableAfterTheTimeout) {
   ::close(listener);
 }
 
+TEST(PinningSilenceTest, Issue33NameThatDoesNotResolveIsReported) {
+  // An empty label fails in the resolver, without a DNS query.
+  const auto ca = FetchPinnedAuthority("no..name:7441", std::string(64, '0'), kTimeout);
+  EXPECT_EQ(ca.status().code(), StatusCode::kUnavailable);
+  EXPECT_NE(Message(ca.status()).find("no..name does not resolve"), std::string::npos);
+}
+
 TEST(PinningSilenceTest, TextThatIsNoAddressIsAnError) {
   EXPECT_FALSE(FetchPinnedAuthority("no address", std::string(64, '0'), Millis(100)).ok());
   EXPECT_FALSE(FetchPinnedAuthority("", std::string(64, '0'), Millis(100)).ok());

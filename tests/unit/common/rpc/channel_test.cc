@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "common/base/files.h"
-#include "common/rpc/set_up.h"
 #include "drover/agent/v1/gateway.grpc.pb.h"
 #include "tests/support/temp_folder.h"
 #include "tests/unit/common/crypto/test_authority.h"
@@ -24,10 +23,6 @@ class WhoAmI final : public AgentGateway::CallbackService {
                                    agent::v1::EnrollResponse* response) override {
     response->set_host_id(PeerUri(*context->auth_context()));
     response->set_ca_certificate(IsLocalPeer(context->peer()) ? "local" : "remote");
-    for (const auto& chain :
-         context->auth_context()->FindPropertyValues(GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME)) {
-      response->set_certificate_chain(std::string(chain.data(), chain.size()));
-    }
     auto* reactor = context->DefaultReactor();
     reactor->Finish(grpc::Status::OK);
     return reactor;
@@ -74,17 +69,6 @@ TEST_F(ChannelTest, ServerKnowsWhoCalls) {
   ASSERT_TRUE(status.ok()) << status.error_message();
   EXPECT_EQ(response.host_id(), "spiffe://f/agent/1");
   EXPECT_EQ(response.ca_certificate(), "remote");
-}
-
-TEST_F(ChannelTest, CallerShowsItsOwnCertificateAlone) {
-  ServeTls(authority_.Issue("spiffe://f/controller", true));
-  const Identity agent = authority_.Issue("spiffe://f/agent/1");
-  agent::v1::EnrollResponse response;
-  SetUpGrpcClient();
-  ASSERT_TRUE(Ask(MakeTlsChannel(Address(), agent), &response).ok());
-  EXPECT_EQ(response.host_id(), "spiffe://f/agent/1");
-  // gRPC counts all but the caller's own.
-  EXPECT_EQ(response.certificate_chain(), "");
 }
 
 TEST_F(ChannelTest, CallerWithoutCertificateIsNobody) {
