@@ -5,7 +5,8 @@ drover_test(drover_proto_lint_test lint
 drover_test(drover_tree_lint_test lint
   SOURCES docs_lint_test.cc include_lint_test.cc tree.cc tree_lint_test.cc unity_lint_test.cc)
 add_test(NAME test_script COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_script_test.py)
-set_tests_properties(test_script PROPERTIES LABELS lint TIMEOUT 120)
+add_test(NAME manual COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py)
+set_tests_properties(test_script manual PROPERTIES LABELS lint TIMEOUT 120)
 
 # These need the tools of `scripts/setup lint`.
 add_test(NAME lint_new_files COMMAND ${PROJECT_SOURCE_DIR}/scripts/lint --build ${PROJECT_BINARY_DIR})

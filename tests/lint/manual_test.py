@@ -1,0 +1,55 @@
+"""The manual quotes real messages, and lists the alerts and event kinds that the source defines."""
+
+import re
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+# Comments and character literals are matched so that quotes in them do not start a string.
+TOKEN = re.compile(r"""//.*|'\\?.'|((?:"(?:[^"\\\n]|\\.)*"\s*)+)""")
+EVENT_KIND = re.compile(r"[a-z_]+\.[a-z_]*")
+# The first argument of the functions that record an event, and the first field of a Record.
+RECORDED = re.compile(r'(?:\b(?:Say|Record|EventOf)\(|\.kind = |\.Add\(\{|\{(?="[^"]*", "", "",))([^,;]*)')
+
+
+def read(path: str | Path) -> str:
+    return (ROOT / path).read_text(encoding="utf-8")
+
+
+def sources(*directories: str) -> list[str]:
+    return [read(path) for name in directories for path in (ROOT / name).rglob("*") if path.suffix in (".cc", ".h")]
+
+
+def literals(code: str) -> list[str]:
+    """The string literals of C++ code, with adjacent ones joined."""
+    return [re.sub(r'(?<!\\)"\s*"', "", found.strip()[1:-1]) for found in TOKEN.findall(code) if found]
+
+
+def quoted(page: str, heading: str) -> list[str]:
+    """The code spans in the first column of the tables whose first column has this heading."""
+    rows = "".join(re.findall(rf"^\| {heading} \|.*\n((?:\|.*\n)+)", page, re.MULTILINE)).splitlines()
+    return [span for row in rows for span in re.findall(r"`([^`]+)`", row.split("|")[1])]
+
+
+class ManualTest(unittest.TestCase):
+    def test_quoted_messages_occur_in_the_source(self) -> None:
+        printed = "\n".join(text for code in sources("agent", "common", "controller", "web") for text in literals(code))
+        messages = [(page.name, text) for page in (ROOT / "docs").rglob("*.md") for text in quoted(read(page), "Message")]
+        self.assertIn("troubleshooting.md", dict(messages))
+        stale = [(page, text) for page, text in messages if any(part.strip() not in printed for part in text.split("…"))]
+        self.assertEqual(stale, [])
+
+    def test_each_alert_has_a_runbook(self) -> None:
+        alerts = re.findall(r"- alert: (\w+)", read("deploy/prometheus/drover.rules.yml"))
+        self.assertCountEqual(alerts, re.findall(r"^## (.*)", read("docs/how-to/alerts.md"), re.MULTILINE))
+
+    def test_the_event_reference_lists_the_recorded_kinds(self) -> None:
+        arguments = [argument for code in sources("controller") for argument in RECORDED.findall(code)]
+        kinds = {text for argument in arguments for text in literals(argument) if EVENT_KIND.fullmatch(text)}
+        # "operator." + Name(request) is listed as operator.REQUEST.
+        listed = {re.sub("[A-Z]+$", "", kind) for kind in quoted(read("docs/reference/events.md"), "Kind")}
+        self.assertEqual(kinds, listed)
+
+
+if __name__ == "__main__":
+    unittest.main()
