@@ -27,5 +27,5 @@ drover_fuzz_target(image_editor drover_compose
 drover_fuzz_target(selector drover_base common/base/selector.cc common/base/status.cc)
 drover_fuzz_target(variables drover_compose agent/compose/variables.cc common/base/status.cc)
 drover_fuzz_target(windows drover_cluster_file
-  common/base/files.cc common/base/status.cc common/base/time_zone.cc controller/clusterfile/keys.cc
+  common/base/files.cc common/base/secret_names.cc common/base/status.cc common/base/time_zone.cc controller/clusterfile/keys.cc
   controller/clusterfile/windows.cc controller/clusterfile/yaml_reader.cc controller/rollout/planning/windows.cc)

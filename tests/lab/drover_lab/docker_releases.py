@@ -88,3 +88,4 @@ def _install_compose_v1() -> None:
         script = root / "usr/bin/docker-compose"
         script.write_text(f"#!{COMPOSE_V1_ROOT}/usr/bin/python3\n{script.read_text(encoding='utf-8')}", encoding="utf-8")
         shutil.move(root, COMPOSE_V1_ROOT)
+    run([COMPOSE_V1, "--version"], env={"PATH": "/usr/bin"})  # caches the byte code, which saves a second on each call
