@@ -89,6 +89,7 @@ struct LiveEffects::Job {
   std::shared_ptr<const rollout::Plan> plan;
   rollout::SnapshotOrigin origin;  // of a snapshot that is to be taken
   rollout::ClusterIdentity identity;
+  rollout::Phase phase;
 };
 
 LiveEffects::LiveEffects(Clusters& clusters, fleet::Agents& agents, WorldObserver& observer,
@@ -249,8 +250,7 @@ struct LiveEffects::Performer {
                              .request = job.plan->request,
                              .register_repository = observe.with_repository};
       // The checks at the start of a rollout need the same evidence as those of its plan.
-      options.preflight = observe.with_hosts && !observe.with_explanation &&
-                          (observe.with_repository || job.plan->undo);
+      options.preflight = job.phase == rollout::Phase::kChecking;
       if (options.preflight && !job.plan->undo) options.inspection = options.images = true;
       options.identity = job.identity;
       options.inventory = options.count = observe.with_inventory;
@@ -389,7 +389,7 @@ struct LiveEffects::Performer {
 
 void LiveEffects::Perform(const rollout::Rollout& rollout, const rollout::Outstanding& action) {
   if (stopped_) return;
-  Job job{rollout.id, action.id, rollout.plan, {}, rollout::IdentityOf(rollout)};
+  Job job{rollout.id, action.id, rollout.plan, {}, rollout::IdentityOf(rollout), rollout.phase};
   if (std::holds_alternative<rollout::TakeSnapshot>(action.action)) job.origin = OriginOf(rollout);
   std::visit(Performer{*this, std::move(job)}, action.action);
 }

@@ -342,7 +342,8 @@ std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
 void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveOptions& options,
                                 opensearch::ClusterApi& api, rollout::World* world) {
   if (options.inspection) world->inspection = api.Inspect(world->cluster);
-  if (options.settled) world->permissions = api.ProbePermissions(world->cluster);
+  if (options.preflight && options.settled)
+    world->permissions = api.ProbePermissions(world->cluster);
   if (options.explanation) {
     const StatusOr<std::string> why = api.ExplainAllocation();
     if (why.ok()) world->cluster.explanation = *why;
@@ -368,10 +369,14 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   if (!options.repository && options.way_back.snapshot.empty()) return;
   auto used = api.RepositoriesInUse(world->cluster);
   if (used.ok()) world->repositories_in_use = std::move(*used);
-  // Plans store these.
-  const auto is_secret = [](const auto& setting) { return NamesSecret(setting.first); };
-  std::erase_if(world->repository.settings, is_secret);
-  for (auto& one : world->repositories_in_use) std::erase_if(one.settings, is_secret);
+  // Plans store these. A node may find a missing key in its keystore, but a missing URL would
+  // select a default server, so a URL is replaced and not removed.
+  const auto remove_secrets = [](rollout::RepositoryView& one) {
+    std::erase_if(one.settings, [](const auto& setting) { return NamesSecret(setting.first); });
+    one.settings = rollout::WithoutSecrets(std::move(one.settings));
+  };
+  remove_secrets(world->repository);
+  std::ranges::for_each(world->repositories_in_use, remove_secrets);
 }
 
 std::shared_ptr<WorldObserver::ProjectAnswers> WorldObserver::Ask(const rollout::ClusterSpec& spec,

@@ -246,6 +246,9 @@ void AddRepositoriesInUse(const Rollout& undone, const World& world, Plan* plan)
   for (const RepositoryView& used : planned.empty() ? world.repositories_in_use : planned) {
     if (!used.exists) {
       missing.push_back(used.name);
+    } else if (LacksSecret({used.name, used.type, used.settings})) {
+      plan->undo->loss += "; searchable snapshots in " + used.name +
+                          " stay red until you register that repository: its URL has a secret";
     } else if (used.name != plan->repository.name) {
       plan->repositories_in_use.push_back(used);
     }

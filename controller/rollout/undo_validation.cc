@@ -1,6 +1,8 @@
 #include "controller/rollout/undo_validation.h"
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -34,15 +36,19 @@ Finding JudgeRollbackImage(const Plan& plan, const PlannedMember& member, const 
 }
 
 Finding JudgeRollbackImages(const Plan& plan, const World& world) {
-  Finding all = Pass("the image of each node contains OpenSearch " + plan.Target());
+  std::vector<std::string> checked;
+  std::optional<Finding> unknown;
   for (const PlannedMember& member : plan.members) {
     if (plan.TargetOf(member) != plan.Target())
       continue;  // it keeps the image that the rollback checked
     Finding one = JudgeRollbackImage(plan, member, world);
     if (one.verdict == Verdict::kBlock) return one;
-    if (one.verdict != Verdict::kPass) all = one;
+    if (one.verdict != Verdict::kPass) unknown = std::move(one);
+    checked.push_back(member.name);
   }
-  return all;
+  if (checked.empty()) return Pass("no node changes its version");
+  return unknown.value_or(
+      Pass("OpenSearch " + plan.Target() + " is in the image of " + Join(checked)));
 }
 
 Finding JudgeRestoreRequests(const World& world) {

@@ -1,6 +1,8 @@
 // Failed rollbacks, moved endpoints, other clusters and manual upgrades, on real nodes.
 #include <gmock/gmock.h>
 
+#include <filesystem>
+
 #include "tests/lab/roll_fixture.h"
 
 namespace drover::lab {
@@ -129,6 +131,40 @@ TEST_F(LongDeadEndTest, AManualUpgradeIsFinished) {
   Expect(0, {"upgrade", name(), "--to", "2.19.1", "--yes"});
   ExpectKept({.version = "2.19.1", .is_one_rollout = false});
   EXPECT_THAT(Show(), HasSubstr("restored only into 2.19.1"));
+}
+
+// The snapshot's metadata is intact, so no check can tell that its restore will fail.
+TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
+  ASSERT_NO_FATAL_FAILURE(BringOneNode());
+  Upgrade(0);
+  const json upgraded = Call("GET", "/");
+  for (const auto& file :
+       std::filesystem::recursive_directory_iterator(LabHome() + "/snap/" + name())) {
+    if (file.path().filename().string().starts_with("__")) std::filesystem::resize_file(file, 10);
+  }
+  EXPECT_THAT(Expect(5, {"rollout", "rollback", name(), "--yes"}),
+              HasSubstr("drover rollout revert"));
+  EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes"}),
+              HasSubstr("documents: 200 before, 200 now"));
+  EXPECT_EQ(Call("GET", "/"), upgraded);
+  EXPECT_EQ(Call("GET", "/seed-*/_count")["count"], 200);
+}
+
+TEST_F(LongDeadEndTest, ATierOneRollbackIsRevertedAndTheUpgradeFinished) {
+  ASSERT_NO_FATAL_FAILURE(Bring("ends", "2.17.1", {"2.19.1"}, {"--style", "plain"}));
+  Apply("members:", "rules: {pause_after: [first]}\nmembers:");
+  Watch();
+  Upgrade(5);
+  const std::string versions = "/_cat/nodes?h=name,id,version&s=name&format=json";
+  const json mixed = Call("GET", versions);
+  Expect(0, {"rollout", "rollback", name(), "--tier", "1", "--yes"});
+  Expect(0, {"rollout", "revert", name(), "--yes"});
+  EXPECT_EQ(Call("GET", versions), mixed);
+  Apply("members:", "members:");
+  Upgrade(0);
+  ExpectKept({.version = "2.19.1",
+              .stops = {{"os-1", -1}, {"os-2", -1}, {"os-3", -1}},
+              .is_one_rollout = false});
 }
 
 TEST_F(LongDeadEndTest, TheGateWaitsForAReindex) {

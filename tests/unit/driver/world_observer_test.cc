@@ -30,6 +30,14 @@ class KnownCluster final : public opensearch::UnusedClusterApi {
  public:
   explicit KnownCluster(rollout::ClusterObservation seen) : seen_(std::move(seen)) {}
   StatusOr<rollout::ClusterObservation> Observe() override { return seen_; }
+  StatusOr<std::vector<rollout::RepositoryView>> RepositoriesInUse(
+      const rollout::ClusterObservation&) override {
+    rollout::RepositoryView used;
+    used.settings = {{"url", "https://user:hunter2@files.test/"},
+                     {"secret_key", "hunter2"},
+                     {"compress", "true"}};
+    return std::vector{used};
+  }
 
  private:
   rollout::ClusterObservation seen_;
@@ -87,6 +95,19 @@ TEST_F(WorldObserverTest, AsksWhatTheEditAndTheNewImageWouldBring) {
   EXPECT_THAT(question.wanted_images, ElementsAre(Pair("opensearch", wanted)));
   EXPECT_THAT(question.image_paths, Contains("/usr/share/opensearch/lib/opensearch-2.19.1.jar"));
   EXPECT_THAT(question.variable_names, ElementsAre("OPENSEARCH_INITIAL_ADMIN_PASSWORD"));
+}
+
+TEST_F(WorldObserverTest, Issue32RepositoriesReachAPlanWithoutSecrets) {
+  const rollout::World world = HealthyWorld();
+  AskedAgents agents(world);
+  Clusters clusters(
+      [&](const rollout::ClusterSpec&) { return std::make_shared<KnownCluster>(world.cluster); });
+  const auto used = WorldObserver(clusters, agents, leftovers_, clock_)
+                        .Observe(HealthySpec(), {})
+                        .repositories_in_use;
+  ASSERT_EQ(used.size(), 1u);
+  EXPECT_THAT(used[0].settings, ElementsAre(Pair("compress", "true"),
+                                            Pair("url", Not(::testing::HasSubstr("hunter2")))));
 }
 
 // Wazuh 4.14 holds 2.19: its tag says nothing of the major version.

@@ -115,6 +115,19 @@ TEST(RollbackValidationTest, Issue32AnImageOfAnotherVersionStopsNothing) {
   }
 }
 
+TEST(RollbackValidationTest, Issue32APassNamesOnlyTheImagesThatWereRead) {
+  const Harness upgrade = PausedRoll();
+  Harness h = RevertOf(FailedRollback(upgrade), upgrade);
+  const Plan& plan = *h.rollout().plan;
+  for (const PlannedMember& member : plan.members) {
+    Project(h.world, member.host).images = {{ImageAt(kNew), true, 1, {}, "", ProgramPaths(kNew)}};
+  }
+  const std::string evidence = CheckRollbackImages(plan, h.world).evidence;
+  for (const auto& [name, member] : upgrade.members) {
+    EXPECT_EQ(evidence.find(name) != std::string::npos, member.running_version == kNew) << evidence;
+  }
+}
+
 TEST(RollbackValidationTest, RestoreRequestsPassOnlyOnTheWordOfTheCluster) {
   World world;
   EXPECT_EQ(CheckRestoreRequests(world).verdict, Verdict::kNotChecked);
