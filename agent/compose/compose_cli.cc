@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
+#include <limits>
 
 #include "agent/compose/accounts.h"
 #include "agent/compose/operator_environment.h"
@@ -68,6 +69,11 @@ std::optional<ComposeSpelling> ComposeCli::Ask(const std::vector<std::string>& a
   spelling.spelling = Joined(argv);
   spelling.version = FirstVersion(result->out);
   spelling.major = std::atoi(spelling.version.c_str());
+  // A build without a version number, such as conda-forge's, counts as current.
+  if (result->out == "dev\n") {
+    spelling.version = "dev";
+    spelling.major = std::numeric_limits<int>::max();
+  }
   if (spelling.major < 1) return std::nullopt;
   return spelling;
 }

@@ -163,6 +163,8 @@ class ComposeVerbs final : public HostVerbs {
   void AddDisks(const HostScan& scan, v1::HostReport* report);
   static void AddKernelSettings(v1::HostReport* report);
   static void AddMemory(v1::HostReport* report);
+  // To a Hello or a HostReport.
+  void AddVersions(auto* message);
   void AddImages(const v1::InspectProject& query, v1::Project* project);
   void AddContents(const v1::InspectProject& query, const ImageDetail& detail, v1::Image* image);
   Status AddPaths(const v1::InspectProject& query, const ImageDetail& detail, v1::Image* image);
@@ -216,6 +218,7 @@ class ComposeVerbs final : public HostVerbs {
 
   std::mutex hello_mutex_;
   std::optional<SteadyTime> asked_spellings_at_;
+  std::string engine_version_;  // at that time
 
   // What is known of images.
   std::mutex looks_mutex_;

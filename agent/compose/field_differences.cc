@@ -26,6 +26,11 @@ constexpr const char* kExceptions[] = {
     // The Engine derives them from other fields and from its own version.
     "HostConfig.@(MaskedPaths|ReadonlyPaths|Links)"};
 
+// Podman adds these when it starts a container, and the stand-in never starts.
+constexpr char kAddedByPodman[] =
+    "@(Config.Env.@(HOME|HOSTNAME)|HostConfig.Annotations.@(io.container.manager|"
+    "org.opencontainers.image.stopSignal|org.systemd.property.*))";
+
 // Only for display: the values of these fields hold no secret, and this line sets them. % is the
 // value, # the last part of the field's name.
 constexpr std::pair<const char*, const char*> kComposeLines[] = {
@@ -117,9 +122,11 @@ std::vector<v1::Difference> FieldDifferences(const ContainerDetail& running,
   before = Comparable(std::move(before), running.id);
   ContainerFields after = Comparable(next.fields, next.stand_in), all = after;
   all.insert(before.begin(), before.end());
+  const bool podman = before.contains({"HostConfig", "Annotations", "io.container.manager"});
   std::vector<v1::Difference> result;
   for (const auto& [name, value] : all) {
     if (before[name] == after[name]) continue;
+    if (podman && after[name].empty() && FieldMatches(kAddedByPodman, name)) continue;
     if (name.size() > 2 && name[0] == "Networks") {
       const FieldName network = {name[0], name[1]};
       if (before[network] != after[network]) continue;  // reported as a whole

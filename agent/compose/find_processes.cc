@@ -109,6 +109,7 @@ Status SeesContainers(Engine* engine, const std::string& proc,
                       const std::vector<ContainerSummary>& running) {
   for (const ContainerSummary& container : running) {
     const auto processes = engine->ListProcesses(container.id);
+    if (processes.status().code() == StatusCode::kFailedPrecondition) return processes.status();
     if (!processes.ok() || processes->empty()) continue;
     std::error_code error;
     if (fs::exists(proc + "/" + std::to_string(processes->front().pid), error)) return OkStatus();

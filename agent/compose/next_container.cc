@@ -139,8 +139,10 @@ class Comparison {
     const StatusOr<ImageDetail> image = engine_->InspectImage(now_.image_id);
     if (!image.ok()) return;
     const std::map<std::string, std::string> own = ByName(image->environment);
+    const bool podman = engine_->Info().value_or(EngineInfo()).podman;
     for (const auto& [name, value] : now) {
       if (next_.environment.count(name) > 0 || own.count(name) > 0) continue;
+      if (podman && (name == "container" || name == "HOME" || name == "HOSTNAME")) continue;
       Add(v1::DIFFERENCE_KIND_VARIABLE, name, "set", "");
     }
   }

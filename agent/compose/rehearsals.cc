@@ -128,6 +128,12 @@ Status Rehearsals::CheckOrder(const std::string& id, const v1::StartRehearsal& o
 
 StatusOr<v1::Rehearsal> Rehearsals::Start(const std::string& id, const v1::StartRehearsal& order) {
   DROVER_RETURN_IF_ERROR(CheckOrder(id, order));
+  // From the host, the container's address leads nowhere, or to something else.
+  if (parts_.engine->Info().value_or(EngineInfo()).rootless) {
+    return FailedPrecondition(
+        "This host's Engine is rootless, so the agent cannot reach a rehearsal container; rehearse "
+        "on another host");
+  }
   {
     const std::lock_guard turn(turn_);
     std::shared_ptr<Present> before;

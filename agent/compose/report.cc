@@ -168,6 +168,27 @@ void ComposeVerbs::AddMemory(v1::HostReport* report) {
       std::strtoull(text->c_str() + at + sizeof(kName) - 1, nullptr, 10) * 1024);
 }
 
+void ComposeVerbs::AddVersions(auto* message) {
+  const std::string engine = parts_.engine->Info().value_or(EngineInfo()).version;
+  message->set_engine_version(engine);
+  {
+    const std::lock_guard<std::mutex> lock(hello_mutex_);
+    const auto now = std::chrono::steady_clock::now();
+    // Compose is usually upgraded together with the Engine.
+    if (!asked_spellings_at_ || now - *asked_spellings_at_ > kSpellingsAge ||
+        engine != engine_version_) {
+      if (asked_spellings_at_) parts_.compose->Forget();
+      asked_spellings_at_ = now;
+      engine_version_ = engine;
+    }
+  }
+  for (const ComposeSpelling& spelling : parts_.compose->Spellings()) {
+    v1::ComposeVersion* version = message->add_compose_versions();
+    version->set_spelling(spelling.spelling);
+    version->set_version(spelling.version);
+  }
+}
+
 v1::HostReport ComposeVerbs::Report() {
   v1::HostReport report;
   *report.mutable_host_time() = WireTime(parts_.clock->Now());
@@ -189,6 +210,7 @@ v1::HostReport ComposeVerbs::Report() {
     AddDisks(scan, &report);
     AddKernelSettings(&report);
     AddMemory(&report);
+    AddVersions(&report);
   } catch (const std::exception& error) {
     report.set_engine_error(std::string("Looking at the host failed: ") + error.what());
   }
@@ -197,21 +219,7 @@ v1::HostReport ComposeVerbs::Report() {
 
 void ComposeVerbs::FillHello(v1::Hello* hello) {
   for (const char* name : capability::kAll) hello->add_capabilities(name);
-  const StatusOr<EngineInfo> info = parts_.engine->Info();
-  if (info.ok()) hello->set_engine_version(info->version);
-  {
-    const std::lock_guard<std::mutex> lock(hello_mutex_);
-    const auto now = std::chrono::steady_clock::now();
-    if (!asked_spellings_at_ || now - *asked_spellings_at_ > kSpellingsAge) {
-      parts_.compose->Forget();
-      asked_spellings_at_ = now;
-    }
-  }
-  for (const ComposeSpelling& spelling : parts_.compose->Spellings()) {
-    v1::ComposeVersion* version = hello->add_compose_versions();
-    version->set_spelling(spelling.spelling);
-    version->set_version(spelling.version);
-  }
+  AddVersions(hello);
   for (const std::string& line : parts_.policy->Current()->Summary()) {
     hello->add_policy_summary(line);
   }

@@ -76,6 +76,9 @@ void SignalRelay::Watch() {
 
 void SignalRelay::PassOn() {
   const StatusOr<Processes> all = engine_->ListProcesses(container_);
+  if (all.status().code() == StatusCode::kFailedPrecondition) {
+    said_ = "SIGTERM could not be passed on: " + Message(all.status());
+  }
   if (!all.ok()) return;  // it ended by itself already
   for (const ContainerProcess& process : *all) {
     if (process.name != process_ || IsMain(*all, process)) continue;

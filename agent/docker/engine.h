@@ -21,6 +21,8 @@ struct EngineInfo {
   std::string api_version;     // what requests are made with
   std::string root_dir;        // where volumes are; empty where the Engine does not say
   std::string image_dir = {};  // where images are; the same unless containerd keeps them
+  bool podman = false;
+  bool rootless = false;
 };
 
 struct ContainerSummary {
@@ -103,6 +105,7 @@ struct ContainerDetail {
   int64_t memory_bytes = 0;  // its limit; 0: none
   int64_t pid = 0;           // of its main process on the host; 0 if it is not running
   ContainerFields fields = {};
+  bool stopping = false;  // it still runs after its stop signal; only Podman reports this
 };
 
 enum class FileChange { kChanged, kAdded, kDeleted };  // numbered as in the Engine's API
@@ -253,7 +256,8 @@ class Engine {
   // Events of `container_id` between two points in time that have passed.
   virtual StatusOr<std::vector<EngineEvent>> PastEvents(const std::string& container_id, Time since,
                                                         Time until) = 0;
-  // What runs in a container; an error where it does not run.
+  // What runs in a container; an error where it does not run. FAILED_PRECONDITION if only the
+  // host's process table could tell, and the agent does not see it.
   virtual StatusOr<std::vector<ContainerProcess>> ListProcesses(const std::string& id) = 0;
   // From now on: the signals that are sent to a container ("kill", attribute "signal"), and its
   // end ("die").

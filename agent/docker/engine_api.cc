@@ -73,6 +73,8 @@ StatusOr<EngineInfo> EngineApi::Info() {
                           GetUnversioned("/v" + info.api_version + "/info", limits));
   DROVER_ASSIGN_OR_RETURN(AboutAnswer about, ParseAbout(text_about));
   info.root_dir = about.root_dir;
+  info.podman = version.podman;
+  info.rootless = about.rootless;
   if (about.has_snapshotter) {
     // Only the newest versions of the API say where containerd is.
     const StatusOr<std::string> newest = GetUnversioned("/info", limits);

@@ -33,7 +33,10 @@ class EngineApi {
   // The whole answer to a GET.
   StatusOr<std::string> Get(const std::string& target);
   // To be told where the Engine ends a stream that has no end.
-  void BrokeOff() { process_.BrokeOff(); }
+  void BrokeOff() {
+    process_.BrokeOff();
+    Forget();  // it may come back as another version
+  }
 
  private:
   StatusOr<std::string> GetUnversioned(const std::string& target, const CallLimits& limits);

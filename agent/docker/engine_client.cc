@@ -8,6 +8,8 @@
 #include "agent/docker/engine_json.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/log_frames.h"
+#include "agent/docker/polled_signals.h"
+#include "agent/docker/process_tree.h"
 #include "agent/docker/tar_names.h"
 
 namespace drover::agent {
@@ -245,6 +247,13 @@ class EngineClient final : public Engine {
   }
 
   StatusOr<std::vector<ContainerProcess>> ListProcesses(const std::string& id) override {
+    DROVER_ASSIGN_OR_RETURN(const EngineInfo info, Info());
+    // Podman's top has the process IDs of the container's namespace, which on the host belong to
+    // other processes. That of rootless Docker fails without cgroup v2.
+    if (info.podman || info.rootless) {
+      DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, InspectContainer(id));
+      return ReadProcessTree("/proc", container);
+    }
     // The Engine runs the host's ps and keeps the lines of the container's processes.
     DROVER_ASSIGN_OR_RETURN(
         const std::string text,
@@ -253,6 +262,8 @@ class EngineClient final : public Engine {
   }
 
   StatusOr<std::unique_ptr<EventStream>> WatchSignals(const std::string& id) override {
+    DROVER_ASSIGN_OR_RETURN(const EngineInfo info, Info());
+    if (info.podman) return PollStopSignals(this, id);
     return Watch(
         {{"type", {"container"}}, {"container", {id}}, {"event", {"kill", "die", "destroy"}}});
   }

@@ -19,6 +19,11 @@ std::string Text(const json& object, const char* key) {
   return it != object.end() && it->is_string() ? it->get<std::string>() : std::string();
 }
 
+// Podman has two more states than Docker.
+std::string DockerState(const std::string& state) {
+  return state == "stopping" ? "running" : state == "stopped" ? "exited" : state;
+}
+
 int64_t Number(const json& object, const char* key) {
   const auto it = object.find(key);
   return it != object.end() && it->is_number() ? it->get<int64_t>() : 0;
@@ -123,7 +128,8 @@ ContainerDetail ToDetail(const json& object) {
   result.name = WithoutSlash(Text(object, "Name"));
   result.image = Text(config, "Image");
   result.image_id = Text(object, "Image");
-  result.state = Text(state, "Status");
+  result.state = DockerState(Text(state, "Status"));
+  result.stopping = result.state == "running" && !state.value("Running", true);
   result.health = Text(Object(state, "Health"), "Status");
   if (result.health == "none") result.health.clear();
   result.error = Text(state, "Error");
@@ -153,8 +159,12 @@ ContainerDetail ToDetail(const json& object) {
 
 StatusOr<VersionAnswer> ParseVersion(const std::string& text) {
   return Parsed<VersionAnswer>(text, "its version", [](const json& object) {
+    const json& parts = Object(object, "Components");
+    const bool podman = std::any_of(parts.begin(), parts.end(), [](const json& part) {
+      return Text(part, "Name") == "Podman Engine";
+    });
     return VersionAnswer{Text(object, "Version"), Text(object, "ApiVersion"),
-                         Text(object, "MinAPIVersion")};
+                         Text(object, "MinAPIVersion"), podman};
   });
 }
 
@@ -168,6 +178,7 @@ StatusOr<AboutAnswer> ParseAbout(const std::string& text) {
       if (is_type && entry[1] == "io.containerd.snapshotter.v1") result.has_snapshotter = true;
     }
     result.containerd_address = Text(Object(object, "Containerd"), "Address");
+    result.rootless = std::ranges::count(Texts(object, "SecurityOptions"), "name=rootless") > 0;
     return result;
   });
 }
@@ -189,7 +200,7 @@ StatusOr<std::vector<ContainerSummary>> ParseContainerList(const std::string& te
       if (!names.empty()) entry.name = WithoutSlash(names[0]);
       entry.image = Text(object, "Image");
       entry.image_id = Text(object, "ImageID");
-      entry.state = Text(object, "State");
+      entry.state = DockerState(Text(object, "State"));
       entry.labels = TextMap(object, "Labels");
       result.push_back(std::move(entry));
     }
@@ -340,7 +351,8 @@ StatusOr<EngineEvent> ParseEvent(const std::string& text) {
 StatusOr<PullStatus> ParsePullEntry(const std::string& text) {
   try {
     const json object = json::parse(text);
-    const std::string error = Text(object, "error");
+    std::string error = Text(Object(object, "errorDetail"), "message");
+    if (error.empty()) error = Text(object, "error");  // deprecated since API 1.48
     if (!error.empty()) return Internal(error);
     const json& detail = Object(object, "progressDetail");
     return PullStatus{Text(object, "id"), Text(object, "status"), Number(detail, "current"),

@@ -15,6 +15,7 @@ struct VersionAnswer {
   std::string version;
   std::string api_version;
   std::string min_api_version;
+  bool podman = false;
 };
 StatusOr<VersionAnswer> ParseVersion(const std::string& json);
 // What the Engine says of itself.
@@ -22,6 +23,7 @@ struct AboutAnswer {
   std::string root_dir;
   bool has_snapshotter = false;    // images are kept by containerd
   std::string containerd_address;  // empty where the Engine does not say
+  bool rootless = false;
 };
 StatusOr<AboutAnswer> ParseAbout(const std::string& json);
 // The digest in what a registry says of an image.

@@ -256,6 +256,15 @@ StatusCode CodeOf(pb::OperationErrorCode code) {
   }
 }
 
+// From a Hello or a HostReport.
+void ApplyVersions(const auto& message, rollout::HostView* view) {
+  view->engine_version = message.engine_version();
+  view->compose_versions.clear();
+  for (const pb::ComposeVersion& compose : message.compose_versions()) {
+    view->compose_versions.push_back(compose.spelling() + " " + compose.version());
+  }
+}
+
 }  // namespace
 
 google::protobuf::Timestamp ToProto(Time time) {
@@ -351,11 +360,7 @@ void ApplyHello(const pb::Hello& hello, rollout::HostView* view) {
   if (view->capabilities.empty() && !hello.report().policy_summary().empty()) {
     view->capabilities.insert(capability::kGuardedRecreate);
   }
-  view->engine_version = hello.engine_version();
-  view->compose_versions.clear();
-  for (const pb::ComposeVersion& compose : hello.compose_versions()) {
-    view->compose_versions.push_back(compose.spelling() + " " + compose.version());
-  }
+  ApplyVersions(hello, view);
   view->policy_summary.assign(hello.policy_summary().begin(), hello.policy_summary().end());
 }
 
@@ -371,6 +376,7 @@ void ApplyReport(const pb::HostReport& report, Time now, rollout::HostView* view
         {disk.path(), disk.total_bytes(), disk.free_bytes(), disk.holds_copies()});
   }
   view->engine_error = report.engine_error();
+  if (!report.engine_version().empty()) ApplyVersions(report, view);
   view->kernel_settings.clear();
   view->kernel_settings.insert(report.kernel_settings().begin(), report.kernel_settings().end());
   view->memory_available_bytes = report.memory_available_bytes();

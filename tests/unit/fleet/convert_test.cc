@@ -218,5 +218,18 @@ TEST(Capabilities, AreAnnouncedOrInferredForReleasedAgents) {
   EXPECT_EQ(host.capabilities, std::set<std::string>{"future"});
 }
 
+TEST(ConvertTest, AReportUpdatesTheVersionsIfItHasThem) {
+  rollout::HostView view;
+  view.compose_versions = {"docker-compose 1.29.2"};
+  pb::HostReport report;
+  report.set_engine_version("28.5.2");
+  report.add_compose_versions()->set_spelling("docker compose");
+  report.mutable_compose_versions(0)->set_version("2.40.3");
+  ApplyReport(report, kNow, &view);
+  ApplyReport(pb::HostReport(), kNow, &view);
+  EXPECT_EQ(view.engine_version, "28.5.2");
+  EXPECT_EQ(view.compose_versions, std::vector<std::string>{"docker compose 2.40.3"});
+}
+
 }  // namespace
 }  // namespace drover::fleet

@@ -155,5 +155,17 @@ TEST_F(CompareTest, AHookContainerIsNotTheService) {
   EXPECT_TRUE(allowed.ok()) << allowed;
 }
 
+TEST_F(CompareTest, WhatPodmanAddsAtTheStartIsNoDifference) {
+  const std::string started = R"({"Config":{"Env":["HOME=/a","HOSTNAME=c1"]},
+      "HostConfig":{"Annotations":{"io.container.manager":"libpod",
+        "org.opencontainers.image.stopSignal":"15","org.systemd.property.KillSignal":"15"}}})";
+  Fields(started, "{}");
+  EXPECT_THAT(Names(), IsEmpty());
+  Fields(started, R"({"Config":{"Env":["HOME=/b"]}})");
+  EXPECT_THAT(Names(), ElementsAre("HOME"));
+  Fields(R"({"Config":{"Env":["HOME=/a"]}})", "{}");
+  EXPECT_THAT(Names(), ElementsAre("HOME")) << "on Docker";
+}
+
 }  // namespace
 }  // namespace drover::agent

@@ -233,5 +233,13 @@ TEST(ComposeCli, PullsByTheDockerCli) {
   EXPECT_THAT(runner.lines(), ElementsAre("docker pull r:5000/os:2"));
 }
 
+TEST(ComposeCli, VersionDevCountsAsCurrent) {
+  FakeCommandRunner runner(Host("dev", ""));
+  ComposeCli compose(&runner, "/run/x.sock");
+  ASSERT_TRUE(compose.Up(Place("dev"), {"os1", false, false}, {}).ok());
+  EXPECT_THAT(runner.lines().back(), testing::HasSubstr("--pull never"));
+  EXPECT_EQ(compose.Spellings().at(0).version, "dev");
+}
+
 }  // namespace
 }  // namespace drover::agent

@@ -30,6 +30,7 @@ class FakeEngine final : public Engine {
   std::map<std::string, std::vector<ContainerProcess>> processes;  // by container id
   std::string log;
   std::string version = "20.10.24";
+  bool rootless = false;
   Status down;         // not OK: the Engine does not answer
   Status pull_result;  // not OK: how pulls end
   int streams_opened = 0;
@@ -61,7 +62,7 @@ class FakeEngine final : public Engine {
 
   StatusOr<EngineInfo> Info() override {
     if (!down.ok()) return down;
-    return EngineInfo{version, "1.41", "/"};
+    return EngineInfo{version, "1.41", "/", "", false, rootless};
   }
 
   StatusOr<std::vector<ContainerSummary>> ListContainers(

@@ -240,5 +240,13 @@ TEST_F(Reads, WaitsForChangesOfItsOwnProjects) {
   EXPECT_FALSE(verbs_->WaitForChange(Millis(10)));
 }
 
+TEST_F(Reads, EachReportHasTheCurrentVersions) {
+  EXPECT_EQ(verbs_->Report().engine_version(), "20.10.24");
+  engine_.version = "28.5.2";
+  const v1::HostReport report = verbs_->Report();
+  EXPECT_EQ(report.engine_version(), "28.5.2");
+  EXPECT_EQ(report.compose_versions_size(), 1);
+}
+
 }  // namespace
 }  // namespace drover::agent

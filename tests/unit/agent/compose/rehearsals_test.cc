@@ -259,5 +259,11 @@ TEST_F(RehearsalsTest, OneAtATimeButOneThatIsKeptMakesRoom) {
   EXPECT_THAT(engine_.containers, IsEmpty());
 }
 
+TEST_F(RehearsalsTest, IsRefusedOnARootlessEngine) {
+  engine_.rootless = true;
+  EXPECT_THAT(Message(rehearsals_->Answer(StartStep()).status()), HasSubstr("rootless"));
+  EXPECT_THAT(engine_.made, IsEmpty());
+}
+
 }  // namespace
 }  // namespace drover::agent

@@ -105,5 +105,10 @@ TEST(EngineJson, FindsErrorWords) {
             "manifest unknown");
 }
 
+TEST(EngineJson, APullErrorMayBeOnlyInErrorDetail) {
+  EXPECT_EQ(ParsePullEntry(R"({"errorDetail":{"message":"no space"}})").status(),
+            Internal("no space"));
+}
+
 }  // namespace
 }  // namespace drover::agent
