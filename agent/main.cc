@@ -163,11 +163,16 @@ int Run(const Settings& settings, const std::string& version) {
 int RunJoin(JoinRequest request, const Settings& settings) {
   request.state_folder = settings.state_folder;
   if (request.name.empty()) request.name = HostName();
-  const auto identity = Join(request, RealJoinNetwork());
-  if (!identity.ok()) return Fail(identity.status(), JoinExitCode(identity.status()));
-  std::cout << "enrolled as " << identity->host_name << " (" << identity->host_id
-            << ") with the controller at " << identity->controller << "\n";
-  std::cerr << "now start the agent: systemctl enable --now drover-agent\n";
+  const auto joined = Join(request, RealJoinNetwork());
+  if (!joined.ok()) return Fail(joined.status(), JoinExitCode(joined.status()));
+  const HostIdentity& identity = joined->identity;
+  std::cout << (joined->repeated ? "already " : "") << "enrolled as " << identity.host_name << " ("
+            << identity.host_id << ") with the controller at " << identity.controller << "\n";
+  if (!joined->unconfirmed.ok()) {
+    std::cerr << "warning: could not check that this host is not revoked: "
+              << Message(joined->unconfirmed) << "\n";
+  }
+  if (!joined->repeated) std::cerr << "now start the agent: systemctl enable --now drover-agent\n";
   return 0;
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "agent/session/failure.h"
+#include "common/base/files.h"
 #include "common/crypto/crypto.h"
 #include "common/crypto/join_token.h"
 #include "common/rpc/limits.h"
@@ -34,7 +35,7 @@ StatusOr<std::string> CompleteAddress(const std::string& text) {
   return text;
 }
 
-// The token is good for one use, so whatever can fail on this host is tried before it is used.
+// The token may be good for one use, so whatever can fail on this host is tried before it is used.
 Status PrepareFolder(const std::string& folder) {
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
     return MakeStatus(StatusCode::kUnavailable,
@@ -48,14 +49,59 @@ Status PrepareFolder(const std::string& folder) {
   return OkStatus();
 }
 
-Status CheckNotEnrolled(const IdentityFile& file, bool force) {
-  if (force) return OkStatus();
-  const auto present = file.Load();
-  if (present.status().code() == StatusCode::kNotFound) return OkStatus();
-  if (!present.ok()) return present.status();
-  return FailedPrecondition("this host is enrolled already, as " + present->host_name + " (" +
-                            present->host_id + ") of the controller at " + present->controller +
-                            ": to enrol it anew, add --force");
+// A join of a host that is enrolled. It does not use the token.
+StatusOr<JoinResult> RepeatJoin(const HostIdentity& present, const HostIdentity& wanted,
+                                const std::string& authority_digest, const JoinNetwork& network) {
+  const auto refuse = [&](const std::string& but) {
+    return FailedPrecondition(
+        "this host is enrolled already, as " + present.host_name + " (" + present.host_id +
+        ") of the controller at " + present.controller + ", but " + but +
+        ": to re-enroll it, revoke it there if it is still listed (drover host revoke " +
+        present.host_id + ") and add --force");
+  };
+  if (crypto::CertificateDigest(present.ca).value_or("") != authority_digest) {
+    return refuse("the token is from another controller");
+  }
+  if (present.host_name != wanted.host_name) return refuse("not as " + wanted.host_name);
+  if (present.controller != wanted.controller) return refuse("not at " + wanted.controller);
+  DROVER_ASSIGN_OR_RETURN(const auto certificate,
+                          crypto::ReadCertificate(present.certificate_chain));
+  if (certificate.not_after <= SystemClock().Now()) return refuse("its certificate has expired");
+
+  grpc::ClientContext context;
+  context.set_deadline(std::chrono::system_clock::now() + rpc::kHandshakeTimeout);
+  v1::CheckEnrollmentResponse response;
+  const auto stub = v1::AgentGateway::NewStub(network.make_channel(
+      present.controller, {present.ca, present.key, present.certificate_chain}));
+  const Status status = rpc::FromGrpc(stub->CheckEnrollment(&context, {}, &response));
+  if (status.ok()) return JoinResult{present, true};
+  if (status.code() == StatusCode::kPermissionDenied) {
+    return PermissionDenied("the controller at " + present.controller +
+                            " has revoked or does not know this host, " + present.host_name + " (" +
+                            present.host_id + "): to re-enroll it, add --force");
+  }
+  // Not an error: a host that joins at each boot has to start while the controller is down.
+  return JoinResult{present, true,
+                    Unavailable(status.code() == StatusCode::kUnimplemented
+                                    ? "the controller is older than this agent"
+                                    : ExplainFailure(status, present.controller).text)};
+}
+
+// The key and signing request of a join. They are on disk until the identity is, because the
+// controller recognizes the request if it enrolled the host and its response was lost.
+struct PendingJoin {
+  std::string key, signing_request;
+  bool is_new = false;
+};
+
+StatusOr<PendingJoin> LoadOrCreatePending(const std::string& path, const std::string& name) {
+  const std::string text = ReadFile(path).value_or("");
+  const size_t at = text.find("-----BEGIN CERTIFICATE REQUEST");
+  if (at != std::string::npos) return PendingJoin{text.substr(0, at), text.substr(at)};
+  DROVER_ASSIGN_OR_RETURN(const std::string key, crypto::GenerateKey());
+  DROVER_ASSIGN_OR_RETURN(const std::string request, crypto::MakeSigningRequest(key, name));
+  DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, key + request, 0600));
+  return PendingJoin{key, request, true};
 }
 
 Status ExplainAuthority(const Status& status, const std::string& address) {
@@ -73,11 +119,10 @@ Status ExplainEnroll(const Status& status, const JoinRequest& request, const std
   switch (status.code()) {
     case StatusCode::kUnauthenticated:
     case StatusCode::kPermissionDenied:
-      return Unauthenticated("the controller does not take this token: " + Message(status) +
-                             "; a token is good for one host and for a limited time, " + kNewToken);
+      return Unauthenticated("the controller does not take this token: " + Message(status));
     case StatusCode::kAlreadyExists:
       return AlreadyExists("the name " + request.name + " is taken: " + Message(status) +
-                           "; choose another one with --name");
+                           "; otherwise choose another name with --name");
     case StatusCode::kInvalidArgument:
     case StatusCode::kFailedPrecondition:
       return Annotate(status, "the controller refuses the enrolment");
@@ -88,12 +133,12 @@ Status ExplainEnroll(const Status& status, const JoinRequest& request, const std
 
 // Fills in what the controller answers.
 Status Enroll(const std::shared_ptr<grpc::Channel>& channel, const JoinRequest& request,
-              const std::string& secret, HostIdentity* identity) {
+              const std::string& secret, const std::string& signing_request,
+              HostIdentity* identity) {
   v1::EnrollRequest enroll;
   enroll.set_token_secret(secret);
   enroll.set_host_name(request.name);
-  DROVER_ASSIGN_OR_RETURN(*enroll.mutable_certificate_signing_request(),
-                          crypto::MakeSigningRequest(identity->key, request.name));
+  enroll.set_certificate_signing_request(signing_request);
   v1::EnrollResponse response;
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + rpc::kHandshakeTimeout);
@@ -114,31 +159,40 @@ Status Enroll(const std::shared_ptr<grpc::Channel>& channel, const JoinRequest& 
 
 JoinNetwork RealJoinNetwork() { return {crypto::FetchPinnedAuthority, rpc::MakeTlsChannel}; }
 
-StatusOr<HostIdentity> Join(const JoinRequest& request, const JoinNetwork& network) {
+StatusOr<JoinResult> Join(const JoinRequest& request, const JoinNetwork& network) {
   DROVER_ASSIGN_OR_RETURN(const crypto::JoinToken token, crypto::ParseJoinToken(request.token));
   DROVER_ASSIGN_OR_RETURN(const std::string address, CompleteAddress(request.address));
   const IdentityFile file(request.state_folder + "/identity.json");
-  DROVER_RETURN_IF_ERROR(CheckNotEnrolled(file, request.force));
-  DROVER_RETURN_IF_ERROR(PrepareFolder(request.state_folder));
-
   HostIdentity identity;
   identity.controller = address;
   identity.host_name = request.name;
-  DROVER_ASSIGN_OR_RETURN(identity.key, crypto::GenerateKey());
+  if (!request.force) {
+    const auto present = file.Load();
+    if (present.ok()) return RepeatJoin(*present, identity, token.authority_digest, network);
+    if (present.status().code() != StatusCode::kNotFound) return present.status();
+  }
+  DROVER_RETURN_IF_ERROR(PrepareFolder(request.state_folder));
   const auto authority =
       network.fetch_authority(address, token.authority_digest, rpc::kHandshakeTimeout);
   if (!authority.ok()) return ExplainAuthority(authority.status(), address);
   // What the token pins, not what the answer says.
   identity.ca = *authority;
   const auto channel = network.make_channel(address, {identity.ca, "", ""});
-  DROVER_RETURN_IF_ERROR(Enroll(channel, request, token.secret, &identity));
+  const std::string pending_path = request.state_folder + "/pending-join.pem";
+  DROVER_ASSIGN_OR_RETURN(const PendingJoin pending,
+                          LoadOrCreatePending(pending_path, request.name));
+  identity.key = pending.key;
+  const Status enrolled =
+      Enroll(channel, request, token.secret, pending.signing_request, &identity);
+  if (pending.is_new && JoinExitCode(enrolled) == 2) ::unlink(pending_path.c_str());
+  DROVER_RETURN_IF_ERROR(enrolled);
   const Status saved = file.Save(identity);
   if (!saved.ok()) {
     return Annotate(saved, "the controller has enrolled this host as " + identity.host_id +
-                               ", but its identity cannot be saved; the token is used, so " +
-                               kNewToken);
+                               ", but its identity cannot be saved; fix that and join again");
   }
-  return identity;
+  ::unlink(pending_path.c_str());
+  return JoinResult{identity};
 }
 
 int JoinExitCode(const Status& status) {

@@ -35,11 +35,18 @@ struct JoinNetwork {
 
 JoinNetwork RealJoinNetwork();
 
-// Enrols and saves the identity; until all went well nothing in the state folder changes. Each
-// error is a sentence with what to do. What the operator has to change (token, name, earlier
-// enrolment) is INVALID_ARGUMENT, UNAUTHENTICATED, PERMISSION_DENIED, ALREADY_EXISTS or
+struct JoinResult {
+  HostIdentity identity;
+  bool repeated = false;            // the host was enrolled like this already; nothing changed
+  Status unconfirmed = OkStatus();  // if repeated: why the controller could not confirm it
+};
+
+// Enrols and saves the identity, unless the host has one for this controller and name. After an
+// error the state folder is unchanged, except that an unanswered request is kept for the next
+// attempt. Each error is a sentence with what to do. What the operator has to change (token, name,
+// earlier enrolment) is INVALID_ARGUMENT, UNAUTHENTICATED, PERMISSION_DENIED, ALREADY_EXISTS or
 // FAILED_PRECONDITION; other codes are faults of the network or of this host.
-StatusOr<HostIdentity> Join(const JoinRequest& request, const JoinNetwork& network);
+StatusOr<JoinResult> Join(const JoinRequest& request, const JoinNetwork& network);
 
 // 0 ok, 2 refused by what the operator asked for, 1 any other error.
 int JoinExitCode(const Status& status);

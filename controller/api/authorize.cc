@@ -59,6 +59,8 @@ const std::map<std::string, Role>& RequiredRoles() {
       {"FleetService/GetHost", Role::kViewer},
       {"FleetService/WatchHosts", Role::kViewer},
       {"FleetService/CreateJoinToken", Role::kAdmin},
+      {"FleetService/ListJoinTokens", Role::kAdmin},
+      {"FleetService/RevokeJoinToken", Role::kAdmin},
       {"FleetService/RevokeHost", Role::kAdmin},
       {"FleetService/CordonHost", Role::kOperator},
       {"FleetService/UncordonHost", Role::kOperator},

@@ -13,6 +13,31 @@ namespace drover::api {
 namespace {
 
 constexpr Millis kLookLimit{5'000};
+constexpr int kMostListedTokens = 10'000;
+
+pb::JoinTokenState TokenStateOnWire(store::TokenState state) {
+  switch (state) {
+    case store::TokenState::kActive:
+      return pb::JOIN_TOKEN_STATE_ACTIVE;
+    case store::TokenState::kUsed:
+      return pb::JOIN_TOKEN_STATE_USED;
+    case store::TokenState::kExpired:
+      return pb::JOIN_TOKEN_STATE_EXPIRED;
+    case store::TokenState::kRevoked:
+      return pb::JOIN_TOKEN_STATE_REVOKED;
+  }
+  return pb::JOIN_TOKEN_STATE_UNSPECIFIED;
+}
+
+void FillToken(const fleet::TokenStatus& token, pb::JoinToken* to) {
+  to->set_id(token.id);
+  to->set_state(TokenStateOnWire(token.state));
+  to->set_uses(token.uses);
+  to->set_used(token.used);
+  ToProto(token.created_at, to->mutable_created_at());
+  ToProto(token.expires_at, to->mutable_expires_at());
+  to->mutable_hosts()->Assign(token.hosts.begin(), token.hosts.end());
+}
 
 template <typename Response>
 grpc::Status AnswerHost(const StatusOr<fleet::HostStatus>& host, Response* response) {
@@ -105,13 +130,50 @@ grpc::ServerUnaryReactor* FleetService::CreateJoinToken(grpc::CallbackServerCont
               "a join token has to live for a while: expected between one minute and seven days"));
         }
         const Millis ttl = question.has_ttl() ? FromProto(question.ttl()) : Millis(0);
-        const auto token = parts_.fleet->CreateToken(ttl);
+        const int uses = question.has_uses() ? question.uses() : 1;
+        const auto token = parts_.fleet->CreateToken(ttl, uses);
         if (!token.ok()) return rpc::ToGrpc(token.status());
         Record("token.created", "",
-               "a join token was made, valid until " + FormatTime(token->expires_at), caller);
+               "a join token was made, valid until " + FormatTime(token->expires_at) + " (ID " +
+                   token->id + ", uses " + std::to_string(uses) + ")",
+               caller);
+        answer->set_id(token->id);
+        answer->set_uses(uses);
         answer->set_token(token->token);
         ToProto(token->expires_at, answer->mutable_expires_at());
         answer->set_agent_address(parts_.info.agent_address);
+        return grpc::Status(grpc::Status::OK);
+      });
+}
+
+grpc::ServerUnaryReactor* FleetService::ListJoinTokens(grpc::CallbackServerContext* context,
+                                                       const pb::ListJoinTokensRequest* request,
+                                                       pb::ListJoinTokensResponse* response) {
+  return Unary<pb::ListJoinTokensRequest, pb::ListJoinTokensResponse>(
+      desk_, context, request, response, "FleetService/ListJoinTokens",
+      [this](const Caller&, const auto& question, auto* answer) {
+        const auto tokens = parts_.fleet->ListTokens();
+        if (!tokens.ok()) return rpc::ToGrpc(tokens.status());
+        for (const fleet::TokenStatus& token : *tokens) {
+          if (answer->tokens_size() == kMostListedTokens) break;
+          if (question.all() || token.state == store::TokenState::kActive) {
+            FillToken(token, answer->add_tokens());
+          }
+        }
+        return grpc::Status(grpc::Status::OK);
+      });
+}
+
+grpc::ServerUnaryReactor* FleetService::RevokeJoinToken(grpc::CallbackServerContext* context,
+                                                        const pb::RevokeJoinTokenRequest* request,
+                                                        pb::RevokeJoinTokenResponse* response) {
+  return Unary<pb::RevokeJoinTokenRequest, pb::RevokeJoinTokenResponse>(
+      desk_, context, request, response, "FleetService/RevokeJoinToken",
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        const auto token = parts_.fleet->RevokeToken(question.id());
+        if (!token.ok()) return rpc::ToGrpc(token.status());
+        Record("token.revoked", "", "join token " + token->id + " was revoked", caller);
+        FillToken(*token, answer->mutable_token());
         return grpc::Status(grpc::Status::OK);
       });
 }

@@ -39,6 +39,12 @@ class FleetService final : public pb::FleetService::CallbackService {
   grpc::ServerUnaryReactor* CreateJoinToken(grpc::CallbackServerContext* context,
                                             const pb::CreateJoinTokenRequest* request,
                                             pb::CreateJoinTokenResponse* response) override;
+  grpc::ServerUnaryReactor* ListJoinTokens(grpc::CallbackServerContext* context,
+                                           const pb::ListJoinTokensRequest* request,
+                                           pb::ListJoinTokensResponse* response) override;
+  grpc::ServerUnaryReactor* RevokeJoinToken(grpc::CallbackServerContext* context,
+                                            const pb::RevokeJoinTokenRequest* request,
+                                            pb::RevokeJoinTokenResponse* response) override;
   grpc::ServerUnaryReactor* RevokeHost(grpc::CallbackServerContext* context,
                                        const pb::RevokeHostRequest* request,
                                        pb::RevokeHostResponse* response) override;

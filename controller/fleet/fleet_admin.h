@@ -11,6 +11,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/rollout/planning/operation.h"
+#include "controller/store/fleet_store.h"
 
 namespace drover::fleet {
 
@@ -36,8 +37,18 @@ struct HostPlace {
 struct NewToken {
   std::string token;  // DROVER-1-…: shown once to the operator, never logged or stored
   Time expires_at{};
+  std::string id = {};
 };
 
+struct TokenStatus {
+  std::string id;
+  store::TokenState state = store::TokenState::kActive;
+  int uses = 1, used = 0;
+  Time created_at{}, expires_at{};
+  std::vector<std::string> hosts = {};  // that joined with it and are not revoked
+};
+
+inline constexpr int kTokenUsesMax = 10'000;
 inline constexpr Millis kTokenLifeDefault{3'600'000};
 inline constexpr Millis kTokenLifeMin{60'000};
 inline constexpr Millis kTokenLifeMax{7LL * 24 * 3'600'000};
@@ -51,9 +62,13 @@ class FleetAdmin {
   // The fleet's name, as in its certificates' URIs: spiffe://<name>/agent/<host id>.
   virtual std::string FleetName() = 0;
 
-  // A single-use join token. Zero is kTokenLifeDefault; INVALID_ARGUMENT outside of
-  // kTokenLifeMin…kTokenLifeMax.
-  virtual StatusOr<NewToken> CreateToken(Millis ttl) = 0;
+  // A join token for `uses` hosts. A zero `ttl` is kTokenLifeDefault; INVALID_ARGUMENT outside of
+  // kTokenLifeMin…kTokenLifeMax and 1…kTokenUsesMax.
+  virtual StatusOr<NewToken> CreateToken(Millis ttl, int uses) = 0;
+  // Newest first. Waits for the disk.
+  virtual StatusOr<std::vector<TokenStatus>> ListTokens() = 0;
+  // Revoking twice is no error. Errors do not repeat `id`, which may be a pasted secret.
+  virtual StatusOr<TokenStatus> RevokeToken(const std::string& id) = 0;
 
   // Every host that was ever enrolled, by name; the revoked ones too. Does not block.
   virtual std::vector<HostStatus> ListHosts() = 0;

@@ -108,7 +108,9 @@ class Gateway final : public Agents,
 
   // FleetAdmin.
   std::string FleetName() override;
-  StatusOr<NewToken> CreateToken(Millis ttl) override;
+  StatusOr<NewToken> CreateToken(Millis ttl, int uses) override;
+  StatusOr<std::vector<TokenStatus>> ListTokens() override;
+  StatusOr<TokenStatus> RevokeToken(const std::string& id) override;
   std::vector<HostStatus> ListHosts() override;
   std::optional<HostPlace> WalkHosts(const HostPlace& after,
                                      const std::function<bool(const HostStatus&)>& show) override;

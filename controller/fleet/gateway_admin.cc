@@ -3,29 +3,11 @@
 #include <utility>
 
 #include "common/base/log.h"
-#include "common/crypto/crypto.h"
-#include "common/crypto/join_token.h"
 #include "controller/fleet/gateway.h"
 
 namespace drover::fleet {
 
 std::string Gateway::FleetName() { return authority_.fleet_name(); }
-
-StatusOr<NewToken> Gateway::CreateToken(Millis ttl) {
-  if (ttl == Millis(0)) ttl = kTokenLifeDefault;
-  if (ttl < kTokenLifeMin || ttl > kTokenLifeMax) {
-    return InvalidArgument("a join token lives between one minute and seven days, not " +
-                           FormatDuration(ttl) + "; choose another --ttl");
-  }
-  const crypto::JoinToken token = crypto::NewJoinToken(authority_.digest());
-  const Time now = clock_.Now();
-  store::TokenRecord record;
-  record.secret_sha256 = crypto::Sha256Hex(token.secret);
-  record.created_at = now;
-  record.expires_at = now + ttl;
-  DROVER_RETURN_IF_ERROR(store_.AddToken(record));
-  return NewToken{crypto::FormatJoinToken(token), record.expires_at};
-}
 
 std::vector<HostStatus> Gateway::ListHosts() { return hosts_.List(); }
 

@@ -1,10 +1,12 @@
-// Identities: enrolment, renewal, and the checks that go on while hosts are connected.
+// Identities: tokens, enrolment, renewal, and the checks that go on while hosts are connected.
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "common/base/log.h"
 #include "common/crypto/crypto.h"
+#include "common/crypto/join_token.h"
 #include "common/rpc/channel.h"
 #include "controller/fleet/gateway.h"
 #include "controller/fleet/identity.h"
@@ -16,6 +18,25 @@ constexpr size_t kHostNameMax = 63;
 constexpr size_t kRequestMax = 16 * 1024;
 constexpr size_t kHostIdBytes = 8;
 constexpr Millis kLastSeenInterval{3'600'000};
+constexpr Millis kRepeatJoinWithin = std::chrono::hours(24);
+
+std::string TokenId(const std::string& secret_sha256) { return secret_sha256.substr(0, 12); }
+
+// Whether `request` is the one that enrolled `host`. The certificate is then for the same key, so
+// it gives nobody more than the first response did.
+bool Repeats(const agent::v1::EnrollRequest& request, const store::HostRecord& host, Time now) {
+  return !host.revoked && now < host.enrolled_at + kRepeatJoinWithin &&
+         host.request_sha256 == crypto::Sha256Hex(request.certificate_signing_request());
+}
+
+agent::v1::EnrollResponse Enrolled(const HostId& id, const std::string& chain,
+                                   const Authority& authority) {
+  agent::v1::EnrollResponse response;
+  response.set_host_id(id.str());
+  response.set_certificate_chain(chain);
+  response.set_ca_certificate(authority.certificate());
+  return response;
+}
 
 Status CheckHostName(const std::string& name) {
   constexpr char kLetters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
@@ -30,6 +51,58 @@ Status CheckHostName(const std::string& name) {
 }
 
 }  // namespace
+
+StatusOr<NewToken> Gateway::CreateToken(Millis ttl, int uses) {
+  if (ttl == Millis(0)) ttl = kTokenLifeDefault;
+  if (ttl < kTokenLifeMin || ttl > kTokenLifeMax) {
+    return InvalidArgument("a join token lives between one minute and seven days, not " +
+                           FormatDuration(ttl) + "; choose another --ttl");
+  }
+  if (uses < 1 || uses > kTokenUsesMax) {
+    return InvalidArgument("a join token is for 1 to " + std::to_string(kTokenUsesMax) +
+                           " hosts, not " + std::to_string(uses) + "; choose another --uses");
+  }
+  const crypto::JoinToken token = crypto::NewJoinToken(authority_.digest());
+  const Time now = clock_.Now();
+  store::TokenRecord record;
+  record.secret_sha256 = crypto::Sha256Hex(token.secret);
+  record.created_at = now;
+  record.expires_at = now + ttl;
+  record.uses = uses;
+  DROVER_RETURN_IF_ERROR(store_.AddToken(record));
+  return NewToken{crypto::FormatJoinToken(token), record.expires_at, TokenId(record.secret_sha256)};
+}
+
+StatusOr<std::vector<TokenStatus>> Gateway::ListTokens() {
+  DROVER_ASSIGN_OR_RETURN(const auto records, store_.ListTokens());
+  DROVER_ASSIGN_OR_RETURN(const auto hosts, store_.ListHosts());
+  std::map<std::string, std::vector<std::string>> joined;
+  for (const store::HostRecord& host : hosts) {
+    if (!host.revoked) joined[host.token_id].push_back(host.name);
+  }
+  const Time now = clock_.Now();
+  std::vector<TokenStatus> tokens;
+  for (const store::TokenRecord& record : records) {
+    const std::string id = TokenId(record.secret_sha256);
+    tokens.push_back({id, record.StateAt(now), record.uses, record.used, record.created_at,
+                      record.expires_at, std::move(joined[id])});
+  }
+  return tokens;
+}
+
+StatusOr<TokenStatus> Gateway::RevokeToken(const std::string& id) {
+  DROVER_ASSIGN_OR_RETURN(const auto records, store_.ListTokens());
+  for (const store::TokenRecord& record : records) {
+    if (TokenId(record.secret_sha256) != id) continue;
+    DROVER_RETURN_IF_ERROR(store_.RevokeToken(record.secret_sha256));
+  }
+  // Read afterwards, so that a host that joined at the last moment is listed.
+  DROVER_ASSIGN_OR_RETURN(const auto tokens, ListTokens());
+  for (const TokenStatus& token : tokens) {
+    if (token.id == id) return token;
+  }
+  return NotFound("no join token has this ID; list the IDs with `drover token ls --all`");
+}
 
 StatusOr<store::HostRecord> Gateway::AuthorizeAgent(const grpc::AuthContext& caller) const {
   const std::string uri = rpc::PeerUri(caller);
@@ -52,12 +125,21 @@ StatusOr<agent::v1::EnrollResponse> Gateway::Enroll(const agent::v1::EnrollReque
     return InvalidArgument("the certificate signing request is longer than 16 KiB");
   }
   const Time now = clock_.Now();
+  if (const auto known = hosts_.FindByName(request.host_name());
+      known && Repeats(request, *known, now)) {
+    agent::v1::RenewCertificateRequest again;
+    again.set_certificate_signing_request(request.certificate_signing_request());
+    DROVER_ASSIGN_OR_RETURN(const auto renewed, Renew(known->id, again));
+    return Enrolled(known->id, renewed.certificate_chain(), authority_);
+  }
   store::HostRecord host;
   do {
     host.id = HostId(crypto::RandomHex(kHostIdBytes));
   } while (hosts_.GetById(host.id).has_value());
   host.name = request.host_name();
   host.enrolled_at = now;
+  host.token_id = TokenId(crypto::Sha256Hex(request.token_secret()));
+  host.request_sha256 = crypto::Sha256Hex(request.certificate_signing_request());
   // Signed before the token is used up: a request that does not fit costs no token, and what was
   // signed in vain is thrown away.
   DROVER_ASSIGN_OR_RETURN(
@@ -72,11 +154,7 @@ StatusOr<agent::v1::EnrollResponse> Gateway::Enroll(const agent::v1::EnrollReque
   }
   LogInfo("fleet", "enrolled host " + host.name + " as " + host.id.str());
   NotifyChanged(host.id);
-  agent::v1::EnrollResponse response;
-  response.set_host_id(host.id.str());
-  response.set_certificate_chain(issued.chain);
-  response.set_ca_certificate(authority_.certificate());
-  return response;
+  return Enrolled(host.id, issued.chain, authority_);
 }
 
 StatusOr<agent::v1::RenewCertificateResponse> Gateway::Renew(

@@ -33,6 +33,14 @@ grpc::ServerUnaryReactor* Gateway::Service::Enroll(grpc::CallbackServerContext* 
   return reactor;
 }
 
+grpc::ServerUnaryReactor* Gateway::Service::CheckEnrollment(
+    grpc::CallbackServerContext* context, const agent::v1::CheckEnrollmentRequest*,
+    agent::v1::CheckEnrollmentResponse*) {
+  auto* reactor = context->DefaultReactor();
+  reactor->Finish(rpc::ToGrpc(gateway_.AuthorizeAgent(*context->auth_context()).status()));
+  return reactor;
+}
+
 grpc::ServerUnaryReactor* Gateway::Service::RenewCertificate(
     grpc::CallbackServerContext* context, const agent::v1::RenewCertificateRequest* request,
     agent::v1::RenewCertificateResponse* response) {

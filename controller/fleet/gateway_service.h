@@ -14,6 +14,9 @@ class Gateway::Service final : public agent::v1::AgentGateway::CallbackService {
   grpc::ServerUnaryReactor* Enroll(grpc::CallbackServerContext* context,
                                    const agent::v1::EnrollRequest* request,
                                    agent::v1::EnrollResponse* response) override;
+  grpc::ServerUnaryReactor* CheckEnrollment(grpc::CallbackServerContext* context,
+                                            const agent::v1::CheckEnrollmentRequest* request,
+                                            agent::v1::CheckEnrollmentResponse* response) override;
   grpc::ServerUnaryReactor* RenewCertificate(
       grpc::CallbackServerContext* context, const agent::v1::RenewCertificateRequest* request,
       agent::v1::RenewCertificateResponse* response) override;

@@ -227,6 +227,13 @@ std::optional<HostTable::Target> HostTable::FindById(const HostId& id) const {
   return ToTarget(found->second);
 }
 
+std::optional<store::HostRecord> HostTable::FindByName(const std::string& name) const {
+  const std::lock_guard lock(mutex_);
+  const Entry* entry = FindLocked(name);
+  if (entry == nullptr || entry->record.name != name) return std::nullopt;
+  return entry->record;
+}
+
 StatusOr<HostStatus> HostTable::Get(const std::string& name_or_id) const {
   const std::lock_guard lock(mutex_);
   const Entry* entry = FindLocked(name_or_id);

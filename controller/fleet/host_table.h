@@ -68,6 +68,7 @@ class HostTable {
   std::optional<HostStatus> GetById(const HostId& id) const;
   // Nothing where there is none; as Find, without its message.
   std::optional<Target> FindById(const HostId& id) const;
+  std::optional<store::HostRecord> FindByName(const std::string& name) const;
 
   std::vector<HostStatus> List() const;  // by name, all
   // As FleetAdmin::WalkHosts; `show` must not call the table.

@@ -130,11 +130,13 @@ Status WriteSideFiles(SQLite::Database& from, const std::string& folder) {
   return OkStatus();
 }
 
-// Takes the keys out of the copy, and marks it.
+// Takes the keys out of the copy, and marks it. Join tokens expire, because they may have been used
+// or revoked since the backup.
 void MakeData(SQLite::Database& copy) {
   copy.exec(
       "PRAGMA secure_delete = ON;"
       "DROP TABLE side_files;"
+      "UPDATE tokens SET expires_at_ms = min(expires_at_ms, unixepoch() * 1000);"
       "INSERT OR REPLACE INTO counters VALUES ('restored', 1);"
       "VACUUM");
 }

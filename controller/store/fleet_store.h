@@ -21,14 +21,26 @@ struct HostRecord {
   std::string certificate_serial;  // of the newest certificate
   Time certificate_ends{};
   Time last_seen{};
+  std::string token_id = {};        // of the token it joined with; empty before schema 4
+  std::string request_sha256 = {};  // of the signing request it joined with; likewise
   bool operator==(const HostRecord&) const = default;
 };
+
+enum class TokenState { kActive, kUsed, kExpired, kRevoked };
 
 struct TokenRecord {
   std::string secret_sha256;  // never the secret
   Time created_at{}, expires_at{};
-  std::optional<Time> used_at;
+  std::optional<Time> used_at;  // the last time
+  int uses = 1, used = 0;
+  bool revoked = false;
   bool operator==(const TokenRecord&) const = default;
+
+  TokenState StateAt(Time now) const {
+    if (revoked) return TokenState::kRevoked;
+    if (used >= uses) return TokenState::kUsed;
+    return now >= expires_at ? TokenState::kExpired : TokenState::kActive;
+  }
 };
 
 // Thread safe. Every change is durable when the call returns.
@@ -38,9 +50,13 @@ class FleetStore {
 
   // ALREADY_EXISTS where the same secret was added before.
   virtual Status AddToken(const TokenRecord& token) = 0;
-  // In one transaction: marks the token used and adds the host. UNAUTHENTICATED says whether the
-  // token is unknown, used or expired at `now`; ALREADY_EXISTS where a host that is not revoked has
-  // the name. After an error nothing is changed.
+  // Newest first.
+  virtual StatusOr<std::vector<TokenRecord>> ListTokens() = 0;
+  // NOT_FOUND if there is no such token.
+  virtual Status RevokeToken(const std::string& secret_sha256) = 0;
+  // In one transaction: counts one use of the token and adds the host. UNAUTHENTICATED says whether
+  // the token is unknown, revoked, used or expired at `now`; ALREADY_EXISTS where a host that is
+  // not revoked has the name. After an error nothing is changed.
   virtual Status Enroll(const std::string& secret_sha256, Time now, const HostRecord& host) = 0;
   // Revoked ones too; ordered by name, then by id.
   virtual StatusOr<std::vector<HostRecord>> ListHosts() = 0;

@@ -7,7 +7,7 @@ namespace drover::store {
 namespace {
 
 // A step that was in a release is never edited; the next one follows it.
-constexpr std::array<const char*, 3> kSteps = {
+constexpr std::array<const char*, 4> kSteps = {
     // 1. `number` stands for a rollout in other tables; ended_as is NULL or the store.v1.Phase it
     // ended in; records.rollout is NULL for the fleet's.
     R"sql(
@@ -74,6 +74,15 @@ CREATE TABLE operators (
   created_at_ms INTEGER NOT NULL,
   created_by TEXT NOT NULL,
   revoked_at_ms INTEGER NOT NULL) WITHOUT ROWID;
+)sql",
+    // 4. Tokens for several hosts, and what each host joined with.
+    R"sql(
+ALTER TABLE tokens ADD COLUMN uses INTEGER NOT NULL DEFAULT 1;
+ALTER TABLE tokens ADD COLUMN used INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE tokens ADD COLUMN revoked INTEGER NOT NULL DEFAULT 0;
+UPDATE tokens SET used = 1 WHERE used_at_ms IS NOT NULL;
+ALTER TABLE hosts ADD COLUMN token_id TEXT NOT NULL DEFAULT '';
+ALTER TABLE hosts ADD COLUMN request_sha256 TEXT NOT NULL DEFAULT '';
 )sql",
 };
 

@@ -54,6 +54,8 @@ class SqliteStore final : public Store {
   Status RecordFenced(uint64_t by) override;
 
   Status AddToken(const TokenRecord& token) override;
+  StatusOr<std::vector<TokenRecord>> ListTokens() override;
+  Status RevokeToken(const std::string& secret_sha256) override;
   Status Enroll(const std::string& secret_sha256, Time now, const HostRecord& host) override;
   StatusOr<std::vector<HostRecord>> ListHosts() override;
   Status UpdateHost(const HostRecord& host) override;
@@ -96,8 +98,8 @@ class SqliteStore final : public Store {
   };
   struct FleetStatements {
     explicit FleetStatements(SQLite::Database& db);
-    SQLite::Statement add_token, find_token, use_token, find_host, add_host, list_hosts,
-        update_host, set_last_seen;
+    SQLite::Statement add_token, find_token, use_token, list_tokens, revoke_token, find_host,
+        add_host, list_hosts, update_host, set_last_seen;
   };
   struct OperatorStatements {
     explicit OperatorStatements(SQLite::Database& db);

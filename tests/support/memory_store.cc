@@ -165,6 +165,23 @@ Status MemoryStore::AddToken(const store::TokenRecord& token) {
   return AlreadyExists("this join token exists");
 }
 
+StatusOr<std::vector<store::TokenRecord>> MemoryStore::ListTokens() {
+  const Lock lock(mutex_);
+  std::vector<store::TokenRecord> tokens;
+  for (const auto& [hash, token] : tokens_) tokens.push_back(token);
+  std::stable_sort(tokens.begin(), tokens.end(),
+                   [](const auto& a, const auto& b) { return a.created_at > b.created_at; });
+  return tokens;
+}
+
+Status MemoryStore::RevokeToken(const std::string& secret_sha256) {
+  const Lock lock(mutex_);
+  const auto token = tokens_.find(secret_sha256);
+  if (token == tokens_.end()) return NotFound("the join token is unknown");
+  token->second.revoked = true;
+  return OkStatus();
+}
+
 bool MemoryStore::NameTaken(const store::HostRecord& host) const {
   return std::any_of(hosts_.begin(), hosts_.end(), [&](const auto& entry) {
     return entry.second.name == host.name && !entry.second.revoked && entry.first != host.id;
@@ -176,12 +193,14 @@ Status MemoryStore::Enroll(const std::string& secret_sha256, Time now,
   const Lock lock(mutex_);
   const auto token = tokens_.find(secret_sha256);
   if (token == tokens_.end()) return Unauthenticated("the join token is unknown");
-  if (token->second.used_at) return Unauthenticated("the join token was used");
+  if (token->second.revoked) return Unauthenticated("the join token was revoked");
+  if (token->second.used >= token->second.uses) return Unauthenticated("the join token was used");
   if (now >= token->second.expires_at) return Unauthenticated("the join token expired");
   if (NameTaken(host) || hosts_.contains(host.id)) {
     return AlreadyExists("a host named " + host.name + " is enrolled already");
   }
   token->second.used_at = now;
+  ++token->second.used;
   hosts_[host.id] = host;
   return OkStatus();
 }

@@ -47,6 +47,8 @@ class MemoryStore final : public store::Store {
   Status RecordFenced(uint64_t by) override;
 
   Status AddToken(const store::TokenRecord& token) override;
+  StatusOr<std::vector<store::TokenRecord>> ListTokens() override;
+  Status RevokeToken(const std::string& secret_sha256) override;
   Status Enroll(const std::string& secret_sha256, Time now, const store::HostRecord& host) override;
   StatusOr<std::vector<store::HostRecord>> ListHosts() override;
   Status UpdateHost(const store::HostRecord& host) override;

@@ -16,10 +16,6 @@ struct HostArgs {
   bool yes = false;
 };
 
-struct TokenArgs {
-  std::string ttl;
-};
-
 Exit List(Session& session, const HostArgs&) {
   v1::ListHostsResponse response;
   const grpc::Status status =
@@ -81,28 +77,6 @@ Exit Revoke(Session& session, const HostArgs& args) {
                 " is revoked: its connection has ended and its certificate is refused");
 }
 
-Exit CreateToken(Session& session, const TokenArgs& args) {
-  v1::CreateJoinTokenRequest request;
-  if (!args.ttl.empty()) {
-    const std::optional<Millis> ttl = ParseDuration(args.ttl);
-    if (!ttl)
-      return session.Fail("--ttl `" + args.ttl + "` is no duration; for example 90s, 15m, 1h");
-    request.mutable_ttl()->set_seconds(ttl->count() / 1000);
-  }
-  v1::CreateJoinTokenResponse response;
-  const grpc::Status status =
-      session.Call(session.connection().fleet(), &Fleet::CreateJoinToken, request, response);
-  if (!status.ok()) return session.Fail(status);
-  if (session.is_table()) {
-    const Time now = session.env().clock->Now();
-    session.Say("One host can join with this, once, until " + Moment(response.expires_at(), now) +
-                " (in " + FormatDuration(Span(now, ToTime(response.expires_at()))) +
-                "). Run it there as root:");
-  }
-  return session.Show(response, {Line("drover-agent join --token " + Sanitize(response.token()) +
-                                      " " + Sanitize(response.agent_address()))});
-}
-
 CLI::App* AddOne(CLI::App* group, Command& selected, const std::string& name,
                  const std::string& what, Exit (*run)(Session&, const HostArgs&), bool asks) {
   auto args = std::make_shared<HostArgs>();
@@ -123,16 +97,6 @@ void AddHosts(CLI::App& app, Command& selected) {
   AddOne(group, selected, "revoke", "Refuse a host's certificate from now on", &Revoke, true);
   AddOne(group, selected, "cordon", "Give a host no new operation", &Cordon, false);
   AddOne(group, selected, "uncordon", "Give a host operations again", &Uncordon, false);
-}
-
-void AddToken(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("token", "Tokens that hosts join with");
-  group->require_subcommand(1);
-  auto args = std::make_shared<TokenArgs>();
-  CLI::App* sub = group->add_subcommand("create", "Print the join command to paste on a host");
-  sub->add_option("--ttl", args->ttl, "How long it is good for, 1m to 168h (default 1h)")
-      ->type_name("DURATION");
-  OnRun(sub, selected, args, &CreateToken);
 }
 
 }  // namespace drover::cli

@@ -218,7 +218,7 @@ void FakeLeftovers::RemoveLeftover(const std::string& host, const fleet::Leftove
   done(removed);
 }
 
-StatusOr<fleet::NewToken> FakeFleet::CreateToken(Millis ttl) {
+StatusOr<fleet::NewToken> FakeFleet::CreateToken(Millis ttl, int) {
   last_ttl = ttl;
   return fleet::NewToken{"DROVER-1-digest-secret", FromUnixMillis(1'800'003'600'000)};
 }

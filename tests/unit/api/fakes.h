@@ -166,7 +166,13 @@ class FakeLeftovers final : public fleet::Leftovers {
 class FakeFleet final : public fleet::FleetAdmin {
  public:
   std::string FleetName() override { return "test-fleet"; }
-  StatusOr<fleet::NewToken> CreateToken(Millis ttl) override;
+  StatusOr<fleet::NewToken> CreateToken(Millis ttl, int uses) override;
+  StatusOr<std::vector<fleet::TokenStatus>> ListTokens() override {
+    return std::vector<fleet::TokenStatus>();
+  }
+  StatusOr<fleet::TokenStatus> RevokeToken(const std::string&) override {
+    return NotFound("no such token");
+  }
   std::vector<fleet::HostStatus> ListHosts() override;
   std::optional<fleet::HostPlace> WalkHosts(
       const fleet::HostPlace& after,

@@ -212,6 +212,16 @@ TEST_F(ArgsTest, TokenPrintsTheJoinCommandAlone) {
   EXPECT_EQ(Run({"token", "create", "--ttl", "long"}).exit, Exit::kError);
 }
 
+TEST_F(ArgsTest, AControllerWithOnlySingleUseTokensIsNamedAsTheCause) {
+  fleet_.token.set_token("DROVER-1-abc-def");
+  for (const Result& result : {Run({"token", "create", "--uses", "5"}), Run({"token", "ls"}),
+                               Run({"token", "revoke", "abc"})}) {
+    EXPECT_EQ(result.exit, Exit::kError);
+    EXPECT_EQ(result.out, "");
+    EXPECT_TRUE(Has(result.err, "single-use"));
+  }
+}
+
 TEST_F(ArgsTest, LogsNeedThreeParts) {
   EXPECT_TRUE(Has(Run({"logs", "h1/search"}).err, "expected HOST/PROJECT/SERVICE"));
   EXPECT_TRUE(Has(Run({"logs", "h1//opensearch"}).err, "expected HOST/PROJECT/SERVICE"));

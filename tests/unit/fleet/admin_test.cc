@@ -8,11 +8,11 @@ namespace {
 class AdminTest : public FleetTest {};
 
 TEST_F(AdminTest, TokensHaveLimitsAndAreStoredAsHashesAlone) {
-  EXPECT_EQ(gateway_->CreateToken(Millis(59'000)).status().code(), StatusCode::kInvalidArgument);
-  EXPECT_EQ(gateway_->CreateToken(kTokenLifeMax + Millis(1)).status().code(),
+  EXPECT_EQ(gateway_->CreateToken(Millis(59'000), 1).status().code(), StatusCode::kInvalidArgument);
+  EXPECT_EQ(gateway_->CreateToken(kTokenLifeMax + Millis(1), 1).status().code(),
             StatusCode::kInvalidArgument);
-  EXPECT_EQ(gateway_->CreateToken(Millis(-1)).status().code(), StatusCode::kInvalidArgument);
-  const auto token = gateway_->CreateToken(kTokenLifeMax);
+  EXPECT_EQ(gateway_->CreateToken(Millis(-1), 1).status().code(), StatusCode::kInvalidArgument);
+  const auto token = gateway_->CreateToken(kTokenLifeMax, 1);
   ASSERT_TRUE(token.ok());
   EXPECT_EQ(token->token.rfind("DROVER-1-" + authority_->digest() + "-", 0), 0u);
 }

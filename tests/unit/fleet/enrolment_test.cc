@@ -28,7 +28,7 @@ class EnrolmentTest : public FleetTest {
 
 // What `drover-agent join` does, from the token's text on.
 TEST_F(EnrolmentTest, TokenPinsTheAuthorityAndGivesACertificate) {
-  const auto made = gateway_->CreateToken(Millis(0));
+  const auto made = gateway_->CreateToken(Millis(0), 1);
   ASSERT_TRUE(made.ok());
   EXPECT_NEAR(static_cast<double>((made->expires_at - clock_.Now()).count()), 3'600'000, 10'000);
   const auto token = crypto::ParseJoinToken(made->token);
@@ -60,6 +60,26 @@ TEST_F(EnrolmentTest, TokenServesOnce) {
   EXPECT_EQ(again.status().code(), StatusCode::kUnauthenticated);
   EXPECT_NE(Message(again.status()).find("used"), std::string::npos);
   EXPECT_EQ(gateway_->Hosts().size(), 1u);
+}
+
+TEST_F(EnrolmentTest, TheSameRequestGetsTheSameIdentityForADay) {
+  const pb::EnrollRequest request = MakeEnrollRequest(NewSecret(), "h1");
+  const auto first = Enroll(request), again = Enroll(request);
+  ASSERT_TRUE(first.ok() && again.ok()) << again.status();
+  EXPECT_EQ(again->host_id(), first->host_id());
+  EXPECT_EQ(gateway_->ListTokens()->front().used, 1);
+  pb::EnrollRequest other_key = request;
+  other_key.set_certificate_signing_request(NewRequest());
+  EXPECT_EQ(Enroll(other_key).status().code(), StatusCode::kUnauthenticated);
+  clock_.Move(std::chrono::hours(24));
+  EXPECT_EQ(Enroll(request).status().code(), StatusCode::kUnauthenticated);
+}
+
+TEST_F(EnrolmentTest, ARevokedHostCannotRepeatItsRequest) {
+  const pb::EnrollRequest request = MakeEnrollRequest(NewSecret(), "h1");
+  ASSERT_TRUE(Enroll(request).ok());
+  ASSERT_TRUE(gateway_->RevokeHost("h1").ok());
+  EXPECT_EQ(Enroll(request).status().code(), StatusCode::kUnauthenticated);
 }
 
 TEST_F(EnrolmentTest, ExpiredTokenIsRefused) {

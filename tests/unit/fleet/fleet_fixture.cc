@@ -92,7 +92,7 @@ void FleetTest::Stop() {
 }
 
 std::string FleetTest::NewSecret(Millis ttl) {
-  const auto token = gateway_->CreateToken(ttl);
+  const auto token = gateway_->CreateToken(ttl, 1);
   EXPECT_TRUE(token.ok()) << token.status();
   return crypto::ParseJoinToken(token->token)->secret;
 }

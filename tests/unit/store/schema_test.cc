@@ -64,11 +64,12 @@ constexpr char kTables[] =
 // What is in the database `from`, as schema 1 had it.
 void Copy(SQLite::Database* to, const std::string& from) {
   to->exec("ATTACH '" + from + "' AS new");
-  for (const std::string table : {"plans", "rollouts", "rollout_checks", "tokens", "clusters"}) {
+  for (const std::string table : {"plans", "rollouts", "rollout_checks", "clusters"}) {
     to->exec("INSERT INTO main." + table + " SELECT * FROM new." + table);
   }
   to->exec(
       "INSERT INTO main.records SELECT sequence, at_ms, rollout, data FROM new.records;"
+      "INSERT INTO main.tokens VALUES ('used', 0, 1000, 5), ('unused', 0, 1000, NULL);"
       "UPDATE main.counters SET value = 7; DETACH new");
 }
 
@@ -108,6 +109,16 @@ TEST(SchemaTest, OneOpensWhole) {
   EXPECT_TRUE((*store)->LoadCampaign("cccc0001").ok());
   EXPECT_TRUE((*store)->PutOperator({"alice", "admin", "0a", Time(), Time(), "root"}).ok());
   EXPECT_EQ((*store)->ListOperators()->size(), 1U);
+
+  const auto enroll = [&](const std::string& token, const std::string& name) {
+    HostRecord host;
+    host.id = HostId(name);
+    host.name = name;
+    return (*store)->Enroll(token, Time(), host).code();
+  };
+  EXPECT_EQ(enroll("used", "h1"), StatusCode::kUnauthenticated);
+  EXPECT_EQ(enroll("unused", "h1"), StatusCode::kOk);
+  EXPECT_EQ(enroll("unused", "h2"), StatusCode::kUnauthenticated);
 }
 
 }  // namespace

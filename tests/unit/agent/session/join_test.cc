@@ -38,6 +38,7 @@ class JoinTest : public ::testing::Test {
       EXPECT_EQ(request.token_secret(), token_.secret);
       EXPECT_EQ(request.host_name(), "h1");
       ++enrolments_;
+      signing_request_ = request.certificate_signing_request();
       response->set_host_id("id-1");
       response->set_certificate_chain(MakeCertificate(*crypto::GenerateKey(), SystemClock().Now()));
       response->set_ca_certificate("other ca");
@@ -62,13 +63,14 @@ class JoinTest : public ::testing::Test {
   FakeController controller_;
   Status fetch_status_;
   grpc::Status enroll_status_;
-  std::string fetched_from_;
+  std::string fetched_from_, signing_request_;
   int enrolments_ = 0;
 };
 
 TEST_F(JoinTest, SavesWhatTheControllerGaveAndTheAuthorityThatTheTokenPins) {
-  const auto identity = Join(request_, network_);
-  ASSERT_TRUE(identity.ok()) << identity.status();
+  const auto joined = Join(request_, network_);
+  ASSERT_TRUE(joined.ok()) << joined.status();
+  const HostIdentity* identity = &joined->identity;
   EXPECT_EQ(identity->host_id, "id-1");
   EXPECT_EQ(identity->ca, "pinned ca");
   EXPECT_EQ(identity->controller, "controller.example:7441");
@@ -108,7 +110,8 @@ TEST_F(JoinTest, AControllerThatDoesNotAnswerIsAnError) {
 }
 
 TEST_F(JoinTest, WhatTheControllerSaysOfTheTokenIsPassedOn) {
-  enroll_status_ = grpc::Status(grpc::StatusCode::UNAUTHENTICATED, "the token expired at noon");
+  enroll_status_ = grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
+                                "the token expired at noon: drover token create");
   const Status status = Refused();
   EXPECT_EQ(JoinExitCode(status), 2);
   EXPECT_NE(Message(status).find("the token expired at noon"), std::string::npos);
@@ -122,7 +125,7 @@ TEST_F(JoinTest, ATakenNameIsRefused) {
   EXPECT_NE(Message(status).find("--name"), std::string::npos);
 }
 
-TEST_F(JoinTest, AnEnrolledHostIsEnrolledAgainOnlyByForce) {
+TEST_F(JoinTest, AHostOfAnotherControllerIsEnrolledOnlyByForce) {
   const auto first = Join(request_, network_);
   ASSERT_TRUE(first.ok());
   const auto second = Join(request_, network_);
@@ -133,13 +136,23 @@ TEST_F(JoinTest, AnEnrolledHostIsEnrolledAgainOnlyByForce) {
   request_.force = true;
   const auto forced = Join(request_, network_);
   ASSERT_TRUE(forced.ok()) << forced.status();
-  EXPECT_NE(forced->key, first->key);
+  EXPECT_NE(forced->identity.key, first->identity.key);
 }
 
 TEST_F(JoinTest, AStateFolderThatCannotBeMadeCostsNoToken) {
   request_.state_folder = folder_ + "/no/such/folder";
   EXPECT_EQ(JoinExitCode(Refused()), 1);
   EXPECT_EQ(enrolments_, 0);
+}
+
+TEST_F(JoinTest, AnUnansweredRequestIsSentAgainUnchanged) {
+  enroll_status_ = grpc::Status(grpc::StatusCode::UNAVAILABLE, "Socket closed");
+  EXPECT_EQ(JoinExitCode(Refused()), 1);
+  const std::string first = signing_request_;
+  enroll_status_ = grpc::Status::OK;
+  ASSERT_TRUE(Join(request_, network_).ok());
+  EXPECT_EQ(signing_request_, first);
+  EXPECT_FALSE(std::filesystem::exists(request_.state_folder + "/pending-join.pem"));
 }
 
 }  // namespace
