@@ -160,7 +160,18 @@ int Run(const Settings& settings, const std::string& version) {
   return ServeUntilSignal(session, signals);
 }
 
-int RunJoin(JoinRequest request, const Settings& settings) {
+int RunJoin(JoinRequest request, const std::string& token_file, const Settings& settings) {
+  if (token_file == "-") {
+    std::getline(std::cin, request.token);
+  } else if (!token_file.empty()) {
+    const auto token = ReadFile(token_file, 4096);
+    if (!token.ok()) return Fail(token.status(), kRefused);
+    request.token = *token;
+  } else if (request.token.empty()) {
+    return Fail(InvalidArgument("--token is required, or --token-file or DROVER_JOIN_TOKEN; create "
+                                "a token with drover token create"),
+                kRefused);
+  }
   request.state_folder = settings.state_folder;
   if (request.name.empty()) request.name = HostName();
   const auto joined = Join(request, RealJoinNetwork());
@@ -236,8 +247,10 @@ int Main(int argc, char** argv) {
   app.add_subcommand("run", "Serve the controller (what happens without a subcommand)");
   CLI::App* join_command = app.add_subcommand("join", "Enrol this host with a join token");
   join_command->add_option("--token", join.token, "DROVER-1-…, from drover token create")
-      ->envname("DROVER_JOIN_TOKEN")
-      ->required();
+      ->envname("DROVER_JOIN_TOKEN");
+  std::string token_file;
+  join_command->add_option("--token-file", token_file,
+                           "Read the token from this file instead; - is standard input");
   join_command->add_option("address", join.address, "HOST:PORT of the controller")->required();
   join_command->add_option("--name", join.name, "Name of this host; default: its host name");
   join_command->add_flag("--force", join.force, "Replace an earlier enrolment");
@@ -249,7 +262,7 @@ int Main(int argc, char** argv) {
     return app.exit(error) == 0 ? 0 : kRefused;
   }
   UseLogLevel(settings.log_level);
-  if (join_command->parsed()) return RunJoin(std::move(join), settings);
+  if (join_command->parsed()) return RunJoin(std::move(join), token_file, settings);
   if (status_command->parsed()) return PrintStatus(settings);
   return Run(settings, BuildVersion());
 }
