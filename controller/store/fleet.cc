@@ -53,17 +53,16 @@ Status TokenUnknown() {
 
 Status CheckUsable(const TokenRecord& token, Time now) {
   const auto refuse = [](const std::string& reason) {
-    return Unauthenticated("the join token " + reason +
-                           ": create another with drover token create");
+    return Unauthenticated(reason + ": create another with drover token create");
   };
   switch (token.StateAt(now)) {
     case TokenState::kRevoked:
-      return refuse("was revoked");
+      return refuse("the join token was revoked");
     case TokenState::kUsed:
-      return refuse("was used at " + FormatTime(token.used_at.value_or(now)) +
+      return refuse("the join token was used at " + FormatTime(token.used_at.value_or(now)) +
                     " and has no uses left (limit " + std::to_string(token.uses) + ")");
     case TokenState::kExpired:
-      return refuse("expired at " + FormatTime(token.expires_at));
+      return refuse("the join token expired at " + FormatTime(token.expires_at));
     case TokenState::kActive:
       break;
   }
