@@ -7,3 +7,6 @@ endfunction()
 drover_programs_test(two_controllers_test)
 drover_programs_test(backup_program_test)
 drover_programs_test(open_files_test)
+
+add_test(NAME join_tokens COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/join_tokens_test.py ${PROJECT_BINARY_DIR}/bin)
+set_tests_properties(join_tokens PROPERTIES LABELS unit TIMEOUT 300)
