@@ -76,7 +76,7 @@ Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, con
                Line(Sanitize(Compose(host))), Line(Disk(host)),
                Line(std::to_string(host.projects_size()))});
   }
-  return table.Fit(view, {"COMPOSE", "AGENT"});
+  return table.Fit(view, {"COMPOSE", "DISK", "LAST SEEN", "AGENT"});
 }
 
 Lines RenderHost(const v1::Host& host, const View& view) {
