@@ -7,6 +7,11 @@ drover_test(drover_tree_lint_test lint
 add_test(NAME test_script COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_script_test.py)
 add_test(NAME manual COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py)
 set_tests_properties(test_script manual PROPERTIES LABELS lint TIMEOUT 120)
+# The layout of --help depends on the version of CLI11; the page has that of Debian 12.
+if(CLI11_VERSION VERSION_LESS 2.2)
+  add_test(NAME command_reference COMMAND ${PROJECT_SOURCE_DIR}/scripts/command-reference --check --bin ${PROJECT_BINARY_DIR}/bin)
+  set_tests_properties(command_reference PROPERTIES LABELS lint TIMEOUT 120)
+endif()
 
 # These need the tools of `scripts/setup lint`.
 add_test(NAME lint_new_files COMMAND ${PROJECT_SOURCE_DIR}/scripts/lint --build ${PROJECT_BINARY_DIR})
