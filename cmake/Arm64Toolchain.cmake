@@ -1,4 +1,4 @@
-# Cross-build with the packages of `scripts/setup build arm64`.
+# Cross-build with the packages of `scripts/setup arm64`.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)

@@ -2,7 +2,7 @@
 # Test files go one by one: their helpers have the same names.
 set(CMAKE_UNITY_BUILD OFF)
 set(optimised support simulation bench)
-set(plain unit programs contract lab golden fuzz lint web)
+set(plain unit programs contract lab packages golden fuzz lint web)
 foreach(part ${optimised} ${plain})
   if(part STREQUAL "unit")
     add_compile_options(-O0)

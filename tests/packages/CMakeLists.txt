@@ -1,0 +1,7 @@
+if(NOT DROVER_SANITIZER)
+  add_test(NAME packages_quick COMMAND ${PROJECT_SOURCE_DIR}/scripts/check-packages ${PROJECT_BINARY_DIR} --quick)
+  add_test(NAME packages_all COMMAND ${PROJECT_SOURCE_DIR}/scripts/check-packages ${PROJECT_BINARY_DIR})
+  set_tests_properties(packages_quick packages_all PROPERTIES RUN_SERIAL TRUE FIXTURES_REQUIRED lab SKIP_RETURN_CODE 77)
+  set_tests_properties(packages_quick PROPERTIES LABELS lab TIMEOUT 900)
+  set_tests_properties(packages_all PROPERTIES LABELS lab-all TIMEOUT 3600)
+endif()
