@@ -1,8 +1,12 @@
 # What runs a simulation or is timed is optimised; for everything else the compiler's time counts more.
-# Test files go one by one: their helpers have the same names.
+# Helpers of test files have the same names, so only the groups of unity_groups.cmake are compiled as one.
+set(unity ${CMAKE_UNITY_BUILD})
 set(CMAKE_UNITY_BUILD OFF)
 set(optimised support simulation bench)
 set(plain unit programs contract lab packages golden fuzz lint web)
+if(DROVER_SANITIZER)
+  list(REMOVE_ITEM plain lab packages lint)
+endif()
 foreach(part ${optimised} ${plain})
   if(part STREQUAL "unit")
     add_compile_options(-O0)
@@ -11,3 +15,6 @@ foreach(part ${optimised} ${plain})
     add_subdirectory(${part})
   endif()
 endforeach()
+if(unity)
+  include(unity_groups.cmake)
+endif()
