@@ -60,10 +60,11 @@ Allowances AllowancesFor(const Engine& e, const std::vector<int>& stopping) {
 }
 
 // Nothing is lost by bringing up what is down. Where it was not this rollout that stopped it, what
-// is left of its container is stopped first.
+// is left of its container is stopped first. So it is before work on its volume: `stopped` does not
+// prove that a stop was carried out, and without one the restart policy may start the container.
 void PassDown(Engine& e, const std::vector<int>& group) {
   for (int i : group) {
-    const bool ours = e.member(i).stopped;
+    const bool ours = e.member(i).stopped && StepAfterStop(e, i) != MemberStep::kCopy;
     e.Say("member.down", e.planned(i).name + " is down already; it goes up", i);
     e.EnterStep(i, ours ? StepAfterStop(e, i) : MemberStep::kStop);
   }

@@ -257,5 +257,7 @@ TEST(Found, Issue32ABackupFromBeforeTheFirstChangeOfSettings) {
   ExpectKept(MakeScenario(3100014463));
 }
 
+TEST(Found, Issue32ACrashedNodeRestartsOnItsEmptiedVolume) { ExpectKept(MakeScenario(6100004880)); }
+
 }  // namespace
 }  // namespace drover::simulation
