@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include "agent/compose/compose_verbs.h"
+#include "agent/compose/discovery.h"
 #include "agent/compose/field_differences.h"
 #include "agent/compose/next_container.h"
 #include "agent/compose/operator_environment.h"
@@ -61,6 +62,17 @@ void AddSharedVolumes(const ContainerDetail& container, ContainerPreview* next) 
   }
 }
 
+// Drover neither reads nor edits it, but the owner's next `compose up` may.
+void NoteUnusedOverride(const ProjectPlace& place, v1::Service* service) {
+  const std::vector<std::string> files = DefaultFiles(place.working_dir);
+  if (files.size() < 2 || place.files != std::vector{files[0]}) return;
+  v1::Difference& difference = *service->add_differences();
+  difference.set_kind(v1::DIFFERENCE_KIND_SETTING);
+  difference.set_name(ValidUtf8(files[1]));
+  difference.set_now("not applied");
+  difference.set_next("not applied or edited, but a plain docker compose up would apply it");
+}
+
 }  // namespace
 
 void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& view,
@@ -98,6 +110,7 @@ void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& v
   const Status compared = CompareByDryRun(query.layer_rules(), after, *container, options, service);
   if (!compared.ok()) comparison.add_gaps(ValidUtf8(ToOperationError(compared).message()));
   ExplainMounts(*way->files, edited, before_edit, service);
+  NoteUnusedOverride(way->place, service);
 }
 
 Status ComposeVerbs::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,

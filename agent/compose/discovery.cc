@@ -36,22 +36,6 @@ std::vector<std::string> AbsoluteAll(const std::string& folder,
   return result;
 }
 
-std::vector<std::string> DefaultFiles(const std::string& folder) {
-  std::vector<std::string> result;
-  for (const char* name : kFileNames) {
-    if (!IsFile(folder + "/" + name)) continue;
-    result.push_back(folder + "/" + name);
-    break;
-  }
-  if (result.empty()) return result;
-  for (const char* name : kOverrideNames) {
-    if (!IsFile(folder + "/" + name)) continue;
-    result.push_back(folder + "/" + name);
-    break;
-  }
-  return result;
-}
-
 // The value of a COMPOSE_… setting in the environment or in the folder's `.env`.
 std::string Setting(const Variables& variables, const std::string& name) {
   const auto value = variables.Find(name);
@@ -271,6 +255,22 @@ Discovered DiscoverProjects(const Policy& policy, const std::vector<ContainerSum
   finder.Containers(containers);
   finder.Folders();
   return finder.Result();
+}
+
+std::vector<std::string> DefaultFiles(const std::string& folder) {
+  std::vector<std::string> result;
+  for (const char* name : kFileNames) {
+    if (!IsFile(folder + "/" + name)) continue;
+    result.push_back(folder + "/" + name);
+    break;
+  }
+  if (result.empty()) return result;
+  for (const char* name : kOverrideNames) {
+    if (!IsFile(folder + "/" + name)) continue;
+    result.push_back(folder + "/" + name);
+    break;
+  }
+  return result;
 }
 
 }  // namespace drover::agent

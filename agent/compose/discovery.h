@@ -39,6 +39,9 @@ struct Discovered {
 Discovered DiscoverProjects(const Policy& policy, const std::vector<ContainerSummary>& containers,
                             const Variables::Environment& environment);
 
+// What Compose reads in `folder` without -f: the main file, and the override file if there is one.
+std::vector<std::string> DefaultFiles(const std::string& folder);
+
 // The value of a label; empty where it is not there.
 std::string Label(const std::map<std::string, std::string>& labels, const std::string& name);
 

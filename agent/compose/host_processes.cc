@@ -52,7 +52,8 @@ using CommandLine = std::vector<std::string>;
 // `docker compose` runs its plugin as docker-compose too, and 1.x runs below Python.
 bool IsAttachedUp(const CommandLine& words) {
   const auto is_compose = [](const std::string& word) {
-    return std::filesystem::path(word).filename() == "docker-compose";
+    const std::string name = std::filesystem::path(word).filename();
+    return name.starts_with("docker-compose") || name == "podman-compose";
   };
   if (words.size() < 2 || (!is_compose(words[0]) && !is_compose(words[1]))) return false;
   const auto up = std::ranges::find(words, "up");
@@ -73,6 +74,16 @@ std::string OptionValue(const CommandLine& words, const CommandLine& names) {
   return "";
 }
 
+// Compose looks for its file in the parent directories too. Empty if none has one.
+std::filesystem::path NearestProject(const std::filesystem::path& start) {
+  std::error_code error;
+  for (auto path = std::filesystem::canonical(start, error); path.has_relative_path();
+       path = path.parent_path()) {
+    if (!DefaultFiles(path).empty()) return path;
+  }
+  return {};
+}
+
 StatusOr<bool> RunsProject(const std::filesystem::path& process, const CommandLine& words,
                            const ProjectPlace& project) {
   const std::string name = OptionValue(words, {"-p", "--project-name"});
@@ -87,6 +98,7 @@ StatusOr<bool> RunsProject(const std::filesystem::path& process, const CommandLi
   }
   std::filesystem::path directory = OptionValue(words, {"--project-directory"});
   if (directory.empty()) directory = std::filesystem::path(file).parent_path();
+  if (directory.empty() && file.empty()) directory = NearestProject(process / "cwd");
   std::error_code error;
   const bool same =
       std::filesystem::equivalent(process / "cwd" / directory, project.working_dir, error);

@@ -20,10 +20,15 @@ bool PathMatches(const std::string& pattern, const std::string& path) {
   return fnmatch(pattern.c_str(), path.c_str(), FNM_LEADING_DIR) == 0;
 }
 
+// A pattern that begins with "!" is an exception to the others.
 bool PathMatchesAny(const google::protobuf::RepeatedPtrField<std::string>& patterns,
                     const std::string& path) {
-  return std::any_of(patterns.begin(), patterns.end(),
-                     [&](const std::string& pattern) { return PathMatches(pattern, path); });
+  bool matches = false;
+  for (const std::string& pattern : patterns) {
+    if (pattern.starts_with('!') && PathMatches(pattern.substr(1), path)) return false;
+    matches = matches || PathMatches(pattern, path);
+  }
+  return matches;
 }
 
 std::string ParentPath(const std::string& path) {
@@ -86,8 +91,14 @@ class WritableLayer {
     const ContainerMount* mount = MountAt(question_.next.mounts, path);
     if (mount == nullptr || mount->type != "bind") return false;
     std::error_code error;
-    return std::filesystem::exists(mount->source + path.substr(mount->destination.size()), error) !=
-           (change == FileChange::kDeleted);
+    const std::string copy = mount->source + path.substr(mount->destination.size());
+    if (!std::filesystem::exists(copy, error)) return change == FileChange::kDeleted;
+    if (change == FileChange::kDeleted) return false;
+    if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(copy, error)))
+      return true;
+    // A stock or outdated file of the same name is no copy.
+    const StatusOr<FileStat> stat = engine_->StatFile(container_.id, path);
+    return stat.ok() && stat->bytes == std::filesystem::file_size(copy, error);
   }
 
   StatusOr<bool> ComesBack(const std::string& path, FileChange change) const {

@@ -9,12 +9,16 @@ namespace drover::rollout {
 
 // Temporary files, caches and logs: nothing reads them after a restart.
 inline constexpr const char* kIgnoredPaths[] = {
-    "/tmp",          "/var/tmp", "/run",   "/var/run", "/var/cache", "*/.cache",
-    "*/__pycache__", "/var/log", "*/logs", "*.log",    "*.pid",      "*/.*_history"};
+    "/tmp", "/var/tmp", "/run", "/var/run", "/var/cache", "*/.cache", "*/__pycache__", "/var/log",
+    "*/logs", "*.log", "*.pid", "*/.*_history",
+    // Exceptions: the configuration, and the marker of a snapshot repository.
+    "!*/opensearch/config", "!*/index.latest"};
 
 // Configuration, credentials and code. Discarding any other file is only a warning.
 inline constexpr const char* kEssentialPaths[] = {"/etc",
                                                   "*/config",
+                                                  "*/conf",
+                                                  "*/index.latest",
                                                   "*/plugins",
                                                   "*/modules",
                                                   "*/extensions",

@@ -107,9 +107,23 @@ TEST_F(CompareTest, FilesChangedByHandAreNamedUntilTheirCopyIsMounted) {
   File("/os/notes", 100).directory = true;
   File("/os/notes/a", 100);
   EXPECT_THAT(Names(), ElementsAre("!/os/config/keystore", "!/os/config/stop.txt", "/os/notes"));
-  folder_.Write("copy/stop.txt", "");
+  folder_.Write("copy/stop.txt", std::string(196, 'x'));
+  folder_.Write("copy/keystore", std::string(196, 'x'));
   engine_.previewed->mounts = {{"bind", "", folder_.At("copy"), "/os/config"}};
   EXPECT_THAT(Names(), ElementsAre("/os/config", "!/os/config/keystore", "/os/notes"));
+}
+
+TEST_F(CompareTest, AnIgnoredDirectoryCanHaveExceptions) {
+  query_.mutable_inspect_project()->mutable_layer_rules()->add_ignored_paths("!*/index.latest");
+  File("/tmp/other", 100);
+  File("/tmp/snapshots", 100).directory = true;
+  File("/tmp/snapshots/index.latest", 100);
+  EXPECT_THAT(Names(), ElementsAre("/tmp/snapshots"));
+}
+
+TEST_F(CompareTest, AnOverrideFileThatCameLaterIsNamed) {
+  folder_.Write("srv/lab/compose.override.yml", "services: {}\n");
+  EXPECT_THAT(Names(), ElementsAre(folder_.At("srv/lab/compose.override.yml")));
 }
 
 TEST_F(CompareTest, TheDryRunGetsTheEditedVariablesAndThoseDerivedFromThem) {

@@ -24,9 +24,11 @@ TEST(ForegroundCompose, FindsOnlyAnAttachedUpOfTheProject) {
   run("5", "docker-compose logs -f", "shop");
   run("6", "docker-compose -p other up", "shop");
   run("7", "docker-compose up", ".");
+  root.Write("shop/bin/start", "");
+  run("8", "docker-compose-v1 up", "shop/bin");
   ContainerDetail container;
   EXPECT_THAT(*ForegroundCompose(root.At("proc"), project, container),
-              testing::UnorderedElementsAre(1, 2, 3));
+              testing::UnorderedElementsAre(1, 2, 3, 8));
   container.pid = 99;
   EXPECT_FALSE(ForegroundCompose(root.At("proc"), project, container).ok());
 }
