@@ -1,7 +1,9 @@
 // Rollbacks: what undoes which rollout, and how one takes over from the other.
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/new_id.h"
+#include "controller/rollout/comparing.h"
 #include "controller/rollout/control.h"
+#include "controller/rollout/identity.h"
 #include "controller/rollout/revert_plan.h"
 #include "controller/rollout/rollback.h"
 #include "controller/rollout/undo_basis.h"
@@ -38,8 +40,8 @@ Status CheckNewest(const rollout::Rollout& undone, const std::vector<rollout::Ro
 Status SetRollbackWaivers(const std::vector<rollout::Waiver>& waivers,
                           rollout::PlanRequest* request) {
   for (const rollout::Waiver& waiver : waivers) {
-    if (waiver.check == "P31" || waiver.check == "P42") continue;
-    return InvalidArgument("a rollback can waive only P31 and P42, not " + waiver.check);
+    if (waiver.check == "P31" || waiver.check == "P42" || waiver.check == "P44") continue;
+    return InvalidArgument("a rollback can waive only P31, P42 and P44, not " + waiver.check);
   }
   request->waivers = waivers;
   return OkStatus();
@@ -71,11 +73,12 @@ std::string RolloutInTheWay(const std::vector<rollout::Rollout>& rollouts) {
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
     const std::string& rollout_id, int tier, const std::string& by,
     const std::vector<rollout::Waiver>& waivers) {
-  DROVER_ASSIGN_OR_RETURN(const rollout::Rollout undone, Get(rollout_id));
+  DROVER_ASSIGN_OR_RETURN(rollout::Rollout undone, Get(rollout_id));
   const std::string& cluster = undone.plan->spec.name;
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest,
                           store_.ListRollouts(cluster, kNewestToUndo));
   DROVER_RETURN_IF_ERROR(CheckNewest(undone, newest));
+  rollout::TakeRepositoriesOfAttempts(newest, &undone);
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
   const rollout::World seen =
       observer_.Observe(spec, {.hosts = false, .repository = false, .operations = true});
@@ -86,6 +89,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
     options.way_back = {undone.plan->SnapshotRepository(), undone.plan->snapshot};
   }
   rollout::World world = observer_.Observe(spec, options);
+  DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(undone, newest, world));
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> now,
                           store_.ListRollouts(cluster, kNewestToUndo));
   world.other_rollout = RolloutInTheWay(now);
@@ -113,6 +117,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
   rollout::Plan plan = rollout::DraftRevert(PlanId(NewId()), *rollback, upgrade, spec);
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &plan.request));
   rollout::World world = observer_.Observe(spec, RollbackOptions(plan.request, plan.members));
+  DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(upgrade, newest, world));
   world.other_rollout = RolloutInTheWay(newest);
   rollout::CompleteRevert(*rollback, world, &plan);
   plan.created_by = by;

@@ -9,6 +9,7 @@
 #include "controller/opensearch/refill.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/planning/match.h"
 
 namespace drover::driver {
 namespace {
@@ -36,7 +37,10 @@ rollout::SnapshotOrigin OriginOf(const rollout::Rollout& rollout) {
   origin.mixed_versions = rollout.plan->mixed_versions;
   for (const auto* planned : {&rollout.plan->members, &rollout.plan->companions}) {
     for (const rollout::PlannedMember& one : *planned) {
-      if (one.from_image != one.to_image) origin.images.emplace(one.to_image, one.from_image);
+      if (one.from_image == one.to_image) continue;
+      const auto first = origin.images.emplace(one.to_image, one.from_image).first;
+      if (first->second != one.from_image)
+        origin.images[rollout::Place({one.host, one.project, one.service, ""})] = one.from_image;
     }
   }
   return origin;
@@ -252,11 +256,15 @@ struct LiveEffects::Performer {
       // The checks at the start of a rollout need the same evidence as those of its plan.
       options.preflight = job.phase == rollout::Phase::kChecking;
       if (options.preflight && !job.plan->undo) options.inspection = options.images = true;
+      // A gate asks for images only to compare the containers again (rollout/recheck.h).
+      if (job.phase == rollout::Phase::kRolling) options.preflight = observe.with_images;
       options.identity = job.identity;
       options.inventory = options.count = observe.with_inventory;
       if (job.plan->undo && observe.with_hosts) options.returning = job.plan->members;
       if (observe.with_way_back) {
-        options.way_back = {job.plan->repository.name, job.plan->snapshot};
+        options.way_back = {
+            job.plan->undo ? job.plan->repository.name : job.plan->SnapshotRepository(),
+            job.plan->snapshot};
       }
       rollout::World world = self.observer_.Observe(job.plan->spec, options);
       if (!self.stopped_) {

@@ -356,7 +356,8 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   }
   if (options.operations) api.AddOperations(&world->cluster);
   if (!options.way_back.snapshot.empty()) ObserveWayBack(options.way_back, api, world);
-  if (options.images && world->way_back && rollout::IsWhole(*world->way_back)) {
+  if (options.images && !options.returning.empty() && world->way_back &&
+      rollout::IsWhole(*world->way_back)) {
     world->restore_validation = opensearch::ValidateRefill(api, *world->way_back);
   }
   const auto& nodes = world->cluster.nodes;

@@ -21,7 +21,8 @@ std::string TooManyExclusions() {
 }
 
 std::vector<PermissionProbe> ProbesFor(const rollout::ClusterObservation& seen) {
-  const std::string absent = "drover-permission-probe";
+  // Not a name that a role for drover* would cover.
+  const std::string absent = "permission-probe-of-drover";
   const std::string repository = "/_snapshot/" + absent;
   std::vector<PermissionProbe> probes = {
       {"cluster:admin/settings/update",

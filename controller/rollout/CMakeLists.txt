@@ -81,6 +81,7 @@ drover_room(drover_rollout
     pausing.cc
     preparing.cc
     pulling.cc
+    recheck.cc
     recovering.cc
     restoring.cc
     revert_plan.cc

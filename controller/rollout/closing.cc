@@ -3,6 +3,7 @@
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/revert_plan.h"
 
 namespace drover::rollout {
 namespace {
@@ -77,6 +78,13 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
     lines.push_back(ContainerLeft(plan.companions[i], rollout.companions[i]));
   }
   std::erase(lines, "");
+  if (IsRevertible(rollout)) {
+    lines.push_back(
+        "the rollback has replaced data and is not finished, so indexes may be missing. Finish it "
+        "with drover rollout rollback " +
+        plan.undo->rollout + ", or get the retained data back with drover rollout revert " +
+        rollout.id.str());
+  }
   if (const std::vector<std::string> requests = RequestsLeft(rollout); !requests.empty()) {
     const std::string uuid = IdentityOf(rollout).uuid;
     lines.push_back("send these requests to " + plan.spec.name +

@@ -23,14 +23,15 @@ void AppendAll(const std::vector<std::string>& more, std::vector<std::string>* a
 
 // Takes the indexes that were deleted on request out of `missing`. A rollback deletes indexes
 // itself, to restore them.
-std::vector<std::string> TakeDeleted(const Rollout& rollout, const World& world, Time since,
-                                     std::vector<std::string>* missing) {
+std::vector<std::string> TakeDeleted(const Rollout& rollout, const World& world,
+                                     const Inventory& before, std::vector<std::string>* missing) {
   std::vector<std::string> deleted;
-  if (ReplacedAllData(rollout)) return deleted;
+  const auto indices = before.sections.find(kIndexSection);
+  if (ReplacedAllData(rollout) || indices == before.sections.end()) return deleted;
   for (const auto& [name, at] : world.contents.deleted_indices) {
-    if (at >= since && std::erase(*missing, IndexObject(name)) > 0) {
-      deleted.push_back(IndexObject(name));
-    }
+    const std::string object = IndexObject(name);
+    if (at < before.at || !indices->second.objects.contains(object)) continue;
+    deleted.push_back(std::erase(*missing, object) > 0 ? object : object + " (and created again)");
   }
   return deleted;
 }
@@ -69,6 +70,16 @@ Inventory ExpectedInventory(const Rollout& rollout) {
     TakeRepositories(at_start, &expected);
   }
   return expected;
+}
+
+void TakeRepositoriesOfAttempts(const std::vector<Rollout>& newest, Rollout* upgrade) {
+  for (const Rollout& attempt : newest) {
+    if (!ReplacedAllData(attempt) || attempt.plan->undo->rollout != upgrade->id.str()) continue;
+    Inventory inventory = upgrade->inventory ? *upgrade->inventory : attempt.plan->undo->expected;
+    TakeRepositories(ExpectedInventory(attempt), &inventory);
+    upgrade->inventory = std::make_shared<const Inventory>(std::move(inventory));
+    return;
+  }
 }
 
 std::string CompareSettings(const Engine& e, const World& world) {
@@ -111,7 +122,10 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
       same.push_back(name);
     }
   }
-  const std::vector<std::string> deleted = TakeDeleted(e.r(), world, before.at, &missing);
+  const std::vector<std::string> deleted = TakeDeleted(e.r(), world, before, &missing);
+  if (!deleted.empty()) std::erase(same, kIndexSection);
+  if (e.plan().adopted)
+    lines.emplace_back("compared with the cluster as it was when it was adopted");
   if (!same.empty()) lines.push_back("as before: " + Join(same, 7));
   if (!deleted.empty()) lines.push_back("deleted by clients: " + Join(deleted, kMostObjects));
   if (!changed.empty()) lines.push_back("changed: " + Join(changed, kMostObjects));
@@ -133,11 +147,19 @@ std::vector<std::string> CompareDocuments(const Engine& e, const World& world) {
   std::map<std::string, uint64_t> before = ExpectedInventory(e.r()).documents;
   std::map<std::string, uint64_t> now = world.contents.documents;
   if (before.empty()) before = e.plan().documents;
+  const bool counted_before = !before.empty();
+  std::vector<std::string> uncounted, lines;
   for (const IndexView& index : world.cluster.indices) {
     if (index.docs) now.emplace(index.name, *index.docs);
-    if (!index.open) before.erase(index.name);
+    const bool counted = counted_before && now.contains(index.name);
+    if (index.open && !counted) uncounted.push_back(index.name);
+    if (!index.open || !counted) before.erase(index.name);
   }
-  std::vector<std::string> lines;
+  if (!uncounted.empty()) {
+    lines.push_back("not compared: documents of " + Join(uncounted) + ": there is no count from " +
+                    (counted_before ? "now" : "before"));
+    if (before.empty()) return lines;
+  }
   uint64_t sum_before = 0, sum_now = 0;
   for (const auto& [index, docs] : before) {
     sum_before += docs;

@@ -22,6 +22,10 @@ std::vector<std::string> CompareDocuments(const Engine& e, const World& world);
 bool RestoresMetadata(Engine& e);
 void OnMetadataRestored(Engine& e, const CallEnded& ended);
 
+// Updates the repositories in the inventory of `upgrade` to those that earlier rollbacks of it
+// found, since its cluster may be gone by now. `newest` has the newest rollout first.
+void TakeRepositoriesOfAttempts(const std::vector<Rollout>& newest, Rollout* upgrade);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_COMPARING_H_

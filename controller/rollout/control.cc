@@ -6,6 +6,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/pause_cause.h"
+#include "controller/rollout/recheck.h"
 
 namespace drover::rollout {
 namespace {
@@ -66,6 +67,7 @@ void Resume(Engine& e, const std::string& skip) {
     e.Say("member.skipped", skip + " is left as it is; the rollout goes on without it", i);
   }
   if (e.r().resume_phase == Phase::kRolling) PrepareResume(e);
+  RequireRecheck(e);
   e.Enter(e.r().resume_phase);
 }
 

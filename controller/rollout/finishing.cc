@@ -116,7 +116,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   }
   for (std::string& line : CompareDocuments(e, world)) e.r().outcome.push_back(std::move(line));
   AddMissing(e, world);
-  if (!world.cluster.security_upgrade.empty()) {
+  if (!world.cluster.security_upgrade.empty() && !e.plan().undo) {
     e.r().outcome.push_back("security: " + world.cluster.security_upgrade);
   }
   if (!e.plan().snapshot.empty()) {

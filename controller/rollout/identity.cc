@@ -61,6 +61,26 @@ const EndpointView* InAnotherCluster(const Rollout& rollout, size_t i,
   return nullptr;
 }
 
+Status CheckKnownCluster(const Rollout& upgrade, const std::vector<Rollout>& history,
+                         const World& world) {
+  const std::string& seen = world.cluster.cluster_uuid;
+  const std::string expected = upgrade.plan->ClusterUuid();
+  const auto created = [&](const Rollout& one) {
+    // A rollback may have been interrupted before it learned the UUID.
+    return one.new_uuid == seen ||
+           (!IdentityOf(one).nodes.empty() && one.plan->created_at >= upgrade.plan->created_at);
+  };
+  if (seen.empty() || seen == kNoClusterUuid || expected.empty() || seen == expected ||
+      std::ranges::any_of(history, created)) {
+    return OkStatus();
+  }
+  return FailedPrecondition(
+      "another cluster answers at the endpoints of " + upgrade.plan->spec.name + ": its UUID is " +
+      seen + ", and rollout " + upgrade.id.str() + " changed " + expected +
+      ". Correct the endpoints with drover cluster apply. If a node of " + upgrade.plan->spec.name +
+      " has started on the wrong data, stop it first");
+}
+
 std::string UuidIfRunBy(const std::vector<PlannedMember>& members, const World& world) {
   for (const PlannedMember& member : members) {
     const ServiceView* service = world.Service(member.host, member.project, member.service);

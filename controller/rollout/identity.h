@@ -22,6 +22,11 @@ const EndpointView* InAnotherCluster(const Rollout& rollout, size_t i,
 // The UUID of the observed cluster if one of `members` is a node of it; otherwise empty.
 std::string UuidIfRunBy(const std::vector<PlannedMember>& members, const World& world);
 
+// FAILED_PRECONDITION if the observed cluster is neither that of `upgrade` nor one that a rollback
+// in `history` created.
+Status CheckKnownCluster(const Rollout& upgrade, const std::vector<Rollout>& history,
+                         const World& world);
+
 // The UUID of the cluster before the plan changes anything.
 std::string UuidAtStart(const Plan& plan);
 

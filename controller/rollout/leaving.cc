@@ -85,6 +85,12 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   if (compares) {
     for (std::string& line : CompareContents(e, world)) lines.push_back(std::move(line));
   }
+  if (compares && world.cluster.health.status == "red") {
+    lines.emplace_back(
+        "not compared: documents: the cluster is red; see GET _cluster/allocation/explain");
+  } else if (compares && world.cluster_error.empty()) {
+    for (std::string& line : CompareDocuments(e, world)) lines.push_back(std::move(line));
+  }
   const bool kept = e.r().snapshot_done && !e.plan().snapshot.empty();
   if (kept) lines.push_back("snapshot: " + e.plan().snapshot + " is kept");
   lines.insert(lines.end(), e.r().outcome.begin(), e.r().outcome.end());

@@ -7,6 +7,7 @@
 #include "controller/rollout/pause_cause.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/windows.h"
+#include "controller/rollout/recheck.h"
 #include "controller/rollout/undo_plan.h"
 #include "controller/rollout/undo_validation.h"
 
@@ -106,6 +107,7 @@ void BeginRolling(Engine& e) {
   const bool asks = AsksAtStart(e.plan());
   if (asks && PauseAtBoundary(e)) return;
   e.r().resume_phase = Phase::kRolling;
+  RequireRecheckIfLate(e);
   if (!asks) return e.Enter(Phase::kRolling);
   BeginRestore(e, Phase::kPaused,
                kPausesAfter + ("start: nothing has stopped yet" + WhatIsThere(e)) +

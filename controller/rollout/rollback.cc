@@ -104,7 +104,9 @@ void CountLoss(const Rollout& rollout, const ClusterObservation* cluster, WayBac
   if (!written) {
     way->loss = "no loss while no client has written since " + Stopped(rollout);
   } else if (*written == 0) {
-    way->loss = "no loss: no client has written since " + Stopped(rollout);
+    way->loss = "no loss of documents in open indexes: no client has written since " +
+                Stopped(rollout) +
+                "; any later change to mappings, settings or closed indexes is lost";
   } else {
     way->loss = "loses " + std::to_string(*written) +
                 (*written == 1 ? " operation that a client has" : " operations that clients have") +

@@ -5,6 +5,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/host_locks.h"
 #include "controller/rollout/pause_cause.h"
+#include "controller/rollout/recheck.h"
 #include "controller/rollout/recovering.h"
 #include "controller/rollout/serving.h"
 
@@ -99,7 +100,7 @@ void FinishBatch(Engine& e, const std::vector<int>& batch) {
   const bool pause = ShouldPauseAfter(e, batch, complete);
   if (complete) ++e.r().batch;
   if (!EnsureGroup(e)) return;
-  if (!pause) return;
+  if (!pause) return RequireRecheckIfLate(e);
   // What a person has asked for as well is no pause that a program may approve.
   BeginRestore(e, Phase::kPaused,
                (e.r().pause_asked ? kAskedToPause + std::string("; ") : "") + kPausesAfter +
@@ -169,6 +170,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     look.with_operations = PromisesNoLoss(e.plan());
     // Of a full stop the hosts know more than a cluster that was not ready, or silent, just now.
     look.with_hosts = e.plan().StopsAll() && e.r().progress_at;
+    AskForRecheck(e, &look);
     e.Do(kOwnSlot, "gate", look);
   } else if (AllAt(e, batch, MemberStep::kFreeze)) {
     Freeze(e);
@@ -224,6 +226,7 @@ void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& see
   const std::vector<int> batch = e.Batch();
   NoteWayBack(e, seen.world);
   if (AllAt(e, batch, MemberStep::kPending)) {
+    if (asked.with_images && RecheckHolds(e, seen.world)) return;
     OnGate(e, batch, seen.world, MemberStep::kFreeze);
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
     e.r().flushed = false;

@@ -4,6 +4,8 @@
 #include <set>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/checks/recreate.h"
 #include "controller/rollout/planning/restore.h"
 #include "controller/rollout/revert_plan.h"
 #include "controller/rollout/rollback.h"
@@ -34,7 +36,32 @@ Finding AgentsConnected(const Plan& plan, const World& world) {
   return Block("not connected: " + Join(lost), "start drover-agent there, or the host");
 }
 
+std::vector<Problem> UnreachableData(const Plan& plan, const World& world) {
+  std::vector<Problem> problems;
+  for (const PlannedMember& member : plan.members) {
+    const ServiceView* service = world.Service(member.host, member.project, member.service);
+    if (member.volume == VolumeChange::kNone || service == nullptr || !service->container ||
+        !service->comparison)
+      continue;
+    const MountView* mount = MountOf(*service->container, member.data_path);
+    const auto& unreachable = service->comparison->unreachable_mounts;
+    if (mount == nullptr || !unreachable.contains(mount->destination)) continue;
+    problems.push_back({"the data of " + member.name +
+                            " cannot be replaced: " + unreachable.at(mount->destination),
+                        kShowHostToAgent});
+  }
+  return problems;
+}
+
+CheckResult CheckForegroundCompose(const Plan& plan, const World& world) {
+  const Check& check = *std::ranges::find(AllChecks(), std::string("P44"), &Check::id);
+  const std::vector<Match> matches = MatchMembers(plan.spec, world);
+  return Judge(check, check.run({plan.request, plan.spec, world, matches}), plan.request);
+}
+
 Finding HostsAllow(const Plan& plan, const World& world) {
+  if (const auto unreachable = UnreachableData(plan, world); !unreachable.empty())
+    return BlockOf(unreachable);
   std::set<std::string> said;
   for (const PlannedMember& member : plan.members) {
     const ProjectView* project = world.Project(member.host, member.project);
@@ -94,9 +121,8 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
                     " could not be asked" + (why.empty() ? "" : ": " + why),
                 "make sure that it is there: without it the fresh cluster stays empty");
   }
-  const std::string remedy = "put back what belongs to " + where +
-                             ", or go another way: drover rollout rollback " + plan.undo->rollout +
-                             " --plan names it";
+  const std::string remedy =
+      "put back what belongs to " + where + "; without the snapshot there is no tier 3";
   if (world.way_back->state.empty()) return Block(what + " is gone from " + where, remedy);
   if (!IsWhole(*world.way_back)) {
     return Block(what + " in " + where + " is " + world.way_back->state + " with " +
@@ -179,6 +205,10 @@ Finding JoinsTheOldCluster(const Plan& plan, const World& world) {
 Finding NewClusterForms(const Plan& plan, const World& world) {
   std::vector<std::string> untold;
   for (const PlannedMember& member : plan.members) {
+    if (world.Service(member.host, member.project, member.service) == nullptr) {
+      return Block("the Compose configuration of " + member.name + " could not be read",
+                   "see drover host show " + member.host);
+    }
     if (IsManagerEligible(member) && BootstrapOf(member, world).empty()) {
       untold.push_back(member.name);
     }
@@ -213,8 +243,9 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
     results.push_back(Result("B5", "a new cluster forms", NewClusterForms(plan, world)));
   }
   results.push_back(CheckRecreated(plan, world));
+  results.push_back(CheckForegroundCompose(plan, world));
   results.push_back(CheckRollbackImages(plan, world));
-  if (plan.undo->tier == 3) results.push_back(CheckRestoreRequests(world));
+  if (plan.undo->tier == 3) results.push_back(CheckRestoreRequests(plan, world));
   return results;
 }
 

@@ -266,15 +266,26 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   } else if (const RepositoryView& known = undone.plan->repository; known.exists) {
     undo.expected.repositories = {{known.name, known.type, known.settings}};
   }
-  if (undo.start_uuid != plan->ClusterUuid()) return;
+  const bool answers = undo.start_uuid == plan->ClusterUuid();
   const Inventory now = TakeInventory(plan->spec, world);
-  TakeRepositories(now, &undo.expected);
+  if (answers) TakeRepositories(now, &undo.expected);
   for (const RepositorySpec& one : undo.expected.repositories) {
+    const auto holds_it = [&one](const PlannedMember& member) {
+      return one.settings.contains("location") &&
+             Covers(member.data_path, one.settings.at("location"));
+    };
+    if (std::ranges::any_of(plan->members, holds_it)) {
+      undo.loss += "; repository " + one.repository +
+                   " is inside the data directory, so its present snapshots move to .drover-kept";
+    }
     if (undo.tier != 3 || !LacksSecret(one)) continue;
     undo.loss +=
         "; repository " + one.repository + " has a secret, so register it yourself afterwards: " +
         PutRepository(one.repository, one.type, {one.settings.begin(), one.settings.end()});
   }
+  if (undo.tier == 3 && plan->spec.HasCredentials())
+    undo.loss += "; users, roles and passwords return to those in the snapshot";
+  if (!answers) return;
   std::vector<std::string> newer;
   for (const char* section : {kIndexSection, kMetadataSection, kSettingSection}) {
     const SectionChanges changes = CompareSection(section, undo.expected, now);
@@ -303,8 +314,10 @@ void Expect(const Rollout& undone, const History& history, Plan* plan) {
 }  // namespace
 
 std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
-  if (plan.adopted && plan.adopted->images.contains(member.from_image)) {
-    return plan.adopted->images.at(member.from_image);
+  // A node is listed by its place if others came to the same image from another one.
+  for (const std::string& key :
+       {Place({member.host, member.project, member.service, ""}), member.from_image}) {
+    if (plan.adopted && plan.adopted->images.contains(key)) return plan.adopted->images.at(key);
   }
   if (!plan.adopted && !plan.mixed_versions) return member.from_image;
   const bool upgraded =

@@ -51,7 +51,24 @@ Finding JudgeRollbackImages(const Plan& plan, const World& world) {
       Pass("OpenSearch " + plan.Target() + " is in the image of " + Join(checked)));
 }
 
-Finding JudgeRestoreRequests(const World& world) {
+// The trial restore uses the present registration, the new cluster the plan's copy without secrets.
+bool RegistrationNeedsSecret(const Plan& plan, const World& world) {
+  const auto has_secret = [&plan](const RepositoryView& one) {
+    return one.name == plan.repository.name &&
+           LacksSecret({one.name, one.type, WithoutSecrets(one.settings)});
+  };
+  return has_secret(plan.repository) ||
+         std::ranges::any_of(world.contents.repositories, has_secret);
+}
+
+Finding JudgeRestoreRequests(const Plan& plan, const World& world) {
+  if (RegistrationNeedsSecret(plan, world)) {
+    return Block(
+        "repository " + plan.repository.name +
+            " has a secret in its settings, which Drover does not store for the new cluster",
+        "move access keys to the nodes' keystores and register the repository without them. If the "
+        "secret is in a URL, restore by hand");
+  }
   const Status status =
       world.restore_validation.value_or(Unavailable("no running cluster could read the snapshot"));
   if (status.ok())
@@ -73,11 +90,11 @@ CheckResult CheckRollbackImages(const Plan& plan, const World& world) {
                JudgeRollbackImages(plan, world), plan.request);
 }
 
-CheckResult CheckRestoreRequests(const World& world) {
+CheckResult CheckRestoreRequests(const Plan& plan, const World& world) {
   return Judge({.id = "B7",
                 .title = "the restore requests are valid",
                 .not_waivable = "the cluster would be left empty"},
-               JudgeRestoreRequests(world), {});
+               JudgeRestoreRequests(plan, world), {});
 }
 
 }  // namespace drover::rollout

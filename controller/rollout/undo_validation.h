@@ -10,7 +10,7 @@ namespace drover::rollout {
 CheckResult CheckRollbackImages(const Plan& plan, const World& world);
 
 // B7: the cluster accepts the restore requests of a tier 3 rollback.
-CheckResult CheckRestoreRequests(const World& world);
+CheckResult CheckRestoreRequests(const Plan& plan, const World& world);
 
 }  // namespace drover::rollout
 

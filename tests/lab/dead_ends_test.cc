@@ -167,6 +167,21 @@ TEST_F(LongDeadEndTest, ATierOneRollbackIsRevertedAndTheUpgradeFinished) {
               .is_one_rollout = false});
 }
 
+TEST_F(LongDeadEndTest, AFileAddedDuringAPauseIsKeptAndAnEndpointCorrected) {
+  ASSERT_NO_FATAL_FAILURE(BringOneNode());
+  Apply("members:", "rules: {pause_after: [start]}\nmembers:");
+  Upgrade(5);
+  const std::string file = "/usr/share/opensearch/config/stop.txt";
+  Compose({"exec", "-T", "-u", "0", "opensearch", "touch", file});
+  EXPECT_THAT(Expect(5, {"rollout", "resume", name(), "-w"}), HasSubstr("stop.txt was added"));
+  Compose({"exec", "-T", "-u", "0", "opensearch", "rm", file});
+  Apply(":92", ":91");
+  Expect(0, {"rollout", "resume", name()});
+  AwaitShown("Connection refused");
+  Apply(":92", ":92");
+  EXPECT_THAT(Expect(0, {"rollout", "watch", name()}), HasSubstr("settings: as before"));
+}
+
 TEST_F(LongDeadEndTest, TheGateWaitsForAReindex) {
   ASSERT_NO_FATAL_FAILURE(BringOneNode());
   Apply("members:", "rules: {pause_after: [start]}\nmembers:");

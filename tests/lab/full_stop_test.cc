@@ -12,7 +12,8 @@ namespace {
 using testing::AllOf;
 using testing::HasSubstr;
 
-constexpr char kNoLoss[] = "no loss: no client has written since the stop";
+constexpr char kNoLoss[] =
+    "no loss of documents in open indexes: no client has written since the stop";
 
 class FullStopTest : public WayBackTest {
  protected:

@@ -237,8 +237,9 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   if (!args.plan_only) return Start(session, start, response.plan());
   const Exit exit = session.Show(response.plan(), RenderPlan(response.plan(), session.OutView()));
   if (exit != Exit::kOk) return exit;
+  if (IsBlocked(response.plan())) return Exit::kRefused;
   session.Say("nothing was changed; start it with: drover apply " + response.plan().id());
-  return IsBlocked(response.plan()) ? Exit::kRefused : Exit::kOk;
+  return Exit::kOk;
 }
 
 void AddPlans(CLI::App& app, Command& selected) {

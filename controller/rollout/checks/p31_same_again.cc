@@ -97,7 +97,7 @@ Finding Summarize(const RecreateFindings& found) {
   if (!found.changes.empty()) return Warn(all, remedy);
   return Pass(
       "a dry run of Compose matches each container's configuration, networks and mounts, and no "
-      "file in a writable layer would be lost");
+      "file in a writable layer would be lost outside the data path (see P15)");
 }
 
 Finding RunP31(const CheckInput& in) {

@@ -38,6 +38,13 @@ Finding RunP45(const CheckInput& in) {
     for (const EndpointView& endpoint : in.world.cluster.endpoints) {
       if (endpoint.node_name != match.Name()) continue;
       LookAtEndpoint(endpoint.url, match, *service.container, *service.comparison, &lost);
+      for (const Difference& difference : service.differences) {
+        if (difference.name != "http.port") continue;
+        lost.push_back(
+            {endpoint.url + " may stop working: the Compose file of " + Place(*match.spec) +
+                 " changes http.port",
+             "revert that; or waive P45, and apply the new endpoint once the node has restarted"});
+      }
     }
   }
   if (!lost.empty()) return BlockOf(lost);

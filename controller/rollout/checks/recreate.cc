@@ -63,14 +63,20 @@ class DifferenceJudge {
                    "when the whole project can be down");
       case DifferenceKind::kVariable:
       case DifferenceKind::kSetting:
-        return Setting(difference,
-                       difference.loss || name == "path.data" || name == "cluster.name");
+        return Setting(difference, difference.loss || name == "path.data" ||
+                                       name == "cluster.name" || LosesRepository(difference));
     }
   }
 
  private:
   void Add(std::vector<Problem>* list, const std::string& what, const std::string& remedy) {
     list->push_back({Place(*match_.spec) + ": " + what, remedy});
+  }
+
+  // In other rollouts P17 judges path.repo.
+  bool LosesRepository(const Difference& difference) const {
+    return in_.request.kind == Kind::kRollback && difference.name == "path.repo" &&
+           difference.next.empty();
   }
 
   void Setting(const Difference& difference, bool loss) {

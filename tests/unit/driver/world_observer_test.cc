@@ -145,5 +145,20 @@ TEST_F(WorldObserverTest, ARestartAsksWhyTheFileIsNotWhatRuns) {
               ElementsAre(Pair("opensearch", std::string(kImage) + ":2.17.1")));
 }
 
+TEST(ClustersTest, Issue32ARunningRolloutGetsCorrectedEndpointsAndCredentials) {
+  rollout::ClusterSpec applied = HealthySpec(), used;
+  Clusters clusters(
+      [&used](const rollout::ClusterSpec& spec) {
+        used = spec;
+        return std::make_shared<KnownCluster>(rollout::ClusterObservation());
+      },
+      [&applied](const std::string&) { return applied; });
+  ASSERT_TRUE(clusters.Get(HealthySpec(), {"uuid-1"}).ok());
+  applied.endpoints = {"http://127.0.0.1:1"};
+  applied.auth.username = "corrected";
+  ASSERT_TRUE(clusters.Get(HealthySpec(), {"uuid-1"}).ok());
+  EXPECT_EQ(used, applied);
+}
+
 }  // namespace
 }  // namespace drover::driver

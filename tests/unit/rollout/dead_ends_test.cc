@@ -130,11 +130,11 @@ TEST(RollbackValidationTest, Issue32APassNamesOnlyTheImagesThatWereRead) {
 
 TEST(RollbackValidationTest, RestoreRequestsPassOnlyOnTheWordOfTheCluster) {
   World world;
-  EXPECT_EQ(CheckRestoreRequests(world).verdict, Verdict::kNotChecked);
+  EXPECT_EQ(CheckRestoreRequests({}, world).verdict, Verdict::kNotChecked);
   world.restore_validation = FailedPrecondition("null_pointer_exception");
-  ExpectBlocks(CheckRestoreRequests(world), "null_pointer_exception");
+  ExpectBlocks(CheckRestoreRequests({}, world), "null_pointer_exception");
   world.restore_validation = OkStatus();
-  ExpectPasses(CheckRestoreRequests(world), "authorized");
+  ExpectPasses(CheckRestoreRequests({}, world), "authorized");
 }
 
 TEST(RollbackValidationTest, Issue32AnAdoptedNodeReturnsToItsOriginalImage) {
@@ -181,6 +181,13 @@ TEST(CloseTest, Issue32EndsAnAbortAndListsWhatIsLeft) {
           HasSubstr(
               R"(PUT _cluster/settings {"persistent": {"cluster.routing.allocation.enable": null)"),
           Not(HasSubstr("as before"))));
+}
+
+TEST(CloseTest, AnUnfinishedRollbackSaysHowToGetTheDataBack) {
+  Harness h = FailedRollback(Finished(Harness()));
+  h.Ask(Request::kClose);
+  EXPECT_THAT(Joined(h.rollout().outcome, "\n"),
+              AllOf(HasSubstr("may be down"), HasSubstr("drover rollout revert b0b0b0b0")));
 }
 
 TEST(IdentityTest, ANewClusterIsKnownByItsNodesUntilItHasAUuid) {

@@ -1,6 +1,7 @@
 // The inventory, and the tasks that a stop would interrupt.
 #include <gmock/gmock.h>
 #include "common/base/words.h"
+#include "controller/rollout/comparing.h"
 #include "tests/unit/rollout/undo_runs.h"
 
 namespace drover::rollout::testing {
@@ -64,7 +65,7 @@ TEST(InventoryTest, Issue32EveryEndingNamesWhatIsMissing) {
                       HasSubstr("missing: index archive, ingest pipeline geo, repository backups "
                                 "and running service h1/search/app"),
                       HasSubstr("changed: alias orders and plugin repository-s3"),
-                      HasSubstr(R"(PUT _snapshot/backups {"type": "fs")"),
+                      HasSubstr("documents: "), HasSubstr(R"(PUT _snapshot/backups {"type": "fs")"),
                       Not(HasSubstr("as before: indexes"))));
     EXPECT_THAT(h.KindsSaid(), Contains("inventory.missing"));
   }
@@ -78,11 +79,37 @@ TEST(InventoryTest, AnIndexThatAClientDeletedIsNotMissing) {
               AllOf(HasSubstr("deleted by clients: index archive"), Not(HasSubstr("missing"))));
 }
 
+TEST(InventoryTest, Issue32AnIndexThatWasCreatedAgainIsNotAsBefore) {
+  Harness h = InUse();
+  h.world.contents.deleted_indices["archive"] = h.now();
+  EXPECT_THAT(OutcomeOf(h), AllOf(HasSubstr("index archive (and created again)"),
+                                  Not(HasSubstr("as before: indexes"))));
+}
+
+TEST(InventoryTest, Issue32ASecondRollbackKnowsTheRepositoriesThatTheFirstFound) {
+  Harness upgrade = InUse();
+  upgrade.Run();
+  upgrade.world.contents.repositories.back().name = "later";
+  Harness first = Back(upgrade, *UndoOf(upgrade, 3));
+  first.Ask(Request::kStart);
+  first.Run([&first] { return first.rollout().phase == Phase::kFinishing; });
+  Rollout undone = upgrade.rollout();
+  TakeRepositoriesOfAttempts({first.rollout(), undone}, &undone);
+  EXPECT_EQ(undone.inventory->repositories.back().repository, "later");
+}
+
 TEST(InventoryTest, WhatCouldNotBeReadIsNotAsBefore) {
   Harness h = InUse();
   h.world.contents.metadata = {{}, "403"};
   EXPECT_THAT(OutcomeOf(h), AllOf(HasSubstr("not compared: metadata: 403"),
                                   HasSubstr("as before: indexes, plugins")));
+}
+
+TEST(InventoryTest, Issue32DocumentsThatCouldNotBeCountedAreNotZero) {
+  Harness h = InUse();
+  for (IndexView& index : h.world.cluster.indices) index.docs.reset();
+  EXPECT_THAT(OutcomeOf(h),
+              AllOf(HasSubstr("not compared: documents of"), Not(HasSubstr("0 now"))));
 }
 
 TEST(InventoryTest, Issue32DocumentsAreCountedAfterARefresh) {

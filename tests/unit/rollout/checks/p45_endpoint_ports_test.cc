@@ -12,6 +12,9 @@ TEST(P45Test, OnlyALostPortOfAnEndpointBlocks) {
   ExpectPasses(RunOne("P45", world), "no endpoint");
   world.cluster.endpoints[1].url = "http://192.0.2.2:32768";
   ExpectBlocks(RunOne("P45", world), "ephemeral port 32768");
+  Project(world, "h1").services[0].differences = {
+      {DifferenceKind::kVariable, "http.port", "", "9201"}};
+  ExpectBlocks(RunOne("P45", world), "changes http.port");
 }
 
 }  // namespace
