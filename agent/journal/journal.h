@@ -1,6 +1,6 @@
 // The agent's durable memory of operations: what it accepted, began and ended, which events the
-// controller has not acknowledged, and the highest epoch it has seen. docs/journal-format.md has
-// the tables and the ordering rules.
+// controller has not acknowledged, and the highest epoch it has seen.
+// docs/internals/journal-format.md has the tables and the ordering rules.
 #ifndef DROVER_AGENT_JOURNAL_JOURNAL_H_
 #define DROVER_AGENT_JOURNAL_JOURNAL_H_
 

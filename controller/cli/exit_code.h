@@ -1,4 +1,4 @@
-// What the shell sees (docs/cli.md, "Exit codes").
+// What the shell sees (docs/reference/cli.md, "Exit codes").
 #ifndef DROVER_CONTROLLER_CLI_EXIT_CODE_H_
 #define DROVER_CONTROLLER_CLI_EXIT_CODE_H_
 

@@ -1,4 +1,4 @@
-// What is served under which path (docs/web.md), and to whom.
+// What is served under which path (docs/reference/http-api.md), and to whom.
 #ifndef DROVER_WEB_SITE_SITE_H_
 #define DROVER_WEB_SITE_SITE_H_
 

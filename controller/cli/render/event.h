@@ -13,8 +13,8 @@ namespace drover::cli {
 // in front.
 Line RenderEvent(const v1::Event& event, bool with_rollout);
 
-// The stable schema of docs/cli.md, without a line feed: sequence, time, rollout_id, cluster,
-// member, host, kind, text, fields; always all of them, in this order.
+// The stable schema of docs/reference/events.md, without a line feed: sequence, time, rollout_id,
+// cluster, member, host, kind, text, fields; always all of them, in this order.
 std::string EventJson(const v1::Event& event);
 
 }  // namespace drover::cli

@@ -27,7 +27,7 @@ struct CompanionSpec {
 };
 
 // What a file of `kind: service` says: its members are containers that form no cluster
-// (docs/services.md).
+// (docs/how-to/services.md).
 struct ServiceSpec {
   std::string image;  // with {version} in it; empty: the tag in the Compose files is the version
   std::string url;    // with {host} in it; answers 200 where the member serves; empty: not asked

@@ -1,5 +1,5 @@
-// Puts members into batches whose members may be down together, by the rules of docs/batches.md.
-// Every part of such a batch is one, too: plan and gate rest on that.
+// Puts members into batches whose members may be down together, by the rules of
+// docs/how-to/batches.md. Every part of such a batch is one, too: plan and gate rest on that.
 #ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_GROUPING_H_
 #define DROVER_CONTROLLER_ROLLOUT_PLANNING_GROUPING_H_
 

@@ -1,5 +1,5 @@
 // Which upgrades OpenSearch allows, and by which versions a longer way leads (opensearch.md 1.3;
-// docs/versions.md has the table for a person).
+// docs/reference/versions.md has the table for a person).
 #ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_PATHS_H_
 #define DROVER_CONTROLLER_ROLLOUT_PLANNING_PATHS_H_
 
