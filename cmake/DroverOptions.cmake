@@ -6,7 +6,12 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
-option(DROVER_WERROR "Treat warnings as errors" ON)
+# CI uses GCC 12. A new warning of a later compiler must not stop a user's build.
+set(checked_compiler OFF)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+  set(checked_compiler ON)
+endif()
+option(DROVER_WERROR "Treat warnings as errors" ${checked_compiler})
 option(DROVER_BUILD_TESTS "Build the tests" ON)
 set(DROVER_SANITIZER "" CACHE STRING "Value for -fsanitize=, empty for none")
 

@@ -93,10 +93,10 @@ std::set<std::string> FilesNamedBy(const std::string& command) {
 
 // All files in one run of clang-format, which is what is slow.
 TEST(TreeLintTest, SourcesAreFormatted) {
-  if (std::system("command -v clang-format > /dev/null 2>&1") != 0) {
-    GTEST_SKIP() << "clang-format is not installed: scripts/setup build installs it";
+  if (std::system("command -v clang-format-14 > /dev/null 2>&1") != 0) {
+    GTEST_SKIP() << "needs Debian 12's clang-format-14; other versions format differently";
   }
-  std::string command = "cd '" DROVER_SOURCE_DIR "' && clang-format --dry-run";
+  std::string command = "cd '" DROVER_SOURCE_DIR "' && clang-format-14 --dry-run";
   for (const SourceFile& file : Tree()) {
     if (IsCpp(file)) command += " '" + file.path + "'";
   }

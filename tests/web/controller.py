@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Stands in for drover-controller before a real drover-web: the same made-up fleet (world.py), over gRPC.
 
-    controller.py SOCKET     then: drover-web with `controller: {address: "unix://SOCKET"}`
+controller.py SOCKET     then: drover-web with `controller: {address: "unix://SOCKET"}`
 """
 
 import subprocess

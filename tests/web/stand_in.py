@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Stands in for drover-web: serves web/pages from disk and answers the API from a made-up fleet (world.py).
 
-    stand_in.py [PORT] [--empty]     then open the address that it prints
+stand_in.py [PORT] [--empty]     then open the address that it prints
 """
 
 import json
