@@ -91,7 +91,7 @@ def _mounted_config(project: Project) -> None:
 
 def _second_network(project: Project) -> None:
     project.add_keys("networks: {default: {}, backend: {aliases: [search]}}")
-    project.edit("^(?=volumes:)", "networks: {backend: {}}\n")
+    project.edit("^(?=services:)", "networks: {backend: {}}\n")
 
 
 def _many_options(project: Project) -> None:
