@@ -13,7 +13,7 @@ using Process = ContainerView::Process;
 
 // Programs that pass every signal on to what they started.
 bool PassesOn(const std::string& program) {
-  for (const char* init : {"tini", "docker-init", "dumb-init", "catatonit"}) {
+  for (const char* init : {"tini", "docker-init", "dumb-init", "catatonit", "podman-init"}) {
     if (program == init) return true;
   }
   return false;
