@@ -22,6 +22,9 @@ bool IsUntouched(const MemberState& m) {
 
 // Empty if the agent has compared the whole container.
 std::string WhyNotCompared(const PlannedMember& member, const World& world) {
+  const HostView* host = world.Host(member.host);
+  if (host == nullptr || !host->connected)
+    return "the agent of " + member.host + " is not connected";
   const ProjectView* project = world.Project(member.host, member.project);
   if (project != nullptr && !project->error.empty()) return project->error;
   const ServiceView* service = world.Service(member.host, member.project, member.service);

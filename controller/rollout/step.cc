@@ -278,6 +278,8 @@ struct Dispatch {
           "the controller started again; the rollout goes on in " + Name(e.r().phase));
     e.RestartClocks(-1);
     ClaimRollingValues(e);
+    // This state may come from a backup, and then it lacks the last requests that were sent.
+    if (!e.r().settings.empty()) NoteLostAnswer(e);
     SkipNumbers();
     // Nobody is connected to a controller that has just started.
     for (int i = 0; i < e.slots(); ++i) {

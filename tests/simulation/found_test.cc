@@ -259,5 +259,9 @@ TEST(Found, Issue32ABackupFromBeforeTheFirstChangeOfSettings) {
 
 TEST(Found, Issue32ACrashedNodeRestartsOnItsEmptiedVolume) { ExpectKept(MakeScenario(6100004880)); }
 
+TEST(Found, Issue32ALateRequestThatTheBackupDoesNotKnow) { ExpectKept(MakeScenario(6700070037)); }
+
+TEST(Found, Issue32AResumeWhileAnAgentIsAway) { ExpectKept(MakeScenario(6700086580)); }
+
 }  // namespace
 }  // namespace drover::simulation
