@@ -40,6 +40,7 @@ StatusOr<ConnectionSettings> LoadConnectionSettings(const rollout::ClusterSpec& 
   DROVER_ASSIGN_OR_RETURN(settings.client_certificate_pem,
                           Load(spec, "tls.client_certificate", tls.client_certificate));
   DROVER_ASSIGN_OR_RETURN(settings.client_key_pem, Load(spec, "tls.client_key", tls.client_key));
+  settings.ca_path = tls.ca;
   settings.server_name = tls.server_name;
   settings.username = spec.auth.username;
   DROVER_ASSIGN_OR_RETURN(settings.password,

@@ -15,6 +15,7 @@ struct ConnectionSettings {
   std::string client_certificate_pem, client_key_pem;  // both or none
   std::string username, password;                      // both or none
   std::string server_name = {};                        // empty: the host of the URL
+  std::string ca_path = {};                            // the file that ca_pem was read from
 };
 
 // Reads the files that `spec` names, afresh at each call, so that a changed file is in force with

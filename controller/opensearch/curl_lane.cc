@@ -157,6 +157,9 @@ class Handle {
     // The store of authorities would otherwise be kept for a day, a replaced file unseen.
     curl_easy_setopt(easy_, CURLOPT_CA_CACHE_TIMEOUT, 0L);
     curl_easy_setopt(easy_, CURLOPT_CERTINFO, 1L);
+    // libcurl before 7.77 (RHEL 9) ignores the blob. Later versions prefer it to the path.
+    if (!settings.ca_path.empty())
+      curl_easy_setopt(easy_, CURLOPT_CAINFO, settings.ca_path.c_str());
     SetBlob(easy_, CURLOPT_CAINFO_BLOB, settings.ca_pem);
     SetBlob(easy_, CURLOPT_SSLCERT_BLOB, settings.client_certificate_pem);
     SetBlob(easy_, CURLOPT_SSLKEY_BLOB, settings.client_key_pem);
