@@ -73,6 +73,17 @@ std::optional<std::pair<dev_t, ino_t>> InodeAt(const std::string& path) {
   return std::pair(about.st_dev, about.st_ino);
 }
 
+// The Engine owns a plain volume's directory, so it is doubted only on evidence, such as a disk
+// mounted over it.
+bool IsReplacedVolume(Engine* engine, const ContainerMount& mount, const std::string& process) {
+  if (mount.type != "volume" || !mount.subpath.empty() || !mount.source.ends_with("/_data"))
+    return false;
+  const auto named = InodeAt(mount.source),
+             mounted = InodeAt(process + "/root" + mount.destination);
+  return named && mounted && named != mounted &&
+         engine->InspectVolume(mount.name).value_or(VolumeDetail()).options.empty();
+}
+
 void Relocate(const std::string& given, const std::string& actual, ContainerMount* mount) {
   mount->type = "bind";
   mount->source = actual.empty() ? "what was at " + given + " before it was replaced" : actual;
@@ -96,7 +107,8 @@ MountsInUse MountIdentity::Of(const ContainerDetail& container) const {
   const bool in_container = Locate(own, "/") != Locate(host, "/");
   MountsInUse result{container.mounts};
   for (ContainerMount& mount : result.mounts) {
-    const std::string given = HostPath(mount);
+    std::string given = HostPath(mount);
+    if (given.empty() && IsReplacedVolume(engine_, mount, process)) given = mount.source;
     if (given.empty()) continue;
     const auto inode = InodeAt(given);
     if (inode && inode == InodeAt(process + "/root" + mount.destination)) continue;

@@ -64,6 +64,14 @@ TEST_F(MountIdentityTest, AMovedSymlinkIsReportedAndNothingStops) {
   EXPECT_EQ(Called("stop"), 0u);
 }
 
+TEST_F(MountIdentityTest, TheDirectoryOfANamedVolumeCanBeReplacedToo) {
+  folder_.Write("volume/_data/empty", "");
+  engine_.containers[0].mounts = {{"volume", "data", folder_.At("volume/_data"), "/data"}};
+  EXPECT_EQ(InUse().mounts[0].type, "volume");
+  std::filesystem::create_symlink(folder_.At("release 1"), folder_.At("proc/7/root"));
+  EXPECT_EQ(InUse().mounts[0].source, folder_.At("release 1/data"));
+}
+
 TEST_F(MountIdentityTest, NeitherContainerStartsIfTheSymlinkMovesAfterTheStop) {
   ASSERT_EQ(Stop().state(), v1::OPERATION_STATE_SUCCEEDED);
   Link("release 2");
