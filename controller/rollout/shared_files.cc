@@ -47,18 +47,20 @@ std::string Ahead(const Engine& e, const PlannedMember& member,
          (e.plan().undo ? "start " + member.name + " with it" : "upgrade " + member.name);
 }
 
-// Services that share the file of slot `i` and that the rollout has upgraded, while it has not
-// begun with that one: all that is known where its Engine does not answer.
+// Services that share the file of slot `i` and that the rollout has upgraded, but not
+// that one: all that is known where its Engine does not answer.
 std::vector<std::string> DoneBefore(const Engine& e, int i) {
   std::vector<std::string> done;
   const PlannedMember& member = e.planned(i);
-  if (e.plan().undo || e.member(i).step != MemberStep::kPending) return done;
+  if (e.plan().undo || e.member(i).new_image_ran || e.member(i).step == MemberStep::kDone)
+    return done;
   for (int other = 0; other < e.slots(); ++other) {
     const PlannedMember& planned = e.planned(other);
     const bool shares =
         planned.host == member.host && planned.project == member.project &&
         std::find(member.along.begin(), member.along.end(), planned.service) != member.along.end();
-    if (shares && e.member(other).step == MemberStep::kDone) done.push_back(planned.service);
+    if (shares && (e.member(other).step == MemberStep::kDone || e.member(other).new_image_ran))
+      done.push_back(planned.service);
   }
   return done;
 }

@@ -263,5 +263,9 @@ TEST(Found, Issue32ALateRequestThatTheBackupDoesNotKnow) { ExpectKept(MakeScenar
 
 TEST(Found, Issue32AResumeWhileAnAgentIsAway) { ExpectKept(MakeScenario(6700086580)); }
 
+TEST(Found, Issue32AnAbortWhileTheEngineOfASharedFileIsDown) {
+  ExpectKept(MakeScenario(6800016389));
+}
+
 }  // namespace
 }  // namespace drover::simulation
