@@ -8,6 +8,7 @@ void ToProto(const rollout::PlanRequest& request, v1::PlanRequest* out) {
   out->set_strategy(store::ToProto(request.strategy));
   out->set_to_version(request.to_version);
   out->set_image(request.image);
+  out->set_image_pattern(request.image_pattern);
   out->set_adopt(request.adopt);
   SetStrings(request.members, out->mutable_members());
   out->set_accept_downtime(request.accept_downtime);
@@ -37,6 +38,7 @@ rollout::PlanRequest FromProto(const v1::PlanRequest& stored, DecodeErrors* erro
   request.strategy = store::FromProto<rollout::Strategy>(stored.strategy(), "strategy", errors);
   request.to_version = stored.to_version();
   request.image = stored.image();
+  request.image_pattern = stored.image_pattern();
   request.adopt = stored.adopt();
   request.members = Strings(stored.members());
   request.accept_downtime = stored.accept_downtime();

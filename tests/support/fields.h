@@ -47,7 +47,7 @@ DROVER_FIELDS(ClusterSpec, name, endpoints, tls, auth, snapshot, members, compan
               rules, labels, stay, windows)
 DROVER_FIELDS(PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
-              tier, own_backup)
+              tier, own_backup, image_pattern)
 DROVER_FIELDS(OwnBackup, name, reason, by)
 DROVER_FIELDS(InventorySection, objects, error)
 DROVER_FIELDS(Inventory, at, sections, repositories, documents)

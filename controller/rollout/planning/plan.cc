@@ -279,6 +279,7 @@ StatusOr<PlanRequest> FirstHop(const PlanRequest& wanted, const ClusterSpec& spe
   if (hops.size() > 1) request.final_version = wanted.to_version;
   const size_t version = request.image.find(kVersionMark);
   if (version != std::string::npos) {
+    request.image_pattern = wanted.image;
     request.image.replace(version, sizeof(kVersionMark) - 1, request.to_version);
   } else if (hops.size() > 1 && !request.image.empty()) {
     return InvalidArgument("--image " + wanted.image + " names one image, and the way to " +

@@ -128,6 +128,7 @@ struct PlanRequest {
   std::string undoes = {};
   int tier = 0;
   std::optional<OwnBackup> own_backup = {};
+  std::string image_pattern = {};  // `image` as requested, if FirstHop replaced {version} in it
   bool Waives(const std::string& check) const;
   bool operator==(const PlanRequest&) const = default;
 };
