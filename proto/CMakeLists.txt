@@ -24,6 +24,7 @@ drover_proto_library(drover_agent_proto GRPC PROTOS
 drover_proto_library(drover_control_proto GRPC PROTOS
   drover/control/v1/access.proto
   drover/control/v1/action.proto
+  drover/control/v1/attention.proto
   drover/control/v1/campaign.proto
   drover/control/v1/cluster.proto
   drover/control/v1/common.proto

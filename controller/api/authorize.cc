@@ -4,6 +4,7 @@
 
 #include "common/base/person_name.h"
 #include "common/crypto/crypto.h"
+#include "common/crypto/renewal.h"
 #include "common/rpc/channel.h"
 
 namespace drover::api {
@@ -117,6 +118,10 @@ const std::map<std::string, Role>& RequiredRoles() {
       {"AccessService/CreateSignIn", Role::kViewer},
       {"AccessService/RedeemSignIn", Role::kViewer},
       {"AccessService/AnnouncePage", Role::kViewer},
+      {"AccessService/RenewOperator", Role::kViewer},
+      {"AttentionService/GetAttention", Role::kViewer},
+      {"AttentionService/DismissAttention", Role::kOperator},
+      {"AttentionService/ReportNotifier", Role::kViewer},
       {"MetricsService/GetMetrics", Role::kViewer},
       {"EventService/ListEvents", Role::kViewer},
       {"EventService/WatchEvents", Role::kViewer},
@@ -172,10 +177,12 @@ StatusOr<Caller> ByCertificate(const std::string& fleet, fleet::OperatorAdmin& o
         "no certificate was shown: use an operator's certificate, or the unix socket on the "
         "controller's machine");
   }
-  DROVER_ASSIGN_OR_RETURN(const Caller caller, CallerOfUri(fleet, uri));
+  DROVER_ASSIGN_OR_RETURN(Caller caller, CallerOfUri(fleet, uri));
   DROVER_ASSIGN_OR_RETURN(const crypto::CertificateInfo certificate,
                           crypto::ReadCertificate(OwnCertificate(*auth)));
-  DROVER_RETURN_IF_ERROR(operators.Admit(caller.name, certificate.serial_hex));
+  caller.certificate = fleet::OperatorCertificate{crypto::OriginalSerial(certificate),
+                                                  certificate.not_before, certificate.not_after};
+  DROVER_RETURN_IF_ERROR(operators.Admit(caller.name, *caller.certificate));
   return caller;
 }
 

@@ -22,6 +22,8 @@ struct Caller {
   Role role = Role::kViewer;
   std::string name;         // for records: "alice", "alice by web"
   std::string person = {};  // "alice", where another operator's program asks for her; else empty
+  // Only if the caller acts in its own name, and not over the local socket.
+  std::optional<fleet::OperatorCertificate> certificate = {};
 
   const std::string& Person() const { return person.empty() ? name : person; }
 };

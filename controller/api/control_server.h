@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "controller/driver/campaigns.h"
 #include "controller/fleet/operator_admin.h"
 #include "controller/jobs/parts.h"
+#include "controller/store/attention_store.h"
 
 namespace drover::api {
 
@@ -31,6 +33,9 @@ struct ControlOptions {
   std::function<std::string()> metrics = nullptr;
   // Hears of each call's end; must not block.
   CountFunction count = nullptr;
+  // Without it, dismissed items and known notifiers are forgotten at a restart.
+  store::AttentionStore* attention = nullptr;
+  std::optional<Time> ca_expires_at = {};
 };
 
 class ControlServer {
@@ -48,6 +53,9 @@ class ControlServer {
   // Puts right, in the background, what reindexes of a controller that died have left in the
   // clusters. To be called once, when the coordinator has recovered.
   void PutReindexesRight();
+
+  // Checks the health of each cluster at this interval. Call it once, after recovery.
+  void StartHealthChecks(Millis interval);
 
   // Ends every open call with `why` and refuses new ones with it: another controller commands.
   void Refuse(const Status& why);

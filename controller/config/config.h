@@ -26,6 +26,10 @@ struct Config {
   LogLevel log_level = LogLevel::kInfo;
   // How long the fleet's events are kept; those of a rollout stay with it.
   Millis keep_events{90LL * 24 * 3'600'000};
+  // Time between two health checks of a cluster.
+  Millis health_interval{30'000};
+  // Operator certificates that their holder may renew, by name.
+  std::vector<std::string> renewable_certificates = {"web"};
   // gRPC server reflection, for debugging with generic clients.
   bool reflection = false;
   // Only a flag, for one start: this controller commands although agents have obeyed another one.

@@ -9,6 +9,7 @@
 #include "common/base/files.h"
 #include "common/base/log.h"
 #include "common/crypto/crypto.h"
+#include "common/crypto/renewal.h"
 #include "common/rpc/limits.h"
 
 namespace drover::fleet {
@@ -140,6 +141,14 @@ StatusOr<IssuedCertificate> Authority::IssueAgent(const std::string& request_pem
 StatusOr<IssuedCertificate> Authority::IssueOperator(const std::string& request_pem, Role role,
                                                      const std::string& name, Millis life) {
   return Issue(request_pem, {fleet_name_, role, name}, name, life);
+}
+
+StatusOr<IssuedCertificate> Authority::RenewOperator(const std::string& request_pem, Role role,
+                                                     const std::string& name,
+                                                     const std::string& original_serial,
+                                                     Millis validity) {
+  return Issue(request_pem, {fleet_name_, role, name},
+               std::string(crypto::kRenewalPrefix) + original_serial, validity - kBackdate);
 }
 
 StatusOr<IssuedCertificate> Authority::Issue(const std::string& request_pem,

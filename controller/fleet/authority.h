@@ -46,6 +46,7 @@ class Authority {
 
   const std::string& fleet_name() const { return fleet_name_; }
   const std::string& certificate() const { return certificate_; }  // PEM
+  Time expires_at() const { return ends_; }
   // What join tokens carry.
   const std::string& digest() const { return digest_; }
 
@@ -58,6 +59,11 @@ class Authority {
   // authority is.
   StatusOr<IssuedCertificate> IssueOperator(const std::string& request_pem, Role role,
                                             const std::string& name, Millis life);
+
+  // A successor of an operator's certificate. `validity` is that one's not_after less not_before.
+  StatusOr<IssuedCertificate> RenewOperator(const std::string& request_pem, Role role,
+                                            const std::string& name,
+                                            const std::string& original_serial, Millis validity);
 
   // Makes the controller's certificate anew where a third of its life or less is left, or its names
   // are not those of the options any more. The key stays, so that the pair of files always fits.

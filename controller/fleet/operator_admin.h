@@ -29,6 +29,13 @@ struct NewOperator {
   std::string authority;    // PEM
 };
 
+// The verified certificate that a caller presented.
+struct OperatorCertificate {
+  // Of the certificate that an admin created. Its renewals have the same value here.
+  std::string serial;
+  Time not_before{}, not_after{};
+};
+
 // Thread safe. Calls that change something return when the change is durable.
 class OperatorAdmin {
  public:
@@ -45,9 +52,21 @@ class OperatorAdmin {
   // that exist.
   virtual StatusOr<store::OperatorRecord> Revoke(const std::string& name) = 0;
 
-  // PERMISSION_DENIED, with the way out, where the certificate with this serial is not the newest
-  // of the name, was revoked, or has ended. Does not block.
-  virtual Status Admit(const std::string& name, const std::string& serial) = 0;
+  // Signs a successor of `present`, as PEM. Stores nothing, so a lost reply does no harm.
+  // PERMISSION_DENIED unless the certificates of `name` are renewable.
+  virtual StatusOr<std::string> Renew(const std::string& /*name*/,
+                                      const OperatorCertificate& /*present*/,
+                                      const std::string& /*signing_request*/) {
+    return Unimplemented("this controller does not renew certificates");
+  }
+  // Records the expiry date of the certificate that `name` uses now.
+  virtual Status NoteInUse(const std::string& /*name*/, const OperatorCertificate& /*present*/) {
+    return OkStatus();
+  }
+
+  // PERMISSION_DENIED, with the way out, if the certificate was replaced or revoked, or has
+  // expired. Does not block.
+  virtual Status Admit(const std::string& name, const OperatorCertificate& present) = 0;
   // The same for somebody in whose name another operator's program asks: who never had a
   // certificate may come so, who was revoked may not.
   virtual Status AdmitPerson(const std::string& name) = 0;

@@ -1,5 +1,6 @@
 #include "controller/fleet/operators.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "common/base/log.h"
@@ -36,8 +37,10 @@ Status CheckRequest(const OperatorRequest& request, std::optional<Role> role) {
 }  // namespace
 
 StatusOr<std::unique_ptr<Operators>> Operators::Make(Authority& authority,
-                                                     store::OperatorStore& store, Clock& clock) {
+                                                     store::OperatorStore& store, Clock& clock,
+                                                     const std::vector<std::string>& renewable) {
   std::unique_ptr<Operators> made(new Operators(authority, store, clock));
+  made->renewable_ = renewable;
   DROVER_ASSIGN_OR_RETURN(const std::vector<store::OperatorRecord> known, store.ListOperators());
   for (const store::OperatorRecord& record : known) made->operators_[record.name] = record;
   return made;
@@ -121,17 +124,48 @@ Status Operators::AdmitPerson(const std::string& name) {
                           HowToMake(name));
 }
 
-Status Operators::Admit(const std::string& name, const std::string& serial) {
+StatusOr<store::OperatorRecord> Operators::Admitted(const std::string& name,
+                                                    const OperatorCertificate& present) {
   DROVER_RETURN_IF_ERROR(AdmitPerson(name));
   const std::lock_guard lock(mutex_);
   const auto known = operators_.find(name);
-  if (known == operators_.end() || known->second.certificate_serial != serial) {
+  if (known == operators_.end() || known->second.certificate_serial != present.serial) {
     return PermissionDenied("this controller does not know this certificate of " + name +
                             " (any more); " + HowToMake(name));
   }
-  if (known->second.certificate_ends > clock_.Now()) return OkStatus();
+  if (present.not_after > clock_.Now()) return known->second;
   return PermissionDenied("the certificate of " + name + " ended at " +
-                          FormatTime(known->second.certificate_ends) + "; " + HowToMake(name));
+                          FormatTime(present.not_after) + "; " + HowToMake(name));
+}
+
+Status Operators::Admit(const std::string& name, const OperatorCertificate& present) {
+  return Admitted(name, present).status();
+}
+
+StatusOr<std::string> Operators::Renew(const std::string& name, const OperatorCertificate& present,
+                                       const std::string& signing_request) {
+  DROVER_ASSIGN_OR_RETURN(const store::OperatorRecord record, Admitted(name, present));
+  const std::optional<Role> role = RoleNamed(record.role);
+  if (!role || std::find(renewable_.begin(), renewable_.end(), name) == renewable_.end()) {
+    return PermissionDenied("the certificate of " + name +
+                            " is not renewable: add the name to renewable_certificates in "
+                            "controller.yaml and restart the controller");
+  }
+  if (signing_request.size() > kSigningRequestMax) {
+    return InvalidArgument("the signing request is longer than 16 KiB");
+  }
+  DROVER_ASSIGN_OR_RETURN(const IssuedCertificate issued,
+                          authority_.RenewOperator(signing_request, *role, name, present.serial,
+                                                   present.not_after - present.not_before));
+  return issued.chain.substr(0, issued.chain.size() - authority_.certificate().size());
+}
+
+Status Operators::NoteInUse(const std::string& name, const OperatorCertificate& present) {
+  const std::lock_guard changes(changes_mutex_);
+  DROVER_ASSIGN_OR_RETURN(store::OperatorRecord record, Admitted(name, present));
+  if (record.certificate_ends == present.not_after) return OkStatus();
+  record.certificate_ends = present.not_after;
+  return Keep(record);
 }
 
 }  // namespace drover::fleet

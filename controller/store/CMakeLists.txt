@@ -1,5 +1,6 @@
 drover_room(drover_store
   SOURCES
+    attention.cc
     backup.cc
     backup_note.cc
     campaigns.cc

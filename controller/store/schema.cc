@@ -7,7 +7,7 @@ namespace drover::store {
 namespace {
 
 // A step that was in a release is never edited; the next one follows it.
-constexpr std::array<const char*, 4> kSteps = {
+constexpr std::array<const char*, 5> kSteps = {
     // 1. `number` stands for a rollout in other tables; ended_as is NULL or the store.v1.Phase it
     // ended in; records.rollout is NULL for the fleet's.
     R"sql(
@@ -83,6 +83,13 @@ ALTER TABLE tokens ADD COLUMN revoked INTEGER NOT NULL DEFAULT 0;
 UPDATE tokens SET used = 1 WHERE used_at_ms IS NOT NULL;
 ALTER TABLE hosts ADD COLUMN token_id TEXT NOT NULL DEFAULT '';
 ALTER TABLE hosts ADD COLUMN request_sha256 TEXT NOT NULL DEFAULT '';
+)sql",
+    // 5. `kind` is an AttentionSet.
+    R"sql(
+CREATE TABLE attention_keys (
+  kind INTEGER NOT NULL,
+  name TEXT NOT NULL,
+  PRIMARY KEY (kind, name)) WITHOUT ROWID;
 )sql",
 };
 

@@ -64,6 +64,10 @@ class SqliteStore final : public Store {
   Status PutOperator(const OperatorRecord& record) override;
   StatusOr<std::vector<OperatorRecord>> ListOperators() override;
 
+  StatusOr<std::set<std::string>> ListKeys(AttentionSet set) override;
+  Status ChangeKeys(AttentionSet set, const std::set<std::string>& add,
+                    const std::set<std::string>& remove) override;
+
   Status PutCluster(const ClusterRecord& cluster) override;
   StatusOr<ClusterRecord> GetCluster(const std::string& name) override;
   Status RemoveCluster(const std::string& name) override;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "common/base/status.h"
+#include "controller/store/attention_store.h"
 #include "controller/store/campaign_store.h"
 #include "controller/store/cluster_store.h"
 #include "controller/store/epoch_store.h"
@@ -22,6 +23,7 @@ class Store : public EpochStore,
               public FleetStore,
               public OperatorStore,
               public ClusterStore,
+              public AttentionStore,
               public Vitals {};
 
 // A store that lives in memory and ends with its object; for tests.

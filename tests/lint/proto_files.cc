@@ -7,6 +7,7 @@
 #include "drover/agent/v1/gateway.pb.h"
 #include "drover/control/v1/access.pb.h"
 #include "drover/control/v1/action.pb.h"
+#include "drover/control/v1/attention.pb.h"
 #include "drover/control/v1/campaign.pb.h"
 #include "drover/control/v1/cluster.pb.h"
 #include "drover/control/v1/event.pb.h"
@@ -30,6 +31,7 @@ void LinkIn() {
   agent::v1::Hello::descriptor();
   control::v1::Operator::descriptor();
   control::v1::Action::descriptor();
+  control::v1::AttentionItem::descriptor();
   control::v1::Campaign::descriptor();
   control::v1::Cluster::descriptor();
   control::v1::Event::descriptor();

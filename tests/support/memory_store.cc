@@ -247,6 +247,19 @@ StatusOr<std::vector<store::OperatorRecord>> MemoryStore::ListOperators() {
   return operators;
 }
 
+StatusOr<std::set<std::string>> MemoryStore::ListKeys(store::AttentionSet set) {
+  const Lock lock(mutex_);
+  return keys_[set];
+}
+
+Status MemoryStore::ChangeKeys(store::AttentionSet set, const std::set<std::string>& add,
+                               const std::set<std::string>& remove) {
+  const Lock lock(mutex_);
+  keys_[set].insert(add.begin(), add.end());
+  for (const std::string& key : remove) keys_[set].erase(key);
+  return OkStatus();
+}
+
 Status MemoryStore::PutCluster(const store::ClusterRecord& cluster) {
   const Lock lock(mutex_);
   clusters_[cluster.name] = cluster;

@@ -57,6 +57,10 @@ class MemoryStore final : public store::Store {
   Status PutOperator(const store::OperatorRecord& record) override;
   StatusOr<std::vector<store::OperatorRecord>> ListOperators() override;
 
+  StatusOr<std::set<std::string>> ListKeys(store::AttentionSet set) override;
+  Status ChangeKeys(store::AttentionSet set, const std::set<std::string>& add,
+                    const std::set<std::string>& remove) override;
+
   Status PutCluster(const store::ClusterRecord& cluster) override;
   StatusOr<store::ClusterRecord> GetCluster(const std::string& name) override;
   Status RemoveCluster(const std::string& name) override;
@@ -83,6 +87,7 @@ class MemoryStore final : public store::Store {
   std::map<std::string, store::TokenRecord> tokens_;
   std::map<HostId, store::HostRecord> hosts_;
   std::map<std::string, store::OperatorRecord> operators_;
+  std::map<store::AttentionSet, std::set<std::string>> keys_;
   std::map<std::string, store::ClusterRecord> clusters_;
 };
 

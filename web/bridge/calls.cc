@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "drover/control/v1/access.pb.h"
+#include "drover/control/v1/attention.pb.h"
 #include "drover/control/v1/campaign.pb.h"
 #include "drover/control/v1/cluster.pb.h"
 #include "drover/control/v1/event.pb.h"
@@ -23,17 +24,14 @@ namespace pb = drover::control::v1;
 
 // Of each .proto file with a service one message: a linker leaves out what nobody names. A test
 // looks for files that are missing here.
-std::array<const google::protobuf::FileDescriptor*, 10> Files() {
-  return {pb::GetCallerRequest::descriptor()->file(),
-          pb::ListCampaignsRequest::descriptor()->file(),
-          pb::ListClustersRequest::descriptor()->file(),
-          pb::ListEventsRequest::descriptor()->file(),
-          pb::ListHostsRequest::descriptor()->file(),
-          pb::ListIndexesRequest::descriptor()->file(),
-          pb::GetMetricsRequest::descriptor()->file(),
-          pb::RehearseRequest::descriptor()->file(),
-          pb::ListRolloutsRequest::descriptor()->file(),
-          pb::ListSnapshotsRequest::descriptor()->file()};
+std::array<const google::protobuf::FileDescriptor*, 11> Files() {
+  return {
+      pb::GetCallerRequest::descriptor()->file(),     pb::GetAttentionRequest::descriptor()->file(),
+      pb::ListCampaignsRequest::descriptor()->file(), pb::ListClustersRequest::descriptor()->file(),
+      pb::ListEventsRequest::descriptor()->file(),    pb::ListHostsRequest::descriptor()->file(),
+      pb::ListIndexesRequest::descriptor()->file(),   pb::GetMetricsRequest::descriptor()->file(),
+      pb::RehearseRequest::descriptor()->file(),      pb::ListRolloutsRequest::descriptor()->file(),
+      pb::ListSnapshotsRequest::descriptor()->file()};
 }
 
 bool Reads(std::string_view name) {
@@ -43,8 +41,9 @@ bool Reads(std::string_view name) {
 }
 
 std::vector<Call> MakeCalls() {
-  const std::set<std::string> of_page = {"AccessService/RedeemSignIn",
-                                         "AccessService/AnnouncePage"};
+  const std::set<std::string> of_page = {"AccessService/RedeemSignIn", "AccessService/AnnouncePage",
+                                         "AccessService/RenewOperator",
+                                         "AttentionService/ReportNotifier"};
   std::vector<Call> calls;
   for (const auto* file : Files()) {
     for (int s = 0; s < file->service_count(); ++s) {

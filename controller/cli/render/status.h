@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_CLI_RENDER_STATUS_H_
 #define DROVER_CONTROLLER_CLI_RENDER_STATUS_H_
 
+#include <optional>
 #include <string>
 
 #include "controller/cli/control.h"
@@ -18,6 +19,8 @@ struct StatusData {
   v1::ListClustersResponse clusters;
   v1::ListRolloutsResponse rollouts;
   v1::ListCampaignsResponse campaigns;
+  // Not set if the controller is too old to provide it.
+  std::optional<v1::GetAttentionResponse> attention;
 };
 
 Lines RenderStatus(const StatusData& data, const View& view);

@@ -52,7 +52,7 @@ class NoOperators final : public fleet::OperatorAdmin {
   StatusOr<store::OperatorRecord> Revoke(const std::string&) override {
     return NotFound("no operators here");
   }
-  Status Admit(const std::string&, const std::string&) override {
+  Status Admit(const std::string&, const fleet::OperatorCertificate&) override {
     return PermissionDenied("no operators here");
   }
   Status AdmitPerson(const std::string&) override { return OkStatus(); }
