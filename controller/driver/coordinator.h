@@ -33,6 +33,12 @@ using RolloutObserver =
 using RecordObserver = std::function<void(const store::StoredRecord&)>;
 using SubscriptionId = uint64_t;
 
+// Keeps rollouts and other jobs off a cluster until it is destroyed.
+class ClusterLock {
+ public:
+  virtual ~ClusterLock() = default;
+};
+
 // Thread safe. Calls may take as long as the cluster and the hosts take to answer (seconds), so
 // they belong on a worker thread, never in a reaction.
 class Coordinator {
@@ -51,6 +57,16 @@ class Coordinator {
       const rollout::PlanRequest& request, const std::string& by) = 0;
   // `id` may be a prefix that is not ambiguous.
   virtual StatusOr<std::shared_ptr<const rollout::Plan>> GetPlan(const std::string& id) = 0;
+
+  // Reserves a cluster for a job, which `work` names for others: "a reindex". FAILED_PRECONDITION
+  // while another job or an open rollout has the cluster. Must not outlive the coordinator.
+  virtual StatusOr<std::unique_ptr<ClusterLock>> LockCluster(const std::string& /*cluster*/,
+                                                             const std::string& /*work*/) {
+    return Unimplemented("this coordinator runs no jobs");
+  }
+  // FAILED_PRECONDITION, naming the job or open rollout, if a start would now be refused with
+  // kClusterBusy. Does not contact the cluster.
+  virtual Status CheckIdle(const std::string& /*cluster*/) { return OkStatus(); }
 
   // FAILED_PRECONDITION with `refusal` filled where it may not start; nothing is touched then.
   // Starting a plan whose rollout runs already returns that rollout.

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,13 @@ class Agents {
 
   // All hosts that are enrolled, connected or not, by name.
   virtual std::vector<rollout::HostView> Hosts() = 0;
+  // One of them. The gateway overrides this with a lookup.
+  virtual std::optional<rollout::HostView> Host(const std::string& name) {
+    for (const rollout::HostView& host : Hosts()) {
+      if (host.name == name) return host;
+    }
+    return std::nullopt;
+  }
 
   // Sends the order with this controller's epoch. UNAVAILABLE where the agent is not connected: the
   // caller sends it again after OnAgentConnected. FAILED_PRECONDITION where the host is cordoned or

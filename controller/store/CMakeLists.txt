@@ -14,6 +14,7 @@ drover_room(drover_store
     convert_rollout.cc
     data_folder.cc
     database.cc
+    entries.cc
     epochs.cc
     fleet.cc
     open_store.cc

@@ -25,6 +25,31 @@ struct StoredRecord {
   bool operator==(const StoredRecord&) const = default;
 };
 
+enum class EntryKind { kRollout, kCampaign, kUnstartedPlan };
+
+// What is known of a stored rollout, campaign or plan without decoding it.
+struct Entry {
+  int64_t number = 0;  // grows with each new entry of its kind
+  std::string id;
+  std::string cluster;  // rollouts only
+  bool open = false;    // started and not finished
+};
+
+// All conditions must hold. Empty values match everything.
+struct EntryQuery {
+  EntryKind kind = EntryKind::kRollout;
+  std::string id_prefix = {};
+  std::optional<bool> open = std::nullopt;
+  // These three are for rollouts only.
+  std::string cluster = {};
+  std::vector<rollout::Phase> ended_as = {};
+  bool newest_per_cluster = false;
+  // The time of the last event; for a plan, of its creation.
+  std::optional<Time> older_than = std::nullopt;
+  int64_t below_number = INT64_MAX;
+  size_t limit = INT32_MAX;
+};
+
 // Thread safe; one writer at a time. Every change is durable when the call returns.
 class RolloutStore {
  public:
@@ -51,6 +76,17 @@ class RolloutStore {
   // Newest first, at most `limit`; of one cluster, or of all where `cluster` is empty.
   virtual StatusOr<std::vector<rollout::Rollout>> ListRollouts(const std::string& cluster,
                                                                size_t limit) = 0;
+
+  // Newest first. Decodes nothing, so it stays cheap however long the history is.
+  virtual StatusOr<std::vector<Entry>> FindEntries(const EntryQuery& /*query*/) {
+    return Unimplemented("this store has no index");
+  }
+  // Deletes entries with their plans and events in one transaction, and returns how many. Skips
+  // open ones, started plans, and the owner of the newest event, from which sequences continue.
+  virtual StatusOr<size_t> RemoveEntries(EntryKind /*kind*/,
+                                         const std::vector<std::string>& /*ids*/) {
+    return Unimplemented("this store deletes nothing");
+  }
 
   // How long the parts of this cluster's newest succeeded rollouts took (at most five of them),
   // each the mean over those that have it: the snapshot, the prefetch of all members from the first

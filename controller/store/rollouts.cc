@@ -41,7 +41,7 @@ int64_t Limit(size_t limit) {
 
 SqliteStore::RolloutStatements::RolloutStatements(SQLite::Database& db)
     : find_plan(db, "SELECT data FROM plans WHERE id = ?1"),
-      add_plan(db, "INSERT INTO plans (id, data) VALUES (?1, ?2)"),
+      add_plan(db, "INSERT INTO plans (id, data, created_at_ms) VALUES (?1, ?2, ?3)"),
       find(db, "SELECT number, ended_as FROM rollouts WHERE id = ?1"),
       add(db,
           "INSERT INTO rollouts (id, plan, cluster, ended_as, state) VALUES (?1, ?2, ?3, ?4, ?5)"),
@@ -62,7 +62,7 @@ Status SqliteStore::SavePlan(const rollout::Plan& plan) {
   return database_->InTransaction([&]() -> Status {
     Use saved(rollouts_.find_plan, plan.id.str());
     if (!saved.Next()) {
-      Use(rollouts_.add_plan, plan.id.str(), Blob{bytes}).Run();
+      Use(rollouts_.add_plan, plan.id.str(), Blob{bytes}, ToUnixMillis(plan.created_at)).Run();
       return OkStatus();
     }
     if (saved.Text(0) == bytes) return OkStatus();

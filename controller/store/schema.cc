@@ -7,7 +7,7 @@ namespace drover::store {
 namespace {
 
 // A step that was in a release is never edited; the next one follows it.
-constexpr std::array<const char*, 5> kSteps = {
+constexpr std::array<const char*, 6> kSteps = {
     // 1. `number` stands for a rollout in other tables; ended_as is NULL or the store.v1.Phase it
     // ended in; records.rollout is NULL for the fleet's.
     R"sql(
@@ -90,6 +90,12 @@ CREATE TABLE attention_keys (
   kind INTEGER NOT NULL,
   name TEXT NOT NULL,
   PRIMARY KEY (kind, name)) WITHOUT ROWID;
+)sql",
+    // 6. For expiring plans. The age of existing plans counts from now.
+    R"sql(
+ALTER TABLE plans ADD COLUMN created_at_ms INTEGER NOT NULL DEFAULT 0;
+CREATE INDEX rollouts_of_plan ON rollouts (plan);
+UPDATE plans SET created_at_ms = unixepoch() * 1000 WHERE id NOT IN (SELECT plan FROM rollouts);
 )sql",
 };
 

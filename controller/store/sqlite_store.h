@@ -1,6 +1,6 @@
 // The store over SQLite. One connection and one mutex: a commit is one short transaction, and
 // readers wait for it. The methods are in epochs.cc, rollouts.cc, campaigns.cc, records.cc,
-// fleet.cc, operators.cc, clusters.cc and vitals.cc.
+// entries.cc, fleet.cc, operators.cc, clusters.cc and vitals.cc.
 #ifndef DROVER_CONTROLLER_STORE_SQLITE_STORE_H_
 #define DROVER_CONTROLLER_STORE_SQLITE_STORE_H_
 
@@ -35,6 +35,8 @@ class SqliteStore final : public Store {
   StatusOr<std::vector<rollout::Rollout>> LoadUnfinished() override;
   StatusOr<std::vector<rollout::Rollout>> ListRollouts(const std::string& cluster,
                                                        size_t limit) override;
+  StatusOr<std::vector<Entry>> FindEntries(const EntryQuery& query) override;
+  StatusOr<size_t> RemoveEntries(EntryKind kind, const std::vector<std::string>& ids) override;
   StatusOr<rollout::History> TimingsOf(const std::string& cluster) override;
   StatusOr<std::vector<StoredRecord>> AppendRecords(
       Time at, const std::vector<rollout::Record>& records) override;

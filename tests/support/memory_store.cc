@@ -100,6 +100,40 @@ StatusOr<std::vector<rollout::Rollout>> MemoryStore::ListRollouts(const std::str
   return listed;
 }
 
+StatusOr<std::vector<store::Entry>> MemoryStore::FindEntries(const store::EntryQuery& query) {
+  if (query.older_than || query.kind == store::EntryKind::kUnstartedPlan) {
+    return Unimplemented("test retention with the SQLite store");
+  }
+  const std::lock_guard<std::mutex> lock(mutex_);
+  std::vector<store::Entry> found;
+  const auto add = [&](const store::Entry& entry) {
+    if (found.size() < query.limit && entry.number < query.below_number &&
+        entry.id.starts_with(query.id_prefix) && query.open.value_or(entry.open) == entry.open &&
+        (query.cluster.empty() || query.cluster == entry.cluster)) {
+      found.push_back(entry);
+    }
+  };
+  if (query.kind == store::EntryKind::kCampaign) {
+    for (size_t i = campaigns_.size(); i > 0; --i) {
+      const campaign::Campaign& one = campaigns_[i - 1];
+      add({static_cast<int64_t>(i), one.id, "", !campaign::HasEnded(one.phase)});
+    }
+    return found;
+  }
+  std::map<std::string, int> seen;
+  for (size_t i = rollouts_.size(); i > 0; --i) {
+    const rollout::Rollout& one = rollouts_[i - 1];
+    const std::string& cluster = one.plan->request.cluster;
+    const bool open = !rollout::HasEnded(one.phase);
+    const auto& phases = query.ended_as;
+    if (seen[cluster]++ > 0 && query.newest_per_cluster) continue;
+    if (!phases.empty() && (open || std::count(phases.begin(), phases.end(), one.phase) == 0))
+      continue;
+    add({static_cast<int64_t>(i), one.id.str(), cluster, open});
+  }
+  return found;
+}
+
 StatusOr<rollout::History> MemoryStore::TimingsOf(const std::string& cluster) {
   DROVER_ASSIGN_OR_RETURN(std::vector<rollout::Rollout> rollouts,
                           ListRollouts(cluster, rollouts_.max_size()));

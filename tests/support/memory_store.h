@@ -28,6 +28,7 @@ class MemoryStore final : public store::Store {
   StatusOr<std::vector<rollout::Rollout>> LoadUnfinished() override;
   StatusOr<std::vector<rollout::Rollout>> ListRollouts(const std::string& cluster,
                                                        size_t limit) override;
+  StatusOr<std::vector<store::Entry>> FindEntries(const store::EntryQuery& query) override;
   StatusOr<rollout::History> TimingsOf(const std::string& cluster) override;
   StatusOr<std::vector<store::StoredRecord>> AppendRecords(
       Time at, const std::vector<rollout::Record>& records) override;

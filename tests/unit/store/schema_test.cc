@@ -64,7 +64,8 @@ constexpr char kTables[] =
 // What is in the database `from`, as schema 1 had it.
 void Copy(SQLite::Database* to, const std::string& from) {
   to->exec("ATTACH '" + from + "' AS new");
-  for (const std::string table : {"plans", "rollouts", "rollout_checks", "clusters"}) {
+  to->exec("INSERT INTO main.plans SELECT id, data FROM new.plans");
+  for (const std::string table : {"rollouts", "rollout_checks", "clusters"}) {
     to->exec("INSERT INTO main." + table + " SELECT * FROM new." + table);
   }
   to->exec(
