@@ -325,6 +325,7 @@ void MarkUpgraded(Engine& e, int i) {
   MemberState& m = e.member(i);
   m.version = e.plan().TargetOf(e.planned(i));
   m.stopped = false;
+  m.copied_at.reset();  // or the other nodes of a full-cluster restart would wait for its check
   m.new_image_ran = m.new_image_sure = e.plan().ChangesImages();
 }
 

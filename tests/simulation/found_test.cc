@@ -267,5 +267,10 @@ TEST(Found, Issue32AnAbortWhileTheEngineOfASharedFileIsDown) {
   ExpectKept(MakeScenario(6800016389));
 }
 
+TEST(Found, AnotherControllerHasUpgradedNodesSinceTheirBackup) {
+  ExpectKept(MakeScenario(6800180509));
+  ExpectKept(MakeScenario(6800218180));
+}
+
 }  // namespace
 }  // namespace drover::simulation
