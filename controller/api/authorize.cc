@@ -93,6 +93,7 @@ const std::map<std::string, Role>& RequiredRoles() {
       {"RolloutService/ResumeRollout", Role::kOperator},
       {"RolloutService/AbortRollout", Role::kOperator},
       {"RolloutService/ApproveRollout", Role::kOperator},
+      {"RolloutService/DenyRollout", Role::kOperator},
       {"RolloutService/CloseRollout", Role::kAdmin},
       {"RolloutService/RollBackRollout", Role::kAdmin},
       {"RolloutService/WaiveCheck", Role::kAdmin},

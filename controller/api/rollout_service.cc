@@ -240,6 +240,20 @@ grpc::ServerUnaryReactor* RolloutService::ApproveRollout(grpc::CallbackServerCon
       });
 }
 
+grpc::ServerUnaryReactor* RolloutService::DenyRollout(grpc::CallbackServerContext* context,
+                                                      const pb::DenyRolloutRequest* request,
+                                                      pb::DenyRolloutResponse* response) {
+  return Unary<pb::DenyRolloutRequest, pb::DenyRolloutResponse>(
+      desk_, context, request, response, "RolloutService/DenyRollout",
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        if (const Status valid = CheckApprover(question.by()); !valid.ok())
+          return rpc::ToGrpc(valid);
+        rollout::Asked asked{rollout::Request::kDeny, caller.name, question.reason()};
+        asked.approved_by = question.by();
+        return Answer(parts_, caller, parts_.coordinator->Ask(question.id(), asked), answer);
+      });
+}
+
 grpc::ServerUnaryReactor* RolloutService::RollBackRollout(grpc::CallbackServerContext* context,
                                                           const pb::RollBackRolloutRequest* request,
                                                           pb::RollBackRolloutResponse* response) {

@@ -46,6 +46,9 @@ class RolloutService final : public pb::RolloutService::CallbackService {
   grpc::ServerUnaryReactor* ApproveRollout(grpc::CallbackServerContext* context,
                                            const pb::ApproveRolloutRequest* request,
                                            pb::ApproveRolloutResponse* response) override;
+  grpc::ServerUnaryReactor* DenyRollout(grpc::CallbackServerContext* context,
+                                        const pb::DenyRolloutRequest* request,
+                                        pb::DenyRolloutResponse* response) override;
   grpc::ServerUnaryReactor* RollBackRollout(grpc::CallbackServerContext* context,
                                             const pb::RollBackRolloutRequest* request,
                                             pb::RollBackRolloutResponse* response) override;

@@ -7,7 +7,7 @@
 
 #include "controller/driver/open_times.h"
 #include "controller/rollout/control.h"
-#include "controller/rollout/pause_cause.h"
+#include "controller/rollout/holds.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/windows.h"
 
@@ -216,11 +216,8 @@ campaign::RolloutView ViewOf(const rollout::Rollout& rollout, const rollout::Pla
   view.sequence = rollout.sequence;
   view.touched = rollout::HasStopped(rollout);
   view.settles = rollout::IsPausing(rollout);
-  view.pausing = rollout.pause_asked || view.settles;
-  // The reason names the rule also if a pause was requested at the same time.
-  view.awaits_approval = (view.state == State::kPaused || view.settles) &&
-                         (rollout.reason.find(rollout::kPausesAfter) != std::string::npos ||
-                          rollout.reason.starts_with(rollout::kNoReturnAhead));
+  view.pausing = PauseAsked(rollout) || view.settles;
+  view.awaits_approval = AwaitsApproval(rollout);
   view.reason = rollout.reason;
   view.target = rollout.plan->Target();
   view.at_last_version = !rollout.plan->ChangesImages() || view.target == wanted.to_version;

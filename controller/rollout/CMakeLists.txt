@@ -69,6 +69,7 @@ drover_room(drover_rollout
     fresh_cluster.cc
     full_stop.cc
     gate_step.cc
+    holds.cc
     host_locks.cc
     identity.cc
     joining.cc
@@ -102,5 +103,6 @@ drover_room(drover_rollout
     undoing.cc
     volumes.cc
     voting.cc
+    wait.cc
     waits.cc
   DEPENDS drover_planning drover_base)

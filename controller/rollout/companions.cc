@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
-#include "controller/rollout/pause_cause.h"
 
 namespace drover::rollout {
 namespace {
@@ -67,7 +66,7 @@ void AdvanceCompanion(Engine& e, const std::vector<int>& open, int i) {
                 e.Lost(planned.host)
                     ? std::nullopt
                     : std::optional<Time>(e.ProgressSince(i) + e.rules().join_timeout),
-                "its container runs and is healthy");
+                {WaitKind::kContainerHealthy});
       e.Do(i, "container", ReadContainer{planned.host, planned.project, planned.service});
       return;
     default:
@@ -89,10 +88,9 @@ void OnFailure(Engine& e, const std::vector<int>& open) {
     settled = settled && !e.Busy(i);
   }
   if (!settled) return;
-  BeginRestore(e, Phase::kPaused,
-               reason +
-                   ". Companions that were stopped stay so until resume or abort; their old "
-                   "image is not started: it may not run against the upgraded cluster");
+  Pause(e, reason +
+               ". Companions that were stopped stay so until resume or abort; their old "
+               "image is not started: it may not run against the upgraded cluster");
 }
 
 }  // namespace
@@ -106,7 +104,7 @@ void AdvanceCompanions(Engine& e) {
   StartPulls(e);
   for (int i : open) {
     if (e.member(i).step != MemberStep::kPending) continue;
-    if (e.r().pause_asked) return BeginRestore(e, Phase::kPaused, kAskedToPause);
+    if (PausesIfAsked(e)) return;
     e.EnterStep(i, MemberStep::kStop);
   }
   for (int i : open) AdvanceCompanion(e, open, i);

@@ -5,7 +5,6 @@
 #include "controller/rollout/closing.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/opening.h"
-#include "controller/rollout/pause_cause.h"
 #include "controller/rollout/recheck.h"
 
 namespace drover::rollout {
@@ -56,21 +55,6 @@ void LeaveRestoring(Engine& e) {
   }
 }
 
-void Resume(Engine& e, const std::string& skip) {
-  LeaveRestoring(e);
-  e.r().reason.clear();
-  e.r().outcome.clear();
-  e.r().repository_looked = false;  // what it said is gone with the outcome
-  e.r().pause_asked = false;
-  if (const int i = Find(e.r(), skip); i >= 0) {
-    e.member(i).skipped = true;
-    e.Say("member.skipped", skip + " is left as it is; the rollout goes on without it", i);
-  }
-  if (e.r().resume_phase == Phase::kRolling) PrepareResume(e);
-  RequireRecheck(e);
-  e.Enter(e.r().resume_phase);
-}
-
 Status CanSkip(const Rollout& rollout, const std::string& name) {
   const int i = Find(rollout, name);
   std::string names;
@@ -98,7 +82,7 @@ Status CanSkip(const Rollout& rollout, const std::string& name) {
 // does what a person has stopped.
 Status CanAnswer(const Rollout& rollout) {
   const PauseCause cause = PauseCauseOf(rollout);
-  if (cause == PauseCause::kRule || cause == PauseCause::kNoReturn) return OkStatus();
+  if (AwaitsApproval(rollout)) return OkStatus();
   const std::string why = cause == PauseCause::kOperator  ? "was paused by a person"
                           : cause == PauseCause::kFailure ? "is paused by a failure"
                                                           : "is " + Name(rollout.phase);
@@ -110,8 +94,13 @@ void SayAsked(Engine& e, const Asked& asked) {
   std::string text = asked.by + " asked to " + Name(asked.request);
   std::map<std::string, std::string> fields = {{"by", asked.by}, {"reason", asked.reason}};
   if (!asked.approved_by.empty()) {
-    text += ", approved by " + asked.approved_by;
-    fields["approved_by"] = asked.approved_by;
+    const std::string verb = asked.request == Request::kDeny ? "denied" : "approved";
+    text += ", " + verb + " by " + asked.approved_by;
+    fields[verb + "_by"] = asked.approved_by;
+  }
+  if (!asked.campaign.empty()) {
+    text += " (campaign " + asked.campaign + ")";
+    fields["campaign"] = asked.campaign;
   }
   e.Say("operator." + Name(asked.request), text, kOwnSlot, std::move(fields));
 }
@@ -133,7 +122,81 @@ bool WaitsForWhoIsDown(const Rollout& rollout) {
                      [](const MemberState& m) { return m.stopped; });
 }
 
+Status CanPause(const Rollout& rollout, const Asked& asked) {
+  const bool rests = rollout.phase == Phase::kPaused || IsPausing(rollout);
+  const bool needs_resume =
+      HasHold(rollout, PauseCause::kOperator) || HasHold(rollout, PauseCause::kFailure);
+  if (rests ? !asked.campaign.empty() || !needs_resume : rollout.phase != Phase::kRestoring)
+    return OkStatus();
+  return FailedPrecondition("rollout " + rollout.id.str() + " is " + Name(rollout.phase) +
+                            " already");
+}
+
+// A resume or an approval.
+Status CanRelease(const Rollout& rollout, const Asked& asked) {
+  const std::string id = rollout.id.str();
+  const bool releases = std::ranges::any_of(
+      rollout.holds, [&](const Hold& hold) { return Releases(asked, rollout, hold); });
+  if (asked.only_failure && !releases)
+    return FailedPrecondition("rollout " + id + " has no failure to retry");
+  if (!asked.campaign.empty() && asked.request == Request::kResume && !asked.only_failure) {
+    if (releases) return OkStatus();
+    return FailedPrecondition("campaign " + asked.campaign + " has not paused rollout " + id);
+  }
+  if (rollout.phase != Phase::kPaused && !WaitsForWhoIsDown(rollout)) {
+    return FailedPrecondition("rollout " + id + " is " + Name(rollout.phase) +
+                              ", not paused; see drover rollout watch " + id);
+  }
+  if (asked.only_answers) return CanAnswer(rollout);
+  if (const Hold* hold = FindHold(rollout, PauseCause::kCampaign); hold != nullptr && !releases) {
+    return FailedPrecondition(
+        "rollout " + id + " is paused by its campaign; to continue, run drover rollout resume " +
+        hold->campaign);
+  }
+  return asked.skip.empty() ? OkStatus() : CanSkip(rollout, asked.skip);
+}
+
+void ShowHolds(Engine& e) {
+  if (e.r().phase == Phase::kPaused || IsPausing(e.r())) e.r().reason = DescribeHolds(e.r());
+  if (e.r().phase == Phase::kPaused) AwaitOperator(e);
+}
+
+void AddHold(Engine& e, const Asked& asked) {
+  const bool own = asked.campaign.empty();
+  const PauseCause cause = own ? PauseCause::kOperator : PauseCause::kCampaign;
+  std::erase_if(e.r().holds, [cause](const Hold& hold) { return hold.cause == cause; });
+  e.r().holds.push_back(
+      {cause, asked.campaign, asked.by, "",
+       own ? "an operator asked for it" : "paused by campaign " + asked.campaign});
+  ShowHolds(e);
+}
+
+void ReleaseHolds(Engine& e, const Asked& asked) {
+  const bool had_failed = HasHold(e.r(), PauseCause::kFailure);
+  std::vector<Hold> left = e.r().holds;
+  std::erase_if(left, [&](const Hold& hold) { return Releases(asked, e.r(), hold); });
+  e.r().holds = std::move(left);
+  if (const int i = Find(e.r(), asked.skip); i >= 0) {
+    e.member(i).skipped = true;
+    e.Say("member.skipped", asked.skip + " is left as it is; the rollout continues without it", i);
+  }
+  // A failed batch is retried also in a paused campaign, whose hold then stops the next batch.
+  const bool retries = had_failed && !HasHold(e.r(), PauseCause::kFailure);
+  const bool rests = e.r().phase == Phase::kPaused || WaitsForWhoIsDown(e.r());
+  return rests && (retries || e.r().holds.empty()) ? Resume(e) : ShowHolds(e);
+}
+
 }  // namespace
+
+void Resume(Engine& e) {
+  LeaveRestoring(e);
+  e.r().reason.clear();
+  e.r().outcome.clear();
+  e.r().repository_looked = false;  // what it said is gone with the outcome
+  if (e.r().resume_phase == Phase::kRolling) PrepareResume(e);
+  RequireRecheck(e);
+  e.Enter(e.r().resume_phase);
+}
 
 bool IsPausing(const Rollout& rollout) {
   return rollout.phase == Phase::kRestoring && rollout.after_restore == Phase::kPaused;
@@ -157,11 +220,14 @@ std::string Name(Request request) {
       return "hand over";
     case Request::kClose:
       return "close";
+    case Request::kDeny:
+      return "deny";
   }
   return "unknown";
 }
 
-Status CanAsk(const Rollout& rollout, Request request) {
+Status CanAsk(const Rollout& rollout, const Asked& asked) {
+  const Request request = asked.request;
   const std::string state = Name(rollout.phase);
   const std::string id = rollout.id.str();
   if (HasEnded(rollout.phase)) {
@@ -174,13 +240,12 @@ Status CanAsk(const Rollout& rollout, Request request) {
       if (rollout.phase == Phase::kPlanned) return OkStatus();
       return FailedPrecondition("rollout " + id + " has started already and is " + state);
     case Request::kPause:
-      if (!paused && rollout.phase != Phase::kRestoring) return OkStatus();
-      return FailedPrecondition("rollout " + id + " is " + state + " already");
+      return CanPause(rollout, asked);
     case Request::kResume:
     case Request::kApprove:
-      if (paused || WaitsForWhoIsDown(rollout)) return OkStatus();
-      return FailedPrecondition("rollout " + id + " is " + state +
-                                ", not paused; see drover rollout watch " + id);
+      return CanRelease(rollout, asked);
+    case Request::kDeny:
+      return CanAnswer(rollout);
     case Request::kAbort:
       if (rollout.phase == Phase::kRestoring && rollout.after_restore != Phase::kPaused) {
         return FailedPrecondition("rollout " + id + " is on its way to " +
@@ -206,11 +271,8 @@ Status CanAsk(const Rollout& rollout, Request request) {
   return Internal("unknown request");
 }
 
-Status CanAsk(const Rollout& rollout, const Asked& asked) {
-  DROVER_RETURN_IF_ERROR(CanAsk(rollout, asked.request));
-  if (asked.request == Request::kApprove && asked.only_answers) return CanAnswer(rollout);
-  if (asked.skip.empty() || asked.request != Request::kResume) return OkStatus();
-  return CanSkip(rollout, asked.skip);
+Status CanAsk(const Rollout& rollout, Request request) {
+  return CanAsk(rollout, Asked{request, "", ""});
 }
 
 void OnAsked(Engine& e, const Asked& asked) {
@@ -224,12 +286,17 @@ void OnAsked(Engine& e, const Asked& asked) {
       e.r().started_by = asked.by;
       return e.Enter(Phase::kChecking);
     case Request::kPause:
-      e.r().pause_asked = true;
-      return;
+      return AddHold(e, asked);
+    case Request::kDeny:
+      for (Hold& hold : e.r().holds) {
+        if (hold.NeedsApproval())
+          hold.denied_by = asked.approved_by.empty() ? asked.by : asked.approved_by;
+      }
+      return ShowHolds(e);
     case Request::kResume:
     case Request::kApprove:
       if (asked.outside_window) PassWindows(e, asked);
-      return Resume(e, asked.request == Request::kResume ? asked.skip : "");
+      return ReleaseHolds(e, asked);
     case Request::kAbort: {
       const std::string reason =
           "aborted by " + asked.by + (asked.reason.empty() ? "" : ": " + asked.reason);

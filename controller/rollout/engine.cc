@@ -5,6 +5,17 @@
 
 namespace drover::rollout {
 
+namespace {
+
+// Three steps are named after what they wait for, which may never happen.
+std::string DescribeStep(MemberStep step) {
+  if (step == MemberStep::kLeft) return "waiting to leave";
+  if (step == MemberStep::kJoined) return "waiting to join";
+  return step == MemberStep::kRecovered ? "waiting for shard recovery" : Name(step);
+}
+
+}  // namespace
+
 Engine::Engine(const Rollout& before, Time now) : now_(now), out_{before, {}, {}} {}
 
 std::vector<int> Engine::Batch() const {
@@ -65,7 +76,8 @@ OperationId Engine::Order(int i, const std::string& step, Verb verb, Millis limi
   const bool lost = Lost(to.host);
   WaitFor(i,
           lost ? "the agent of " + to.host + ", which is not connected" : name + " on " + to.host,
-          now_ + limit, lost ? "the agent of " + to.host + " connects" : name + " ends");
+          now_ + limit,
+          {lost ? WaitKind::kAgentConnects : WaitKind::kOperation, lost ? to.host : name});
   return id;
 }
 
@@ -110,6 +122,7 @@ void Engine::Enter(Phase phase) {
   if (HasEnded(phase)) {
     r().ended_at = now_;
     r().outstanding.clear();
+    r().holds.clear();
     for (int i = 0; i < slots(); ++i) member(i).wait.reset();
   }
   std::map<std::string, std::string> fields = {{"from", from}, {"to", Name(phase)}};
@@ -131,7 +144,7 @@ void Engine::EnterStep(int i, MemberStep step) {
   m.wait.reset();
   // The new version archives settings that it does not know once it is there (opensearch.md M2 c).
   if (step == MemberStep::kThaw && CrossesMajor(plan())) r().clear_archived = true;
-  Say("member.step", planned(i).name + " " + Name(step), i, std::move(fields));
+  Say("member.step", planned(i).name + " " + DescribeStep(step), i, std::move(fields));
 }
 
 void Engine::Say(const std::string& kind, const std::string& text, int i,
@@ -158,7 +171,7 @@ void Engine::EndCell(int i, Cell cell, bool failed) {
 }
 
 void Engine::WaitFor(int slot, const std::string& reason, std::optional<Time> until,
-                     const std::string& ends_when) {
+                     const WaitCondition& ends_when) {
   std::optional<Wait>& wait = slot == kOwnSlot ? r().wait : member(slot).wait;
   Wait next{reason, now_, until, ends_when};
   if (wait && wait->ends_when == ends_when) {

@@ -88,7 +88,7 @@ class Engine {
 
   // Promise 10. A wait that goes on keeps its `since`.
   void WaitFor(int slot, const std::string& reason, std::optional<Time> until,
-               const std::string& ends_when);
+               const WaitCondition& ends_when);
 
   // True where `mark` has not changed for `limit`; a changed mark is progress.
   bool Stalled(const std::string& mark, Millis limit);
@@ -321,8 +321,6 @@ void BeginRestore(Engine& e, Phase after, const std::string& reason);
 void AdvanceRestoring(Engine& e);
 // Cancels, or forgets, what need not come to its end.
 void LeaveWhatCanBeLeft(Engine& e);
-// How RESTORING says that the cluster does not take back what was changed.
-inline constexpr char kTakesSettings[] = "the cluster takes the settings";
 void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ended);
 void OnRestoringHealth(Engine& e, const HealthSeen& seen);
 void OnRestoringSnapshot(Engine& e, const Outstanding& action);
@@ -330,6 +328,10 @@ void OnRestoringSnapshot(Engine& e, const Outstanding& action);
 std::string SoleManagerDown(const Engine& e);
 
 // pausing.cc
+// Adds a hold, restores what was changed, and pauses.
+void Pause(Engine& e, const std::string& reason, PauseCause cause = PauseCause::kFailure);
+// At a safe point: true if the rollout has a hold, and pauses.
+bool PausesIfAsked(Engine& e);
 // Says that an operator is waited for, and what is not put back yet.
 void AwaitOperator(Engine& e, const std::string& error = "");
 void AdvancePaused(Engine& e);
@@ -419,6 +421,8 @@ void OweWhatCopiesHold(Engine& e);
 void OnUndoChecked(Engine& e, const World& world);
 
 // control.cc
+// Continues where the rollout paused.
+void Resume(Engine& e);
 void OnAsked(Engine& e, const Asked& asked);
 
 }  // namespace drover::rollout

@@ -20,7 +20,9 @@ enum class Request {
   // A paused rollout leaves what is left to the rollback that undoes it.
   kHandOver,
   // Ends it at once, whatever is left to clean up.
-  kClose
+  kClose,
+  // Records that an approval was refused. The rollout keeps waiting for one.
+  kDeny
 };
 
 struct Asked {
@@ -35,6 +37,10 @@ struct Asked {
   std::string approved_by = {};
   // Of kApprove: it answers the question of a rule or a point of no return, and nothing else.
   bool only_answers = false;
+  // kPause and kResume: the campaign that adds or releases its own hold.
+  std::string campaign = {};
+  // kResume: it retries after a failure, and releases no other hold.
+  bool only_failure = false;
 };
 struct AgentConnected {
   std::string host;

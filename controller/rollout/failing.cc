@@ -113,13 +113,13 @@ void AdvanceFailed(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
   switch (m.failure->aftermath) {
     case Aftermath::kLog:
-      e.WaitFor(i, "the last lines of its log", std::nullopt, "the agent answers");
+      e.WaitFor(i, "the last lines of its log", std::nullopt, {WaitKind::kAgentAnswers});
       e.Do(i, "log", ReadLog{planned.host, planned.project, planned.service, kLogLines});
       return;
     case Aftermath::kLook:
       // One that is in the cluster serves: it is left running whatever is wrong with it.
       if (!m.stopped) return Settle(e, i, "");
-      e.WaitFor(i, "a look at its container", std::nullopt, "the agent answers");
+      e.WaitFor(i, "a look at its container", std::nullopt, {WaitKind::kAgentAnswers});
       e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
       return;
     case Aftermath::kStop:

@@ -129,12 +129,11 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
 }
 
 // Every member is done; what is left to do has a limit.
-void OnSilence(Engine& e, const std::string& error, const std::string& ends_when) {
+void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_when) {
   if (e.Stalled(e.rules().recover_stall)) {
     e.r().resume_phase = Phase::kFinishing;
-    return BeginRestore(e, Phase::kPaused,
-                        "every member is done, and for " + FormatDuration(e.rules().recover_stall) +
-                            " the cluster could not be asked for the rest: " + error);
+    return Pause(e, "every member is done, and for " + FormatDuration(e.rules().recover_stall) +
+                        " the cluster could not be asked for the rest: " + error);
   }
   e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
             ends_when);
@@ -148,7 +147,7 @@ void AdvanceFinishing(Engine& e) {
   if (e.Busy(kOwnSlot)) return;
   if (const Settings settings = SettingsToRestore(e.r()); !settings.empty()) {
     e.WaitFor(kOwnSlot, "the cluster settings to be put back", std::nullopt,
-              "the settings read back as they were");
+              {WaitKind::kRestoredSettings});
     PutRecorded(e, "restore", settings);
   } else if (OweExclusions(e.r())) {
     ClearExclusions(e);
@@ -157,8 +156,7 @@ void AdvanceFinishing(Engine& e) {
   } else if (e.r().policies_stopped) {
     e.Do(kOwnSlot, "policies", StartPolicies{e.r().stopped_policies});
   } else {
-    e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt,
-              "the cluster answers");
+    e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
     // With the hosts where a member was left out: the outcome says how it stands there.
     const bool repository = OwesRepositoryLook(e);
     ObserveWorld look{AnySkipped(e) || repository, repository, true};
@@ -172,7 +170,7 @@ void AdvanceFinishing(Engine& e) {
 void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& error) {
   if (!error.empty()) {
     if (!std::holds_alternative<StartPolicies>(action)) NoteLostAnswer(e);
-    return OnSilence(e, error, "the cluster takes it");
+    return OnSilence(e, error, {WaitKind::kRefusedRequest});
   }
   e.r().progress_at.reset();
   if (const auto* put = std::get_if<PutSettings>(&action)) MarkPut(e, put->persistent);
@@ -182,7 +180,7 @@ void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& er
 void OnFinishingObserved(Engine& e, const Observed& seen) {
   const ClusterObservation& cluster = seen.world.cluster;
   if (!seen.world.cluster_error.empty()) {
-    return OnSilence(e, seen.world.cluster_error, "the cluster answers");
+    return OnSilence(e, seen.world.cluster_error, {WaitKind::kCluster});
   }
   e.r().progress_at.reset();
   NoteRepository(e, seen.world);

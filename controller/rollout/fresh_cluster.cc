@@ -49,7 +49,7 @@ std::vector<RegisterRepository> RepositoriesOf(const Plan& plan) {
 
 void Register(Engine& e, const RegisterRepository& order) {
   e.WaitFor(kOwnSlot, "repository " + order.name + " to be registered in the new cluster",
-            std::nullopt, "the cluster takes it");
+            std::nullopt, {WaitKind::kRequest});
   e.Do(kOwnSlot, "repository", order);
 }
 
@@ -75,7 +75,7 @@ const ShardView* FindGivenUp(const ClusterObservation& cluster) {
 
 void AwaitPrimaries(Engine& e) {
   e.WaitFor(kOwnSlot, "the primaries that come back from " + e.plan().snapshot, std::nullopt,
-            "each of them is started");
+            {WaitKind::kPrimaries});
   HealthCondition condition;
   condition.status = "yellow";
   e.Do(kOwnSlot, "restored", AwaitHealth{condition, kRestoreWait, {}});
@@ -93,7 +93,7 @@ bool AdvanceFreshCluster(Engine& e) {
   e.WaitFor(kOwnSlot,
             "indexes to be asked back from " + e.plan().snapshot + ", " +
                 TextOf(e, e.r().restored_groups),
-            std::nullopt, "the cluster takes it");
+            std::nullopt, {WaitKind::kRequest});
   e.Do(kOwnSlot, "restore", OrderOf(e, e.r().restored_groups));
   return true;
 }
@@ -117,10 +117,9 @@ void OnFreshClusterHealth(Engine& e, const HealthSeen& seen) {
                                               : seen.error;
   if (e.Stalled(mark, e.rules().recover_stall)) {
     e.r().resume_phase = Phase::kRolling;
-    return BeginRestore(e, Phase::kPaused,
-                        "the primaries that come back from " + e.plan().snapshot +
-                            " made no progress for " + FormatDuration(e.rules().recover_stall) +
-                            "; the cluster is " + seen.health.status + seen.error);
+    return Pause(e, "the primaries that come back from " + e.plan().snapshot +
+                        " made no progress for " + FormatDuration(e.rules().recover_stall) +
+                        "; the cluster is " + seen.health.status + seen.error);
   }
   if (!seen.error.empty() || seen.health.status != "red") return AwaitPrimaries(e);
   // One that is given up would be waited for in vain.
@@ -141,14 +140,13 @@ bool OnFreshClusterObserved(Engine& e, const World& world) {
   const std::string& why = world.cluster.explanation;
   const bool explained = why.find(" of " + lost->index + " (primary)") != std::string::npos;
   e.r().resume_phase = Phase::kRolling;
-  BeginRestore(e, Phase::kPaused,
-               "the cluster gave up restoring " +
-                   (explained ? why
-                              : "shard " + std::to_string(lost->shard) + " of " + lost->index +
-                                    ": no node may hold it") +
-                   ". Delete index " + lost->index +
-                   ", then resume: the rollback's end says how to bring it back once the cause is "
-                   "mended");
+  Pause(e, "the cluster gave up restoring " +
+               (explained ? why
+                          : "shard " + std::to_string(lost->shard) + " of " + lost->index +
+                                ": no node may hold it") +
+               ". Delete index " + lost->index +
+               ", then resume: the rollback's end says how to bring it back once the cause is "
+               "mended");
   return true;
 }
 

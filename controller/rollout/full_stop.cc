@@ -58,11 +58,10 @@ bool BreaksItsPromise(Engine& e, const ClusterObservation& cluster) {
   const auto written = WrittenSince(*e.plan().undo->operations, cluster);
   if (!written || *written == 0) return false;
   e.r().resume_phase = Phase::kRolling;
-  BeginRestore(e, Phase::kPaused,
-               "clients have written since the plan was made: " + std::to_string(*written) +
-                   " operations would be lost. Plan anew, so that the loss is in the plan: drover "
-                   "rollout rollback " +
-                   e.plan().undo->rollout);
+  Pause(e, "clients have written since the plan was made: " + std::to_string(*written) +
+               " operations would be lost. Plan anew, so that the loss is in the plan: drover "
+               "rollout rollback " +
+               e.plan().undo->rollout);
   return true;
 }
 

@@ -43,7 +43,7 @@ GateGroups GroupBy(const Engine& e, const std::vector<int>& batch,
 }
 
 // Only `group` is worked on now; the others of the batch come after it.
-void Hold(Engine& e, const std::vector<int>& batch, const std::vector<int>& group) {
+void WorkOnlyOn(Engine& e, const std::vector<int>& batch, const std::vector<int>& group) {
   for (int i : batch) {
     e.member(i).held = std::find(group.begin(), group.end(), i) == group.end();
   }
@@ -180,7 +180,7 @@ bool GoesBeforeTheAway(Engine& e, const std::vector<int>& batch) {
                [&e](int i) { return !e.Lost(e.planned(i).host); });
   if (!AgentsAreThere(e, there).holds) return false;
   if (!there.empty()) {
-    Hold(e, batch, there);
+    WorkOnlyOn(e, batch, there);
     return true;
   }
   const std::vector<int> left = BatchesLeft(e);
@@ -204,7 +204,7 @@ bool AwaitsHosts(Engine& e, const std::vector<int>& batch, const World& world) {
     if (busy == world.busy_hosts.end() || NodeOf(e, i, world.cluster.nodes) == nullptr) continue;
     e.r().progress_at.reset();
     e.WaitFor(kOwnSlot, "host " + busy->first + ", on which " + busy->second + " is at work",
-              std::nullopt, kHostsAreFree);
+              std::nullopt, {WaitKind::kHosts});
     e.RetryLater(kOwnSlot, kGateRetry);
     return true;
   }
@@ -296,8 +296,7 @@ void OnGateClosed(Engine& e, const std::vector<int>& batch, const GateVerdict& v
   const bool thawed = next == MemberStep::kFreeze && !e.plan().StopsAll();
   if (thawed && MayRecoverIfAsked(cluster) && BeginsCopiesAnew(e, mark, cluster)) return;
   if (e.Stalled(mark, e.rules().recover_stall)) {
-    return BeginRestore(e, Phase::kPaused,
-                        why + "; nothing changed for " + FormatDuration(e.rules().recover_stall));
+    return Pause(e, why + "; nothing changed for " + FormatDuration(e.rules().recover_stall));
   }
   // In the frozen window only primaries are allocated: a copy that is missing can only come back
   // after a thaw (an index created in between has one copy, ECK#5040).
@@ -305,7 +304,7 @@ void OnGateClosed(Engine& e, const std::vector<int>& batch, const GateVerdict& v
     for (int i : batch) e.EnterStep(i, MemberStep::kPending);
   }
   e.WaitFor(kOwnSlot, "the gate: " + why, *e.r().progress_at + e.rules().recover_stall,
-            "the gate holds");
+            {WaitKind::kGate});
   e.RetryLater(kOwnSlot, kGateRetry);
 }
 
@@ -313,16 +312,15 @@ void OnNoAnswer(Engine& e, const std::vector<int>& batch, const std::string& err
   if (PausesOfSilence(e, error)) return;
   LookAtSoleManager(e, batch);
   e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
-            "the cluster answers");
+            {WaitKind::kCluster});
   e.RetryLater(kOwnSlot, kGateRetry);
 }
 
 bool PausesOfSilence(Engine& e, const std::string& error) {
   if (!e.Stalled(e.rules().recover_stall)) return false;
   e.r().resume_phase = Phase::kRolling;
-  BeginRestore(e, Phase::kPaused,
-               "the cluster gave no answer, or refused, for " +
-                   FormatDuration(e.rules().recover_stall) + ": " + error);
+  Pause(e, "the cluster gave no answer, or refused, for " +
+               FormatDuration(e.rules().recover_stall) + ": " + error);
   return true;
 }
 
@@ -341,7 +339,7 @@ void OnGateContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!seen.connected || !AgentsAreThere(e, e.Batch()).holds) return;
   if (seen.container && !IsDown(*seen.container) && seen.container->state != "created") return;
   e.Drop(kOwnSlot);
-  Hold(e, e.Batch(), {i});
+  WorkOnlyOn(e, e.Batch(), {i});
   e.r().progress_at.reset();
   PassDown(e, {i});
 }
@@ -389,12 +387,12 @@ void OnGate(Engine& e, const std::vector<int>& batch, const World& world, Member
   if (next == MemberStep::kFreeze) {
     const GateGroups groups = GroupBy(e, batch, world.cluster);
     if (!groups.upgraded.empty()) {
-      Hold(e, batch, groups.upgraded);
+      WorkOnlyOn(e, batch, groups.upgraded);
       e.r().progress_at.reset();
       return PassUpgraded(e, groups.upgraded);
     }
     if (!groups.down.empty()) {
-      Hold(e, batch, groups.down);
+      WorkOnlyOn(e, batch, groups.down);
       e.r().progress_at.reset();
       return PassDown(e, groups.down);
     }
@@ -407,7 +405,7 @@ void OnGate(Engine& e, const std::vector<int>& batch, const World& world, Member
   if (next == MemberStep::kFreeze && !verdict.holds && stopping.size() > 1) {
     const std::vector<int> some = ThoseThatMay(e, stopping, world.cluster);
     if (!some.empty()) {
-      Hold(e, batch, some);
+      WorkOnlyOn(e, batch, some);
       stopping = some;
       verdict = {};
     }

@@ -13,8 +13,7 @@ bool IsOnItsWay(const Rollout& rollout, const MemberState& member) {
 }
 
 bool Waits(const Rollout& rollout) {
-  return rollout.phase == Phase::kRolling && rollout.wait &&
-         rollout.wait->ends_when == kHostsAreFree;
+  return rollout.phase == Phase::kRolling && WaitsFor(rollout.wait, WaitKind::kHosts);
 }
 
 bool WaitsLonger(const Rollout& rollout, const Rollout& than) {

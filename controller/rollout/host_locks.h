@@ -11,9 +11,6 @@
 
 namespace drover::rollout {
 
-// How a batch waits that needs hosts of others. It holds none meanwhile.
-inline constexpr char kHostsAreFree[] = "the hosts are free";
-
 // The hosts that `asking` may not take now → who has them: another rollout whose members are on
 // their way there, or one that has waited for them longer.
 std::map<std::string, std::string> BusyHosts(const Rollout& asking,

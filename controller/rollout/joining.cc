@@ -107,10 +107,10 @@ void AwaitJoin(Engine& e, int i) {
     return e.WaitFor(i,
                      planned.name + " in the cluster; the agent of " + planned.host +
                          " is not connected, so its time does not count",
-                     std::nullopt, "GET _nodes lists it, or the agent connects");
+                     std::nullopt, {WaitKind::kNodeOrAgent});
   }
   e.WaitFor(i, planned.name + " in the cluster", e.ProgressSince(i) + e.rules().join_timeout,
-            "GET _nodes lists it with " + e.plan().TargetOf(e.planned(i)));
+            {WaitKind::kNodeJoins, e.plan().TargetOf(planned)});
 }
 
 void OnJoinContainer(Engine& e, int i, const ContainerSeen& seen) {

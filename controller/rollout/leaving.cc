@@ -123,7 +123,7 @@ void OnRestoringObserved(Engine& e, const World& world) {
   if (!world.cluster_error.empty()) {
     if (++e.r().attempts < kMaxAttempts) {
       e.WaitFor(kOwnSlot, "the cluster: " + world.cluster_error, std::nullopt,
-                "the cluster answers");
+                {WaitKind::kCluster});
       return e.RetryLater(kOwnSlot, kRetryDelay);
     }
     if (OwesWhatIsUnsure(e)) return;

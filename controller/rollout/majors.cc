@@ -5,7 +5,6 @@
 
 #include "controller/rollout/checks/removed_settings.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/pause_cause.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/version.h"
 
@@ -39,23 +38,21 @@ bool PausesBeforeNoReturn(Engine& e, const std::vector<int>& stopping,
   if (e.r().no_return_announced || stopping.empty() || !CrossesMajor(e.plan())) return false;
   if (!IsNoReturn(e, stopping, cluster)) return false;
   // A person's pause comes first: the question is asked once that is over.
-  if (e.r().pause_asked && !e.plan().request.accept_no_return) {
-    BeginRestore(e, Phase::kPaused, kAskedToPause);
-    return true;
-  }
+  if (!e.plan().request.accept_no_return && PausesIfAsked(e)) return true;
   e.r().no_return_announced = true;
   const std::string old = std::to_string(ParseVersion(e.plan().from_version)->major) + ".x";
   const std::string backup =
       e.plan().mixed_versions     ? "a backup from before the first node was upgraded"
       : e.plan().snapshot.empty() ? "your own backup " + OwnBackupOf(e.plan())
                                   : "the snapshot " + e.plan().snapshot;
-  const std::string text = kNoReturnAhead + NamesOf(e, stopping) + " is the last to run " + old +
-                           "; once stopped, no node of " + old + " may join any more, and only " +
-                           backup + ", restored into a new cluster, leads back";
+  const std::string text = "the point of no return: " + NamesOf(e, stopping) +
+                           " is the last to run " + old + "; once stopped, no node of " + old +
+                           " may join any more, and only " + backup +
+                           ", restored into a new cluster, leads back";
   e.Say("rollout.no_return", text, kOwnSlot,
         {{"accepted", e.plan().request.accept_no_return ? "true" : "false"}});
   if (e.plan().request.accept_no_return) return false;
-  BeginRestore(e, Phase::kPaused, text);
+  Pause(e, text, PauseCause::kNoReturn);
   return true;
 }
 

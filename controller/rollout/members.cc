@@ -31,7 +31,7 @@ bool AwaitsEngine(Engine& e, int i, const OperationEnd& end) {
   if (end.error != OperationErrorCode::kEngineDown) return false;
   if (e.Expired(i, e.rules().join_timeout)) return false;
   e.WaitFor(i, "the Docker Engine of " + e.planned(i).host + ": " + end.message,
-            e.ProgressSince(i) + e.rules().join_timeout, "the Engine answers");
+            e.ProgressSince(i) + e.rules().join_timeout, {WaitKind::kEngine});
   e.RetryLater(i, kRetryDelay);
   return true;
 }
@@ -66,7 +66,7 @@ bool ReturnsToGate(Engine& e, int i, const OperationEnd& end) {
   GoBackToGate(e, i);
   if (down) {
     e.WaitFor(i, "the Docker Engine of " + e.planned(i).host + ": " + end.message,
-              e.now() + kEngineRetry * (limit - m.late_stops), "the Engine answers");
+              e.now() + kEngineRetry * (limit - m.late_stops), {WaitKind::kEngine});
     e.RetryLater(i, kEngineRetry);
   }
   return true;
@@ -198,7 +198,7 @@ bool IsPassing(const OperationEnd& end) {
 
 void AwaitAgent(Engine& e, int i, const std::string& what_for) {
   e.WaitFor(i, "the agent of " + e.planned(i).host + ", " + what_for, std::nullopt,
-            "the agent connects");
+            {WaitKind::kAgentConnects, e.planned(i).host});
   e.RetryLater(i, kRetryDelay);
 }
 
@@ -222,7 +222,7 @@ void AdvanceMember(Engine& e, int i) {
         return;
       }
       e.WaitFor(i, planned.name + " to leave the cluster", e.ProgressSince(i) + kLeaveLimit,
-                "GET _nodes does not list it");
+                {WaitKind::kNodeLeaves});
       e.Do(i, "left", ReadNodes{});
       return;
     case MemberStep::kCopy:

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
-#include "controller/rollout/pause_cause.h"
 
 namespace drover::rollout {
 namespace {
@@ -23,22 +22,19 @@ std::string Owed(const Rollout& rollout) {
 
 }  // namespace
 
-PauseCause PauseCauseOf(const Rollout& rollout) {
-  if (rollout.phase != Phase::kPaused) return PauseCause::kNone;
-  if (rollout.reason.starts_with(kAskedToPause)) return PauseCause::kOperator;
-  if (rollout.reason.starts_with(kPausesAfter)) return PauseCause::kRule;
-  if (rollout.reason.starts_with(kNoReturnAhead)) return PauseCause::kNoReturn;
-  return PauseCause::kFailure;
+void Pause(Engine& e, const std::string& reason, PauseCause cause) {
+  e.r().holds.push_back({.cause = cause, .reason = reason});
+  BeginRestore(e, Phase::kPaused, DescribeHolds(e.r()));
 }
 
-// A way back is not kept waiting, nor what another controller has begun. Where a member has that
-// name the rule means the member.
-bool AsksAtStart(const Plan& plan) {
-  const std::vector<std::string>& rules = plan.spec.rules.pause_after;
-  const bool wanted = std::find(rules.begin(), rules.end(), "start") != rules.end();
-  return wanted && !plan.undo && !plan.adopted &&
-         std::none_of(plan.members.begin(), plan.members.end(),
-                      [](const PlannedMember& member) { return member.name == "start"; });
+bool PausesIfAsked(Engine& e) {
+  if (e.r().holds.empty()) return false;
+  // A paused campaign does not keep an operator from bringing back a node that is down.
+  const bool node_is_down =
+      std::ranges::any_of(e.Batch(), [&e](int i) { return e.member(i).stopped; });
+  if (node_is_down && !HasHold(e.r(), PauseCause::kOperator)) return false;
+  BeginRestore(e, Phase::kPaused, DescribeHolds(e.r()));
+  return true;
 }
 
 void AwaitOperator(Engine& e, const std::string& error) {
@@ -47,8 +43,15 @@ void AwaitOperator(Engine& e, const std::string& error) {
     reason += "; not put back yet, and tried on until the cluster takes it: " + owed +
               (error.empty() ? "" : " (" + error + ")") + SoleManagerDown(e);
   }
-  e.WaitFor(kOwnSlot, reason, std::nullopt,
-            "drover rollout resume " + e.r().id.str() + ", or abort");
+  WaitCondition ends_when{WaitKind::kOperator, e.r().id.str()};
+  if (const Hold* hold = FindHold(e.r(), PauseCauseOf(e.r()))) {
+    if (hold->NeedsApproval()) ends_when.kind = WaitKind::kApproval;
+    if (!hold->campaign.empty()) ends_when.subject = hold->campaign;
+    if (!hold->denied_by.empty()) reason += "; approval was refused by " + hold->denied_by;
+  }
+  const Time since = e.r().wait ? e.r().wait->since : e.now();
+  e.WaitFor(kOwnSlot, reason, std::nullopt, ends_when);
+  e.r().wait->since = since;  // it is one pause, however its holds change
 }
 
 void AdvancePaused(Engine& e) {

@@ -4,7 +4,6 @@
 
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/pause_cause.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/recheck.h"
@@ -28,7 +27,7 @@ void Refuse(Engine& e, Refused refused, const World& world, const std::string& r
   if (down && (e.plan().StopsAll() || OwesAnything(e))) {
     NoteWhoIsDown(e, world);
     e.r().resume_phase = Phase::kChecking;
-    return BeginRestore(e, Phase::kPaused, reason);
+    return Pause(e, reason);
   }
   e.r().refused = refused;
   if (OwesAnything(e)) return BeginRestore(e, Phase::kFailed, reason);
@@ -52,7 +51,7 @@ bool AwaitsAgents(Engine& e, const World& world) {
   const auto lost = LostHosts(e, world);
   if (lost.empty() || !e.r().progress_at || e.now() - *e.r().progress_at > kReconnect) return false;
   e.WaitFor(kOwnSlot, "the agent of " + lost.front() + " to connect to the controller again",
-            *e.r().progress_at + kReconnect, "the agent of " + lost.front() + " connects");
+            *e.r().progress_at + kReconnect, {WaitKind::kAgentConnects, lost.front()});
   e.RetryLater(kOwnSlot, kAgentRetry);
   return true;
 }
@@ -89,12 +88,6 @@ void SayBackup(Engine& e) {
   e.Say("rollout.backup", "backup: " + DescribeBackup(e.plan()), kOwnSlot, std::move(fields));
 }
 
-bool PauseAtBoundary(Engine& e) {
-  if (!e.r().pause_asked) return false;
-  BeginRestore(e, Phase::kPaused, kAskedToPause);
-  return true;
-}
-
 std::string WhatIsThere(const Engine& e) {
   std::string there = e.plan().ChangesImages() ? "; every host has the images" : "";
   if (e.plan().snapshot.empty()) return there;
@@ -105,13 +98,14 @@ std::string WhatIsThere(const Engine& e) {
 // first: the rule asks once it is resumed.
 void BeginRolling(Engine& e) {
   const bool asks = AsksAtStart(e.plan());
-  if (asks && PauseAtBoundary(e)) return;
+  if (asks && PausesIfAsked(e)) return;
   e.r().resume_phase = Phase::kRolling;
   RequireRecheckIfLate(e);
   if (!asks) return e.Enter(Phase::kRolling);
-  BeginRestore(e, Phase::kPaused,
-               kPausesAfter + ("start: nothing has stopped yet" + WhatIsThere(e)) +
-                   "; go on with drover rollout approve " + e.r().id.str());
+  Pause(e,
+        "rules.pause_after: start: nothing has stopped yet" + WhatIsThere(e) +
+            "; go on with drover rollout approve " + e.r().id.str(),
+        PauseCause::kRule);
 }
 
 // It pauses instead of failing: its cluster may be down.
@@ -121,8 +115,7 @@ void OnRollbackImagesSeen(Engine& e, const World& world) {
   if (check.verdict != Verdict::kBlock) return BeginRolling(e);
   // The operator replaces the image, and the next check looks at that one.
   for (MemberState& m : e.r().members) m.image_id.clear();
-  BeginRestore(e, Phase::kPaused,
-               check.id + " " + check.title + ": " + check.evidence + "; " + check.remedy);
+  Pause(e, check.id + " " + check.title + ": " + check.evidence + "; " + check.remedy);
 }
 
 // What the rollout before changed counts as changed by this one, to be put back in every ending.
@@ -173,7 +166,7 @@ void BeginAdopted(Engine& e, const World& world) {
 
 void EnterAtBoundary(Engine& e, Phase phase) {
   e.r().resume_phase = phase;
-  if (!PauseAtBoundary(e)) e.Enter(phase);
+  if (!PausesIfAsked(e)) e.Enter(phase);
 }
 
 void RecordSettings(Engine& e, const ClusterObservation& cluster) {
@@ -202,7 +195,7 @@ void AdvanceChecking(Engine& e) {
   if (e.Busy(kOwnSlot)) return;
   if (!e.r().wait) {
     e.WaitFor(kOwnSlot, "the cluster and the hosts to be observed (preflight)", std::nullopt,
-              "the cluster and the hosts answered");
+              {WaitKind::kObservation});
   }
   ObserveWorld look{true, !e.plan().undo};
   look.with_operations = e.plan().undo && e.plan().undo->tier == 2;
@@ -259,8 +252,7 @@ void AdvancePrefetching(Engine& e) {
   for (int i = 0; i < e.slots(); ++i) {
     if (!e.plan().ChangesImages()) break;
     if (!e.member(i).prefetched) {
-      return e.WaitFor(kOwnSlot, "the images on every host", std::nullopt,
-                       "every host has the image");
+      return e.WaitFor(kOwnSlot, "the images on every host", std::nullopt, {WaitKind::kImages});
     }
     if (e.member(i).digest.empty()) continue;  // what its host had
     const auto [it, is_new] = digest_of.emplace(
@@ -276,7 +268,7 @@ void AdvancePrefetching(Engine& e) {
   // A rollback has checked the images that it did not pull. Of a service's image nothing is known.
   if ((e.plan().undo && digest_of.empty()) || e.plan().OfService()) return BeginRolling(e);
   e.WaitFor(kOwnSlot, "a look into the new image on every host", std::nullopt,
-            "the cluster and the hosts answered");
+            {WaitKind::kObservation});
   e.Do(kOwnSlot, "images", ObserveWorld{true, false, false, true});
 }
 

@@ -27,7 +27,7 @@ bool AwaitsRegistryOrEngine(Engine& e, int i, const OperationEnd& end) {
   e.WaitFor(
       i,
       (engine ? "the Docker Engine of " + e.planned(i).host : "the registry") + ": " + end.message,
-      until, engine ? "the Engine answers" : "the registry answers");
+      until, {engine ? WaitKind::kEngine : WaitKind::kRegistry});
   e.RetryLater(i, kPullRetry);
   return true;
 }
@@ -110,10 +110,11 @@ void OnPullEnded(Engine& e, int i, const OperationEnd& end) {
   e.EndCell(i, Cell::kPrefetch, true);
   if (end.error == OperationErrorCode::kPolicyDenied) e.r().refused = Refused::kPolicy;
   // A cluster that is to be undone may be down: that is no end.
-  if (e.plan().undo) e.r().resume_phase = Phase::kPrefetching;
-  BeginRestore(
-      e, e.plan().undo ? Phase::kPaused : Phase::kFailed,
-      "cannot pull " + e.planned(i).to_image + " on " + e.planned(i).host + ": " + end.message);
+  const std::string reason =
+      "cannot pull " + e.planned(i).to_image + " on " + e.planned(i).host + ": " + end.message;
+  if (!e.plan().undo) return BeginRestore(e, Phase::kFailed, reason);
+  e.r().resume_phase = Phase::kPrefetching;
+  Pause(e, reason);
 }
 
 }  // namespace drover::rollout

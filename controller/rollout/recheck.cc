@@ -152,8 +152,7 @@ bool RecheckHolds(Engine& e, const World& world) {
   if (!found.blocks.empty()) {
     const Finding block = BlockOf(found.blocks);
     RecordRecheck(e, block);
-    BeginRestore(e, Phase::kPaused,
-                 "R1: changed since the start: " + block.evidence + "; " + block.remedy);
+    Pause(e, "R1: changed since the start: " + block.evidence + "; " + block.remedy);
     return true;
   }
   if (!found.awaited.empty()) {

@@ -50,7 +50,7 @@ void OnRecoveryStalled(Engine& e, const ObserveWorld& asked, const ClusterObserv
     std::string reason =
         "no recovery progress for " + FormatDuration(e.rules().recover_stall) + ": " + why;
     if (!cluster.explanation.empty()) reason += "; the cluster says: " + cluster.explanation;
-    BeginRestore(e, Phase::kPaused, reason);
+    Pause(e, reason);
   }
 }
 
@@ -83,7 +83,7 @@ void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& 
   if (!world.cluster_error.empty()) {
     if (PausesOfSilence(e, world.cluster_error)) return;
     for (int i : batch) {
-      e.WaitFor(i, "the cluster: " + world.cluster_error, RecoverUntil(e), "the cluster answers");
+      e.WaitFor(i, "the cluster: " + world.cluster_error, RecoverUntil(e), {WaitKind::kCluster});
     }
     return e.RetryLater(kOwnSlot, kRecoveryRetry);
   }
@@ -113,7 +113,7 @@ void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& 
   }
   for (int i : batch) {
     e.WaitFor(i, RecoveryText(world.cluster) + ": " + verdict.reasons.front(), RecoverUntil(e),
-              "the cluster is green");
+              {WaitKind::kGreen});
   }
 }
 

@@ -53,7 +53,7 @@ void AwaitMembers(Engine& e) {
   for (const MemberState& m : e.r().members) {
     if (m.stopped && !m.awaited) --*condition.nodes;
   }
-  e.WaitFor(kOwnSlot, names + " in the cluster again", OverdueAt(e), "GET _nodes lists it");
+  e.WaitFor(kOwnSlot, names + " in the cluster again", OverdueAt(e), {WaitKind::kNodeRejoins});
   e.Do(kOwnSlot, "rejoin", AwaitHealth{condition, kRejoinWait, {}});
 }
 
@@ -64,6 +64,8 @@ bool WasTouched(const Rollout& rollout) {
 
 void End(Engine& e) {
   e.r().restore_since.reset();
+  // The last hold was released on the way to the pause.
+  if (e.r().after_restore == Phase::kPaused && e.r().holds.empty()) return Resume(e);
   e.Enter(e.r().after_restore);
   if (e.r().phase == Phase::kPaused) AwaitOperator(e);
 }
@@ -88,7 +90,7 @@ void OnRefused(Engine& e, const std::string& error) {
   }
   std::optional<Time> until;
   if (pauses) until = *e.r().progress_at + patience;
-  e.WaitFor(kOwnSlot, "the cluster: " + error + SoleManagerDown(e), until, kTakesSettings);
+  e.WaitFor(kOwnSlot, "the cluster: " + error + SoleManagerDown(e), until, {WaitKind::kCleanup});
   e.RetryLater(kOwnSlot, kRetryDelay);
 }
 
@@ -121,7 +123,7 @@ void BeginRestore(Engine& e, Phase after, const std::string& reason) {
   OwePoliciesOfLostAnswer(e);
   e.r().after_restore = after;
   e.r().reason = reason;
-  e.r().pause_asked = false;
+  if (after != Phase::kPaused) e.r().holds.clear();
   e.r().flushed = false;
   e.r().looked = false;
   e.r().attempts = 0;
@@ -157,9 +159,9 @@ void AdvanceRestoring(Engine& e) {
   if (e.Busy(kOwnSlot)) return;
   if (const Settings settings = SettingsToRestore(e.r()); !settings.empty()) {
     // A refusal is what is waited for until there is another answer.
-    if (!e.r().wait || e.r().wait->ends_when != kTakesSettings) {
+    if (!WaitsFor(e.r().wait, WaitKind::kCleanup)) {
       e.WaitFor(kOwnSlot, "the cluster settings to be put back" + SoleManagerDown(e), std::nullopt,
-                "the settings read back as they were");
+                {WaitKind::kRestoredSettings});
     }
     PutRecorded(e, "restore", settings);
   } else if (OweExclusions(e.r())) {
@@ -178,7 +180,7 @@ void AdvanceRestoring(Engine& e) {
     AwaitMembers(e);
   } else if (!e.r().looked && WasTouched(e.r())) {
     e.WaitFor(kOwnSlot, "a last look: who runs which version, and are the settings back",
-              std::nullopt, "the cluster and the hosts answer");
+              std::nullopt, {WaitKind::kObservation});
     ObserveWorld look{true, false};
     look.with_inventory = e.r().after_restore != Phase::kPaused;
     e.Do(kOwnSlot, "look", look);

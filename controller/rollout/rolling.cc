@@ -4,7 +4,6 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/host_locks.h"
-#include "controller/rollout/pause_cause.h"
 #include "controller/rollout/recheck.h"
 #include "controller/rollout/recovering.h"
 #include "controller/rollout/serving.h"
@@ -37,15 +36,14 @@ void Freeze(Engine& e) {
   if (concurrency != nullptr && !concurrency->changed) {
     wanted[kConcurrency] = RollingValue(e, kConcurrency);
   }
-  e.WaitFor(kOwnSlot, "replica allocation to be frozen", std::nullopt,
-            "the settings read back as they were put");
+  e.WaitFor(kOwnSlot, "replica allocation to be frozen", std::nullopt, {WaitKind::kSettings});
   PutRecorded(e, "freeze", wanted);
 }
 
 void Thaw(Engine& e) {
   const RecordedSetting* allocation = FindSetting(e, kAllocation);
   e.WaitFor(kOwnSlot, "replica allocation to be put back", std::nullopt,
-            "the settings read back as they were");
+            {WaitKind::kRestoredSettings});
   PutRecorded(e, "thaw",
               {{kAllocation, allocation == nullptr ? std::nullopt : allocation->before}});
 }
@@ -101,11 +99,10 @@ void FinishBatch(Engine& e, const std::vector<int>& batch) {
   if (complete) ++e.r().batch;
   if (!EnsureGroup(e)) return;
   if (!pause) return RequireRecheckIfLate(e);
-  // What a person has asked for as well is no pause that a program may approve.
-  BeginRestore(e, Phase::kPaused,
-               (e.r().pause_asked ? kAskedToPause + std::string("; ") : "") + kPausesAfter +
-                   NamesOf(e, batch) + " done; look at it, then drover rollout resume " +
-                   e.r().id.str());
+  Pause(e,
+        "rules.pause_after: " + NamesOf(e, batch) +
+            " done; check it, then run drover rollout approve " + e.r().id.str(),
+        PauseCause::kRule);
 }
 
 namespace {
@@ -131,15 +128,15 @@ void OnBatchFailed(Engine& e, const std::vector<int>& batch) {
   if (!settled) return;
   e.r().resume_phase = Phase::kRolling;
   if (e.plan().OfService()) reason += TakeBatchBack(e);
-  BeginRestore(e, Phase::kPaused, reason);
+  Pause(e, reason);
 }
 
 // A gate that holds at once has no progress to count from yet.
 void AwaitGate(Engine& e, const std::string& what) {
   const Time since = e.r().progress_at.value_or(e.now());
-  if (e.r().wait && e.r().wait->ends_when == "the gate holds") return;
-  if (e.r().wait && e.r().wait->ends_when == kHostsAreFree) return;  // it keeps its turn
-  e.WaitFor(kOwnSlot, "the gate: " + what, since + e.rules().recover_stall, "the gate holds");
+  if (WaitsFor(e.r().wait, WaitKind::kGate)) return;
+  if (WaitsFor(e.r().wait, WaitKind::kHosts)) return;  // it keeps its turn
+  e.WaitFor(kOwnSlot, "the gate: " + what, since + e.rules().recover_stall, {WaitKind::kGate});
 }
 
 void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
@@ -149,9 +146,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     const auto acts = [&e](int i) { return e.Busy(i) && !IsPulling(e, i); };
     if (std::any_of(batch.begin(), batch.end(), acts)) return;
     e.r().resume_phase = Phase::kRolling;
-    if (e.r().pause_asked) {
-      return BeginRestore(e, Phase::kPaused, kAskedToPause);
-    }
+    if (PausesIfAsked(e)) return;
     StartPulls(e);
     if (AwaitsImage(e, batch)) return;
     // After a pause they run again, and a snapshot must not meet a member that restarts.
@@ -182,7 +177,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
       AwaitGate(e, "whether " + NamesOf(e, batch) + " may still stop");
       e.Do(kOwnSlot, "gate", ObserveWorld{false, false});
     } else {
-      e.WaitFor(kOwnSlot, "the flush", std::nullopt, "the flush ends");
+      e.WaitFor(kOwnSlot, "the flush", std::nullopt, {WaitKind::kFlush});
       // A second one commits what was written during the first (M3 step 3).
       e.Do(kOwnSlot, "flush", Flush{e.plan().StopsAll() ? 2 : 1});
     }
@@ -198,10 +193,10 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     for (int i : batch) {
       e.StartCell(i, Cell::kRecover);
       if (e.member(i).wait) continue;
-      e.WaitFor(i, "its shards to recover", RecoverUntil(e), "the cluster is green");
+      e.WaitFor(i, "its shards to recover", RecoverUntil(e), {WaitKind::kGreen});
     }
     e.WaitFor(kOwnSlot, "the shards of " + NamesOf(e, batch) + " to recover", RecoverUntil(e),
-              "the cluster is green");
+              {WaitKind::kGreen});
     HealthCondition green{e.NodesWithout({}), "green", true, true};
     e.Do(kOwnSlot, "recovered", AwaitHealth{green, kRecoverWait, {}});
   }
@@ -245,7 +240,7 @@ void OnPoliciesStopped(Engine& e, const std::string& error) {
   }
   NoteLostAnswer(e);
   if (++e.r().attempts >= kMaxAttempts) {
-    return BeginRestore(e, Phase::kPaused, "snapshot policies cannot be stopped: " + error);
+    return Pause(e, "snapshot policies cannot be stopped: " + error);
   }
   e.r().policies_stopped = false;
   e.RetryLater(kOwnSlot, kRetryDelay);
@@ -258,8 +253,7 @@ void OnVoteMoved(Engine& e, const std::string& error) {
   }
   NoteLostAnswer(e);
   if (++e.r().attempts >= kMaxAttempts) {
-    return BeginRestore(e, Phase::kPaused,
-                        "the vote could not be moved to the other cluster manager: " + error);
+    return Pause(e, "the vote could not be moved to the other cluster manager: " + error);
   }
   e.RetryLater(kOwnSlot, kRetryDelay);
 }
@@ -271,15 +265,13 @@ void OnRefused(Engine& e, const std::vector<int>& batch, const std::string& erro
   const bool freezing = AllAt(e, batch, MemberStep::kFreeze);
   if (++e.r().attempts == 1) e.r().progress_at.reset();
   if (freezing && e.r().attempts >= kMaxAttempts) {
-    return BeginRestore(e, Phase::kPaused, "the cluster refused the settings: " + error);
+    return Pause(e, "the cluster refused the settings: " + error);
   }
   // A rollback that is refused has to be paused before it can be reverted.
-  if (e.plan().undo && e.r().pause_asked) {
-    return BeginRestore(e, Phase::kPaused, kAskedToPause + ("; the cluster refused: " + error));
-  }
+  if (e.plan().undo && PauseAsked(e.r())) return Pause(e, "the cluster refused: " + error);
   if (PausesOfSilence(e, error)) return;
   if (AllAt(e, batch, MemberStep::kPending)) LookAtSoleManager(e, batch);
-  e.WaitFor(kOwnSlot, "the cluster: " + error, RecoverUntil(e), "the cluster takes the call");
+  e.WaitFor(kOwnSlot, "the cluster: " + error, RecoverUntil(e), {WaitKind::kRefusedRequest});
   e.RetryLater(kOwnSlot, kRetryDelay);
 }
 

@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "controller/rollout/action.h"
+#include "controller/rollout/holds.h"
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/wait.h"
 
 namespace drover::rollout {
 
@@ -59,20 +61,6 @@ struct CellTimes {
   bool failed = false;
   std::string text;
   bool operator==(const CellTimes&) const = default;
-};
-
-struct Wait {
-  std::string reason;
-  Time since{};
-  std::optional<Time> until;
-  std::string ends_when;
-  // The `ends_when` of the wait right before it, and since when that was one: a call that is tried
-  // again and again is waited for by turns with what refuses it.
-  std::string before = {};
-  Time before_since{};
-  // What was said of this wait and of those that it goes on from, so that nothing is said twice.
-  std::vector<std::string> told = {};
-  bool operator==(const Wait&) const = default;
 };
 
 // What is done about a failed member before the rollout pauses, in this order.
@@ -178,7 +166,7 @@ struct Rollout {
   Phase resume_phase = Phase::kPlanned;   // where kPaused goes on
   Phase after_restore = Phase::kPlanned;  // kPaused, kAborted or kFailed
   std::string reason;                     // of a pause, a failure, an abort
-  bool pause_asked = false;
+  std::vector<Hold> holds;
   Refused refused = Refused::kNone;  // of a rollout that FAILED before anything was touched
   std::vector<std::string> changes;  // kStale: what is different from the plan
 

@@ -9,7 +9,6 @@ namespace {
 
 constexpr Millis kServingRetry{1'000};
 constexpr char kServes[] = "serves";
-constexpr char kServesWhen[] = "it serves without a break";
 
 const ServiceSpec& ServiceOf(const Engine& e) { return *e.plan().spec.service; }
 
@@ -87,12 +86,13 @@ void AwaitServing(Engine& e, int i) {
   const Millis steady = ServiceOf(e).steady;
   if (e.Lost(e.planned(i).host)) {
     e.WaitFor(i, name + " to serve; the agent of " + e.planned(i).host + " is not connected",
-              std::nullopt, kServesWhen);
+              std::nullopt, {WaitKind::kServing});
   } else if (m.progress_mark == kServes) {
     e.WaitFor(i, name + " to go on serving for " + FormatDuration(steady),
-              e.ProgressSince(i) + steady, kServesWhen);
-  } else if (!m.wait || m.wait->ends_when != kServesWhen) {
-    e.WaitFor(i, name + " to serve", e.ProgressSince(i) + e.rules().join_timeout, kServesWhen);
+              e.ProgressSince(i) + steady, {WaitKind::kServing});
+  } else if (!WaitsFor(m.wait, WaitKind::kServing)) {
+    e.WaitFor(i, name + " to serve", e.ProgressSince(i) + e.rules().join_timeout,
+              {WaitKind::kServing});
   }
   Look(e, i);
 }
@@ -123,7 +123,7 @@ void OnServing(Engine& e, int i, const ContainerSeen& seen) {
   }
   if (!problem.empty() && seen.connected) {
     e.WaitFor(i, e.planned(i).name + " to serve: " + problem,
-              e.ProgressSince(i) + e.rules().join_timeout, kServesWhen);
+              e.ProgressSince(i) + e.rules().join_timeout, {WaitKind::kServing});
   }
   e.RetryLater(i, kServingRetry);
 }
@@ -157,7 +157,7 @@ std::string TakeBatchBack(Engine& e) {
 void AwaitServingAgain(Engine& e) {
   for (int i = 0; i < e.members(); ++i) {
     if (!e.member(i).awaited || e.Busy(i)) continue;
-    e.WaitFor(i, e.planned(i).name + " to serve again", OverdueAt(e), kServesWhen);
+    e.WaitFor(i, e.planned(i).name + " to serve again", OverdueAt(e), {WaitKind::kServing});
     Look(e, i);
   }
 }

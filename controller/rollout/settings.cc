@@ -80,7 +80,7 @@ bool AwaitsLostAnswer(Engine& e) {
   const std::optional<Time> until = e.r().settle_until;
   if (!until || *until <= e.now()) return false;
   e.WaitFor(kOwnSlot, "a call to the cluster that failed: it may still take effect", until,
-            "its time is over; then it is looked at what is left");
+            {WaitKind::kLateRequest});
   e.Do(kOwnSlot, "settle", SetTimer{*until});
   return true;
 }

@@ -44,7 +44,7 @@ void SayDeleted(Engine& e, const std::vector<std::string>& names) {
 
 void AwaitSnapshot(Engine& e) {
   e.WaitFor(kOwnSlot, "snapshot " + e.plan().snapshot,
-            e.r().snapshot.progress_at + e.rules().snapshot_stall, "the snapshot is SUCCESS");
+            e.r().snapshot.progress_at + e.rules().snapshot_stall, {WaitKind::kSnapshot});
 }
 
 void UpdateSnapshot(Engine& e, const SnapshotView& seen) {
@@ -69,7 +69,7 @@ void AdvanceSnapshotting(Engine& e) {
   if (e.r().snapshot_done) return EnterAtBoundary(e, Phase::kPrefetching);
   if (!e.r().stopped_policies.empty() && !e.r().policies_stopped) {
     e.r().policies_stopped = true;
-    e.WaitFor(kOwnSlot, "snapshot policies to be stopped", std::nullopt, "the cluster answers");
+    e.WaitFor(kOwnSlot, "snapshot policies to be stopped", std::nullopt, {WaitKind::kCluster});
     e.Do(kOwnSlot, "policies", StopPolicies{e.r().stopped_policies});
     return;
   }

@@ -261,7 +261,7 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
   if (!starts || GivesUpFormer(e, i, order.verb, end)) return;
   if (end.error == OperationErrorCode::kEngineDown) {
     e.WaitFor(i, "the Docker Engine of " + order.host + ": " + end.message, OverdueAt(e),
-              "the Engine answers");
+              {WaitKind::kEngine});
     return e.RetryLater(i, kRetryDelay);
   }
   const bool hopeless = end.error == OperationErrorCode::kFileChanged;
@@ -275,14 +275,14 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
       m.examined = false;
     }
     e.WaitFor(i, e.planned(i).name + " could not be started: " + end.message, std::nullopt,
-              "it starts; mend the cause on " + order.host + ", it is tried on");
+              {WaitKind::kContainerStarts, order.host});
   }
   e.RetryLater(i, again ? kStartRetry : kRetryDelay);
 }
 
 void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
   if (!seen.error.empty()) {
-    e.WaitFor(kOwnSlot, "the cluster: " + seen.error, OverdueAt(e), "the cluster answers");
+    e.WaitFor(kOwnSlot, "the cluster: " + seen.error, OverdueAt(e), {WaitKind::kCluster});
     e.RetryLater(kOwnSlot, kLookRetry);
   }
   for (int i = 0; i < e.members(); ++i) {

@@ -82,7 +82,8 @@ struct Dispatch {
       const auto* start = std::get_if<StartOperation>(&o.action);
       if (start == nullptr || start->order.host != host || o.member == kOwnSlot) continue;
       const std::string verb = VerbName(start->order.verb);
-      e.WaitFor(o.member, verb + " on " + host, start->order.deadline, verb + " ends");
+      e.WaitFor(o.member, verb + " on " + host, start->order.deadline,
+                {WaitKind::kOperation, verb});
     }
   }
 
@@ -91,7 +92,7 @@ struct Dispatch {
       const auto* start = std::get_if<StartOperation>(&o.action);
       if (start == nullptr || start->order.host != host || o.member == kOwnSlot) continue;
       e.WaitFor(o.member, "the agent of " + host + ", which is not connected", std::nullopt,
-                "the agent of " + host + " connects");
+                {WaitKind::kAgentConnects, host});
     }
   }
 
@@ -165,7 +166,7 @@ struct Dispatch {
     e.Say("controller.fenced", "another controller is in charge of these hosts: " + end.message,
           o.member, {{"operation", o.id.str()}});
     e.WaitFor(o.member, "this controller to be stopped: another one has taken over", std::nullopt,
-              "this controller stops");
+              {WaitKind::kFenced});
   }
 
   void operator()(const Observed& event) {

@@ -2,7 +2,7 @@
 // lasts.
 #include <algorithm>
 #include <cctype>
-#include <set>
+#include <vector>
 
 #include "controller/rollout/engine.h"
 
@@ -51,10 +51,10 @@ bool Lasts(const Engine& e, const std::optional<Wait>& wait) {
 
 void SayWait(Engine& e, int slot, const Wait& wait) {
   std::map<std::string, std::string> fields = {{"since", FormatTime(wait.since)},
-                                               {"ends_when", wait.ends_when}};
+                                               {"ends_when", EndsWhen(wait)}};
   if (wait.until) fields["until"] = FormatTime(*wait.until);
   const std::string who = slot == kOwnSlot ? "" : e.planned(slot).name + " ";
-  e.Say("rollout.waits", who + "waits for " + wait.reason + "; this ends when " + wait.ends_when,
+  e.Say("rollout.waits", who + "waits for " + wait.reason + "; this ends when " + EndsWhen(wait),
         slot, std::move(fields));
 }
 
@@ -75,16 +75,16 @@ void SayLastingWaits(Engine& e) {
     SayWait(e, kOwnSlot, *e.r().wait);
   }
   // Of members that wait for the same kind of thing one speaks for all.
-  std::set<std::string> said;
+  std::vector<WaitCondition> said;
   for (int i = 0; i < e.slots(); ++i) {
     const std::optional<Wait>& wait = e.member(i).wait;
-    if (wait && WasTold(*wait, wait->reason)) said.insert(wait->ends_when);
+    if (wait && WasTold(*wait, wait->reason)) said.push_back(wait->ends_when);
   }
   for (int i = 0; i < e.slots(); ++i) {
     const std::optional<Wait>& wait = e.member(i).wait;
-    if (!Lasts(e, wait) || said.contains(wait->ends_when)) continue;
+    if (!Lasts(e, wait) || std::ranges::count(said, wait->ends_when) > 0) continue;
     if (!IsNews(e, i, wait->reason)) continue;
-    said.insert(wait->ends_when);
+    said.push_back(wait->ends_when);
     SayWait(e, i, *wait);
   }
 }

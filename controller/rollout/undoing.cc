@@ -1,7 +1,6 @@
 // How a rollback begins: what the undone rollout owes is taken over, the snapshot and the images of
 // before are there, and the cluster need not be well.
 #include "controller/rollout/engine.h"
-#include "controller/rollout/pause_cause.h"
 #include "controller/rollout/undo_plan.h"
 
 namespace drover::rollout {
@@ -63,9 +62,7 @@ void OnUndoChecked(Engine& e, const World& world) {
                             : "undoes rollout " + e.plan().undo->rollout + ", tier " +
                                   std::to_string(e.plan().undo->tier)) +
             ": " + e.plan().undo->loss);
-  e.r().resume_phase = Phase::kPrefetching;
-  if (e.r().pause_asked) return BeginRestore(e, Phase::kPaused, kAskedToPause);
-  e.Enter(Phase::kPrefetching);
+  EnterAtBoundary(e, Phase::kPrefetching);
 }
 
 }  // namespace drover::rollout

@@ -67,7 +67,7 @@ void OnMemberObserved(Engine& e, int i, const World& world) {
                       "it may hold the last copy; GET _cat/shards");
   }
   e.WaitFor(i, "a copy of each shard elsewhere before its volume is set aside: " + why,
-            e.ProgressSince(i) + kCopiesLimit, "each shard has one");
+            e.ProgressSince(i) + kCopiesLimit, {WaitKind::kShardCopies});
   e.RetryLater(i, kRetryDelay);
 }
 

@@ -64,8 +64,7 @@ void MoveVote(Engine& e, const std::string& node) {
   RecordExclusion(e, node);
   e.Say("voting.moves", "the vote moves away from " + node + " before it stops", kOwnSlot,
         {{"node", node}});
-  e.WaitFor(kOwnSlot, "the vote to move away from " + node, std::nullopt,
-            "the committed voting configuration is without it");
+  e.WaitFor(kOwnSlot, "the vote to move away from " + node, std::nullopt, {WaitKind::kVote});
   e.Do(kOwnSlot, "exclude", AddVotingExclusion{{node}});
 }
 
@@ -95,9 +94,9 @@ bool ExcludesAnother(const Engine& e, const std::string& node) {
 
 void ClearExclusions(Engine& e) {
   // A refusal is what is waited for until there is another answer.
-  if (!e.r().wait || e.r().wait->ends_when != kTakesSettings) {
+  if (!WaitsFor(e.r().wait, WaitKind::kCleanup)) {
     e.WaitFor(kOwnSlot, "the voting exclusions to be taken back", std::nullopt,
-              "the cluster has taken them back");
+              {WaitKind::kRequest});
   }
   e.Do(kOwnSlot, "clear-exclusions", ClearVotingExclusions{});
 }

@@ -5,7 +5,8 @@ namespace drover::rollout {
 namespace {
 
 struct Words {
-  std::string reason, ends_when;
+  std::string reason;
+  WaitCondition ends_when;
   std::optional<Time> until;
 };
 
@@ -14,70 +15,70 @@ struct Describe {
   const Engine& e;
 
   Words operator()(const ObserveWorld&) const {
-    return {"the cluster to be looked at", "the cluster answers", {}};
+    return {"the cluster to be looked at", {WaitKind::kCluster}, {}};
   }
   Words operator()(const StartOperation& start) const {
     const std::string& host = start.order.host;
     if (e.Lost(host)) {
       return {"the agent of " + host + ", which is not connected",
-              "the agent of " + host + " connects",
+              {WaitKind::kAgentConnects, host},
               {}};
     }
     const std::string verb = VerbName(start.order.verb);
-    return {verb + " on " + start.order.host, verb + " ends", start.order.deadline};
+    return {verb + " on " + start.order.host, {WaitKind::kOperation, verb}, start.order.deadline};
   }
-  Words operator()(const CancelOperation&) const { return {"a cancel", "it is sent", {}}; }
+  Words operator()(const CancelOperation&) const { return {"a cancel", {WaitKind::kCluster}, {}}; }
   Words operator()(const TakeSnapshot& take) const {
-    return {"snapshot " + take.name, "the cluster answers about it", {}};
+    return {"snapshot " + take.name, {WaitKind::kCluster}, {}};
   }
   Words operator()(const DeleteSnapshot& order) const {
-    return {"the unfinished snapshot " + order.name + " to be deleted", "the cluster answers", {}};
+    return {"the unfinished snapshot " + order.name + " to be deleted", {WaitKind::kCluster}, {}};
   }
   Words operator()(const PutSettings&) const {
-    return {"cluster settings that are being put", "the cluster answers", {}};
+    return {"cluster settings that are being put", {WaitKind::kCluster}, {}};
   }
   Words operator()(const ClearArchived&) const {
-    return {"archived settings to be taken away", "the cluster answers", {}};
+    return {"archived settings to be taken away", {WaitKind::kCluster}, {}};
   }
-  Words operator()(const Flush&) const { return {"the flush", "the flush ends", {}}; }
+  Words operator()(const Flush&) const { return {"the flush", {WaitKind::kFlush}, {}}; }
   Words operator()(const RetryFailedShards&) const {
-    return {"the cluster to begin anew with copies that hang", "the cluster answers", {}};
+    return {"the cluster to begin anew with copies that hang", {WaitKind::kCluster}, {}};
   }
   Words operator()(const AddVotingExclusion&) const {
-    return {"the vote to move to the other cluster manager", "the cluster answers", {}};
+    return {"the vote to move to the other cluster manager", {WaitKind::kCluster}, {}};
   }
   Words operator()(const ClearVotingExclusions&) const {
-    return {"the voting exclusions to be taken back", "the cluster answers", {}};
+    return {"the voting exclusions to be taken back", {WaitKind::kCluster}, {}};
   }
   Words operator()(const StopPolicies&) const {
-    return {"snapshot policies to be stopped", "the cluster answers", {}};
+    return {"snapshot policies to be stopped", {WaitKind::kCluster}, {}};
   }
   Words operator()(const StartPolicies&) const {
-    return {"snapshot policies to be started again", "the cluster answers", {}};
+    return {"snapshot policies to be started again", {WaitKind::kCluster}, {}};
   }
   Words operator()(const RegisterRepository& order) const {
-    return {"repository " + order.name + " to be registered", "the cluster answers", {}};
+    return {"repository " + order.name + " to be registered", {WaitKind::kCluster}, {}};
   }
   Words operator()(const RestoreSnapshot& order) const {
-    return {"snapshot " + order.snapshot + " to be asked back", "the cluster answers", {}};
+    return {"snapshot " + order.snapshot + " to be asked back", {WaitKind::kCluster}, {}};
   }
   Words operator()(const RestoreMetadata&) const {
-    return {"repositories to be registered and indexes to be closed", "the cluster answers", {}};
+    return {"repositories to be registered and indexes to be closed", {WaitKind::kCluster}, {}};
   }
   Words operator()(const AwaitHealth& await) const {
-    return {"the cluster's health", "the cluster answers", e.now() + await.timeout};
+    return {"the cluster's health", {WaitKind::kCluster}, e.now() + await.timeout};
   }
   Words operator()(const ReadNodes&) const {
-    return {"the list of nodes", "the cluster answers", {}};
+    return {"the list of nodes", {WaitKind::kCluster}, {}};
   }
   Words operator()(const ReadContainer& read) const {
-    return {"the container of " + read.service + " on " + read.host, "its agent answers", {}};
+    return {"the container of " + read.service + " on " + read.host, {WaitKind::kAgentAnswers}, {}};
   }
   Words operator()(const ReadLog& read) const {
-    return {"the log of " + read.service + " on " + read.host, "its agent answers", {}};
+    return {"the log of " + read.service + " on " + read.host, {WaitKind::kAgentAnswers}, {}};
   }
   Words operator()(const SetTimer& timer) const {
-    return {"the next try", "its time has come", timer.at};
+    return {"the next try", {WaitKind::kRetry}, timer.at};
   }
 };
 

@@ -15,6 +15,7 @@ drover_room(drover_store
     data_folder.cc
     database.cc
     entries.cc
+    earlier_records.cc
     epochs.cc
     fleet.cc
     open_store.cc

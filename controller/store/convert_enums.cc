@@ -156,6 +156,24 @@ v1::Aftermath ToProto(rollout::Aftermath aftermath) {
   return v1::AFTERMATH_UNSPECIFIED;
 }
 
+v1::PauseCause ToProto(rollout::PauseCause cause) {
+  switch (cause) {
+    case rollout::PauseCause::kNone:
+      return v1::PAUSE_CAUSE_UNSPECIFIED;
+    case rollout::PauseCause::kOperator:
+      return v1::PAUSE_CAUSE_OPERATOR;
+    case rollout::PauseCause::kRule:
+      return v1::PAUSE_CAUSE_RULE;
+    case rollout::PauseCause::kNoReturn:
+      return v1::PAUSE_CAUSE_NO_RETURN;
+    case rollout::PauseCause::kFailure:
+      return v1::PAUSE_CAUSE_FAILURE;
+    case rollout::PauseCause::kCampaign:
+      return v1::PAUSE_CAUSE_CAMPAIGN;
+  }
+  return v1::PAUSE_CAUSE_UNSPECIFIED;
+}
+
 v1::Refused ToProto(rollout::Refused refused) {
   switch (refused) {
     case rollout::Refused::kNone:

@@ -20,6 +20,7 @@ v1::Backup ToProto(rollout::Backup backup);
 v1::HopNeedKind ToProto(rollout::HopNeedKind kind);
 v1::Phase ToProto(rollout::Phase phase);
 v1::MemberStep ToProto(rollout::MemberStep step);
+v1::PauseCause ToProto(rollout::PauseCause cause);
 v1::Refused ToProto(rollout::Refused refused);
 v1::Aftermath ToProto(rollout::Aftermath aftermath);
 

@@ -1,6 +1,7 @@
 #include "controller/store/convert_rollout.h"
 
 #include "controller/store/convert_plan.h"
+#include "controller/store/earlier_records.h"
 
 namespace drover::store {
 namespace {
@@ -13,8 +14,10 @@ void ToProto(const rollout::Wait& wait, v1::Wait* out) {
   out->set_reason(wait.reason);
   out->set_since_ms(ToUnixMillis(wait.since));
   if (wait.until) out->set_until_ms(ToUnixMillis(*wait.until));
-  out->set_ends_when(wait.ends_when);
-  out->set_before(wait.before);
+  out->set_ends_when(wait.ends_when.subject);
+  out->set_kind(static_cast<int>(wait.ends_when.kind));
+  out->set_before(wait.before.subject);
+  out->set_before_kind(static_cast<int>(wait.before.kind));
   out->set_before_since_ms(ToUnixMillis(wait.before_since));
   for (const std::string& told : wait.told) out->add_told(told);
 }
@@ -24,8 +27,8 @@ rollout::Wait FromProto(const v1::Wait& stored) {
   wait.reason = stored.reason();
   wait.since = FromUnixMillis(stored.since_ms());
   wait.until = OptionalTime(stored.has_until_ms(), stored.until_ms());
-  wait.ends_when = stored.ends_when();
-  wait.before = stored.before();
+  wait.ends_when = StoredCondition(stored.kind(), stored.ends_when());
+  wait.before = StoredCondition(stored.before_kind(), stored.before());
   wait.before_since = FromUnixMillis(stored.before_since_ms());
   wait.told = {stored.told().begin(), stored.told().end()};
   return wait;
@@ -204,7 +207,15 @@ void ToProto(const rollout::Rollout& rollout, v1::RolloutState* out) {
   out->set_resume_phase(ToProto(rollout.resume_phase));
   out->set_after_restore(ToProto(rollout.after_restore));
   if (!rollout.reason.empty()) out->set_reason(rollout.reason);
-  out->set_pause_asked(rollout.pause_asked);
+  out->set_typed_holds(true);
+  for (const rollout::Hold& hold : rollout.holds) {
+    v1::Hold* const to = out->add_holds();
+    to->set_cause(ToProto(hold.cause));
+    to->set_campaign(hold.campaign);
+    to->set_by(hold.by);
+    to->set_denied_by(hold.denied_by);
+    to->set_reason(hold.reason);
+  }
   out->set_refused(ToProto(rollout.refused));
   SetStrings(rollout.changes, out->mutable_changes());
   out->set_batch(rollout.batch);
@@ -263,7 +274,11 @@ rollout::Rollout FromProto(const v1::RolloutState& stored, DecodeErrors* errors)
   rollout.after_restore =
       FromProto<rollout::Phase>(stored.after_restore(), "phase after restoring", errors);
   rollout.reason = stored.reason();
-  rollout.pause_asked = stored.pause_asked();
+  if (!stored.typed_holds()) rollout.holds = HoldsFromReason(rollout, stored.pause_asked());
+  for (const v1::Hold& hold : stored.holds()) {
+    rollout.holds.push_back({FromProto<rollout::PauseCause>(hold.cause(), "pause cause", errors),
+                             hold.campaign(), hold.by(), hold.denied_by(), hold.reason()});
+  }
   rollout.refused = FromProto<rollout::Refused>(stored.refused(), "refusal", errors);
   rollout.changes = Strings(stored.changes());
   rollout.batch = stored.batch();

@@ -43,8 +43,10 @@ void Advance(int n, rollout::Rollout* rollout) {
   member.step = static_cast<rollout::MemberStep>(n % 11);
   member.cells[static_cast<size_t>(n) / 5 % rollout::kCells].started_at =
       rollout->created_at + Millis(n * 100);
-  member.wait = rollout::Wait{"the node to join", rollout->created_at, std::nullopt,
-                              "it is in /_nodes with version 2.19.1"};
+  member.wait = rollout::Wait{"the node to join",
+                              rollout->created_at,
+                              std::nullopt,
+                              {.subject = "it is in /_nodes with version 2.19.1"}};
   const std::string id = rollout->id.str() + "/node-1/UP/" + std::to_string(n);
   rollout->outstanding = {
       {OperationId(id),

@@ -86,7 +86,7 @@ TEST_F(DeadEndTest, FollowsACorrectedEndpointAndLeavesAnotherClusterAlone) {
       [&] {
         return Drover({"events", "--rollout", Rollouts()[0].value("id", "")})
                    .Text()
-                   .find("os-1 JOINED") != std::string::npos;
+                   .find("os-1 waiting to join") != std::string::npos;
       },
       Millis(120'000));
   Apply(":92", ":91");

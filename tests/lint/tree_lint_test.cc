@@ -18,7 +18,9 @@ using ::testing::IsEmpty;
 constexpr size_t kMostLines = 450;
 
 // Path → why it may be longer.
-const std::map<std::string, std::string> kLongFiles = {};
+const std::map<std::string, std::string> kLongFiles = {
+    {"proto/drover/control/v1/rollout.proto", "generated clients import its messages by file"},
+    {"proto/drover/store/v1/rollout.proto", "one stored record"}};
 
 // Sources that people read from one end to the other; documents may be as long as their subject.
 bool IsSource(const SourceFile& file) {

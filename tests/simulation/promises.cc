@@ -312,7 +312,7 @@ void Promises::CheckOrder(const rollout::Rollout& rollout) {
 void Promises::CheckWaits(const rollout::Rollout& rollout) {
   if (rollout.phase == Phase::kPlanned || rollout::HasEnded(rollout.phase)) return;
   const auto says = [](const std::optional<rollout::Wait>& wait) {
-    return wait && !wait->reason.empty() && !wait->ends_when.empty();
+    return wait && !wait->reason.empty() && !EndsWhen(*wait).empty();
   };
   if (says(rollout.wait)) return;
   for (const auto* states : {&rollout.members, &rollout.companions}) {

@@ -216,7 +216,7 @@ TEST_F(PromisesTest, TheElectedClusterManagerBeforeAnother) {
   plan.members[1].name = "os-2";
   rollout_.plan = std::make_shared<const rollout::Plan>(plan);
   rollout_.phase = rollout::Phase::kRolling;
-  rollout_.wait = rollout::Wait{"the freeze", {}, {}, "it is there"};
+  rollout_.wait = rollout::Wait{"the freeze", {}, {}, {.subject = "it is there"}};
   rollout_.members.resize(2);
   rollout_.members[0].step = rollout::MemberStep::kFreeze;
   cluster_.MoveElection();
@@ -252,7 +252,7 @@ TEST_F(PromisesTest, SettingChangedAndNotRecorded) {
 TEST_F(PromisesTest, PausedWithASettingOfOurs) {
   cluster_.settings["cluster.routing.allocation.enable"] = "primaries";
   rollout_.phase = rollout::Phase::kPaused;
-  rollout_.wait = rollout::Wait{"an operator", {}, {}, "resume"};
+  rollout_.wait = rollout::Wait{"an operator", {}, {}, {.subject = "resume"}};
   promises_.OnCommitted(rollout_);
   EXPECT_TRUE(Broken("6")) << promises_.violation();
 }
@@ -272,7 +272,7 @@ TEST_F(PromisesTest, NodeExcludedFromVotingAndNotRecorded) {
 TEST_F(PromisesTest, PausedWithANodeExcludedFromVoting) {
   cluster_.exclusions = {"os-1"};
   rollout_.phase = rollout::Phase::kPaused;
-  rollout_.wait = rollout::Wait{"an operator", {}, {}, "resume"};
+  rollout_.wait = rollout::Wait{"an operator", {}, {}, {.subject = "resume"}};
   promises_.OnCommitted(rollout_);
   EXPECT_TRUE(Broken("6")) << promises_.violation();
 }

@@ -70,6 +70,8 @@ DROVER_FIELDS(Plan, id, request, spec, from_version, members, companions, others
               mixed_versions)
 DROVER_FIELDS(HomelessReplicas, index, shard, replicas)
 
+DROVER_FIELDS(Hold, cause, campaign, by, denied_by, reason)
+DROVER_FIELDS(WaitCondition, kind, subject)
 DROVER_FIELDS(Wait, reason, since, until, ends_when, before, before_since, told)
 DROVER_FIELDS(CellTimes, started_at, ended_at, failed, text)
 DROVER_FIELDS(MemberFailure, step, reason, evidence, log_lines, aftermath, other_data)
@@ -115,7 +117,7 @@ DROVER_FIELDS(SetTimer, at)
 DROVER_FIELDS(Outstanding, id, action, member)
 DROVER_FIELDS(Record, kind, member, host, text, fields)
 // `plan` is a pointer: Fill leaves it alone, Same compares what it points to.
-DROVER_FIELDS(Rollout, id, plan, phase, resume_phase, after_restore, reason, pause_asked, refused,
+DROVER_FIELDS(Rollout, id, plan, phase, resume_phase, after_restore, reason, holds, refused,
               changes, batch, members, companions, settings, exclusions, clear_archived,
               lost_settings, no_return_announced, stopped_policies, policies_stopped, snapshot,
               snapshot_done, flushed, looked, rerouted, restore_since, attempts, progress_at,

@@ -6,7 +6,7 @@
 #include "common/base/words.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
-#include "controller/rollout/pause_cause.h"
+#include "controller/rollout/holds.h"
 #include "controller/rollout/revert_plan.h"
 #include "controller/rollout/rollback.h"
 
@@ -151,6 +151,16 @@ bool CanRollBack(const Rollout& rollout) {
 
 void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& failed, Offer* offer) {
   const rollout::Asked resume{Request::kResume, "", ""};
+  if (const rollout::Hold* hold = FindHold(rollout, PauseCauseOf(rollout))) {
+    if (!hold->campaign.empty()) {
+      return offer->Add("Resumes the campaign that paused it.",
+                        "drover rollout resume " + hold->campaign);
+    }
+    if (!hold->denied_by.empty()) {
+      return offer->Ask({Request::kApprove, "", ""},
+                        "Overrides the refusal by " + hold->denied_by + ": " + hold->reason + ".");
+    }
+  }
   if (PauseCauseOf(rollout) == PauseCause::kNoReturn) {
     return offer->Ask({Request::kApprove, "", ""}, "Goes past " + rollout.reason + ".");
   }
@@ -226,7 +236,7 @@ void AddRunning(const Rollout& rollout, Offer* offer) {
   offer->Watch();
   // On the way to a pause.
   offer->Ask({Request::kResume, "", ""}, "Goes on, and waits no more for members that are down.");
-  if (!rollout.pause_asked) {
+  if (!HasHold(rollout, PauseCause::kOperator) && rollout.phase != Phase::kRestoring) {
     offer->Ask({Request::kPause, "", ""},
                rollout.plan->StopsAll()
                    ? "Stops at the next step where nothing is half done."
@@ -254,6 +264,8 @@ pb::PauseCause Shown(rollout::PauseCause cause) {
       return pb::PAUSE_CAUSE_NO_RETURN;
     case rollout::PauseCause::kFailure:
       return pb::PAUSE_CAUSE_FAILURE;
+    case rollout::PauseCause::kCampaign:
+      return pb::PAUSE_CAUSE_CAMPAIGN;
   }
   return pb::PAUSE_CAUSE_UNSPECIFIED;
 }
@@ -300,6 +312,14 @@ std::string CommandLine(const pb::Action& action) {
 
 void PossibleNow(const Rollout& rollout, const std::string& undone_by, pb::Rollout* out) {
   out->set_pause_cause(Shown(PauseCauseOf(rollout)));
+  for (const rollout::Hold& hold : rollout.holds) {
+    pb::Hold* const shown = out->add_holds();
+    shown->set_cause(Shown(hold.cause));
+    shown->set_campaign(hold.campaign);
+    shown->set_by(hold.by);
+    shown->set_denied_by(hold.denied_by);
+    shown->set_reason(hold.reason);
+  }
   if (!undone_by.empty()) {
     out->set_rollback("undone by rollback " + undone_by);
     AddAction(Look("Shows the rollback that has undone it.", "drover rollout show " + undone_by),

@@ -84,7 +84,7 @@ void ToProto(const rollout::Wait& wait, pb::Wait* out) {
   out->set_reason(wait.reason);
   ToProto(wait.since, out->mutable_since());
   if (wait.until) ToProto(*wait.until, out->mutable_until());
-  out->set_ends_when(wait.ends_when);
+  out->set_ends_when(EndsWhen(wait));
 }
 
 void ToProto(const rollout::PlannedMember& member, pb::MemberRef* out) {

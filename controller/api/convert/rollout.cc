@@ -4,7 +4,7 @@
 #include "controller/api/convert/actions.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/rollout_view.h"
-#include "controller/rollout/pause_cause.h"
+#include "controller/rollout/holds.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/rollback.h"
 

@@ -63,6 +63,7 @@ TEST(ActionsTest, APointOfNoReturnIsApprovedWithWhatItMeans) {
   rollout.phase = Phase::kPaused;
   rollout.reason =
       "the point of no return: os-3 is the last to run 2.x; only a snapshot leads back";
+  rollout.holds = {{rollout::PauseCause::kNoReturn}};
   const pb::Action action = ActionsOf(rollout).front();
   EXPECT_EQ(action.kind(), pb::ACTION_KIND_APPROVE);
   EXPECT_EQ(action.text(), "Goes past " + rollout.reason + ".");
@@ -74,6 +75,7 @@ TEST(ActionsTest, WhereARuleAsksItMayBeApproved) {
   Rollout rollout = TestRollout();
   rollout.phase = Phase::kPaused;
   rollout.reason = "rules.pause_after: os-1 done; look at it";
+  rollout.holds = {{rollout::PauseCause::kRule}};
   EXPECT_THAT(
       Commands(rollout),
       ElementsAre("drover rollout resume 7f3c9a1e   # goes on where it is",
@@ -88,7 +90,7 @@ TEST(ActionsTest, FitTheState) {
               ElementsAre("drover rollout watch 7f3c9a1e",
                           "drover rollout pause 7f3c9a1e   # stops before the next member",
                           HasSubstr("drover rollout abort 7f3c9a1e")));
-  rollout.pause_asked = true;
+  rollout.holds = {{rollout::PauseCause::kOperator}};
   EXPECT_THAT(Commands(rollout)[1], HasSubstr("drover rollout abort"));
   rollout.phase = Phase::kPaused;
   rollout.reason = "an operator asked for it";

@@ -65,7 +65,8 @@ TEST(ConvertRolloutTest, WhatTheWatchScreenShows) {
   join.started_at = kNow;
   join.text = "waits for os-2 in the cluster";
   member.cells[static_cast<size_t>(Cell::kUp)].failed = true;
-  member.wait = rollout::Wait{"waits for os-2", kNow, kNow + Millis(600'000), "os-2 joined"};
+  member.wait =
+      rollout::Wait{"waits for os-2", kNow, kNow + Millis(600'000), {.subject = "os-2 joined"}};
   rollout.rollback = "tier 1, rebuild os-1 from its replicas, no loss";
   rollout.snapshot.state = "SUCCESS";
   rollout.snapshot.shards_total = 20;

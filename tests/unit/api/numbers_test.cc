@@ -82,7 +82,8 @@ TEST_F(NumbersTest, FollowARolloutToItsEnd) {
       HasSubstr("drover_rollouts_total{cluster=\"logs\",kind=\"upgrade\",outcome=\"failed\"} 0"));
   rollout::Rollout rollout = TestRollout();
   rollout.members[0].step = rollout::MemberStep::kUp;
-  rollout.members[0].wait = rollout::Wait{"os-1", clock_.now, clock_.now + Millis(60'000), ""};
+  rollout.members[0].wait =
+      rollout::Wait{"os-1", clock_.now, clock_.now + Millis(60'000), {.subject = ""}};
   rollout.settings = {{"cluster.routing.allocation.enable", std::nullopt, "primaries", true, {}}};
   coordinator_.Commit(rollout, {Enters("PREFETCHING", "ROLLING")});
   clock_.now += Millis(10'000);
@@ -132,7 +133,7 @@ TEST_F(NumbersTest, LookAtTheDatabaseOnceAMinute) {
 // A name that nobody writes is an alert that never comes.
 TEST_F(NumbersTest, RulesAndBoardAskForWhatIsThere) {
   rollout::Rollout rollout = TestRollout();
-  rollout.wait = rollout::Wait{"the gate", clock_.now, clock_.now + Millis(1), ""};
+  rollout.wait = rollout::Wait{"the gate", clock_.now, clock_.now + Millis(1), {.subject = ""}};
   coordinator_.Commit(
       rollout, {Enters("PREFETCHING", "ROLLING"),
                 {"member.step", "", "", "", {{"from", "STOP"}, {"took_ms", "600"}}},

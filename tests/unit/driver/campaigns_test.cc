@@ -9,7 +9,7 @@
 #include "controller/driver/campaign_work.h"
 #include "controller/driver/live_campaigns.h"
 #include "controller/rollout/control.h"
-#include "controller/rollout/pause_cause.h"
+#include "controller/rollout/holds.h"
 #include "tests/support/memory_store.h"
 #include "tests/support/sample_rollout.h"
 
@@ -266,23 +266,6 @@ TEST_F(CampaignsTest, AnIdMayBeShortened) {
   EXPECT_EQ(campaigns_->Get("zzzz").status().code(), StatusCode::kNotFound);
   const auto refused = campaigns_->Ask(id, {campaign::Request::kApprove, "alice"});
   EXPECT_EQ(refused.status().code(), StatusCode::kFailedPrecondition);
-}
-
-TEST(CampaignApprovalTest, Issue34AResumePassesNoPendingApproval) {
-  FakeCoordinator coordinator;
-  SystemClock clock;
-  CampaignWork work(coordinator, nullptr, nullptr, clock);
-  const std::string id = (*coordinator.CreatePlan({}, ""))->id.str();
-  ASSERT_TRUE(coordinator.Start(id, "", nullptr).ok());
-  const campaign::Action resume = campaign::AskRollout{id, rollout::Request::kResume};
-  const std::string asked = rollout::kAskedToPause;
-  for (const std::string& reason :
-       std::vector<std::string>{rollout::kPausesAfter, rollout::kNoReturnAhead,
-                                asked + "; " + rollout::kPausesAfter, asked}) {
-    coordinator.End(id, rollout::Phase::kPaused, reason);
-    work.Do(resume, {});
-    EXPECT_EQ(coordinator.AwaitAsked(0).size(), reason == asked ? 1U : 0U) << reason;
-  }
 }
 
 }  // namespace

@@ -2,8 +2,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <utility>
+
 #include "controller/rollout/control.h"
-#include "controller/rollout/pause_cause.h"
+#include "controller/rollout/holds.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/matchers.h"
 #include "tests/unit/rollout/service_runs.h"
@@ -202,7 +204,8 @@ TEST(ApprovalFromOutside, APersonsPauseIsNotHiddenByARule) {
   h.Ask(Request::kPause);
   h.Run();
   EXPECT_THAT(h.rollout().reason, HasSubstr("rules.pause_after: os-2 done"));
-  ExpectRefused(h, "was paused by a person");
+  h.Give(FromOutside());
+  EXPECT_EQ(PauseCauseOf(h.rollout()), PauseCause::kOperator);
   h.Ask(Request::kResume);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
@@ -228,6 +231,83 @@ TEST(ApprovalFromOutside, NorByAPointOfNoReturnWhichIsAskedForAfterIt) {
   h.Ask(Request::kResume);
   h.Run();
   EXPECT_EQ(PauseCauseOf(h.rollout()), PauseCause::kNoReturn) << h.rollout().reason;
+}
+
+Asked FromCampaign(Request request) {
+  Asked asked{request, "operator", ""};
+  asked.campaign = "c0ffee00";
+  return asked;
+}
+
+TEST(Holds, NoPauseAndResumePassesAnApproval) {
+  Harness rule(AskingPlan());
+  Harness no_return(testing::MajorPlan(false), testing::OldMajorWorld());
+  for (Harness* h : {&rule, &no_return}) {
+    h->Ask(Request::kStart);
+    h->Run();
+    const std::vector<Hold> before = h->rollout().holds;
+    h->Give(FromCampaign(Request::kPause));
+    h->Ask(Request::kPause);
+    EXPECT_EQ(h->rollout().holds.size(), 3U);
+    h->Give(FromCampaign(Request::kResume));
+    h->Give(FromCampaign(Request::kResume));
+    EXPECT_EQ(PauseCauseOf(h->rollout()), PauseCause::kOperator);
+    h->Ask(Request::kResume);
+    h->Run();
+    EXPECT_EQ(h->rollout().phase, Phase::kPaused);
+    EXPECT_EQ(h->rollout().holds, before);
+  }
+}
+
+TEST(Holds, OnlyTheCampaignReleasesItsHold) {
+  Harness h(AskingPlan());
+  h.Ask(Request::kStart);
+  h.Run();
+  h.Give(FromCampaign(Request::kPause));
+  h.Give(FromOutside());
+  EXPECT_EQ(PauseCauseOf(h.rollout()), PauseCause::kCampaign);
+  EXPECT_THAT(Message(CanAsk(h.rollout(), Request::kResume)), HasSubstr("resume c0ffee00"));
+  h.Give(FromCampaign(Request::kResume));
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded);
+}
+
+TEST(Holds, AHoldThatIsReleasedOnTheWayToThePauseStopsNothing) {
+  Harness h;
+  h.Ask(Request::kStart);
+  h.Run([&h] { return HasStopped(h.rollout()); });
+  h.Give(FromCampaign(Request::kPause));
+  h.Run([&h] { return IsPausing(h.rollout()); });
+  h.Give(FromCampaign(Request::kResume));
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded);
+}
+
+TEST(Holds, AFailedNodeCanBeRetriedInAPausedCampaign) {
+  Harness h;
+  const Boot works = std::exchange(h.members["os-2"].boot, Boot::kCrashes);
+  h.Ask(Request::kStart);
+  h.Run();
+  h.Give(FromCampaign(Request::kPause));
+  h.members["os-2"].boot = works;
+  h.Ask(Request::kResume);
+  h.Run();
+  EXPECT_EQ(h.state("os-2").step, MemberStep::kDone);
+  EXPECT_EQ(h.state("os-3").step, MemberStep::kPending);
+  EXPECT_EQ(PauseCauseOf(h.rollout()), PauseCause::kCampaign);
+}
+
+TEST(Holds, ARefusalIsRecordedAndShown) {
+  Harness h(AskingPlan());
+  Asked deny = FromOutside("CHG0043");
+  deny.request = Request::kDeny;
+  h.Ask(Request::kStart);
+  EXPECT_FALSE(CanAsk(h.rollout(), deny).ok());
+  h.Run();
+  h.Give(deny);
+  ExpectAsksAtStart(h);
+  EXPECT_THAT(h.KindsSaid(), Contains("operator.deny"));
+  EXPECT_THAT(h.rollout().wait->reason, HasSubstr("refused by CHG0043"));
 }
 
 }  // namespace

@@ -61,7 +61,7 @@ TEST_F(SharedHostsTest, NoHostHasMembersOfBothDown) {
     const std::set<std::string> others = DownIn(b_);
     for (const std::string& host : DownIn(a_)) EXPECT_FALSE(others.contains(host)) << host;
     const std::optional<Wait>& wait = h.rollout().wait;
-    waited = waited || (wait && wait->ends_when == kHostsAreFree);
+    waited = waited || WaitsFor(wait, WaitKind::kHosts);
   }
   EXPECT_TRUE(waited);
   EXPECT_EQ(a_.rollout().phase, Phase::kSucceeded) << a_.rollout().reason;
@@ -83,8 +83,8 @@ TEST_F(SharedHostsTest, WhatIsPausedHoldsNone) {
 TEST_F(SharedHostsTest, WhoWaitsLongerComesFirst) {
   Rollout older = a_.rollout(), younger = b_.rollout();
   older.phase = younger.phase = Phase::kRolling;
-  older.wait = Wait{"h", testing::kStart, std::nullopt, kHostsAreFree};
-  younger.wait = Wait{"h", testing::kStart + Millis(1), std::nullopt, kHostsAreFree};
+  older.wait = Wait{"h", testing::kStart, std::nullopt, {WaitKind::kHosts}};
+  younger.wait = Wait{"h", testing::kStart + Millis(1), std::nullopt, {WaitKind::kHosts}};
   EXPECT_THAT(BusyHosts(older, {&younger}), IsEmpty());
   const auto busy = BusyHosts(younger, {&older});
   ASSERT_EQ(busy.size(), 1u) << "the hosts of its next batch alone";

@@ -114,7 +114,7 @@ TEST(RollbackTest, TheLastCopyOfAShardIsNotSetAside) {
   for (ShardView& shard : h.world.cluster.shards) shard.state = ShardState::kUnassigned;
   h.Run([&] {
     return h.rollout().members[0].wait.has_value() &&
-           h.rollout().members[0].wait->ends_when == "each shard has one";
+           h.rollout().members[0].wait->ends_when.kind == WaitKind::kShardCopies;
   });
   EXPECT_EQ(h.Count("SetAsideVolume " + upgraded), 0);
   h.Run();

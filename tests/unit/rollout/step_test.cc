@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/rollout/control.h"
-#include "controller/rollout/pause_cause.h"
+#include "controller/rollout/holds.h"
 #include "tests/unit/rollout/harness.h"
 
 namespace drover::rollout {

@@ -25,7 +25,7 @@ bool Waits(const Rollout& rollout) {
 
 void ExpectSound(const Wait& wait) {
   EXPECT_FALSE(wait.reason.empty());
-  EXPECT_FALSE(wait.ends_when.empty()) << wait.reason;
+  EXPECT_FALSE(EndsWhen(wait).empty()) << wait.reason;
   EXPECT_GT(ToUnixMillis(wait.since), 0) << wait.reason;
 }
 
@@ -70,7 +70,7 @@ TEST(WaitsTest, SoDoFailuresPausesAndAborts) {
     h.Run();
     ASSERT_EQ(h.rollout().phase, Phase::kPaused);
     EXPECT_THAT(h.rollout().wait->reason, HasSubstr("os-3"));
-    EXPECT_THAT(h.rollout().wait->ends_when, HasSubstr("drover rollout resume"));
+    EXPECT_THAT(EndsWhen(*h.rollout().wait), HasSubstr("drover rollout resume"));
     h.Ask(Request::kResume);
     h.Run();
     ASSERT_EQ(h.rollout().phase, Phase::kPaused);

@@ -167,5 +167,29 @@ TEST(ConvertTest, AnActionOfANewerControllerIsDataLoss) {
   EXPECT_THAT(Message(errors.status()), HasSubstr("aaaa0001/node-1/STOP/1"));
 }
 
+TEST(ConvertTest, PausesAndWaitsOfEarlierReleasesBecomeValues) {
+  using enum rollout::PauseCause;
+  const std::map<std::string, std::vector<rollout::PauseCause>> cases = {
+      {"an operator asked for it", {kOperator}},
+      {"an operator asked for it; rules.pause_after: os-1 done", {kOperator, kRule}},
+      {"the point of no return: os-3 is the last", {kNoReturn}},
+      {"os-2: its container ended", {kFailure}}};
+  for (const auto& [reason, causes] : cases) {
+    v1::RolloutState stored;
+    ToProto(rollout::Rollout{}, &stored);
+    stored.clear_typed_holds();
+    stored.set_phase(v1::PHASE_PAUSED);
+    stored.set_reason(reason);
+    stored.mutable_wait()->set_ends_when("the hosts are free");
+    DecodeErrors errors;
+    const rollout::Rollout loaded = FromProto(stored, &errors);
+    std::vector<rollout::PauseCause> found;
+    for (const rollout::Hold& hold : loaded.holds) found.push_back(hold.cause);
+    EXPECT_EQ(found, causes) << reason;
+    EXPECT_EQ(DescribeHolds(loaded), reason);
+    EXPECT_TRUE(WaitsFor(loaded.wait, rollout::WaitKind::kHosts));
+  }
+}
+
 }  // namespace
 }  // namespace drover::store
