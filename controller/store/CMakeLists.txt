@@ -5,13 +5,10 @@ drover_room(drover_store
     backup_note.cc
     campaigns.cc
     clusters.cc
-    convert_action.cc
     convert_campaign.cc
     convert_enums.cc
-    convert_inventory.cc
-    convert_plan.cc
-    convert_spec.cc
     convert_rollout.cc
+    codec.cc
     data_folder.cc
     database.cc
     entries.cc

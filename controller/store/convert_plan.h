@@ -1,7 +1,4 @@
 // Plans as stored messages and back.
-//
-// A struct of the engine that gains a field needs it in three places: the .proto, both directions
-// here, and tests/support/fields.h, whose compile error and round-trip test are the reminder.
 #ifndef DROVER_CONTROLLER_STORE_CONVERT_PLAN_H_
 #define DROVER_CONTROLLER_STORE_CONVERT_PLAN_H_
 
@@ -21,15 +18,11 @@ namespace drover::store {
 void ToProto(const rollout::Plan& plan, v1::Plan* out);
 void ToProto(const rollout::PlanRequest& request, v1::PlanRequest* out);
 void ToProto(const rollout::CheckResult& check, v1::CheckResult* out);
-void ToProto(const rollout::ClusterSpec& spec, v1::ClusterSpec* out);
-void ToProto(const rollout::RepositorySpec& repository, v1::RepositorySpec* out);
 void ToProto(const rollout::Inventory& inventory, v1::Inventory* out);
 
 rollout::Plan FromProto(const v1::Plan& stored, DecodeErrors* errors);
 rollout::PlanRequest FromProto(const v1::PlanRequest& stored, DecodeErrors* errors);
 rollout::CheckResult FromProto(const v1::CheckResult& stored, DecodeErrors* errors);
-rollout::ClusterSpec FromProto(const v1::ClusterSpec& stored);
-rollout::RepositorySpec FromProto(const v1::RepositorySpec& stored);
 rollout::Inventory FromProto(const v1::Inventory& stored);
 
 // Helpers of both conversions.

@@ -24,9 +24,8 @@ std::vector<rollout::Hold> HoldsFromReason(const rollout::Rollout& rollout, bool
 }
 
 // Only the waits that the engine's decisions depend on need a kind.
-rollout::WaitCondition StoredCondition(int kind, const std::string& text) {
+rollout::WaitCondition ConditionFromText(const std::string& text) {
   using rollout::WaitKind;
-  if (kind != 0) return {static_cast<WaitKind>(kind), text};
   if (text == "the gate holds") return {WaitKind::kGate};
   if (text == "the hosts are free") return {WaitKind::kHosts};
   if (text == "the cluster takes the settings") return {WaitKind::kCleanup};

@@ -10,7 +10,7 @@
 namespace drover::store {
 
 std::vector<rollout::Hold> HoldsFromReason(const rollout::Rollout& rollout, bool pause_asked);
-rollout::WaitCondition StoredCondition(int kind, const std::string& text);
+rollout::WaitCondition ConditionFromText(const std::string& text);
 
 }  // namespace drover::store
 

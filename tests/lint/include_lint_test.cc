@@ -51,7 +51,7 @@ const std::vector<Room> kRooms = {
     {"controller/config", {"common/base/", "CLI/", "yaml-cpp/"}},
     {"controller/store",
      {"common/base/", "controller/rollout/", "controller/campaign/", "drover/store/",
-      "google/protobuf/", "SQLiteCpp/", "sqlite3.h"}},
+      "boost/preprocessor/", "google/protobuf/", "SQLiteCpp/", "sqlite3.h"}},
     // x509_vfy.h: the numbers by which curl reports why a certificate was refused.
     {"controller/opensearch",
      {"common/base/", "controller/rollout/", "curl/", "nlohmann/", "openssl/x509_vfy.h"}},

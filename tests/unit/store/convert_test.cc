@@ -191,5 +191,26 @@ TEST(ConvertTest, PausesAndWaitsOfEarlierReleasesBecomeValues) {
   }
 }
 
+// A round trip would not notice two alternatives that are stored as each other.
+TEST(ConvertTest, EachActionIsStoredUnderItsOwnName) {
+  rollout::Rollout rollout;
+  Filler().Fill(rollout);
+  v1::RolloutState message;
+  ToProto(rollout, &message);
+  const auto expect_name = [](const auto& variant, const google::protobuf::Message& stored) {
+    const auto* field = stored.GetReflection()->GetOneofFieldDescriptor(
+        stored, stored.GetDescriptor()->oneof_decl(0));
+    EXPECT_THAT(std::visit([](const auto& one) { return typeid(one).name(); }, variant),
+                HasSubstr(field->message_type()->name()));
+  };
+  auto stored = message.outstanding().begin();
+  for (const rollout::Outstanding& one : rollout.outstanding) {
+    expect_name(one.action, *stored);
+    if (const auto* start = std::get_if<rollout::StartOperation>(&one.action))
+      expect_name(start->order.verb, stored->start_operation());
+    ++stored;
+  }
+}
+
 }  // namespace
 }  // namespace drover::store
