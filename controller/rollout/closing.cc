@@ -43,7 +43,7 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
 // Empty if the container and its file need nothing.
 std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
   const std::string who = planned.name + " on " + planned.host;
-  const std::string image = m.new_image_ran ? planned.to_image : planned.from_image;
+  const std::string image = m.NewImageRan() ? planned.to_image : planned.from_image;
   if (m.volume_changed && m.aside.empty()) {
     return who + ": its data may be partly moved to .drover-kept; do not start it by hand";
   }
@@ -56,7 +56,7 @@ std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
            planned.service;
   }
   const bool edited =
-      !m.new_image_ran && m.step != MemberStep::kDone && (m.file_uncertain || !m.set_image.empty());
+      !m.NewImageRan() && m.step != MemberStep::kDone && (m.file_uncertain || !m.set_image.empty());
   return edited ? who + ": check that its Compose file names " + image : "";
 }
 

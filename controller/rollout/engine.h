@@ -236,9 +236,9 @@ void AdvanceFailed(Engine& e, int i);
 void OnFailedLog(Engine& e, int i, const LogSeen& seen);
 void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen);
 void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end);
-// Sets new_image_ran where `container` is of the new image and has run.
+// Sets new_image where `container` is of the new image and has run.
 void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container);
-// Decides new_image_ran of a member whose UpService did not succeed by what its host shows.
+// Decides new_image of a member whose UpService did not succeed by what its host shows.
 void DecideWhetherItRan(Engine& e, int i, const std::optional<ContainerView>& container);
 // Whether the container has ended.
 bool IsDown(const ContainerView& container);

@@ -87,8 +87,8 @@ void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& containe
   const bool new_image =
       container && container->image == planned.to_image && planned.from_image != planned.to_image;
   const bool ran = new_image && container->started_at != Time{} && KeepsData(e.plan(), planned);
-  if (m.new_image_ran || !ran) return;
-  m.new_image_ran = m.new_image_sure = true;
+  if (m.NewImageRan() || !ran) return;
+  m.new_image = NewImage::kYes;
   e.Say("member.new_volume",
         planned.name + ": a container of the new image has run on its volume, whoever started it",
         i);
@@ -97,13 +97,13 @@ void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& containe
 void DecideWhetherItRan(Engine& e, int i, const std::optional<ContainerView>& container) {
   NoteNewImage(e, i, container);
   MemberState& m = e.member(i);
-  if (!m.new_image_ran || m.new_image_sure) return;
+  if (m.new_image != NewImage::kMaybe) return;
   if (NeverStarted(e, i, container)) {
-    m.new_image_ran = false;
+    m.new_image = NewImage::kNever;
     e.Say("member.old_volume",
           e.planned(i).name + ": no container of the new image has started on its volume", i);
   } else {
-    m.new_image_sure = true;
+    m.ConfirmNewImage();
   }
 }
 
@@ -141,9 +141,9 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   if (!seen.connected) {
     if (++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
-    m.new_image_sure = m.new_image_ran;
+    m.ConfirmNewImage();
     return Settle(e, i,
-                  m.new_image_ran ? "its agent does not say whether the new image has run: it "
+                  m.NewImageRan() ? "its agent does not say whether the new image has run: it "
                                     "is taken to have"
                                   : "its agent does not answer");
   }
@@ -151,7 +151,7 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
   // What RESTORING starts again. A container of a restart that was made and does not serve would
   // only do the same once more: it waits for the operator's fix.
   const bool restarted = !e.plan().ChangesImages() && m.renewed;
-  if (!m.new_image_ran && !restarted && !e.IsCompanion(i)) return Settle(e, i, "");
+  if (!m.NewImageRan() && !restarted && !e.IsCompanion(i)) return Settle(e, i, "");
   if (seen.container && Crashes(*seen.container)) {
     m.failure->aftermath = Aftermath::kStop;
     m.attempts = 0;

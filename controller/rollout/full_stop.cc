@@ -43,7 +43,7 @@ bool MayStart(const Engine& e, int i) {
 bool GoesOnRegardless(const Engine& e) {
   if (e.plan().undo) return true;
   return std::any_of(e.r().members.begin(), e.r().members.end(), [](const MemberState& m) {
-    return m.stopped || m.new_image_ran || !m.cold_copy.empty();
+    return m.stopped || m.NewImageRan() || !m.cold_copy.empty();
   });
 }
 
@@ -53,7 +53,7 @@ bool BreaksItsPromise(Engine& e, const ClusterObservation& cluster) {
   if (!PromisesNoLoss(e.plan()) || !e.plan().undo->operations) return false;
   const bool begun =
       std::any_of(e.r().members.begin(), e.r().members.end(),
-                  [](const MemberState& m) { return m.volume_changed || m.new_image_ran; });
+                  [](const MemberState& m) { return m.volume_changed || m.NewImageRan(); });
   if (begun) return false;
   const auto written = WrittenSince(*e.plan().undo->operations, cluster);
   if (!written || *written == 0) return false;
@@ -148,14 +148,14 @@ void OnStoppedContainer(Engine& e, int i, const ContainerSeen& seen) {
 bool MixesVersions(const Engine& e) {
   if (!e.plan().StopsAll()) return false;
   return std::any_of(e.r().members.begin(), e.r().members.end(),
-                     [](const MemberState& m) { return m.new_image_ran; });
+                     [](const MemberState& m) { return m.NewImageRan(); });
 }
 
 std::string StandsBetween(const Rollout& rollout) {
   if (!rollout.plan->StopsAll()) return "";
   bool changed = false, down = false;
   for (const MemberState& m : rollout.members) {
-    changed = changed || m.new_image_ran;
+    changed = changed || m.NewImageRan();
     down = down || m.stopped;
   }
   if (!down || (!changed && !rollout.plan->undo)) return "";

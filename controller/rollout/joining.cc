@@ -55,7 +55,7 @@ void OnOtherData(Engine& e, int i, const std::string& what, const std::string& e
 
 void OnOtherVersion(Engine& e, int i, const std::string& version) {
   e.member(i).version = version;
-  e.member(i).new_image_sure = true;
+  e.member(i).ConfirmNewImage();
   FailMember(e, i,
              "joined with version " + version + " instead of " + e.plan().TargetOf(e.planned(i)),
              "GET _nodes; image " + e.planned(i).to_image);

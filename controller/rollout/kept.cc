@@ -63,13 +63,13 @@ bool StillRuns(Engine& e, int i, const Verb& verb, const OperationEnd& end) {
 bool MayServeAgain(const Engine& e, int i) {
   const MemberState& m = e.member(i);
   return !e.IsCompanion(i) && !e.plan().StopsAll() && !e.plan().undo && !m.volume_changed &&
-         !m.new_image_ran && !m.renewed;
+         !m.NewImageRan() && !m.renewed;
 }
 
 bool RunsAsBefore(Engine& e, int i, const OperationEnd& end) {
   if (!end.former) return false;
   MemberState& m = e.member(i);
-  m.new_image_ran = m.new_image_sure = false;
+  m.new_image = NewImage::kNever;
   m.former = end.container_id;
   e.Say("member.former",
         e.planned(i).name + " runs again in its container from before: " + end.message, i);
@@ -86,6 +86,6 @@ void SayFollowed(Engine& e, int i, const OperationEnd& end) {
   if (!end.followed.empty()) e.Say("member.followed", e.planned(i).name + ": " + end.followed, i);
 }
 
-bool HasFormer(const MemberState& m) { return !m.former.empty() && !m.new_image_ran && !m.renewed; }
+bool HasFormer(const MemberState& m) { return !m.former.empty() && !m.NewImageRan() && !m.renewed; }
 
 }  // namespace drover::rollout

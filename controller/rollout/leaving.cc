@@ -43,7 +43,7 @@ std::string VersionsFromMemory(const Engine& e) {
   std::string line;
   for (int i = 0; i < e.members(); ++i) {
     const MemberState& m = e.r().members[static_cast<size_t>(i)];
-    const std::string version = m.new_image_ran ? e.plan().Target() : e.plan().from_version;
+    const std::string version = m.NewImageRan() ? e.plan().Target() : e.plan().from_version;
     line += (line.empty() ? "" : ", ") + e.planned(i).name + " " + version;
   }
   return line;

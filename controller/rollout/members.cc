@@ -140,9 +140,11 @@ void OrderUp(Engine& e, int i) {
   const bool or_former = MayServeAgain(e, i);
   e.StartCell(i, Cell::kUp);
   // That it has run once stays known whatever becomes of this start.
-  m.new_image_sure = m.volume_changed || (m.new_image_ran && m.new_image_sure);
+  if (m.new_image != NewImage::kYes)
+    m.new_image = m.volume_changed ? NewImage::kYes : NewImage::kMaybe;
   // The same image may start on the volume again whatever comes of it.
-  m.new_image_ran = e.plan().ChangesImages() && KeepsData(e.plan(), e.planned(i));
+  if (!e.plan().ChangesImages() || !KeepsData(e.plan(), e.planned(i)))
+    m.new_image = NewImage::kNever;
   m.crashed = false;
   e.r().rollback.clear();  // what was seen before no longer holds
   // Without a new image Compose keeps a container whose configuration it holds for the same.
@@ -180,7 +182,7 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
     OnImageSet(e, i, order.id, end);
     e.EnterStep(i, MemberStep::kUp);
   } else if (std::holds_alternative<UpService>(verb)) {
-    m.new_image_sure = m.new_image_ran;
+    m.ConfirmNewImage();
     m.renewed = true;
     m.container = end.container_id;
     SayFollowed(e, i, end);
@@ -326,7 +328,7 @@ void MarkUpgraded(Engine& e, int i) {
   m.version = e.plan().TargetOf(e.planned(i));
   m.stopped = false;
   m.copied_at.reset();  // or the other nodes of a full-cluster restart would wait for its check
-  m.new_image_ran = m.new_image_sure = e.plan().ChangesImages();
+  m.new_image = e.plan().ChangesImages() ? NewImage::kYes : NewImage::kNever;
 }
 
 bool TakesClusterDown(const Plan& plan, int i) {

@@ -17,7 +17,7 @@ constexpr Check kRecheck{.id = "R1",
                          .title = "containers, snapshot and settings are still as checked"};
 
 bool IsUntouched(const MemberState& m) {
-  return m.step == MemberStep::kPending && !m.skipped && !m.stopped && !m.new_image_ran;
+  return m.step == MemberStep::kPending && !m.skipped && !m.stopped && !m.NewImageRan();
 }
 
 // Empty if the agent has compared the whole container.

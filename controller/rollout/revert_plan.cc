@@ -26,7 +26,7 @@ PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& 
     if (was.name != member.name) continue;
     // Nodes that share an image line are all recreated from it, and only the newer version reads
     // all data.
-    const bool upgraded = upgrade.members[i].new_image_ran || !was.along.empty();
+    const bool upgraded = upgrade.members[i].NewImageRan() || !was.along.empty();
     member.to_image = upgraded ? was.to_image : member.from_image;
     if (!upgraded) member.to_version = upgrade.plan->from_version;
   }

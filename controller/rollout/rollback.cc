@@ -87,7 +87,7 @@ bool NeverServed(const Rollout& rollout, const ClusterObservation* cluster) {
     if (!m.version.empty()) return false;
     if (!IsManager(rollout.plan->members[i])) continue;
     ++managers;
-    if (m.new_image_ran && !m.crashed) ++may_run;
+    if (m.NewImageRan() && !m.crashed) ++may_run;
   }
   return may_run < managers / 2 + 1;
 }
@@ -193,7 +193,7 @@ std::string RebuildObstacle(const ClusterObservation& cluster,
 
 bool NewImageRan(const Rollout& rollout) {
   return std::any_of(rollout.members.begin(), rollout.members.end(),
-                     [](const MemberState& m) { return m.new_image_ran; });
+                     [](const MemberState& m) { return m.NewImageRan(); });
 }
 
 const Rollout* UndoneBy(const std::string& id, const std::vector<Rollout>& rollouts) {
@@ -206,7 +206,7 @@ const Rollout* UndoneBy(const std::string& id, const std::vector<Rollout>& rollo
 std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObservation* cluster) {
   std::vector<size_t> upgraded;
   for (size_t i = 0; i < rollout.members.size(); ++i) {
-    if (!rollout.members[i].new_image_ran) continue;
+    if (!rollout.members[i].NewImageRan()) continue;
     const NodeView* node = cluster == nullptr ? nullptr
                                               : NodeOf(rollout.plan->members[i], cluster->nodes,
                                                        rollout.members[i].container);

@@ -76,6 +76,10 @@ struct MemberFailure {
   bool operator==(const MemberFailure&) const = default;
 };
 
+// Whether the new image has opened a node's volume. It is kMaybe from the moment that its start is
+// ordered until the host proves otherwise. The old image may start only with kNever.
+enum class NewImage { kNever, kMaybe, kYes };
+
 struct MemberState {
   MemberStep step = MemberStep::kPending;
   std::array<CellTimes, kCells> cells;
@@ -88,10 +92,7 @@ struct MemberState {
   bool file_uncertain = false;
   // A StopService of ours was ordered, and the member has not been seen in the cluster since.
   bool stopped = false;
-  // The new image may have opened the volume: an UpService with it was ordered, and it was not
-  // proved that no container of it ever started. Then the old image never starts again there.
-  bool new_image_ran = false;
-  bool new_image_sure = false;  // and this is known, not only possible
+  NewImage new_image = NewImage::kNever;
   // The UpService that makes its container again has succeeded since it was last stopped.
   bool renewed = false;
   bool unclean_stop = false;
@@ -118,6 +119,11 @@ struct MemberState {
   int late_stops = 0;              // how often a stop that did not happen sent it back to its gate
   std::optional<Time> step_since;  // when the present step began
   bool operator==(const MemberState&) const = default;
+
+  bool NewImageRan() const { return new_image != NewImage::kNever; }
+  void ConfirmNewImage() {
+    if (NewImageRan()) new_image = NewImage::kYes;
+  }
 };
 
 // A cluster setting that the rollout changes: what it was before, durable before the first change.

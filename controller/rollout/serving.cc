@@ -141,7 +141,7 @@ std::string TakeBatchBack(Engine& e) {
     names += (names.empty() ? "" : ", ") + e.planned(i).name;
     if (keeps) continue;
     m.stopped = true;
-    m.new_image_ran = m.new_image_sure = false;
+    m.new_image = NewImage::kNever;
     if (m.step == MemberStep::kDone) e.EnterStep(i, MemberStep::kPending);
   }
   std::string text;

@@ -52,14 +52,14 @@ std::string Ahead(const Engine& e, const PlannedMember& member,
 std::vector<std::string> DoneBefore(const Engine& e, int i) {
   std::vector<std::string> done;
   const PlannedMember& member = e.planned(i);
-  if (e.plan().undo || e.member(i).new_image_ran || e.member(i).step == MemberStep::kDone)
+  if (e.plan().undo || e.member(i).NewImageRan() || e.member(i).step == MemberStep::kDone)
     return done;
   for (int other = 0; other < e.slots(); ++other) {
     const PlannedMember& planned = e.planned(other);
     const bool shares =
         planned.host == member.host && planned.project == member.project &&
         std::find(member.along.begin(), member.along.end(), planned.service) != member.along.end();
-    if (shares && (e.member(other).step == MemberStep::kDone || e.member(other).new_image_ran))
+    if (shares && (e.member(other).step == MemberStep::kDone || e.member(other).NewImageRan()))
       done.push_back(planned.service);
   }
   return done;

@@ -27,7 +27,7 @@ bool MustStart(const Engine& e, int i) {
 bool IsHalfway(const MemberState& m) { return m.volume_changed && m.aside.empty(); }
 
 // What that has opened nothing older may open: no later look changes it.
-bool IsSureOfNewImage(const MemberState& m) { return m.new_image_ran && m.new_image_sure; }
+bool IsSureOfNewImage(const MemberState& m) { return m.new_image == NewImage::kYes; }
 
 bool RunsAgain(const MemberState& m) { return m.awaited || !m.stopped; }
 
@@ -37,7 +37,7 @@ bool IsOfFile(const Verb& verb) {
 
 // It runs with the old image, and its file may name the new one.
 bool OwesFile(const Engine& e, const MemberState& m) {
-  return e.plan().ChangesImages() && RunsAgain(m) && !m.new_image_ran &&
+  return e.plan().ChangesImages() && RunsAgain(m) && !m.NewImageRan() &&
          (m.file_uncertain || !m.set_image.empty()) && m.attempts < kMaxAttempts;
 }
 
@@ -46,12 +46,12 @@ bool OwesFile(const Engine& e, const MemberState& m) {
 void OrderFile(Engine& e, int i) {
   const MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
-  if (!m.set_image.empty() && !m.new_image_ran) {
+  if (!m.set_image.empty() && !m.NewImageRan()) {
     e.Order(i, "restore-file", RestoreFile{m.set_image}, kStartLimit);
     return;
   }
   const SetImage set =
-      m.new_image_ran
+      m.NewImageRan()
           ? SetImage{planned.service, planned.to_image, planned.from_image, planned.along}
           : SetImage{planned.service, planned.from_image, planned.to_image, {}, true};
   e.Order(i, "settle-file", set, kStartLimit);
@@ -71,19 +71,19 @@ void LeaveFile(Engine& e, int i, const std::string& why) {
 void OrderStart(Engine& e, int i) {
   MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
-  const Kept kept = KeptOf(e, i, m.new_image_ran);
+  const Kept kept = KeptOf(e, i, m.NewImageRan());
   // Before the old image starts, the host says that the new one never ran: memory may be a copy's.
   const bool looks_again = m.attempts > 0 && !m.examined;
-  if (m.new_image_ran ? !m.new_image_sure || looks_again : !m.examined) {
+  if (m.NewImageRan() ? m.new_image != NewImage::kYes || looks_again : !m.examined) {
     e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
   } else if (HasFormer(m)) {
     GiveUpCopies(e, i);
     e.Order(i, "start-former", UpService{planned.service, false, kept, false, m.former},
             kStartLimit);
-  } else if (m.file_uncertain || (!m.set_image.empty() && !m.new_image_ran)) {
+  } else if (m.file_uncertain || (!m.set_image.empty() && !m.NewImageRan())) {
     OrderFile(e, i);
   } else {
-    if (!m.new_image_ran) GiveUpCopies(e, i);
+    if (!m.NewImageRan()) GiveUpCopies(e, i);
     e.Order(i, "start-again", UpService{planned.service, false, kept}, kStartLimit);
   }
 }
@@ -110,7 +110,7 @@ void OnStarted(Engine& e, int i, const UpService& up, const OperationEnd& end) {
   const PlannedMember& planned = e.planned(i);
   const bool of_new_image =
       planned.to_image != planned.from_image && up.kept.image == planned.to_image;
-  if (of_new_image && !m.new_image_ran) {
+  if (of_new_image && !m.NewImageRan()) {
     m.renewed = true;
     return;
   }
@@ -120,7 +120,7 @@ void OnStarted(Engine& e, int i, const UpService& up, const OperationEnd& end) {
     m.examined = false;
     return;
   }
-  m.new_image_sure = m.new_image_ran;
+  m.ConfirmNewImage();
   m.awaited = true;
 }
 
@@ -210,7 +210,7 @@ bool StartsAgain(const Engine& e, const MemberState& m) {
   if (undoes && e.r().after_restore == Phase::kPaused) return false;
   if (e.r().after_restore != Phase::kPaused) return true;
   if (!e.plan().ChangesImages()) return !m.renewed;
-  return !m.new_image_ran || !m.new_image_sure;
+  return m.new_image != NewImage::kYes;
 }
 
 void GiveUpOn(Engine& e, int i, const std::string& why) {
@@ -293,7 +293,7 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
       m.awaited = m.stopped = false;
       m.version = node->version;
       m.fate = planned.name + " was started again and runs " + node->version;
-      if (e.plan().ChangesImages() && !m.new_image_ran) {
+      if (e.plan().ChangesImages() && !m.NewImageRan()) {
         m.fate += ": the new image never ran on its volume (tier 0)";
       }
       e.Say("member.restarted", m.fate, i);
@@ -329,8 +329,8 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
     if (++m.attempts < kMaxAttempts || e.r().after_restore != Phase::kPaused) {
       return e.RetryLater(i, kRetryDelay);
     }
-    if (!m.new_image_ran) return GiveUpOn(e, i, "was left as it is: its agent does not answer");
-    m.new_image_sure = true;
+    if (!m.NewImageRan()) return GiveUpOn(e, i, "was left as it is: its agent does not answer");
+    m.ConfirmNewImage();
     return;
   }
   if (e.plan().OfService()) return OnServingAgain(e, i, seen);

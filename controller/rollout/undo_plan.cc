@@ -86,7 +86,7 @@ std::vector<std::vector<std::string>> RestoreGroups(const Rollout& undone, const
 }
 
 VolumeChange ChangeOf(int tier, const MemberState& member) {
-  if (tier == 2) return member.new_image_ran ? VolumeChange::kRestore : VolumeChange::kNone;
+  if (tier == 2) return member.NewImageRan() ? VolumeChange::kRestore : VolumeChange::kNone;
   return VolumeChange::kSetAside;
 }
 

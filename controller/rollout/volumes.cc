@@ -35,7 +35,8 @@ void OrderVolume(Engine& e, int i) {
     return;
   }
   // From here on only forward, whatever comes of it: the volume may be half changed.
-  m.volume_changed = m.new_image_ran = m.new_image_sure = true;
+  m.volume_changed = true;
+  m.new_image = NewImage::kYes;
   if (planned.volume == VolumeChange::kRestore) {
     e.Order(i, "restore",
             RestoreVolume{planned.service, planned.data_path, CopiesOf(e.plan()), aside},
@@ -74,7 +75,7 @@ void OnMemberObserved(Engine& e, int i, const World& world) {
 bool OwesCopy(const Engine& e, int i) {
   const MemberState& m = e.r().members[static_cast<size_t>(i)];
   if (e.planned(i).cold_copy.empty() || !m.cold_copy.empty()) return false;
-  return !m.new_image_ran && !MixesVersions(e);
+  return !m.NewImageRan() && !MixesVersions(e);
 }
 
 void PassCopies(Engine& e, const std::vector<int>& batch) {

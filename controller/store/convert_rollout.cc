@@ -97,6 +97,12 @@ struct Special<rollout::MemberState> {
          --i) {
       out->mutable_cells()->RemoveLast();
     }
+    out->set_new_image_ran(member.NewImageRan());
+    out->set_new_image_sure(member.new_image == rollout::NewImage::kYes);
+  }
+  static void Loaded(const Stored& stored, rollout::MemberState* member) {
+    if (stored.new_image_ran()) member->new_image = rollout::NewImage::kMaybe;
+    if (stored.new_image_sure()) member->ConfirmNewImage();
   }
 };
 

@@ -86,10 +86,9 @@ DROVER_STORED(rollout::Wait, reason, since, until, ends_when, before, before_sin
 DROVER_STORED(rollout::CellTimes, started_at, ended_at, failed, text)
 DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, aftermath, other_data)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
-              file_uncertain, stopped, new_image_ran, new_image_sure, renewed, unclean_stop,
-              crashed, cold_copy, copied_at, volume_changed, aside, container, former, skipped,
-              held, examined, awaited, fate, progress_mark, progress_at, wait, failure, attempts,
-              late_stops, step_since)
+              file_uncertain, stopped, new_image, renewed, unclean_stop, crashed, cold_copy,
+              copied_at, volume_changed, aside, container, former, skipped, held, examined, awaited,
+              fate, progress_mark, progress_at, wait, failure, attempts, late_stops, step_since)
 DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
 DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,

@@ -129,7 +129,7 @@ std::vector<const PlannedMember*> FailedOf(const Rollout& rollout) {
 std::string WhoStays(const Rollout& rollout) {
   std::vector<std::string> names;
   for (size_t i = 0; i < std::min(rollout.members.size(), rollout.plan->members.size()); ++i) {
-    if (rollout.members[i].new_image_ran) names.push_back(rollout.plan->members[i].name);
+    if (rollout.members[i].NewImageRan()) names.push_back(rollout.plan->members[i].name);
   }
   if (names.empty() || !rollout.plan->ChangesImages()) return "";
   const std::string who =
@@ -146,7 +146,7 @@ bool CanRollBack(const Rollout& rollout) {
   return (!rollout.plan->snapshot.empty() && !rollout.plan->mixed_versions) ||
          rollout.plan->StopsAll() ||
          std::any_of(rollout.members.begin(), rollout.members.end(),
-                     [](const MemberState& member) { return !member.new_image_ran; });
+                     [](const MemberState& member) { return !member.NewImageRan(); });
 }
 
 void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& failed, Offer* offer) {

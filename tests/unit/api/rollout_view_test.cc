@@ -15,7 +15,7 @@ using rollout::Rollout;
 void Finish(Rollout& rollout, size_t index, Time from, Millis took) {
   auto& member = rollout.members[index];
   member.step = MemberStep::kDone;
-  member.new_image_ran = true;
+  member.new_image = rollout::NewImage::kMaybe;
   member.cells[static_cast<size_t>(Cell::kStop)].started_at = from;
   member.cells[static_cast<size_t>(Cell::kRecover)].ended_at = from + took;
 }
@@ -45,7 +45,7 @@ TEST(RollbackNowTest, TierZeroUntilANewImageRan) {
 
 TEST(RollbackNowTest, SaysWhatTheEngineSawAndNothingFromCounts) {
   Rollout rollout = TestRollout();
-  rollout.members[0].new_image_ran = true;
+  rollout.members[0].new_image = rollout::NewImage::kMaybe;
   EXPECT_NE(RollbackNow(rollout).find("not known before"), std::string::npos);
   rollout.rollback = "tier 1, rebuild os-1 from the copies on old nodes, one at a time, no loss";
   EXPECT_EQ(RollbackNow(rollout), rollout.rollback);

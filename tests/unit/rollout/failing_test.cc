@@ -73,7 +73,7 @@ TEST_F(FailingTest, AFileThatCannotBeEditedGivesTheOldVersionBack) {
   EXPECT_TRUE(h.members["os-2"].running);
   EXPECT_EQ(h.members["os-2"].running_version, kOld);
   EXPECT_THAT(h.rollout().outcome, Contains(AllOf(HasSubstr("os-2"), HasSubstr("tier 0"))));
-  EXPECT_FALSE(h.state("os-2").new_image_ran);
+  EXPECT_FALSE(h.state("os-2").NewImageRan());
   ExpectResumeSucceeds();
 }
 
@@ -91,7 +91,7 @@ TEST_F(FailingTest, AnImageThatNeverStartedGivesTheOldVersionBack) {
   EXPECT_THAT(h.rollout().reason, HasSubstr("manifest unknown"));
   EXPECT_EQ(h.Count("RestoreFile os-2"), 1);
   EXPECT_EQ(h.members["os-2"].running_version, kOld);
-  EXPECT_FALSE(h.state("os-2").new_image_ran);
+  EXPECT_FALSE(h.state("os-2").NewImageRan());
   EXPECT_FALSE(h.state("os-2").stopped);
   EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("tier 0")));
   ExpectResumeSucceeds();
@@ -126,7 +126,7 @@ TEST_F(FailingTest, WhereTheNewImageHasRunTheOldOneNeverStarts) {
   Start();
   ExpectPausedAndPutBack();
   EXPECT_EQ(h.Count("RestoreFile os-2"), 0);
-  EXPECT_TRUE(h.state("os-2").new_image_ran);
+  EXPECT_TRUE(h.state("os-2").NewImageRan());
   EXPECT_THAT(h.rollout().outcome,
               Contains(AllOf(HasSubstr("os-2 on h2 is not in the cluster"), HasSubstr("exited"))));
   ExpectResumeSucceeds();
@@ -144,7 +144,7 @@ TEST_F(FailingTest, AnAgentThatDoesNotSayCountsAsIfItHadRun) {
   Start();
   ExpectPausedAndPutBack();
   EXPECT_EQ(h.Count("RestoreFile os-2"), 0);
-  EXPECT_TRUE(h.state("os-2").new_image_ran);
+  EXPECT_TRUE(h.state("os-2").NewImageRan());
   ExpectResumeSucceeds();
 }
 

@@ -176,7 +176,7 @@ TEST_F(FormerTest, AnUpThatFailedAndGaveTheContainerBackSaysSo) {
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_THAT(h.rollout().reason,
               AllOf(HasSubstr("port is taken"), HasSubstr("in its container from before")));
-  EXPECT_FALSE(h.state("os-2").new_image_ran);
+  EXPECT_FALSE(h.state("os-2").NewImageRan());
   EXPECT_FALSE(h.state("os-2").stopped);
   EXPECT_TRUE(os2().file_image.ends_with(kOld));
   EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("tier 0")));
@@ -203,7 +203,7 @@ TEST_F(FormerTest, AnImageThatHasRunIsNotForgotten) {
   h.Ask(Request::kResume);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_TRUE(h.state("os-2").new_image_ran);
+  EXPECT_TRUE(h.state("os-2").NewImageRan());
   EXPECT_TRUE(os2().file_image.ends_with(kNew)) << "the old image never starts there again";
 }
 

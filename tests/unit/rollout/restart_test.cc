@@ -50,7 +50,7 @@ TEST(Restart, EachMemberIsMadeAgainFromTheImageThatItHas) {
   EXPECT_EQ(h.most_down, 1u);
   EXPECT_THAT(h.rollout().outcome,
               Contains("restarted: 3 members, each again at " + std::string(kOld)));
-  EXPECT_FALSE(h.state("os-2").new_image_ran);
+  EXPECT_FALSE(h.state("os-2").NewImageRan());
   EXPECT_TRUE(h.settings.empty());
 }
 

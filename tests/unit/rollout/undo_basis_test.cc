@@ -38,7 +38,7 @@ std::vector<std::string> Changes(const Plan& plan, const Harness& undone) {
 
 TEST(UndoBasisTest, AMemberThatRanTheNewImageMeanwhileIsNamed) {
   Harness h = testing::PausedStop();
-  ASSERT_FALSE(h.state("os-3").new_image_ran);
+  ASSERT_FALSE(h.state("os-3").NewImageRan());
   const Plan plan = Saved(h);
   EXPECT_THAT(Changes(plan, h), IsEmpty());
   for (const char* name : {"os-1", "os-2"}) h.members[name].boot = Boot::kJoins;
