@@ -29,7 +29,8 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
     requests.push_back("DELETE _snapshot/" + plan.SnapshotRepository() + "/" + plan.snapshot);
     if (!plan.own_repository.empty()) requests.push_back("DELETE _snapshot/" + plan.own_repository);
   }
-  if (!plan.undo || plan.undo->tier != 3 || !NewImageRan(rollout) || rollout.metadata_restored) {
+  if (!plan.undo || plan.undo->tier != 3 || !NewImageRan(rollout) ||
+      rollout.finishing.metadata_restored) {
     return requests;
   }
   const Inventory expected = ExpectedInventory(rollout);

@@ -159,7 +159,8 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
 
 bool AdvanceCompanionStart(Engine& e, int i) {
   const MemberState& m = e.member(i);
-  if (!m.stopped || !m.fate.empty() || e.r().after_restore == Phase::kPaused) return false;
+  if (!m.stopped || !m.restoring.fate.empty() || e.r().after_restore == Phase::kPaused)
+    return false;
   e.Order(i, "start-again", UpService{e.planned(i).service, false}, kCompanionUpLimit);
   return true;
 }
@@ -167,8 +168,8 @@ bool AdvanceCompanionStart(Engine& e, int i) {
 void OnCompanionStarted(Engine& e, int i) {
   MemberState& m = e.member(i);
   m.stopped = false;
-  m.fate = e.planned(i).name + " was started again with the image that its file names";
-  e.Say("companion.restarted", m.fate, i);
+  m.restoring.fate = e.planned(i).name + " was started again with the image that its file names";
+  e.Say("companion.restarted", m.restoring.fate, i);
 }
 
 std::string CompanionsLeft(const Engine& e) {

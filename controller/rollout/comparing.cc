@@ -174,7 +174,7 @@ std::vector<std::string> CompareDocuments(const Engine& e, const World& world) {
 }
 
 bool RestoresMetadata(Engine& e) {
-  if (!ReplacedAllData(e.r()) || e.r().metadata_restored) return false;
+  if (!ReplacedAllData(e.r()) || e.r().finishing.metadata_restored) return false;
   const Inventory expected = ExpectedInventory(e.r());
   RestoreMetadata order{expected.repositories, {}};
   std::erase_if(order.repositories, LacksSecret);
@@ -186,7 +186,7 @@ bool RestoresMetadata(Engine& e) {
 }
 
 void OnMetadataRestored(Engine& e, const CallEnded& ended) {
-  e.r().metadata_restored = ended.error.empty();
+  e.r().finishing.metadata_restored = ended.error.empty();
   AppendAll(ended.names, &e.r().outcome);
 }
 

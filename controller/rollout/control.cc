@@ -41,17 +41,17 @@ void PrepareResume(Engine& e) {
     e.member(i).failure.reset();
     e.EnterStep(i, MemberStep::kPending);
   }
-  e.r().rerouted = false;
+  e.r().rolling.rerouted = false;
 }
 
 // What RESTORING has begun to put back comes to its end; what it waits for does not.
 void LeaveRestoring(Engine& e) {
   if (e.r().phase != Phase::kRestoring) return;
   LeaveWhatCanBeLeft(e);
-  e.r().restore_since.reset();
+  e.r().restoring.restore_since.reset();
   for (MemberState& m : e.r().members) {
     // One that was started runs, whether it is in the cluster yet or not: it stops at its gate.
-    if (m.awaited) m.stopped = m.awaited = false;
+    if (m.restoring.awaited) m.stopped = m.restoring.awaited = false;
   }
 }
 
@@ -192,7 +192,7 @@ void Resume(Engine& e) {
   LeaveRestoring(e);
   e.r().reason.clear();
   e.r().outcome.clear();
-  e.r().repository_looked = false;  // what it said is gone with the outcome
+  e.r().finishing.repository_looked = false;  // what it said is gone with the outcome
   if (e.r().resume_phase == Phase::kRolling) PrepareResume(e);
   RequireRecheck(e);
   e.Enter(e.r().resume_phase);

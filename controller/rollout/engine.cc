@@ -220,8 +220,8 @@ void Engine::RestartClocks(int i) {
   for (int k = 0; k < slots(); ++k) {
     if (i == -1 || i == k) member(k).progress_at = now_;
   }
-  if (r().restore_since) {
-    r().restore_since = now_;
+  if (r().restoring.restore_since) {
+    r().restoring.restore_since = now_;
     Drop(kClockSlot);
   }
   if (i != -1) return;

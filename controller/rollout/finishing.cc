@@ -57,13 +57,14 @@ void AddMissing(Engine& e, const World& world) {
 // The files that a restart brings in may be what the repository has waited for.
 bool OwesRepositoryLook(const Engine& e) {
   const bool restart = !e.plan().ChangesImages() && !e.plan().undo;
-  return restart && !e.r().repository_looked && !e.plan().spec.snapshot.repository.empty();
+  return restart && !e.r().finishing.repository_looked &&
+         !e.plan().spec.snapshot.repository.empty();
 }
 
 // Whatever it is, the restart is done.
 void NoteRepository(Engine& e, const World& world) {
   if (!OwesRepositoryLook(e) || world.repository.name.empty()) return;
-  e.r().repository_looked = true;
+  e.r().finishing.repository_looked = true;
   const ClusterSpec& spec = e.plan().spec;
   const std::vector<Match> matches = MatchMembers(spec, world);
   const Finding found = JudgeRepository({e.plan().request, spec, world, matches}).finding;

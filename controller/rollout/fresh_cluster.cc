@@ -60,7 +60,7 @@ void OnRegistered(Engine& e, const std::string& name) {
   auto next = std::find_if(all.begin(), all.end(),
                            [&name](const RegisterRepository& one) { return one.name == name; });
   if (next != all.end() && ++next != all.end()) return Register(e, *next);
-  e.r().repository_registered = true;
+  e.r().refill.repository_registered = true;
 }
 
 // A primary that the cluster has given up; it does not come by itself.
@@ -85,16 +85,16 @@ void AwaitPrimaries(Engine& e) {
 
 bool AdvanceFreshCluster(Engine& e) {
   if (!NeedsData(e)) return false;
-  if (!e.r().repository_registered) {
+  if (!e.r().refill.repository_registered) {
     Register(e, RepositoriesOf(e.plan()).front());
     return true;
   }
-  if (e.r().restored_groups >= Groups(e)) return false;
+  if (e.r().refill.restored_groups >= Groups(e)) return false;
   e.WaitFor(kOwnSlot,
             "indexes to be asked back from " + e.plan().snapshot + ", " +
-                TextOf(e, e.r().restored_groups),
+                TextOf(e, e.r().refill.restored_groups),
             std::nullopt, {WaitKind::kRequest});
-  e.Do(kOwnSlot, "restore", OrderOf(e, e.r().restored_groups));
+  e.Do(kOwnSlot, "restore", OrderOf(e, e.r().refill.restored_groups));
   return true;
 }
 
@@ -104,8 +104,8 @@ void OnFreshClusterCall(Engine& e, const Action& action) {
     return OnRegistered(e, order->name);
   }
   e.Say("snapshot.restoring",
-        "asked back from " + e.plan().snapshot + ", " + TextOf(e, e.r().restored_groups));
-  ++e.r().restored_groups;
+        "asked back from " + e.plan().snapshot + ", " + TextOf(e, e.r().refill.restored_groups));
+  ++e.r().refill.restored_groups;
   AwaitPrimaries(e);
 }
 

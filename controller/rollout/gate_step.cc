@@ -144,7 +144,7 @@ std::vector<int> ThoseThatMay(const Engine& e, const std::vector<int>& stopping,
 
 void TakeUp(Engine& e, int batch) {
   e.r().batch = batch;
-  e.r().rerouted = false;
+  e.r().rolling.rerouted = false;
   e.r().wait.reset();
   e.r().progress_at.reset();
 }
@@ -361,7 +361,7 @@ bool EnsureGroup(Engine& e) {
     }
     if (held) continue;
     ++e.r().batch;
-    e.r().rerouted = false;
+    e.r().rolling.rerouted = false;
   }
   if (const std::vector<int> put_off = BatchesLeft(e); !put_off.empty()) {
     e.r().batch = put_off.front();
@@ -418,7 +418,7 @@ void OnGate(Engine& e, const std::vector<int>& batch, const World& world, Member
   if (!verdict.holds) return OnGateClosed(e, stopping, verdict, world.cluster, next);
   if (next == MemberStep::kFreeze && PausesBeforeNoReturn(e, stopping, world.cluster)) return;
   e.r().progress_at.reset();
-  e.r().rerouted = false;
+  e.r().rolling.rerouted = false;
   if (!begins) RecordInterruptedTasks(e, world.cluster);
   for (int i : stopping) e.EnterStep(i, next);
 }

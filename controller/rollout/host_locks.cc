@@ -7,7 +7,7 @@ namespace {
 
 // From the freeze until its shards have recovered. A paused rollout holds nothing.
 bool IsOnItsWay(const Rollout& rollout, const MemberState& member) {
-  if (rollout.phase == Phase::kRestoring) return member.stopped && member.fate.empty();
+  if (rollout.phase == Phase::kRestoring) return member.stopped && member.restoring.fate.empty();
   return rollout.phase == Phase::kRolling && member.step != MemberStep::kPending &&
          member.step != MemberStep::kDone && !member.skipped;
 }

@@ -74,7 +74,7 @@ bool OwesWhatIsUnsure(Engine& e) {
 
 void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   for (int i = 0; i < e.slots(); ++i) {
-    if (const std::string& fate = e.member(i).fate; !fate.empty()) lines.push_back(fate);
+    if (const std::string& fate = e.member(i).restoring.fate; !fate.empty()) lines.push_back(fate);
   }
   if (const std::string left = CompanionsLeft(e); !left.empty() && e.r().batch > 0) {
     lines.push_back("companions that were not brought to " + e.plan().Target() + ": " + left);
@@ -95,7 +95,7 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   if (kept) lines.push_back("snapshot: " + e.plan().snapshot + " is kept");
   lines.insert(lines.end(), e.r().outcome.begin(), e.r().outcome.end());
   e.r().outcome = std::move(lines);
-  e.r().looked = true;
+  e.r().restoring.looked = true;
 }
 
 }  // namespace

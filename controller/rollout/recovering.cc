@@ -68,8 +68,8 @@ bool MayRecoverIfAsked(const ClusterObservation& cluster) {
 
 bool BeginsCopiesAnew(Engine& e, const std::string& mark, const ClusterObservation& cluster) {
   const Millis patience = PatienceWithCopies(e, cluster);
-  if (e.r().rerouted || !e.Stalled(mark, patience)) return false;
-  e.r().rerouted = true;
+  if (e.r().rolling.rerouted || !e.Stalled(mark, patience)) return false;
+  e.r().rolling.rerouted = true;
   e.r().progress_at = e.now();
   e.Say("recovery.retry",
         "no recovery progress for " + FormatDuration(patience) +

@@ -46,12 +46,12 @@ void AwaitMembers(Engine& e) {
   if (e.plan().OfService()) return AwaitServingAgain(e);
   std::string names;
   for (int i = 0; i < e.members(); ++i) {
-    if (e.member(i).awaited) names += (names.empty() ? "" : ", ") + e.planned(i).name;
+    if (e.member(i).restoring.awaited) names += (names.empty() ? "" : ", ") + e.planned(i).name;
   }
   HealthCondition condition;
   condition.nodes = e.plan().observed_nodes;
   for (const MemberState& m : e.r().members) {
-    if (m.stopped && !m.awaited) --*condition.nodes;
+    if (m.stopped && !m.restoring.awaited) --*condition.nodes;
   }
   e.WaitFor(kOwnSlot, names + " in the cluster again", OverdueAt(e), {WaitKind::kNodeRejoins});
   e.Do(kOwnSlot, "rejoin", AwaitHealth{condition, kRejoinWait, {}});
@@ -63,7 +63,7 @@ bool WasTouched(const Rollout& rollout) {
 }
 
 void End(Engine& e) {
-  e.r().restore_since.reset();
+  e.r().restoring.restore_since.reset();
   // The last hold was released on the way to the pause.
   if (e.r().after_restore == Phase::kPaused && e.r().holds.empty()) return Resume(e);
   e.Enter(e.r().after_restore);
@@ -81,7 +81,7 @@ void OnRefused(Engine& e, const std::string& error) {
   const bool stalled = e.Stalled(patience);
   if (pauses && stalled && !AnyStarting(e)) {
     for (int i = 0; i < e.members(); ++i) {
-      if (!e.member(i).awaited) continue;
+      if (!e.member(i).restoring.awaited) continue;
       GiveUpOn(e, i, "was started again; the cluster does not say whether it has joined");
     }
     e.Drop(kClockSlot);
@@ -108,7 +108,8 @@ void LeaveWhatCanBeLeft(Engine& e) {
 std::string SoleManagerDown(const Engine& e) {
   for (int i = 0; i < e.members(); ++i) {
     const MemberState& m = e.r().members[static_cast<size_t>(i)];
-    if (!TakesClusterDown(e.plan(), i) || !m.stopped || m.awaited || StartsAgain(e, m)) continue;
+    if (!TakesClusterDown(e.plan(), i) || !m.stopped || m.restoring.awaited || StartsAgain(e, m))
+      continue;
     const std::string id = e.r().id.str();
     return "; its only cluster manager " + e.planned(i).name +
            " is down: mend the cause, then drover rollout resume " + id +
@@ -124,21 +125,20 @@ void BeginRestore(Engine& e, Phase after, const std::string& reason) {
   e.r().after_restore = after;
   e.r().reason = reason;
   if (after != Phase::kPaused) e.r().holds.clear();
-  e.r().flushed = false;
-  e.r().looked = false;
+  e.r().rolling.flushed = false;
   e.r().attempts = 0;
   e.r().outcome.clear();
-  e.r().restore_since = e.now();
+  e.r().restoring = {.restore_since = e.now()};
   for (int i = e.members(); i < e.slots(); ++i) {
     e.member(i).wait.reset();
     e.member(i).attempts = 0;
-    e.member(i).fate.clear();
+    e.member(i).restoring.fate.clear();
   }
   for (MemberState& m : e.r().members) {
     m.wait.reset();
     m.attempts = 0;
-    m.fate.clear();
-    m.examined = false;
+    m.restoring.fate.clear();
+    m.restoring.examined = false;
     m.held = false;
     // An operator may have edited it in a pause, another controller at any time.
     if (m.stopped && e.plan().ChangesImages()) m.file_uncertain = true;
@@ -178,7 +178,7 @@ void AdvanceRestoring(Engine& e) {
     // Their own waits are shown.
   } else if (AnyAwaited(e)) {
     AwaitMembers(e);
-  } else if (!e.r().looked && WasTouched(e.r())) {
+  } else if (!e.r().restoring.looked && WasTouched(e.r())) {
     e.WaitFor(kOwnSlot, "a last look: who runs which version, and are the settings back",
               std::nullopt, {WaitKind::kObservation});
     ObserveWorld look{true, false};

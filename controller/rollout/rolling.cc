@@ -93,7 +93,7 @@ void FinishBatch(Engine& e, const std::vector<int>& batch) {
   }
   e.r().wait.reset();
   e.r().progress_at.reset();
-  e.r().rerouted = false;
+  e.r().rolling.rerouted = false;
   const bool complete = Complete(e);
   const bool pause = ShouldPauseAfter(e, batch, complete);
   if (complete) ++e.r().batch;
@@ -170,10 +170,10 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
   } else if (AllAt(e, batch, MemberStep::kFreeze)) {
     Freeze(e);
     // Neither waits for the other, but of two flushes the second has to see what was frozen.
-    e.r().flushed = false;
+    e.r().rolling.flushed = false;
     if (!e.plan().StopsAll()) e.Do(kOwnSlot, "flush", Flush{1});
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
-    if (e.r().flushed) {
+    if (e.r().rolling.flushed) {
       AwaitGate(e, "whether " + NamesOf(e, batch) + " may still stop");
       e.Do(kOwnSlot, "gate", ObserveWorld{false, false});
     } else {
@@ -224,7 +224,7 @@ void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& see
     if (asked.with_images && RecheckHolds(e, seen.world)) return;
     OnGate(e, batch, seen.world, MemberStep::kFreeze);
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
-    e.r().flushed = false;
+    e.r().rolling.flushed = false;
     OnGate(e, batch, seen.world, MemberStep::kStop);
   } else if (AllAt(e, batch, MemberStep::kRecovered)) {
     OnRecovering(e, batch, asked, seen.world);
@@ -281,7 +281,7 @@ void OnRollingCallEnded(Engine& e, const Action& action, const std::string& erro
   const std::vector<int> batch = e.Batch();
   if (std::holds_alternative<Flush>(action)) {
     // A flush that fails costs recovery time, no data: M1 step 8 warns only.
-    e.r().flushed = true;
+    e.r().rolling.flushed = true;
     return;
   }
   if (std::holds_alternative<StopPolicies>(action)) return OnPoliciesStopped(e, error);

@@ -80,6 +80,14 @@ struct MemberFailure {
 // ordered until the host proves otherwise. The old image may start only with kNever.
 enum class NewImage { kNever, kMaybe, kYes };
 
+// RESTORING: starting a stopped node again.
+struct MemberRestoring {
+  bool examined = false;  // its container may start with the old image
+  bool awaited = false;   // it was started, and has not joined yet
+  std::string fate;       // the result, for the outcome; empty until there is one
+  bool operator==(const MemberRestoring&) const = default;
+};
+
 struct MemberState {
   MemberStep step = MemberStep::kPending;
   std::array<CellTimes, kCells> cells;
@@ -107,9 +115,7 @@ struct MemberState {
   std::string former;     // id of the one that was stopped: the way back while no other has started
   bool skipped = false;   // an operator asked to leave it as it is
   bool held = false;      // waits in its batch for members that are down already
-  bool examined = false;  // RESTORING has seen that its container may start with the old image
-  bool awaited = false;   // RESTORING started it again; it is waited for
-  std::string fate;       // what RESTORING did with it, a sentence; empty: nothing
+  MemberRestoring restoring;
   // Of the present step: what was last seen of it, and when that last changed.
   std::string progress_mark;
   std::optional<Time> progress_at;
@@ -164,6 +170,28 @@ struct Outstanding {
 
 enum class Refused { kNone, kCheck, kPolicy, kStale, kHosts };
 
+// ROLLING: the current batch.
+struct RollingState {
+  bool flushed = false;   // so its gate is checked again
+  bool rerouted = false;  // RetryFailedShards was tried
+};
+
+// ROLLING, in a tier 3 rollback: filling the new cluster from the snapshot.
+struct RefillState {
+  bool repository_registered = false;
+  int restored_groups = 0;  // groups of indexes that were requested
+};
+
+struct FinishingState {
+  bool repository_looked = false;  // after a restart, every node has verified the repository
+  bool metadata_restored = false;  // the RestoreMetadata of a rollback has ended
+};
+
+struct RestoringState {
+  bool looked = false;  // the final observation is done
+  std::optional<Time> restore_since;
+};
+
 struct Rollout {
   RolloutId id;
   std::shared_ptr<const Plan> plan;  // never changes; stored once
@@ -191,12 +219,10 @@ struct Rollout {
   bool policies_stopped = false;
   SnapshotProgress snapshot;
   bool snapshot_done = false;
-  bool flushed = false;  // the present batch was flushed, its gate is looked at again
-  bool looked = false;   // RESTORING has looked at what it leaves
-  // Of a restart: FINISHING has had every node verify the repository that its files bring in.
-  bool repository_looked = false;
-  bool rerouted = false;  // the present batch: RetryFailedShards was tried
-  std::optional<Time> restore_since;
+  RollingState rolling;
+  RefillState refill;
+  FinishingState finishing;
+  RestoringState restoring;
   int attempts = 0;                 // of the rollout's own present action
   std::optional<Time> progress_at;  // of the present gate: last time a number moved
   std::string progress_mark;        // those numbers
@@ -212,16 +238,11 @@ struct Rollout {
   // Of a full stop that is done: index → operations that its primaries had at the stop. What they
   // have more was written by clients since.
   std::optional<std::map<std::string, uint64_t>> operations;
-  // Of a rollback to a fresh cluster: the repository is registered there, and how many groups of
-  // indexes were asked for.
-  bool repository_registered = false;
-  int restored_groups = 0;
   // The name of the cold copies that the members' volumes get now; empty where none was begun since
   // a member served last.
   std::string copies;
   // Of the cluster that a tier 3 rollback has created; empty until it has formed.
   std::string new_uuid;
-  bool metadata_restored = false;  // the RestoreMetadata of a rollback has ended
   // Tasks that were running when a node stopped: ID → description.
   std::map<std::string, std::string> interrupted_tasks;
 

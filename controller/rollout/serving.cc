@@ -156,7 +156,7 @@ std::string TakeBatchBack(Engine& e) {
 
 void AwaitServingAgain(Engine& e) {
   for (int i = 0; i < e.members(); ++i) {
-    if (!e.member(i).awaited || e.Busy(i)) continue;
+    if (!e.member(i).restoring.awaited || e.Busy(i)) continue;
     e.WaitFor(i, e.planned(i).name + " to serve again", OverdueAt(e), {WaitKind::kServing});
     Look(e, i);
   }
@@ -166,16 +166,16 @@ void OnServingAgain(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   const std::string problem = ServingProblem(e, i, seen);
   if (problem.empty()) {
-    m.awaited = m.stopped = false;
-    m.fate = e.planned(i).name + " was started again and runs " + seen.container->image;
-    e.r().outcome.push_back(m.fate);
-    return e.Say("member.restarted", m.fate, i);
+    m.restoring.awaited = m.stopped = false;
+    m.restoring.fate = e.planned(i).name + " was started again and runs " + seen.container->image;
+    e.r().outcome.push_back(m.restoring.fate);
+    return e.Say("member.restarted", m.restoring.fate, i);
   }
   if (e.now() <= OverdueAt(e)) return e.RetryLater(i, kServingRetry);
   GiveUpOn(e, i,
            "was started again and did not serve within " + FormatDuration(e.rules().join_timeout) +
                ": " + problem);
-  e.r().outcome.push_back(m.fate);
+  e.r().outcome.push_back(m.restoring.fate);
 }
 
 void FinishService(Engine& e) {

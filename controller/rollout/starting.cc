@@ -29,7 +29,7 @@ bool IsHalfway(const MemberState& m) { return m.volume_changed && m.aside.empty(
 // What that has opened nothing older may open: no later look changes it.
 bool IsSureOfNewImage(const MemberState& m) { return m.new_image == NewImage::kYes; }
 
-bool RunsAgain(const MemberState& m) { return m.awaited || !m.stopped; }
+bool RunsAgain(const MemberState& m) { return m.restoring.awaited || !m.stopped; }
 
 bool IsOfFile(const Verb& verb) {
   return std::holds_alternative<RestoreFile>(verb) || std::holds_alternative<SetImage>(verb);
@@ -73,8 +73,8 @@ void OrderStart(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
   const Kept kept = KeptOf(e, i, m.NewImageRan());
   // Before the old image starts, the host says that the new one never ran: memory may be a copy's.
-  const bool looks_again = m.attempts > 0 && !m.examined;
-  if (m.NewImageRan() ? m.new_image != NewImage::kYes || looks_again : !m.examined) {
+  const bool looks_again = m.attempts > 0 && !m.restoring.examined;
+  if (m.NewImageRan() ? m.new_image != NewImage::kYes || looks_again : !m.restoring.examined) {
     e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
   } else if (HasFormer(m)) {
     GiveUpCopies(e, i);
@@ -117,11 +117,11 @@ void OnStarted(Engine& e, int i, const UpService& up, const OperationEnd& end) {
   if (!up.former.empty() && !end.container_id.empty() && end.container_id != up.former) {
     // That one is gone, or its agent does not know this order: its host says what runs now.
     m.former.clear();
-    m.examined = false;
+    m.restoring.examined = false;
     return;
   }
   m.ConfirmNewImage();
-  m.awaited = true;
+  m.restoring.awaited = true;
 }
 
 // Compose would make the new container of the image that the others run.
@@ -194,15 +194,15 @@ bool GivesUpFormer(Engine& e, int i, const Verb& verb, const OperationEnd& end) 
 
 }  // namespace
 
-Time OverdueAt(const Engine& e) { return *e.r().restore_since + e.rules().join_timeout; }
+Time OverdueAt(const Engine& e) { return *e.r().restoring.restore_since + e.rules().join_timeout; }
 
 bool AnyAwaited(const Engine& e) {
   return std::any_of(e.r().members.begin(), e.r().members.end(),
-                     [](const MemberState& m) { return m.awaited; });
+                     [](const MemberState& m) { return m.restoring.awaited; });
 }
 
 bool StartsAgain(const Engine& e, const MemberState& m) {
-  if (!m.stopped || m.awaited || !m.fate.empty()) return false;
+  if (!m.stopped || m.restoring.awaited || !m.restoring.fate.empty()) return false;
   if (m.failure && m.failure->other_data) return false;
   if (MixesVersions(e)) return false;
   // A cluster that is to be undone serves nobody meanwhile, so that nothing is written to it.
@@ -215,16 +215,16 @@ bool StartsAgain(const Engine& e, const MemberState& m) {
 
 void GiveUpOn(Engine& e, int i, const std::string& why) {
   e.Drop(i);
-  e.member(i).awaited = false;
-  e.member(i).fate = e.planned(i).name + " on " + e.planned(i).host + " " + why;
-  e.Say("member.left_stopped", e.member(i).fate, i);
+  e.member(i).restoring.awaited = false;
+  e.member(i).restoring.fate = e.planned(i).name + " on " + e.planned(i).host + " " + why;
+  e.Say("member.left_stopped", e.member(i).restoring.fate, i);
 }
 
 void StartOnceMore(Engine& e) {
   for (int i = 0; i < e.members(); ++i) {
-    if (!MustStart(e, i) || !e.member(i).awaited || !Overdue(e)) continue;
-    e.member(i).awaited = false;
-    e.r().restore_since = e.now();
+    if (!MustStart(e, i) || !e.member(i).restoring.awaited || !Overdue(e)) continue;
+    e.member(i).restoring.awaited = false;
+    e.r().restoring.restore_since = e.now();
   }
 }
 
@@ -272,7 +272,7 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
   if (again) {
     if (IsSureOfNewImage(m)) {  // its host is asked before the next try
       ++m.attempts;
-      m.examined = false;
+      m.restoring.examined = false;
     }
     e.WaitFor(i, e.planned(i).name + " could not be started: " + end.message, std::nullopt,
               {WaitKind::kContainerStarts, order.host});
@@ -288,15 +288,15 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
   for (int i = 0; i < e.members(); ++i) {
     MemberState& m = e.member(i);
     const PlannedMember& planned = e.planned(i);
-    if (!m.awaited) continue;
+    if (!m.restoring.awaited) continue;
     if (const NodeView* node = NodeOf(e, i, seen.nodes)) {
-      m.awaited = m.stopped = false;
+      m.restoring.awaited = m.stopped = false;
       m.version = node->version;
-      m.fate = planned.name + " was started again and runs " + node->version;
+      m.restoring.fate = planned.name + " was started again and runs " + node->version;
       if (e.plan().ChangesImages() && !m.NewImageRan()) {
-        m.fate += ": the new image never ran on its volume (tier 0)";
+        m.restoring.fate += ": the new image never ran on its volume (tier 0)";
       }
-      e.Say("member.restarted", m.fate, i);
+      e.Say("member.restarted", m.restoring.fate, i);
     } else if (Overdue(e) && !MustStart(e, i)) {
       GiveUpOn(
           e, i,
@@ -310,9 +310,9 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
 
 void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
-  if (!m.awaited) {  // the look before a start
+  if (!m.restoring.awaited) {  // the look before a start
     if (seen.connected) {
-      m.examined = true;
+      m.restoring.examined = true;
       if (!IsSureOfNewImage(m)) {
         DecideWhetherItRan(e, i, seen.container);
         return NoteFormer(e, i, seen.container);
@@ -321,7 +321,7 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
       if (MustStart(e, i) && seen.container && seen.container->state == "running") {
         m.container = seen.container->id;
         m.attempts = 0;
-        m.awaited = true;
+        m.restoring.awaited = true;
       }
       return;
     }

@@ -85,10 +85,11 @@ DROVER_STORED(rollout::WaitCondition, kind, subject)
 DROVER_STORED(rollout::Wait, reason, since, until, ends_when, before, before_since, told)
 DROVER_STORED(rollout::CellTimes, started_at, ended_at, failed, text)
 DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, aftermath, other_data)
+DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
               file_uncertain, stopped, new_image, renewed, unclean_stop, crashed, cold_copy,
-              copied_at, volume_changed, aside, container, former, skipped, held, examined, awaited,
-              fate, progress_mark, progress_at, wait, failure, attempts, late_stops, step_since)
+              copied_at, volume_changed, aside, container, former, skipped, held, restoring,
+              progress_mark, progress_at, wait, failure, attempts, late_stops, step_since)
 DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
 DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,
@@ -125,15 +126,18 @@ DROVER_STORED(rollout::ReadLog, host, project, service, lines)
 DROVER_STORED(rollout::SetTimer, at)
 DROVER_STORED(rollout::Outstanding, id, action, member)
 DROVER_STORED(rollout::Record, kind, member, host, text, fields)
+DROVER_STORED(rollout::RollingState, flushed, rerouted)
+DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
+DROVER_STORED(rollout::RestoringState, looked, restore_since)
+DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
 // The plan, the checks and the inventory have rows of their own.
 DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
               refused, changes, batch, members, companions, settings, exclusions, clear_archived,
               lost_settings, no_return_announced, stopped_policies, policies_stopped, snapshot,
-              snapshot_done, flushed, looked, rerouted, restore_since, attempts, progress_at,
-              progress_mark, settle_until, health, wait, outstanding, lost_hosts, rollback,
-              operations, repository_looked, repository_registered, restored_groups, copies,
-              new_uuid, metadata_restored, interrupted_tasks, next_action, sequence, created_at,
-              started_at, ended_at, started_by, outcome, checks, inventory)
+              snapshot_done, rolling, restoring, attempts, progress_at, progress_mark, settle_until,
+              health, wait, outstanding, lost_hosts, rollback, operations, finishing, refill,
+              copies, new_uuid, interrupted_tasks, next_action, sequence, created_at, started_at,
+              ended_at, started_by, outcome, checks, inventory)
 
 }  // namespace drover::store
 

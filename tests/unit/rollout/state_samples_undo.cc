@@ -88,7 +88,7 @@ Condition Changes() {
 Condition Restored(int groups) {
   return [groups](const Harness& h) {
     return StepOf(h) == MemberStep::kThaw && Awaits<AwaitHealth>(h) &&
-           h.rollout().restored_groups == groups;
+           h.rollout().refill.restored_groups == groups;
   };
 }
 
