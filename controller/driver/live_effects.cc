@@ -32,8 +32,9 @@ rollout::SnapshotOrigin OriginOf(const rollout::Rollout& rollout) {
   origin.cluster_uuid = rollout.plan->ClusterUuid();
   origin.from_version = rollout.plan->from_version;
   origin.to_version = rollout.plan->Target();
-  for (const auto& setting : rollout.settings) origin.settings[setting.name] = setting.before;
-  origin.policies = rollout.stopped_policies;
+  for (const auto& setting : rollout.cleanup.settings())
+    origin.settings[setting.name] = setting.before;
+  origin.policies = rollout.cleanup.policies();
   origin.mixed_versions = rollout.plan->mixed_versions;
   for (const auto* planned : {&rollout.plan->members, &rollout.plan->companions}) {
     for (const rollout::PlannedMember& one : *planned) {

@@ -194,9 +194,10 @@ void Numbers::ShowRollout(const Rollout& rollout) {
   rollouts_.wait_until.Remove({cluster});
   if (wait != nullptr) rollouts_.wait_since.Set({cluster}, Seconds(wait->since));
   if (wait != nullptr && wait->until) rollouts_.wait_until.Set({cluster}, Seconds(*wait->until));
-  const bool ours =
-      std::ranges::any_of(rollout.settings, [](const auto& setting) { return setting.changed; }) ||
-      std::ranges::any_of(rollout.exclusions, [](const auto& exclusion) { return exclusion.set; });
+  const bool ours = std::ranges::any_of(rollout.cleanup.settings(),
+                                        [](const auto& setting) { return setting.changed; }) ||
+                    std::ranges::any_of(rollout.cleanup.exclusions(),
+                                        [](const auto& exclusion) { return exclusion.set; });
   rollouts_.settings.Set({cluster}, ours ? 1 : 0);
 }
 

@@ -80,6 +80,7 @@ drover_room(drover_rollout
     names.cc
     opening.cc
     pausing.cc
+    pending_cleanup.cc
     preparing.cc
     pulling.cc
     recheck.cc

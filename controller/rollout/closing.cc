@@ -10,17 +10,17 @@ namespace {
 
 std::vector<std::string> RequestsLeft(const Rollout& rollout) {
   std::vector<std::string> requests;
-  Settings settings = SettingsToRestore(rollout);
-  for (const RecordedSetting& setting : rollout.settings) {
+  Settings settings = rollout.cleanup.SettingsToRestore();
+  for (const RecordedSetting& setting : rollout.cleanup.settings()) {
     // A request whose answer was lost can take effect after the setting was restored.
     if (setting.ours && rollout.settle_until) settings[setting.name] = setting.before;
   }
   if (!settings.empty()) requests.push_back(PutClusterSettings("persistent", settings));
-  if (OweExclusions(rollout)) {
+  if (rollout.cleanup.HasExclusions()) {
     requests.emplace_back("DELETE _cluster/voting_config_exclusions?wait_for_removal=false");
   }
-  for (const std::string& policy : rollout.stopped_policies) {
-    if (rollout.policies_stopped || rollout.settle_until) {
+  for (const std::string& policy : rollout.cleanup.policies()) {
+    if (rollout.cleanup.policies_stopped() || rollout.settle_until) {
       requests.push_back("POST _plugins/_sm/policies/" + policy + "/_start");
     }
   }

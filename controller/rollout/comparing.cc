@@ -93,7 +93,7 @@ std::string CompareSettings(const Engine& e, const World& world) {
   AppendAll(changes.added, &changes.changed);
   // The two parts above cover these.
   std::vector<std::string> covered = e.r().lost_settings;
-  for (const RecordedSetting& setting : e.r().settings) covered.push_back(setting.name);
+  for (const RecordedSetting& setting : e.r().cleanup.settings()) covered.push_back(setting.name);
   for (const std::string& name : covered) {
     std::erase(changes.missing, SettingObject(name));
     std::erase(changes.changed, SettingObject(name));

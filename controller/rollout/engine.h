@@ -335,7 +335,7 @@ bool PausesIfAsked(Engine& e);
 // Says that an operator is waited for, and what is not put back yet.
 void AwaitOperator(Engine& e, const std::string& error = "");
 void AdvancePaused(Engine& e);
-void OnPausedCallEnded(Engine& e, const Action& action, const std::string& error);
+void OnPausedCallEnded(Engine& e, const std::string& error);
 void TryDebtLater(Engine& e);
 
 // shared_files.cc: one file that names the version of several members
@@ -351,14 +351,9 @@ void OnRestoringObserved(Engine& e, const World& world);
 std::vector<std::string> WhoRunsWhat(const Engine& e, const World& world);
 
 // settings.cc
-// The recorded settings that differ from before, as they were.
-Settings SettingsToRestore(const Rollout& rollout);
 // Puts `wanted` and remembers in the same commit that it may differ from before. Where archived
 // settings are in the way they are taken away first; then it has to be called again.
 void PutRecorded(Engine& e, const std::string& step, const Settings& wanted);
-// `put` is in the cluster: what is as before is no longer changed.
-void MarkPut(Engine& e, const Settings& put);
-RecordedSetting* FindSetting(Engine& e, const std::string& name);
 // The value that a rollout gives to one of the settings that it records.
 std::string RollingValue(const Engine& e, const std::string& name);
 // This state may come from a backup, and the rollout may have changed its settings since: from now
@@ -383,15 +378,11 @@ bool IsManager(const PlannedMember& member);
 std::string VoteToMove(const Engine& e, const ClusterObservation& cluster,
                        const std::set<std::string>& stopping);
 void MoveVote(Engine& e, const std::string& node);
-// Remembers that the node may be excluded now.
-void RecordExclusion(Engine& e, const std::string& node);
-// Whether exclusions have to be taken back; of nodes that are not in `batch`.
-bool OweExclusions(const Rollout& rollout);
+// Whether nodes outside `batch` are excluded from voting.
 bool OweExclusionsOfOthers(const Engine& e, const std::vector<int>& batch);
 // Of one that has another name by now.
 bool ExcludesAnother(const Engine& e, const std::string& node);
 void ClearExclusions(Engine& e);
-void MarkExclusionsCleared(Engine& e);
 // The same as MarkLate for exclusions.
 bool MarkLateExclusions(Engine& e, const ClusterObservation& cluster);
 

@@ -146,16 +146,16 @@ void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_wh
 void AdvanceFinishing(Engine& e) {
   if (e.plan().OfService()) return FinishService(e);
   if (e.Busy(kOwnSlot)) return;
-  if (const Settings settings = SettingsToRestore(e.r()); !settings.empty()) {
+  if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
     e.WaitFor(kOwnSlot, "the cluster settings to be put back", std::nullopt,
               {WaitKind::kRestoredSettings});
     PutRecorded(e, "restore", settings);
-  } else if (OweExclusions(e.r())) {
+  } else if (e.r().cleanup.HasExclusions()) {
     ClearExclusions(e);
   } else if (RestoresMetadata(e) || AwaitsLostAnswer(e)) {
     // Then policies and the last look.
-  } else if (e.r().policies_stopped) {
-    e.Do(kOwnSlot, "policies", StartPolicies{e.r().stopped_policies});
+  } else if (e.r().cleanup.policies_stopped()) {
+    e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
   } else {
     e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
     // With the hosts where a member was left out: the outcome says how it stands there.
@@ -174,8 +174,6 @@ void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& er
     return OnSilence(e, error, {WaitKind::kRefusedRequest});
   }
   e.r().progress_at.reset();
-  if (const auto* put = std::get_if<PutSettings>(&action)) MarkPut(e, put->persistent);
-  if (std::holds_alternative<ClearVotingExclusions>(action)) MarkExclusionsCleared(e);
 }
 
 void OnFinishingObserved(Engine& e, const Observed& seen) {

@@ -63,9 +63,9 @@ void AddStoppedCompanions(const Engine& e, const World& world, std::vector<std::
 bool OwesWhatIsUnsure(Engine& e) {
   if (!e.r().settle_until) return false;
   bool owes = false;
-  for (RecordedSetting& setting : e.r().settings) {
+  for (const RecordedSetting& setting : e.r().cleanup.settings()) {
     if (!setting.ours || setting.changed) continue;
-    setting.changed = true;
+    e.r().cleanup.MayHaveChanged(setting.name);
     owes = true;
   }
   if (owes) e.r().attempts = 0;

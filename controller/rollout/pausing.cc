@@ -14,9 +14,9 @@ constexpr Millis kDebtRetry{10'000};
 std::string Owed(const Rollout& rollout) {
   std::string owed;
   const auto add = [&owed](const std::string& what) { owed += (owed.empty() ? "" : ", ") + what; };
-  for (const auto& [name, value] : SettingsToRestore(rollout)) add(name);
-  if (OweExclusions(rollout)) add("voting exclusions");
-  if (rollout.policies_stopped) add("snapshot policies");
+  for (const auto& [name, value] : rollout.cleanup.SettingsToRestore()) add(name);
+  if (rollout.cleanup.HasExclusions()) add("voting exclusions");
+  if (rollout.cleanup.policies_stopped()) add("snapshot policies");
   return owed;
 }
 
@@ -56,23 +56,21 @@ void AwaitOperator(Engine& e, const std::string& error) {
 
 void AdvancePaused(Engine& e) {
   if (e.Busy(kOwnSlot) || Owed(e.r()).empty()) return;
-  if (const Settings settings = SettingsToRestore(e.r()); !settings.empty()) {
+  if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
     PutRecorded(e, "restore", settings);
-  } else if (OweExclusions(e.r())) {
+  } else if (e.r().cleanup.HasExclusions()) {
     e.Do(kOwnSlot, "clear-exclusions", ClearVotingExclusions{});
   } else {
-    e.Do(kOwnSlot, "policies", StartPolicies{e.r().stopped_policies});
+    e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
   }
 }
 
-void OnPausedCallEnded(Engine& e, const Action& action, const std::string& error) {
+void OnPausedCallEnded(Engine& e, const std::string& error) {
   if (!error.empty()) {
     NoteLostAnswer(e);
     AwaitOperator(e, error);
     return TryDebtLater(e);
   }
-  if (const auto* put = std::get_if<PutSettings>(&action)) MarkPut(e, put->persistent);
-  if (std::holds_alternative<ClearVotingExclusions>(action)) MarkExclusionsCleared(e);
   const std::string reason = e.r().reason;
   BeginRestore(e, Phase::kPaused, reason);
 }

@@ -17,7 +17,7 @@ constexpr Millis kReconnect{30'000};
 constexpr Millis kAgentRetry{1'000};
 
 bool OwesAnything(const Engine& e) {
-  return !SettingsToRestore(e.r()).empty() || OweExclusions(e.r());
+  return !e.r().cleanup.SettingsToRestore().empty() || e.r().cleanup.HasExclusions();
 }
 
 void Refuse(Engine& e, Refused refused, const World& world, const std::string& reason) {
@@ -127,11 +127,10 @@ void TakeOver(Engine& e, const ClusterObservation& cluster) {
     const auto it = cluster.persistent_settings.find(name);
     if (it != cluster.persistent_settings.end()) setting.now = it->second;
     setting.changed = setting.now != setting.before;
-    e.r().settings.push_back(std::move(setting));
+    e.r().cleanup.Record(std::move(setting));
   }
-  for (const std::string& node : cluster.voting_exclusions) RecordExclusion(e, node);
-  e.r().stopped_policies = e.plan().adopted->policies;
-  e.r().policies_stopped = !e.r().stopped_policies.empty();
+  for (const std::string& node : cluster.voting_exclusions) e.r().cleanup.Excludes(node);
+  e.r().cleanup.RecordPolicies(e.plan().adopted->policies, true);
   for (int i = 0; i < e.members(); ++i) e.member(i).stopped = e.planned(i).node_id.empty();
 }
 
@@ -177,18 +176,19 @@ void RecordSettings(Engine& e, const ClusterObservation& cluster) {
     names.emplace_back(kConcurrency);
   }
   for (const std::string& name : names) {
-    if (FindSetting(e, name) != nullptr) continue;  // taken over from a rollout that is undone
     RecordedSetting setting;
     setting.name = name;
     const auto it = cluster.persistent_settings.find(name);
     if (it != cluster.persistent_settings.end()) setting.before = it->second;
     setting.now = setting.before;
-    e.r().settings.push_back(std::move(setting));
+    e.r().cleanup.Record(std::move(setting));
   }
-  if (e.r().policies_stopped) return;
+  if (e.r().cleanup.policies_stopped()) return;
+  std::vector<std::string> enabled;
   for (const SnapshotPolicyView& policy : cluster.snapshot_policies) {
-    if (policy.enabled) e.r().stopped_policies.push_back(policy.name);
+    if (policy.enabled) enabled.push_back(policy.name);
   }
+  e.r().cleanup.RecordPolicies(std::move(enabled), false);
 }
 
 void AdvanceChecking(Engine& e) {
@@ -242,7 +242,7 @@ void OnCheckingObserved(Engine& e, const World& world) {
   if (e.plan().OfService()) return EnterAtBoundary(e, Phase::kPrefetching);
   RecordSettings(e, world.cluster);
   SayBackup(e);
-  const bool nothing_to_do = e.plan().snapshot.empty() && e.r().stopped_policies.empty();
+  const bool nothing_to_do = e.plan().snapshot.empty() && e.r().cleanup.policies().empty();
   EnterAtBoundary(e, nothing_to_do ? Phase::kPrefetching : Phase::kSnapshotting);
 }
 

@@ -91,7 +91,7 @@ void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
 }
 
 void RecheckSettings(const Engine& e, const ClusterObservation& cluster, Rechecked* found) {
-  for (const RecordedSetting& setting : e.r().settings) {
+  for (const RecordedSetting& setting : e.r().cleanup.settings()) {
     const auto now = cluster.persistent_settings.find(setting.name);
     if (setting.changed || now == cluster.persistent_settings.end() ||
         now->second == setting.before)

@@ -59,7 +59,7 @@ void AwaitMembers(Engine& e) {
 
 // Settings are recorded before the first change of anything.
 bool WasTouched(const Rollout& rollout) {
-  return !rollout.settings.empty() || (rollout.plan->undo && rollout.snapshot_done);
+  return !rollout.cleanup.settings().empty() || (rollout.plan->undo && rollout.snapshot_done);
 }
 
 void End(Engine& e) {
@@ -157,19 +157,19 @@ void AdvanceRestoring(Engine& e) {
     e.Do(kClockSlot, "overdue", SetTimer{OverdueAt(e) + Millis(1'000)});
   }
   if (e.Busy(kOwnSlot)) return;
-  if (const Settings settings = SettingsToRestore(e.r()); !settings.empty()) {
+  if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
     // A refusal is what is waited for until there is another answer.
     if (!WaitsFor(e.r().wait, WaitKind::kCleanup)) {
       e.WaitFor(kOwnSlot, "the cluster settings to be put back" + SoleManagerDown(e), std::nullopt,
                 {WaitKind::kRestoredSettings});
     }
     PutRecorded(e, "restore", settings);
-  } else if (OweExclusions(e.r())) {
+  } else if (e.r().cleanup.HasExclusions()) {
     ClearExclusions(e);
   } else if (AwaitsLostAnswer(e)) {
     // Members are started meanwhile; policies, snapshot and the last look come after it.
-  } else if (e.r().policies_stopped) {
-    e.Do(kOwnSlot, "policies", StartPolicies{e.r().stopped_policies});
+  } else if (e.r().cleanup.policies_stopped()) {
+    e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
   } else if (e.r().snapshot.started_at && !e.r().snapshot_done) {
     e.Do(kOwnSlot, "delete-snapshot",
          DeleteSnapshot{e.plan().SnapshotRepository(), e.plan().snapshot,
@@ -214,8 +214,6 @@ void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ende
   if (!error.empty()) return OnRefused(e, error);
   e.r().progress_at.reset();
   e.r().wait.reset();
-  if (const auto* put = std::get_if<PutSettings>(&action)) MarkPut(e, put->persistent);
-  if (std::holds_alternative<ClearVotingExclusions>(action)) MarkExclusionsCleared(e);
 }
 
 // The snapshot was being begun: now it is known whether it was, and what is there is deleted.

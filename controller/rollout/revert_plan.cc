@@ -46,10 +46,11 @@ Undo ReversedUndo(const Rollout& rollback) {
   undo.lossy = rollback.plan->StopsAll();
   undo.loss =
       undo.lossy ? "loses what was written since the rollback replaced the data" : "no loss";
-  undo.settings = SettingsToRestore(rollback);
+  undo.settings = rollback.cleanup.SettingsToRestore();
   undo.settings.insert(before.settings.begin(), before.settings.end());
-  undo.policies = rollback.stopped_policies;
-  for (const VotingExclusion& one : rollback.exclusions) undo.exclusions.push_back(one.node);
+  undo.policies = rollback.cleanup.policies();
+  for (const VotingExclusion& one : rollback.cleanup.exclusions())
+    undo.exclusions.push_back(one.node);
   if (rollback.inventory) undo.expected = *rollback.inventory;
   return undo;
 }

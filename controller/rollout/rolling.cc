@@ -30,9 +30,9 @@ void EnterAll(Engine& e, const std::vector<int>& batch, MemberStep step) {
 void Freeze(Engine& e) {
   Settings wanted = {{kAllocation, RollingValue(e, kAllocation)}};
   // Once, for the whole rollout: primaries must not drift to new nodes.
-  const RecordedSetting* rebalance = FindSetting(e, kRebalance);
+  const RecordedSetting* rebalance = e.r().cleanup.Find(kRebalance);
   if (rebalance != nullptr && !rebalance->changed) wanted[kRebalance] = RollingValue(e, kRebalance);
-  const RecordedSetting* concurrency = FindSetting(e, kConcurrency);
+  const RecordedSetting* concurrency = e.r().cleanup.Find(kConcurrency);
   if (concurrency != nullptr && !concurrency->changed) {
     wanted[kConcurrency] = RollingValue(e, kConcurrency);
   }
@@ -41,7 +41,7 @@ void Freeze(Engine& e) {
 }
 
 void Thaw(Engine& e) {
-  const RecordedSetting* allocation = FindSetting(e, kAllocation);
+  const RecordedSetting* allocation = e.r().cleanup.Find(kAllocation);
   e.WaitFor(kOwnSlot, "replica allocation to be put back", std::nullopt,
             {WaitKind::kRestoredSettings});
   PutRecorded(e, "thaw",
@@ -141,7 +141,7 @@ void AwaitGate(Engine& e, const std::string& what) {
 
 void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
   if (e.Busy(kOwnSlot)) return;
-  const RecordedSetting* allocation = FindSetting(e, kAllocation);
+  const RecordedSetting* allocation = e.r().cleanup.Find(kAllocation);
   if (AllAt(e, batch, MemberStep::kPending)) {
     const auto acts = [&e](int i) { return e.Busy(i) && !IsPulling(e, i); };
     if (std::any_of(batch.begin(), batch.end(), acts)) return;
@@ -151,9 +151,9 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     if (AwaitsImage(e, batch)) return;
     // After a pause they run again, and a snapshot must not meet a member that restarts.
     const bool down = e.plan().StopsAll() && AnyStopped(e);
-    if (!e.r().stopped_policies.empty() && !e.r().policies_stopped && !down) {
-      e.r().policies_stopped = true;
-      e.Do(kOwnSlot, "policies", StopPolicies{e.r().stopped_policies});
+    if (!e.r().cleanup.policies().empty() && !e.r().cleanup.policies_stopped() && !down) {
+      e.r().cleanup.StopsPolicies();
+      e.Do(kOwnSlot, "policies", StopPolicies{e.r().cleanup.policies()});
       return;
     }
     const bool frozen =
@@ -242,7 +242,7 @@ void OnPoliciesStopped(Engine& e, const std::string& error) {
   if (++e.r().attempts >= kMaxAttempts) {
     return Pause(e, "snapshot policies cannot be stopped: " + error);
   }
-  e.r().policies_stopped = false;
+  e.r().cleanup.RetriesStoppingPolicies();
   e.RetryLater(kOwnSlot, kRetryDelay);
 }
 
@@ -289,7 +289,7 @@ void OnRollingCallEnded(Engine& e, const Action& action, const std::string& erro
   if (std::holds_alternative<ClearVotingExclusions>(action)) {
     if (!error.empty()) return OnRefused(e, batch, error);
     e.r().attempts = 0;
-    return MarkExclusionsCleared(e);
+    return;
   }
   const auto* put = std::get_if<PutSettings>(&action);
   const bool fresh = std::holds_alternative<RegisterRepository>(action) ||
@@ -298,7 +298,6 @@ void OnRollingCallEnded(Engine& e, const Action& action, const std::string& erro
   if (!error.empty()) return OnRefused(e, batch, error);
   if (fresh) return OnFreshClusterCall(e, action);
   e.r().attempts = 0;
-  MarkPut(e, put->persistent);
   if (AllAt(e, batch, MemberStep::kFreeze)) EnterAll(e, batch, MemberStep::kFlush);
   if (AllAt(e, batch, MemberStep::kThaw)) EnterAll(e, batch, MemberStep::kRecovered);
 }

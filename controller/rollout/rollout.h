@@ -11,6 +11,7 @@
 
 #include "controller/rollout/action.h"
 #include "controller/rollout/holds.h"
+#include "controller/rollout/pending_cleanup.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/wait.h"
 
@@ -132,24 +133,6 @@ struct MemberState {
   }
 };
 
-// A cluster setting that the rollout changes: what it was before, durable before the first change.
-struct RecordedSetting {
-  std::string name;
-  std::optional<std::string> before;  // nothing: it was not set
-  std::optional<std::string> now;     // what the rollout put last; nothing: default
-  bool changed = false;               // now differs from before in the cluster, as far as we know
-  // The value of ours that was put last. Seen again after it was put back, it landed late.
-  std::optional<std::string> ours = std::nullopt;
-  bool operator==(const RecordedSetting&) const = default;
-};
-
-// A node whose vote the rollout moved away: durable before the call.
-struct VotingExclusion {
-  std::string node;
-  bool set = false;  // in the cluster, as far as we know
-  bool operator==(const VotingExclusion&) const = default;
-};
-
 struct SnapshotProgress {
   std::string state;
   int shards_done = 0, shards_total = 0, shards_failed = 0;
@@ -207,16 +190,13 @@ struct Rollout {
   int batch = 0;
   std::vector<MemberState> members;     // like plan->members
   std::vector<MemberState> companions;  // like plan->companions; of the steps some
-  std::vector<RecordedSetting> settings;
-  std::vector<VotingExclusion> exclusions;
+  PendingCleanup cleanup;
   // Before the next change of settings, those that a newer version archived are taken away.
   bool clear_archived = false;
   // Those that were: names, as they were called before.
   std::vector<std::string> lost_settings;
   // It was said, by a pause or an event, that the next stop is the one of the last old-major node.
   bool no_return_announced = false;
-  std::vector<std::string> stopped_policies;  // that were running before
-  bool policies_stopped = false;
   SnapshotProgress snapshot;
   bool snapshot_done = false;
   RollingState rolling;

@@ -17,34 +17,13 @@ std::optional<std::string> ValueOf(const ClusterObservation& cluster, const std:
 
 }  // namespace
 
-Settings SettingsToRestore(const Rollout& rollout) {
-  Settings settings;
-  for (const RecordedSetting& setting : rollout.settings) {
-    if (setting.changed) settings[setting.name] = setting.before;
-  }
-  return settings;
-}
-
-RecordedSetting* FindSetting(Engine& e, const std::string& name) {
-  for (RecordedSetting& setting : e.r().settings) {
-    if (setting.name == name) return &setting;
-  }
-  return nullptr;
-}
-
 void PutRecorded(Engine& e, const std::string& step, const Settings& wanted) {
   // Until then every change would be refused.
   if (e.r().clear_archived) {
     e.Do(kOwnSlot, "archived", ClearArchived{});
     return;
   }
-  for (const auto& [name, value] : wanted) {
-    RecordedSetting* setting = FindSetting(e, name);
-    if (setting == nullptr) continue;
-    setting->now = value;
-    setting->changed = true;
-    if (value != setting->before) setting->ours = value;
-  }
+  for (const auto& [name, value] : wanted) e.r().cleanup.Changes(name, value);
   e.Do(kOwnSlot, step, PutSettings{wanted});
 }
 
@@ -54,9 +33,8 @@ std::string RollingValue(const Engine& e, const std::string& name) {
 }
 
 void ClaimRollingValues(Engine& e) {
-  for (RecordedSetting& setting : e.r().settings) {
-    const std::string value = RollingValue(e, setting.name);
-    if (!setting.ours && value != setting.before) setting.ours = value;
+  for (const RecordedSetting& setting : e.r().cleanup.settings()) {
+    e.r().cleanup.Claims(setting.name, RollingValue(e, setting.name));
   }
 }
 
@@ -64,16 +42,7 @@ void NoteLostAnswer(Engine& e) { e.r().settle_until = e.now() + kPutLands; }
 
 void OwePoliciesOfLostAnswer(Engine& e) {
   const bool stops = e.r().phase == Phase::kSnapshotting || e.r().phase == Phase::kRolling;
-  if (stops && e.r().attempts > 0 && !e.r().stopped_policies.empty()) e.r().policies_stopped = true;
-}
-
-void MarkPut(Engine& e, const Settings& put) {
-  for (RecordedSetting& setting : e.r().settings) {
-    const auto it = put.find(setting.name);
-    if (it == put.end() || it->second != setting.before) continue;
-    setting.now = setting.before;
-    setting.changed = false;
-  }
+  if (stops && e.r().attempts > 0) e.r().cleanup.StopsPolicies();
 }
 
 bool AwaitsLostAnswer(Engine& e) {
@@ -87,12 +56,11 @@ bool AwaitsLostAnswer(Engine& e) {
 
 bool MarkLate(Engine& e, const ClusterObservation& cluster) {
   bool late = false;
-  for (RecordedSetting& setting : e.r().settings) {
+  for (const RecordedSetting& setting : e.r().cleanup.settings()) {
     const std::optional<std::string> value = ValueOf(cluster, setting.name);
     if (!setting.ours || value == setting.before || value != setting.ours) continue;
     if (e.r().attempts >= kMaxAttempts) continue;
-    setting.now = value;
-    setting.changed = true;
+    e.r().cleanup.Changes(setting.name, value);
     late = true;
     e.Say("settings.late",
           setting.name + " is " + *value +
@@ -104,7 +72,7 @@ bool MarkLate(Engine& e, const ClusterObservation& cluster) {
 
 std::string ForeignSettings(const Engine& e, const ClusterObservation& cluster) {
   std::string names;
-  for (const RecordedSetting& setting : e.r().settings) {
+  for (const RecordedSetting& setting : e.r().cleanup.settings()) {
     if (ValueOf(cluster, setting.name) == setting.before) continue;
     names += (names.empty() ? "" : ", ") + setting.name;
   }

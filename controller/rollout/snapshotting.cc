@@ -67,10 +67,10 @@ void AdvanceSnapshotting(Engine& e) {
   StartPulls(e);
   if (e.Busy(kOwnSlot)) return;
   if (e.r().snapshot_done) return EnterAtBoundary(e, Phase::kPrefetching);
-  if (!e.r().stopped_policies.empty() && !e.r().policies_stopped) {
-    e.r().policies_stopped = true;
+  if (!e.r().cleanup.policies().empty() && !e.r().cleanup.policies_stopped()) {
+    e.r().cleanup.StopsPolicies();
     e.WaitFor(kOwnSlot, "snapshot policies to be stopped", std::nullopt, {WaitKind::kCluster});
-    e.Do(kOwnSlot, "policies", StopPolicies{e.r().stopped_policies});
+    e.Do(kOwnSlot, "policies", StopPolicies{e.r().cleanup.policies()});
     return;
   }
   if (e.plan().snapshot.empty()) return EnterAtBoundary(e, Phase::kPrefetching);

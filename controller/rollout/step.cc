@@ -215,10 +215,9 @@ struct Dispatch {
     if (std::holds_alternative<PutSettings>(o->action)) NoteArchived(e, event.error);
     if (std::holds_alternative<RestoreMetadata>(o->action)) OnMetadataRestored(e, event);
     // In whatever state: one that was begun in PAUSED may end after a resume.
-    const bool started = std::holds_alternative<StartPolicies>(o->action) && event.error.empty();
-    if (started) e.r().policies_stopped = false;
+    if (event.error.empty()) e.r().cleanup.Confirm(o->action);
     if (event.error.empty()) SayPolicies(o->action);
-    if (e.r().phase == Phase::kPaused) return OnPausedCallEnded(e, o->action, event.error);
+    if (e.r().phase == Phase::kPaused) return OnPausedCallEnded(e, event.error);
     if (e.r().phase == Phase::kRolling) OnRollingCallEnded(e, o->action, event.error);
     if (e.r().phase == Phase::kFinishing) OnFinishingCallEnded(e, o->action, event.error);
     if (e.r().phase == Phase::kRestoring) OnRestoringCallEnded(e, o->action, event);
@@ -226,7 +225,7 @@ struct Dispatch {
       // Snapshot policies that cannot be stopped: tried again, then the rollout ends.
       NoteLostAnswer(e);
       if (++e.r().attempts >= kMaxAttempts) return BeginRestore(e, Phase::kFailed, event.error);
-      if (std::holds_alternative<StopPolicies>(o->action)) e.r().policies_stopped = false;
+      if (std::holds_alternative<StopPolicies>(o->action)) e.r().cleanup.RetriesStoppingPolicies();
       e.RetryLater(kOwnSlot, kRetryDelay);
     }
   }
@@ -280,7 +279,7 @@ struct Dispatch {
     e.RestartClocks(-1);
     ClaimRollingValues(e);
     // This state may come from a backup, and then it lacks the last requests that were sent.
-    if (!e.r().settings.empty()) NoteLostAnswer(e);
+    if (!e.r().cleanup.settings().empty()) NoteLostAnswer(e);
     SkipNumbers();
     // Nobody is connected to a controller that has just started.
     for (int i = 0; i < e.slots(); ++i) {

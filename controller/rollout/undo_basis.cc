@@ -55,10 +55,10 @@ std::map<std::string, std::string> BasisOf(const Rollout& undone,
     basis["member " + undone.plan->members[i].name] =
         StateOf(undone.members[i], undone.plan->StopsAll());
   }
-  for (const RecordedSetting& setting : undone.settings) {
+  for (const RecordedSetting& setting : undone.cleanup.settings()) {
     basis["setting " + setting.name] = StateOf(setting);
   }
-  basis["snapshot policies that it stopped"] = Joined(undone.stopped_policies);
+  basis["snapshot policies that it stopped"] = Joined(undone.cleanup.policies());
   if (const std::string& snapshot = undone.plan->snapshot; !snapshot.empty()) {
     const std::optional<Time>& begun = undone.snapshot.started_at;
     basis["snapshot " + snapshot] = !undone.snapshot_done ? "is not finished"
@@ -84,7 +84,7 @@ std::vector<std::string> ChangedSince(const Plan& plan, const Rollout& undone,
   std::vector<std::string> changes = Differences(undo.basis, BasisOf(undone, rollbacks));
   // One that a late call changed again is the rollback's to put back, and it would not know.
   if (undo.tier != 1) return changes;
-  for (const auto& [name, before] : SettingsToRestore(undone)) {
+  for (const auto& [name, before] : undone.cleanup.SettingsToRestore()) {
     if (undo.settings.contains(name)) continue;
     changes.push_back("setting " + name + " is changed again and the plan does not put it back");
   }

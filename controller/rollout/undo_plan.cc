@@ -210,15 +210,16 @@ void AddCompanions(const Rollout& undone, const World& world, Plan* plan) {
 // What the undone rollout changed and what is changed again once it is undone: what it still owes,
 // and, in the copies, whatever was changed before the stop, be it by another controller.
 void AddDebts(const Rollout& undone, Undo* undo) {
-  for (const VotingExclusion& exclusion : undone.exclusions) {
+  for (const VotingExclusion& exclusion : undone.cleanup.exclusions()) {
     if (exclusion.set) undo->exclusions.push_back(exclusion.node);
   }
-  for (const RecordedSetting& setting : undone.settings) {
+  for (const RecordedSetting& setting : undone.cleanup.settings()) {
     if (undo->tier == 2 || setting.changed) {
       undo->settings[setting.name] = setting.before;
     }
   }
-  if (undo->tier != 1 || undone.policies_stopped) undo->policies = undone.stopped_policies;
+  if (undo->tier != 1 || undone.cleanup.policies_stopped())
+    undo->policies = undone.cleanup.policies();
 }
 
 // Where it was registered by the rollout itself, the cluster file says what it is.
@@ -292,7 +293,8 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
     newer.insert(newer.end(), changes.added.begin(), changes.added.end());
     newer.insert(newer.end(), changes.changed.begin(), changes.changed.end());
   }
-  for (const RecordedSetting& ours : undone.settings) std::erase(newer, SettingObject(ours.name));
+  for (const RecordedSetting& ours : undone.cleanup.settings())
+    std::erase(newer, SettingObject(ours.name));
   if (newer.empty()) return;
   undo.loss += "; created or changed since rollout " + undo.rollout +
                " began, and not kept: " + Join(newer, 20);

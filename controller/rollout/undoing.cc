@@ -22,15 +22,10 @@ void NoteImages(Engine& e, const World& world) {
 
 void TakeOverDebts(const Undo& undo, Rollout* rollout) {
   for (const auto& [name, before] : undo.settings) {
-    RecordedSetting setting;
-    setting.name = name;
-    setting.before = before;
-    setting.changed = true;
-    rollout->settings.push_back(std::move(setting));
+    rollout->cleanup.Record({name, before, std::nullopt, true});
   }
-  for (const std::string& node : undo.exclusions) rollout->exclusions.push_back({node, true});
-  rollout->stopped_policies = undo.policies;
-  rollout->policies_stopped = !undo.policies.empty();
+  for (const std::string& node : undo.exclusions) rollout->cleanup.Excludes(node);
+  rollout->cleanup.RecordPolicies(undo.policies, true);
 }
 
 // Only a cluster that goes on serving is rolled member by member, and there the gate sees it.
@@ -43,11 +38,8 @@ void NoteWhoIsDown(Engine& e, const World& world) {
 
 void OweWhatCopiesHold(Engine& e) {
   const Undo& undo = *e.plan().undo;
-  for (RecordedSetting& setting : e.r().settings) {
-    setting.changed = setting.changed || undo.settings.contains(setting.name);
-  }
-  e.r().stopped_policies = undo.policies;
-  e.r().policies_stopped = !undo.policies.empty();
+  for (const auto& [name, before] : undo.settings) e.r().cleanup.MayHaveChanged(name);
+  e.r().cleanup.RecordPolicies(undo.policies, true);
 }
 
 void OnUndoChecked(Engine& e, const World& world) {

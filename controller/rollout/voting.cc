@@ -24,13 +24,6 @@ bool HasMoreManagers(const Plan& plan) {
          2;
 }
 
-VotingExclusion* FindExclusion(Engine& e, const std::string& node) {
-  for (VotingExclusion& exclusion : e.r().exclusions) {
-    if (exclusion.node == node) return &exclusion;
-  }
-  return nullptr;
-}
-
 }  // namespace
 
 bool IsManager(const PlannedMember& member) {
@@ -52,25 +45,12 @@ std::string VoteToMove(const Engine& e, const ClusterObservation& cluster,
   return from;
 }
 
-void RecordExclusion(Engine& e, const std::string& node) {
-  if (VotingExclusion* known = FindExclusion(e, node)) {
-    known->set = true;
-  } else {
-    e.r().exclusions.push_back({node, true});
-  }
-}
-
 void MoveVote(Engine& e, const std::string& node) {
-  RecordExclusion(e, node);
+  e.r().cleanup.Excludes(node);
   e.Say("voting.moves", "the vote moves away from " + node + " before it stops", kOwnSlot,
         {{"node", node}});
   e.WaitFor(kOwnSlot, "the vote to move away from " + node, std::nullopt, {WaitKind::kVote});
   e.Do(kOwnSlot, "exclude", AddVotingExclusion{{node}});
-}
-
-bool OweExclusions(const Rollout& rollout) {
-  return std::any_of(rollout.exclusions.begin(), rollout.exclusions.end(),
-                     [](const VotingExclusion& exclusion) { return exclusion.set; });
 }
 
 bool OweExclusionsOfOthers(const Engine& e, const std::vector<int>& batch) {
@@ -83,12 +63,13 @@ bool OweExclusionsOfOthers(const Engine& e, const std::vector<int>& batch) {
     if (std::none_of(members.begin(), members.end(), named)) return false;
     return std::none_of(batch.begin(), batch.end(), [&](int i) { return named(e.planned(i)); });
   };
-  return std::any_of(e.r().exclusions.begin(), e.r().exclusions.end(), of_other);
+  return std::any_of(e.r().cleanup.exclusions().begin(), e.r().cleanup.exclusions().end(),
+                     of_other);
 }
 
 bool ExcludesAnother(const Engine& e, const std::string& node) {
   return std::any_of(
-      e.r().exclusions.begin(), e.r().exclusions.end(),
+      e.r().cleanup.exclusions().begin(), e.r().cleanup.exclusions().end(),
       [&](const VotingExclusion& exclusion) { return exclusion.set && exclusion.node != node; });
 }
 
@@ -101,20 +82,16 @@ void ClearExclusions(Engine& e) {
   e.Do(kOwnSlot, "clear-exclusions", ClearVotingExclusions{});
 }
 
-void MarkExclusionsCleared(Engine& e) {
-  for (VotingExclusion& exclusion : e.r().exclusions) exclusion.set = false;
-}
-
 bool MarkLateExclusions(Engine& e, const ClusterObservation& cluster) {
   if (HasMoreManagers(e.plan()) || e.r().attempts >= kMaxAttempts) return false;
   bool late = false;
   // None was there before (P5).
   std::set<std::string> ours;
   for (const PlannedMember& member : e.plan().members) ours.insert(member.name);
-  for (const VotingExclusion& exclusion : e.r().exclusions) ours.insert(exclusion.node);
+  for (const VotingExclusion& exclusion : e.r().cleanup.exclusions()) ours.insert(exclusion.node);
   for (const std::string& node : ours) {
     if (!Contains(cluster.voting_exclusions, node)) continue;
-    RecordExclusion(e, node);
+    e.r().cleanup.Excludes(node);
     late = true;
     e.Say("voting.late", node +
                              " is excluded from voting although that was taken back: an earlier "

@@ -130,14 +130,15 @@ DROVER_STORED(rollout::RollingState, flushed, rerouted)
 DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
 DROVER_STORED(rollout::RestoringState, looked, restore_since)
 DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
+DROVER_STORED(rollout::PendingCleanup, settings_, exclusions_, stopped_policies_, policies_stopped_)
 // The plan, the checks and the inventory have rows of their own.
 DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
-              refused, changes, batch, members, companions, settings, exclusions, clear_archived,
-              lost_settings, no_return_announced, stopped_policies, policies_stopped, snapshot,
-              snapshot_done, rolling, restoring, attempts, progress_at, progress_mark, settle_until,
-              health, wait, outstanding, lost_hosts, rollback, operations, finishing, refill,
-              copies, new_uuid, interrupted_tasks, next_action, sequence, created_at, started_at,
-              ended_at, started_by, outcome, checks, inventory)
+              refused, changes, batch, members, companions, cleanup, clear_archived, lost_settings,
+              no_return_announced, snapshot, snapshot_done, rolling, restoring, attempts,
+              progress_at, progress_mark, settle_until, health, wait, outstanding, lost_hosts,
+              rollback, operations, finishing, refill, copies, new_uuid, interrupted_tasks,
+              next_action, sequence, created_at, started_at, ended_at, started_by, outcome, checks,
+              inventory)
 
 }  // namespace drover::store
 

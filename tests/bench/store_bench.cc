@@ -24,7 +24,7 @@ rollout::Rollout InTheMiddle(const std::string& id) {
   rollout.snapshot.started_at = rollout.created_at;
   rollout.snapshot.ended_at = rollout.created_at + Millis(14'000);
   rollout.snapshot_done = true;
-  rollout.settings = {{"cluster.routing.allocation.enable", std::nullopt, "primaries", true}};
+  rollout.cleanup.Record({"cluster.routing.allocation.enable", std::nullopt, "primaries", true});
   for (int i = 1; i <= 20; ++i) {
     rollout.checks.push_back({"P" + std::to_string(i), "a check of the cluster",
                               rollout::Verdict::kPass, std::string(120, 'e'), ""});

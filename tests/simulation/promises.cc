@@ -64,9 +64,10 @@ void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outsta
   }
   if (const auto* put = std::get_if<rollout::PutSettings>(&action.action)) {
     for (const auto& [name, value] : put->persistent) {
-      const auto it = std::find_if(committed.settings.begin(), committed.settings.end(),
-                                   [&n = name](const auto& s) { return s.name == n; });
-      if (it == committed.settings.end()) {
+      const auto it =
+          std::find_if(committed.cleanup.settings().begin(), committed.cleanup.settings().end(),
+                       [&n = name](const auto& s) { return s.name == n; });
+      if (it == committed.cleanup.settings().end()) {
         Violated("6: " + name + " is changed, and what it was before is not durable");
       } else if (value != it->before && !it->changed) {
         Violated("6: " + name + " is changed, and that it differs is not durable");
@@ -76,8 +77,8 @@ void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outsta
   if (const auto* add = std::get_if<rollout::AddVotingExclusion>(&action.action)) {
     for (const std::string& node : add->nodes) {
       const bool durable =
-          std::find(committed.exclusions.begin(), committed.exclusions.end(),
-                    rollout::VotingExclusion{node, true}) != committed.exclusions.end();
+          std::find(committed.cleanup.exclusions().begin(), committed.cleanup.exclusions().end(),
+                    rollout::VotingExclusion{node, true}) != committed.cleanup.exclusions().end();
       if (!durable) Violated("6: " + node + " is excluded from voting, and that is not durable");
     }
   }

@@ -261,10 +261,10 @@ TEST_F(PromisesTest, NodeExcludedFromVotingAndNotRecorded) {
   const rollout::Outstanding add{rollout::ActionId("r/-/exclude/1"),
                                  rollout::AddVotingExclusion{{"os-1"}}, -1};
   rollout_.outstanding = {add};
-  rollout_.exclusions = {{"os-1", true}};
+  rollout_.cleanup.Excludes("os-1");
   promises_.OnAction(rollout_, add);
   EXPECT_EQ(promises_.violation(), "");
-  rollout_.exclusions.clear();
+  rollout_.cleanup = {};
   promises_.OnAction(rollout_, add);
   EXPECT_TRUE(Broken("6")) << promises_.violation();
 }

@@ -78,7 +78,7 @@ void Simulation::Finish(const Fault& fault) {
 bool Simulation::CopiesStore() {
   if (first_.rollout().phase == rollout::Phase::kPlanned) return false;  // nobody starts the copy's
   // An older copy does not know of the settings that the first controller has changed since.
-  const auto& recorded = first_.rollout().settings;
+  const auto& recorded = first_.rollout().cleanup.settings();
   const bool knows = std::any_of(recorded.begin(), recorded.end(),
                                  [](const rollout::RecordedSetting& s) { return s.changed; });
   if (!knows) return false;

@@ -87,13 +87,13 @@ std::optional<Millis> LeftByBatches(const Rollout& rollout, Time now) {
 
 std::string ChangedSettings(const Rollout& rollout) {
   std::vector<std::string> parts;
-  for (const rollout::RecordedSetting& setting : rollout.settings) {
+  for (const rollout::RecordedSetting& setting : rollout.cleanup.settings()) {
     if (!setting.changed) continue;
     // Until the cluster confirms the restored value, ours may still be in force.
     const auto& value = setting.now == setting.before && setting.ours ? setting.ours : setting.now;
     parts.push_back(ShortSetting(setting.name) + " " + value.value_or("default"));
   }
-  for (const rollout::VotingExclusion& exclusion : rollout.exclusions) {
+  for (const rollout::VotingExclusion& exclusion : rollout.cleanup.exclusions()) {
     if (exclusion.set) parts.push_back("vote moved from " + exclusion.node);
   }
   if (parts.empty()) return "";

@@ -84,7 +84,8 @@ TEST_F(NumbersTest, FollowARolloutToItsEnd) {
   rollout.members[0].step = rollout::MemberStep::kUp;
   rollout.members[0].wait =
       rollout::Wait{"os-1", clock_.now, clock_.now + Millis(60'000), {.subject = ""}};
-  rollout.settings = {{"cluster.routing.allocation.enable", std::nullopt, "primaries", true, {}}};
+  rollout.cleanup.Record(
+      {"cluster.routing.allocation.enable", std::nullopt, "primaries", true, {}});
   coordinator_.Commit(rollout, {Enters("PREFETCHING", "ROLLING")});
   clock_.now += Millis(10'000);
   std::string text = numbers_->Text();

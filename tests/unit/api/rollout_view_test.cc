@@ -27,15 +27,16 @@ std::shared_ptr<rollout::Plan> Copy(const Rollout& rollout) {
 TEST(ChangedSettingsTest, NamesWhatIsOursInShortWords) {
   Rollout rollout = TestRollout();
   EXPECT_EQ(ChangedSettings(rollout), "");
-  rollout.settings = {
-      {"cluster.routing.rebalance.enable", std::nullopt, "none", true, {}},
-      {"cluster.routing.allocation.enable", std::nullopt, "primaries", true, {}},
-      {"cluster.routing.allocation.node_concurrent_recoveries", std::nullopt, "4", false, {}},
-  };
+  const std::string rebalance = "cluster.routing.rebalance.enable";
+  const std::string allocation = "cluster.routing.allocation.enable";
+  rollout.cleanup.Record({rebalance, std::nullopt, "none", true});
+  rollout.cleanup.Record({allocation, std::nullopt, "primaries", true});
+  rollout.cleanup.Record(
+      {"cluster.routing.allocation.node_concurrent_recoveries", std::nullopt, "4"});
   EXPECT_EQ(ChangedSettings(rollout), "allocation primaries, rebalance none (ours)");
-  rollout.settings[0].changed = false;
+  rollout.cleanup.Confirm(rollout::PutSettings{{{rebalance, std::nullopt}}});
   EXPECT_EQ(ChangedSettings(rollout), "allocation primaries (ours)");
-  rollout.settings[1].now.reset();
+  rollout.cleanup.Changes(allocation, std::nullopt);
   EXPECT_EQ(ChangedSettings(rollout), "allocation default (ours)");
 }
 

@@ -100,7 +100,7 @@ TEST(BackupTest, PoliciesAreStoppedWithoutASnapshotToo) {
   bool stopped_first = true;
   h.after_step = [&](const Rollout&) {
     for (const std::string& verb : h.verbs()) {
-      if (verb.starts_with("StopService") && !h.rollout().policies_stopped &&
+      if (verb.starts_with("StopService") && !h.rollout().cleanup.policies_stopped() &&
           h.rollout().phase == Phase::kRolling) {
         stopped_first = false;
       }
@@ -108,7 +108,7 @@ TEST(BackupTest, PoliciesAreStoppedWithoutASnapshotToo) {
   };
   RunWithoutSnapshot(h);
   EXPECT_TRUE(stopped_first);
-  EXPECT_THAT(h.rollout().stopped_policies, ElementsAre("nightly"));
+  EXPECT_THAT(h.rollout().cleanup.policies(), ElementsAre("nightly"));
   EXPECT_TRUE(h.policies_stopped.empty()) << "started again";
 }
 

@@ -241,8 +241,9 @@ TEST(RollbackTest, TierThreeTakesOverWhatIsOwedToo) {
   setting.name = "cluster.routing.allocation.enable";
   setting.now = "primaries";
   setting.changed = true;
-  owing.settings = {setting};
-  owing.exclusions = {{"os-1", true}};
+  owing.cleanup = {};
+  owing.cleanup.Record(setting);
+  owing.cleanup.Excludes("os-1");
   const World world = testing::Told(undone.Now());
   const auto request = UndoRequest(owing, 3, world);
   ASSERT_TRUE(request.ok()) << request.status();

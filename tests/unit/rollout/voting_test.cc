@@ -96,7 +96,7 @@ TEST(Voting, TheExclusionIsDurableBeforeTheCall) {
     for (const Outstanding& o : rollout.outstanding) {
       if (!std::holds_alternative<AddVotingExclusion>(o.action)) continue;
       asked = true;
-      EXPECT_THAT(rollout.exclusions, Contains(VotingExclusion{"os-1", true}));
+      EXPECT_THAT(rollout.cleanup.exclusions(), Contains(VotingExclusion{"os-1", true}));
     }
   };
   h.Ask(Request::kStart);
@@ -119,7 +119,7 @@ TEST(Voting, AnAbortTakesTheExclusionBack) {
 TEST(Voting, AnAbortAwaitsTheCallThatIsUnderWay) {
   Harness h = TwoManagers();
   h.Ask(Request::kStart);
-  h.Run([&] { return !h.rollout().exclusions.empty(); });
+  h.Run([&] { return !h.rollout().cleanup.exclusions().empty(); });
   h.Ask(Request::kAbort);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kAborted);
@@ -164,7 +164,7 @@ TEST(Voting, OfThreeManagersNoVoteIsMoved) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded);
-  EXPECT_TRUE(h.rollout().exclusions.empty());
+  EXPECT_TRUE(h.rollout().cleanup.exclusions().empty());
 }
 
 TEST(OneManager, BlocksUntilItsDowntimeIsAccepted) {
