@@ -10,7 +10,7 @@
 #include "controller/api/rollout_watch.h"
 #include "controller/api/unary.h"
 #include "controller/driver/open_times.h"
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::api {
 namespace {

@@ -8,7 +8,7 @@
 #include "controller/jobs/busy_clusters.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 #include "controller/rollout/planning/restore.h"
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::api {
 namespace {

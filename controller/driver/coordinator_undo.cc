@@ -4,10 +4,10 @@
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/identity.h"
-#include "controller/rollout/revert_plan.h"
-#include "controller/rollout/rollback.h"
-#include "controller/rollout/undo_basis.h"
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_basis.h"
+#include "controller/rollout/rollback/undo_plan.h"
 
 namespace drover::driver {
 namespace {

@@ -66,8 +66,7 @@ drover_room(drover_rollout
     engine.cc
     failing.cc
     finishing.cc
-    fresh_cluster.cc
-    full_stop.cc
+    full_restart/full_stop.cc
     gate_step.cc
     holds.cc
     host_locks.cc
@@ -86,24 +85,26 @@ drover_room(drover_rollout
     recheck.cc
     recovering.cc
     restoring.cc
-    revert_plan.cc
-    rollback.cc
+    rollback/fresh_cluster.cc
+    rollback/revert_plan.cc
+    rollback/rollback.cc
+    rollback/undo_basis.cc
+    rollback/undo_checks.cc
+    rollback/undo_plan.cc
+    rollback/undo_validation.cc
+    rollback/undoing.cc
     rolling.cc
+    rolling/rolling_steps.cc
+    rolling/voting.cc
     running_tasks.cc
-    serving.cc
+    service/serving.cc
     settings.cc
     shared_files.cc
     snapshotting.cc
     starting.cc
     step.cc
     telling.cc
-    undo_basis.cc
-    undo_checks.cc
-    undo_plan.cc
-    undo_validation.cc
-    undoing.cc
     volumes.cc
-    voting.cc
     wait.cc
     waits.cc
   DEPENDS drover_planning drover_base)

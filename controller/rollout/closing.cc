@@ -3,7 +3,7 @@
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
-#include "controller/rollout/revert_plan.h"
+#include "controller/rollout/rollback/revert_plan.h"
 
 namespace drover::rollout {
 namespace {

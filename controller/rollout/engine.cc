@@ -14,9 +14,16 @@ std::string DescribeStep(MemberStep step) {
   return step == MemberStep::kRecovered ? "waiting for shard recovery" : Name(step);
 }
 
+Steps StepsOf(const Plan& plan) {
+  if (plan.OfService()) return ServiceSteps();
+  const Steps steps = plan.StopsAll() ? FullRestartSteps() : RollingSteps();
+  return plan.undo ? RollbackSteps(steps) : steps;
+}
+
 }  // namespace
 
-Engine::Engine(const Rollout& before, Time now) : now_(now), out_{before, {}, {}} {}
+Engine::Engine(const Rollout& before, Time now)
+    : now_(now), out_{before, {}, {}}, steps_(StepsOf(*before.plan)) {}
 
 std::vector<int> Engine::Batch() const {
   std::vector<int> batch;

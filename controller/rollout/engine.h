@@ -9,8 +9,9 @@
 
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/match.h"
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/step.h"
+#include "controller/rollout/strategy.h"
 
 namespace drover::rollout {
 
@@ -34,6 +35,7 @@ class Engine {
   Rollout& r() { return out_.next; }
   const Rollout& r() const { return out_.next; }
   const Plan& plan() const { return *out_.next.plan; }
+  const Steps& steps() const { return steps_; }
   const Rules& rules() const { return plan().spec.rules; }
   // Of a member, or behind the last of them of a companion.
   MemberState& member(int i) {
@@ -114,6 +116,7 @@ class Engine {
 
   Time now_;
   Transition out_;
+  Steps steps_;
 };
 
 // telling.cc
@@ -130,6 +133,9 @@ const NodeView* NodeOf(const Engine& e, int i, const std::vector<NodeView>& node
 void AdvanceChecking(Engine& e);
 // The settings that a rollout changes, and the policies that it stops, as they are now.
 void RecordSettings(Engine& e, const ClusterObservation& cluster);
+void BeginWithBackup(Engine& e, const World& world);
+void CheckNewImages(Engine& e, const World& world);
+void BeginRolling(Engine& e);
 void AdvancePrefetching(Engine& e);
 void OnPrefetchingObserved(Engine& e, const World& world);
 void OnCheckingObserved(Engine& e, const World& world);
@@ -152,6 +158,7 @@ void OnSnapshotSeen(Engine& e, const Outstanding& action, const SnapshotSeen& se
 
 // rolling.cc: what a batch does as one
 void AdvanceRolling(Engine& e);
+void FinishBatch(Engine& e, const std::vector<int>& batch);
 void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& seen);
 void OnRollingCallEnded(Engine& e, const Action& action, const std::string& error);
 void OnRecoveredHealth(Engine& e, const HealthSeen& seen);
@@ -160,6 +167,9 @@ void OnRecoveredHealth(Engine& e, const HealthSeen& seen);
 // Worth ordering again: the verb did not act, or the world was examined and it is safe.
 bool IsPassing(const OperationEnd& end);
 void AdvanceMember(Engine& e, int i);
+void AskWhetherLeft(Engine& e, int i);
+void LookAtLingering(Engine& e, int i, const ContainerSeen& seen);
+void AskWhetherJoined(Engine& e, int i);
 void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const OperationEnd& end);
 void OnMemberHealth(Engine& e, int i, const HealthSeen& seen);
 void OnMemberNodes(Engine& e, int i, const NodesSeen& seen);
@@ -246,7 +256,6 @@ bool IsDown(const ContainerView& container);
 bool Crashes(const ContainerView& container);
 
 // gate_step.cc: who of a batch may go on, and how
-void OnGate(Engine& e, const std::vector<int>& batch, const World& world, MemberStep next);
 // True where nothing is heard of the cluster, or refusals only, for longer than it may take.
 bool PausesOfSilence(Engine& e, const std::string& error);
 // Where the only cluster manager is down nobody says so: its host does, and it goes up.
@@ -264,15 +273,8 @@ std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster
 bool IsDone(const Engine& e, int i, const NodeView& node);
 void PassUpgraded(Engine& e, const std::vector<int>& group);
 GateVerdict AgentsAreThere(const Engine& e, const std::vector<int>& stopping);
-void OnGateClosed(Engine& e, const std::vector<int>& batch, const GateVerdict& verdict,
-                  const ClusterObservation& cluster, MemberStep next);
-void OnNoAnswer(Engine& e, const std::vector<int>& batch, const std::string& error);
 
 // full_stop.cc: every member at once
-// Whether the member may begin the step at which it stands: others have to have come further first.
-bool MayBegin(const Engine& e, int i);
-void OnStoppedContainer(Engine& e, int i, const ContainerSeen& seen);
-void OnFullStopGate(Engine& e, const std::vector<int>& batch, const World& world, MemberStep next);
 // Where members that start again would be of two versions: none may then.
 bool MixesVersions(const Engine& e);
 // Why the rollout cannot be left as it is, and what can be done; empty where it can.
@@ -409,7 +411,6 @@ void NoteWhoIsDown(Engine& e, const World& world);
 // The cluster of the cold copies has the settings that the undone rollout had changed before the
 // stop, whatever was put back in the one that they replace.
 void OweWhatCopiesHold(Engine& e);
-void OnUndoChecked(Engine& e, const World& world);
 
 // control.cc
 // Continues where the rollout paused.

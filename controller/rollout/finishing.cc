@@ -10,7 +10,6 @@
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/restore.h"
-#include "controller/rollout/serving.h"
 
 namespace drover::rollout {
 namespace {
@@ -144,7 +143,6 @@ void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_wh
 }  // namespace
 
 void AdvanceFinishing(Engine& e) {
-  if (e.plan().OfService()) return FinishService(e);
   if (e.Busy(kOwnSlot)) return;
   if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
     e.WaitFor(kOwnSlot, "the cluster settings to be put back", std::nullopt,

@@ -5,13 +5,10 @@
 #include <utility>
 
 #include "controller/rollout/engine.h"
-#include "controller/rollout/host_locks.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/planning/gates.h"
-#include "controller/rollout/planning/grouping.h"
 #include "controller/rollout/recovering.h"
 #include "controller/rollout/running_tasks.h"
-#include "controller/rollout/serving.h"
 
 namespace drover::rollout {
 namespace {
@@ -42,23 +39,6 @@ GateGroups GroupBy(const Engine& e, const std::vector<int>& batch,
   return groups;
 }
 
-// Only `group` is worked on now; the others of the batch come after it.
-void WorkOnlyOn(Engine& e, const std::vector<int>& batch, const std::vector<int>& group) {
-  for (int i : batch) {
-    e.member(i).held = std::find(group.begin(), group.end(), i) == group.end();
-  }
-}
-
-Allowances AllowancesFor(const Engine& e, const std::vector<int>& stopping) {
-  Allowances allowed;
-  allowed.homeless = e.plan().homeless;
-  allowed.min_copies = e.rules().min_copies;
-  allowed.downtime = std::any_of(stopping.begin(), stopping.end(),
-                                 [&](int i) { return TakesClusterDown(e.plan(), i); });
-  allowed.gaps = e.plan().request.Waives("P16");
-  return allowed;
-}
-
 // Nothing is lost by bringing up what is down. Where it was not this rollout that stopped it, what
 // is left of its container is stopped first. So it is before work on its volume: `stopped` does not
 // prove that a stop was carried out, and without one the restart policy may start the container.
@@ -74,107 +54,10 @@ bool IsLeft(const MemberState& member) {
   return !member.skipped && member.step != MemberStep::kDone;
 }
 
-// The batches that are left beside the present one, in their order: those after it, then those that
-// were put off.
-std::vector<int> BatchesLeft(const Engine& e) {
-  std::set<std::pair<bool, int>> left;
-  for (int i = 0; i < e.members(); ++i) {
-    const int batch = e.planned(i).batch;
-    const bool is_left = IsLeft(e.r().members[static_cast<size_t>(i)]);
-    if (is_left && batch != e.r().batch) left.emplace(batch < e.r().batch, batch);
-  }
-  std::vector<int> batches;
-  batches.reserve(left.size());
-  for (const auto& [put_off, batch] : left) batches.push_back(batch);
-  return batches;
-}
-
-std::vector<int> MembersLeft(const Engine& e, int batch) {
-  std::vector<int> members;
-  for (int i = 0; i < e.members(); ++i) {
-    const bool is_left = IsLeft(e.r().members[static_cast<size_t>(i)]);
-    if (is_left && e.planned(i).batch == batch) members.push_back(i);
-  }
-  return members;
-}
-
-std::set<std::string> NodeIds(const Engine& e, const std::vector<int>& members,
-                              const ClusterObservation& cluster) {
-  std::set<std::string> ids;
-  for (int i : members) {
-    if (const NodeView* node = NodeOf(e, i, cluster.nodes)) ids.insert(node->id);
-  }
-  return ids;
-}
-
-GateVerdict MayStopNow(const Engine& e, const std::vector<int>& stopping,
-                       const ClusterObservation& cluster) {
-  return MayStop(cluster, NodeIds(e, stopping, cluster), Missing(e, cluster),
-                 AllowancesFor(e, stopping));
-}
-
-// While copies are on their way the whole batch is waited for, but not for long.
-bool WaitsForAll(const Engine& e, const ClusterObservation& cluster) {
-  const HealthView& health = cluster.health;
-  const bool moves = health.initializing + health.relocating + health.in_flight_fetch > 0;
-  return moves && (!e.r().wait || e.now() - e.r().wait->since < kPatience);
-}
-
-// Some of a batch that may not stop as a whole, as the cluster has changed since the plan; none
-// where the batch is still waited for. The others follow.
-std::vector<int> ThoseThatMay(const Engine& e, const std::vector<int>& stopping,
-                              const ClusterObservation& cluster) {
-  if (WaitsForAll(e, cluster)) return {};
-  std::vector<PlannedMember> planned;
-  planned.reserve(stopping.size());
-  for (int i : stopping) planned.push_back(e.planned(i));
-  Rules rules = e.rules();
-  rules.whole_zones = true;  // the plan has counted them
-  const Neighbours all(cluster, rules, planned, Missing(e, cluster), e.plan().homeless);
-  Grouping grouping(all);
-  const int batch = grouping.Open();
-  std::vector<int> may;
-  for (int i = 0; i < static_cast<int>(stopping.size()); ++i) {
-    if (!grouping.IsFree(i) || !grouping.WhyNot(batch, i).rule.empty()) continue;
-    grouping.Join(batch, i);
-    may.push_back(stopping[static_cast<size_t>(i)]);
-  }
-  return MayStopNow(e, may, cluster).holds ? may : std::vector<int>();
-}
-
-void TakeUp(Engine& e, int batch) {
-  e.r().batch = batch;
-  e.r().rolling.rerouted = false;
-  e.r().wait.reset();
-  e.r().progress_at.reset();
-}
-
-// Each stop of the elected cluster manager costs an election: whoever that is by now goes last of
-// those that are left. True where another batch takes the place of this one.
-bool PutsOffElected(Engine& e, const std::vector<int>& stopping,
-                    const ClusterObservation& cluster) {
-  const auto elected = std::find_if(stopping.begin(), stopping.end(), [&](int i) {
-    const NodeView* node = NodeOf(e, i, cluster.nodes);
-    return node != nullptr && node->id == cluster.manager_node_id;
-  });
-  const std::vector<int> left = BatchesLeft(e);
-  if (elected == stopping.end() || left.empty()) return false;
-  std::string order;
-  for (const int batch : left) order += NamesOf(e, MembersLeft(e, batch)) + ", ";
-  const std::string& name = e.planned(*elected).name;
-  order += NamesOf(e, stopping);
-  e.Say("rollout.order",
-        name + " is the elected cluster manager by now and goes last; the order is " + order,
-        kOwnSlot, {{"elected", name}, {"order", order}});
-  for (int i : stopping) e.EnterStep(i, MemberStep::kPending);
-  TakeUp(e, left.front());
-  return true;
-}
-
 // Whoever waits for a member whose agent is away for long goes first: the others of its batch, then
 // the next batch. Cluster managers stay the last.
 bool GoesBeforeTheAway(Engine& e, const std::vector<int>& batch) {
-  if (!e.r().wait || e.now() - e.r().wait->since < kPatience) return false;
+  if (!HasWaitedLong(e)) return false;
   std::vector<int> there;
   std::copy_if(batch.begin(), batch.end(), std::back_inserter(there),
                [&e](int i) { return !e.Lost(e.planned(i).host); });
@@ -209,14 +92,6 @@ bool AwaitsHosts(Engine& e, const std::vector<int>& batch, const World& world) {
     return true;
   }
   return false;
-}
-
-// There is nothing to freeze.
-void OnServiceGate(Engine& e, const std::vector<int>& batch, const World& world) {
-  const GateVerdict others = OthersRun(e, batch, world.cluster);
-  if (!others.holds) return OnGateClosed(e, batch, others, {}, MemberStep::kFreeze);
-  e.r().progress_at.reset();
-  for (int i : batch) e.EnterStep(i, MemberStep::kStop);
 }
 
 }  // namespace
@@ -285,8 +160,9 @@ GateVerdict AgentsAreThere(const Engine& e, const std::vector<int>& stopping) {
   return verdict;
 }
 
-void OnGateClosed(Engine& e, const std::vector<int>& batch, const GateVerdict& verdict,
-                  const ClusterObservation& cluster, MemberStep next) {
+bool StopGate::Require(const GateVerdict& verdict) const {
+  if (verdict.holds) return true;
+  const ClusterObservation& cluster = world.cluster;
   const RecoveryView& recovery = cluster.recovery;
   const std::string why = NamesOf(e, batch) + " may not stop yet: " + verdict.reasons.front();
   const std::string mark =
@@ -294,9 +170,10 @@ void OnGateClosed(Engine& e, const std::vector<int>& batch, const GateVerdict& v
       "/" + std::to_string(recovery.files_done) + "/" + std::to_string(recovery.translog_done);
   // Where replicas are frozen, a copy that begins anew would have to wait for the thaw.
   const bool thawed = next == MemberStep::kFreeze && !e.plan().StopsAll();
-  if (thawed && MayRecoverIfAsked(cluster) && BeginsCopiesAnew(e, mark, cluster)) return;
+  if (thawed && MayRecoverIfAsked(cluster) && BeginsCopiesAnew(e, mark, cluster)) return false;
   if (e.Stalled(mark, e.rules().recover_stall)) {
-    return Pause(e, why + "; nothing changed for " + FormatDuration(e.rules().recover_stall));
+    Pause(e, why + "; nothing changed for " + FormatDuration(e.rules().recover_stall));
+    return false;
   }
   // In the frozen window only primaries are allocated: a copy that is missing can only come back
   // after a thaw (an index created in between has one copy, ECK#5040).
@@ -306,14 +183,19 @@ void OnGateClosed(Engine& e, const std::vector<int>& batch, const GateVerdict& v
   e.WaitFor(kOwnSlot, "the gate: " + why, *e.r().progress_at + e.rules().recover_stall,
             {WaitKind::kGate});
   e.RetryLater(kOwnSlot, kGateRetry);
+  return false;
 }
 
-void OnNoAnswer(Engine& e, const std::vector<int>& batch, const std::string& error) {
-  if (PausesOfSilence(e, error)) return;
-  LookAtSoleManager(e, batch);
+bool ClusterAnswers(StopGate& gate) {
+  Engine& e = gate.e;
+  const std::string& error = gate.world.cluster_error;
+  if (error.empty()) return true;
+  if (PausesOfSilence(e, error)) return false;
+  LookAtSoleManager(e, gate.batch);
   e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
             {WaitKind::kCluster});
   e.RetryLater(kOwnSlot, kGateRetry);
+  return false;
 }
 
 bool PausesOfSilence(Engine& e, const std::string& error) {
@@ -373,54 +255,82 @@ bool EnsureGroup(Engine& e) {
   return false;
 }
 
-void OnGate(Engine& e, const std::vector<int>& batch, const World& world, MemberStep next) {
-  const bool begins = next == MemberStep::kFreeze;
-  if (begins && (EndsOutsideWindow(e, world) || AwaitsHosts(e, batch, world))) return;
-  if (begins && AwaitsImage(e, batch)) return;  // an agent that was away is back
-  if (e.plan().StopsAll()) return OnFullStopGate(e, batch, world, next);
-  if (!world.cluster_error.empty()) return OnNoAnswer(e, batch, world.cluster_error);
-  if (const GateVerdict agents = AgentsAreThere(e, batch); !agents.holds) {
-    if (begins && GoesBeforeTheAway(e, batch)) return;
-    return OnGateClosed(e, batch, agents, world.cluster, next);
+void WorkOnlyOn(Engine& e, const std::vector<int>& batch, const std::vector<int>& group) {
+  for (int i : batch) {
+    e.member(i).held = std::find(group.begin(), group.end(), i) == group.end();
   }
-  std::vector<int> stopping = batch;
-  if (next == MemberStep::kFreeze) {
-    const GateGroups groups = GroupBy(e, batch, world.cluster);
-    if (!groups.upgraded.empty()) {
-      WorkOnlyOn(e, batch, groups.upgraded);
-      e.r().progress_at.reset();
-      return PassUpgraded(e, groups.upgraded);
-    }
-    if (!groups.down.empty()) {
-      WorkOnlyOn(e, batch, groups.down);
-      e.r().progress_at.reset();
-      return PassDown(e, groups.down);
-    }
-    stopping = groups.up;
-    if (e.plan().OfService()) return OnServiceGate(e, batch, world);
+}
+
+std::vector<int> BatchesLeft(const Engine& e) {
+  std::set<std::pair<bool, int>> left;
+  for (int i = 0; i < e.members(); ++i) {
+    const int batch = e.planned(i).batch;
+    const bool is_left = IsLeft(e.r().members[static_cast<size_t>(i)]);
+    if (is_left && batch != e.r().batch) left.emplace(batch < e.r().batch, batch);
   }
-  // Also after the flush: an election can come at any time.
-  if (PutsOffElected(e, stopping, world.cluster)) return;
-  GateVerdict verdict = MayStopNow(e, stopping, world.cluster);
-  if (next == MemberStep::kFreeze && !verdict.holds && stopping.size() > 1) {
-    const std::vector<int> some = ThoseThatMay(e, stopping, world.cluster);
-    if (!some.empty()) {
-      WorkOnlyOn(e, batch, some);
-      stopping = some;
-      verdict = {};
-    }
+  std::vector<int> batches;
+  batches.reserve(left.size());
+  for (const auto& [put_off, batch] : left) batches.push_back(batch);
+  return batches;
+}
+
+std::vector<int> MembersLeft(const Engine& e, int batch) {
+  std::vector<int> members;
+  for (int i = 0; i < e.members(); ++i) {
+    const bool is_left = IsLeft(e.r().members[static_cast<size_t>(i)]);
+    if (is_left && e.planned(i).batch == batch) members.push_back(i);
   }
-  if (next == MemberStep::kFreeze && verdict.loses_quorum && verdict.reasons.size() == 1) {
-    const std::string node = VoteToMove(e, world.cluster, NodeIds(e, stopping, world.cluster));
-    if (!node.empty()) return ExcludesAnother(e, node) ? ClearExclusions(e) : MoveVote(e, node);
-  }
-  if (verdict.holds) verdict = TasksAllowStop(e, world.cluster);
-  if (!verdict.holds) return OnGateClosed(e, stopping, verdict, world.cluster, next);
-  if (next == MemberStep::kFreeze && PausesBeforeNoReturn(e, stopping, world.cluster)) return;
+  return members;
+}
+
+void TakeUp(Engine& e, int batch) {
+  e.r().batch = batch;
+  e.r().rolling.rerouted = false;
+  e.r().wait.reset();
+  e.r().progress_at.reset();
+}
+
+bool HasWaitedLong(const Engine& e) {
+  return e.r().wait && e.now() - e.r().wait->since >= kPatience;
+}
+
+bool AgentsAreConnected(StopGate& gate) {
+  const GateVerdict agents = AgentsAreThere(gate.e, gate.batch);
+  if (!agents.holds && gate.IsFirstPass() && GoesBeforeTheAway(gate.e, gate.batch)) return false;
+  return gate.Require(agents);
+}
+
+// Nodes that are upgraded or down already go first, without a gate.
+bool NodesNeedAStop(StopGate& gate) {
+  const GateGroups groups = GroupBy(gate.e, gate.batch, gate.world.cluster);
+  if (!gate.IsFirstPass() || groups.up.size() == gate.batch.size()) return true;
+  WorkOnlyOn(gate.e, gate.batch, groups.upgraded.empty() ? groups.down : groups.upgraded);
+  gate.e.r().progress_at.reset();
+  PassUpgraded(gate.e, groups.upgraded);
+  if (groups.upgraded.empty()) PassDown(gate.e, groups.down);
+  return false;
+}
+
+bool NoTaskIsInterrupted(StopGate& gate) {
+  return gate.Require(TasksAllowStop(gate.e, gate.world.cluster));
+}
+
+void OnGate(StopGate gate) {
+  static constexpr GateRule kFirstPass[] = {
+      {"maintenance window", [](StopGate& g) { return !EndsOutsideWindow(g.e, g.world); }},
+      {"shared hosts", [](StopGate& g) { return !AwaitsHosts(g.e, g.batch, g.world); }},
+      {"images", [](StopGate& g) { return !AwaitsImage(g.e, g.batch); }}};
+  const auto passes = [&gate](const GateRule& rule) {
+    gate.rule = rule.name;
+    return rule.passes(gate);
+  };
+  Engine& e = gate.e;
+  if (gate.IsFirstPass() && !std::ranges::all_of(kFirstPass, passes)) return;
+  if (!std::ranges::all_of(e.steps().gate, passes)) return;
   e.r().progress_at.reset();
   e.r().rolling.rerouted = false;
-  if (!begins) RecordInterruptedTasks(e, world.cluster);
-  for (int i : stopping) e.EnterStep(i, next);
+  if (gate.next == MemberStep::kStop) RecordInterruptedTasks(e, gate.world.cluster);
+  for (int i : gate.batch) e.EnterStep(i, gate.next);
 }
 
 }  // namespace drover::rollout

@@ -4,7 +4,6 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/services.h"
-#include "controller/rollout/serving.h"
 
 namespace drover::rollout {
 namespace {
@@ -96,45 +95,6 @@ void OnLeftNodes(Engine& e, int i, const NodesSeen& seen) {
   e.Do(i, "lingers", ReadContainer{planned.host, planned.project, planned.service});
 }
 
-// Of a member that has stopped, where the cluster lists it or says nothing: it lingers there, or
-// somebody else has started it, such as a copy of this controller. What runs is stopped at its gate
-// alone.
-void LookAtLingering(Engine& e, int i, const ContainerSeen& seen) {
-  const PlannedMember& planned = e.planned(i);
-  if (!seen.connected) {
-    return AwaitAgent(e, i, "to see whether " + planned.name + " has stopped");
-  }
-  const bool runs = seen.container && seen.container->state == "running";
-  if (!e.Expired(i, kLeaveLimit)) {  // no endpoint answers
-    if (runs) return e.RetryLater(i, kAskRetry);
-    e.Say("member.left", planned.name + ": its container has ended; no endpoint answers meanwhile",
-          i);
-    return e.EnterStep(i, StepAfterStop(e, i));
-  }
-  const bool as_wanted =
-      e.plan().ChangesImages() && seen.container && seen.container->image == planned.to_image;
-  if (!runs || as_wanted) {
-    e.Say(
-        "member.lingers",
-        planned.name + " is still listed by the cluster after " + FormatDuration(kLeaveLimit) +
-            (runs ? "; somebody else has started its new container" : "; its container has ended"),
-        i);
-    return e.EnterStep(i, StepAfterStop(e, i));
-  }
-  if (++e.member(i).late_stops > kMaxReturns) {
-    return FailMember(e, i, "was started again by somebody else each time it had stopped",
-                      "container " + seen.container->name + " runs since " +
-                          FormatTime(seen.container->started_at));
-  }
-  e.Say("member.runs",
-        planned.name +
-            " has stopped and runs again, started by somebody else; its gate is asked "
-            "again",
-        i);
-  e.member(i).stopped = false;
-  GoBackToGate(e, i);
-}
-
 void OrderUp(Engine& e, int i) {
   MemberState& m = e.member(i);
   const bool or_former = MayServeAgain(e, i);
@@ -193,6 +153,56 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
 
 }  // namespace
 
+// Of a member that has stopped, where the cluster lists it or says nothing: it lingers there, or
+// somebody else has started it, such as a copy of this controller. What runs is stopped at its gate
+// alone.
+void LookAtLingering(Engine& e, int i, const ContainerSeen& seen) {
+  const PlannedMember& planned = e.planned(i);
+  if (!seen.connected) {
+    return AwaitAgent(e, i, "to see whether " + planned.name + " has stopped");
+  }
+  const bool runs = seen.container && seen.container->state == "running";
+  if (!e.Expired(i, kLeaveLimit)) {  // no endpoint answers
+    if (runs) return e.RetryLater(i, kAskRetry);
+    e.Say("member.left", planned.name + ": its container has ended; no endpoint answers meanwhile",
+          i);
+    return e.EnterStep(i, StepAfterStop(e, i));
+  }
+  const bool as_wanted =
+      e.plan().ChangesImages() && seen.container && seen.container->image == planned.to_image;
+  if (!runs || as_wanted) {
+    e.Say(
+        "member.lingers",
+        planned.name + " is still listed by the cluster after " + FormatDuration(kLeaveLimit) +
+            (runs ? "; somebody else has started its new container" : "; its container has ended"),
+        i);
+    return e.EnterStep(i, StepAfterStop(e, i));
+  }
+  if (++e.member(i).late_stops > kMaxReturns) {
+    return FailMember(e, i, "was started again by somebody else each time it had stopped",
+                      "container " + seen.container->name + " runs since " +
+                          FormatTime(seen.container->started_at));
+  }
+  e.Say("member.runs",
+        planned.name +
+            " has stopped and runs again, started by somebody else; its gate is asked "
+            "again",
+        i);
+  e.member(i).stopped = false;
+  GoBackToGate(e, i);
+}
+
+void AskWhetherLeft(Engine& e, int i) {
+  e.WaitFor(i, e.planned(i).name + " to leave the cluster", e.ProgressSince(i) + kLeaveLimit,
+            {WaitKind::kNodeLeaves});
+  e.Do(i, "left", ReadNodes{});
+}
+
+void AskWhetherJoined(Engine& e, int i) {
+  AwaitJoin(e, i);
+  AwaitNodes(e, i, e.NodesWithout({}), "join");
+}
+
 bool IsPassing(const OperationEnd& end) {
   return end.state == OperationState::kInterrupted ||
          end.error == OperationErrorCode::kDeadlinePassed;
@@ -205,7 +215,7 @@ void AwaitAgent(Engine& e, int i, const std::string& what_for) {
 }
 
 void AdvanceMember(Engine& e, int i) {
-  if (e.Busy(i) || !MayBegin(e, i)) return;
+  if (e.Busy(i) || !e.steps().may_begin(e, i)) return;
   MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
   switch (m.step) {
@@ -219,14 +229,7 @@ void AdvanceMember(Engine& e, int i) {
                 e.plan().StopsAll() ? std::nullopt : std::optional<Millis>(kGateHolds));
       return;
     case MemberStep::kLeft:
-      if (e.plan().StopsAll()) {
-        e.Do(i, "stopped", ReadContainer{planned.host, planned.project, planned.service});
-        return;
-      }
-      e.WaitFor(i, planned.name + " to leave the cluster", e.ProgressSince(i) + kLeaveLimit,
-                {WaitKind::kNodeLeaves});
-      e.Do(i, "left", ReadNodes{});
-      return;
+      return e.steps().left.ask(e, i);
     case MemberStep::kCopy:
       e.StartCell(i, Cell::kUp);
       AdvanceVolume(e, i);
@@ -243,10 +246,7 @@ void AdvanceMember(Engine& e, int i) {
       return m.copied_at ? LookSinceCopy(e, i) : OrderUp(e, i);
     case MemberStep::kJoined:
       e.StartCell(i, Cell::kJoin);
-      if (e.plan().OfService()) return AwaitServing(e, i);
-      AwaitJoin(e, i);
-      AwaitNodes(e, i, e.NodesWithout({}), "join");
-      return;
+      return e.steps().joined.ask(e, i);
     default:
       return;
   }
@@ -304,12 +304,9 @@ void OnMemberContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (step == MemberStep::kPending || step == MemberStep::kFlush) {
     return OnGateContainer(e, i, seen);
   }
-  if (step == MemberStep::kLeft) {
-    return e.plan().StopsAll() ? OnStoppedContainer(e, i, seen) : LookAtLingering(e, i, seen);
-  }
+  if (step == MemberStep::kLeft) return e.steps().left.on_container(e, i, seen);
   if (step == MemberStep::kUp) return OnSeenSinceCopy(e, i, seen);
-  if (step != MemberStep::kJoined) return;
-  return e.plan().OfService() ? OnServing(e, i, seen) : OnJoinContainer(e, i, seen);
+  if (step == MemberStep::kJoined) e.steps().joined.on_container(e, i, seen);
 }
 
 void FailMember(Engine& e, int i, const std::string& reason, const std::string& evidence) {

@@ -7,8 +7,7 @@
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/recheck.h"
-#include "controller/rollout/undo_plan.h"
-#include "controller/rollout/undo_validation.h"
+#include "controller/rollout/rollback/undo_plan.h"
 
 namespace drover::rollout {
 namespace {
@@ -94,30 +93,6 @@ std::string WhatIsThere(const Engine& e) {
   return there + (there.empty() ? "; " : " and ") + "snapshot " + e.plan().snapshot + " is done";
 }
 
-// Everything is there, and nothing has stopped. Where a person has asked for a pause that one comes
-// first: the rule asks once it is resumed.
-void BeginRolling(Engine& e) {
-  const bool asks = AsksAtStart(e.plan());
-  if (asks && PausesIfAsked(e)) return;
-  e.r().resume_phase = Phase::kRolling;
-  RequireRecheckIfLate(e);
-  if (!asks) return e.Enter(Phase::kRolling);
-  Pause(e,
-        "rules.pause_after: start: nothing has stopped yet" + WhatIsThere(e) +
-            "; go on with drover rollout approve " + e.r().id.str(),
-        PauseCause::kRule);
-}
-
-// It pauses instead of failing: its cluster may be down.
-void OnRollbackImagesSeen(Engine& e, const World& world) {
-  const CheckResult check = CheckRollbackImages(e.plan(), world);
-  Replace(check, &e.r().checks);
-  if (check.verdict != Verdict::kBlock) return BeginRolling(e);
-  // The operator replaces the image, and the next check looks at that one.
-  for (MemberState& m : e.r().members) m.image_id.clear();
-  Pause(e, check.id + " " + check.title + ": " + check.evidence + "; " + check.remedy);
-}
-
 // What the rollout before changed counts as changed by this one, to be put back in every ending.
 void TakeOver(Engine& e, const ClusterObservation& cluster) {
   for (const auto& [name, before] : e.plan().adopted->settings) {
@@ -136,7 +111,7 @@ void TakeOver(Engine& e, const ClusterObservation& cluster) {
 
 // Nodes that somebody else has upgraded count for a rollback from the start.
 void NoteUpgradedNodes(Engine& e, const ClusterObservation& cluster) {
-  if (e.plan().request.kind != Kind::kUpgrade || e.plan().OfService()) return;
+  if (e.plan().request.kind != Kind::kUpgrade) return;
   for (int i = 0; i < e.members(); ++i) {
     const NodeView* node = NodeOf(e, i, cluster.nodes);
     if (node != nullptr && IsDone(e, i, *node)) MarkUpgraded(e, i);
@@ -162,6 +137,20 @@ void BeginAdopted(Engine& e, const World& world) {
 }
 
 }  // namespace
+
+// Everything is there, and nothing has stopped. Where a person has asked for a pause that one comes
+// first: the rule asks once it is resumed.
+void BeginRolling(Engine& e) {
+  const bool asks = AsksAtStart(e.plan());
+  if (asks && PausesIfAsked(e)) return;
+  e.r().resume_phase = Phase::kRolling;
+  RequireRecheckIfLate(e);
+  if (!asks) return e.Enter(Phase::kRolling);
+  Pause(e,
+        "rules.pause_after: start: nothing has stopped yet" + WhatIsThere(e) +
+            "; go on with drover rollout approve " + e.r().id.str(),
+        PauseCause::kRule);
+}
 
 void EnterAtBoundary(Engine& e, Phase phase) {
   e.r().resume_phase = phase;
@@ -236,10 +225,12 @@ void OnCheckingObserved(Engine& e, const World& world) {
   }
   SayWaived(e, checks);
   RecordInventory(e, world);
+  e.steps().begin(e, world);
+}
+
+void BeginWithBackup(Engine& e, const World& world) {
   NoteUpgradedNodes(e, world.cluster);
-  if (e.plan().undo) return OnUndoChecked(e, world);
   if (e.plan().adopted) return BeginAdopted(e, world);
-  if (e.plan().OfService()) return EnterAtBoundary(e, Phase::kPrefetching);
   RecordSettings(e, world.cluster);
   SayBackup(e);
   const bool nothing_to_do = e.plan().snapshot.empty() && e.r().cleanup.policies().empty();
@@ -273,8 +264,10 @@ void AdvancePrefetching(Engine& e) {
 }
 
 void OnPrefetchingObserved(Engine& e, const World& world) {
-  if (AwaitsAgents(e, world)) return;
-  if (e.plan().undo) return OnRollbackImagesSeen(e, world);
+  if (!AwaitsAgents(e, world)) e.steps().check_images(e, world);
+}
+
+void CheckNewImages(Engine& e, const World& world) {
   if (!world.cluster_error.empty()) {
     if (++e.r().attempts < kMaxAttempts) return e.RetryLater(kOwnSlot, kRetryDelay);
     return BeginRestore(e, Phase::kFailed,

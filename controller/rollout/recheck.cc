@@ -156,7 +156,7 @@ bool RecheckHolds(Engine& e, const World& world) {
     return true;
   }
   if (!found.awaited.empty()) {
-    OnGateClosed(e, e.Batch(), {false, found.awaited, {}}, world.cluster, MemberStep::kFreeze);
+    StopGate{e, e.Batch(), world, MemberStep::kFreeze, "R1"}.Require({false, found.awaited, {}});
     return true;
   }
   if (!found.unknown.empty()) {

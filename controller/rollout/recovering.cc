@@ -5,7 +5,7 @@
 #include <string>
 
 #include "controller/rollout/planning/gates.h"
-#include "controller/rollout/serving.h"
+#include "controller/rollout/service/serving.h"
 
 namespace drover::rollout {
 namespace {

@@ -3,10 +3,8 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
-#include "controller/rollout/host_locks.h"
 #include "controller/rollout/recheck.h"
 #include "controller/rollout/recovering.h"
-#include "controller/rollout/serving.h"
 
 namespace drover::rollout {
 namespace {
@@ -127,7 +125,7 @@ void OnBatchFailed(Engine& e, const std::vector<int>& batch) {
   }
   if (!settled) return;
   e.r().resume_phase = Phase::kRolling;
-  if (e.plan().OfService()) reason += TakeBatchBack(e);
+  reason += e.steps().on_failure(e);
   Pause(e, reason);
 }
 
@@ -222,10 +220,10 @@ void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& see
   NoteWayBack(e, seen.world);
   if (AllAt(e, batch, MemberStep::kPending)) {
     if (asked.with_images && RecheckHolds(e, seen.world)) return;
-    OnGate(e, batch, seen.world, MemberStep::kFreeze);
+    OnGate({e, batch, seen.world, MemberStep::kFreeze});
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
     e.r().rolling.flushed = false;
-    OnGate(e, batch, seen.world, MemberStep::kStop);
+    OnGate({e, batch, seen.world, MemberStep::kStop});
   } else if (AllAt(e, batch, MemberStep::kRecovered)) {
     OnRecovering(e, batch, asked, seen.world);
   }

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
-#include "controller/rollout/serving.h"
+#include "controller/rollout/service/serving.h"
 
 namespace drover::rollout {
 namespace {

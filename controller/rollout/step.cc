@@ -23,7 +23,7 @@ void Advance(Engine& e) {
     case Phase::kRolling:
       return AdvanceRolling(e);
     case Phase::kFinishing:
-      return AdvanceFinishing(e);
+      return e.steps().finish(e);
     case Phase::kRestoring:
       return AdvanceRestoring(e);
     case Phase::kPaused:

@@ -2,9 +2,9 @@
 // or the change that a rollback makes (opensearch.md M2 d, M3 step 5, M4).
 #include "common/base/time_name.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/revert_plan.h"
-#include "controller/rollout/rollback.h"
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_plan.h"
 
 namespace drover::rollout {
 namespace {

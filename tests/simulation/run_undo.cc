@@ -1,5 +1,5 @@
 // Runs that are undone: an undisturbed rollout, then its rollback among the faults.
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/undo_plan.h"
 #include "tests/simulation/run.h"
 
 namespace drover::simulation {

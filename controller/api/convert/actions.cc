@@ -7,8 +7,8 @@
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
-#include "controller/rollout/revert_plan.h"
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::api {
 namespace {

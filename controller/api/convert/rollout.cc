@@ -6,7 +6,7 @@
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/planning/backup.h"
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::api {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/base/words.h"
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::api {
 namespace {

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "controller/rollout/planning/backup.h"
-#include "controller/rollout/rollback.h"
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/matchers.h"
 

@@ -5,9 +5,9 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/planning/windows.h"
-#include "controller/rollout/revert_plan.h"
-#include "controller/rollout/undo_plan.h"
-#include "controller/rollout/undo_validation.h"
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/rollback/undo_validation.h"
 #include "tests/unit/rollout/matchers.h"
 #include "tests/unit/rollout/undo_runs.h"
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/rollout/control.h"
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/matchers.h"
 #include "tests/unit/rollout/undo_runs.h"

@@ -1,7 +1,7 @@
 // Containers that are changed by hand after a rollout has started.
 #include <gmock/gmock.h>
 #include "controller/rollout/identity.h"
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/undo_runs.h"
 
 namespace drover::rollout::testing {

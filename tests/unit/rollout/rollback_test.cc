@@ -1,5 +1,5 @@
 // Rollbacks by their tiers (opensearch.md M4): each is a rollout of its own.
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/rollback.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "controller/rollout/control.h"
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/matchers.h"
 #include "tests/unit/rollout/undo_runs.h"

@@ -1,5 +1,5 @@
 // What makes a saved rollback stale, and what does not.
-#include "controller/rollout/undo_basis.h"
+#include "controller/rollout/rollback/undo_basis.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/undo_plan.h"
 
 namespace drover::rollout::testing {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/undo_runs.h"
 
 namespace drover::rollout {

@@ -1,8 +1,8 @@
 // Whether a rollback that was planned some time ago still fits the rollout that it undoes. An
 // operator may have resumed that one meanwhile: then members whose volumes the plan leaves as they
 // are have run the new image, and the old one must not start on them (promise 4).
-#ifndef DROVER_CONTROLLER_ROLLOUT_UNDO_BASIS_H_
-#define DROVER_CONTROLLER_ROLLOUT_UNDO_BASIS_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_BASIS_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_BASIS_H_
 
 #include <map>
 #include <string>
@@ -25,4 +25,4 @@ std::vector<std::string> ChangedSince(const Plan& plan, const Rollout& undone,
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_UNDO_BASIS_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_BASIS_H_

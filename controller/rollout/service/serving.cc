@@ -1,4 +1,4 @@
-#include "controller/rollout/serving.h"
+#include "controller/rollout/service/serving.h"
 
 #include <algorithm>
 
@@ -66,8 +66,6 @@ std::string Evidence(const ContainerView& container) {
   return "container " + container.name + " of image " + container.image + " is " + container.state;
 }
 
-}  // namespace
-
 GateVerdict OthersRun(const Engine& e, const std::vector<int>& batch,
                       const ClusterObservation& seen) {
   GateVerdict verdict;
@@ -128,6 +126,8 @@ void OnServing(Engine& e, int i, const ContainerSeen& seen) {
   e.RetryLater(i, kServingRetry);
 }
 
+// A member of the present batch has failed for good: RESTORING will give the old image to those of
+// the batch that run the new one, where that may be. Returns a sentence for the operator.
 std::string TakeBatchBack(Engine& e) {
   if (!e.plan().ChangesImages()) return "";
   std::string back, stays;
@@ -154,6 +154,47 @@ std::string TakeBatchBack(Engine& e) {
   return text;
 }
 
+void FinishService(Engine& e) {
+  std::string skipped;
+  for (int i = 0; i < e.members(); ++i) {
+    if (e.member(i).skipped) skipped += (skipped.empty() ? "" : ", ") + e.planned(i).name;
+  }
+  const std::string all = std::to_string(e.members());
+  const std::string& target = e.plan().Target();
+  if (skipped.empty()) {
+    e.r().outcome = {(e.plan().ChangesImages() ? "versions: all " + all + " members at "
+                                               : "restarted: all " + all + " members, each at ") +
+                     target};
+    return e.Enter(Phase::kSucceeded);
+  }
+  e.r().outcome = {"left as they were (skipped): " + skipped};
+  e.r().reason = "every other member is done, and these were skipped: " + skipped;
+  e.Enter(Phase::kFailed);
+}
+
+bool OtherContainersRun(StopGate& gate) {
+  if (!gate.Require(OthersRun(gate.e, gate.batch, gate.world.cluster))) return false;
+  gate.next = MemberStep::kStop;  // there are no shards to freeze or flush
+  return true;
+}
+
+constexpr GateRule kServiceGate[] = {{"hosts", ClusterAnswers},
+                                     {"agents", AgentsAreConnected},
+                                     {"container state", NodesNeedAStop},
+                                     {"other containers", OtherContainersRun}};
+
+}  // namespace
+
+Steps ServiceSteps() {
+  Steps steps = RollingSteps();
+  steps.begin = [](Engine& e, const World&) { EnterAtBoundary(e, Phase::kPrefetching); };
+  steps.gate = kServiceGate;
+  steps.joined = {AwaitServing, OnServing};
+  steps.on_failure = TakeBatchBack;
+  steps.finish = FinishService;
+  return steps;
+}
+
 void AwaitServingAgain(Engine& e) {
   for (int i = 0; i < e.members(); ++i) {
     if (!e.member(i).restoring.awaited || e.Busy(i)) continue;
@@ -176,24 +217,6 @@ void OnServingAgain(Engine& e, int i, const ContainerSeen& seen) {
            "was started again and did not serve within " + FormatDuration(e.rules().join_timeout) +
                ": " + problem);
   e.r().outcome.push_back(m.restoring.fate);
-}
-
-void FinishService(Engine& e) {
-  std::string skipped;
-  for (int i = 0; i < e.members(); ++i) {
-    if (e.member(i).skipped) skipped += (skipped.empty() ? "" : ", ") + e.planned(i).name;
-  }
-  const std::string all = std::to_string(e.members());
-  const std::string& target = e.plan().Target();
-  if (skipped.empty()) {
-    e.r().outcome = {(e.plan().ChangesImages() ? "versions: all " + all + " members at "
-                                               : "restarted: all " + all + " members, each at ") +
-                     target};
-    return e.Enter(Phase::kSucceeded);
-  }
-  e.r().outcome = {"left as they were (skipped): " + skipped};
-  e.r().reason = "every other member is done, and these were skipped: " + skipped;
-  e.Enter(Phase::kFailed);
 }
 
 }  // namespace drover::rollout

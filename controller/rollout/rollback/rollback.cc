@@ -1,4 +1,4 @@
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/rollback.h"
 
 #include <algorithm>
 #include <utility>

@@ -7,8 +7,8 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/gates.h"
-#include "controller/rollout/revert_plan.h"
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/running_tasks.h"
 
 namespace drover::rollout {
@@ -97,10 +97,7 @@ void GoOn(Engine& e, const std::vector<int>& batch, const World& world) {
   }
 }
 
-}  // namespace
-
 bool MayBegin(const Engine& e, int i) {
-  if (!e.plan().StopsAll()) return true;
   switch (e.member(i).step) {
     case MemberStep::kStop:
       return !IsManager(e.planned(i)) || AllPast(e, Managers(e, false), MemberStep::kStop);
@@ -115,27 +112,6 @@ bool MayBegin(const Engine& e, int i) {
   }
 }
 
-void OnFullStopGate(Engine& e, const std::vector<int>& batch, const World& world, MemberStep next) {
-  if (const GateVerdict agents = AgentsAreThere(e, batch); !agents.holds) {
-    return OnGateClosed(e, batch, agents, world.cluster, next);
-  }
-  if (world.cluster_error.empty() && BreaksItsPromise(e, world.cluster)) return;
-  if (!GoesOnRegardless(e)) SeeHowFar(e, batch, world);
-  if (GoesOnRegardless(e)) return GoOn(e, batch, world);
-  if (!world.cluster_error.empty()) return OnNoAnswer(e, batch, world.cluster_error);
-  GateVerdict verdict = HasRecovered(world.cluster, e.plan().homeless, Missing(e, world.cluster));
-  for (int i : batch) {
-    if (NodeOf(e, i, world.cluster.nodes) != nullptr) continue;
-    verdict.holds = false;
-    verdict.reasons.insert(verdict.reasons.begin(), e.planned(i).name + " is not in the cluster");
-  }
-  if (verdict.holds) verdict = TasksAllowStop(e, world.cluster);
-  if (!verdict.holds) return OnGateClosed(e, batch, verdict, world.cluster, next);
-  e.r().progress_at.reset();
-  if (next == MemberStep::kStop) RecordInterruptedTasks(e, world.cluster);
-  for (int i : batch) e.EnterStep(i, next);
-}
-
 // Nobody is there to say that it left. Its host says how far the rollout came: another controller
 // may have gone on, and an agent answers a stop of before with its end of then.
 void OnStoppedContainer(Engine& e, int i, const ContainerSeen& seen) {
@@ -143,6 +119,51 @@ void OnStoppedContainer(Engine& e, int i, const ContainerSeen& seen) {
   // In a rollback both images ran before.
   if (!e.plan().undo) NoteNewImage(e, i, seen.container);
   e.EnterStep(i, StepAfterStop(e, i));
+}
+
+void AskWhetherStopped(Engine& e, int i) {
+  const PlannedMember& planned = e.planned(i);
+  e.Do(i, "stopped", ReadContainer{planned.host, planned.project, planned.service});
+}
+
+bool HasNotBegun(StopGate& gate) {
+  if (!GoesOnRegardless(gate.e)) SeeHowFar(gate.e, gate.batch, gate.world);
+  if (!GoesOnRegardless(gate.e)) return true;
+  GoOn(gate.e, gate.batch, gate.world);
+  return false;
+}
+
+bool AllNodesAreRecovered(StopGate& gate) {
+  const Engine& e = gate.e;
+  const ClusterObservation& cluster = gate.world.cluster;
+  GateVerdict verdict = HasRecovered(cluster, e.plan().homeless, Missing(e, cluster));
+  for (int i : gate.batch) {
+    if (NodeOf(e, i, cluster.nodes) != nullptr) continue;
+    verdict.holds = false;
+    verdict.reasons.insert(verdict.reasons.begin(), e.planned(i).name + " is not in the cluster");
+  }
+  return gate.Require(verdict);
+}
+
+constexpr GateRule kFullRestartGate[] = {
+    {"agents", [](StopGate& g) { return g.Require(AgentsAreThere(g.e, g.batch)); }},
+    {"writes since the plan",
+     [](StopGate& g) {
+       return !g.world.cluster_error.empty() || !BreaksItsPromise(g.e, g.world.cluster);
+     }},
+    {"node state", HasNotBegun},
+    {"cluster", ClusterAnswers},
+    {"shard recovery", AllNodesAreRecovered},
+    {"running tasks", NoTaskIsInterrupted}};
+
+}  // namespace
+
+Steps FullRestartSteps() {
+  Steps steps = RollingSteps();
+  steps.gate = kFullRestartGate;
+  steps.may_begin = MayBegin;
+  steps.left = {AskWhetherStopped, OnStoppedContainer};
+  return steps;
 }
 
 bool MixesVersions(const Engine& e) {

@@ -1,6 +1,6 @@
 // Checks that a rollback can finish, before it touches a volume.
-#ifndef DROVER_CONTROLLER_ROLLOUT_UNDO_VALIDATION_H_
-#define DROVER_CONTROLLER_ROLLOUT_UNDO_VALIDATION_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_VALIDATION_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_VALIDATION_H_
 
 #include "controller/rollout/planning/plan.h"
 
@@ -14,4 +14,4 @@ CheckResult CheckRestoreRequests(const Plan& plan, const World& world);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_UNDO_VALIDATION_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_VALIDATION_H_

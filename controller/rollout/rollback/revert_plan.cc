@@ -1,11 +1,11 @@
-#include "controller/rollout/revert_plan.h"
+#include "controller/rollout/rollback/revert_plan.h"
 #include <algorithm>
 #include <set>
 #include <utility>
 #include "common/base/capabilities.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/undo_plan.h"
 
 namespace drover::rollout {
 namespace {

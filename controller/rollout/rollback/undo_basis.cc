@@ -1,4 +1,4 @@
-#include "controller/rollout/undo_basis.h"
+#include "controller/rollout/rollback/undo_basis.h"
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"

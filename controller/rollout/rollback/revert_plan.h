@@ -1,7 +1,7 @@
 // The plan that returns a cluster to its state before a rollback, from the data that the rollback
 // retained.
-#ifndef DROVER_CONTROLLER_ROLLOUT_REVERT_PLAN_H_
-#define DROVER_CONTROLLER_ROLLOUT_REVERT_PLAN_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_REVERT_PLAN_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_REVERT_PLAN_H_
 
 #include <string>
 #include <vector>
@@ -35,4 +35,4 @@ Finding CheckRetainedData(const Plan& plan, const World& world);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_REVERT_PLAN_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_REVERT_PLAN_H_

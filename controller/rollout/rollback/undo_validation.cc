@@ -1,4 +1,4 @@
-#include "controller/rollout/undo_validation.h"
+#include "controller/rollout/rollback/undo_validation.h"
 #include <algorithm>
 #include <optional>
 #include <string>

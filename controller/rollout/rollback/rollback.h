@@ -1,7 +1,7 @@
 // Which way back to the old version there is now (opensearch.md M4). Only what was seen counts: a
 // tier that is offered and does not hold would cost data.
-#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_H_
-#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_ROLLBACK_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_ROLLBACK_H_
 
 #include <map>
 #include <optional>
@@ -70,4 +70,4 @@ std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_s
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_ROLLBACK_H_

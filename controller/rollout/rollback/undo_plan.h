@@ -1,12 +1,12 @@
 // The plan of a rollback: what undoes a rollout, by the tier that is open (opensearch.md M4).
-#ifndef DROVER_CONTROLLER_ROLLOUT_UNDO_PLAN_H_
-#define DROVER_CONTROLLER_ROLLOUT_UNDO_PLAN_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_PLAN_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_PLAN_H_
 
 #include <vector>
 
 #include "common/base/status.h"
 #include "controller/rollout/planning/plan.h"
-#include "controller/rollout/rollback.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
 
@@ -38,4 +38,4 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_UNDO_PLAN_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_PLAN_H_

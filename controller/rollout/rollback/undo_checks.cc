@@ -7,10 +7,10 @@
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/recreate.h"
 #include "controller/rollout/planning/restore.h"
-#include "controller/rollout/revert_plan.h"
-#include "controller/rollout/rollback.h"
-#include "controller/rollout/undo_plan.h"
-#include "controller/rollout/undo_validation.h"
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/rollback/undo_validation.h"
 
 namespace drover::rollout {
 namespace {

@@ -1,4 +1,4 @@
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/rollback/undo_plan.h"
 
 #include <algorithm>
 

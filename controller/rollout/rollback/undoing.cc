@@ -1,7 +1,9 @@
 // How a rollback begins: what the undone rollout owes is taken over, the snapshot and the images of
 // before are there, and the cluster need not be well.
 #include "controller/rollout/engine.h"
-#include "controller/rollout/undo_plan.h"
+#include "controller/rollout/planning/windows.h"
+#include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/rollback/undo_validation.h"
 
 namespace drover::rollout {
 namespace {
@@ -18,7 +20,38 @@ void NoteImages(Engine& e, const World& world) {
   }
 }
 
+// It pauses instead of failing: its cluster may be down.
+void OnRollbackImagesSeen(Engine& e, const World& world) {
+  const CheckResult check = CheckRollbackImages(e.plan(), world);
+  Replace(check, &e.r().checks);
+  if (check.verdict != Verdict::kBlock) return BeginRolling(e);
+  // The operator replaces the image, and the next check looks at that one.
+  for (MemberState& m : e.r().members) m.image_id.clear();
+  Pause(e, check.id + " " + check.title + ": " + check.evidence + "; " + check.remedy);
+}
+
+void OnUndoChecked(Engine& e, const World& world) {
+  // Only a cluster that goes on serving is frozen member by member.
+  if (!e.plan().StopsAll()) RecordSettings(e, world.cluster);
+  NoteWhoIsDown(e, world);
+  NoteImages(e, world);
+  e.r().snapshot_done = true;
+  e.r().snapshot.state = "SUCCESS";
+  e.Say("rollout.undoes",
+        (e.plan().Reverts() ? "reverts rollback " + e.plan().undo->reverts
+                            : "undoes rollout " + e.plan().undo->rollout + ", tier " +
+                                  std::to_string(e.plan().undo->tier)) +
+            ": " + e.plan().undo->loss);
+  EnterAtBoundary(e, Phase::kPrefetching);
+}
+
 }  // namespace
+
+Steps RollbackSteps(Steps steps) {
+  steps.begin = OnUndoChecked;
+  steps.check_images = OnRollbackImagesSeen;
+  return steps;
+}
 
 void TakeOverDebts(const Undo& undo, Rollout* rollout) {
   for (const auto& [name, before] : undo.settings) {
@@ -40,21 +73,6 @@ void OweWhatCopiesHold(Engine& e) {
   const Undo& undo = *e.plan().undo;
   for (const auto& [name, before] : undo.settings) e.r().cleanup.MayHaveChanged(name);
   e.r().cleanup.RecordPolicies(undo.policies, true);
-}
-
-void OnUndoChecked(Engine& e, const World& world) {
-  // Only a cluster that goes on serving is frozen member by member.
-  if (!e.plan().StopsAll()) RecordSettings(e, world.cluster);
-  NoteWhoIsDown(e, world);
-  NoteImages(e, world);
-  e.r().snapshot_done = true;
-  e.r().snapshot.state = "SUCCESS";
-  e.Say("rollout.undoes",
-        (e.plan().Reverts() ? "reverts rollback " + e.plan().undo->reverts
-                            : "undoes rollout " + e.plan().undo->rollout + ", tier " +
-                                  std::to_string(e.plan().undo->tier)) +
-            ": " + e.plan().undo->loss);
-  EnterAtBoundary(e, Phase::kPrefetching);
 }
 
 }  // namespace drover::rollout

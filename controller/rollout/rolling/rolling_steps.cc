@@ -1,0 +1,131 @@
+// A rolling upgrade or restart: the cluster keeps its quorum and a copy of every shard.
+#include <algorithm>
+#include <set>
+#include "controller/rollout/engine.h"
+#include "controller/rollout/planning/grouping.h"
+
+namespace drover::rollout {
+namespace {
+
+Allowances AllowancesFor(const Engine& e, const std::vector<int>& stopping) {
+  Allowances allowed;
+  allowed.homeless = e.plan().homeless;
+  allowed.min_copies = e.rules().min_copies;
+  allowed.downtime = std::any_of(stopping.begin(), stopping.end(),
+                                 [&](int i) { return TakesClusterDown(e.plan(), i); });
+  allowed.gaps = e.plan().request.Waives("P16");
+  return allowed;
+}
+
+std::set<std::string> NodeIds(const Engine& e, const std::vector<int>& members,
+                              const ClusterObservation& cluster) {
+  std::set<std::string> ids;
+  for (int i : members) {
+    if (const NodeView* node = NodeOf(e, i, cluster.nodes)) ids.insert(node->id);
+  }
+  return ids;
+}
+
+GateVerdict MayStopNow(const Engine& e, const std::vector<int>& stopping,
+                       const ClusterObservation& cluster) {
+  return MayStop(cluster, NodeIds(e, stopping, cluster), Missing(e, cluster),
+                 AllowancesFor(e, stopping));
+}
+
+// While copies are on their way the whole batch is waited for, but not for long.
+bool WaitsForAll(const Engine& e, const ClusterObservation& cluster) {
+  const HealthView& health = cluster.health;
+  const bool moves = health.initializing + health.relocating + health.in_flight_fetch > 0;
+  return moves && !HasWaitedLong(e);
+}
+
+// Some of a batch that may not stop as a whole, as the cluster has changed since the plan; none
+// where the batch is still waited for. The others follow.
+std::vector<int> ThoseThatMay(const Engine& e, const std::vector<int>& stopping,
+                              const ClusterObservation& cluster) {
+  if (WaitsForAll(e, cluster)) return {};
+  std::vector<PlannedMember> planned;
+  planned.reserve(stopping.size());
+  for (int i : stopping) planned.push_back(e.planned(i));
+  Rules rules = e.rules();
+  rules.whole_zones = true;  // the plan has counted them
+  const Neighbours all(cluster, rules, planned, Missing(e, cluster), e.plan().homeless);
+  Grouping grouping(all);
+  const int batch = grouping.Open();
+  std::vector<int> may;
+  for (int i = 0; i < static_cast<int>(stopping.size()); ++i) {
+    if (!grouping.IsFree(i) || !grouping.WhyNot(batch, i).rule.empty()) continue;
+    grouping.Join(batch, i);
+    may.push_back(stopping[static_cast<size_t>(i)]);
+  }
+  return MayStopNow(e, may, cluster).holds ? may : std::vector<int>();
+}
+
+// Each stop of the elected cluster manager costs an election: whoever that is by now goes last of
+// those that are left. True where another batch takes the place of this one.
+bool PutsOffElected(Engine& e, const std::vector<int>& stopping,
+                    const ClusterObservation& cluster) {
+  const auto elected = std::find_if(stopping.begin(), stopping.end(), [&](int i) {
+    const NodeView* node = NodeOf(e, i, cluster.nodes);
+    return node != nullptr && node->id == cluster.manager_node_id;
+  });
+  const std::vector<int> left = BatchesLeft(e);
+  if (elected == stopping.end() || left.empty()) return false;
+  std::string order;
+  for (const int batch : left) order += NamesOf(e, MembersLeft(e, batch)) + ", ";
+  const std::string& name = e.planned(*elected).name;
+  order += NamesOf(e, stopping);
+  e.Say("rollout.order",
+        name + " is the elected cluster manager by now and goes last; the order is " + order,
+        kOwnSlot, {{"elected", name}, {"order", order}});
+  for (int i : stopping) e.EnterStep(i, MemberStep::kPending);
+  TakeUp(e, left.front());
+  return true;
+}
+
+bool KeepsCopiesAndQuorum(StopGate& gate) {
+  Engine& e = gate.e;
+  const ClusterObservation& cluster = gate.world.cluster;
+  const GateVerdict verdict = MayStopNow(e, gate.batch, cluster);
+  if (verdict.holds || !gate.IsFirstPass()) return gate.Require(verdict);
+  if (gate.batch.size() > 1) {
+    if (const std::vector<int> some = ThoseThatMay(e, gate.batch, cluster); !some.empty()) {
+      WorkOnlyOn(e, gate.batch, some);
+      gate.batch = some;
+      return true;
+    }
+  }
+  const bool only_quorum = verdict.loses_quorum && verdict.reasons.size() == 1;
+  const std::string node =
+      only_quorum ? VoteToMove(e, cluster, NodeIds(e, gate.batch, cluster)) : "";
+  if (node.empty()) return gate.Require(verdict);
+  ExcludesAnother(e, node) ? ClearExclusions(e) : MoveVote(e, node);
+  return false;
+}
+
+constexpr GateRule kRollingGate[] = {
+    {"cluster", ClusterAnswers},
+    {"agents", AgentsAreConnected},
+    {"node state", NodesNeedAStop},
+    {"elected cluster manager last",
+     [](StopGate& g) { return !PutsOffElected(g.e, g.batch, g.world.cluster); }},
+    {"shard copies and quorum", KeepsCopiesAndQuorum},
+    {"running tasks", NoTaskIsInterrupted},
+    {"point of no return", [](StopGate& g) {
+       return !g.IsFirstPass() || !PausesBeforeNoReturn(g.e, g.batch, g.world.cluster);
+     }}};
+
+}  // namespace
+
+Steps RollingSteps() {
+  return {.begin = BeginWithBackup,
+          .check_images = CheckNewImages,
+          .gate = kRollingGate,
+          .may_begin = [](const Engine&, int) { return true; },
+          .left = {AskWhetherLeft, LookAtLingering},
+          .joined = {AskWhetherJoined, OnJoinContainer},
+          .on_failure = [](Engine&) { return std::string(); },
+          .finish = AdvanceFinishing};
+}
+
+}  // namespace drover::rollout

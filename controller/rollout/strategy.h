@@ -1,0 +1,43 @@
+// The steps in which the kinds of rollout differ. Each kind has a directory that defines its steps.
+#ifndef DROVER_CONTROLLER_ROLLOUT_STRATEGY_H_
+#define DROVER_CONTROLLER_ROLLOUT_STRATEGY_H_
+
+#include <span>
+#include <string>
+
+#include "controller/rollout/event.h"
+#include "controller/rollout/stop_gate.h"
+
+namespace drover::rollout {
+
+// A step at which node `i` is polled.
+struct NodePoll {
+  void (*ask)(Engine& e, int i);
+  void (*on_container)(Engine& e, int i, const ContainerSeen& seen);
+};
+
+struct Steps {
+  // The preflight checks have passed.
+  void (*begin)(Engine& e, const World& world);
+  // The images are on the hosts, and `world` describes them.
+  void (*check_images)(Engine& e, const World& world);
+  // A batch stops once all of these pass, in this order.
+  std::span<const GateRule> gate;
+  // Whether node `i` may begin its current step, or has to wait for other nodes.
+  bool (*may_begin)(const Engine& e, int i);
+  NodePoll left;
+  NodePoll joined;
+  // A batch has failed, and the rollout pauses. Returns an addition to the reason.
+  std::string (*on_failure)(Engine& e);
+  void (*finish)(Engine& e);
+};
+
+Steps RollingSteps();
+Steps FullRestartSteps();
+Steps ServiceSteps();
+// A rollback changes the nodes with `steps`: one by one in tier 1, otherwise all at once.
+Steps RollbackSteps(Steps steps);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_STRATEGY_H_
