@@ -62,7 +62,7 @@ void AdvanceCompanion(Engine& e, const std::vector<int>& open, int i) {
       return;
     case MemberStep::kJoined:
       e.StartCell(i, Cell::kJoin);
-      e.WaitFor(i, planned.name + " to run, and to be healthy where it says so",
+      e.WaitFor(i, planned.name + " to run and pass its health check, if it has one",
                 e.Lost(planned.host)
                     ? std::nullopt
                     : std::optional<Time>(e.ProgressSince(i) + e.rules().join_timeout),
@@ -89,8 +89,8 @@ void OnFailure(Engine& e, const std::vector<int>& open) {
   }
   if (!settled) return;
   Pause(e, reason +
-               ". Companions that were stopped stay so until resume or abort; their old "
-               "image is not started: it may not run against the upgraded cluster");
+               ". Stopped companions stay down until you resume or abort, because their old image "
+               "may not work with the upgraded cluster");
 }
 
 }  // namespace
@@ -136,7 +136,7 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
     e.NoteProgress(i, container.state + (health.empty() ? "" : ", " + health));
     if (Crashes(container)) {
       return FailMember(e, i,
-                        "its container ended, exit code " + std::to_string(container.exit_code),
+                        "its container exited, exit code " + std::to_string(container.exit_code),
                         "container " + container.name + " of image " + container.image + " is " +
                             container.state);
     }
@@ -149,7 +149,7 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
   }
   if (e.Expired(i, e.rules().join_timeout)) {
     return FailMember(e, i,
-                      "did not serve within " + FormatDuration(e.rules().join_timeout) + ": " +
+                      "was not ready within " + FormatDuration(e.rules().join_timeout) + ": " +
                           (m.progress_mark.empty() ? "its container was not seen"
                                                    : "its container is " + m.progress_mark),
                       "container of " + e.planned(i).service + " on " + e.planned(i).host);

@@ -166,7 +166,7 @@ std::vector<std::string> CompareDocuments(const Engine& e, const World& world) {
     sum_now += now[index];
     if (now[index] >= docs) continue;
     lines.push_back("index " + index + ": " + std::to_string(now[index]) + " documents, " +
-                    std::to_string(docs) + " before: deleted by clients, or look into it");
+                    std::to_string(docs) + " before: check whether clients deleted them");
   }
   lines.push_back("documents: " + std::to_string(sum_before) + " before, " +
                   std::to_string(sum_now) + " now");

@@ -61,21 +61,19 @@ Status CanSkip(const Rollout& rollout, const std::string& name) {
   for (const PlannedMember& member : rollout.plan->members) names += " " + member.name;
   for (const PlannedMember& companion : rollout.plan->companions) names += " " + companion.name;
   if (i < 0) {
-    return InvalidArgument("the rollout has no member '" + name + "'; there are:" + names);
+    return InvalidArgument("the rollout has no node '" + name + "'; there are:" + names);
   }
   if (const size_t k = static_cast<size_t>(i); k >= rollout.members.size()) {
     const MemberState& companion = rollout.companions[k - rollout.members.size()];
     if (companion.failure && !companion.skipped) return OkStatus();
-    return FailedPrecondition(name + " is not what the rollout is paused at");
+    return FailedPrecondition(name + " cannot be skipped: it has not failed");
   }
   const MemberState& m = rollout.members[static_cast<size_t>(i)];
   if (rollout.resume_phase == Phase::kRolling && !m.skipped && m.step != MemberStep::kDone &&
       rollout.plan->members[static_cast<size_t>(i)].batch == rollout.batch) {
     return OkStatus();
   }
-  return FailedPrecondition(name +
-                            " is not what the rollout is paused at: only a member of the "
-                            "present batch can be skipped");
+  return FailedPrecondition(name + " cannot be skipped: it is not in the current batch");
 }
 
 // Only a rule and a point of no return wait for an approval: a failure takes an operator, and so
@@ -255,8 +253,8 @@ Status CanAsk(const Rollout& rollout, const Asked& asked) {
       // Where the cluster is down, what it has taken over would keep it from its end.
       if (rollout.plan->undo && rollout.phase == Phase::kChecking) {
         return FailedPrecondition("rollout " + id +
-                                  " only looks at the cluster as yet: drover rollout pause " + id +
-                                  " keeps it from going on");
+                                  " is still running its preflight checks; drover rollout pause " +
+                                  id + " stops it after them");
       }
       if (const std::string why = StandsBetween(rollout); !why.empty()) {
         return FailedPrecondition(why);

@@ -119,7 +119,7 @@ void AdvanceFailed(Engine& e, int i) {
     case Aftermath::kLook:
       // One that is in the cluster serves: it is left running whatever is wrong with it.
       if (!m.stopped) return Settle(e, i, "");
-      e.WaitFor(i, "a look at its container", std::nullopt, {WaitKind::kAgentAnswers});
+      e.WaitFor(i, "its container to be inspected", std::nullopt, {WaitKind::kAgentAnswers});
       e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
       return;
     case Aftermath::kStop:
@@ -143,9 +143,9 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
     if (++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
     m.ConfirmNewImage();
     return Settle(e, i,
-                  m.NewImageRan() ? "its agent does not say whether the new image has run: it "
-                                    "is taken to have"
-                                  : "its agent does not answer");
+                  m.NewImageRan()
+                      ? "its agent does not answer, so Drover assumes that the new image has run"
+                      : "its agent does not answer");
   }
   if (!e.IsCompanion(i)) DecideWhetherItRan(e, i, seen.container);
   // What RESTORING starts again. A container of a restart that was made and does not serve would
@@ -169,7 +169,7 @@ void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end) {
       return Settle(e, i, "its container was stopped, so that clients do not write to it");
     }
     e.member(i).crashed = true;
-    return Settle(e, i, "its container kept ending and was stopped; its volume is kept");
+    return Settle(e, i, "its container kept exiting and was stopped; its volume is kept");
   }
   if (++e.member(i).attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
   Settle(e, i, "its container could not be stopped: " + end.message);

@@ -100,9 +100,8 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   const std::vector<std::string> repository = std::exchange(e.r().outcome, {});
   if (versions.empty() && !e.plan().Reverts()) {
     const std::string all = std::to_string(e.plan().members.size());
-    e.r().outcome.push_back((e.plan().ChangesImages()
-                                 ? "versions: all " + all + " members at "
-                                 : "restarted: " + all + " members, each again at ") +
+    e.r().outcome.push_back((e.plan().ChangesImages() ? "versions: all " + all + " nodes at "
+                                                      : "restarted: " + all + " nodes, still at ") +
                             e.plan().Target());
   } else {
     e.r().outcome = WhoRunsWhat(e, world);
@@ -132,8 +131,8 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
 void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_when) {
   if (e.Stalled(e.rules().recover_stall)) {
     e.r().resume_phase = Phase::kFinishing;
-    return Pause(e, "every member is done, and for " + FormatDuration(e.rules().recover_stall) +
-                        " the cluster could not be asked for the rest: " + error);
+    return Pause(e, "every node is done, but for " + FormatDuration(e.rules().recover_stall) +
+                        " the final cleanup and verification failed: " + error);
   }
   e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
             ends_when);
@@ -145,7 +144,7 @@ void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_wh
 void AdvanceFinishing(Engine& e) {
   if (e.Busy(kOwnSlot)) return;
   if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
-    e.WaitFor(kOwnSlot, "the cluster settings to be put back", std::nullopt,
+    e.WaitFor(kOwnSlot, "the cluster settings to be restored", std::nullopt,
               {WaitKind::kRestoredSettings});
     PutRecorded(e, "restore", settings);
   } else if (e.r().cleanup.HasExclusions()) {
@@ -197,11 +196,11 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
     return e.Enter(e.plan().undo ? Phase::kRolledBack : Phase::kSucceeded);
   }
   if (versions.empty()) {
-    e.r().reason = "every member is done, and these companions were skipped: " + left;
+    e.r().reason = "every node is done, but these companions were skipped: " + left;
     return e.Enter(Phase::kFailed);
   }
-  e.r().reason = (e.plan().ChangesImages() ? "not every member ended at " + e.plan().Target()
-                                           : std::string("not every member was restarted")) +
+  e.r().reason = (e.plan().ChangesImages() ? "not every node runs " + e.plan().Target()
+                                           : std::string("not every node was restarted")) +
                  ": " + versions;
   e.Enter(Phase::kFailed);
 }

@@ -45,7 +45,7 @@ GateGroups GroupBy(const Engine& e, const std::vector<int>& batch,
 void PassDown(Engine& e, const std::vector<int>& group) {
   for (int i : group) {
     const bool ours = e.member(i).stopped && StepAfterStop(e, i) != MemberStep::kCopy;
-    e.Say("member.down", e.planned(i).name + " is down already; it goes up", i);
+    e.Say("member.down", e.planned(i).name + " is already down and is started first", i);
     e.EnterStep(i, ours ? StepAfterStop(e, i) : MemberStep::kStop);
   }
 }
@@ -86,7 +86,8 @@ bool AwaitsHosts(Engine& e, const std::vector<int>& batch, const World& world) {
     const auto busy = world.busy_hosts.find(e.planned(i).host);
     if (busy == world.busy_hosts.end() || NodeOf(e, i, world.cluster.nodes) == nullptr) continue;
     e.r().progress_at.reset();
-    e.WaitFor(kOwnSlot, "host " + busy->first + ", on which " + busy->second + " is at work",
+    e.WaitFor(kOwnSlot,
+              "host " + busy->first + ", on which " + busy->second + " is restarting a node",
               std::nullopt, {WaitKind::kHosts});
     e.RetryLater(kOwnSlot, kGateRetry);
     return true;
@@ -180,8 +181,8 @@ bool StopGate::Require(const GateVerdict& verdict) const {
   if (next == MemberStep::kStop) {
     for (int i : batch) e.EnterStep(i, MemberStep::kPending);
   }
-  e.WaitFor(kOwnSlot, "the gate: " + why, *e.r().progress_at + e.rules().recover_stall,
-            {WaitKind::kGate});
+  e.WaitFor(kOwnSlot, "the gate: " + why + " (rule: " + rule + ")",
+            *e.r().progress_at + e.rules().recover_stall, {WaitKind::kGate});
   e.RetryLater(kOwnSlot, kGateRetry);
   return false;
 }

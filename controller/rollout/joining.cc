@@ -31,7 +31,7 @@ void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
   if (IsDown(container) || container.restart_count > 0) {
     FailMember(
         e, i,
-        "its container ended at boot, exit code " + std::to_string(container.exit_code) +
+        "its container exited at startup, exit code " + std::to_string(container.exit_code) +
             (container.restart_count > 0
                  ? ", restarted " + std::to_string(container.restart_count) + " times"
                  : ""),
@@ -77,7 +77,7 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
       const std::string& mark = e.member(i).progress_mark;
       return FailMember(e, i, "did not join within " + FormatDuration(e.rules().join_timeout),
                         "GET _nodes does not list " + planned.name + "; its container " +
-                            (mark.empty() ? "was not seen" : "has not ended: " + mark) +
+                            (mark.empty() ? "was not seen" : "is still running: " + mark) +
                             (seen.error.empty() ? "" : "; " + seen.error));
     }
 

@@ -72,7 +72,7 @@ bool RunsAsBefore(Engine& e, int i, const OperationEnd& end) {
   m.new_image = NewImage::kNever;
   m.former = end.container_id;
   e.Say("member.former",
-        e.planned(i).name + " runs again in its container from before: " + end.message, i);
+        e.planned(i).name + " is running in its previous container again: " + end.message, i);
   return true;
 }
 

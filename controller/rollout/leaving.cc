@@ -77,11 +77,11 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
     if (const std::string& fate = e.member(i).restoring.fate; !fate.empty()) lines.push_back(fate);
   }
   if (const std::string left = CompanionsLeft(e); !left.empty() && e.r().batch > 0) {
-    lines.push_back("companions that were not brought to " + e.plan().Target() + ": " + left);
+    lines.push_back("companions that were not upgraded to " + e.plan().Target() + ": " + left);
   }
   const bool compares = e.r().after_restore != Phase::kPaused && !e.plan().OfService();
   lines.push_back(compares && world.cluster_error.empty() ? CompareSettings(e, world)
-                                                          : "settings: put back");
+                                                          : "settings: restored");
   if (compares) {
     for (std::string& line : CompareContents(e, world)) lines.push_back(std::move(line));
   }

@@ -47,8 +47,8 @@ bool PausesBeforeNoReturn(Engine& e, const std::vector<int>& stopping,
                                   : "the snapshot " + e.plan().snapshot;
   const std::string text = "the point of no return: " + NamesOf(e, stopping) +
                            " is the last to run " + old + "; once stopped, no node of " + old +
-                           " may join any more, and only " + backup +
-                           ", restored into a new cluster, leads back";
+                           " can join, and the only rollback is " + backup +
+                           ", restored into a new cluster";
   e.Say("rollout.no_return", text, kOwnSlot,
         {{"accepted", e.plan().request.accept_no_return ? "true" : "false"}});
   if (e.plan().request.accept_no_return) return false;
@@ -73,8 +73,8 @@ void OnArchivedCleared(Engine& e, const CallEnded& ended) {
     if (std::find(lost.begin(), lost.end(), before) == lost.end()) lost.push_back(before);
   }
   e.Say("settings.archived",
-        "settings that the new version does not know, and had archived, are taken away: " + names,
-        kOwnSlot, {{"names", names}});
+        "removed the settings that the new version had archived as unknown: " + names, kOwnSlot,
+        {{"names", names}});
 }
 
 std::string DescribeSettings(const Engine& e) {
@@ -87,7 +87,7 @@ std::string DescribeSettings(const Engine& e) {
              (successor.empty() ? "" : " (it is called " + successor + ")");
   }
   if (names.empty()) return "";
-  return "those that " + e.plan().Target() + " does not know were taken away: " + names;
+  return "those that " + e.plan().Target() + " does not support were removed: " + names;
 }
 
 }  // namespace drover::rollout

@@ -61,7 +61,8 @@ bool ReturnsToGate(Engine& e, int i, const OperationEnd& end) {
   // An Engine may still carry out what an agent that was interrupted had begun.
   if (end.error == OperationErrorCode::kDeadlinePassed) m.stopped = false;
   e.Say("member.late",
-        e.planned(i).name + " was not stopped: " + end.message + "; its gate is asked again", i);
+        e.planned(i).name + " was not stopped: " + end.message + "; the stop gate is checked again",
+        i);
   GoBackToGate(e, i);
   if (down) {
     e.WaitFor(i, "the Docker Engine of " + e.planned(i).host + ": " + end.message,
@@ -164,7 +165,7 @@ void LookAtLingering(Engine& e, int i, const ContainerSeen& seen) {
   const bool runs = seen.container && seen.container->state == "running";
   if (!e.Expired(i, kLeaveLimit)) {  // no endpoint answers
     if (runs) return e.RetryLater(i, kAskRetry);
-    e.Say("member.left", planned.name + ": its container has ended; no endpoint answers meanwhile",
+    e.Say("member.left", planned.name + ": its container has exited; no endpoint answers meanwhile",
           i);
     return e.EnterStep(i, StepAfterStop(e, i));
   }
@@ -174,7 +175,7 @@ void LookAtLingering(Engine& e, int i, const ContainerSeen& seen) {
     e.Say(
         "member.lingers",
         planned.name + " is still listed by the cluster after " + FormatDuration(kLeaveLimit) +
-            (runs ? "; somebody else has started its new container" : "; its container has ended"),
+            (runs ? "; somebody else has started its new container" : "; its container has exited"),
         i);
     return e.EnterStep(i, StepAfterStop(e, i));
   }
@@ -185,8 +186,7 @@ void LookAtLingering(Engine& e, int i, const ContainerSeen& seen) {
   }
   e.Say("member.runs",
         planned.name +
-            " has stopped and runs again, started by somebody else; its gate is asked "
-            "again",
+            " has stopped and runs again, started by somebody else; the stop gate is checked again",
         i);
   e.member(i).stopped = false;
   GoBackToGate(e, i);
@@ -278,7 +278,7 @@ void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const O
   for (const std::string& line : end.output) evidence += "\n" + line;
   FailMember(e, i,
              VerbName(verb) + " on " + e.planned(i).host + ": " + end.message +
-                 (former ? "; it runs again in its container from before" : ""),
+                 (former ? "; it is running in its previous container again" : ""),
              evidence);
   // What its log says is not about this.
   if (serves) e.member(i).failure->aftermath = Aftermath::kSettled;

@@ -24,7 +24,7 @@ bool EndsOutsideWindow(Engine& e, const World& world) {
   e.r().refused = Refused::kCheck;
   BeginRestore(
       e, Phase::kFailed,
-      now.id + " " + now.title + ": it closed before a member was stopped; " + now.evidence);
+      now.id + " " + now.title + ": it closed before the first node was stopped; " + now.evidence);
   return true;
 }
 

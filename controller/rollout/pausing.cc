@@ -40,7 +40,7 @@ bool PausesIfAsked(Engine& e) {
 void AwaitOperator(Engine& e, const std::string& error) {
   std::string reason = "an operator: " + e.r().reason;
   if (const std::string owed = Owed(e.r()); !owed.empty()) {
-    reason += "; not put back yet, and tried on until the cluster takes it: " + owed +
+    reason += "; not restored yet, and retried until the cluster accepts it: " + owed +
               (error.empty() ? "" : " (" + error + ")") + SoleManagerDown(e);
   }
   WaitCondition ends_when{WaitKind::kOperator, e.r().id.str()};

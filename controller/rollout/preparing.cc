@@ -72,7 +72,7 @@ std::string LostRepository(const Engine& e, const World& world) {
   if (plan.undo || plan.adopted || plan.backup != Backup::kSnapshot) return "";
   const std::vector<Match> matches = MatchMembers(plan.spec, world);
   if (ChooseBackup({plan.request, plan.spec, world, matches}) == Backup::kSnapshot) return "";
-  return "it rests on a snapshot, and now " + WhyNoSnapshot(e.r().checks);
+  return "it relies on a snapshot, but now " + WhyNoSnapshot(e.r().checks);
 }
 
 // Of a snapshot its own events tell.
@@ -131,8 +131,8 @@ void BeginAdopted(Engine& e, const World& world) {
   e.r().snapshot.started_at = world.adoptable->started_at;
   e.r().snapshot.ended_at = world.adoptable->ended_at;
   e.r().snapshot_done = true;
-  e.Say("rollout.adopted", "goes on where rollout " + e.plan().adopted->rollout +
-                               " was, with its " + "snapshot " + e.plan().snapshot);
+  e.Say("rollout.adopted", "continues rollout " + e.plan().adopted->rollout + " with its " +
+                               "snapshot " + e.plan().snapshot);
   EnterAtBoundary(e, Phase::kPrefetching);
 }
 
@@ -148,7 +148,7 @@ void BeginRolling(Engine& e) {
   if (!asks) return e.Enter(Phase::kRolling);
   Pause(e,
         "rules.pause_after: start: nothing has stopped yet" + WhatIsThere(e) +
-            "; go on with drover rollout approve " + e.r().id.str(),
+            "; to continue, run drover rollout approve " + e.r().id.str(),
         PauseCause::kRule);
 }
 
@@ -183,8 +183,7 @@ void RecordSettings(Engine& e, const ClusterObservation& cluster) {
 void AdvanceChecking(Engine& e) {
   if (e.Busy(kOwnSlot)) return;
   if (!e.r().wait) {
-    e.WaitFor(kOwnSlot, "the cluster and the hosts to be observed (preflight)", std::nullopt,
-              {WaitKind::kObservation});
+    e.WaitFor(kOwnSlot, "the preflight checks", std::nullopt, {WaitKind::kObservation});
   }
   ObserveWorld look{true, !e.plan().undo};
   look.with_operations = e.plan().undo && e.plan().undo->tier == 2;
@@ -258,7 +257,7 @@ void AdvancePrefetching(Engine& e) {
   if (e.Busy(kOwnSlot)) return;
   // A rollback has checked the images that it did not pull. Of a service's image nothing is known.
   if ((e.plan().undo && digest_of.empty()) || e.plan().OfService()) return BeginRolling(e);
-  e.WaitFor(kOwnSlot, "a look into the new image on every host", std::nullopt,
+  e.WaitFor(kOwnSlot, "the new image to be inspected on every host", std::nullopt,
             {WaitKind::kObservation});
   e.Do(kOwnSlot, "images", ObserveWorld{true, false, false, true});
 }

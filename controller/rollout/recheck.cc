@@ -13,8 +13,7 @@ namespace drover::rollout {
 namespace {
 
 constexpr Millis kPreflightValidFor{5 * 60'000};
-constexpr Check kRecheck{.id = "R1",
-                         .title = "containers, snapshot and settings are still as checked"};
+constexpr Check kRecheck{.id = "R1", .title = "Changes since the preflight checks"};
 
 bool IsUntouched(const MemberState& m) {
   return m.step == MemberStep::kPending && !m.skipped && !m.stopped && !m.NewImageRan();
@@ -104,7 +103,7 @@ void RecheckSettings(const Engine& e, const ClusterObservation& cluster, Recheck
       found->warnings.push_back(what);
     } else {
       found->blocks.push_back(
-          {what, "find out who set it; to go on: " +
+          {what, "find out who set it; to continue: " +
                      PutClusterSettings("persistent", {{setting.name, setting.before}})});
     }
   }

@@ -71,9 +71,8 @@ bool BeginsCopiesAnew(Engine& e, const std::string& mark, const ClusterObservati
   if (e.r().rolling.rerouted || !e.Stalled(mark, patience)) return false;
   e.r().rolling.rerouted = true;
   e.r().progress_at = e.now();
-  e.Say("recovery.retry",
-        "no recovery progress for " + FormatDuration(patience) +
-            "; the cluster is asked to begin anew with copies that hang, and with failed ones");
+  e.Say("recovery.retry", "no recovery progress for " + FormatDuration(patience) +
+                              "; retrying stuck and failed shard recoveries");
   e.Do(kOwnSlot, "reroute", RetryFailedShards{});
   return true;
 }
@@ -95,7 +94,7 @@ void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& 
   }
   if (verdict.holds) {
     for (const std::string& why : verdict.explained) {
-      e.Say("recovery.yellow", "the roll goes on although the cluster is yellow: " + why);
+      e.Say("recovery.yellow", "the rollout continues although the cluster is yellow: " + why);
     }
     return FinishBatch(e, batch);
   }

@@ -112,7 +112,7 @@ std::string SoleManagerDown(const Engine& e) {
       continue;
     const std::string id = e.r().id.str();
     return "; its only cluster manager " + e.planned(i).name +
-           " is down: mend the cause, then drover rollout resume " + id +
+           " is down: fix the cause, then drover rollout resume " + id +
            (m.failure && m.failure->other_data
                 ? ""
                 : "; or drover rollout abort " + id + " starts it as it is");
@@ -160,7 +160,7 @@ void AdvanceRestoring(Engine& e) {
   if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
     // A refusal is what is waited for until there is another answer.
     if (!WaitsFor(e.r().wait, WaitKind::kCleanup)) {
-      e.WaitFor(kOwnSlot, "the cluster settings to be put back" + SoleManagerDown(e), std::nullopt,
+      e.WaitFor(kOwnSlot, "the cluster settings to be restored" + SoleManagerDown(e), std::nullopt,
                 {WaitKind::kRestoredSettings});
     }
     PutRecorded(e, "restore", settings);
@@ -179,8 +179,8 @@ void AdvanceRestoring(Engine& e) {
   } else if (AnyAwaited(e)) {
     AwaitMembers(e);
   } else if (!e.r().restoring.looked && WasTouched(e.r())) {
-    e.WaitFor(kOwnSlot, "a last look: who runs which version, and are the settings back",
-              std::nullopt, {WaitKind::kObservation});
+    e.WaitFor(kOwnSlot, "the final check of versions and settings", std::nullopt,
+              {WaitKind::kObservation});
     ObserveWorld look{true, false};
     look.with_inventory = e.r().after_restore != Phase::kPaused;
     e.Do(kOwnSlot, "look", look);

@@ -34,13 +34,13 @@ void Freeze(Engine& e) {
   if (concurrency != nullptr && !concurrency->changed) {
     wanted[kConcurrency] = RollingValue(e, kConcurrency);
   }
-  e.WaitFor(kOwnSlot, "replica allocation to be frozen", std::nullopt, {WaitKind::kSettings});
+  e.WaitFor(kOwnSlot, "replica allocation to be disabled", std::nullopt, {WaitKind::kSettings});
   PutRecorded(e, "freeze", wanted);
 }
 
 void Thaw(Engine& e) {
   const RecordedSetting* allocation = e.r().cleanup.Find(kAllocation);
-  e.WaitFor(kOwnSlot, "replica allocation to be put back", std::nullopt,
+  e.WaitFor(kOwnSlot, "replica allocation to be re-enabled", std::nullopt,
             {WaitKind::kRestoredSettings});
   PutRecorded(e, "thaw",
               {{kAllocation, allocation == nullptr ? std::nullopt : allocation->before}});

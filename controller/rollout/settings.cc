@@ -48,7 +48,7 @@ void OwePoliciesOfLostAnswer(Engine& e) {
 bool AwaitsLostAnswer(Engine& e) {
   const std::optional<Time> until = e.r().settle_until;
   if (!until || *until <= e.now()) return false;
-  e.WaitFor(kOwnSlot, "a call to the cluster that failed: it may still take effect", until,
+  e.WaitFor(kOwnSlot, "an unanswered request to expire: it may still take effect", until,
             {WaitKind::kLateRequest});
   e.Do(kOwnSlot, "settle", SetTimer{*until});
   return true;
@@ -64,7 +64,7 @@ bool MarkLate(Engine& e, const ClusterObservation& cluster) {
     late = true;
     e.Say("settings.late",
           setting.name + " is " + *value +
-              " although it was put back: an earlier call took effect late; it is put back again");
+              " again, because an earlier request took effect late; restoring it again");
   }
   if (late) ++e.r().attempts;
   return late;

@@ -43,7 +43,7 @@ std::string Ahead(const Engine& e, const PlannedMember& member,
   return Beginning(member) + "names " + (only_tag ? to.tag : member.to_image) + ", as " +
          SharersOf(e, member, services) + (services.size() > 1 ? " run it; " : " runs it; ") +
          (pauses ? "a resume" : "drover cluster adopt " + e.plan().spec.name) +
-         " goes on, `docker compose up` there would " +
+         " continues the rollout, `docker compose up` there would " +
          (e.plan().undo ? "start " + member.name + " with it" : "upgrade " + member.name);
 }
 

@@ -8,7 +8,7 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kMend[] = ". Nothing was stopped: put that right, then start again";
+constexpr char kMend[] = ". Nothing was stopped: fix the cause, then start again";
 
 // Why the finished snapshot is no backup; empty where it is one (opensearch.md section 2). What the
 // cluster itself does not have any more needs none.
@@ -16,8 +16,8 @@ std::string SnapshotProblem(const Engine& e, const SnapshotSeen& seen) {
   const SnapshotView& snapshot = seen.snapshot;
   if (snapshot.state.empty()) {
     return "repository " + e.plan().SnapshotRepository() +
-           " does not list it: it was never finished. Is there room in it, and can every node "
-           "still write to it? The elected cluster manager's log says more";
+           " does not list it: it was never finished. Check its free space, that every node can "
+           "write to it, and the elected cluster manager's log";
   }
   if (snapshot.state != "SUCCESS" || snapshot.shards_failed > 0 || !snapshot.failures.empty()) {
     return "it ended as " + snapshot.state + ", " + std::to_string(snapshot.shards_failed) +
@@ -107,8 +107,9 @@ void OnSnapshotSeen(Engine& e, const Outstanding& action, const SnapshotSeen& se
   e.Take(action.id);
   e.r().snapshot.ended_at = e.now();
   if (const std::string problem = SnapshotProblem(e, seen); !problem.empty()) {
-    return BeginRestore(e, Phase::kFailed,
-                        "snapshot " + e.plan().snapshot + " is no backup: " + problem + kMend);
+    return BeginRestore(
+        e, Phase::kFailed,
+        "snapshot " + e.plan().snapshot + " is not a usable backup: " + problem + kMend);
   }
   e.r().snapshot_done = true;
   SayDeleted(e, seen.deleted);

@@ -60,9 +60,9 @@ void OrderFile(Engine& e, int i) {
 void LeaveFile(Engine& e, int i, const std::string& why) {
   const PlannedMember& planned = e.planned(i);
   e.member(i).attempts = kMaxAttempts;
-  const std::string text = planned.name + " on " + planned.host +
-                           ": its Compose file could not be put back: " + why + "; let it name " +
-                           planned.from_image + " before its container is made anew";
+  const std::string text =
+      planned.name + " on " + planned.host + ": its Compose file could not be restored: " + why +
+      "; set its image to " + planned.from_image + " before its container is recreated";
   e.r().outcome.push_back(text);
   e.Say("member.file_left", text, i);
 }
@@ -129,8 +129,8 @@ void OnFileLeft(Engine& e, int i, const OperationEnd& end) {
   NoteLeftFile(e, i, end);
   if (end.left_for.empty() || RunsAgain(e.member(i)) || MustStart(e, i)) return;
   GiveUpOn(e, i,
-           "was left stopped: its container from before is gone, and its file names the new image, "
-           "which other members run");
+           "was left stopped: its previous container is gone, and its file names the new image, "
+           "which other nodes run");
 }
 
 void OnRestoringDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& end) {
@@ -186,7 +186,7 @@ bool GivesUpFormer(Engine& e, int i, const Verb& verb, const OperationEnd& end) 
                     end.error == OperationErrorCode::kUnsupportedVerb;
   if (!gone && (MustStart(e, i) || m.attempts + 1 < kMaxAttempts)) return false;
   e.Say("member.former_lost",
-        e.planned(i).name + ": its container from before does not start: " + end.message, i);
+        e.planned(i).name + ": its previous container does not start: " + end.message, i);
   m.former.clear();
   m.attempts = 0;
   return true;
@@ -241,9 +241,9 @@ bool AdvanceStart(Engine& e, int i) {
   if (!StartsAgain(e, e.member(i))) return false;
   if (IsHalfway(e.member(i))) {
     GiveUpOn(e, i,
-             "was left as it is: whether its volume was set aside is not known; drover rollout "
+             "was left as it is: its data may be partly moved to .drover-kept; drover rollout "
              "rollback " +
-                 e.plan().undo->rollout + " goes on there");
+                 e.plan().undo->rollout + " continues from there");
     return false;
   }
   OrderStart(e, i);
@@ -337,7 +337,7 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!seen.connected || !seen.container || seen.container->id != m.container) return;
   if (m.container.empty() || !Crashes(*seen.container)) return;
   GiveUpOn(e, i,
-           "was started again and its container ended, exit code " +
+           "was started again and its container exited, exit code " +
                std::to_string(seen.container->exit_code));
 }
 

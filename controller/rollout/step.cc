@@ -275,7 +275,7 @@ struct Dispatch {
 
   void operator()(const Recovered&) {
     e.Say("controller.recovered",
-          "the controller started again; the rollout goes on in " + Name(e.r().phase));
+          "the controller restarted; the rollout continues in " + Name(e.r().phase));
     e.RestartClocks(-1);
     ClaimRollingValues(e);
     // This state may come from a backup, and then it lacks the last requests that were sent.

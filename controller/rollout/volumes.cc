@@ -64,10 +64,10 @@ void OnMemberObserved(Engine& e, int i, const World& world) {
                               ? missing + " has no started copy on another node"
                               : "the cluster: " + missing;
   if (e.Expired(i, kCopiesLimit)) {
-    return FailMember(e, i, "its volume is not set aside: " + why,
+    return FailMember(e, i, "its volume was not emptied: " + why,
                       "it may hold the last copy; GET _cat/shards");
   }
-  e.WaitFor(i, "a copy of each shard elsewhere before its volume is set aside: " + why,
+  e.WaitFor(i, "a copy of each shard elsewhere before its volume is emptied: " + why,
             e.ProgressSince(i) + kCopiesLimit, {WaitKind::kShardCopies});
   e.RetryLater(i, kRetryDelay);
 }
@@ -91,8 +91,8 @@ void GiveUpCopies(Engine& e, int i) {
     if (!all && k != i) continue;
     if (!e.member(k).cold_copy.empty()) {
       e.Say("member.copy_given_up",
-            e.planned(i).name + " serves again: the cold copy " + e.member(k).cold_copy + " of " +
-                e.planned(k).name + " is of before and is not used",
+            e.planned(i).name + " is running again: the offline backup " + e.member(k).cold_copy +
+                " of " + e.planned(k).name + " is outdated and is not used",
             k);
     }
     e.member(k).cold_copy.clear();
@@ -108,9 +108,9 @@ void OnVolumeChanged(Engine& e, int i, const OperationEnd& end) {
   e.Say("member.volume",
         e.planned(i).name +
             (e.plan().Reverts() ? ": its data from before the rollback is back"
-             : restored         ? ": its volume is as in the cold copy " + end.copy
+             : restored         ? ": its volume was restored from the offline backup " + end.copy
                                 : std::string(": its volume starts empty")) +
-            "; what was there is kept in " + end.aside + " on " + e.planned(i).host,
+            "; the replaced data is retained in " + end.aside + " on " + e.planned(i).host,
         i, {{"aside", end.aside}, {"bytes", std::to_string(end.bytes)}});
 }
 
@@ -118,8 +118,8 @@ void OnCopied(Engine& e, int i, const OperationEnd& end) {
   e.member(i).cold_copy = end.copy;
   if (e.plan().StopsAll()) e.member(i).copied_at = end.started_at;
   e.Say("member.copied",
-        e.planned(i).name + ": cold copy of its volume, " + SizeOf(end.bytes) + ", in " + end.copy +
-            " on " + e.planned(i).host,
+        e.planned(i).name + ": offline backup of its volume, " + SizeOf(end.bytes) + ", in " +
+            end.copy + " on " + e.planned(i).host,
         i, {{"copy", end.copy}, {"bytes", std::to_string(end.bytes)}});
 }
 
@@ -134,7 +134,7 @@ void LookSinceCopy(Engine& e, int i) {
 void OnSeenSinceCopy(Engine& e, int i, const ContainerSeen& seen) {
   const std::string& name = e.planned(i).name;
   if (!seen.connected)
-    return AwaitAgent(e, i, "to see whether " + name + " has run since its copy");
+    return AwaitAgent(e, i, "to see whether " + name + " has run since its backup");
   MemberState& m = e.member(i);
   const bool has_run = seen.container && seen.container->started_at > m.copied_at;
   m.copied_at.reset();
@@ -145,7 +145,8 @@ void OnSeenSinceCopy(Engine& e, int i, const ContainerSeen& seen) {
                           FormatTime(seen.container->started_at));
   }
   e.Say("member.runs",
-        name + " has run since its volume was copied; every member stops and is copied again", i);
+        name + " has run since its volume was copied; every node is stopped and backed up again",
+        i);
   GiveUpCopies(e, i);
   for (int other : e.Batch()) {
     e.Drop(other);

@@ -15,7 +15,7 @@ struct Describe {
   const Engine& e;
 
   Words operator()(const ObserveWorld&) const {
-    return {"the cluster to be looked at", {WaitKind::kCluster}, {}};
+    return {"the cluster state", {WaitKind::kCluster}, {}};
   }
   Words operator()(const StartOperation& start) const {
     const std::string& host = start.order.host;
@@ -35,20 +35,20 @@ struct Describe {
     return {"the unfinished snapshot " + order.name + " to be deleted", {WaitKind::kCluster}, {}};
   }
   Words operator()(const PutSettings&) const {
-    return {"cluster settings that are being put", {WaitKind::kCluster}, {}};
+    return {"a cluster settings update", {WaitKind::kCluster}, {}};
   }
   Words operator()(const ClearArchived&) const {
-    return {"archived settings to be taken away", {WaitKind::kCluster}, {}};
+    return {"archived settings to be removed", {WaitKind::kCluster}, {}};
   }
   Words operator()(const Flush&) const { return {"the flush", {WaitKind::kFlush}, {}}; }
   Words operator()(const RetryFailedShards&) const {
-    return {"the cluster to begin anew with copies that hang", {WaitKind::kCluster}, {}};
+    return {"stuck shard recoveries to be retried", {WaitKind::kCluster}, {}};
   }
   Words operator()(const AddVotingExclusion&) const {
     return {"the vote to move to the other cluster manager", {WaitKind::kCluster}, {}};
   }
   Words operator()(const ClearVotingExclusions&) const {
-    return {"the voting exclusions to be taken back", {WaitKind::kCluster}, {}};
+    return {"the voting exclusions to be cleared", {WaitKind::kCluster}, {}};
   }
   Words operator()(const StopPolicies&) const {
     return {"snapshot policies to be stopped", {WaitKind::kCluster}, {}};
@@ -60,7 +60,7 @@ struct Describe {
     return {"repository " + order.name + " to be registered", {WaitKind::kCluster}, {}};
   }
   Words operator()(const RestoreSnapshot& order) const {
-    return {"snapshot " + order.snapshot + " to be asked back", {WaitKind::kCluster}, {}};
+    return {"snapshot " + order.snapshot + " to be restored", {WaitKind::kCluster}, {}};
   }
   Words operator()(const RestoreMetadata&) const {
     return {"repositories to be registered and indexes to be closed", {WaitKind::kCluster}, {}};

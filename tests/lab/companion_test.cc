@@ -136,7 +136,7 @@ TEST_F(LongCompanionTest, OneThatNeverServesPausesTheRolloutAtItsEnd) {
   const Outcome upgrade = Drover({"upgrade", name(), "--to", kTo, "--yes"});
 
   EXPECT_EQ(upgrade.exit_code, kPaused) << upgrade.out << upgrade.err;
-  EXPECT_THAT(upgrade.Text(), AllOf(HasSubstr("dashboards@h1: did not serve within"),
+  EXPECT_THAT(upgrade.Text(), AllOf(HasSubstr("dashboards@h1: was not ready within"),
                                     HasSubstr("running, unhealthy"), HasSubstr("made to fail")));
   const json paused = MustLab({"evidence", "compare", name()}).Json();
   EXPECT_TRUE(paused["settings"]["equal"]) << paused["settings"];

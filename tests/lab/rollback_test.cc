@@ -130,7 +130,7 @@ TEST_F(LongRollbackTest, TierThreeAfterItsEnd) {
   EXPECT_THAT(Show(), HasSubstr("tier 3, a fresh cluster of 2.17.1"));
   EXPECT_THAT(PlanOf(), AllOf(HasSubstr("by tier 3: loses what was written since"),
                               HasSubstr("registered to be read only")));
-  EXPECT_THAT(PlanOf({"--tier", "1"}), HasSubstr("every member has run the new image"));
+  EXPECT_THAT(PlanOf({"--tier", "1"}), HasSubstr("every node has run the new image"));
   EXPECT_THAT(RollBack(), HasSubstr("ROLLED_BACK"));
   // The clients wrote before the snapshot alone: each of their documents is back.
   ExpectStreamAndClosedIndex();

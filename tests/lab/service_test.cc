@@ -123,7 +123,7 @@ TEST_F(LongServiceTest, OneThatDoesNotServeGetsItsOldImageAgain) {
 
   EXPECT_EQ(upgrade.exit_code, kPaused) << upgrade.out << upgrade.err;
   EXPECT_THAT(upgrade.Text(),
-              AllOf(HasSubstr("worker@h1: did not serve within"), HasSubstr("starts again")));
+              AllOf(HasSubstr("worker@h1: was not ready within"), HasSubstr("starts again")));
   EXPECT_THAT(Container("h1"), testing::EndsWith(Image(kFrom)));
   EXPECT_EQ(Container("h3"), other);
   const json rollouts =

@@ -22,7 +22,7 @@ void Simulation::CheckFormers() {
         outcome.find(node + " on " + each->name() + " was left as it is") != std::string::npos;
     if (!each->lacks_its_former() || excused) continue;
     promises_.Violated("at rest as " + Name(rollout.phase) + " and " + node +
-                       " does not run, although its container from before could: " + outcome);
+                       " does not run, although its previous container could: " + outcome);
   }
 }
 

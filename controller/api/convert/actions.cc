@@ -74,9 +74,9 @@ class Offer {
   void Add(const std::string& text, const std::string& command) {
     actions_.push_back(Look(text, command));
   }
-  void Show() { Add("Shows it, member by member.", "drover rollout show " + id_); }
-  void Watch() { Add("Shows how it goes on.", "drover rollout watch " + id_); }
-  void Events() { Add("Shows all that happened.", "drover events --rollout " + id_); }
+  void Show() { Add("Shows the state of each node.", "drover rollout show " + id_); }
+  void Watch() { Add("Follows its progress.", "drover rollout watch " + id_); }
+  void Events() { Add("Lists its events.", "drover events --rollout " + id_); }
 
   void Revert() {
     if (!rollout::IsRevertible(rollout_)) return;
@@ -93,11 +93,11 @@ class Offer {
 
   void RollBack() {
     const rollout::Plan& plan = *rollout_.plan;
-    pb::Action action =
-        Look("Goes back to " + plan.from_version + "; says first what is lost, and asks.",
-             "drover rollout rollback " + id_);
+    pb::Action action = Look("Rolls back to " + plan.from_version +
+                                 "; shows what would be lost, and asks for confirmation.",
+                             "drover rollout rollback " + id_);
     if (plan.undo) {
-      action = Look("Goes back another way; a fresh cluster is filled from the snapshot.",
+      action = Look("Rolls back to the snapshot; it is restored into a new cluster.",
                     "drover rollout rollback " + plan.undo->rollout + " --tier 3");
     }
     action.set_kind(pb::ACTION_KIND_ROLL_BACK);
@@ -133,7 +133,7 @@ std::string WhoStays(const Rollout& rollout) {
   }
   if (names.empty() || !rollout.plan->ChangesImages()) return "";
   const std::string who =
-      names.size() > kMostNames ? std::to_string(names.size()) + " members" : ListInWords(names);
+      names.size() > kMostNames ? std::to_string(names.size()) + " nodes" : ListInWords(names);
   return " " + who + (names.size() == 1 ? " stays" : " stay") + " at " + rollout.plan->Target() +
          ".";
 }
@@ -165,14 +165,16 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
     return offer->Ask({Request::kApprove, "", ""}, "Goes past " + rollout.reason + ".");
   }
   if (MustGoOnOrBack(rollout)) {
-    return offer->Ask(resume, "Goes on, after your fix; it can't stay between two versions.");
+    return offer->Ask(resume,
+                      "Continues after your fix; the cluster cannot stay between two versions.");
   }
   if (failed.empty()) {
     const PauseCause cause = PauseCauseOf(rollout);
     const bool broken = cause == PauseCause::kFailure;
-    offer->Ask(resume, broken ? "Tries again, after your fix." : "Goes on where it is.");
+    offer->Ask(resume, broken ? "Tries again, after your fix." : "Continues the rollout.");
     if (cause != PauseCause::kRule) return;
-    return offer->Ask({Request::kApprove, "", ""}, "Approves it: goes on, and the record says so.");
+    return offer->Ask({Request::kApprove, "", ""},
+                      "Approves it: the rollout continues, and the approval is recorded.");
   }
   std::vector<std::string> names;
   names.reserve(failed.size());
@@ -181,7 +183,7 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
              names.size() == 1 ? names.front() : "");
   for (const std::string& name : names) {
     offer->Ask({Request::kResume, "", "", name},
-               "Goes on without " + name + "; the rollout can then only end as FAILED.");
+               "Continues without " + name + "; the rollout can then only end as FAILED.");
   }
 }
 
@@ -189,9 +191,9 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
 void AddPaused(const Rollout& rollout, Offer* offer) {
   const std::vector<const PlannedMember*> failed = FailedOf(rollout);
   GoOn(rollout, failed, offer);
-  offer->Ask({Request::kAbort, "", ""},
-             (failed.empty() ? "Ends here." : "Starts stopped members again, then ends.") +
-                 WhoStays(rollout));
+  offer->Ask(
+      {Request::kAbort, "", ""},
+      (failed.empty() ? "Ends here." : "Starts stopped nodes, then aborts.") + WhoStays(rollout));
   offer->Revert();
   // Of a full stop between two versions; a rollback that rests on cold copies has no other way.
   const bool between =
@@ -223,7 +225,7 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   offer->Events();
   offer->Revert();
   if (plan.undo && !plan.undo->rollout.empty()) {
-    offer->Add("Plans the way back anew.", "drover rollout rollback " + plan.undo->rollout);
+    offer->Add("Creates a new rollback plan.", "drover rollout rollback " + plan.undo->rollout);
   } else if (CanRollBack(rollout)) {
     offer->RollBack();
   } else if (upgrade) {
@@ -235,15 +237,14 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
 void AddRunning(const Rollout& rollout, Offer* offer) {
   offer->Watch();
   // On the way to a pause.
-  offer->Ask({Request::kResume, "", ""}, "Goes on, and waits no more for members that are down.");
+  offer->Ask({Request::kResume, "", ""}, "Continues without waiting for nodes that are down.");
   if (!HasHold(rollout, PauseCause::kOperator) && rollout.phase != Phase::kRestoring) {
     offer->Ask({Request::kPause, "", ""},
                rollout.plan->StopsAll()
-                   ? "Stops at the next step where nothing is half done."
-                   : "Stops before the next member; the one at work is brought to its end first.");
+                   ? "Pauses at the next safe step."
+                   : "Pauses before the next node; the current one is finished first.");
   }
-  offer->Ask({Request::kAbort, "", ""},
-             "Starts stopped members again, then ends." + WhoStays(rollout));
+  offer->Ask({Request::kAbort, "", ""}, "Starts stopped nodes, then aborts." + WhoStays(rollout));
   if (rollout.phase == Phase::kRestoring && !IsPausing(rollout)) offer->Close();
 }
 

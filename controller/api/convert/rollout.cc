@@ -152,7 +152,7 @@ void MembersToProto(const rollout::Rollout& rollout, pb::Rollout* out) {
   for (size_t i = 0; i < plan.companions.size(); ++i) {
     const rollout::MemberState of = state(rollout.companions, i);
     ToProto(plan.companions[i], of,
-            of.skipped ? "skipped by an operator, left as it is" : "after the last member",
+            of.skipped ? "skipped by an operator, left as it is" : "after the last node",
             out->add_companions());
   }
 }
@@ -227,12 +227,12 @@ void TimesToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out) {
 
 std::vector<std::string> UndoPromises(const rollout::Plan& plan) {
   std::vector<std::string> promises = {
-      plan.StopsAll() ? "every member is down at the same time" : "one member down at a time",
+      plan.StopsAll() ? "all nodes are down at the same time" : "one node down at a time",
       plan.undo->loss};
   const bool keeps = std::any_of(plan.members.begin(), plan.members.end(), [](const auto& member) {
     return member.volume != rollout::VolumeChange::kNone;
   });
-  if (keeps) promises.emplace_back("what is on the volumes now is kept on its hosts");
+  if (keeps) promises.emplace_back("the current data is retained on its hosts");
   return promises;
 }
 
@@ -247,13 +247,13 @@ int LargestBatch(const rollout::Plan& plan) {
 std::vector<std::string> Promises(const rollout::Plan& plan) {
   if (plan.undo) return UndoPromises(plan);
   if (plan.StopsAll()) {
-    return {"every member is down at the same time",
-            "a cold copy of each volume: the way back loses nothing until clients write again"};
+    return {"all nodes are down at the same time",
+            "an offline backup of each volume: a rollback loses nothing until clients write again"};
   }
   const int largest = LargestBatch(plan);
   std::vector<std::string> promises = {
-      largest == 1 ? "one member down at a time"
-                   : "at most " + std::to_string(largest) + " members down at a time",
+      largest == 1 ? "one node down at a time"
+                   : "at most " + std::to_string(largest) + " nodes down at a time",
       "no shard without a started copy"};
   if (!plan.downtime_of.empty()) {
     promises = {promises.front(), "the cluster does not serve while " + plan.downtime_of +

@@ -109,13 +109,13 @@ std::string RollbackNow(const Rollout& rollout) {
                     [](const MemberState& m) { return m.failure && m.failure->other_data; });
     return HasEnded(rollout.phase) || other_data
                ? ""
-               : "none is needed: the image stays, so any member may be started again as it is";
+               : "none is needed: the image stays, so any node can be started again";
   }
   if (!rollout::NewImageRan(rollout))
     return HasEnded(rollout.phase) ? "" : "tier 0, the old image starts again, no loss";
   // The engine says it from what it saw of the cluster since the last member started.
   if (!rollout.rollback.empty()) return rollout.rollback;
-  return "not known before the cluster has been looked at again; until then only forward";
+  return "unknown until the cluster has been checked again";
 }
 
 std::optional<Millis> ExpectedLeft(const Rollout& rollout, Time now) {

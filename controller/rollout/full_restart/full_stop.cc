@@ -59,8 +59,8 @@ bool BreaksItsPromise(Engine& e, const ClusterObservation& cluster) {
   if (!written || *written == 0) return false;
   e.r().resume_phase = Phase::kRolling;
   Pause(e, "clients have written since the plan was made: " + std::to_string(*written) +
-               " operations would be lost. Plan anew, so that the loss is in the plan: drover "
-               "rollout rollback " +
+               " operations would be lost. Create a new plan, which shows the loss: drover rollout "
+               "rollback " +
                e.plan().undo->rollout);
   return true;
 }
@@ -77,7 +77,7 @@ void SeeHowFar(Engine& e, const std::vector<int>& batch, const World& world) {
     if (service != nullptr) NoteNewImage(e, i, service->container);
   }
   if (!all_down) return;
-  e.Say("rollout.down", "every member is down already; the rollout goes on from there");
+  e.Say("rollout.down", "every node is already down; the rollout continues from there");
   for (int i : batch) e.member(i).stopped = true;
 }
 
@@ -182,17 +182,17 @@ std::string StandsBetween(const Rollout& rollout) {
   if (!down || (!changed && !rollout.plan->undo)) return "";
   const std::string id = rollout.id.str();
   std::string text =
-      "the cluster is down between two versions, and members of both would not make one cluster. "
-      "Go on: drover rollout resume " +
+      "the cluster is down between two versions, whose nodes would not form one cluster. To "
+      "continue: drover rollout resume " +
       id;
   if (rollout.plan->undo) {
     if (IsRevertible(rollout))
       text += "; or return to the state before: drover rollout revert " + id;
     if (rollout.plan->snapshot.empty()) return text;
-    return text + "; or another way back: drover rollout rollback " + rollout.plan->undo->rollout +
-           " --tier 3";
+    return text + "; or roll back to the snapshot: drover rollout rollback " +
+           rollout.plan->undo->rollout + " --tier 3";
   }
-  return text + "; or go back: drover rollout rollback " + id;
+  return text + "; or roll back: drover rollout rollback " + id;
 }
 
 // What the primaries had at the stop: what they have now, without what clients wrote since they

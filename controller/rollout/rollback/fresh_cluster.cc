@@ -74,7 +74,7 @@ const ShardView* FindGivenUp(const ClusterObservation& cluster) {
 }
 
 void AwaitPrimaries(Engine& e) {
-  e.WaitFor(kOwnSlot, "the primaries that come back from " + e.plan().snapshot, std::nullopt,
+  e.WaitFor(kOwnSlot, "the primaries being restored from " + e.plan().snapshot, std::nullopt,
             {WaitKind::kPrimaries});
   HealthCondition condition;
   condition.status = "yellow";
@@ -91,7 +91,7 @@ bool AdvanceFreshCluster(Engine& e) {
   }
   if (e.r().refill.restored_groups >= Groups(e)) return false;
   e.WaitFor(kOwnSlot,
-            "indexes to be asked back from " + e.plan().snapshot + ", " +
+            "indexes to be restored from " + e.plan().snapshot + ", " +
                 TextOf(e, e.r().refill.restored_groups),
             std::nullopt, {WaitKind::kRequest});
   e.Do(kOwnSlot, "restore", OrderOf(e, e.r().refill.restored_groups));
@@ -103,8 +103,8 @@ void OnFreshClusterCall(Engine& e, const Action& action) {
   if (const auto* order = std::get_if<RegisterRepository>(&action)) {
     return OnRegistered(e, order->name);
   }
-  e.Say("snapshot.restoring",
-        "asked back from " + e.plan().snapshot + ", " + TextOf(e, e.r().refill.restored_groups));
+  e.Say("snapshot.restoring", "restore requested from " + e.plan().snapshot + ", " +
+                                  TextOf(e, e.r().refill.restored_groups));
   ++e.r().refill.restored_groups;
   AwaitPrimaries(e);
 }
@@ -117,7 +117,7 @@ void OnFreshClusterHealth(Engine& e, const HealthSeen& seen) {
                                               : seen.error;
   if (e.Stalled(mark, e.rules().recover_stall)) {
     e.r().resume_phase = Phase::kRolling;
-    return Pause(e, "the primaries that come back from " + e.plan().snapshot +
+    return Pause(e, "the primaries being restored from " + e.plan().snapshot +
                         " made no progress for " + FormatDuration(e.rules().recover_stall) +
                         "; the cluster is " + seen.health.status + seen.error);
   }
@@ -140,13 +140,13 @@ bool OnFreshClusterObserved(Engine& e, const World& world) {
   const std::string& why = world.cluster.explanation;
   const bool explained = why.find(" of " + lost->index + " (primary)") != std::string::npos;
   e.r().resume_phase = Phase::kRolling;
-  Pause(e, "the cluster gave up restoring " +
-               (explained ? why
-                          : "shard " + std::to_string(lost->shard) + " of " + lost->index +
-                                ": no node may hold it") +
-               ". Delete index " + lost->index +
-               ", then resume: the rollback's end says how to bring it back once the cause is "
-               "mended");
+  Pause(e,
+        "the cluster gave up restoring " +
+            (explained ? why
+                       : "shard " + std::to_string(lost->shard) + " of " + lost->index +
+                             ": no node may hold it") +
+            ". Delete index " + lost->index +
+            ", then resume: the rollback's outcome says how to restore it once the cause is fixed");
   return true;
 }
 

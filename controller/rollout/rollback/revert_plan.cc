@@ -163,7 +163,7 @@ Finding CheckRetainedData(const Plan& plan, const World& world) {
     }
   }
   if (!plan.undo->lossy) return Pass("each host has the retained data");
-  return Warn(plan.undo->loss, "nothing to do: the present data is retained in its turn");
+  return Warn(plan.undo->loss, "nothing to do: the current data is retained too");
 }
 
 }  // namespace drover::rollout

@@ -59,9 +59,9 @@ WayBack Rebuild(const Rollout& rollout, const ClusterObservation* cluster) {
   WayBack way;
   const std::vector<size_t> upgraded = UpgradedMembers(rollout, cluster);
   if (rollout.plan->StopsAll()) {
-    way.because = "every member was stopped at once";
+    way.because = "all nodes were stopped together";
   } else if (upgraded.size() == rollout.members.size()) {
-    way.because = "every member has run the new image";
+    way.because = "every node has run the new image";
   } else if (cluster == nullptr) {
     way.because = "the cluster does not answer";
   } else {
@@ -117,16 +117,16 @@ void CountLoss(const Rollout& rollout, const ClusterObservation* cluster, WayBac
 WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
   WayBack way;
   if (!rollout.plan->StopsAll()) {
-    way.because = "cold copies of every member exist only after a full stop";
+    way.because = "only a full-cluster restart makes offline backups of every node";
     return way;
   }
   for (size_t i = 0; i < rollout.members.size(); ++i) {
     if (!rollout.members[i].cold_copy.empty()) continue;
-    way.because = "there is no cold copy of " + rollout.plan->members[i].name;
+    way.because = "there is no offline backup of " + rollout.plan->members[i].name;
     return way;
   }
   way.tier = 2;
-  way.does = "put the cold copy of every member back";
+  way.does = "restore the offline backup of every node";
   CountLoss(rollout, cluster, &way);
   return way;
 }
@@ -174,7 +174,7 @@ WayBack OfTier(const Rollout& rollout, const ClusterObservation* cluster, int ti
 }  // namespace
 
 std::string WayBack::ToString() const {
-  if (tier == kNoTier) return "none: finish forward (" + because + ")";
+  if (tier == kNoTier) return "none: finish the upgrade (" + because + ")";
   return "tier " + std::to_string(tier) + ", " + does + ", " + loss +
          (because.empty() ? "" : " (" + because + ")");
 }
@@ -187,7 +187,8 @@ std::string RebuildObstacle(const ClusterObservation& cluster,
   if (const std::string index = NewerIndex(cluster, old_version); !index.empty()) {
     return "index " + index + " was created by the new version";
   }
-  if (!OldQuorum(cluster, upgraded)) return "the old voters alone have no quorum";
+  if (!OldQuorum(cluster, upgraded))
+    return "the cluster managers on the old version have no quorum";
   return "";
 }
 
@@ -286,14 +287,14 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
   std::vector<std::string> ways;
   // One that goes on with another's upgrade finds members that have left the old version.
   if (!plan.adopted && !plan.mixed_versions) {
-    ways.push_back("until a member starts " + plan.Target() + ": abort, no loss (tier 0)");
+    ways.push_back("until a node starts " + plan.Target() + ": abort, no loss (tier 0)");
   }
   if (plan.StopsAll()) {
     ways.emplace_back(
-        "from then on: the cold copies of all members, no loss until a client writes (tier 2)");
+        "from then on: the offline backups of all nodes, no loss until a client writes (tier 2)");
   } else if (plan.members.size() + plan.others.size() > 1) {
     ways.push_back("while most cluster managers and a copy of every shard are on " + old +
-                   ", and no index is newer: the upgraded members are rebuilt from the others, no "
+                   ", and no index is newer: the upgraded nodes are rebuilt from the others, no "
                    "loss (tier 1)");
   }
   if (!plan.snapshot.empty() && plan.mixed_versions) {

@@ -79,14 +79,14 @@ std::vector<std::string> ChangedSince(const Plan& plan, const Rollout& undone,
                                       const std::vector<Rollout>& rollbacks) {
   const Undo& undo = *plan.undo;
   if (undo.basis.empty()) {
-    return {"what the plan was made from is not known: an older drover-controller made it"};
+    return {"the plan cannot be verified: an older drover-controller made it"};
   }
   std::vector<std::string> changes = Differences(undo.basis, BasisOf(undone, rollbacks));
   // One that a late call changed again is the rollback's to put back, and it would not know.
   if (undo.tier != 1) return changes;
   for (const auto& [name, before] : undone.cleanup.SettingsToRestore()) {
     if (undo.settings.contains(name)) continue;
-    changes.push_back("setting " + name + " is changed again and the plan does not put it back");
+    changes.push_back("setting " + name + " is changed again and the plan does not restore it");
   }
   return changes;
 }

@@ -71,11 +71,10 @@ Finding HostsAllow(const Plan& plan, const World& world) {
     const ImageEdit* edit = project->Edit(member.service, member.to_image);
     if (edit != nullptr && !edit->error.empty()) said.insert(member.host + ": " + edit->error);
   }
-  if (said.empty()) return Pass("every host's policy allows what the rollback orders");
-  return Block(
-      Join({said.begin(), said.end()}),
-      "a rollback of tier 2 orders RestoreVolume, one of tier 1 or 3 SetAsideVolume: allow "
-      "it in the host's policy file");
+  if (said.empty()) return Pass("every host's policy allows the rollback's operations");
+  return Block(Join({said.begin(), said.end()}),
+               "tier 2 needs RestoreVolume, tiers 1 and 3 need SetAsideVolume: allow it in the "
+               "host's policy file");
 }
 
 Finding NoOtherRollout(const World& world) {
@@ -111,8 +110,8 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
   const std::string where = "repository " + plan.repository.name;
   if (world.way_back_unregistered && IsSameCluster(plan, world)) {
     return Block(what + " is gone: " + where + " is not registered any more, as after its deletion",
-                 "where its files are still there, register " + where +
-                     " again (PUT _snapshot, read only), then plan anew");
+                 "if its files still exist, register " + where +
+                     " again (PUT _snapshot, read only), then create a new plan");
   }
   if (!world.way_back) {
     const std::string& why =
@@ -122,15 +121,15 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
                 "make sure that it is there: without it the fresh cluster stays empty");
   }
   const std::string remedy =
-      "put back what belongs to " + where + "; without the snapshot there is no tier 3";
+      "restore the files of " + where + "; without the snapshot there is no tier 3";
   if (world.way_back->state.empty()) return Block(what + " is gone from " + where, remedy);
   if (!IsWhole(*world.way_back)) {
     return Block(what + " in " + where + " is " + world.way_back->state + " with " +
                      std::to_string(world.way_back->shards_failed) +
-                     " failed shards: that is no backup",
+                     " failed shards: that is not a usable backup",
                  remedy);
   }
-  return Warn(plan.undo->loss, "that is the price of this way back");
+  return Warn(plan.undo->loss, "continue only if you accept this loss");
 }
 
 Finding WayHolds(const Plan& plan, const World& world) {
@@ -141,17 +140,18 @@ Finding WayHolds(const Plan& plan, const World& world) {
   if (undo.tier == 1) {
     if (!answers) {
       return Block("the cluster does not answer: " + world.cluster_error,
-                   "another way back: drover rollout rollback " + undo.rollout + " --tier 2, or 3");
+                   "use another tier: drover rollout rollback " + undo.rollout + " --tier 2, or 3");
     }
     std::set<std::string> ids;
     for (const PlannedMember& member : plan.members) ids.insert(member.node_id);
     const std::string obstacle = RebuildObstacle(world.cluster, ids, plan.request.to_version);
     if (obstacle.empty()) return Pass("every shard is started, its primary too, on an old node");
-    return Block(obstacle, "finish forward, or plan anew: drover rollout rollback " + undo.rollout);
+    return Block(obstacle, "finish the upgrade, or create a new plan: drover rollout rollback " +
+                               undo.rollout);
   }
   if (const std::string missing = MissingCopies(plan, world); !missing.empty()) {
-    return Block("the cold copy " + CopiesOf(plan) + " is gone: of " + missing,
-                 "whether there is another way back, and what it costs: drover rollout rollback " +
+    return Block("the offline backup " + CopiesOf(plan) + " is gone: of " + missing,
+                 "see the other rollback options and what they lose: drover rollout rollback " +
                      undo.rollout + " --plan");
   }
   if (PromisesNoLoss(plan) && undo.operations && answers) {
@@ -159,10 +159,10 @@ Finding WayHolds(const Plan& plan, const World& world) {
     if (written && *written > 0) {
       return Block(
           "clients have written since: " + std::to_string(*written) + " operations",
-          "plan anew, so that the loss is in the plan: drover rollout rollback " + undo.rollout);
+          "create a new plan, which shows the loss: drover rollout rollback " + undo.rollout);
     }
   }
-  if (undo.lossy) return Warn(undo.loss, "that is the price of this way back");
+  if (undo.lossy) return Warn(undo.loss, "continue only if you accept this loss");
   return Pass(undo.loss);
 }
 
@@ -194,12 +194,12 @@ bool IsManagerEligible(const PlannedMember& member) {
 Finding JoinsTheOldCluster(const Plan& plan, const World& world) {
   for (const PlannedMember& member : plan.members) {
     if (!IsManagerEligible(member) || BootstrapOf(member, world) != member.name) continue;
-    return Block(member.name +
-                     " is told to begin a cluster alone "
-                     "(cluster.initial_cluster_manager_nodes)",
-                 "take that setting out of its Compose file: it is for the first start only");
+    return Block(
+        member.name +
+            " would bootstrap a cluster of its own (cluster.initial_cluster_manager_nodes)",
+        "take that setting out of its Compose file: it is for the first start only");
   }
-  return Pass("no member would begin a cluster of its own");
+  return Pass("no node would bootstrap a cluster of its own");
 }
 
 Finding NewClusterForms(const Plan& plan, const World& world) {
@@ -215,32 +215,32 @@ Finding NewClusterForms(const Plan& plan, const World& world) {
   }
   if (!untold.empty()) {
     return Block("a new cluster would not form: " + Join(untold) +
-                     " is not told cluster.initial_cluster_manager_nodes in its environment",
+                     " has no cluster.initial_cluster_manager_nodes in its environment",
                  "set it in the Compose files, with the names of all cluster managers, and take it "
                  "out again afterwards");
   }
   const bool secured = !plan.spec.auth.username.empty();
   if (secured && plan.spec.tls.client_certificate.empty()) {
-    return Block("the security plugin's own index comes back only by an admin certificate",
+    return Block("restoring the security index needs an admin certificate",
                  "name one in the cluster file: tls.client_certificate and client_key");
   }
-  return Pass("every cluster manager is told how a new cluster begins");
+  return Pass("every cluster manager can bootstrap a new cluster");
 }
 
 }  // namespace
 
 std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   std::vector<CheckResult> results = {
-      Result("B1", "agents are connected", AgentsConnected(plan, world)),
-      Result("B2", "hosts allow the rollback", HostsAllow(plan, world)),
-      Result("B3", "no other rollout", NoOtherRollout(world)),
-      Result("B4", "the way back is open", WayHolds(plan, world)),
+      Result("B1", "Agent connections", AgentsConnected(plan, world)),
+      Result("B2", "Host policies", HostsAllow(plan, world)),
+      Result("B3", "Other rollouts", NoOtherRollout(world)),
+      Result("B4", "Rollback source", WayHolds(plan, world)),
   };
   if (plan.undo->tier == 1) {
     results.push_back(
-        Result("B5", "empty members join the cluster", JoinsTheOldCluster(plan, world)));
+        Result("B5", "Rejoining with an empty volume", JoinsTheOldCluster(plan, world)));
   } else if (plan.undo->tier == 3) {
-    results.push_back(Result("B5", "a new cluster forms", NewClusterForms(plan, world)));
+    results.push_back(Result("B5", "Cluster bootstrap", NewClusterForms(plan, world)));
   }
   results.push_back(CheckRecreated(plan, world));
   results.push_back(CheckForegroundCompose(plan, world));

@@ -25,10 +25,10 @@ Status CheckUndoable(const Rollout& undone) {
   const std::string id = undone.id.str();
   if (undone.plan->OfService()) {
     const std::string& name = undone.plan->spec.name;
-    return FailedPrecondition(name +
-                              " is a service: it goes back by an upgrade to the version "
-                              "that it had: drover upgrade " +
-                              name + " --to " + undone.plan->from_version);
+    return FailedPrecondition(
+        name +
+        " is a service: to roll it back, upgrade it to its previous version: drover upgrade " +
+        name + " --to " + undone.plan->from_version);
   }
   if (undone.plan->Reverts()) {
     return FailedPrecondition("rollout " + id +
@@ -42,17 +42,17 @@ Status CheckUndoable(const Rollout& undone) {
   }
   if (undone.plan->undo) {
     return FailedPrecondition(
-        "rollout " + id + " is itself a rollback; to go another way back: " +
+        "rollout " + id + " is itself a rollback; to use another tier: " +
         "drover rollout rollback " + undone.plan->undo->rollout +
         " --tier N; to return to the state before it: drover rollout revert " + id);
   }
   if (!undone.plan->ChangesImages()) {
-    return FailedPrecondition("rollout " + id +
-                              " is a restart: it changed no image, there is nothing to go back to");
+    return FailedPrecondition(
+        "rollout " + id + " is a restart: it changed no image, so there is nothing to roll back");
   }
   if (!HasEnded(undone.phase) && undone.phase != Phase::kPaused) {
     return FailedPrecondition("rollout " + id + " is " + Name(undone.phase) +
-                              ": first stop it where it is: drover rollout pause " + id);
+                              ": pause it first: drover rollout pause " + id);
   }
   return OkStatus();
 }
@@ -131,8 +131,8 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   member.batch = 0;
   member.elected_manager = false;
   member.volume = change;
-  member.note = change == VolumeChange::kRestore    ? "its cold copy comes back"
-                : change == VolumeChange::kSetAside ? "begins on an empty volume"
+  member.note = change == VolumeChange::kRestore    ? "its offline backup is restored"
+                : change == VolumeChange::kSetAside ? "starts on an empty volume"
                                                     : "its volume is as it was";
   const ServiceView* service = world.Service(was.host, was.project, was.service);
   if (service != nullptr && !service->image.empty()) member.from_image = service->image;
@@ -153,8 +153,8 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   if (!folders.empty() && change != VolumeChange::kNone) {
     return FailedPrecondition(
         folders +
-        "; a rollback changes one: the old image would find what the new one has written "
-        "in the others. Finish forward, or put copies of your own back while it is down");
+        "; a rollback changes one: the old image would find what the new one has written in the "
+        "others. Finish the upgrade, or restore your own backups while the node is down");
   }
   return member;
 }
@@ -351,12 +351,12 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& undone, int tier, const World& 
   if (way.tier == kNoTier) {
     return FailedPrecondition("there is no " +
                               (tier == 0 ? std::string("way") : "tier " + std::to_string(tier)) +
-                              " back from rollout " + id + ": " + way.because);
+                              " rollback of rollout " + id + ": " + way.because);
   }
   if (UpgradedMembers(undone, ClusterOf(world)).empty() && tier == 0) {
     return FailedPrecondition(
         "tier 0: the new image has opened no volume, there is nothing to undo. " +
-        (HasEnded(undone.phase) ? "Every member runs " + undone.plan->from_version + " or can"
+        (HasEnded(undone.phase) ? "Every node runs " + undone.plan->from_version + " or can"
                                 : "drover rollout abort " + id + " starts the old image again"));
   }
   PlanRequest request;
@@ -374,7 +374,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   const WayBack way = FindWayBack(undone, ClusterOf(world), request.tier);
   if (way.tier != request.tier) {
     return FailedPrecondition("tier " + std::to_string(request.tier) +
-                              " is not open any more: " + way.because);
+                              " is no longer available: " + way.because);
   }
   Plan plan;
   plan.id = id;

@@ -85,16 +85,15 @@ Finding JudgeRestoreRequests(const Plan& plan, const World& world) {
 
 CheckResult CheckRollbackImages(const Plan& plan, const World& world) {
   return Judge({.id = "B6",
-                .title = "the images contain the earlier version",
+                .title = "Rollback images",
                 .not_waivable = "another version cannot use the restored data"},
                JudgeRollbackImages(plan, world), plan.request);
 }
 
 CheckResult CheckRestoreRequests(const Plan& plan, const World& world) {
-  return Judge({.id = "B7",
-                .title = "the restore requests are valid",
-                .not_waivable = "the cluster would be left empty"},
-               JudgeRestoreRequests(plan, world), {});
+  return Judge(
+      {.id = "B7", .title = "Restore requests", .not_waivable = "the cluster would be left empty"},
+      JudgeRestoreRequests(plan, world), {});
 }
 
 }  // namespace drover::rollout

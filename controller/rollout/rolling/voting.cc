@@ -76,8 +76,7 @@ bool ExcludesAnother(const Engine& e, const std::string& node) {
 void ClearExclusions(Engine& e) {
   // A refusal is what is waited for until there is another answer.
   if (!WaitsFor(e.r().wait, WaitKind::kCleanup)) {
-    e.WaitFor(kOwnSlot, "the voting exclusions to be taken back", std::nullopt,
-              {WaitKind::kRequest});
+    e.WaitFor(kOwnSlot, "the voting exclusions to be cleared", std::nullopt, {WaitKind::kRequest});
   }
   e.Do(kOwnSlot, "clear-exclusions", ClearVotingExclusions{});
 }
@@ -94,8 +93,8 @@ bool MarkLateExclusions(Engine& e, const ClusterObservation& cluster) {
     e.r().cleanup.Excludes(node);
     late = true;
     e.Say("voting.late", node +
-                             " is excluded from voting although that was taken back: an earlier "
-                             "call took effect late; it is taken back again");
+                             " is excluded from voting again, because an earlier request took "
+                             "effect late; clearing the exclusion again");
   }
   if (late) ++e.r().attempts;
   return late;

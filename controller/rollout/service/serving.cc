@@ -86,8 +86,8 @@ void AwaitServing(Engine& e, int i) {
     e.WaitFor(i, name + " to serve; the agent of " + e.planned(i).host + " is not connected",
               std::nullopt, {WaitKind::kServing});
   } else if (m.progress_mark == kServes) {
-    e.WaitFor(i, name + " to go on serving for " + FormatDuration(steady),
-              e.ProgressSince(i) + steady, {WaitKind::kServing});
+    e.WaitFor(i, name + " to stay ready for " + FormatDuration(steady), e.ProgressSince(i) + steady,
+              {WaitKind::kServing});
   } else if (!WaitsFor(m.wait, WaitKind::kServing)) {
     e.WaitFor(i, name + " to serve", e.ProgressSince(i) + e.rules().join_timeout,
               {WaitKind::kServing});
@@ -100,9 +100,9 @@ void OnServing(Engine& e, int i, const ContainerSeen& seen) {
   const std::string problem = ServingProblem(e, i, seen);
   const bool ours = seen.container && (m.container.empty() || seen.container->id == m.container);
   if (ours && Crashes(*seen.container)) {
-    return FailMember(e, i,
-                      "its container ended, exit code " + std::to_string(seen.container->exit_code),
-                      Evidence(*seen.container));
+    return FailMember(
+        e, i, "its container exited, exit code " + std::to_string(seen.container->exit_code),
+        Evidence(*seen.container));
   }
   const bool keeps_on = !seen.connected || NoteServing(e, i, MarkOf(seen, problem));
   if (!keeps_on) {
@@ -116,7 +116,7 @@ void OnServing(Engine& e, int i, const ContainerSeen& seen) {
   }
   if (!problem.empty() && e.Expired(i, e.rules().join_timeout)) {
     return FailMember(
-        e, i, "did not serve within " + FormatDuration(e.rules().join_timeout) + ": " + problem,
+        e, i, "was not ready within " + FormatDuration(e.rules().join_timeout) + ": " + problem,
         ours ? Evidence(*seen.container) : problem);
   }
   if (!problem.empty() && seen.connected) {
@@ -145,9 +145,9 @@ std::string TakeBatchBack(Engine& e) {
     if (m.step == MemberStep::kDone) e.EnterStep(i, MemberStep::kPending);
   }
   std::string text;
-  if (!back.empty()) text += ". The image from before starts again on " + back;
+  if (!back.empty()) text += ". The previous image starts again on " + back;
   if (!stays.empty()) {
-    text += ". The image from before is not started on " + stays +
+    text += ". The previous image is not started on " + stays +
             ", as the new one may have written what it cannot read; data: none in the cluster file "
             "says that it has not";
   }
@@ -162,13 +162,14 @@ void FinishService(Engine& e) {
   const std::string all = std::to_string(e.members());
   const std::string& target = e.plan().Target();
   if (skipped.empty()) {
-    e.r().outcome = {(e.plan().ChangesImages() ? "versions: all " + all + " members at "
-                                               : "restarted: all " + all + " members, each at ") +
+    e.r().outcome = {(e.plan().ChangesImages()
+                          ? "versions: all " + all + " nodes at "
+                          : "restarted: all " + all + " containers, still at ") +
                      target};
     return e.Enter(Phase::kSucceeded);
   }
   e.r().outcome = {"left as they were (skipped): " + skipped};
-  e.r().reason = "every other member is done, and these were skipped: " + skipped;
+  e.r().reason = "the other containers are done, but these were skipped: " + skipped;
   e.Enter(Phase::kFailed);
 }
 
@@ -214,7 +215,7 @@ void OnServingAgain(Engine& e, int i, const ContainerSeen& seen) {
   }
   if (e.now() <= OverdueAt(e)) return e.RetryLater(i, kServingRetry);
   GiveUpOn(e, i,
-           "was started again and did not serve within " + FormatDuration(e.rules().join_timeout) +
+           "was started again and was not ready within " + FormatDuration(e.rules().join_timeout) +
                ": " + problem);
   e.r().outcome.push_back(m.restoring.fate);
 }

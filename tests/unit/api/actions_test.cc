@@ -29,7 +29,7 @@ Rollout Failed() {
   Rollout rollout = TestRollout();
   rollout.phase = Phase::kPaused;
   rollout.resume_phase = Phase::kRolling;
-  rollout.reason = "os-2: its container ended at boot";
+  rollout.reason = "os-2: its container exited at startup";
   rollout.batch = 1;
   rollout.members[0].step = MemberStep::kDone;
   rollout.members[0].new_image = rollout::NewImage::kMaybe;
@@ -40,20 +40,19 @@ Rollout Failed() {
 }
 
 TEST(ActionsTest, AFailedMemberIsTriedAgainOrLeft) {
-  EXPECT_THAT(
-      Commands(Failed()),
-      ElementsAre("drover rollout resume 7f3c9a1e   # tries os-2 again, after your fix",
-                  "drover rollout resume 7f3c9a1e --skip os-2   # goes on without os-2",
-                  "drover rollout abort 7f3c9a1e   # starts stopped members again, then ends",
-                  "drover rollout rollback 7f3c9a1e   # goes back to 2.17.1",
-                  "drover logs h2/search/opensearch --tail 200"));
+  EXPECT_THAT(Commands(Failed()),
+              ElementsAre("drover rollout resume 7f3c9a1e   # tries os-2 again, after your fix",
+                          "drover rollout resume 7f3c9a1e --skip os-2   # continues without os-2",
+                          "drover rollout abort 7f3c9a1e   # starts stopped nodes, then aborts",
+                          "drover rollout rollback 7f3c9a1e   # rolls back to 2.17.1",
+                          "drover logs h2/search/opensearch --tail 200"));
   const std::vector<pb::Action> actions = ActionsOf(Failed());
   EXPECT_EQ(actions[0].kind(), pb::ACTION_KIND_RESUME);
   EXPECT_EQ(actions[0].member(), "os-2");
   EXPECT_EQ(actions[0].call(), "RolloutService/ResumeRollout");
   EXPECT_EQ(actions[1].kind(), pb::ACTION_KIND_SKIP);
   EXPECT_EQ(actions[1].member(), "os-2");
-  EXPECT_EQ(actions[2].text(), "Starts stopped members again, then ends. os-1 stays at 2.19.1.");
+  EXPECT_EQ(actions[2].text(), "Starts stopped nodes, then aborts. os-1 stays at 2.19.1.");
   EXPECT_EQ(actions[3].kind(), pb::ACTION_KIND_ROLL_BACK);
   EXPECT_EQ(actions[3].call(), "") << "its cost is to be read first";
 }
@@ -78,7 +77,7 @@ TEST(ActionsTest, WhereARuleAsksItMayBeApproved) {
   rollout.holds = {{rollout::PauseCause::kRule}};
   EXPECT_THAT(
       Commands(rollout),
-      ElementsAre("drover rollout resume 7f3c9a1e   # goes on where it is",
+      ElementsAre("drover rollout resume 7f3c9a1e   # continues the rollout",
                   "drover rollout approve 7f3c9a1e   # approves it",
                   "drover rollout abort 7f3c9a1e   # ends here", "drover rollout show 7f3c9a1e"));
   EXPECT_EQ(ActionsOf(rollout)[1].call(), "RolloutService/ApproveRollout");
@@ -88,13 +87,13 @@ TEST(ActionsTest, FitTheState) {
   Rollout rollout = TestRollout();
   EXPECT_THAT(Commands(rollout),
               ElementsAre("drover rollout watch 7f3c9a1e",
-                          "drover rollout pause 7f3c9a1e   # stops before the next member",
+                          "drover rollout pause 7f3c9a1e   # pauses before the next node",
                           HasSubstr("drover rollout abort 7f3c9a1e")));
   rollout.holds = {{rollout::PauseCause::kOperator}};
   EXPECT_THAT(Commands(rollout)[1], HasSubstr("drover rollout abort"));
   rollout.phase = Phase::kPaused;
   rollout.reason = "an operator asked for it";
-  EXPECT_EQ(Commands(rollout)[0], "drover rollout resume 7f3c9a1e   # goes on where it is");
+  EXPECT_EQ(Commands(rollout)[0], "drover rollout resume 7f3c9a1e   # continues the rollout");
   EXPECT_EQ(Commands(rollout)[1], "drover rollout abort 7f3c9a1e   # ends here");
   rollout.phase = Phase::kFailed;
   EXPECT_EQ(Commands(rollout)[0], "drover rollout show 7f3c9a1e");
@@ -104,7 +103,7 @@ TEST(ActionsTest, FitTheState) {
   rollout.phase = Phase::kSucceeded;
   EXPECT_EQ(Commands(rollout)[0], "drover cluster show search-prod");
   rollout.members[0].new_image = rollout::NewImage::kMaybe;
-  EXPECT_EQ(Commands(rollout).back(), "drover rollout rollback 7f3c9a1e   # goes back to 2.17.1");
+  EXPECT_EQ(Commands(rollout).back(), "drover rollout rollback 7f3c9a1e   # rolls back to 2.17.1");
 }
 
 TEST(ActionsTest, EveryPhaseHasOne) {

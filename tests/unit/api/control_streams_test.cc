@@ -49,7 +49,7 @@ TEST_F(ControlStreamsTest, ARolloutIsWatchedToItsEnd) {
   EXPECT_EQ(message.events(0).text(), "one");
 
   rollout.phase = Phase::kSucceeded;
-  rollout.outcome = {"3 of 3 members at 2.19.1"};
+  rollout.outcome = {"3 of 3 nodes at 2.19.1"};
   served.coordinator.Commit(rollout, {Line("two")});
   pb::RolloutState state = message.rollout().state();
   std::vector<std::string> texts;

@@ -125,7 +125,7 @@ TEST(ConvertPlanTest, PromisesOnlyWhatHolds) {
   out.Clear();
   ToProto(plan, &out);
   ASSERT_EQ(out.promises_size(), 1);
-  EXPECT_EQ(out.promises(0), "at most 2 members down at a time");
+  EXPECT_EQ(out.promises(0), "at most 2 nodes down at a time");
   EXPECT_FALSE(out.startable());
   EXPECT_EQ(out.checks(1).verdict(), pb::VERDICT_BLOCK);
 }

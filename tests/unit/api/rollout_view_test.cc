@@ -61,7 +61,7 @@ TEST(RollbackNowTest, NothingToRollBack) {
   plan->request.kind = rollout::Kind::kRestart;
   restart.plan = plan;
   EXPECT_EQ(RollbackNow(restart),
-            "none is needed: the image stays, so any member may be started again as it is");
+            "none is needed: the image stays, so any node can be started again");
 }
 
 TEST(ExpectedLeftTest, FromThePlanUntilABatchIsDone) {

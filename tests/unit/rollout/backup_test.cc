@@ -165,7 +165,7 @@ TEST(BackupTest, AfterARollTheOwnBackupIsTheOnlyWayBack) {
   Harness h(Planned(WithOwnBackup()));
   RunWithoutSnapshot(h);
   EXPECT_THAT(h.rollout().rollback,
-              AllOf(HasSubstr("none: finish forward"),
+              AllOf(HasSubstr("none: finish the upgrade"),
                     HasSubstr("your own backup 'restic 2026-12-17 on nas1'")));
   const auto request = UndoRequest(h.rollout(), 0, h.Now());
   EXPECT_THAT(Message(request.status()), HasSubstr("is restored by hand"));

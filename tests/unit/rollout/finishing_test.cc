@@ -56,10 +56,10 @@ TEST(LostSettingsTest, AreNeverAsBefore) {
   h.Ask(Request::kStart);
   h.Run();
   ASSERT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
-  EXPECT_THAT(h.rollout().outcome,
-              Contains("settings: those that 3.8.0 does not know were taken away: "
-                       "wlm.query_group.mode (it is called wlm.workload_group.mode); the others "
-                       "are as before"));
+  EXPECT_THAT(
+      h.rollout().outcome,
+      Contains("settings: those that 3.8.0 does not support were removed: wlm.query_group.mode (it "
+               "is called wlm.workload_group.mode); the others are as before"));
   EXPECT_THAT(h.rollout().outcome, Not(Contains("settings: as before")));
 }
 

@@ -175,7 +175,7 @@ TEST_F(FormerTest, AnUpThatFailedAndGaveTheContainerBackSaysSo) {
   Start();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_THAT(h.rollout().reason,
-              AllOf(HasSubstr("port is taken"), HasSubstr("in its container from before")));
+              AllOf(HasSubstr("port is taken"), HasSubstr("in its previous container")));
   EXPECT_FALSE(h.state("os-2").NewImageRan());
   EXPECT_FALSE(h.state("os-2").stopped);
   EXPECT_TRUE(os2().file_image.ends_with(kOld));

@@ -95,7 +95,8 @@ TEST(ColdCopyTest, EachClusterManagersVolumeIsCopiedBeforeTheNewImage) {
     EXPECT_EQ(h.Count(std::string("CopyVolume ") + name), 1) << name;
     EXPECT_EQ(h.members[name].copied, h.rollout().plan->from_version) << name;
   }
-  EXPECT_THAT(Said(h, "member.copied")[0], HasSubstr("os-2: cold copy of its volume, 3 MiB, in /"));
+  EXPECT_THAT(Said(h, "member.copied")[0],
+              HasSubstr("os-2: offline backup of its volume, 3 MiB, in /"));
   EXPECT_THAT(h.rollout().members[0].cold_copy, HasSubstr(h.rollout().plan->snapshot));
 }
 

@@ -45,7 +45,7 @@ TEST(OpeningTest, AWindowThatClosesBeforeTheFirstStopEndsIt) {
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kFailed);
   EXPECT_EQ(h.rollout().refused, Refused::kCheck);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("it closed before a member was stopped"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("it closed before the first node was stopped"));
   EXPECT_EQ(h.most_down, 0U);
 }
 

@@ -48,8 +48,7 @@ TEST(Restart, EachMemberIsMadeAgainFromTheImageThatItHas) {
                                      "UpService os-3", "StopService os-1", "UpService os-1"));
   EXPECT_FALSE(h.stopped_before_snapshot);
   EXPECT_EQ(h.most_down, 1u);
-  EXPECT_THAT(h.rollout().outcome,
-              Contains("restarted: 3 members, each again at " + std::string(kOld)));
+  EXPECT_THAT(h.rollout().outcome, Contains("restarted: 3 nodes, still at " + std::string(kOld)));
   EXPECT_FALSE(h.state("os-2").NewImageRan());
   EXPECT_TRUE(h.settings.empty());
 }
@@ -163,7 +162,7 @@ TEST(Restart, AContainerThatEndsAtBootIsStoppedAndTriedAgainByResume) {
   h.Run();
   ASSERT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_EQ(h.Count("UpService os-2"), 1);
-  EXPECT_EQ(h.Count("StopService os-2"), 2) << "its container kept ending";
+  EXPECT_EQ(h.Count("StopService os-2"), 2) << "its container kept exiting";
   EXPECT_TRUE(h.settings.empty());
   h.members["os-2"].boot = Boot::kJoins;
   h.Ask(Request::kResume);

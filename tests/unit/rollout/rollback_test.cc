@@ -119,7 +119,7 @@ TEST(RollbackTest, TheLastCopyOfAShardIsNotSetAside) {
   EXPECT_EQ(h.Count("SetAsideVolume " + upgraded), 0);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("its volume is not set aside: shard 0 of logs"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("its volume was not emptied: shard 0 of logs"));
   EXPECT_EQ(h.Count("SetAsideVolume " + upgraded), 0);
   EXPECT_EQ(h.members[upgraded].running_version, testing::kNew) << "it serves that copy again";
   h.world.cluster.shards = shards;

@@ -82,7 +82,7 @@ TEST(Services, EachMemberStopsGetsItsImageComesUpAndServes) {
   EXPECT_TRUE(h.settings.empty());
   EXPECT_FALSE(h.snapshot);
   EXPECT_EQ(h.flushes, 0);
-  EXPECT_THAT(h.rollout().outcome, ElementsAre("versions: all 4 members at " + std::string(kNew)));
+  EXPECT_THAT(h.rollout().outcome, ElementsAre("versions: all 4 nodes at " + std::string(kNew)));
   for (const auto& [name, member] : h.members) EXPECT_EQ(member.running_version, kNew) << name;
 }
 
@@ -138,8 +138,8 @@ TEST(Services, AFailedBatchGetsItsOldImageAndTheRolloutPauses) {
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_THAT(h.rollout().reason,
-              AllOf(HasSubstr("prepper@h3: did not serve within"), HasSubstr("answers 503"),
-                    HasSubstr("The image from before starts again on prepper@h2, prepper@h3")));
+              AllOf(HasSubstr("prepper@h3: was not ready within"), HasSubstr("answers 503"),
+                    HasSubstr("The previous image starts again on prepper@h2, prepper@h3")));
   EXPECT_EQ(h.members.at("prepper@h1").running_version, kNew);
   for (const char* name : {"prepper@h2", "prepper@h3", "prepper@h4"}) {
     EXPECT_EQ(h.members.at(name).running_version, kOld) << name;
@@ -174,7 +174,7 @@ TEST(Services, OneThatKeepsDataStaysAndTheOperatorIsAsked) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("The image from before is not started on prepper@h1"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("The previous image is not started on prepper@h1"));
   EXPECT_EQ(h.members.at("prepper@h1").running_version, kNew);
   EXPECT_EQ(h.Count("UpService prepper@h1"), 1);
 }

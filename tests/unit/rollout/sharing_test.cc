@@ -132,8 +132,8 @@ TEST(SharedVersion, AMemberThatGoesBackLeavesTheFileToThoseThatWentOn) {
   ASSERT_THAT(back, Not(IsEmpty()));
   EXPECT_THAT(back.front().along, IsEmpty());
   EXPECT_THAT(h.rollout().outcome,
-              Contains("the file of os-3 names 2.19.1, as os-2 runs it; a resume goes on, `docker "
-                       "compose up` there would upgrade os-3"));
+              Contains("the file of os-3 names 2.19.1, as os-2 runs it; a resume continues the "
+                       "rollout, `docker compose up` there would upgrade os-3"));
   h.override = nullptr;
   h.Ask(Request::kResume);
   h.Run();

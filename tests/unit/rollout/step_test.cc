@@ -52,7 +52,7 @@ TEST(StepTest, AWholeUpgradeGoesInTheDocumentedOrder) {
   EXPECT_FALSE(h.stopped_before_snapshot);
   ExpectAsBefore(h);
   for (const auto& [name, member] : h.members) EXPECT_EQ(member.running_version, testing::kNew);
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("all 3 members at 2.19.1")));
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("all 3 nodes at 2.19.1")));
 }
 
 TEST(StepTest, TheSameInputGivesTheSameOutput) {

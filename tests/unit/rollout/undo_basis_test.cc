@@ -118,7 +118,7 @@ TEST(UndoBasisTest, ASettingThatIsOwedAgainIsInThePlanOrItIsStale) {
   ASSERT_FALSE(later.settings.empty());
   later.settings.front().changed = true;
   EXPECT_THAT(ChangedSince(plan, later, {}),
-              ElementsAre(HasSubstr("the plan does not put it back")));
+              ElementsAre(HasSubstr("the plan does not restore it")));
 }
 
 TEST(UndoBasisTest, WhatAnotherRollbackHasChangedMakesItStale) {
