@@ -91,15 +91,20 @@ void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
 
 void RecheckSettings(const Engine& e, const ClusterObservation& cluster, Rechecked* found) {
   for (const RecordedSetting& setting : e.r().cleanup.settings()) {
-    const auto now = cluster.persistent_settings.find(setting.name);
-    if (setting.changed || now == cluster.persistent_settings.end() ||
-        now->second == setting.before)
-      continue;
-    const std::string what = setting.name + " is now " + now->second +
+    if (cluster.transient_settings.contains(setting.name) && !e.plan().undo) {
+      found->blocks.push_back(
+          {setting.name + " has a transient value, which overrides the rollout's",
+           "remove it: " + PutClusterSettings("transient", {{setting.name, std::nullopt}})});
+    }
+    const auto stored = cluster.persistent_settings.find(setting.name);
+    const auto now =
+        stored == cluster.persistent_settings.end() ? std::nullopt : std::optional(stored->second);
+    if (setting.changed || now == setting.before) continue;
+    const std::string what = setting.name + " is now " + now.value_or("unset") +
                              ", and the rollout resets it to " +
                              setting.before.value_or("its default");
     // Drover's own value may come from a request that took effect late, and "all" is the default.
-    if (now->second == RollingValue(e, setting.name) || now->second == "all") {
+    if (now == RollingValue(e, setting.name) || now.value_or("all") == "all") {
       found->warnings.push_back(what);
     } else {
       found->blocks.push_back(

@@ -73,6 +73,13 @@ TEST(RecheckTest, Issue32ASettingChangedDuringAPauseIsNotOverwritten) {
   EXPECT_EQ(h.settings["cluster.routing.allocation.enable"], "none");
 }
 
+TEST(RecheckTest, ATransientValueSetDuringAPauseBlocks) {
+  Harness h = PausedRoll();
+  h.world.cluster.transient_settings["cluster.routing.allocation.enable"] = "all";
+  ResumeAndRun(h);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("allocation.enable has a transient value"));
+}
+
 TEST(TransientSettingsTest, ThePlanWarnsIfAllClusterManagersStop) {
   World world = HealthyWorld();
   world.cluster.transient_settings["search.max_buckets"] = "7";
