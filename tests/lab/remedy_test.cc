@@ -226,7 +226,7 @@ TEST_F(LongRemedyTest, RolesAndSearchableSnapshotsGoToTheNextMajor) {
 
   EXPECT_EQ(upgrade.exit_code, 0) << upgrade.out << upgrade.err;
   EXPECT_THAT(upgrade.Text(),
-              AllOf(HasSubstr("does not know were taken away"), HasSubstr("wlm.query_group.mode")));
+              AllOf(HasSubstr("does not support were removed"), HasSubstr("wlm.query_group.mode")));
   AwaitRest();
   for (const char* index : {"old", "segments"}) {
     EXPECT_EQ(Call("GET", std::string("/") + index + "/_count")["count"], 1) << index;

@@ -164,7 +164,7 @@ TEST_F(LongSnapshotTroubleTest, TheRepositoryFillsUp) {
 
   const std::string reason = ExpectFailedAndNothingLeft();
 
-  EXPECT_THAT(reason, AllOf(AnyOf(HasSubstr("No space left"), HasSubstr("Is there room in it")),
+  EXPECT_THAT(reason, AllOf(AnyOf(HasSubstr("No space left"), HasSubstr("Check its free space")),
                             HasSubstr("Nothing was stopped")));
   fs::remove(filler);
   ExpectTheChecksLetTheNextOneBegin();
@@ -179,7 +179,7 @@ TEST_F(LongSnapshotTroubleTest, TheRepositoryVanishes) {
   const std::string reason = ExpectFailedAndNothingLeft();
 
   EXPECT_THAT(reason, AllOf(HasSubstr("drover-" + id_), HasSubstr("Nothing was stopped")));
-  EXPECT_THAT(reason, AnyOf(HasSubstr("/snap/store"), HasSubstr("can every node still write")));
+  EXPECT_THAT(reason, AnyOf(HasSubstr("/snap/store"), HasSubstr("every node can write")));
   fs::remove_all(Store());  // what the nodes have begun anew there
   fs::rename(away, Store());
   ExpectTheChecksLetTheNextOneBegin();

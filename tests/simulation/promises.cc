@@ -34,7 +34,7 @@ bool Changes(const rollout::Verb& verb) {
 
 bool TriesOn(const rollout::Rollout& rollout) {
   return rollout.phase == Phase::kPaused && !rollout.outstanding.empty() && rollout.wait &&
-         rollout.wait->reason.find("not put back yet") != std::string::npos;
+         rollout.wait->reason.find("not restored yet") != std::string::npos;
 }
 
 Promises::Promises(Schedule& schedule, SimCluster& cluster)

@@ -68,7 +68,7 @@ class LabPageTest(unittest.TestCase):
         self.browser.see("ROLLING")
         self.picture("rolling", 390)
         self.browser.see("SUCCEEDED", seconds=300)
-        self.browser.see(f"all 3 members at {TO}")
+        self.browser.see(f"all 3 nodes at {TO}")
         self.picture("succeeded", 1280)
         refused = [line for line in self.browser.complaints() if "Security Policy" in line]
         self.assertEqual([], refused)

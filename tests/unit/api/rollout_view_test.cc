@@ -47,7 +47,7 @@ TEST(RollbackNowTest, TierZeroUntilANewImageRan) {
 TEST(RollbackNowTest, SaysWhatTheEngineSawAndNothingFromCounts) {
   Rollout rollout = TestRollout();
   rollout.members[0].new_image = rollout::NewImage::kMaybe;
-  EXPECT_NE(RollbackNow(rollout).find("not known before"), std::string::npos);
+  EXPECT_NE(RollbackNow(rollout).find("unknown until"), std::string::npos);
   rollout.rollback = "tier 1, rebuild os-1 from the copies on old nodes, one at a time, no loss";
   EXPECT_EQ(RollbackNow(rollout), rollout.rollback);
 }

@@ -205,7 +205,7 @@ TEST(BackupTest, ARepositoryThatIsLostMeanwhileMakesThePlanStale) {
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kFailed);
   EXPECT_EQ(h.rollout().refused, Refused::kStale);
-  EXPECT_THAT(h.rollout().reason, AllOf(HasSubstr("rests on a snapshot"), HasSubstr("os-2")));
+  EXPECT_THAT(h.rollout().reason, AllOf(HasSubstr("relies on a snapshot"), HasSubstr("os-2")));
   EXPECT_TRUE(h.verbs().empty());
 }
 

@@ -158,7 +158,7 @@ TEST(Companions, OneThatNeverServesPausesAndItsNewImageStays) {
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_THAT(h.rollout().reason, HasSubstr("dash@h1: was not ready within 10 min"));
-  EXPECT_THAT(h.rollout().reason, HasSubstr("may not run against the upgraded cluster"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("may not work with the upgraded cluster"));
   EXPECT_EQ(h.companions["dash@h1"].file_image, std::string(kDashboards) + ":" + kNew);
   EXPECT_EQ(h.Count("UpService dash@h2"), 0);
   EXPECT_TRUE(h.settings.empty());

@@ -152,7 +152,7 @@ TEST_F(FailingTest, ACrashAtBootIsStoppedWithItsVolumeKept) {
   h.members["os-2"].boot = Boot::kCrashes;
   Start();
   ExpectPausedAndPutBack();
-  EXPECT_THAT(h.rollout().reason, HasSubstr("ended at boot, exit code 3"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("exited at startup, exit code 3"));
   EXPECT_EQ(h.Count("StopService os-2"), 2);
   EXPECT_THAT(h.state("os-2").failure->evidence, HasSubstr("its volume is kept"));
 }

@@ -50,7 +50,7 @@ TEST_F(RenamedTest, AnUpgradeKnowsItsMembersByTheirIds) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("all 3 members at")));
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("all 3 nodes at")));
   EXPECT_EQ(h.most_down, 1u);
 }
 

@@ -14,7 +14,7 @@ using testing::Harness;
 using ::testing::HasSubstr;
 using testing::Orders;
 
-// Seen in the lab: the ten last lines of a node that ended at boot were frames of its stack.
+// Seen in the lab: the ten last lines of a node that exited at startup were frames of its stack.
 TEST(SaidTest, TheCauseInTheLogIsNotHiddenByItsStack) {
   Harness h;
   h.override = [](const Outstanding& action) -> std::optional<EventBody> {

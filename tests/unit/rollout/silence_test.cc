@@ -144,7 +144,7 @@ TEST_F(SilenceTest, APauseSaysWhatIsNotPutBackAndTriesItOn) {
   h.Run([&] { return h.rollout().phase == Phase::kPaused; });
   ASSERT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_TRUE(limit) << "RESTORING shows until when it tries";
-  EXPECT_THAT(h.rollout().wait->reason, HasSubstr("not put back yet"));
+  EXPECT_THAT(h.rollout().wait->reason, HasSubstr("not restored yet"));
   EXPECT_THAT(h.rollout().wait->reason, HasSubstr("cluster.routing.rebalance.enable"));
   int answers = 0;
   h.Run([&] { return ++answers > 20; });
@@ -155,7 +155,7 @@ TEST_F(SilenceTest, APauseSaysWhatIsNotPutBackAndTriesItOn) {
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_THAT(h.settings, IsEmpty()) << "nobody had to ask for it";
-  EXPECT_THAT(h.rollout().wait->reason, Not(HasSubstr("not put back yet")));
+  EXPECT_THAT(h.rollout().wait->reason, Not(HasSubstr("not restored yet")));
   h.Ask(Request::kResume);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;

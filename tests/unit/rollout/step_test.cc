@@ -237,7 +237,7 @@ TEST(StepTest, AContainerThatEndsAtBootFailsBeforeTheTimeout) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("ended at boot, exit code 3"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("exited at startup, exit code 3"));
 }
 
 TEST(StepTest, TheWrongVersionIsAFailure) {

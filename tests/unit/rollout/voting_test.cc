@@ -250,7 +250,7 @@ TEST(OneNode, AFailureSaysWhatBringsTheSettingsBack) {
   h.after_step = [&](const Rollout& rollout) {
     if (rollout.phase == Phase::kRestoring && rollout.wait) said += rollout.wait->reason + "\n";
   };
-  h.Run([&] { return said.find("os-1 is down: mend the cause") != std::string::npos; });
+  h.Run([&] { return said.find("os-1 is down: fix the cause") != std::string::npos; });
   EXPECT_EQ(h.rollout().phase, Phase::kRestoring);
   EXPECT_THAT(said, HasSubstr("drover rollout resume 7f3c9a1e"));
   EXPECT_THAT(said, HasSubstr("drover rollout abort 7f3c9a1e starts it"));
@@ -325,7 +325,7 @@ TEST(OneNode, ThePauseComesSoonWhereItsOnlyNodeIsDown) {
   h.Run([&] { return h.rollout().phase == Phase::kPaused; });
   ASSERT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_LT(h.now() - *restoring, Millis(30'000));
-  EXPECT_THAT(h.rollout().wait->reason, HasSubstr("not put back yet"));
+  EXPECT_THAT(h.rollout().wait->reason, HasSubstr("not restored yet"));
 }
 
 TEST(Homeless, OnlyWhereEveryDataNodeHoldsACopy) {
