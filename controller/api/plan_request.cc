@@ -34,4 +34,39 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
   return plan;
 }
 
+void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
+  const rollout::PlanRequest& asked = plan.request;
+  const auto add_waivers = [&asked](auto* to) {
+    for (const rollout::Waiver& waiver : asked.waivers) {
+      to->add_waive(waiver.check);
+      to->set_waive_reason(waiver.reason);
+    }
+  };
+  if (plan.undo) {
+    pb::RollBackRolloutRequest* const rollback = out->mutable_rollback();
+    rollback->set_id(plan.Reverts() ? plan.undo->reverts : plan.undo->rollout);
+    rollback->set_revert(plan.Reverts());
+    // The planned tier, because another one could lose more data.
+    if (!plan.Reverts()) rollback->set_tier(static_cast<uint32_t>(plan.undo->tier));
+    return add_waivers(rollback);
+  }
+  pb::CreatePlanRequest* const request = out->mutable_request();
+  request->set_cluster(plan.spec.name);
+  request->set_kind(plan.ChangesImages() ? pb::ROLLOUT_KIND_UPGRADE : pb::ROLLOUT_KIND_RESTART);
+  request->set_strategy(plan.StopsAll() ? pb::STRATEGY_FULL : pb::STRATEGY_ROLLING);
+  request->set_to_version(asked.final_version.empty() ? asked.to_version : asked.final_version);
+  request->set_image(asked.image_pattern.empty() ? asked.image : asked.image_pattern);
+  request->set_adopt(asked.adopt);
+  for (const std::string& member : asked.members) request->add_members(member);
+  request->set_accept_downtime(asked.accept_downtime);
+  request->set_follow_path(asked.follow_path);
+  for (const std::string& version : asked.via) request->add_via(version);
+  request->set_accept_no_return(asked.accept_no_return);
+  add_waivers(request);
+  if (asked.own_backup) {
+    request->set_own_backup(asked.own_backup->name);
+    request->set_own_backup_reason(asked.own_backup->reason);
+  }
+}
+
 }  // namespace drover::api

@@ -12,6 +12,9 @@ namespace drover::api {
 StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
                                                const pb::CreatePlanRequest& request);
 
+// The inverse: sets the request that plans the same change again, with all of its options.
+void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out);
+
 }  // namespace drover::api
 
 #endif  // DROVER_CONTROLLER_API_PLAN_REQUEST_H_

@@ -89,6 +89,19 @@ rollout::Asked Approval(const Caller& caller, const std::string& by) {
   return asked;
 }
 
+// What StartRollout would say now, as far as that is known without contacting the cluster.
+void DescribeStart(const jobs::Parts& parts, const rollout::Plan& plan, pb::GetPlanResponse* out) {
+  out->set_started(parts.coordinator->Get(plan.id.str()).ok());
+  if (out->started() || !plan.Startable()) return;
+  driver::Refusal refusal;
+  out->set_start_refusal(Message(driver::MayStart(plan, parts.clock->Now(), &refusal)));
+  const auto newest = parts.coordinator->List(plan.spec.name, 1);
+  // A rollback ends the rollout that it undoes.
+  if (plan.undo || !newest.ok() || newest->empty() || HasEnded(newest->front().phase)) return;
+  out->set_start_refusal("rollout " + newest->front().id.str() +
+                         " of this cluster must finish first");
+}
+
 grpc::Status NotYet(const std::string& what) { return {grpc::StatusCode::UNIMPLEMENTED, what}; }
 
 }  // namespace
@@ -120,6 +133,8 @@ grpc::ServerUnaryReactor* RolloutService::GetPlan(grpc::CallbackServerContext* c
         const auto plan = parts_.coordinator->GetPlan(question.id());
         if (!plan.ok()) return rpc::ToGrpc(plan.status());
         ToProto(**plan, answer->mutable_plan());
+        WritePlanRequest(**plan, answer);
+        DescribeStart(parts_, **plan, answer);
         return grpc::Status(grpc::Status::OK);
       });
 }

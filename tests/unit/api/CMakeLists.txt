@@ -20,6 +20,7 @@ drover_test(api_test unit
     gathering_test.cc
     large_fleet_test.cc
     leftovers_test.cc numbers_test.cc outlooks_test.cc rehearsal_test.cc
+    plan_request_test.cc
     reindex_test.cc
     restore_test.cc
     rollout_view_test.cc

@@ -1,0 +1,52 @@
+#include "controller/api/plan_request.h"
+
+#include <google/protobuf/text_format.h>
+#include <gtest/gtest.h>
+
+#include <vector>
+
+namespace drover::api {
+namespace {
+
+TEST(PlanRequestTest, EveryFieldSurvivesPlanningTheFirstHop) {
+  pb::CreatePlanRequest request;
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
+      R"(cluster: "logs" kind: ROLLOUT_KIND_UPGRADE strategy: STRATEGY_FULL to_version: "3.1.0"
+         image: "opensearch:{version}-plugins" members: "os-1" accept_downtime: true follow_path: true
+         via: "2.19.1" accept_no_return: true waive: "P16" waive: "P40" waive_reason: "incident"
+         own_backup: "tape" own_backup_reason: "verified")",
+      &request));
+  std::vector<const google::protobuf::FieldDescriptor*> set;
+  pb::CreatePlanRequest::GetReflection()->ListFields(request, &set);
+  // All except `adopt`, which excludes follow_path.
+  ASSERT_EQ(static_cast<int>(set.size()), pb::CreatePlanRequest::descriptor()->field_count() - 1);
+
+  rollout::World world;
+  world.cluster.nodes.emplace_back().version = "2.17.1";
+  rollout::Plan plan;
+  plan.spec.name = "logs";
+  plan.request =
+      rollout::FirstHop(ReadPlanRequest({Role::kAdmin, "admin"}, request).value(), plan.spec, world)
+          .value();
+  ASSERT_EQ(plan.request.image, "opensearch:2.19.1-plugins");
+  pb::GetPlanResponse response;
+  WritePlanRequest(plan, &response);
+  EXPECT_EQ(response.request().DebugString(), request.DebugString());
+}
+
+TEST(PlanRequestTest, ARollbackKeepsItsTierAndARevertItsRollback) {
+  rollout::Plan plan;
+  rollout::Undo& undo = plan.undo.emplace();
+  undo.rollout = "7f3c9a1e";
+  undo.tier = 2;
+  pb::GetPlanResponse response;
+  WritePlanRequest(plan, &response);
+  EXPECT_EQ(response.ShortDebugString(), R"(rollback { id: "7f3c9a1e" tier: 2 })");
+  undo.reverts = "5e11ab90";
+  response.Clear();
+  WritePlanRequest(plan, &response);
+  EXPECT_EQ(response.ShortDebugString(), R"(rollback { id: "5e11ab90" revert: true })");
+}
+
+}  // namespace
+}  // namespace drover::api
