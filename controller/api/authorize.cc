@@ -148,11 +148,11 @@ StatusOr<Caller> CallerOfUri(const std::string& fleet, const std::string& uri) {
 StatusOr<Caller> CallerAs(const std::string& as, const Caller& by) {
   const size_t slash = as.find('/');
   const std::optional<Role> role = RoleNamed(as.substr(0, slash));
-  const std::string person = slash == std::string::npos ? "" : as.substr(slash + 1);
-  if (!role || !IsPersonName(person)) {
+  const std::string person = slash == std::string::npos ? "" : DecodeUserName(as.substr(slash + 1));
+  if (!role || person.empty()) {
     return InvalidArgument(
-        "drover-as does not say who asks: expected {viewer,operator,admin}/NAME of letters, "
-        "digits and ._-@");
+        "drover-as is invalid: expected {viewer,operator,admin}/NAME, with NAME percent-encoded "
+        "except for letters, digits and ._-@");
   }
   if (*role > by.role) {
     return PermissionDenied(by.name + " has the role " + Name(by.role) + " and can't ask for " +

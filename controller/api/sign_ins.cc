@@ -62,9 +62,8 @@ void SignIns::Forget(const std::string& name) {
 
 StatusOr<NewSignIn> SignIns::Create(const std::string& name, std::optional<Role> role,
                                     const Caller& caller) {
-  if (!IsPersonName(name)) {
-    return InvalidArgument("`" + name.substr(0, kUrlMax) +
-                           "` is no name here: expected 1 to 64 letters, digits and ._-@");
+  if (!IsUserName(name)) {
+    return InvalidArgument("the user name is invalid: expected 1 to 256 bytes of printable text");
   }
   const std::lock_guard lock(mutex_);
   const AnnouncedPage* const page = PageLocked();

@@ -91,7 +91,7 @@ StatusOr<std::string> RequestFromJson(const Call& call, const std::string& json)
   const auto status = google::protobuf::util::JsonStringToMessage(json, message.get());
   if (status.ok()) return message->SerializeAsString();
   const auto text = status.message();
-  return InvalidArgument("this is no " + message->GetDescriptor()->name() + ": " +
+  return InvalidArgument("the request is not a valid " + message->GetDescriptor()->name() + ": " +
                          std::string(text.data(), text.size()));
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "web/bridge/calls.h"
+#include "web/bridge/summaries.h"
 
 namespace drover::web {
 namespace {
@@ -90,10 +91,14 @@ class Schemas {
 // What both ways of a call have: its name and what it answers.
 Json Common(const Call& call, const std::string& id, Schemas& schemas) {
   const std::string type = call.streams() ? "text/event-stream" : "application/json";
-  Json answer = {{"description", call.streams() ? "an event for each message" : "the answer"}};
+  Json answer = {{"description", call.streams() ? "One event per message" : "Success"}};
   answer["content"][type]["schema"] = schemas.Of(*call.method->output_type());
   Json operation;
   operation["operationId"] = id;
+  const std::string summary(SummaryOf(call.method->name()));
+  operation["summary"] = summary;
+  operation["description"] =
+      summary + (call.streams() ? ". Responds with server-sent events." : ".");
   operation["tags"] = Json::array({call.method->service()->name()});
   operation["responses"]["200"] = answer;
   operation["responses"]["default"]["$ref"] = "#/components/responses/Problem";
@@ -124,14 +129,14 @@ Json ProblemResponse() {
   problem["properties"] = {{"code", {{"type", "string"}, {"example", "FAILED_PRECONDITION"}}},
                            {"message", {{"type", "string"}}},
                            {"detail", Reference("ErrorDetail")}};
-  Json response = {{"description", "what is wrong, and what to do"}};
+  Json response = {{"description", "An error, with its cause and remedy"}};
   response["content"]["application/json"]["schema"] = problem;
   return response;
 }
 
 }  // namespace
 
-std::string MakeOpenApi() {
+std::string MakeOpenApi(const std::string& url) {
   Schemas schemas;
   Json paths = Json::object();
   for (const Call& call : AllCalls()) {
@@ -155,6 +160,7 @@ std::string MakeOpenApi() {
   Json all;
   all["openapi"] = "3.0.3";
   all["info"] = {{"title", "Drover"}, {"version", "v1"}};
+  all["servers"][0]["url"] = url.empty() ? "../.." : url;
   all["security"][0]["token"] = Json::array();
   all["paths"] = paths;
   all["components"] = components;

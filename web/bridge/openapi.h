@@ -6,8 +6,9 @@
 
 namespace drover::web {
 
-// OpenAPI 3.0 as JSON.
-std::string MakeOpenApi();
+// OpenAPI 3.0 as JSON. `url` is the public address of drover-web; if it is empty, the server is
+// given relative to the document, which also works under a subpath.
+std::string MakeOpenApi(const std::string& url = "");
 
 }  // namespace drover::web
 

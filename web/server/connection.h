@@ -115,7 +115,7 @@ class Connection final : public EventStream,
    public:
     explicit Way(std::shared_ptr<Connection> connection) : connection_(std::move(connection)) {}
     ~Way() override {
-      if (connection_ != nullptr) Send(Refusal(500, "this request found no answer"));
+      if (connection_ != nullptr) Send(Refusal(500, "the server did not handle this request"));
     }
     void Send(Response response) override {
       std::exchange(connection_, nullptr)
@@ -164,7 +164,7 @@ class Connection final : public EventStream,
         Respond(Refusal(413, "the body is longer than 4 MB"));
       } else if (error.category() == http::make_error_code(http::error::bad_method).category() &&
                  error != http::error::end_of_stream && error != http::error::partial_message) {
-        Respond(Refusal(400, "this is not HTTP"));
+        Respond(Refusal(400, "the request is not valid HTTP"));
       } else {
         Close();
       }

@@ -48,6 +48,14 @@ std::string Request::Get(std::string_view name) const {
   return found == nullptr ? "" : found->value;
 }
 
+std::string Request::GetList(std::string_view name) const {
+  std::string list;
+  for (const Header& header : headers) {
+    if (SameName(header.name, name)) list += (list.empty() ? "" : ",") + header.value;
+  }
+  return list;
+}
+
 std::string EventText(const std::string& id, const std::string& name, const std::string& data) {
   std::string text;
   if (!id.empty()) text += "id: " + id + "\n";

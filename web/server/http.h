@@ -30,6 +30,8 @@ struct Request {
   // Of the header with that name, whatever its letters' case; empty where there is none, and where
   // it came twice: then somebody on the way may have read the other one.
   std::string Get(std::string_view name) const;
+  // For a header that holds a list and may be repeated: all of its values, joined by commas.
+  std::string GetList(std::string_view name) const;
 };
 
 struct Response {

@@ -55,7 +55,7 @@ Response Missing() {
   Response response;
   response.status = 404;
   response.type = "text/plain; charset=utf-8";
-  response.body = "There is no such page.\n";
+  response.body = "Page not found.\n";
   return response;
 }
 

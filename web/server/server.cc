@@ -45,7 +45,8 @@ class Certificate {
                              asio::ssl::context::no_tlsv1_1,
                          error);
     context->use_certificate_chain_file(certificate_, error);
-    if (error) return InvalidArgument(certificate_ + " holds no certificate: " + error.message());
+    if (error)
+      return InvalidArgument(certificate_ + " contains no certificate: " + error.message());
     context->use_private_key_file(key_, asio::ssl::context::pem, error);
     if (error) {
       return InvalidArgument(key_ + " is not the key of " + certificate_ + ": " + error.message());
@@ -72,7 +73,7 @@ class BeastServer final : public Server {
     if (tls()) DROVER_RETURN_IF_ERROR(certificate_.Refresh());
     Error error;
     const auto address = asio::ip::make_address(hub_.options.address, error);
-    if (error) return InvalidArgument("'" + hub_.options.address + "' is no IP address");
+    if (error) return InvalidArgument("'" + hub_.options.address + "' is not an IP address");
     const asio::ip::tcp::endpoint endpoint(address, static_cast<unsigned short>(hub_.options.port));
     acceptor_.open(endpoint.protocol(), error);
     if (!error) acceptor_.set_option(asio::socket_base::reuse_address(true), error);
@@ -133,7 +134,7 @@ class BeastServer final : public Server {
       return;
     }
     if (const Status status = certificate_.Refresh(); !status.ok()) {
-      LogError(kRoom, "the certificate of before stays in use: " + Message(status));
+      LogError(kRoom, "still using the previous certificate: " + Message(status));
     }
     std::make_shared<Connection<TlsSocket>>(hub_, NameOf(peer.address()), std::move(socket),
                                             *certificate_.context())

@@ -1,6 +1,7 @@
 #include "web/signin/door.h"
 
 #include <algorithm>
+#include <cctype>
 #include <optional>
 
 #include "common/crypto/crypto.h"
@@ -19,17 +20,36 @@ std::string Trim(const std::string& text) {
 }
 
 // "search-ops, staff"; some proxies write semicolons.
-std::vector<std::string> SplitList(const std::string& text) {
+std::vector<std::string> SplitList(const std::string& text, const char* separators = ",;") {
   std::vector<std::string> items;
   size_t begin = 0;
   while (begin <= text.size()) {
-    const size_t end = std::min(text.find_first_of(",;", begin), text.size());
+    const size_t end = std::min(text.find_first_of(separators, begin), text.size());
     if (const std::string item = Trim(text.substr(begin, end - begin)); !item.empty()) {
       items.push_back(item);
     }
     begin = end + 1;
   }
   return items;
+}
+
+// Empty for any other scheme. Schemes are case-insensitive.
+std::string BearerToken(const std::string& authorization) {
+  std::string scheme = authorization.substr(0, authorization.find_first_of(" \t"));
+  for (char& c : scheme) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return scheme == "bearer" ? Trim(authorization.substr(scheme.size())) : "";
+}
+
+// Proxies send names in UTF-8 or in ISO 8859-1, the historical encoding of headers. In the latter,
+// bytes 0x80 to 0xBF are not letters.
+std::string HeaderText(const std::string& header) {
+  std::string name;
+  for (const char c : header) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte >= 0x80 && byte < 0xC0) return header;
+    name += byte < 0x80 ? std::string{c} : std::string{'\xC3', static_cast<char>(byte - 0x40)};
+  }
+  return name;
 }
 
 }  // namespace
@@ -45,24 +65,29 @@ bool Door::IsProxy(const Visitor& visitor) const {
 std::string Door::AddressOf(const Visitor& visitor) const {
   if (!IsProxy(visitor)) return visitor.peer;
   // The last one is the proxy's own word; those before it are the caller's.
-  const std::vector<std::string> way = SplitList(visitor.header("x-forwarded-for"));
+  const std::vector<std::string> way = SplitList(visitor.list("x-forwarded-for"));
   return way.empty() ? visitor.peer : way.back();
 }
 
 StatusOr<Person> Door::Identify(const Visitor& visitor) {
-  const std::string authorization = visitor.header("authorization");
-  if (!authorization.empty()) return ByToken(visitor, authorization);
+  const std::string token = BearerToken(visitor.header("authorization"));
+  if (std::optional<Person> program = ByToken(token)) return *program;
+  // Any other Authorization header may have been meant for a proxy.
   if (!proxy_.roles.empty() && IsProxy(visitor)) {
     const std::string user = visitor.header(proxy_.user_header);
-    if (!user.empty()) return ByProxy(visitor, user);
+    if (!user.empty()) return ByProxy(visitor, HeaderText(user));
   }
-  return sessions_.Find(visitor.header("cookie"));
+  StatusOr<Person> person = sessions_.Find(visitor.header("cookie"));
+  if (person.ok() || token.empty()) return person;
+  // Counted apart from sign-in links, which a forwarded ID token must not block.
+  const std::string address = "token from " + AddressOf(visitor);
+  DROVER_RETURN_IF_ERROR(MayTry(address));
+  Failed(address);
+  return Unauthenticated("unknown bearer token: check tokens in web.yaml");
 }
 
-StatusOr<Person> Door::ByToken(const Visitor& visitor, const std::string& authorization) {
-  const std::string scheme = "Bearer ";
-  const std::string secret =
-      authorization.starts_with(scheme) ? Trim(authorization.substr(scheme.size())) : "";
+std::optional<Person> Door::ByToken(const std::string& secret) const {
+  if (secret.empty()) return std::nullopt;
   // Hashes are of one length, so that not even a token's length shows.
   const std::string digest = crypto::Sha256Hex(secret);
   for (const Token& token : tokens_) {
@@ -70,23 +95,22 @@ StatusOr<Person> Door::ByToken(const Visitor& visitor, const std::string& author
       return Person{token.role, token.name, "", token.may};
     }
   }
-  // A good one counts even beside a program that tries an old one for ever.
-  const std::string address = AddressOf(visitor);
-  DROVER_RETURN_IF_ERROR(MayTry(address));
-  Failed(address);
-  return Unauthenticated("this token is not known here");
+  return std::nullopt;
 }
 
 StatusOr<Person> Door::ByProxy(const Visitor& visitor, const std::string& user) const {
   DROVER_RETURN_IF_ERROR(CheckName(user));
   std::optional<Role> role;
-  for (const std::string& group : SplitList(visitor.header(proxy_.groups_header))) {
-    const auto found = proxy_.roles.find(group);
-    if (found != proxy_.roles.end() && (!role || found->second > *role)) role = found->second;
+  for (const std::string& item : SplitList(HeaderText(visitor.list(proxy_.groups_header)))) {
+    // A pipe separates groups too, unless it is part of a configured name.
+    for (const std::string& group : SplitList(item, proxy_.roles.contains(item) ? "" : "|")) {
+      const auto found = proxy_.roles.find(group);
+      if (found != proxy_.roles.end() && (!role || found->second > *role)) role = found->second;
+    }
   }
   if (!role) {
     return PermissionDenied("none of the groups of " + user +
-                            " has a role here: see proxy.roles in drover-web's settings");
+                            " has a role: check proxy.roles and proxy.groups in web.yaml");
   }
   return Person{*role, user, "", {}};
 }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,6 +39,8 @@ struct Visitor {
   std::string peer;  // the connection's address
   // The header of that name, or nothing.
   std::function<std::string(std::string_view)> header;
+  // All values of a header that may be repeated, joined by commas.
+  std::function<std::string(std::string_view)> list = header;
 };
 
 // Thread safe.
@@ -58,7 +61,7 @@ class Door {
 
  private:
   bool IsProxy(const Visitor& visitor) const;
-  StatusOr<Person> ByToken(const Visitor& visitor, const std::string& authorization);
+  std::optional<Person> ByToken(const std::string& secret) const;
   StatusOr<Person> ByProxy(const Visitor& visitor, const std::string& user) const;
 
   const std::vector<Token> tokens_;

@@ -29,13 +29,11 @@ bool Person::May(const std::string& call) const {
   return may.empty() || std::find(may.begin(), may.end(), call) != may.end();
 }
 
-std::string Person::As() const { return Name(role) + "/" + name; }
+std::string Person::As() const { return Name(role) + "/" + EncodeUserName(name); }
 
 Status CheckName(const std::string& name) {
-  if (IsPersonName(name)) return OkStatus();
-  return InvalidArgument(
-      "this user's name is no name here: expected letters, digits and -_.@, at "
-      "most 64");
+  if (IsUserName(name)) return OkStatus();
+  return InvalidArgument("the user name is invalid: expected 1 to 256 bytes of printable text");
 }
 
 }  // namespace drover::web

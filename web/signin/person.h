@@ -30,8 +30,7 @@ struct Person {
   std::string As() const;
 };
 
-// Letters, digits and -_.@, at most 64: what may stand in a cookie, a header and a record.
-// INVALID_ARGUMENT for any other name.
+// INVALID_ARGUMENT unless IsUserName accepts it.
 Status CheckName(const std::string& name);
 
 }  // namespace drover::web

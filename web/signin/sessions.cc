@@ -7,6 +7,7 @@
 
 #include "common/base/files.h"
 #include "common/base/log.h"
+#include "common/base/person_name.h"
 #include "common/crypto/crypto.h"
 
 namespace drover::web {
@@ -58,7 +59,9 @@ StatusOr<std::unique_ptr<Sessions>> Sessions::Open(const std::string& folder, Cl
     return key.status();
   }
   std::unique_ptr<Sessions> sessions(new Sessions(path, clock));
-  if (sessions->Key().empty()) return FailedPrecondition(path + " holds no key; remove it");
+  if (sessions->Key().empty())
+    return FailedPrecondition(
+        path + " does not contain a valid key; delete the file to generate a new one");
   return sessions;
 }
 
@@ -89,13 +92,13 @@ std::string Sessions::Key() {
 std::string Sessions::Begin(Role role, const std::string& name) {
   const Millis life = role == Role::kViewer ? kViewerSessionLife : kSessionLife;
   const std::string text = Name(role) + "." + std::to_string(ToUnixMillis(clock_.Now() + life)) +
-                           "." + crypto::RandomHex(8) + "." + name;
+                           "." + crypto::RandomHex(8) + "." + EncodeUserName(name);
   return std::string(kCookie) + "=" + crypto::HmacSha256Hex(Key(), text) + "." + text +
          kAttributes + std::to_string(life.count() / 1000);
 }
 
 StatusOr<Person> Sessions::Read(const std::string& cookie) {
-  const Status refused = Unauthenticated("you are not signed in, or your session has ended");
+  const Status refused = Unauthenticated("you are not signed in, or your session has expired");
   std::string rest = cookie;
   const std::string signature = TakePart(&rest);
   const std::string key = Key();
@@ -110,7 +113,7 @@ StatusOr<Person> Sessions::Read(const std::string& cookie) {
   if (!role || clock_.Now() >= FromUnixMillis(ends_at)) return refused;
   const std::lock_guard lock(mutex_);
   if (signed_out_.contains(cookie)) return refused;
-  return Person{*role, rest, cookie, {}};
+  return Person{*role, DecodeUserName(rest), cookie, {}};
 }
 
 StatusOr<Person> Sessions::Find(const std::string& cookies) { return Read(ValueIn(cookies)); }

@@ -54,6 +54,7 @@ StatusOr<Person> Site::Identify(const Request& request) {
     ++refused_others_;
     LogWarning(kRoom, "refused " + door_.AddressOf(visitor) + ": " + Message(person.status()));
   }
+  if (person.ok()) person->role = std::min(person->role, own_role_.load());
   if (!person.ok() || ready_) return person;
   const std::lock_guard lock(told_mutex_);
   return Unavailable(problem_);
@@ -63,7 +64,7 @@ void Site::Me(const Person& person, const std::vector<Header>& cookie, const Way
   controller_.Ask(
       *FindCall("AccessService/GetCaller"), "", person.As(), kShortPatience,
       [this, person, cookie, answer](const grpc::Status& status, const std::string& bytes) {
-        if (!status.ok()) return SendProblem(answer, OfController(status), cookie);
+        if (!status.ok()) return SendProblem(answer, OfController(controller_, status), cookie);
         pb::GetCallerResponse caller;
         caller.ParseFromString(bytes);
         auto& calls = *caller.mutable_calls();
@@ -95,8 +96,9 @@ void Site::SignIn(const Request& request, const Way& answer) {
           if (status.error_code() != grpc::StatusCode::UNAVAILABLE) door_.Failed(address);
           ++refused_links_;
           LogWarning(kRoom, "refused a sign-in from " + address + ": " + status.error_message());
-          return SendProblem(answer, status.ok() ? ToProblem(Internal("the link names nobody"))
-                                                 : OfController(status));
+          return SendProblem(answer, status.ok()
+                                         ? ToProblem(Internal("the sign-in link has no valid user"))
+                                         : OfController(controller_, status));
         }
         ++signed_in_;
         LogInfo(kRoom, who.name() + " signed in as " + Name(*role) + " from " + address);
@@ -110,8 +112,18 @@ void Site::SignOut(const Request& request, const Way& answer) {
   SendJson(answer, "{}", {{"Set-Cookie", sessions_.End(person.ok() ? person->cookie : "")}});
 }
 
-// Asks for a viewer: one whom the controller then takes for more would be more to everybody here.
 void Site::Announce() {
+  controller_.Ask(
+      *FindCall("AccessService/GetCaller"), "", "", kShortPatience,
+      [this](const grpc::Status& status, const std::string& bytes) { OnOwnRole(status, bytes); });
+}
+
+// Asks for a viewer: one whom the controller then takes for more would be more to everybody here.
+void Site::OnOwnRole(const grpc::Status& own_status, const std::string& answer) {
+  if (!own_status.ok()) return OnProof(own_status, answer);
+  pb::GetCallerResponse own;
+  own.ParseFromString(answer);
+  own_role_ = ToRole(own.role()).value_or(Role::kViewer);
   controller_.Ask(
       *FindCall("AccessService/GetCaller"), "", "viewer/drover-web", kShortPatience,
       [this](const grpc::Status& status, const std::string& bytes) { OnProof(status, bytes); });

@@ -27,15 +27,18 @@ void SendProblem(const Way& answer, const Status& status) {
 }
 
 void RefuseMethod(const Way& answer, const std::string& allowed) {
-  Problem problem = ToProblem(InvalidArgument("this takes " + allowed + " only"));
+  Problem problem = ToProblem(InvalidArgument("method not allowed: use " + allowed));
   problem.status = 405;
   SendProblem(answer, problem, {{"Allow", allowed}});
 }
 
-Problem OfController(const grpc::Status& status) {
+Problem OfController(const Controller& controller, const grpc::Status& status) {
+  if (status.error_code() == grpc::StatusCode::UNAVAILABLE && !controller.IsUp()) {
+    return ToProblem(Unavailable(kControllerUnreachable));
+  }
   if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED) return ToProblem(status);
   // A 401 would have people sign in again and again.
-  return ToProblem(Unavailable("the controller does not accept this page's certificate: " +
+  return ToProblem(Unavailable("the controller does not accept the certificate of drover-web: " +
                                status.error_message()));
 }
 
@@ -52,7 +55,8 @@ Status CheckPost(const Request& request) {
 }
 
 Visitor VisitorOf(const Request& request) {
-  return {request.peer, [&request](std::string_view name) { return request.Get(name); }};
+  return {request.peer, [&request](std::string_view name) { return request.Get(name); },
+          [&request](std::string_view name) { return request.GetList(name); }};
 }
 
 }  // namespace drover::web

@@ -9,11 +9,16 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "web/bridge/controller.h"
 #include "web/bridge/json.h"
 #include "web/server/http.h"
 #include "web/signin/door.h"
 
 namespace drover::web {
+
+inline constexpr char kControllerUnreachable[] =
+    "the controller is unreachable: check that drover-controller is running, and see the log of "
+    "drover-web";
 
 using Way = std::shared_ptr<Answer>;
 
@@ -24,7 +29,7 @@ void SendProblem(const Way& answer, const Status& status);
 void RefuseMethod(const Way& answer, const std::string& allowed);
 
 // What the controller said, as the one who asks should see it.
-Problem OfController(const grpc::Status& status);
+Problem OfController(const Controller& controller, const grpc::Status& status);
 
 // INVALID_ARGUMENT without the headers that another site can't send.
 Status CheckPost(const Request& request);

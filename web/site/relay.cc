@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "web/bridge/json.h"
+#include "web/site/answers.h"
 
 namespace drover::web {
 namespace {
@@ -30,7 +31,8 @@ void PassOn(const std::shared_ptr<Line>& line, const std::string& bytes) {
 
 std::string ErrorEvent(const std::string& problem) { return EventText("", "error", problem); }
 
-void Relay(SharedReadings& readings, RelayRequest request, Answer& answer) {
+void Relay(const Controller& controller, SharedReadings& readings, RelayRequest request,
+           Answer& answer) {
   const auto line = std::make_shared<Line>();
   line->call = request.call;
   line->seat = std::move(request.seat);
@@ -40,9 +42,9 @@ void Relay(SharedReadings& readings, RelayRequest request, Answer& answer) {
   line->stream = answer.Begin({std::move(request.ends_with), closed});
   Reader reader;
   reader.message = [line](const std::string& bytes) { PassOn(line, bytes); };
-  reader.ended = [line](const grpc::Status& status) {
+  reader.ended = [line, &controller](const grpc::Status& status) {
     line->stream->End(status.ok() ? EventText("", "end", "{}")
-                                  : ErrorEvent(ToProblem(status).json));
+                                  : ErrorEvent(OfController(controller, status).json));
   };
   line->reading = readings.Read(*request.call, request.request, request.as, std::move(reader));
   line->reading->Next();

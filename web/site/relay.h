@@ -25,7 +25,8 @@ struct RelayRequest {
 
 // Begins the answer and ends it with `event: end`, or `event: error` where the controller says why.
 // Called on the server's thread.
-void Relay(SharedReadings& readings, RelayRequest request, Answer& answer);
+void Relay(const Controller& controller, SharedReadings& readings, RelayRequest request,
+           Answer& answer);
 
 // What ends a stream: the problem as JSON.
 std::string ErrorEvent(const std::string& problem);

@@ -30,7 +30,7 @@ Site::Site(SiteOptions options, Controller& controller, Door& door, Sessions& se
       door_(door),
       sessions_(sessions),
       pages_(pages),
-      problem_("the controller does not answer yet") {}
+      problem_(kControllerUnreachable) {}
 
 void Site::Handle(const Request& request, std::shared_ptr<Answer> answer) {
   if (request.path.starts_with(kApi)) return HandleApi(request, answer);
@@ -45,8 +45,10 @@ void Site::HandleApi(const Request& request, const Way& answer) {
   const bool get = request.method == "GET";
   if (name == "openapi.json") {
     if (!get) return RefuseMethod(answer, "GET");
-    static const auto& text = *new std::string(MakeOpenApi());
-    return SendJson(answer, text);
+    // The default address contains the fleet's name, and only browsers resolve it.
+    const bool configured = options_.url.find("FLEET") == std::string::npos;
+    if (openapi_.empty()) openapi_ = MakeOpenApi(configured ? options_.url : "");
+    return SendJson(answer, openapi_);
   }
   if (name == "me") {
     if (!get) return RefuseMethod(answer, "GET");
@@ -59,7 +61,7 @@ void Site::HandleApi(const Request& request, const Way& answer) {
     return name == "sign-in" ? SignIn(request, answer) : SignOut(request, answer);
   }
   const Call* const call = FindCall(name);
-  if (call == nullptr) return SendProblem(answer, NotFound("there is no call " + name));
+  if (call == nullptr) return SendProblem(answer, NotFound("unknown API call " + name));
   HandleCall(*call, request, answer);
 }
 
@@ -77,21 +79,22 @@ void Site::HandleCall(const Call& call, const Request& request, const Way& answe
   const StatusOr<std::string> message = ReadRequest(call, request);
   if (!message.ok()) return SendProblem(answer, message.status());
   if (!call.streams()) {
-    return controller_.Ask(call, *message, person->As(), options_.patience,
-                           [&call, answer](const grpc::Status& status, const std::string& bytes) {
-                             if (!status.ok()) return SendProblem(answer, OfController(status));
-                             const auto reply = NewMessage(*call.method->output_type());
-                             reply->ParseFromString(bytes);
-                             SendJson(answer, ToJson(*reply));
-                           });
+    return controller_.Ask(
+        call, *message, person->As(), options_.patience,
+        [this, &call, answer](const grpc::Status& status, const std::string& bytes) {
+          if (!status.ok()) return SendProblem(answer, OfController(controller_, status));
+          const auto reply = NewMessage(*call.method->output_type());
+          reply->ParseFromString(bytes);
+          SendJson(answer, ToJson(*reply));
+        });
   }
   StatusOr<std::shared_ptr<void>> seat = seats_.Take(person->As());
   if (!seat.ok()) return SendProblem(answer, seat.status());
   const auto ends_with = [this, cookie = person->cookie]() -> std::string {
     if (cookie.empty() || sessions_.IsOpen(cookie)) return "";
-    return ErrorEvent(ToProblem(Unauthenticated("your session has ended")).json);
+    return ErrorEvent(ToProblem(Unauthenticated("your session has expired")).json);
   };
-  Relay(readings_,
+  Relay(controller_, readings_,
         {&call, BeginAfter(call, *message, request.Get("last-event-id")), person->As(), ends_with,
          std::move(*seat), texts_},
         *answer);

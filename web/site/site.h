@@ -61,6 +61,7 @@ class Site {
   void Me(const Person& person, const std::vector<Header>& cookie, const Way& answer);
   void Metrics(const Request& request, const Way& answer);
   void Health(const Way& answer) const;
+  void OnOwnRole(const grpc::Status& own_status, const std::string& answer);
   void OnProof(const grpc::Status& status, const std::string& answer);
   void NotReady(const std::string& problem);
 
@@ -74,6 +75,9 @@ class Site {
   Sessions& sessions_;
   const Pages& pages_;
   Seats seats_;
+  std::string openapi_;  // generated on first use, on the server's thread
+  // The role of drover-web's own certificate, which limits every user's role.
+  std::atomic<Role> own_role_ = Role::kViewer;
   SharedReadings readings_{controller_};
   // Shared with the streams, which may outlive this.
   const std::shared_ptr<EventTexts> texts_ = std::make_shared<EventTexts>();

@@ -266,7 +266,7 @@ TEST_F(SignInTest, ALinkIsGoodForFiveMinutesAndForNoMoreThanThePage) {
   Link("alice", pb::ROLE_ADMIN);
   EXPECT_EQ(status_.error_code(), grpc::StatusCode::PERMISSION_DENIED);
   EXPECT_THAT(status_.error_message(), HasSubstr("the page"));
-  Link("alice b");
+  Link("alice\nb");
   EXPECT_EQ(status_.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   served_.clock.now += Millis(5 * 60'000);
   EXPECT_EQ(Redeem(code).status().code(), StatusCode::kPermissionDenied);

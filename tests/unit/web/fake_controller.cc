@@ -32,10 +32,10 @@ std::string CallOf(const std::string& method) {
   return method.substr(method.rfind('.', method.rfind('/')) + 1);
 }
 
-// Without the metadata it is the page itself, an operator.
-api::Caller CallerOf(const std::string& as) {
+// Without the metadata it is the page itself.
+api::Caller CallerOf(const std::string& as, int own_role) {
   const size_t slash = as.find('/');
-  if (slash == std::string::npos) return {api::Role::kOperator, "web"};
+  if (slash == std::string::npos) return {static_cast<api::Role>(own_role), "web"};
   for (const api::Role role : {api::Role::kViewer, api::Role::kOperator, api::Role::kAdmin}) {
     if (api::Name(role) == as.substr(0, slash)) return {role, as.substr(slash + 1)};
   }
@@ -137,7 +137,7 @@ grpc::ServerGenericBidiReactor* FakeController::CreateReactor(
 grpc::Status FakeController::Decide(const Asked& asked, std::string* answer) {
   const std::lock_guard lock(mutex_);
   asked_.push_back(asked);
-  const api::Caller caller = CallerOf(asked.as);
+  const api::Caller caller = CallerOf(asked.as, own_role);
   if (const Status status = api::Authorize(caller, asked.call); !status.ok()) {
     return rpc::ToGrpc(status);
   }

@@ -7,6 +7,8 @@
 #include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/grpcpp.h>
 
+#include <atomic>
+#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -40,6 +42,11 @@ class FakeController final : public grpc::CallbackGenericService {
 
   // A code that signs that person in, once. `role` as the .proto file has it.
   void AddCode(const std::string& code, const std::string& name, int role);
+
+  // The role of drover-web's certificate, as the .proto file has it: admin.
+  std::atomic<int> own_role = 3;
+  // Closes the socket and all connections.
+  void Stop() { server_->Shutdown(std::chrono::system_clock::now()); }
 
   struct Asked {
     std::string call, as, request;

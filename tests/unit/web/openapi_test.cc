@@ -29,5 +29,20 @@ TEST(OpenApiTest, EachReferenceLeadsSomewhere) {
   EXPECT_TRUE(all["paths"].contains("/api/v1/RolloutService/WatchRollout"));
 }
 
+TEST(OpenApiTest, DescribesEveryOperation) {
+  const auto all = nlohmann::json::parse(MakeOpenApi());
+  for (const auto& [path, operations] : all["paths"].items()) {
+    for (const auto& operation : operations) {
+      EXPECT_NE(operation["summary"], "") << path << ": add it to web/bridge/summaries.cc";
+    }
+  }
+}
+
+TEST(OpenApiTest, NamesTheServer) {
+  const std::string url = "https://ops.example/drover";
+  EXPECT_EQ(nlohmann::json::parse(MakeOpenApi(url))["servers"][0]["url"], url);
+  EXPECT_EQ(nlohmann::json::parse(MakeOpenApi())["servers"][0]["url"], "../..");
+}
+
 }  // namespace
 }  // namespace drover::web

@@ -338,6 +338,21 @@ TEST(SiteTest, AControllerThatDoesNotLookAtWhoAsksIsNotAsked) {
   EXPECT_EQ(site.Get("/healthz").status, 503);
 }
 
+TEST(SiteTest, AStoppedControllerIsReportedInPlainWords) {
+  ServedSite site;
+  site.fake.Fail("ClusterService/GetCluster",
+                 grpc::Status(grpc::StatusCode::UNAVAILABLE, "logs is down"));
+  const Header session = site.Session(Role::kViewer);
+  EXPECT_THAT(site.Get("/api/v1/ClusterService/GetCluster", {session}).body,
+              HasSubstr("logs is down"));
+  site.fake.Stop();
+  ASSERT_TRUE(Eventually([&] { return !site.controller->IsUp(); }));
+  for (const char* path : {"/api/v1/me", "/api/v1/ClusterService/GetCluster"}) {
+    EXPECT_EQ(Json::parse(site.Get(path, {session}).body)["message"], kControllerUnreachable);
+  }
+  EXPECT_THAT(Watch(site, session)->ReadEvent(), HasSubstr(kControllerUnreachable));
+}
+
 TEST(SiteTest, ThePageTellsWhereItIs) {
   ServedSite site;
   ASSERT_TRUE(
