@@ -3,7 +3,7 @@ import { h, patch } from './dom.js';
 import { call, may, page, Refusal } from './page.js';
 import { command, folded } from './parts.js';
 import { badge } from './signs.js';
-import { word } from './words.js';
+import { capitalized, word } from './words.js';
 
 /**
  * `text` says what follows; `act` does it, and gets what was written into the field that `reason` names.
@@ -49,14 +49,14 @@ function drawQuestion(box, question, refused, busy) {
       'form',
       { method: 'dialog', onsubmit: act },
       h('h2', { id: 'question' }, question.title),
-      h('p', question.text),
+      h('p.effect', question.text),
       question.reason &&
         h(
           'label',
           question.reason,
           h('input', { type: 'text', maxlength: 200, autocomplete: 'off' }),
         ),
-      question.command && h('p.dim', 'the same by ', h('code', question.command)),
+      question.command && h('p.dim', 'Equivalent command: ', h('code', question.command)),
       h('div', { role: 'alert' }, refused && h('p.refused', badge('FAILED', refused))),
       h(
         'div.answers',
@@ -70,19 +70,35 @@ function drawQuestion(box, question, refused, busy) {
 /** "Resume os-2". @param {Api.Action} action */
 function labelOf(action) {
   const kind = word('ActionKind', action.kind).toLowerCase();
-  const option = action.command.match(/ --(retry|now)\b/)?.[1];
-  const label = [kind, action.member, option && `(${option})`].filter(Boolean).join(' ');
-  return label.charAt(0).toUpperCase() + label.slice(1);
+  const { retry, now, wave } = optionsOf(action);
+  return capitalized([kind, action.member, retry && 'and retry', now && 'now', wave && `wave ${wave}`].filter(Boolean).join(' '));
+}
+
+/** The request fields that the action's command has as flags. @param {Api.Action} action */
+function optionsOf({ command }) {
+  const words = command.split(' ');
+  return {
+    retry: words.includes('--retry') || undefined,
+    now: words.includes('--now') || undefined,
+    wave: words.includes('--wave') ? Number(words[words.indexOf('--wave') + 1]) : undefined,
+  };
 }
 
 /** @param {string} id of a rollout or a campaign @param {Api.Action} action @param {string} reason */
-function requestOf(id, { kind, member, command, call }, reason) {
-  const skip = kind === 'ACTION_KIND_SKIP' && { skip: member };
-  const why = kind === 'ACTION_KIND_ABORT' && { reason };
-  if (call !== 'CampaignService/AskCampaign') return { id, ...skip, ...why };
-  const request = `CAMPAIGN_REQUEST_${skip ? 'RESUME' : word('ActionKind', kind)}`;
-  const option = command.match(/ --(retry|now)\b/)?.[1];
-  return { id, request, ...skip, ...why, ...(option && { [option]: true }) };
+function requestOf(id, action, reason) {
+  const { kind, member } = action;
+  const common = { id, ...(kind === 'ACTION_KIND_ABORT' && { reason }) };
+  if (action.call !== 'CampaignService/AskCampaign') return { ...common, ...(kind === 'ACTION_KIND_SKIP' && { skip: member }) };
+  const request = `CAMPAIGN_REQUEST_${word('ActionKind', kind)}`;
+  return { ...common, request, cluster: member || undefined, ...optionsOf(action) };
+}
+
+/** Skip and Approve for one cluster of a campaign. @param {string} id @param {Api.Action[]} actions */
+export function rowButtons(id, actions) {
+  const possible = actions.filter((action) => may(action.call));
+  return possible.length > 0 && h('div.row-actions', possible.map((action) =>
+    h('button.small', { key: action.kind, 'aria-label': labelOf(action), onclick: () => put(id, `campaign ${id}`, action) },
+      labelOf({ ...action, member: '' }))));
 }
 
 /**
@@ -122,7 +138,7 @@ function put(id, name, action) {
     text: action.text,
     button: label,
     command: action.command,
-    reason: action.kind === 'ACTION_KIND_ABORT' ? 'Why? It is kept with the record.' : undefined,
+    reason: action.kind === 'ACTION_KIND_ABORT' ? 'Reason (saved in the event log)' : undefined,
     act: async (reason) => {
       await call(/** @type {keyof Api.Calls} */ (action.call), requestOf(id, action, reason));
       page.reload();
@@ -139,14 +155,14 @@ export function commands(actions) {
     refused &&
       h(
         'p.dim',
-        `As ${word('Role', page.me?.role ?? '').toLowerCase()} you can look, and not steer.`,
+        `Your role (${word('Role', page.me?.role ?? '').toLowerCase()}) is read-only.`,
       ),
     typed
       .filter((action) => action.kind !== 'ACTION_KIND_OTHER')
       .map((action) => command(action.command, action.text)),
     looks.length > 0 &&
       folded(
-        'in a terminal',
+        'Related commands',
         looks.map((action) => command(action.command, action.text)),
       ),
   ];

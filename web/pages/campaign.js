@@ -1,67 +1,62 @@
 // A campaign: many clusters, wave after wave. What needs a person comes first.
-import { buttons, commands } from './ask.js';
+import { buttons, commands, rowButtons } from './ask.js';
 import { h } from './dom.js';
-import { call, now, page } from './page.js';
-import { filterLine, fits, link, section, table } from './parts.js';
-import { badge, signOf, stands } from './signs.js';
+import { byName, limited } from './lists.js';
+import { call, now } from './page.js';
+import { ago, filterLine, fits, link, section, table } from './parts.js';
+import { badge, rank, signOf, stands } from './signs.js';
+import { detailsOf, standingLabel, standingOf, waveGrid } from './waves.js';
 import { at, clock, count, roughly, span, word } from './words.js';
 
-const MOST = 30; // clusters shown before somebody asks for all
-
-/** @param {Api.CampaignCluster} cluster */
-const standingOf = (cluster) => word('ClusterStanding', cluster.standing);
-
-/** What needs a person, then what is at work, then the rest. @param {string} standing */
-const rank = (standing) => ['bad', 'warn', 'busy', 'dim', 'good'].indexOf(signOf(standing).tone);
+/** @param {Api.Campaign} campaign */
+const nameOf = (campaign) => campaign.cluster || campaign.selector || 'All clusters';
 
 /** @param {Api.Campaign} campaign */
-const waves = (campaign) =>
+const taskOf = ({ kind, to_version }) => `${word('RolloutKind', kind).toLowerCase()}${to_version && ` to ${to_version}`}`;
+
+/** @param {Api.Campaign} campaign */
+const totalOf = ({ counts }) => Object.values(counts).reduce((sum, n) => sum + n, 0);
+
+/** "194 of 200 clusters at 2.19.4". @param {Api.Campaign} campaign */
+const resultOf = (campaign) =>
+  `${campaign.counts.done ?? 0} of ${count(totalOf(campaign), 'cluster')} ${campaign.to_version ? `at ${campaign.to_version}` : 'restarted'}`;
+
+/** @param {Api.Campaign} campaign */
+function stateOf(campaign) {
+  const state = word('CampaignState', campaign.state);
+  return state === 'DONE' && campaign.counts.done !== totalOf(campaign) ? 'INCOMPLETE' : state;
+}
+
+/** @param {Api.Campaign} campaign */
+export const campaignCard = (campaign) =>
   h(
-    'ol.waves',
-    campaign.waves.map((wave, i) => {
-      const present = i + 1 === campaign.wave && !campaign.ended_at;
-      const soak = span(wave.soak);
-      const notes = [
-        present && 'now',
-        i + 1 > campaign.wave && wave.ask && 'asks first',
-        soak > 0 && `${roughly(soak)} of soak`,
-      ];
-      return h(
-        'li',
-        { class: present ? 'present' : '' },
-        h('b', `wave ${i + 1}`),
-        h('span', {
-          class: `bar ${wave.ended === wave.clusters ? 'good' : 'busy'}`,
-          fill: (wave.ended / Math.max(1, wave.clusters)).toFixed(3),
-        }),
-        h('span', `${wave.ended} of ${wave.clusters}`),
-        h('span.dim', notes.filter(Boolean).join(' · ')),
-      );
+    'li',
+    { key: campaign.id, class: signOf(stateOf(campaign)).tone },
+    h('p.state', badge(stateOf(campaign))),
+    h('p.head', h('a', { href: link('campaign', campaign.id) }, nameOf(campaign)), h('span', taskOf(campaign))),
+    h('p', campaign.reason || (campaign.ended_at ? ['finished ', ago(campaign.ended_at)] : `wave ${campaign.wave} of ${campaign.waves.length}`)),
+    h('p.dim', resultOf(campaign)),
+  );
+
+/** Also the legend of the grid. @param {Api.Campaign} campaign @param {string[]} standings one per cluster */
+const counts = (campaign, standings) =>
+  h(
+    'ul.counts',
+    [...new Set(standings)].sort((a, b) => rank(a) - rank(b) || byName(a, b)).map((standing) => {
+      const most = { FAILED: campaign.most_failed, UNREACHABLE: campaign.most_unreachable }[standing];
+      return h('li', { key: standing }, badge(standing, [
+        h('b', standings.filter((one) => one === standing).length),
+        ` ${standingLabel(standing)}`,
+        most !== undefined && !campaign.ended_at && ` (limit ${most})`,
+      ]));
     }),
   );
 
-/** "61 clusters: …", each with its sign. @param {Api.Campaign} campaign */
-const counts = (campaign) =>
-  h(
-    'ul.counts',
-    Object.entries(campaign.counts)
-      .filter(([, n]) => n > 0)
-      .sort(([a], [b]) => rank(a.toUpperCase()) - rank(b.toUpperCase()) || a.localeCompare(b))
-      .map(([standing, n]) => {
-        const most = { failed: campaign.most_failed, unreachable: campaign.most_unreachable }[
-          standing
-        ];
-        return h(
-          'li',
-          { key: standing },
-          badge(standing.toUpperCase(), [
-            h('b', n),
-            ` ${standing}`,
-            most !== undefined && ` of at most ${most}`,
-          ]),
-        );
-      }),
-  );
+/** @param {Api.CampaignCluster} cluster */
+function noteOf({ reason, now, denied_by }) {
+  const text = reason || now;
+  return text.includes(denied_by) ? text : [h('b', `Refused by ${denied_by}. `), text];
+}
 
 /** @param {string} id @returns {import('./page.js').Screen} */
 export function campaignScreen(id) {
@@ -70,7 +65,7 @@ export function campaignScreen(id) {
   let campaign;
   /** The stream sends the rows that changed. @type {Map<string, Api.CampaignCluster>} */
   const clusters = new Map();
-  let all = false;
+  const list = limited(30, 'clusters');
   /** @param {Api.Campaign | undefined} newest */
   const show = (newest) => {
     if (!newest) return;
@@ -80,27 +75,26 @@ export function campaignScreen(id) {
   /** @param {Api.CampaignCluster[]} some */
   const rows = (some) =>
     table(
-      ['CLUSTER', 'STANDING', 'WAVE', 'BATCH', 'SINCE', 'NOW'],
+      ['CLUSTER', 'STATE', 'WAVE', 'FROM', 'BATCH', 'SINCE', ''],
       some.map((cluster) => ({
         key: cluster.name,
-        href: cluster.rollout_id
-          ? link('rollout', cluster.rollout_id)
-          : link('cluster', cluster.name),
+        href: detailsOf(cluster),
         cells: [
           cluster.name,
-          badge(standingOf(cluster), standingOf(cluster).toLowerCase()),
+          badge(standingOf(cluster), standingLabel(standingOf(cluster))),
           cluster.wave,
+          cluster.from_version,
           cluster.batches > 0 && `${cluster.batch} of ${cluster.batches}`,
-          cluster.since && roughly(now() - at(cluster.since)),
-          cluster.reason || cluster.now,
+          cluster.since && ago(cluster.since),
+          !campaign?.ended_at && rowButtons(campaign?.id ?? id, cluster.actions),
         ],
+        note: noteOf(cluster),
       })),
     );
   return {
     title: () =>
-      campaign
-        ? `${signOf(word('CampaignState', campaign.state)).text} ${campaign.selector || 'all'} wave ${campaign.wave}/${campaign.waves.length}`
-        : id,
+      campaign ? `${signOf(stateOf(campaign)).text} ${nameOf(campaign)} wave ${campaign.wave}/${campaign.waves.length}` : id,
+    again: 30,
     load: async () => show((await call('CampaignService/GetCampaign', { id })).campaign),
     follow: () => ({
       call: 'CampaignService/WatchCampaign',
@@ -109,27 +103,21 @@ export function campaignScreen(id) {
     }),
     view: () => {
       if (!campaign) return '';
-      const state = word('CampaignState', campaign.state);
-      const left = span(campaign.expected_left);
-      const found = [...clusters.values()]
-        .filter((cluster) =>
-          fits(filter, cluster.name, standingOf(cluster), cluster.reason, cluster.now),
-        )
-        .sort(
-          (a, b) =>
-            rank(standingOf(a)) - rank(standingOf(b)) ||
-            a.name.localeCompare(b.name, 'en', { numeric: true }),
-        );
-      const shown = all ? found : found.slice(0, MOST);
+      const state = stateOf(campaign);
+      const left = stands(state) ? 0 : span(campaign.expected_left);
+      const all = [...clusters.values()];
+      const found = all
+        .filter((one) => fits(filter, one.name, standingLabel(standingOf(one)), one.reason, one.now))
+        .sort((a, b) => rank(standingOf(a)) - rank(standingOf(b)) || a.wave - b.wave || byName(a.name, b.name));
       return [
         h(
           'header.title',
-          h('h1', campaign.selector || 'all clusters'),
+          h('h1', nameOf(campaign)),
           h('p.state', { role: 'status' }, badge(state)),
           h(
             'p.what',
             [
-              `${word('RolloutKind', campaign.kind).toLowerCase()} ${campaign.to_version && `→ ${campaign.to_version}`}`,
+              `campaign ${campaign.id}`, resultOf(campaign),
               `wave ${campaign.wave} of ${campaign.waves.length}`,
               campaign.started_at &&
                 clock((at(campaign.ended_at) || now()) - at(campaign.started_at)),
@@ -142,34 +130,19 @@ export function campaignScreen(id) {
         ),
         h(
           'section',
-          { class: `standing ${signOf(state).tone}`, 'aria-label': 'What is going on' },
+          { class: `standing ${signOf(state).tone}`, 'aria-label': 'Status' },
           campaign.reason && h('p.reason', campaign.reason),
-          counts(campaign),
+          counts(campaign, all.map(standingOf)),
           buttons(
             campaign.id,
-            campaign.selector || 'all clusters',
+            nameOf(campaign),
             campaign.actions,
             stands(state),
           ),
           commands(campaign.actions),
         ),
-        section('Waves', waves(campaign)),
-        section(
-          'Clusters',
-          filterLine(filter, 'Filter: a name, a standing or a reason'),
-          rows(shown),
-          found.length > shown.length &&
-            h(
-              'button',
-              {
-                onclick: () => {
-                  all = true;
-                  page.draw();
-                },
-              },
-              `Show all ${count(found.length, 'cluster')}`,
-            ),
-        ),
+        section('Waves', waveGrid(campaign, all)),
+        section('Clusters', filterLine(filter, 'Filter by name, state or reason'), list(found, rows)),
       ];
     },
   };

@@ -14,8 +14,8 @@ const item = (check) =>
     { key: check.id },
     h('p.head', badge(word('Verdict', check.verdict)), h('b', check.id), ' ', check.title),
     check.evidence && h('p', check.evidence),
-    check.remedy && check.verdict !== 'VERDICT_PASS' && h('p.remedy', `remedy: ${check.remedy}`),
-    check.waived_by && h('p.remedy', `waived by ${check.waived_by}: ${check.waived_reason}`),
+    check.remedy && check.verdict !== 'VERDICT_PASS' && h('p.remedy', `Fix: ${check.remedy}`),
+    check.waived_by && h('p.remedy', `Waived by ${check.waived_by}: ${check.waived_reason}`),
   );
 
 /** @param {Api.CheckResult[]} checks */

@@ -1,12 +1,14 @@
 // The clusters that Drover knows; one of them with its members, its checks and a plan.
+import { attentionList, clusterCounts, loadAttention, severityOf, summaryLink } from './attention.js';
 import { checkList } from './checks.js';
 import { h } from './dom.js';
+import { byName, limited } from './lists.js';
 import { logLink } from './log.js';
 import { rolloutCard } from './now.js';
 import { call, may, now, page, Refusal } from './page.js';
 import { ago, command, facts, filterLine, fits, link, section, table } from './parts.js';
 import { makePlan } from './plan.js';
-import { badge } from './signs.js';
+import { badge, rank } from './signs.js';
 import { memberName, roleWords, tag } from './words.js';
 
 /** @param {Record<string, string>} labels */
@@ -16,52 +18,65 @@ const labelWords = (labels) =>
     .sort()
     .join(', ');
 
-/** @returns {import('./page.js').Screen} */
-export function clustersScreen() {
+/** The groups that the controller counts clusters by. @param {Api.Cluster} cluster @returns {Record<string, string>} */
+const groupsOf = ({ health, problem, version }) => ({
+  health: health || (problem ? 'unreachable' : 'unknown'),
+  version: /[ ,]/.test(version) ? 'mixed' : version || 'unknown',
+});
+
+/** @param {Api.Cluster} cluster */
+const healthOf = (cluster) => groupsOf(cluster).health ?? '';
+
+/** @param {Api.Cluster} cluster */
+const order = (cluster) => Math.min(5 + rank(healthOf(cluster)), ...cluster.attention.map((item) => rank(severityOf(item))));
+
+/** @param {Api.Cluster} one */
+const row = (one) => ({
+  key: one.name,
+  href: link('cluster', one.name),
+  cells: [
+    one.name, badge(healthOf(one)), one.version, one.members.length, labelWords(one.labels),
+    one.active_rollout && h('a', { href: link('rollout', one.active_rollout) }, one.active_rollout),
+  ],
+  note: (one.problem || one.attention.length > 0) && [
+    one.attention.map((item) => h('p', badge(severityOf(item), summaryLink(item)))),
+    one.problem && h('p', one.problem),
+  ],
+});
+
+/** `by` and `group` select clusters: "health" and "red". @returns {import('./page.js').Screen} */
+export function clustersScreen(by = '', group = '') {
   const filter = { text: '' };
+  const list = limited(100, 'clusters');
   /** @type {Api.Cluster[] | undefined} */
   let clusters;
+  /** @type {Api.GetAttentionResponse | undefined} */
+  let attention;
+  let checked = false;
   return {
     title: () => 'Clusters',
     again: 60,
     load: async () => {
       // What the files say is there at once; then each cluster is asked.
-      clusters ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters;
+      attention ??= await loadAttention();
+      if (!by) clusters ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters;
       page.draw();
       clusters = (await call('ClusterService/ListClusters', {})).clusters;
+      clusters.sort((a, b) => order(a) - order(b) || byName(a.name, b.name));
+      attention = await loadAttention();
+      checked = true;
     },
     view: () => [
-      h('header.title', h('h1', 'Clusters')),
-      clusters?.length === 0 &&
-        command(
-          'drover cluster discover -o cluster.yaml',
-          'No cluster is known yet. This writes a file for each that runs.',
-        ),
+      h('header.title', h('h1', by ? `Clusters with ${by} “${group}”` : 'Clusters'), !checked && h('p.dim', 'Checking…')),
+      attention && clusterCounts(attention),
       clusters &&
-        clusters.length > 0 && [
-          filterLine(filter, 'Filter: a name, version or label'),
-          table(
-            ['CLUSTER', 'VERSION', 'HEALTH', 'MEMBERS', 'LABELS', 'ROLLOUT', 'PROBLEM'],
-            clusters
-              .filter((one) =>
-                fits(filter, one.name, one.version, one.health, one.problem, one.labels),
-              )
-              .map((one) => ({
-                key: one.name,
-                href: link('cluster', one.name),
-                cells: [
-                  one.name,
-                  one.version,
-                  one.health && badge(one.health),
-                  one.members.length,
-                  labelWords(one.labels),
-                  one.active_rollout &&
-                    h('a', { href: link('rollout', one.active_rollout) }, one.active_rollout),
-                  one.problem && badge('FAILED', one.problem),
-                ],
-              })),
-          ),
-        ],
+        (clusters.length
+          ? h('section',
+              filterLine(filter, 'Filter by name, health, version or label'),
+              list(
+                clusters.filter((one) => (!by || groupsOf(one)[by] === group) && fits(filter, one.name, one.version, healthOf(one), one.problem, one.labels)),
+                (some) => table(['CLUSTER', 'HEALTH', 'VERSION', 'NODES', 'LABELS', 'ROLLOUT'], some.map(row))))
+          : command('drover cluster discover -o cluster.yaml', 'No clusters are registered. To generate a cluster file, run:')),
     ],
   };
 }
@@ -72,6 +87,9 @@ export function clusterScreen(name) {
   let cluster;
   /** Its last ones. @type {Api.Rollout[]} */
   let rollouts = [];
+  let older = false;
+  /** @type {Api.AttentionItem[]} */
+  let problems = [];
   let seen = 0;
   /** @type {Api.CheckResult[] | undefined} */
   let checks;
@@ -109,7 +127,7 @@ export function clusterScreen(name) {
           to_version,
           follow_path: true,
         });
-      else refused = 'To which version? For example 2.19.1';
+      else refused = 'Enter the target version, for example 2.19.1.';
     });
   };
   const plans = () =>
@@ -123,7 +141,7 @@ export function clusterScreen(name) {
       ),
       [
         ['upgrade', 'Plan the upgrade', 'RolloutService/CreatePlan'],
-        ['check', 'Check alone', 'ClusterService/CheckCluster'],
+        ['check', 'Run checks only', 'ClusterService/CheckCluster'],
         ['restart', 'Plan a restart', 'RolloutService/CreatePlan'],
       ].map(
         ([value = '', text, needed = ''], i) =>
@@ -131,10 +149,10 @@ export function clusterScreen(name) {
           h(
             'button',
             { type: 'submit', key: value, value, class: i ? '' : 'first', disabled: Boolean(busy) },
-            busy === value ? 'Looks at the cluster …' : text,
+            busy === value ? 'Checking…' : text,
           ),
       ),
-      h('p.dim', 'A plan changes nothing. It shows what would happen, and asks before it starts.'),
+      h('p.dim', 'Planning is a dry run. You review the plan before you start it.'),
       h('div', { role: 'alert' }, refused && h('p.refused', badge('FAILED', refused))),
     );
   return {
@@ -142,8 +160,9 @@ export function clusterScreen(name) {
     again: 60,
     load: async () => {
       cluster = (await call('ClusterService/GetCluster', { name })).cluster;
-      rollouts = (await call('RolloutService/ListRollouts', { cluster: name, page_size: 5 }))
-        .rollouts;
+      const listed = await call('RolloutService/ListRollouts', { cluster: name, page_size: 5 });
+      [rollouts, older] = [listed.rollouts, Boolean(listed.next_page_token)];
+      problems = (await loadAttention())?.items.filter((item) => item.clusters.includes(name)) ?? [];
       seen = now();
     },
     view: () =>
@@ -151,10 +170,12 @@ export function clusterScreen(name) {
         h(
           'header.title',
           h('h1', cluster.name),
-          h('p.state', cluster.health ? badge(cluster.health) : badge('FAILED', 'no answer')),
+          h('p.state', badge(healthOf(cluster))),
           h('p.what', [cluster.version, labelWords(cluster.labels)].filter(Boolean).join(' · ')),
         ),
-        cluster.problem && h('p.reason', badge('FAILED', cluster.problem)),
+        problems.length > 0 && attentionList(problems),
+        cluster.problem && !problems.some((item) => item.reason === cluster?.problem) && h('p', badge('FAILED', cluster.problem)),
+        cluster.windows.length > 0 && section('Maintenance windows', cluster.windows.map((window) => h('p', window))),
         !cluster.active_rollout &&
           (may('RolloutService/CreatePlan') || may('ClusterService/CheckCluster')) &&
           section('Upgrade or restart', plans()),
@@ -166,11 +187,12 @@ export function clusterScreen(name) {
               'ul.cards',
               rollouts.map((rollout) => rolloutCard(rollout, seen)),
             ),
+            older && h('p.more', h('a', { href: link('rollouts', '', name) }, 'Older rollouts of this cluster')),
           ),
         section(
-          'Members',
+          'Nodes',
           table(
-            ['MEMBER', 'ROLES', 'HOST', 'SERVICE', 'VERSION', ''],
+            ['NODE', 'ROLES', 'HOST', 'SERVICE', 'VERSION', ''],
             cluster.members.map(({ member, roles, version, image, problem, elected_manager }) => ({
               key: `${member?.host}/${member?.project}/${member?.service}`,
               cells: [
@@ -179,15 +201,16 @@ export function clusterScreen(name) {
                 h('a', { href: link('host', member?.host ?? '') }, member?.host),
                 logLink(member, `${member?.project}/${member?.service}`),
                 version || tag(image),
-                problem ? badge('FAILED', problem) : elected_manager && 'elected manager',
+                elected_manager && 'elected manager',
               ],
+              note: problem && badge('FAILED', problem),
             })),
           ),
         ),
         facts([
           ['endpoints', cluster.endpoints.join(', ')],
           ['repository', cluster.repository],
-          ['stays at', cluster.stay],
+          ['pinned to', cluster.stay],
           ['file applied', ago(cluster.applied_at)],
         ]),
       ],

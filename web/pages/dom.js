@@ -13,8 +13,8 @@ const made = new WeakMap();
 
 /**
  * h('p.dim', { title: 'x' }, 'text', h('b', 'more')): the props may be left out. They are attributes, or functions for
- * events ("onclick"). `key` names an element among its siblings where its place may change; `fill`, from 0 to 1, becomes
- * the style --fill.
+ * events ("onclick"). `key` names an element among its siblings where its place may change; a name such as `--fill`
+ * sets that custom property.
  * @param {string} name
  * @param {Props | Content} [first]
  * @param {...Content} more
@@ -92,8 +92,8 @@ function setProps(node, props, before) {
     if (name === 'key' || value === before[name]) continue;
     if (name.startsWith('on')) {
       /** @type {any} */ (node)[name] = value ?? null;
-    } else if (name === 'fill') {
-      node.style.setProperty('--fill', String(value));
+    } else if (name.startsWith('--')) {
+      node.style.setProperty(name, String(value));
     } else if (value === undefined || value === null || value === false) {
       node.removeAttribute(name);
     } else {

@@ -1,5 +1,6 @@
 // What happened: in the fleet, or in one rollout.
 import { h } from './dom.js';
+import { more } from './lists.js';
 import { call, now } from './page.js';
 import { filterLine, fits, link } from './parts.js';
 import { at, moment } from './words.js';
@@ -29,7 +30,7 @@ export const eventList = (events, mixed = true) =>
             event.rollout_id
               ? h(
                   'a',
-                  { href: link('rollout', event.rollout_id) },
+                  { href: link(event.kind.startsWith('campaign.') ? 'campaign' : 'rollout', event.rollout_id) },
                   event.cluster || event.rollout_id,
                 )
               : 'fleet',
@@ -45,7 +46,7 @@ export const eventList = (events, mixed = true) =>
   );
 
 /** The newest event's number, as good as known: each rollout has that of its own last one. @param {Api.Rollout[]} rollouts */
-export const newest = (rollouts) =>
+const newest = (rollouts) =>
   Math.max(0, ...rollouts.map((rollout) => Number(rollout.sequence)));
 
 /** @param {string} [rollout] its id; none: all @returns {import('./page.js').Screen} */
@@ -58,7 +59,7 @@ export function eventsScreen(rollout = '') {
   /** @param {number} since @param {number} until */
   const between = async (since, until) => {
     const found = [];
-    for (let next = since, more = true; more && next < until; ) {
+    for (let next = since, cut = true; cut && next < until; ) {
       const page = await call('EventService/ListEvents', {
         rollout_id: rollout,
         since_sequence: String(next),
@@ -66,13 +67,15 @@ export function eventsScreen(rollout = '') {
       });
       found.push(...page.events.filter((event) => Number(event.sequence) <= until));
       next = Number(page.next_sequence);
-      more = page.more && found.length < MOST;
+      cut = page.more && found.length < MOST;
     }
     return found;
   };
   const older = async () => {
     const since = Math.max(0, from - PAGE);
-    events = [...(await between(since, from)), ...events].slice(0, MOST);
+    const found = await between(since, from);
+    if (from <= since) return; // clicked twice
+    events = [...found, ...events];
     from = since;
   };
   return {
@@ -87,12 +90,13 @@ export function eventsScreen(rollout = '') {
       call: 'EventService/WatchEvents',
       request: { rollout_id: rollout, since_sequence: events.at(-1)?.sequence ?? from },
       take: (/** @type {Api.WatchEventsResponse} */ { event }) => {
-        if (event) events = [...events, event].slice(-MOST);
+        if (event) events.push(event);
+        if (events.length > MOST) from = Number(events.shift()?.sequence);
       },
     }),
     view: () => [
       h('header.title', h('h1', rollout ? `Events of ${rollout}` : 'Events')),
-      filterLine(filter, 'Filter: a cluster, host, member or word'),
+      filterLine(filter, 'Filter by cluster, host, node or text'),
       eventList(
         events
           .filter((event) =>
@@ -109,8 +113,8 @@ export function eventsScreen(rollout = '') {
           .reverse(),
         !rollout,
       ),
-      from > 0 && h('button', { onclick: older }, 'Older'),
-      !events.length && h('p.dim', 'nothing has happened yet'),
+      from > 0 && more('Older events are not shown or searched.', 'Load older events', older),
+      !events.length && h('p.dim', 'No events.'),
     ],
   };
 }

@@ -28,8 +28,8 @@ export function follow(call, request, take) {
   const begin = () => {
     const query = new URLSearchParams({ ...request, ...(last && { since_sequence: last }) });
     source = new EventSource(`api/v1/${call}?${query}`);
-    source.onopen = () => connection('');
     source.onmessage = (event) => {
+      connection('');
       tries = 0;
       last = event.lastEventId || last;
       take(JSON.parse(event.data));

@@ -1,18 +1,49 @@
 // The fleet's hosts; one of them with its projects, its policy, and cordon.
 import { ask } from './ask.js';
 import { h } from './dom.js';
+import { byName, limited } from './lists.js';
 import { logLink } from './log.js';
 import { call, collect, may, now, page } from './page.js';
 import { ago, command, facts, filterLine, fits, link, section, table } from './parts.js';
-import { badge } from './signs.js';
-import { at, bytes, roughly, span, took } from './words.js';
+import { badge, rank } from './signs.js';
+import { at, bytes, count, roughly, span, took } from './words.js';
 
 /** @param {Api.Host} host */
-const stateOf = (host) => [
-  badge(host.revoked ? 'revoked' : host.connected ? 'connected' : 'lost'),
-  host.cordoned && [' ', badge('cordoned')],
-  host.engine_error && [' ', badge('FAILED', host.engine_error)],
-];
+function stateWord({ revoked, connected, engine_error }) {
+  if (revoked) return 'revoked';
+  if (!connected) return 'disconnected';
+  return engine_error ? 'Docker unreachable' : 'connected';
+}
+
+/** @param {Api.Host} host */
+const stateOf = (host) => [badge(stateWord(host)), host.cordoned && [' ', badge('cordoned')]];
+
+/** Problems first, revoked hosts last. @param {Api.Host} host */
+const order = (host) => (host.revoked ? 9 : rank(stateWord(host)) - Number(host.cordoned));
+
+export const loadHosts = async () => (await collect('FleetService/StreamHosts', { brief: true })).flatMap((part) => part.hosts);
+
+/** @param {Api.Host[]} hosts */
+export function hostCounts(hosts) {
+  const states = hosts.map(stateWord).filter((state) => state !== 'revoked');
+  const connected = states.filter((state) => state !== 'disconnected');
+  const broken = connected.filter((state) => state !== 'connected').length;
+  return badge(broken || connected.length < states.length ? 'WARN' : 'connected', [
+    `${connected.length} of ${count(states.length, 'host')} connected`,
+    broken > 0 && `, ${broken} cannot reach Docker`,
+  ]);
+}
+
+/** @param {Api.Host} host */
+const row = (host) => ({
+  key: host.id,
+  href: link('host', host.name),
+  cells: [
+    host.name, stateOf(host), !host.connected && ago(host.last_seen), disk(host), host.engine_version, host.agent_version,
+    host.projects.length > 2 ? count(host.projects.length, 'project') : host.projects.map((project) => project.name).join(', '),
+  ],
+  note: host.engine_error,
+});
 
 /** @param {Api.Host} host */
 const disk = (host) =>
@@ -24,66 +55,23 @@ export function hostsScreen() {
   const filter = { text: '' };
   /** @type {Api.Host[] | undefined} */
   let hosts;
+  const list = limited(100, 'hosts');
   return {
     title: () => 'Hosts',
     again: 10,
     load: async () => {
-      const parts = await collect('FleetService/StreamHosts', { brief: true });
-      hosts = parts.flatMap((part) => part.hosts);
+      hosts = (await loadHosts()).sort((a, b) => order(a) - order(b) || byName(a.name, b.name));
     },
-    view: () => {
-      // Those that are away come first.
-      const all = (hosts ?? []).toSorted(
-        (a, b) =>
-          Number(a.connected) - Number(b.connected) ||
-          a.name.localeCompare(b.name, 'en', { numeric: true }),
-      );
-      const enrolled = all.filter((host) => !host.revoked);
-      return [
-        h(
-          'header.title',
-          h('h1', 'Hosts'),
-          all.length > 0 &&
-            h(
-              'p.what',
-              `${enrolled.filter((host) => host.connected).length} of ${enrolled.length} connected`,
-            ),
-        ),
-        hosts?.length === 0
-          ? command(
-              'drover token create',
-              'No host has joined yet. This prints the command that joins one.',
-            )
-          : [
-              filterLine(filter, 'Filter: a name, state or project'),
-              table(
-                ['HOST', 'STATE', 'LAST SEEN', 'DISK', 'ENGINE', 'AGENT', 'PROJECTS'],
-                all
-                  .filter((host) =>
-                    fits(
-                      filter,
-                      host.name,
-                      host.connected ? 'connected' : 'lost',
-                      host.projects.map((project) => project.name),
-                    ),
-                  )
-                  .map((host) => ({
-                    key: host.id,
-                    href: link('host', host.name),
-                    cells: [
-                      host.name,
-                      stateOf(host),
-                      !host.connected && ago(host.last_seen),
-                      disk(host),
-                      host.engine_version,
-                      host.agent_version,
-                      host.projects.map((project) => project.name).join(', '),
-                    ],
-                  })),
-              ),
-            ],
-      ];
-    },
+    view: () => hosts && [
+      h('header.title', h('h1', 'Hosts'), hosts.length > 0 && h('p.what', hostCounts(hosts))),
+      hosts.length
+        ? h('section',
+            filterLine(filter, 'Filter by name, state or project'),
+            list(
+              hosts.filter((host) => fits(filter, host.name, stateWord(host), host.cordoned ? 'cordoned' : '', host.engine_error, host.projects.map((project) => project.name))),
+              (some) => table(['HOST', 'STATE', 'LAST SEEN', 'DISK', 'ENGINE', 'AGENT', 'PROJECTS'], some.map(row))))
+        : command('drover token create', 'No hosts are enrolled. To enroll one, run:'),
+    ],
   };
 }
 
@@ -100,8 +88,8 @@ function cordon(host) {
           ask({
             title: `${verb} ${host.name}`,
             text: host.cordoned
-              ? 'It is given operations again.'
-              : 'It is given no new operation until it is uncordoned. What runs on it goes on.',
+              ? 'Drover will send operations to this host again.'
+              : 'Drover will send no new operations to this host until you uncordon it. Its containers keep running.',
             button: verb,
             command: `drover host ${verb.toLowerCase()} ${host.name}`,
             act: async () => {
@@ -140,6 +128,7 @@ export function hostScreen(name) {
               : ['last seen ', ago(host.last_seen)],
           ),
         ),
+        host.engine_error && h('p', badge('FAILED', host.engine_error)),
         h('div.actions', cordon(host)),
         section(
           'Services',
@@ -183,7 +172,7 @@ export function hostScreen(name) {
           ],
           [
             'certificate',
-            host.certificate_ends && `ends in ${roughly(at(host.certificate_ends) - now())}`,
+            host.certificate_ends && (at(host.certificate_ends) > now() ? `expires in ${roughly(at(host.certificate_ends) - now())}` : badge('FAILED', 'expired')),
           ],
           ['engine', host.engine_version],
           ['compose', host.compose_versions.join(', ')],

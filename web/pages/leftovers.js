@@ -3,7 +3,10 @@ import { h } from './dom.js';
 import { call } from './page.js';
 import { ago, command, link, section, table } from './parts.js';
 import { badge } from './signs.js';
-import { bytes, quoted, word } from './words.js';
+import { bytes, quoted } from './words.js';
+
+/** @type {Record<string, string>} */
+const KINDS = { LEFTOVER_KIND_COLD_COPY: 'offline volume backup', LEFTOVER_KIND_KEPT_VOLUME: 'retained data', LEFTOVER_KIND_SNAPSHOT: 'snapshot' };
 
 /** @param {Api.Leftover} leftover */
 const placeOf = ({ host, project, service, path }) =>
@@ -20,7 +23,7 @@ export function leftoversScreen() {
   /** @type {Api.ListLeftoversResponse | undefined} */
   let found;
   return {
-    title: () => 'Leftovers',
+    title: () => 'Retained backups',
     load: async () => {
       found = await call('FleetService/ListLeftovers', {});
     },
@@ -30,16 +33,16 @@ export function leftoversScreen() {
       return [
         h(
           'header.title',
-          h('h1', 'Leftovers'),
+          h('h1', 'Retained backups'),
           total > 0 && h('p.what', `${bytes(String(total))} on hosts`),
         ),
         found.leftovers.length
           ? table(
-              ['NAME', 'CLUSTER', 'WHERE', 'SIZE', 'MADE', 'TO REMOVE IT FOR GOOD'],
+              ['NAME', 'CLUSTER', 'LOCATION', 'SIZE', 'CREATED', 'DELETE PERMANENTLY'],
               found.leftovers.map((leftover) => ({
                 key: `${leftover.kind} ${placeOf(leftover)} ${leftover.name}`,
                 cells: [
-                  [leftover.name, h('small', word('LeftoverKind', leftover.kind).toLowerCase())],
+                  [leftover.name, h('small', KINDS[leftover.kind])],
                   leftover.cluster &&
                     h('a', { href: link('cluster', leftover.cluster) }, leftover.cluster),
                   placeOf(leftover),
@@ -49,10 +52,10 @@ export function leftoversScreen() {
                 ],
               })),
             )
-          : h('p', badge('DONE', 'rollouts have left nothing behind')),
+          : h('p', 'No retained backups were found.'),
         found.unseen.length > 0 &&
           section(
-            'Not looked at',
+            'Not checked',
             found.unseen.map(({ what, reason }) => h('p', badge('WARN', `${what}: ${reason}`))),
           ),
       ];

@@ -30,14 +30,14 @@ export function logScreen(host, project, service) {
           h('h1', `${project}/${service}`),
           h(
             'p.what',
-            `the last ${lines.length} lines of its log on `,
+            `Last ${lines.length} log lines, on `,
             h('a', { href: link('host', host) }, host),
           ),
         ),
-        h('pre.log', lines.join('\n') || 'it has written nothing'),
+        h('pre.log', lines.join('\n') || 'The log is empty.'),
         command(
           `drover logs ${quoted([host, project, service].join('/'))} --follow`,
-          'To follow it:',
+          'To follow the log:',
         ),
       ],
   };

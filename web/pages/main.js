@@ -14,7 +14,7 @@ import { planScreen } from './plan.js';
 import { rolloutScreen } from './rollout.js';
 import { rolloutsScreen } from './rollouts.js';
 import { badge, icon } from './signs.js';
-import { moment, roughly, word } from './words.js';
+import { capitalized, moment, roughly, word } from './words.js';
 
 /** @typedef {import('./page.js').Screen} Screen */
 
@@ -34,13 +34,15 @@ const SCREENS = {
   leftovers: leftoversScreen,
 };
 const MENU = [
-  ['', 'Now'],
-  ['hosts', 'Hosts'],
+  ['', 'Overview'],
   ['clusters', 'Clusters'],
+  ['hosts', 'Hosts'],
   ['rollouts', 'Rollouts'],
   ['events', 'Events'],
-  ['leftovers', 'Leftovers'],
+  ['leftovers', 'Backups'],
 ];
+const NO_COOKIE =
+  'The link was accepted, but your browser did not keep the session cookie. Use HTTPS and allow cookies for this site. Over plain HTTP, only localhost addresses work, and Safari may reject those too.';
 const HEARTBEAT = 20_000;
 
 /** @type {Screen | undefined} */
@@ -59,7 +61,7 @@ let version;
 
 /** Asks for a screen's data; its stream begins where they end. @param {Screen} of */
 async function load(of) {
-  loaded = Date.now();
+  loaded = Number.POSITIVE_INFINITY; // no periodic refresh while this one runs
   try {
     await of.load();
     if (of !== screen) return;
@@ -75,6 +77,8 @@ async function load(of) {
     if (!(error instanceof Refusal)) throw error;
     // What is shown already stays, and the frame says that it is old.
     if (of === screen && !page.lost) refused = error.message;
+  } finally {
+    if (of === screen) loaded = Date.now();
   }
   page.draw();
 }
@@ -114,6 +118,7 @@ async function open() {
 
 const signing = {
   busy: false,
+  noCookie: false,
   refused: '',
   async start() {
     signing.busy = true;
@@ -123,7 +128,7 @@ const signing = {
       await signIn(secret);
       history.replaceState(null, '', `#/${then.join('/')}`);
       signing.refused = '';
-      await whoAmI();
+      signing.noCookie = !(await whoAmI()) && !page.lost && !page.denied;
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       signing.refused = error.message;
@@ -136,7 +141,7 @@ const signing = {
 /** Whether the address is that part of the menu, or one thing of it. @param {string} name */
 const isAt = (name) => {
   const at = location.hash.split('/')[1] ?? '';
-  return at ? name.startsWith(at) : !name;
+  return at ? name.startsWith(at === 'campaign' ? 'rollout' : at) : !name;
 };
 
 const frame = {
@@ -149,10 +154,10 @@ const frame = {
       signing.refused
         ? [
             h('p.refused', { role: 'alert' }, badge('FAILED', signing.refused)),
-            command('drover web login', 'This prints a new link.'),
+            command('drover web login', 'Run this to get a new link:'),
           ]
         : [
-            h('p', 'This link signs you in once.'),
+            h('p', 'This sign-in link can be used once.'),
             h(
               'button',
               { class: 'first', disabled: signing.busy, onclick: signing.start },
@@ -165,15 +170,16 @@ const frame = {
       'main.door',
       h('img', { src: 'icon.svg', alt: '', width: 40, height: 40 }),
       h('h1', 'Drover'),
-      page.lost
-        ? h('p', { role: 'status' }, badge('FAILED', page.lost))
+      signing.noCookie && h('p.refused', { role: 'alert' }, badge('FAILED', NO_COOKIE)),
+      page.lost || page.denied
+        ? h('p', { role: 'status' }, badge('FAILED', capitalized(page.lost || page.denied)))
         : command(
             'drover web login',
-            'You are not signed in. This prints a link that signs you in; type it where the drover command works.',
+            'You are not signed in. Run this to get a sign-in link:',
           ),
     ),
   old: () =>
-    `${page.lost}. What you see is from ${moment(new Date(page.lostAt).toISOString(), now())}, ${roughly(now() - page.lostAt)} ago.`,
+    `${capitalized(page.lost)}. Showing data from ${moment(new Date(page.lostAt).toISOString(), now())}, ${roughly(now() - page.lostAt)} ago.`,
   /** @param {import('./page.js').Me} me */
   top: (me) =>
     h(
@@ -208,7 +214,7 @@ const frame = {
       h(
         'span.link',
         { role: 'status' },
-        page.lost ? badge('lost', 'no connection') : badge('connected', 'live'),
+        page.lost ? badge('disconnected', 'no connection') : badge('connected', 'live'),
       ),
     ),
 };
@@ -227,7 +233,7 @@ function draw() {
   if (code || !me) return patch(root, [code ? frame.signIn() : frame.signedOut()]);
   return patch(root, [
     frame.top(me),
-    page.lostAt > 0 && h('p.old', badge('lost', frame.old())),
+    page.lostAt > 0 && h('p.old', badge('disconnected', frame.old())),
     h(
       'main',
       { class: page.lostAt ? 'dimmed' : '', key: location.hash, tabindex: -1 },

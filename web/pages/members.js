@@ -41,7 +41,7 @@ function versionsOf(member, rollout) {
 
 /** Where it stands, in words. @param {Api.MemberProgress} member @param {Api.Rollout} rollout */
 function present(member, rollout) {
-  if (member.skipped) return 'left as it is';
+  if (member.skipped) return 'skipped';
   if (member.failure) return badge('FAILED', member.failure.reason);
   if (rollout.ended_at) return '';
   if (member.wait?.reason) return waitReason(member.wait);
@@ -111,21 +111,22 @@ export function members(rollout) {
   const width = columns.length + 4;
   return h(
     'table.members',
+    { '--columns': width },
     h(
       'thead',
       h(
         'tr',
-        ['MEMBER', 'HOST', 'IMAGE', ...columns.map((column) => word('Column', column)), 'NOW'].map(
+        ['NODE', 'HOST', 'IMAGE', ...columns.map((column) => word('Column', column)), 'STATUS'].map(
           (name) => h('th', { scope: 'col' }, name),
         ),
       ),
     ),
     h(
       'tbody',
-      done.length > 0 && fold('done', `✔ ${count(done.length, 'member')} done`, width),
+      done.length > 0 && fold('done', `✔ ${count(done.length, 'node')} done`, width),
       open.has('done') && rows(done),
       rows(rest),
-      later.length > 0 && fold('later', `… ${count(later.length, 'more member')} to come`, width),
+      later.length > 0 && fold('later', `… ${count(later.length, 'more node')} pending`, width),
       open.has('later') && rows(later),
     ),
   );

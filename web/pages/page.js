@@ -18,6 +18,8 @@ export const page = {
   lostAt: 0,
   /** What is wrong with it. */
   lost: '',
+  /** Why the server refuses this user, if signing in again would not help. */
+  denied: '',
   /** Draws the screen again, soon. */
   draw: () => {},
   /** Asks for the screen's data again. */
@@ -67,11 +69,11 @@ async function ask(path, request) {
     answer = await fetch(`api/v1/${path}`, { signal: AbortSignal.timeout(130_000), ...options });
     text = await answer.text();
   } catch {
-    connection('this page’s server does not answer');
-    throw new Refusal(0, '', 'this page’s server does not answer');
+    connection('drover-web is unreachable');
+    throw new Refusal(0, '', 'drover-web is unreachable');
   }
   if (answer.ok) {
-    connection('');
+    if (path === 'me') connection('');
     return text;
   }
   /** @type {{code?: string, message?: string, detail?: Partial<Api.ErrorDetail>}} */
@@ -81,8 +83,10 @@ async function ask(path, request) {
   } catch {
     // Something between here and the server answered in its own words.
   }
-  const message = error.message || `the server answered ${answer.status}`;
-  if (answer.status === 503 || answer.status === 502) connection(message);
+  const message = error.message || `the server returned HTTP ${answer.status}`;
+  // A 503 can also be about one cluster or host, so only `me` decides whether the connection is lost.
+  if (path === 'me') connection(answer.status >= 500 || (page.me && answer.status === 403) ? message : '');
+  else if (answer.status === 503 || answer.status === 502) await whoAmI();
   if (answer.status === 401) page.me = null;
   page.draw();
   throw new Refusal(answer.status, error.code ?? '', message, error.detail);
@@ -111,6 +115,7 @@ export async function collect(call, request) {
     const name = event.match(/^event: ?(.*)$/m)?.[1];
     if (name === 'error') {
       const error = JSON.parse(data ?? '{}');
+      if (error.code === 'UNAVAILABLE') await whoAmI();
       throw new Refusal(500, error.code, error.message, error.detail);
     }
     if (data && !name) messages.push(JSON.parse(data));
@@ -126,8 +131,10 @@ export async function whoAmI() {
     const me = JSON.parse(await ask('me'));
     page.offset = Date.parse(me.now) - (asked + Date.now()) / 2;
     page.me = me;
+    page.denied = '';
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
+    page.denied = [400, 403].includes(error.status) ? error.message : '';
   }
   page.draw();
   return page.me;

@@ -71,22 +71,23 @@ export function waiting(wait, who) {
     'div.wait',
     { key: `${who} ${wait.reason}` },
     badge('', [who && h('b', `${who} `), waitReason(wait)]),
-    wait.until && h('span.bar', { fill: Math.min(1, since / limit).toFixed(3) }),
+    wait.until && h('span.bar', { '--fill': Math.min(1, since / limit).toFixed(3) }),
     wait.since &&
       h(
         'span',
         !wait.until
-          ? `${roughly(since)}, no limit`
+          ? `${roughly(since)}, no timeout`
           : since < limit
             ? `${brief(since)} of ${brief(limit)}`
-            : 'its time is over',
+            : 'timed out',
       ),
-    wait.ends_when && h('span.dim', `ends when ${wait.ends_when}`),
+    wait.ends_when && h('span.dim', `until ${wait.ends_when}`),
   );
 }
 
-/** @typedef {{key: string, href?: string, cells: Content[]}} Row */
+/** @typedef {{key: string, href?: string, cells: Content[], note?: Content}} Row */
 /**
+ * Errors and other long text belong in `note`, which gets its own line.
  * On a phone each row is a card, whose cells carry their column's name and vanish where they are empty.
  * @param {string[]} columns "" where the cells speak for themselves
  * @param {Row[]} rows
@@ -95,7 +96,7 @@ export function waiting(wait, who) {
 export const table = (columns, rows, kind = '') =>
   h(
     'table',
-    { class: kind },
+    { class: kind, '--columns': columns.length },
     h(
       'thead',
       h(
@@ -105,7 +106,7 @@ export const table = (columns, rows, kind = '') =>
     ),
     h(
       'tbody',
-      rows.map(({ key, href, cells }) =>
+      rows.map(({ key, href, cells, note }) =>
         h(
           'tr',
           { key, class: href ? 'opens' : '' },
@@ -114,6 +115,7 @@ export const table = (columns, rows, kind = '') =>
               ? h('th', { scope: 'row' }, href ? h('a', { href }, cell) : cell)
               : h('td', { 'data-column': columns[i] }, cell),
           ),
+          note && h('td.note', { colspan: columns.length }, note),
         ),
       ),
     ),

@@ -5,7 +5,7 @@ import { h } from './dom.js';
 import { call, may, page, Refusal } from './page.js';
 import { ago, command, facts, link, section } from './parts.js';
 import { badge } from './signs.js';
-import { clock, count, memberName, span, versions, word } from './words.js';
+import { capitalized, clock, count, memberName, span, versions, word } from './words.js';
 
 /** Makes a plan and shows it. @param {Partial<Api.CreatePlanRequest>} request */
 export async function makePlan(request) {
@@ -13,14 +13,40 @@ export async function makePlan(request) {
   location.hash = link('plan', plan?.id ?? '');
 }
 
+/** Sends the plan's own request again, unchanged. @param {Api.GetPlanResponse} saved */
+async function again({ request, rollback }) {
+  if (!rollback) return makePlan(request ?? {});
+  const { plan } = await call('RolloutService/RollBackRollout', rollback);
+  location.hash = plan ? link('plan', plan.id) : link('rollout', rollback.id);
+}
+
 /** @param {Api.Plan} plan */
-const again = (plan) =>
-  makePlan({
-    cluster: plan.cluster,
-    kind: plan.kind,
-    strategy: plan.strategy,
-    to_version: plan.to_version,
+const firstHopOnly = (plan) =>
+  plan.final_version &&
+  `This plan covers hop 1 of ${plan.hops.length} only: the cluster will run ${plan.to_version}, not ${plan.final_version}.`;
+
+/** Does what `drover upgrade` does. @param {Api.Plan} plan @param {Api.CreatePlanRequest} request */
+const startAllHops = (plan, request) =>
+  ask({
+    title: `Upgrade ${plan.cluster} to ${plan.final_version}`,
+    text: [
+      `Starts a campaign that checks, plans and runs each hop in turn: ${[plan.from_version, ...plan.hops.map((hop) => hop.to_version)].join(' → ')}.`,
+      request.accept_no_return && '\nIt will not pause for approval at the point of no return.',
+    ],
+    button: 'Start',
+    act: async () => {
+      const { campaign } = await call('CampaignService/StartCampaign', { plan: request });
+      location.hash = link('campaign', campaign?.id ?? '');
+    },
   });
+
+/** Why there is no Start button; empty if there is one. @param {Api.GetPlanResponse} saved @param {boolean} stale */
+function obstacle({ plan, started, start_refusal }, stale) {
+  if (stale) return badge('BLOCK', 'out of date');
+  if (started) return badge('PLANNED', h('a', { href: link('rollout', plan?.id ?? '') }, 'already started'));
+  if (!plan?.startable) return badge('BLOCK', 'blocked by a check');
+  return start_refusal && badge('WARN', 'cannot start now');
+}
 
 /** Members by batch, in their order; many of one batch are one line. @param {Api.Plan} plan */
 function batches(plan) {
@@ -40,7 +66,7 @@ function batches(plan) {
         h(
           'b',
           names.length > 4
-            ? `${count(names.length, 'member')} ${names[0]} … ${names.at(-1)}`
+            ? `${count(names.length, 'node')} ${names[0]} … ${names.at(-1)}`
             : names.join(', '),
         ),
         h('span.dim', note || (kept_out ? `${kept_out.rule}: ${kept_out.reason}` : '')),
@@ -62,8 +88,8 @@ function snapshotWords(plan) {
 
 /** @param {string} id @returns {import('./page.js').Screen} */
 export function planScreen(id) {
-  /** @type {Api.Plan | undefined} */
-  let plan;
+  /** @type {Api.GetPlanResponse | undefined} */
+  let saved;
   let busy = false;
   let refused = '';
   /** What has changed since it was made. @type {string[]} */
@@ -73,7 +99,7 @@ export function planScreen(id) {
   const start = (plan) =>
     ask({
       title: `Start the ${word('RolloutKind', plan.kind).toLowerCase()}: ${plan.cluster}`,
-      text: plan.promises.join(' · ') || versions(plan.from_version, plan.to_version),
+      text: [firstHopOnly(plan) || versions(plan.from_version, plan.to_version), plan.loss, ...plan.promises].filter(Boolean).join('\n'),
       button: 'Start',
       command: `drover apply ${plan.id}`,
       act: async () => {
@@ -86,12 +112,11 @@ export function planScreen(id) {
         }
       },
     });
-  /** @param {Api.Plan} plan */
-  const renew = async (plan) => {
+  const renew = async () => {
     [busy, refused] = [true, ''];
     page.draw();
     try {
-      await again(plan);
+      if (saved) await again(saved);
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       refused = error.message;
@@ -101,45 +126,46 @@ export function planScreen(id) {
   };
 
   return {
-    title: () => (plan ? `Plan · ${plan.cluster}` : 'Plan'),
+    title: () => (saved?.plan ? `Plan · ${saved.plan.cluster}` : 'Plan'),
+    again: 15,
     load: async () => {
-      plan = (await call('RolloutService/GetPlan', { id })).plan;
+      saved = await call('RolloutService/GetPlan', { id });
     },
     view: () => {
-      if (!plan) return '';
-      const made = plan;
+      if (!saved?.plan) return '';
+      const { plan: made, request, rollback, start_refusal } = saved;
       const kind = word('RolloutKind', made.kind).toLowerCase();
       const blocking = withVerdict(made.checks, 'VERDICT_BLOCK');
       const warnings = withVerdict(made.checks, 'VERDICT_WARN');
       const unknown = withVerdict(made.checks, 'VERDICT_NOT_CHECKED');
       const hosts = new Set(made.members.map(({ member }) => member?.host)).size;
-      const can = made.startable && !blocking.length;
+      const obstructed = obstacle(saved, changes.length > 0);
       return [
         h(
           'header.title',
           h('h1', h('a', { href: link('cluster', made.cluster) }, made.cluster)),
           h(
             'p.state',
-            can
-              ? badge(warnings.length + unknown.length ? 'WARN' : 'PASS', 'can be started')
-              : badge('BLOCK', 'can’t be started'),
+            obstructed || badge(warnings.length + unknown.length ? 'WARN' : 'PASS', 'can be started'),
           ),
           h(
             'p.what',
-            `${kind} ${versions(made.from_version, made.to_version)} · ${word('Strategy', made.strategy).toLowerCase()} · ${count(made.members.length, 'member')} on ${count(hosts, 'host')} · planned by ${made.created_by} `,
+            `${kind} ${versions(made.from_version, made.to_version)} · ${word('Strategy', made.strategy).toLowerCase()} · ${count(made.members.length, 'node')} on ${count(hosts, 'host')} · planned by ${made.created_by} `,
             ago(made.created_at),
           ),
         ),
+        start_refusal && h('p.reason', capitalized(start_refusal)),
+        made.final_version && h('p.reason', firstHopOnly(made)),
         made.undoes &&
           h(
             'p.reason',
             made.reverts
-              ? `reverts rollback ${made.reverts}: ${made.loss}`
-              : `undoes rollout ${made.undoes} by tier ${made.tier}: ${made.loss}`,
+              ? `Reverts rollback ${made.reverts}: ${made.loss}`
+              : `Rolls back rollout ${made.undoes} (tier ${made.tier}): ${made.loss}`,
           ),
         changes.length > 0 &&
           section(
-            'Changed since it was made',
+            'Changes since the plan was created',
             h(
               'ul.points',
               changes.map((change) => h('li', change)),
@@ -148,25 +174,22 @@ export function planScreen(id) {
         section('Checks', checkList(made.checks)),
         h(
           'div.actions',
-          can &&
-            !changes.length &&
-            may('RolloutService/StartRollout') &&
+          !obstructed && made.final_version && request && may('CampaignService/StartCampaign') &&
+            h('button.first', { key: 'all', onclick: () => startAllHops(made, request) }, `Start all ${made.hops.length} hops`),
+          !obstructed && may('RolloutService/StartRollout') &&
+            h('button', { key: 'start', class: made.final_version ? '' : 'first', onclick: () => start(made) },
+              made.final_version ? `Start hop 1 of ${made.hops.length} only` : `Start the ${kind}`),
+          (rollback ? may('RolloutService/RollBackRollout') : request && may('RolloutService/CreatePlan')) &&
             h(
               'button',
-              { key: 'start', class: 'first', onclick: () => start(made) },
-              `Start the ${kind}`,
-            ),
-          may('RolloutService/CreatePlan') &&
-            h(
-              'button',
-              { key: 'again', disabled: busy, onclick: () => renew(made) },
-              busy ? 'Looks at the cluster …' : 'Check again',
+              { key: 'again', disabled: busy, onclick: renew },
+              busy ? 'Checking…' : 'Check again',
             ),
         ),
         refused && h('p.refused', { role: 'alert' }, badge('FAILED', refused)),
         made.hops.length > 1 &&
           section(
-            'Way',
+            'Upgrade path',
             h(
               'ol.batches',
               made.hops.map((hop) =>
@@ -181,7 +204,7 @@ export function planScreen(id) {
         section('Batches', batches(made), made.slowed_by && h('p', made.slowed_by)),
         facts([
           [
-            'expected',
+            'estimated time',
             made.expected && [
               clock(span(made.expected)),
               made.expected_from && ` (${made.expected_from})`,
@@ -195,11 +218,11 @@ export function planScreen(id) {
               .map(({ member, to_image }) => `${memberName(member)} to ${to_image}`)
               .join(', '),
           ],
-          ['promises', made.promises.join(' · ')],
+          ['guarantees', made.promises.join(' · ')],
         ]),
         made.ways_back.length > 0 &&
           section(
-            'Way back',
+            'Rollback options',
             h(
               'ul.points',
               made.ways_back.map((way) => h('li', way)),
@@ -207,8 +230,8 @@ export function planScreen(id) {
           ),
         blocking.length > 0 &&
           command(
-            `drover plan ${made.cluster} --to ${made.to_version} --waive ${blocking[0]?.id} --reason TEXT`,
-            'An administrator can go on although a check blocks. The plan keeps who and why.',
+            `${blocking.map((check) => `--waive ${check.id}`).join(' ')} --reason TEXT`,
+            'An admin can waive some checks by planning on the command line with these extra options. The plan records the name and reason.',
           ),
       ];
     },

@@ -45,6 +45,31 @@ export function waits(rollout) {
   return [...found.values()];
 }
 
+/** @type {Record<string, string>} */
+const STEPS = {
+  PENDING: 'waiting for its turn', FREEZE: 'disabling replica allocation', FLUSH: 'flushing', STOP: 'stopping',
+  LEFT: 'leaving the cluster', COPY: 'copying its volume', SET_IMAGE: 'changing its image', UP: 'starting',
+  JOINED: 'joining the cluster', THAW: 're-enabling replica allocation', RECOVERED: 'recovering shards',
+};
+
+/** @param {Api.MemberFailure} failure */
+export function failureText({ step, reason }) {
+  const during = STEPS[word('MemberState', step)];
+  return `failed${during ? ` while ${during}` : ''}: ${reason}`;
+}
+
+/** The rollout continues when all of its holds are released. @param {Api.Hold} hold */
+function holdText({ cause, campaign, by, denied_by }) {
+  if (cause === 'PAUSE_CAUSE_CAMPAIGN') {
+    const owner = h('a', { href: link('campaign', campaign) }, `campaign ${campaign}`);
+    return badge('PAUSED', ['Held by ', owner, '. Resume the campaign to release this hold.']);
+  }
+  if (cause === 'PAUSE_CAUSE_OPERATOR') return badge('PAUSED', `Paused by ${by || 'an operator'}.`);
+  if (cause === 'PAUSE_CAUSE_FAILURE') return badge('PAUSED', 'Paused by a failure.');
+  const gate = cause === 'PAUSE_CAUSE_RULE' ? 'required by pause_after' : 'for the point of no return';
+  return denied_by ? badge('DENIED', `${denied_by} refused the approval ${gate}.`) : badge('ASKING', `Awaiting the approval ${gate}.`);
+}
+
 /** @param {Api.MemberProgress} member */
 function failure({ member, failure, unclean_stop }) {
   if (!failure) return '';
@@ -56,19 +81,19 @@ function failure({ member, failure, unclean_stop }) {
       'p.head',
       badge('FAILED', [
         h('b', memberName(member)),
-        ` failed at ${word('MemberState', failure.step)}: ${failure.reason}`,
+        ` ${failureText(failure)}`,
       ]),
     ),
-    failure.evidence && h('p.dim', `evidence: ${failure.evidence}`),
-    unclean_stop && h('p', badge('WARN', 'it did not stop cleanly before')),
+    failure.evidence && h('p.dim', `Evidence: ${failure.evidence}`),
+    unclean_stop && h('p', badge('WARN', 'The node did not stop cleanly.')),
     failure.log_lines.length > 0 &&
       h(
         'details',
         // On a phone they would push away what can be done.
         { open: matchMedia('(min-width: 40rem)').matches },
-        h('summary', `last log lines (${place})`),
+        h('summary', `Last log lines (${place})`),
         h('pre', failure.log_lines.join('\n')),
-        logLink(member, 'more of it'),
+        logLink(member, 'Show more of the log'),
       ),
   );
 }
@@ -83,9 +108,10 @@ function standing(rollout) {
   );
   return h(
     'section',
-    { class: `standing ${signOf(stateOf(rollout)).tone}`, 'aria-label': 'What is going on' },
+    { class: `standing ${signOf(stateOf(rollout)).tone}`, 'aria-label': 'Status' },
     rollout.reason && !said && h('p.reason', rollout.reason),
     failed.map(failure),
+    rollout.holds.length > 0 && h('ul.holds', rollout.holds.map((hold) => h('li', holdText(hold)))),
     blocked.length > 0 && checkList(blocked),
     rollout.changes.length > 0 &&
       h(
@@ -114,7 +140,7 @@ function snapshotWords(snapshot) {
   const runs = snapshot.state === 'IN_PROGRESS';
   return [
     `${snapshot.name} `,
-    snapshot.state ? badge(snapshot.state) : 'not yet',
+    snapshot.state ? badge(snapshot.state) : 'not started',
     snapshot.started_at && ` ${took(ms)}`,
     total > 0 && ` · ${done === total ? '' : `${done} of `}${count(total, 'shard')}`,
     runs &&
@@ -133,7 +159,7 @@ export function rolloutScreen(id) {
   let seen = 0;
   /** @param {Api.Rollout | undefined} newest */
   const show = (newest) => {
-    if (!newest || Number(newest.sequence) < Number(rollout?.sequence ?? 0)) return;
+    if (!newest) return;
     rollout = newest;
     seen = now();
   };
@@ -143,7 +169,12 @@ export function rolloutScreen(id) {
       rollout
         ? `${signOf(stateOf(rollout)).text} ${rollout.cluster} ${rollout.batch}/${rollout.batches}`
         : id,
-    load: async () => show((await call('RolloutService/GetRollout', { id })).rollout),
+    load: async () => {
+      const before = rollout;
+      const loaded = (await call('RolloutService/GetRollout', { id })).rollout;
+      // The stream may have been faster. Otherwise a lower sequence means that the controller was restored.
+      if (rollout === before || Number(loaded?.sequence) >= Number(rollout?.sequence)) show(loaded);
+    },
     follow: () => ({
       call: 'RolloutService/WatchRollout',
       request: { id, since_sequence: Math.max(0, Number(rollout?.sequence) - MOST_EVENTS) },
@@ -183,12 +214,12 @@ export function rolloutScreen(id) {
           ['strategy', word('Strategy', rollout.strategy).toLowerCase()],
           ['rollout', rollout.id],
           [
-            'undoes',
+            'rolls back',
             rollout.undoes && h('a', { href: link('rollout', rollout.undoes) }, rollout.undoes),
           ],
         ]),
-        events.length > 0 && section('Events', eventList(events.slice(-SHOWN).reverse(), false)),
-        events.length > SHOWN && h('p', h('a', { href: link('events', rollout.id) }, 'all events')),
+        events.length > 0 && section('Recent events', eventList(events.slice(-SHOWN).reverse(), false)),
+        h('p', h('a', { href: link('events', rollout.id) }, 'All events')),
       ];
     },
   };

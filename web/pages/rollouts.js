@@ -1,71 +1,86 @@
 // All rollouts and campaigns, newest first.
+import { campaignCard } from './campaign.js';
 import { h } from './dom.js';
-import { campaignCard, summary } from './now.js';
+import { paged } from './lists.js';
+import { summary } from './now.js';
 import { call, now } from './page.js';
 import { command, filterLine, fits, link, section, table } from './parts.js';
 import { stateOf } from './rollout.js';
 import { badge } from './signs.js';
 import { at, clock, moment, versions, word } from './words.js';
 
-/** @returns {import('./page.js').Screen} */
-export function rolloutsScreen() {
+/** @type {Record<string, Partial<Api.ListRolloutsRequest>>} */
+const STATES = {
+  open: { open_only: true },
+  paused: { states: ['ROLLOUT_STATE_PAUSED'] },
+  failed: { states: ['ROLLOUT_STATE_FAILED'] },
+  aborted: { states: ['ROLLOUT_STATE_ABORTED'] },
+  'rolled back': { states: ['ROLLOUT_STATE_ROLLED_BACK'] },
+  succeeded: { states: ['ROLLOUT_STATE_SUCCEEDED'] },
+};
+
+/** @param {string} noun @param {string[]} values @param {string} chosen @param {(value: string) => string} href */
+const choice = (noun, values, chosen, href) =>
+  h(
+    'select',
+    {
+      'aria-label': noun,
+      onchange: (/** @type {{target: HTMLSelectElement}} */ event) => location.assign(href(event.target.value)),
+    },
+    [...new Set(['', ...values, chosen])].map((value) => h('option', { value, selected: value === chosen }, value || `Any ${noun}`)),
+  );
+
+/** @template {{ended_at?: string}} T @param {T[]} items */
+const openFirst = (items) => items.toSorted((a, b) => Number(!b.ended_at) - Number(!a.ended_at));
+
+/** @param {Api.Rollout} one */
+const row = (one) => ({
+  key: one.id,
+  href: link('rollout', one.id),
+  cells: [
+    one.cluster,
+    badge(stateOf(one)),
+    `${word('RolloutKind', one.kind).toLowerCase()} ${versions(one.from_version, one.to_version)}`,
+    moment(one.started_at, now()),
+    one.started_at && clock((at(one.ended_at) || now()) - at(one.started_at)),
+    one.started_by,
+  ],
+  note: one.state !== 'ROLLOUT_STATE_SUCCEEDED' && summary(one),
+});
+
+/** The controller applies `state` and `cluster` to the whole history. @returns {import('./page.js').Screen} */
+export function rolloutsScreen(state = '', cluster = '') {
   const filter = { text: '' };
-  /** @type {Api.Rollout[] | undefined} */
-  let rollouts;
-  /** @type {Api.Campaign[]} */
-  let campaigns = [];
+  const narrowed = Boolean(state || cluster);
+  const rollouts = paged('rollouts', (page_token) => call('RolloutService/ListRollouts', { ...STATES[state], cluster, page_token }), (response) => response.rollouts);
+  const campaigns = paged('campaigns', (page_token) => call('CampaignService/ListCampaigns', { page_size: page_token ? 50 : 5, page_token }), (response) => response.campaigns);
+  /** @type {string[] | undefined} */
+  let names;
   return {
     title: () => 'Rollouts',
     again: 30,
     load: async () => {
-      const listed = await call('RolloutService/ListRollouts', {});
-      campaigns = (await call('CampaignService/ListCampaigns', {}).catch(() => ({ campaigns: [] })))
-        .campaigns;
-      rollouts = listed.rollouts;
+      await Promise.all([rollouts.load(), narrowed || campaigns.load()]);
+      names ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters.map((one) => one.name);
     },
-    view: () => [
-      h('header.title', h('h1', 'Rollouts')),
-      campaigns.length > 0 && section('Many clusters', h('ul.cards', campaigns.map(campaignCard))),
-      rollouts?.length === 0 &&
-        command(
-          'drover plan NAME --to VERSION',
-          'No rollout yet. It begins with a plan, here from a cluster’s page or by',
-        ),
-      rollouts &&
-        rollouts.length > 0 && [
-          section(
-            'One cluster each',
-            filterLine(filter, 'Filter: a cluster, version, state or person'),
-            table(
-              ['CLUSTER', 'STATE', 'WHAT', 'BEGAN', 'TOOK', 'BY', 'NOW'],
-              rollouts
-                .filter((one) =>
-                  fits(
-                    filter,
-                    one.id,
-                    one.cluster,
-                    one.to_version,
-                    stateOf(one),
-                    one.started_by,
-                    one.reason,
-                  ),
-                )
-                .map((one) => ({
-                  key: one.id,
-                  href: link('rollout', one.id),
-                  cells: [
-                    one.cluster,
-                    badge(stateOf(one)),
-                    `${word('RolloutKind', one.kind).toLowerCase()} ${versions(one.from_version, one.to_version)}`,
-                    moment(one.started_at, now()),
-                    one.started_at && clock((at(one.ended_at) || now()) - at(one.started_at)),
-                    one.started_by,
-                    summary(one),
-                  ],
-                })),
-            ),
-          ),
-        ],
-    ],
+    view: () => {
+      if (!names) return '';
+      const found = openFirst(rollouts.items).filter((one) => fits(filter, one.id, one.cluster, one.to_version, stateOf(one), one.started_by, one.reason));
+      return [
+        h('header.title', h('h1', 'Rollouts')),
+        campaigns.items.length > 0 && section('Campaigns', h('ul.cards', openFirst(campaigns.items).map(campaignCard)), campaigns.footer()),
+        rollouts.items.length || narrowed
+          ? section(
+              'Cluster rollouts',
+              h('div.filters',
+                filterLine(filter, 'Filter by ID, cluster, version or user'),
+                choice('state', Object.keys(STATES), state, (value) => link('rollouts', value, cluster)),
+                choice('cluster', names, cluster, (value) => link('rollouts', state, value))),
+              found.length ? table(['CLUSTER', 'STATE', 'CHANGE', 'STARTED', 'DURATION', 'USER'], found.map(row)) : h('p.more', 'No matching rollouts.'),
+              rollouts.footer(),
+            )
+          : command('drover plan NAME --to VERSION', 'No rollouts yet. Create a plan from a cluster’s page, or run:'),
+      ];
+    },
   };
 }

@@ -15,7 +15,7 @@ export function took(ms) {
   if (s < 10) return `${(Math.max(0, ms) / 1000).toFixed(1)}${NB}s`;
   if (s < 120) return `${s}${NB}s`;
   if (s < 7200) return `${Math.floor(s / 60)}${NB}min${s % 60 ? `${NB}${s % 60}${NB}s` : ''}`;
-  return `${Math.floor(s / 3600)}${NB}h${NB}${Math.floor((s % 3600) / 60)}${NB}min`;
+  return `${Math.floor(s / 3600)}${NB}h${s % 3600 < 60 ? '' : `${NB}${Math.floor((s % 3600) / 60)}${NB}min`}`;
 }
 
 /** The same in whole seconds: "3 s". @param {number} ms */
@@ -90,9 +90,12 @@ export function roleWords(roles) {
   return words.join(', ') || roles[0] || '';
 }
 
-/** "waits for os-2 in the cluster". @param {Api.Wait} wait */
+/** "waiting for os-2 in the cluster". @param {Api.Wait} wait */
 export const waitReason = ({ reason }) =>
-  reason.startsWith('wait') ? reason : `waits for ${reason}`;
+  reason.startsWith('wait') ? reason : `waiting for ${reason}`;
+
+/** @param {string} text */
+export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** A word as a shell takes it literally. @param {string} text */
 export const quoted = (text) =>
