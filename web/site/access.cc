@@ -136,29 +136,33 @@ void Site::OnProof(const grpc::Status& status, const std::string& answer) {
   if (old || (status.ok() && caller.role() != pb::ROLE_VIEWER)) {
     ready_ = false;
     return NotReady(
-        "the controller is older than drover-web and would not look at who asks: "
+        "the controller is older than drover-web and cannot enforce user roles: "
         "upgrade drover-controller");
   }
   if (!status.ok()) {
     // What worked before works again when it is back.
-    if (!ready_) NotReady("the controller does not answer yet: " + status.error_message());
-    return;
+    if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
+        status.error_code() == grpc::StatusCode::UNAUTHENTICATED) {
+      return NotReady("the controller refuses drover-web: " + status.error_message());
+    }
+    return NotReady(kControllerUnreachable, " (" + status.error_message() + ")");
   }
   pb::AnnouncePageRequest page;
   page.set_url(UrlOf(options_.url, caller.fleet()));
   {
     const std::lock_guard lock(told_mutex_);
     place_ = {caller.fleet(), page.url()};
+    logged_.clear();
   }
   if (!ready_.exchange(true)) {
     LogInfo(kRoom, "serves fleet " + caller.fleet() + " at " + page.url());
   }
-  controller_.Ask(*FindCall("AccessService/AnnouncePage"), page.SerializeAsString(), "",
-                  kShortPatience, [](const grpc::Status& told, const std::string&) {
-                    if (told.ok()) return;
-                    LogWarning(kRoom, "the controller does not take the page's address: " +
-                                          told.error_message());
-                  });
+  controller_.Ask(
+      *FindCall("AccessService/AnnouncePage"), page.SerializeAsString(), "", kShortPatience,
+      [](const grpc::Status& told, const std::string&) {
+        if (told.ok()) return;
+        LogWarning(kRoom, "the controller rejected the web UI's address: " + told.error_message());
+      });
 }
 
 Place Site::place() const {
@@ -166,9 +170,10 @@ Place Site::place() const {
   return place_;
 }
 
-void Site::NotReady(const std::string& problem) {
+void Site::NotReady(const std::string& problem, const std::string& log_detail) {
   const std::lock_guard lock(told_mutex_);
-  if (problem != problem_) LogWarning(kRoom, problem);
+  if (problem + log_detail != logged_) LogWarning(kRoom, problem + log_detail);
+  logged_ = problem + log_detail;
   problem_ = problem;
 }
 

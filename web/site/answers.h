@@ -17,8 +17,8 @@
 namespace drover::web {
 
 inline constexpr char kControllerUnreachable[] =
-    "the controller is unreachable: check that drover-controller is running, and see the log of "
-    "drover-web";
+    "the controller is unreachable: check that drover-controller is running and that the "
+    "certificate of drover-web is valid";
 
 using Way = std::shared_ptr<Answer>;
 

@@ -63,7 +63,7 @@ class Site {
   void Health(const Way& answer) const;
   void OnOwnRole(const grpc::Status& own_status, const std::string& answer);
   void OnProof(const grpc::Status& status, const std::string& answer);
-  void NotReady(const std::string& problem);
+  void NotReady(const std::string& problem, const std::string& log_detail = "");
 
   // Who asks, and that they may ask this; counts who is refused.
   StatusOr<Person> Identify(const Request& request);
@@ -84,6 +84,7 @@ class Site {
   std::atomic<bool> ready_ = false;
   mutable std::mutex told_mutex_;
   std::string problem_;  // why it is not ready; guarded by told_mutex_
+  std::string logged_;   // guarded by told_mutex_
   Place place_;          // guarded by told_mutex_
   // Sign-ins by link, refused ones, and refused tokens and people of the proxy.
   std::atomic<uint64_t> signed_in_ = 0, refused_links_ = 0, refused_others_ = 0;

@@ -89,6 +89,7 @@ TEST(WalkTest, NobodyElse) {
 TEST(WalkTest, OnlyTheseGoByGet) {
   const std::set<std::string> expected = {"AccessService/GetCaller",
                                           "AccessService/ListOperators",
+                                          "AttentionService/GetAttention",
                                           "CampaignService/GetCampaign",
                                           "CampaignService/ListCampaigns",
                                           "CampaignService/WatchCampaign",
