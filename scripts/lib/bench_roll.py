@@ -14,7 +14,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent.parent
 LAB = ROOT / "tests/lab/lab"
 HOME = Path(os.environ.get("LAB") or "/var/lib/drover-lab")
-BIN = ROOT / "build/release/bin"
+BIN = Path(os.environ.get("DROVER_BIN") or ROOT / "build/release/bin")
 PAGE = ROOT / "docs/reference/benchmarks.md"
 # The first of the other parts begins with it.
 OTHERS = "<!-- "

@@ -11,12 +11,12 @@ endif()
 drover_program(drover_bench_copy shared SOURCES copy_bench.cc DEPENDS drover_volumes)
 set_target_properties(drover_bench_copy PROPERTIES EXCLUDE_FROM_ALL ON)
 
+# Always built, because the test web_end_to_end uses it.
 drover_program(drover_bench_fleet shared
   SOURCES fleet/fleet_play.cc fleet/host_words.cc fleet/identities.cc fleet/main.cc fleet/played_agent.cc
           fleet/played_docker.cc fleet/questions.cc fleet/scores.cc
   DEPENDS drover_session drover_fleet drover_store drover_control_proto drover_rpc drover_crypto
           ${DROVER_TCMALLOC})
-set_target_properties(drover_bench_fleet PROPERTIES EXCLUDE_FROM_ALL ON)
 
 drover_program(drover_bench_page shared
   SOURCES page/main.cc ../unit/web/client.cc ../unit/web/fake_controller.cc

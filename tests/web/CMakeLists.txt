@@ -6,7 +6,7 @@ function(drover_page_test name label script)
 endfunction()
 
 drover_page_test(lint lint lint)
-foreach(suite look steer live)
+foreach(suite look steer live overview plan)
   drover_page_test(${suite} web ${suite}_test)
   if(TARGET drover-web)
     drover_page_test(${suite}_served web ${suite}_test)

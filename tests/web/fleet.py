@@ -16,6 +16,8 @@ def host(i: int, now: float) -> dict:
         host["connected_since"] = stamp(now - 86400 * 3)
         service = {"name": "opensearch", "image": "registry/opensearch:2.17.1", "container_state": "running"}
         host["projects"] = [{"name": "search", "working_dir": "/srv/search", "services": [service]}]
+    if i == 41:
+        host["engine_error"] = "cannot connect to the Docker daemon: connection refused"
     if i == 20:
         host["projects"][0]["name"] = "<img src=x onerror=alert(3)>"
     return host
@@ -80,7 +82,7 @@ def campaign_actions(campaign: str, state: str) -> list[dict]:
 
 def campaign(now: float) -> dict:
     standing = {**{i: "DONE" for i in range(61)}, 17: "FAILED", 39: "UNREACHABLE", 52: "BLOCKED",
-                **{i: "ROLLING" for i in range(61, 66)}, 66: "BUSY"}  # fmt: skip
+                **{i: "ROLLING" for i in range(61, 66)}, 66: "BUSY", 67: "ASKING", 68: "ASKING"}  # fmt: skip
     reasons = {
         "FAILED": "os-2: its container ended at boot, exit code 78, restarted 3 times",
         "UNREACHABLE": "https://10.4.0.39:9200: connection refused",
@@ -99,13 +101,20 @@ def campaign(now: float) -> dict:
             cluster |= {"batch": 2, "batches": 3, "rollout_id": f"5a0{i:05x}"}
         if word == "ROLLING":
             cluster["now"] = "waits for os-2 in the cluster"
+        kinds = {"ASKING": "APPROVE SKIP", "DONE": "", "ROLLING": ""}.get(word, "SKIP").split()
+        cluster["actions"] = [
+            {"kind": f"ACTION_KIND_{kind}", "member": cluster["name"], "text": "Affects only this cluster.",
+             "call": "CampaignService/AskCampaign"} for kind in kinds
+        ]  # fmt: skip
+        cluster["denied_by"] = "CHG0043" if i == 68 else ""
         clusters.append(cluster)
     return {
         "id": "e4c10b77", "kind": "ROLLOUT_KIND_UPGRADE", "selector": "env=prod", "to_version": "2.19.4",
         "state": "CAMPAIGN_STATE_WAVE", "wave": 3, "counts": counts, "most_failed": 2, "most_unreachable": 10,
-        "waves": [{"name": "1", "soak": "3600s", "clusters": 1, "ended": 1}, {"name": "10%", "soak": "3600s", "clusters": 20, "ended": 20},
+        "waves": [{"name": "1", "soak": "3600s", "clusters": 1, "ended": 1, "soak_state": "SOAK_STATE_PASSED"},
+                  {"name": "10%", "soak": "3600s", "clusters": 20, "ended": 20, "soak_state": "SOAK_STATE_SKIPPED"},
                   {"name": "40%", "soak": "3600s", "clusters": 80, "ended": 40}, {"name": "rest", "ask": True, "clusters": 99}],
         "clusters": clusters, "created_at": stamp(now - 21000), "started_at": stamp(now - 20990), "started_by": "alice",
-        "sequence": 4100, "expected_left": "14400s",
+        "sequence": 4100, "expected_left": "14400s", "canaries": ["shop-001"],
         "actions": campaign_actions("e4c10b77", "CAMPAIGN_STATE_WAVE"),
     }  # fmt: skip

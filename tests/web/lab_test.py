@@ -98,9 +98,9 @@ class LabPageTest(unittest.TestCase):
     def restart_both(self) -> None:
         """The controller is killed, then the page's server; who is signed in stays it."""
         lab("drover", "controller", "kill")
-        self.browser.see("What you see is from", seconds=30)
+        self.browser.see("Showing data from", seconds=30)
         lab("drover", "controller", "start")
-        self.browser.wait("connection", lambda: "What you see" not in self.browser.text(), 30)
+        self.browser.wait("connection", lambda: "Showing data from" not in self.browser.text(), 30)
         lab("drover", "page", "kill")
         self.browser.see("no connection", seconds=30)
         lab("drover", "page", "start")

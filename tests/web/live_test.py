@@ -49,10 +49,10 @@ class LiveTest(PageTest):
     def test_the_controller_is_away(self):
         self.go("rollout/c0ffee42")
         self.world.away = True
-        self.browser.see("the controller does not answer. What you see is from")
+        self.browser.see("The controller does not answer. Showing data from")
         self.browser.see("metrics", "main.dimmed")
         self.world.away = False
-        self.browser.wait("connection", lambda: "What you see" not in self.browser.text(), 20)
+        self.browser.wait("connection", lambda: "Showing data from" not in self.browser.text(), 20)
 
     def test_the_pages_server_is_restarted(self):
         self.go("rollout/c0ffee42")
@@ -65,14 +65,14 @@ class LiveTest(PageTest):
 
     def test_an_empty_fleet_says_how_to_begin(self):
         self.fleet(World(empty=True))
-        self.browser.see("No host has joined yet")
+        self.browser.see("No hosts are enrolled")
         self.browser.see("drover token create")
 
     def test_events_are_filtered_and_older_ones_come(self):
         self.go("events")
         self.browser.wait("events", lambda: self.count() > 50)
         before = self.count()
-        self.browser.click("Older")
+        self.browser.click("Load older events")
         self.browser.wait("older events", lambda: self.count() > before)
         self.browser.run("document.querySelector('.filter').focus()")
         self.browser.press("h30")

@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """How every screen looks: on a phone, in light and dark, to the colour-blind, and with names that are markup."""
 
+import os
+
 from page_test import SCREENS, PageTest, main
 
 # The least contrast of a text to what is behind it, and that text.
@@ -33,6 +35,31 @@ SIGNS_ALONE = """return [...document.querySelectorAll('.sign')]
     .filter((sign) => !sign.querySelector('svg') || !sign.textContent.trim()).length"""
 
 
+NAMES = {"name", "cluster", "host", "member", "project", "service", "selector", "started_by", "created_by", "env"}
+ERRORS = {"reason", "problem", "engine_error", "evidence", "remedy", "text", "now"}
+NAMES |= {"summary", "command"}
+LONG_ERROR = f": GET https://search.example/{'x7' * 70} failed" + ", and the connection was reset by the peer" * 5
+
+# States, versions and similar short values that are broken into several lines.
+SQUEEZED = """return [...document.querySelectorAll('tbody th, td[data-column]')].filter((cell) => {
+    const range = document.createRange();
+    range.selectNodeContents(cell);
+    const words = cell.innerText.trim();
+    return /^.{1,12}$/.test(words) ? range.getBoundingClientRect().height > 30 : words.length > 30 && cell.offsetWidth < 120;
+  }).map((cell) => cell.innerText)"""
+
+
+def stretched(value, field=""):
+    """A response in which every name and message is long."""
+    if isinstance(value, dict):
+        return {key: stretched(item, key) for key, item in value.items()}
+    if isinstance(value, list):
+        return [stretched(item, field) for item in value]
+    if value and field in NAMES:
+        return f"{value}_customer_recommendations_production_eu_central_blue"
+    return value + LONG_ERROR if value and field in ERRORS else value
+
+
 class LookTest(PageTest):
     """Over all screens."""
 
@@ -42,6 +69,20 @@ class LookTest(PageTest):
             with self.subTest(name):
                 self.go(screen)
                 self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), 390)
+
+    def test_long_names_and_errors_do_not_break_the_layout(self):
+        self.world.rewrite = stretched
+        for name, screen in reversed(SCREENS.items()):
+            self.go(screen)
+            self.browser.wait("data", lambda: "Checking…" not in self.browser.text())
+            for width in (390, 800, 1280):
+                with self.subTest(name, width=width):
+                    self.browser.size(width, 1100)
+                    if directory := os.environ.get("DROVER_PICTURES"):
+                        self.browser.picture(f"{directory}/long-{name.replace(' ', '-')}-{width}.png")
+                    self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), width)
+                    if width == 1280:
+                        self.assertEqual([], self.browser.run(SQUEEZED))
 
     def test_buttons_on_a_phone_fit_a_thumb(self):
         self.browser.size(390, 844)
@@ -70,9 +111,9 @@ class LookTest(PageTest):
 
     def test_a_long_grid_shows_who_is_at_work(self):
         self.go("rollout/a0b1c2d3")
-        self.browser.see("os-31 waits for os-31 in the cluster")
+        self.browser.see("os-31 waiting for os-31 in the cluster")
         self.assertNotIn("os-30", self.browser.text(".members"))
-        self.browser.click("✔ 30 members done")
+        self.browser.click("✔ 30 nodes done")
         self.browser.see("os-30", ".members")
 
     def test_names_that_are_markup_are_text(self):

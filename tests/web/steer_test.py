@@ -22,7 +22,7 @@ class SteerTest(PageTest):
     def test_a_link_leads_to_its_screen(self):
         self.browser.open(f"{self.stand_in.url}#ada/rollout/7f3c9a1e")
         self.browser.click("Sign in")
-        self.browser.see("os-2 failed at JOIN")
+        self.browser.see("os-2 failed while joining")
         self.assertEqual("#/rollout/7f3c9a1e", self.browser.run("return location.hash"))
 
     def test_signing_out(self):
@@ -82,7 +82,7 @@ class SteerTest(PageTest):
     def test_a_viewer_has_no_buttons(self):
         self.fleet(World(), "vera")
         self.go("rollout/7f3c9a1e")
-        self.browser.see("As viewer you can look")
+        self.browser.see("Your role (viewer) is read-only")
         self.assertEqual("", self.browser.text(".actions"))
 
     def test_from_a_cluster_over_its_plan_to_a_rollout(self):
@@ -99,7 +99,7 @@ class SteerTest(PageTest):
 
     def test_a_blocked_plan_has_no_start(self):
         self.go("plan/9b21d0c4")
-        self.browser.see("can’t be started")
+        self.browser.see("blocked by a check")
         self.assertEqual("Check again", self.browser.text(".actions"))
 
     def test_a_stale_plan_says_what_changed(self):
@@ -109,7 +109,7 @@ class SteerTest(PageTest):
         self.browser.click("Start")
         self.browser.see("h3 is cordoned", "dialog")
         self.browser.click("Cancel")
-        self.browser.see("Changed since it was made")
+        self.browser.see("Changes since the plan was created")
         self.assertEqual("Check again", self.browser.text(".actions"))
 
     def test_cordon(self):
@@ -123,7 +123,7 @@ class SteerTest(PageTest):
 
     def test_a_campaign_pauses(self):
         self.go("campaign/e4c10b77")
-        self.browser.see("1 failed of at most 2")
+        self.browser.see("1 failed (limit 2)")
         self.browser.click("Pause")
         self.browser.click("Pause")
         self.browser.see("PAUSED")

@@ -91,6 +91,11 @@ class Browser:
         """As it is seen; "" where there is no such element."""
         return self.run("return document.querySelector(arguments[0])?.innerText ?? ''", selector)
 
+    def texts(self, selector: str) -> list[str]:
+        """The accessible label or text of every matching element."""
+        script = "return [...document.querySelectorAll(arguments[0])].map((one) => one.ariaLabel ?? one.textContent)"
+        return self.run(script, selector)
+
     def wait(self, what: str, holds, seconds: float = 15):
         """What `holds()` returns as soon as it is true; `what` is said where it never is."""
         end = time.monotonic() + seconds
@@ -107,7 +112,7 @@ class Browser:
     def click(self, label: str) -> None:
         """A button or link by what it says, as a person with a mouse does."""
         script = """const there = document.querySelector('dialog[open]') ?? document;
-            return [...there.querySelectorAll('button, a, summary')].find(one => (one.innerText.trim() || one.ariaLabel) === arguments[0] && one.checkVisibility()) ?? null"""
+            return [...there.querySelectorAll('button, a, summary')].find(one => [one.innerText.trim(), one.ariaLabel].includes(arguments[0]) && one.checkVisibility()) ?? null"""
         self.wait(f"button “{label}”", lambda: self._try_click(self.run(script, label)))
 
     def _try_click(self, element: dict | None) -> bool:

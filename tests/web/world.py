@@ -3,6 +3,7 @@
 import json
 import re
 import time
+from collections import Counter
 from pathlib import Path
 
 import fleet
@@ -37,14 +38,24 @@ def dated(value, now: float):
     return value
 
 
+def page_of(field: str, items: list[dict], request: dict) -> dict:
+    """One page of a list. The first page also has all older open items."""
+    start = int(request.get("page_token") or 0)
+    end = start + (request.get("page_size") or 50)
+    older_open = [] if start else [item for item in items[end:] if "ended_at" not in item]
+    return {field: items[start:end] + older_open, "next_page_token": str(end) if end < len(items) else ""}
+
+
 class World:
     """Answers the control API's calls. `empty`: a fleet without anything."""
 
     def __init__(self, empty: bool = False):
         self.began = time.time()
         self.away = False
+        self.rewrite = lambda response: response  # applied to every response
+        self.plan_details: dict = {"request": {"cluster": "logs", "to_version": "2.19.1"}}  # of GetPlanResponse
         self.calls: list[tuple[str, dict]] = []  # that were made, for the tests
-        names = ("rollouts", "plans", "clusters", "leftovers")
+        names = ("rollouts", "plans", "clusters", "leftovers", "attention")
         self.data = {name: [] if empty else self._read(name) for name in names}
         self.moving = None if empty else Moving("c0ffee42", "metrics", self.began)
         self.large = [] if empty else [fleet.large(self.began)]
@@ -69,7 +80,7 @@ class World:
         handler = getattr(self, "on_" + call.split("/")[1], None)
         if handler is None:
             raise Refused(400, "UNIMPLEMENTED", f"the stand-in has no {call}")
-        return PROTOS.complete(answer, handler(request))
+        return PROTOS.complete(answer, self.rewrite(handler(request)))
 
     def rollouts(self) -> list[dict]:
         """Newest first."""
@@ -103,7 +114,28 @@ class World:
 
     def on_ListRollouts(self, request):
         wanted = request.get("cluster")
-        return {"rollouts": [r for r in self.rollouts() if not wanted or r["cluster"] == wanted]}
+        found = [r for r in self.rollouts() if not wanted or r["cluster"] == wanted]
+        return page_of("rollouts", [r for r in found if r["state"] in request.get("states", [r["state"]])], request)
+
+    def on_GetAttention(self, request):
+        items, clusters, start = self.data["attention"], self.data["clusters"], int(request.get("page_token") or 0)
+        return {
+            "items": items[start : start + 25],
+            "total": len(items),
+            "next_page_token": str(start + 25) if len(items) > start + 25 else "",
+            "clusters_by_health": Counter(cluster.get("health", "unreachable") for cluster in clusters),
+            "clusters_by_version": Counter(cluster.get("version", "unknown") for cluster in clusters),
+        }
+
+    def on_DismissAttention(self, request):
+        self.data["attention"].remove(self._one("item", self.data["attention"], "subject", request["subject"]))
+        return {}
+
+    def on_RollBackRollout(self, _request):
+        return self.on_CreatePlan({"cluster": "logs"})
+
+    def on_StartCampaign(self, _request):
+        return {"campaign": self.campaigns[0]}
 
     def on_GetRollout(self, request):
         return {"rollout": self._rollout(request)}
@@ -133,7 +165,7 @@ class World:
         return {"plan": plan}
 
     def on_GetPlan(self, request):
-        return {"plan": self._one("plan", self.data["plans"], "id", request["id"])}
+        return {"plan": self._one("plan", self.data["plans"], "id", request["id"]), **self.plan_details}
 
     def on_StartRollout(self, request):
         plan = self._one("plan", self.data["plans"], "id", request["plan_id"])
@@ -145,7 +177,10 @@ class World:
         return {"rollout": self.moving.rollout()}
 
     def on_ListClusters(self, _request):
-        return {"clusters": self.data["clusters"]}
+        def items(name):
+            return [item for item in self.data["attention"] if name in item.get("clusters", [])]
+
+        return {"clusters": [dict(one, attention=items(one["name"])) for one in self.data["clusters"]]}
 
     def on_GetCluster(self, request):
         return {"cluster": self._one("cluster", self.data["clusters"], "name", request["name"])}
@@ -184,8 +219,8 @@ class World:
         unseen = [{"what": "host h17", "reason": "it is not connected"}] if self.hosts else []
         return {"leftovers": self.data["leftovers"], "unseen": unseen}
 
-    def on_ListCampaigns(self, _request):
-        return {"campaigns": [dict(campaign, clusters=[]) for campaign in self.campaigns]}
+    def on_ListCampaigns(self, request):
+        return page_of("campaigns", [dict(campaign, clusters=[]) for campaign in self.campaigns], request)
 
     def on_GetCampaign(self, request):
         return {"campaign": self._one("campaign", self.campaigns, "id", request["id"])}
@@ -229,7 +264,7 @@ class World:
                 for event in events:
                     yield PROTOS.complete(answer, {"event": event})
                 if kind != "WatchEvents":
-                    yield PROTOS.complete(answer, message)
+                    yield PROTOS.complete(answer, self.rewrite(message))
             if ended:
                 return
 

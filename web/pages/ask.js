@@ -71,7 +71,11 @@ function drawQuestion(box, question, refused, busy) {
 function labelOf(action) {
   const kind = word('ActionKind', action.kind).toLowerCase();
   const { retry, now, wave } = optionsOf(action);
-  return capitalized([kind, action.member, retry && 'and retry', now && 'now', wave && `wave ${wave}`].filter(Boolean).join(' '));
+  return capitalized(
+    [kind, action.member, retry && 'and retry', now && 'now', wave && `wave ${wave}`]
+      .filter(Boolean)
+      .join(' '),
+  );
 }
 
 /** The request fields that the action's command has as flags. @param {Api.Action} action */
@@ -88,7 +92,8 @@ function optionsOf({ command }) {
 function requestOf(id, action, reason) {
   const { kind, member } = action;
   const common = { id, ...(kind === 'ACTION_KIND_ABORT' && { reason }) };
-  if (action.call !== 'CampaignService/AskCampaign') return { ...common, ...(kind === 'ACTION_KIND_SKIP' && { skip: member }) };
+  if (action.call !== 'CampaignService/AskCampaign')
+    return { ...common, ...(kind === 'ACTION_KIND_SKIP' && { skip: member }) };
   const request = `CAMPAIGN_REQUEST_${word('ActionKind', kind)}`;
   return { ...common, request, cluster: member || undefined, ...optionsOf(action) };
 }
@@ -96,9 +101,23 @@ function requestOf(id, action, reason) {
 /** Skip and Approve for one cluster of a campaign. @param {string} id @param {Api.Action[]} actions */
 export function rowButtons(id, actions) {
   const possible = actions.filter((action) => may(action.call));
-  return possible.length > 0 && h('div.row-actions', possible.map((action) =>
-    h('button.small', { key: action.kind, 'aria-label': labelOf(action), onclick: () => put(id, `campaign ${id}`, action) },
-      labelOf({ ...action, member: '' }))));
+  return (
+    possible.length > 0 &&
+    h(
+      'div.row-actions',
+      possible.map((action) =>
+        h(
+          'button.small',
+          {
+            key: action.kind,
+            'aria-label': labelOf(action),
+            onclick: () => put(id, `campaign ${id}`, action),
+          },
+          labelOf({ ...action, member: '' }),
+        ),
+      ),
+    )
+  );
 }
 
 /**
@@ -153,10 +172,7 @@ export function commands(actions) {
   const looks = typed.filter((action) => action.kind === 'ACTION_KIND_OTHER');
   return [
     refused &&
-      h(
-        'p.dim',
-        `Your role (${word('Role', page.me?.role ?? '').toLowerCase()}) is read-only.`,
-      ),
+      h('p.dim', `Your role (${word('Role', page.me?.role ?? '').toLowerCase()}) is read-only.`),
     typed
       .filter((action) => action.kind !== 'ACTION_KIND_OTHER')
       .map((action) => command(action.command, action.text)),

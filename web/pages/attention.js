@@ -38,7 +38,10 @@ export function summaryLink({ summary, rollout_id, campaign_id, host, clusters: 
 
 /** @param {string[]} clusters */
 function clusterLinks(clusters) {
-  const links = h('p.names', clusters.map((name) => h('a', { href: link('cluster', name) }, name)));
+  const links = h(
+    'p.names',
+    clusters.map((name) => h('a', { href: link('cluster', name) }, name)),
+  );
   return clusters.length > MOST_NAMES ? folded(count(clusters.length, 'cluster'), links) : links;
 }
 
@@ -74,7 +77,9 @@ export const attentionList = (items) =>
         h(
           'p.aside',
           item.since && ago(item.since),
-          item.dismissible && may('AttentionService/DismissAttention') && h('button.small', { onclick: () => dismiss(item) }, 'Dismiss'),
+          item.dismissible &&
+            may('AttentionService/DismissAttention') &&
+            h('button.small', { onclick: () => dismiss(item) }, 'Dismiss'),
         ),
       ),
     ),
@@ -89,13 +94,23 @@ export function clusterCounts({ clusters_by_health, clusters_by_version }) {
       h('h2', `Clusters by ${by}`),
       h(
         'ul',
-        Object.keys(counts).filter((name) => counts[name]).sort(order).map((name) => {
-          const href = link('clusters', by, name);
-          const chosen = href === location.hash;
-          return h('li', { key: name },
-            h('a', { href: chosen ? link('clusters') : href, 'aria-current': chosen && 'true' },
-              h('b', counts[name]), by === 'health' ? badge(name) : h('span', name)));
-        }),
+        Object.keys(counts)
+          .filter((name) => counts[name])
+          .sort(order)
+          .map((name) => {
+            const href = link('clusters', by, name);
+            const chosen = href === location.hash;
+            return h(
+              'li',
+              { key: name },
+              h(
+                'a',
+                { href: chosen ? link('clusters') : href, 'aria-current': chosen && 'true' },
+                h('b', counts[name]),
+                by === 'health' ? badge(name) : h('span', name),
+              ),
+            );
+          }),
       ),
     );
   return (

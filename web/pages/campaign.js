@@ -12,7 +12,8 @@ import { at, clock, count, roughly, span, word } from './words.js';
 const nameOf = (campaign) => campaign.cluster || campaign.selector || 'All clusters';
 
 /** @param {Api.Campaign} campaign */
-const taskOf = ({ kind, to_version }) => `${word('RolloutKind', kind).toLowerCase()}${to_version && ` to ${to_version}`}`;
+const taskOf = ({ kind, to_version }) =>
+  `${word('RolloutKind', kind).toLowerCase()}${to_version && ` to ${to_version}`}`;
 
 /** @param {Api.Campaign} campaign */
 const totalOf = ({ counts }) => Object.values(counts).reduce((sum, n) => sum + n, 0);
@@ -33,8 +34,18 @@ export const campaignCard = (campaign) =>
     'li',
     { key: campaign.id, class: signOf(stateOf(campaign)).tone },
     h('p.state', badge(stateOf(campaign))),
-    h('p.head', h('a', { href: link('campaign', campaign.id) }, nameOf(campaign)), h('span', taskOf(campaign))),
-    h('p', campaign.reason || (campaign.ended_at ? ['finished ', ago(campaign.ended_at)] : `wave ${campaign.wave} of ${campaign.waves.length}`)),
+    h(
+      'p.head',
+      h('a', { href: link('campaign', campaign.id) }, nameOf(campaign)),
+      h('span', taskOf(campaign)),
+    ),
+    h(
+      'p',
+      campaign.reason ||
+        (campaign.ended_at
+          ? ['finished ', ago(campaign.ended_at)]
+          : `wave ${campaign.wave} of ${campaign.waves.length}`),
+    ),
     h('p.dim', resultOf(campaign)),
   );
 
@@ -42,14 +53,22 @@ export const campaignCard = (campaign) =>
 const counts = (campaign, standings) =>
   h(
     'ul.counts',
-    [...new Set(standings)].sort((a, b) => rank(a) - rank(b) || byName(a, b)).map((standing) => {
-      const most = { FAILED: campaign.most_failed, UNREACHABLE: campaign.most_unreachable }[standing];
-      return h('li', { key: standing }, badge(standing, [
-        h('b', standings.filter((one) => one === standing).length),
-        ` ${standingLabel(standing)}`,
-        most !== undefined && !campaign.ended_at && ` (limit ${most})`,
-      ]));
-    }),
+    [...new Set(standings)]
+      .sort((a, b) => rank(a) - rank(b) || byName(a, b))
+      .map((standing) => {
+        const most = { FAILED: campaign.most_failed, UNREACHABLE: campaign.most_unreachable }[
+          standing
+        ];
+        return h(
+          'li',
+          { key: standing },
+          badge(standing, [
+            h('b', standings.filter((one) => one === standing).length),
+            ` ${standingLabel(standing)}`,
+            most !== undefined && !campaign.ended_at && ` (limit ${most})`,
+          ]),
+        );
+      }),
   );
 
 /** @param {Api.CampaignCluster} cluster */
@@ -93,7 +112,9 @@ export function campaignScreen(id) {
     );
   return {
     title: () =>
-      campaign ? `${signOf(stateOf(campaign)).text} ${nameOf(campaign)} wave ${campaign.wave}/${campaign.waves.length}` : id,
+      campaign
+        ? `${signOf(stateOf(campaign)).text} ${nameOf(campaign)} wave ${campaign.wave}/${campaign.waves.length}`
+        : id,
     again: 30,
     load: async () => show((await call('CampaignService/GetCampaign', { id })).campaign),
     follow: () => ({
@@ -107,8 +128,13 @@ export function campaignScreen(id) {
       const left = stands(state) ? 0 : span(campaign.expected_left);
       const all = [...clusters.values()];
       const found = all
-        .filter((one) => fits(filter, one.name, standingLabel(standingOf(one)), one.reason, one.now))
-        .sort((a, b) => rank(standingOf(a)) - rank(standingOf(b)) || a.wave - b.wave || byName(a.name, b.name));
+        .filter((one) =>
+          fits(filter, one.name, standingLabel(standingOf(one)), one.reason, one.now),
+        )
+        .sort(
+          (a, b) =>
+            rank(standingOf(a)) - rank(standingOf(b)) || a.wave - b.wave || byName(a.name, b.name),
+        );
       return [
         h(
           'header.title',
@@ -117,7 +143,8 @@ export function campaignScreen(id) {
           h(
             'p.what',
             [
-              `campaign ${campaign.id}`, resultOf(campaign),
+              `campaign ${campaign.id}`,
+              resultOf(campaign),
               `wave ${campaign.wave} of ${campaign.waves.length}`,
               campaign.started_at &&
                 clock((at(campaign.ended_at) || now()) - at(campaign.started_at)),
@@ -133,16 +160,15 @@ export function campaignScreen(id) {
           { class: `standing ${signOf(state).tone}`, 'aria-label': 'Status' },
           campaign.reason && h('p.reason', campaign.reason),
           counts(campaign, all.map(standingOf)),
-          buttons(
-            campaign.id,
-            nameOf(campaign),
-            campaign.actions,
-            stands(state),
-          ),
+          buttons(campaign.id, nameOf(campaign), campaign.actions, stands(state)),
           commands(campaign.actions),
         ),
         section('Waves', waveGrid(campaign, all)),
-        section('Clusters', filterLine(filter, 'Filter by name, state or reason'), list(found, rows)),
+        section(
+          'Clusters',
+          filterLine(filter, 'Filter by name, state or reason'),
+          list(found, rows),
+        ),
       ];
     },
   };

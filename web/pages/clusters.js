@@ -1,5 +1,11 @@
 // The clusters that Drover knows; one of them with its members, its checks and a plan.
-import { attentionList, clusterCounts, loadAttention, severityOf, summaryLink } from './attention.js';
+import {
+  attentionList,
+  clusterCounts,
+  loadAttention,
+  severityOf,
+  summaryLink,
+} from './attention.js';
 import { checkList } from './checks.js';
 import { h } from './dom.js';
 import { byName, limited } from './lists.js';
@@ -28,14 +34,19 @@ const groupsOf = ({ health, problem, version }) => ({
 const healthOf = (cluster) => groupsOf(cluster).health ?? '';
 
 /** @param {Api.Cluster} cluster */
-const order = (cluster) => Math.min(5 + rank(healthOf(cluster)), ...cluster.attention.map((item) => rank(severityOf(item))));
+const order = (cluster) =>
+  Math.min(5 + rank(healthOf(cluster)), ...cluster.attention.map((item) => rank(severityOf(item))));
 
 /** @param {Api.Cluster} one */
 const row = (one) => ({
   key: one.name,
   href: link('cluster', one.name),
   cells: [
-    one.name, badge(healthOf(one)), one.version, one.members.length, labelWords(one.labels),
+    one.name,
+    badge(healthOf(one)),
+    one.version,
+    one.members.length,
+    labelWords(one.labels),
     one.active_rollout && h('a', { href: link('rollout', one.active_rollout) }, one.active_rollout),
   ],
   note: (one.problem || one.attention.length > 0) && [
@@ -59,7 +70,8 @@ export function clustersScreen(by = '', group = '') {
     load: async () => {
       // What the files say is there at once; then each cluster is asked.
       attention ??= await loadAttention();
-      if (!by) clusters ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters;
+      if (!by)
+        clusters ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters;
       page.draw();
       clusters = (await call('ClusterService/ListClusters', {})).clusters;
       clusters.sort((a, b) => order(a) - order(b) || byName(a.name, b.name));
@@ -67,16 +79,34 @@ export function clustersScreen(by = '', group = '') {
       checked = true;
     },
     view: () => [
-      h('header.title', h('h1', by ? `Clusters with ${by} “${group}”` : 'Clusters'), !checked && h('p.dim', 'Checking…')),
+      h(
+        'header.title',
+        h('h1', by ? `Clusters with ${by} “${group}”` : 'Clusters'),
+        !checked && h('p.dim', 'Checking…'),
+      ),
       attention && clusterCounts(attention),
       clusters &&
         (clusters.length
-          ? h('section',
+          ? h(
+              'section',
               filterLine(filter, 'Filter by name, health, version or label'),
               list(
-                clusters.filter((one) => (!by || groupsOf(one)[by] === group) && fits(filter, one.name, one.version, healthOf(one), one.problem, one.labels)),
-                (some) => table(['CLUSTER', 'HEALTH', 'VERSION', 'NODES', 'LABELS', 'ROLLOUT'], some.map(row))))
-          : command('drover cluster discover -o cluster.yaml', 'No clusters are registered. To generate a cluster file, run:')),
+                clusters.filter(
+                  (one) =>
+                    (!by || groupsOf(one)[by] === group) &&
+                    fits(filter, one.name, one.version, healthOf(one), one.problem, one.labels),
+                ),
+                (some) =>
+                  table(
+                    ['CLUSTER', 'HEALTH', 'VERSION', 'NODES', 'LABELS', 'ROLLOUT'],
+                    some.map(row),
+                  ),
+              ),
+            )
+          : command(
+              'drover cluster discover -o cluster.yaml',
+              'No clusters are registered. To generate a cluster file, run:',
+            )),
     ],
   };
 }
@@ -162,7 +192,8 @@ export function clusterScreen(name) {
       cluster = (await call('ClusterService/GetCluster', { name })).cluster;
       const listed = await call('RolloutService/ListRollouts', { cluster: name, page_size: 5 });
       [rollouts, older] = [listed.rollouts, Boolean(listed.next_page_token)];
-      problems = (await loadAttention())?.items.filter((item) => item.clusters.includes(name)) ?? [];
+      problems =
+        (await loadAttention())?.items.filter((item) => item.clusters.includes(name)) ?? [];
       seen = now();
     },
     view: () =>
@@ -174,8 +205,14 @@ export function clusterScreen(name) {
           h('p.what', [cluster.version, labelWords(cluster.labels)].filter(Boolean).join(' · ')),
         ),
         problems.length > 0 && attentionList(problems),
-        cluster.problem && !problems.some((item) => item.reason === cluster?.problem) && h('p', badge('FAILED', cluster.problem)),
-        cluster.windows.length > 0 && section('Maintenance windows', cluster.windows.map((window) => h('p', window))),
+        cluster.problem &&
+          !problems.some((item) => item.reason === cluster?.problem) &&
+          h('p', badge('FAILED', cluster.problem)),
+        cluster.windows.length > 0 &&
+          section(
+            'Maintenance windows',
+            cluster.windows.map((window) => h('p', window)),
+          ),
         !cluster.active_rollout &&
           (may('RolloutService/CreatePlan') || may('ClusterService/CheckCluster')) &&
           section('Upgrade or restart', plans()),
@@ -187,7 +224,11 @@ export function clusterScreen(name) {
               'ul.cards',
               rollouts.map((rollout) => rolloutCard(rollout, seen)),
             ),
-            older && h('p.more', h('a', { href: link('rollouts', '', name) }, 'Older rollouts of this cluster')),
+            older &&
+              h(
+                'p.more',
+                h('a', { href: link('rollouts', '', name) }, 'Older rollouts of this cluster'),
+              ),
           ),
         section(
           'Nodes',

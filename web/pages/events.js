@@ -30,7 +30,12 @@ export const eventList = (events, mixed = true) =>
             event.rollout_id
               ? h(
                   'a',
-                  { href: link(event.kind.startsWith('campaign.') ? 'campaign' : 'rollout', event.rollout_id) },
+                  {
+                    href: link(
+                      event.kind.startsWith('campaign.') ? 'campaign' : 'rollout',
+                      event.rollout_id,
+                    ),
+                  },
                   event.cluster || event.rollout_id,
                 )
               : 'fleet',
@@ -46,8 +51,7 @@ export const eventList = (events, mixed = true) =>
   );
 
 /** The newest event's number, as good as known: each rollout has that of its own last one. @param {Api.Rollout[]} rollouts */
-const newest = (rollouts) =>
-  Math.max(0, ...rollouts.map((rollout) => Number(rollout.sequence)));
+const newest = (rollouts) => Math.max(0, ...rollouts.map((rollout) => Number(rollout.sequence)));
 
 /** @param {string} [rollout] its id; none: all @returns {import('./page.js').Screen} */
 export function eventsScreen(rollout = '') {

@@ -21,7 +21,8 @@ const stateOf = (host) => [badge(stateWord(host)), host.cordoned && [' ', badge(
 /** Problems first, revoked hosts last. @param {Api.Host} host */
 const order = (host) => (host.revoked ? 9 : rank(stateWord(host)) - Number(host.cordoned));
 
-export const loadHosts = async () => (await collect('FleetService/StreamHosts', { brief: true })).flatMap((part) => part.hosts);
+export const loadHosts = async () =>
+  (await collect('FleetService/StreamHosts', { brief: true })).flatMap((part) => part.hosts);
 
 /** @param {Api.Host[]} hosts */
 export function hostCounts(hosts) {
@@ -39,8 +40,15 @@ const row = (host) => ({
   key: host.id,
   href: link('host', host.name),
   cells: [
-    host.name, stateOf(host), !host.connected && ago(host.last_seen), disk(host), host.engine_version, host.agent_version,
-    host.projects.length > 2 ? count(host.projects.length, 'project') : host.projects.map((project) => project.name).join(', '),
+    host.name,
+    stateOf(host),
+    !host.connected && ago(host.last_seen),
+    disk(host),
+    host.engine_version,
+    host.agent_version,
+    host.projects.length > 2
+      ? count(host.projects.length, 'project')
+      : host.projects.map((project) => project.name).join(', '),
   ],
   note: host.engine_error,
 });
@@ -62,16 +70,33 @@ export function hostsScreen() {
     load: async () => {
       hosts = (await loadHosts()).sort((a, b) => order(a) - order(b) || byName(a.name, b.name));
     },
-    view: () => hosts && [
-      h('header.title', h('h1', 'Hosts'), hosts.length > 0 && h('p.what', hostCounts(hosts))),
-      hosts.length
-        ? h('section',
-            filterLine(filter, 'Filter by name, state or project'),
-            list(
-              hosts.filter((host) => fits(filter, host.name, stateWord(host), host.cordoned ? 'cordoned' : '', host.engine_error, host.projects.map((project) => project.name))),
-              (some) => table(['HOST', 'STATE', 'LAST SEEN', 'DISK', 'ENGINE', 'AGENT', 'PROJECTS'], some.map(row))))
-        : command('drover token create', 'No hosts are enrolled. To enroll one, run:'),
-    ],
+    view: () =>
+      hosts && [
+        h('header.title', h('h1', 'Hosts'), hosts.length > 0 && h('p.what', hostCounts(hosts))),
+        hosts.length
+          ? h(
+              'section',
+              filterLine(filter, 'Filter by name, state or project'),
+              list(
+                hosts.filter((host) =>
+                  fits(
+                    filter,
+                    host.name,
+                    stateWord(host),
+                    host.cordoned ? 'cordoned' : '',
+                    host.engine_error,
+                    host.projects.map((project) => project.name),
+                  ),
+                ),
+                (some) =>
+                  table(
+                    ['HOST', 'STATE', 'LAST SEEN', 'DISK', 'ENGINE', 'AGENT', 'PROJECTS'],
+                    some.map(row),
+                  ),
+              ),
+            )
+          : command('drover token create', 'No hosts are enrolled. To enroll one, run:'),
+      ],
   };
 }
 
@@ -172,7 +197,10 @@ export function hostScreen(name) {
           ],
           [
             'certificate',
-            host.certificate_ends && (at(host.certificate_ends) > now() ? `expires in ${roughly(at(host.certificate_ends) - now())}` : badge('FAILED', 'expired')),
+            host.certificate_ends &&
+              (at(host.certificate_ends) > now()
+                ? `expires in ${roughly(at(host.certificate_ends) - now())}`
+                : badge('FAILED', 'expired')),
           ],
           ['engine', host.engine_version],
           ['compose', host.compose_versions.join(', ')],

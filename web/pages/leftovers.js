@@ -1,12 +1,16 @@
 // What rollouts left behind. Removing it is for good, so it is typed.
 import { h } from './dom.js';
 import { call } from './page.js';
-import { ago, command, link, section, table } from './parts.js';
+import { ago, command, folded, link, section, table } from './parts.js';
 import { badge } from './signs.js';
 import { bytes, quoted } from './words.js';
 
 /** @type {Record<string, string>} */
-const KINDS = { LEFTOVER_KIND_COLD_COPY: 'offline volume backup', LEFTOVER_KIND_KEPT_VOLUME: 'retained data', LEFTOVER_KIND_SNAPSHOT: 'snapshot' };
+const KINDS = {
+  LEFTOVER_KIND_COLD_COPY: 'offline volume backup',
+  LEFTOVER_KIND_KEPT_VOLUME: 'retained data',
+  LEFTOVER_KIND_SNAPSHOT: 'snapshot',
+};
 
 /** @param {Api.Leftover} leftover */
 const placeOf = ({ host, project, service, path }) =>
@@ -38,7 +42,7 @@ export function leftoversScreen() {
         ),
         found.leftovers.length
           ? table(
-              ['NAME', 'CLUSTER', 'LOCATION', 'SIZE', 'CREATED', 'DELETE PERMANENTLY'],
+              ['NAME', 'CLUSTER', 'LOCATION', 'SIZE', 'CREATED'],
               found.leftovers.map((leftover) => ({
                 key: `${leftover.kind} ${placeOf(leftover)} ${leftover.name}`,
                 cells: [
@@ -48,8 +52,8 @@ export function leftoversScreen() {
                   placeOf(leftover),
                   leftover.bytes && bytes(leftover.bytes),
                   ago(leftover.created_at),
-                  command(removal(leftover)),
                 ],
+                note: folded('Delete permanently', command(removal(leftover))),
               })),
             )
           : h('p', 'No retained backups were found.'),

@@ -5,7 +5,8 @@ import { page } from './page.js';
 /** @typedef {import('./dom.js').Content} Content */
 
 /** @param {string} text @param {string} label @param {() => void} onclick */
-export const more = (text, label, onclick) => h('p.more', h('span', text), h('button', { onclick }, label));
+export const more = (text, label, onclick) =>
+  h('p.more', h('span', text), h('button', { onclick }, label));
 
 /**
  * Shows a list that the browser already has, `step` items at a time.

@@ -173,10 +173,7 @@ const frame = {
       signing.noCookie && h('p.refused', { role: 'alert' }, badge('FAILED', NO_COOKIE)),
       page.lost || page.denied
         ? h('p', { role: 'status' }, badge('FAILED', capitalized(page.lost || page.denied)))
-        : command(
-            'drover web login',
-            'You are not signed in. Run this to get a sign-in link:',
-          ),
+        : command('drover web login', 'You are not signed in. Run this to get a sign-in link:'),
     ),
   old: () =>
     `${capitalized(page.lost)}. Showing data from ${moment(new Date(page.lostAt).toISOString(), now())}, ${roughly(now() - page.lostAt)} ago.`,

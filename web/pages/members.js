@@ -64,7 +64,7 @@ function row(member, rollout, columns) {
         cellOf(member.cells.find((cell) => cell.column === column)),
       ),
     ),
-    h('td.now', present(member, rollout)),
+    h('td.note', { colspan: columns.length + 3 }, present(member, rollout)),
   );
 }
 
@@ -108,7 +108,7 @@ export function members(rollout) {
   const rest = all.filter((member) => !done.includes(member) && !later.includes(member));
   const rows = (/** @type {Api.MemberProgress[]} */ some) =>
     some.map((member) => row(member, rollout, columns));
-  const width = columns.length + 4;
+  const width = columns.length + 3;
   return h(
     'table.members',
     { '--columns': width },
@@ -116,8 +116,8 @@ export function members(rollout) {
       'thead',
       h(
         'tr',
-        ['NODE', 'HOST', 'IMAGE', ...columns.map((column) => word('Column', column)), 'STATUS'].map(
-          (name) => h('th', { scope: 'col' }, name),
+        ['NODE', 'HOST', 'IMAGE', ...columns.map((column) => word('Column', column))].map((name) =>
+          h('th', { scope: 'col' }, name),
         ),
       ),
     ),

@@ -16,8 +16,7 @@ const HOSTS_INTERVAL = 20_000; // milliseconds; the list can be large
 /** @param {Api.Rollout} rollout */
 export function summary(rollout) {
   const failed = [...rollout.members, ...rollout.companions].find((member) => member.failure);
-  if (failed?.failure)
-    return `${memberName(failed.member)} ${failureText(failed.failure)}`;
+  if (failed?.failure) return `${memberName(failed.member)} ${failureText(failed.failure)}`;
   const denied = rollout.holds.find((hold) => hold.denied_by);
   if (denied) return `approval refused by ${denied.denied_by}`;
   const [first, ...more] = waits(rollout);
@@ -43,7 +42,11 @@ export const rolloutCard = (rollout, seen) =>
       ),
     ),
     h('p', summary(rollout)),
-    h('p.dim', progress(rollout, seen), rollout.ended_at && [' · finished ', ago(rollout.ended_at)]),
+    h(
+      'p.dim',
+      progress(rollout, seen),
+      rollout.ended_at && [' · finished ', ago(rollout.ended_at)],
+    ),
   );
 
 /** @param {Api.GetAttentionResponse | undefined} attention */
@@ -54,8 +57,16 @@ function headline(attention) {
 
 /** @returns {import('./page.js').Screen} */
 export function nowScreen() {
-  const rollouts = paged('rollouts', (page_token) => call('RolloutService/ListRollouts', { page_size: RECENT, page_token }), (response) => response.rollouts);
-  const campaigns = paged('campaigns', (page_token) => call('CampaignService/ListCampaigns', { page_size: 2, page_token }), (response) => response.campaigns);
+  const rollouts = paged(
+    'rollouts',
+    (page_token) => call('RolloutService/ListRollouts', { page_size: RECENT, page_token }),
+    (response) => response.rollouts,
+  );
+  const campaigns = paged(
+    'campaigns',
+    (page_token) => call('CampaignService/ListCampaigns', { page_size: 2, page_token }),
+    (response) => response.campaigns,
+  );
   const [problemList, openList] = [limited(20, 'items'), limited(12, 'open rollouts')];
   /** @type {Api.GetAttentionResponse | undefined} */
   let attention;
@@ -64,7 +75,11 @@ export function nowScreen() {
   let seen = 0;
   let hostsSeen = 0;
   /** @param {Api.Rollout[]} some */
-  const cards = (some) => h('ul.cards', some.map((one) => rolloutCard(one, seen)));
+  const cards = (some) =>
+    h(
+      'ul.cards',
+      some.map((one) => rolloutCard(one, seen)),
+    );
   return {
     title: () => (attention?.total ? `(${attention.total}) Overview` : 'Overview'),
     // Polled, because health and expiry dates change without an event.
@@ -83,14 +98,30 @@ export function nowScreen() {
       const open = rollouts.items.filter((rollout) => !rollout.ended_at);
       const finished = rollouts.items.filter((rollout) => rollout.ended_at);
       return [
-        h('header.title', h('h1', headline(attention)), h('p.what', h('a', { href: link('hosts') }, hostCounts(hosts)))),
+        h(
+          'header.title',
+          h('h1', headline(attention)),
+          h('p.what', h('a', { href: link('hosts') }, hostCounts(hosts))),
+        ),
         attention
-          ? [attention.items.length > 0 && h('section', problemList(attention.items, attentionList)), clusterCounts(attention)]
-          : h('p', badge('WARN', 'This controller is too old to report what needs attention. Upgrade drover-controller.')),
-        campaigns.items.length > 0 && section('Open and recent campaigns', h('ul.cards', campaigns.items.map(campaignCard))),
+          ? [
+              attention.items.length > 0 &&
+                h('section', problemList(attention.items, attentionList)),
+              clusterCounts(attention),
+            ]
+          : h(
+              'p',
+              badge(
+                'WARN',
+                'This controller is too old to report what needs attention. Upgrade drover-controller.',
+              ),
+            ),
+        campaigns.items.length > 0 &&
+          section('Open and recent campaigns', h('ul.cards', campaigns.items.map(campaignCard))),
         open.length > 0 && section('Open rollouts', openList(open, cards)),
         finished.length > 0 && section('Recent rollouts', cards(finished)),
-        (rollouts.cut || campaigns.cut) && h('p', h('a', { href: link('rollouts') }, 'Older rollouts and campaigns')),
+        (rollouts.cut || campaigns.cut) &&
+          h('p', h('a', { href: link('rollouts') }, 'Older rollouts and campaigns')),
       ];
     },
   };
@@ -98,5 +129,8 @@ export function nowScreen() {
 
 const nothing = () => [
   h('header.title', h('h1', 'No hosts are enrolled')),
-  command('drover token create', 'Run this on the controller’s machine, then run the printed command on the host:'),
+  command(
+    'drover token create',
+    'Run this on the controller’s machine, then run the printed command on the host:',
+  ),
 ];

@@ -85,7 +85,8 @@ async function ask(path, request) {
   }
   const message = error.message || `the server returned HTTP ${answer.status}`;
   // A 503 can also be about one cluster or host, so only `me` decides whether the connection is lost.
-  if (path === 'me') connection(answer.status >= 500 || (page.me && answer.status === 403) ? message : '');
+  if (path === 'me')
+    connection(answer.status >= 500 || (page.me && answer.status === 403) ? message : '');
   else if (answer.status === 503 || answer.status === 502) await whoAmI();
   if (answer.status === 401) page.me = null;
   page.draw();

@@ -43,7 +43,8 @@ const startAllHops = (plan, request) =>
 /** Why there is no Start button; empty if there is one. @param {Api.GetPlanResponse} saved @param {boolean} stale */
 function obstacle({ plan, started, start_refusal }, stale) {
   if (stale) return badge('BLOCK', 'out of date');
-  if (started) return badge('PLANNED', h('a', { href: link('rollout', plan?.id ?? '') }, 'already started'));
+  if (started)
+    return badge('PLANNED', h('a', { href: link('rollout', plan?.id ?? '') }, 'already started'));
   if (!plan?.startable) return badge('BLOCK', 'blocked by a check');
   return start_refusal && badge('WARN', 'cannot start now');
 }
@@ -99,7 +100,13 @@ export function planScreen(id) {
   const start = (plan) =>
     ask({
       title: `Start the ${word('RolloutKind', plan.kind).toLowerCase()}: ${plan.cluster}`,
-      text: [firstHopOnly(plan) || versions(plan.from_version, plan.to_version), plan.loss, ...plan.promises].filter(Boolean).join('\n'),
+      text: [
+        firstHopOnly(plan) || versions(plan.from_version, plan.to_version),
+        plan.loss,
+        ...plan.promises,
+      ]
+        .filter(Boolean)
+        .join('\n'),
       button: 'Start',
       command: `drover apply ${plan.id}`,
       act: async () => {
@@ -146,7 +153,8 @@ export function planScreen(id) {
           h('h1', h('a', { href: link('cluster', made.cluster) }, made.cluster)),
           h(
             'p.state',
-            obstructed || badge(warnings.length + unknown.length ? 'WARN' : 'PASS', 'can be started'),
+            obstructed ||
+              badge(warnings.length + unknown.length ? 'WARN' : 'PASS', 'can be started'),
           ),
           h(
             'p.what',
@@ -174,12 +182,29 @@ export function planScreen(id) {
         section('Checks', checkList(made.checks)),
         h(
           'div.actions',
-          !obstructed && made.final_version && request && may('CampaignService/StartCampaign') &&
-            h('button.first', { key: 'all', onclick: () => startAllHops(made, request) }, `Start all ${made.hops.length} hops`),
-          !obstructed && may('RolloutService/StartRollout') &&
-            h('button', { key: 'start', class: made.final_version ? '' : 'first', onclick: () => start(made) },
-              made.final_version ? `Start hop 1 of ${made.hops.length} only` : `Start the ${kind}`),
-          (rollback ? may('RolloutService/RollBackRollout') : request && may('RolloutService/CreatePlan')) &&
+          !obstructed &&
+            made.final_version &&
+            request &&
+            may('CampaignService/StartCampaign') &&
+            h(
+              'button.first',
+              { key: 'all', onclick: () => startAllHops(made, request) },
+              `Start all ${made.hops.length} hops`,
+            ),
+          !obstructed &&
+            may('RolloutService/StartRollout') &&
+            h(
+              'button',
+              {
+                key: 'start',
+                class: made.final_version ? '' : 'first',
+                onclick: () => start(made),
+              },
+              made.final_version ? `Start hop 1 of ${made.hops.length} only` : `Start the ${kind}`,
+            ),
+          (rollback
+            ? may('RolloutService/RollBackRollout')
+            : request && may('RolloutService/CreatePlan')) &&
             h(
               'button',
               { key: 'again', disabled: busy, onclick: renew },

@@ -47,9 +47,17 @@ export function waits(rollout) {
 
 /** @type {Record<string, string>} */
 const STEPS = {
-  PENDING: 'waiting for its turn', FREEZE: 'disabling replica allocation', FLUSH: 'flushing', STOP: 'stopping',
-  LEFT: 'leaving the cluster', COPY: 'copying its volume', SET_IMAGE: 'changing its image', UP: 'starting',
-  JOINED: 'joining the cluster', THAW: 're-enabling replica allocation', RECOVERED: 'recovering shards',
+  PENDING: 'waiting for its turn',
+  FREEZE: 'disabling replica allocation',
+  FLUSH: 'flushing',
+  STOP: 'stopping',
+  LEFT: 'leaving the cluster',
+  COPY: 'copying its volume',
+  SET_IMAGE: 'changing its image',
+  UP: 'starting',
+  JOINED: 'joining the cluster',
+  THAW: 're-enabling replica allocation',
+  RECOVERED: 'recovering shards',
 };
 
 /** @param {Api.MemberFailure} failure */
@@ -66,8 +74,11 @@ function holdText({ cause, campaign, by, denied_by }) {
   }
   if (cause === 'PAUSE_CAUSE_OPERATOR') return badge('PAUSED', `Paused by ${by || 'an operator'}.`);
   if (cause === 'PAUSE_CAUSE_FAILURE') return badge('PAUSED', 'Paused by a failure.');
-  const gate = cause === 'PAUSE_CAUSE_RULE' ? 'required by pause_after' : 'for the point of no return';
-  return denied_by ? badge('DENIED', `${denied_by} refused the approval ${gate}.`) : badge('ASKING', `Awaiting the approval ${gate}.`);
+  const gate =
+    cause === 'PAUSE_CAUSE_RULE' ? 'required by pause_after' : 'for the point of no return';
+  return denied_by
+    ? badge('DENIED', `${denied_by} refused the approval ${gate}.`)
+    : badge('ASKING', `Awaiting the approval ${gate}.`);
 }
 
 /** @param {Api.MemberProgress} member */
@@ -77,13 +88,7 @@ function failure({ member, failure, unclean_stop }) {
   return h(
     'article',
     { key: place },
-    h(
-      'p.head',
-      badge('FAILED', [
-        h('b', memberName(member)),
-        ` ${failureText(failure)}`,
-      ]),
-    ),
+    h('p.head', badge('FAILED', [h('b', memberName(member)), ` ${failureText(failure)}`])),
     failure.evidence && h('p.dim', `Evidence: ${failure.evidence}`),
     unclean_stop && h('p', badge('WARN', 'The node did not stop cleanly.')),
     failure.log_lines.length > 0 &&
@@ -111,7 +116,11 @@ function standing(rollout) {
     { class: `standing ${signOf(stateOf(rollout)).tone}`, 'aria-label': 'Status' },
     rollout.reason && !said && h('p.reason', rollout.reason),
     failed.map(failure),
-    rollout.holds.length > 0 && h('ul.holds', rollout.holds.map((hold) => h('li', holdText(hold)))),
+    rollout.holds.length > 0 &&
+      h(
+        'ul.holds',
+        rollout.holds.map((hold) => h('li', holdText(hold))),
+      ),
     blocked.length > 0 && checkList(blocked),
     rollout.changes.length > 0 &&
       h(
@@ -218,7 +227,8 @@ export function rolloutScreen(id) {
             rollout.undoes && h('a', { href: link('rollout', rollout.undoes) }, rollout.undoes),
           ],
         ]),
-        events.length > 0 && section('Recent events', eventList(events.slice(-SHOWN).reverse(), false)),
+        events.length > 0 &&
+          section('Recent events', eventList(events.slice(-SHOWN).reverse(), false)),
         h('p', h('a', { href: link('events', rollout.id) }, 'All events')),
       ];
     },

@@ -25,9 +25,12 @@ const choice = (noun, values, chosen, href) =>
     'select',
     {
       'aria-label': noun,
-      onchange: (/** @type {{target: HTMLSelectElement}} */ event) => location.assign(href(event.target.value)),
+      onchange: (/** @type {{target: HTMLSelectElement}} */ event) =>
+        location.assign(href(event.target.value)),
     },
-    [...new Set(['', ...values, chosen])].map((value) => h('option', { value, selected: value === chosen }, value || `Any ${noun}`)),
+    [...new Set(['', ...values, chosen])].map((value) =>
+      h('option', { value, selected: value === chosen }, value || `Any ${noun}`),
+    ),
   );
 
 /** @template {{ended_at?: string}} T @param {T[]} items */
@@ -52,8 +55,17 @@ const row = (one) => ({
 export function rolloutsScreen(state = '', cluster = '') {
   const filter = { text: '' };
   const narrowed = Boolean(state || cluster);
-  const rollouts = paged('rollouts', (page_token) => call('RolloutService/ListRollouts', { ...STATES[state], cluster, page_token }), (response) => response.rollouts);
-  const campaigns = paged('campaigns', (page_token) => call('CampaignService/ListCampaigns', { page_size: page_token ? 50 : 5, page_token }), (response) => response.campaigns);
+  const rollouts = paged(
+    'rollouts',
+    (page_token) => call('RolloutService/ListRollouts', { ...STATES[state], cluster, page_token }),
+    (response) => response.rollouts,
+  );
+  const campaigns = paged(
+    'campaigns',
+    (page_token) =>
+      call('CampaignService/ListCampaigns', { page_size: page_token ? 50 : 5, page_token }),
+    (response) => response.campaigns,
+  );
   /** @type {string[] | undefined} */
   let names;
   return {
@@ -61,25 +73,46 @@ export function rolloutsScreen(state = '', cluster = '') {
     again: 30,
     load: async () => {
       await Promise.all([rollouts.load(), narrowed || campaigns.load()]);
-      names ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters.map((one) => one.name);
+      names ??= (await call('ClusterService/ListClusters', { files_only: true })).clusters.map(
+        (one) => one.name,
+      );
     },
     view: () => {
       if (!names) return '';
-      const found = openFirst(rollouts.items).filter((one) => fits(filter, one.id, one.cluster, one.to_version, stateOf(one), one.started_by, one.reason));
+      const found = openFirst(rollouts.items).filter((one) =>
+        fits(filter, one.id, one.cluster, one.to_version, stateOf(one), one.started_by, one.reason),
+      );
       return [
         h('header.title', h('h1', 'Rollouts')),
-        campaigns.items.length > 0 && section('Campaigns', h('ul.cards', openFirst(campaigns.items).map(campaignCard)), campaigns.footer()),
+        campaigns.items.length > 0 &&
+          section(
+            'Campaigns',
+            h('ul.cards', openFirst(campaigns.items).map(campaignCard)),
+            campaigns.footer(),
+          ),
         rollouts.items.length || narrowed
           ? section(
               'Cluster rollouts',
-              h('div.filters',
+              h(
+                'div.filters',
                 filterLine(filter, 'Filter by ID, cluster, version or user'),
-                choice('state', Object.keys(STATES), state, (value) => link('rollouts', value, cluster)),
-                choice('cluster', names, cluster, (value) => link('rollouts', state, value))),
-              found.length ? table(['CLUSTER', 'STATE', 'CHANGE', 'STARTED', 'DURATION', 'USER'], found.map(row)) : h('p.more', 'No matching rollouts.'),
+                choice('state', Object.keys(STATES), state, (value) =>
+                  link('rollouts', value, cluster),
+                ),
+                choice('cluster', names, cluster, (value) => link('rollouts', state, value)),
+              ),
+              found.length
+                ? table(
+                    ['CLUSTER', 'STATE', 'CHANGE', 'STARTED', 'DURATION', 'USER'],
+                    found.map(row),
+                  )
+                : h('p.more', 'No matching rollouts.'),
               rollouts.footer(),
             )
-          : command('drover plan NAME --to VERSION', 'No rollouts yet. Create a plan from a cluster’s page, or run:'),
+          : command(
+              'drover plan NAME --to VERSION',
+              'No rollouts yet. Create a plan from a cluster’s page, or run:',
+            ),
       ];
     },
   };

@@ -26,7 +26,12 @@ const look = (shape, text, tone, words) => {
   for (const word of words.split(',')) SIGNS[word] = { shape, text, tone };
 };
 look('check', '✔', 'good', 'SUCCEEDED,SUCCESS,DONE,PASS,connected,running,green');
-look('cross', '✖', 'bad', 'FAILED,PARTIAL,BLOCK,BLOCKED,UNREACHABLE,CRITICAL,DENIED,Docker unreachable,unreachable,disconnected,revoked,red');
+look(
+  'cross',
+  '✖',
+  'bad',
+  'FAILED,PARTIAL,BLOCK,BLOCKED,UNREACHABLE,CRITICAL,DENIED,Docker unreachable,unreachable,disconnected,revoked,red',
+);
 look('stop', '■', 'bad', 'ABORTED');
 look('back', '↩', 'warn', 'ROLLED BACK');
 look('pause', '‖', 'warn', 'PAUSED,STOPPED,ASKING');

@@ -5,7 +5,13 @@ import { badge, icon, signOf } from './signs.js';
 import { brief, span, word } from './words.js';
 
 /** @type {Record<string, string>} */
-const LABELS = { ASKING: 'awaiting approval', BUSY: 'delayed', LEFT: 'skipped', WAITING: 'not started', DENIED: 'approval refused' };
+const LABELS = {
+  ASKING: 'awaiting approval',
+  BUSY: 'delayed',
+  LEFT: 'skipped',
+  WAITING: 'not started',
+  DENIED: 'approval refused',
+};
 
 /** @param {string} standing */
 export const standingLabel = (standing) => LABELS[standing] ?? standing.toLowerCase();
@@ -13,7 +19,9 @@ export const standingLabel = (standing) => LABELS[standing] ?? standing.toLowerC
 /** @param {Api.CampaignCluster} cluster */
 export function standingOf({ standing, denied_by, paused }) {
   if (standing === 'CLUSTER_STANDING_ASKING' && denied_by) return 'DENIED';
-  return standing === 'CLUSTER_STANDING_ROLLING' && paused ? 'PAUSED' : word('ClusterStanding', standing);
+  return standing === 'CLUSTER_STANDING_ROLLING' && paused
+    ? 'PAUSED'
+    : word('ClusterStanding', standing);
 }
 
 /** Its rollout while that is open. Otherwise its ID may be that of a plan only. @param {Api.CampaignCluster} cluster */
@@ -41,7 +49,18 @@ function soakOf(wave) {
 function cell(cluster) {
   const { shape, tone } = signOf(standingOf(cluster));
   const title = `${cluster.name}: ${standingLabel(standingOf(cluster))}`;
-  return h('a', { key: cluster.name, class: tone, href: detailsOf(cluster), title, 'aria-label': title, tabindex: -1 }, icon(shape));
+  return h(
+    'a',
+    {
+      key: cluster.name,
+      class: tone,
+      href: detailsOf(cluster),
+      title,
+      'aria-label': title,
+      tabindex: -1,
+    },
+    icon(shape),
+  );
 }
 
 /** @param {Api.Campaign} campaign @param {Api.CampaignCluster[]} clusters */
@@ -52,18 +71,32 @@ export const waveGrid = (campaign, clusters) =>
       const own = clusters.filter((cluster) => cluster.wave === i + 1);
       const done = own.filter((cluster) => standingOf(cluster) === 'DONE').length;
       const current = i + 1 === campaign.wave && !campaign.ended_at;
-      const canaries = campaign.canaries.filter((name) => own.some((cluster) => cluster.name === name));
+      const canaries = campaign.canaries.filter((name) =>
+        own.some((cluster) => cluster.name === name),
+      );
       return h(
         'li',
         { 'aria-current': current && 'step' },
         h(
           'p',
-          h('span', h('b', `Wave ${i + 1}`), ` ${done} of ${own.length} done`, current && ' · current'),
+          h(
+            'span',
+            h('b', `Wave ${i + 1}`),
+            ` ${done} of ${own.length} done`,
+            current && ' · current',
+          ),
           current && campaign.wave_awaits_approval && badge('ASKING', standingLabel('ASKING')),
-          i + 1 > campaign.wave && wave.ask && !campaign.ended_at && h('span', 'needs approval to start'),
+          i + 1 > campaign.wave &&
+            wave.ask &&
+            !campaign.ended_at &&
+            h('span', 'needs approval to start'),
           soakOf(wave),
         ),
-        h('div.cells', own.map(cell), canaries.length > 0 && h('span', `Canary: ${canaries.join(', ')}`)),
+        h(
+          'div.cells',
+          own.map(cell),
+          canaries.length > 0 && h('span', `Canary: ${canaries.join(', ')}`),
+        ),
       );
     }),
   );

@@ -1,0 +1,144 @@
+#!/usr/bin/python3
+"""Views of many clusters: what needs attention, long lists, campaigns, holds and sign-in problems."""
+
+from page_test import PageTest, main
+from world import Refused
+
+CAMPAIGN = "campaign/e4c10b77"
+CHOOSE = """const select = document.querySelector(`select[aria-label=${arguments[0]}]`);
+    select.value = arguments[1]; select.dispatchEvent(new Event('change'))"""
+
+
+def refuse(status, code, message):
+    """A handler for World that fails."""
+
+    def handler(_request):
+        raise Refused(status, code, message)
+
+    return handler
+
+
+class OverviewTest(PageTest):
+    """The web UI shows what the controller reports, and says what it leaves out."""
+
+    def rows(self):
+        return self.browser.texts("tbody th")
+
+    def test_the_overview_shows_exactly_the_controllers_list(self):
+        self.browser.see("4 items need attention")
+        self.assertEqual([item["summary"] for item in self.world.data["attention"]], self.browser.texts(".attention b"))
+        self.browser.click("Dismiss")
+        self.browser.click("Dismiss")
+        self.browser.see("3 items need attention")
+        self.world.data["attention"].clear()
+        self.browser.see("Nothing needs attention")
+        self.world.away = True
+        self.browser.see("Fleet status unknown")
+
+    def test_an_older_controller_is_not_reported_as_fine(self):
+        vars(self.world)["on_GetAttention"] = refuse(501, "UNIMPLEMENTED", "")
+        self.browser.see("Upgrade drover-controller")
+        self.assertEqual("Fleet status unknown", self.browser.text("h1"))
+
+    def test_a_long_attention_list_is_continued(self):
+        item = self.world.data["attention"][0]
+        self.world.data["attention"] = [dict(item, subject=str(i), summary=f"problem {i}") for i in range(60)]
+        self.browser.see("Showing 20 of 60 items")
+        self.browser.click("Show more items")
+        self.browser.see("problem 59")
+
+    def test_old_rollouts_can_be_found(self):
+        rollouts = self.world.data["rollouts"]
+        rollouts[:0] = [dict(rollouts[-1], id=f"{i:08x}") for i in range(60)]
+        self.go("rollouts")
+        self.browser.see("Older finished rollouts are not shown or searched")
+        self.assertIn("search-prod", self.rows()[:4])
+        self.assertNotIn("audit", self.rows())
+        self.browser.click("Load older rollouts")
+        self.browser.see("audit", "table")
+        self.assertEqual(len(self.world.rollouts()), len(self.rows()))
+        self.assertNotIn("not shown", self.browser.text())
+        self.browser.run(CHOOSE, "state", "failed")
+        self.browser.wait("failed rollouts", lambda: self.rows() == ["audit"])
+
+    def test_problem_clusters_come_first_and_counts_select(self):
+        self.world.data["clusters"][:0] = [{"name": f"a{i}", "health": "green", "version": "3.1.0"} for i in range(194)]
+        self.go("clusters")
+        self.browser.wait("problems first", lambda: self.rows()[:3] == ["search-prod", "audit", "orders-eu"])
+        self.browser.see("Showing 100 of 200 clusters")
+        self.browser.see("194\n3.1.0", ".tiles")
+        self.browser.click("1\nunreachable")
+        self.browser.wait("one cluster", lambda: self.rows() == ["audit"])
+        self.browser.click("audit")
+        self.browser.see("sat, sun 22:00–04:00 Europe/Berlin")
+
+    def test_a_host_without_docker_is_a_problem(self):
+        for host in self.world.hosts:
+            host.update(connected=True, cordoned=False)
+        self.go("hosts")
+        self.assertEqual("h41", self.rows()[0])
+        self.go("")
+        self.browser.see("43 of 43 hosts connected, 1 cannot reach Docker", ".what .warn")
+
+    def test_a_campaign_has_a_cell_per_cluster(self):
+        self.go(CAMPAIGN)
+        waves = [self.browser.texts(f".waves li:nth-child({n}) a") for n in (1, 2, 3, 4)]
+        self.assertEqual([1, 20, 80, 99], [len(wave) for wave in waves])
+        self.assertIn("shop-018: failed", waves[1])
+        self.assertIn("shop-069: approval refused", waves[2])
+        self.browser.see("Canary: shop-001", ".waves li")
+        self.browser.see("19 of 20 done\nsoak skipped", ".waves li:nth-child(2)")
+        self.browser.see("Refused by CHG0043", "table")
+        self.browser.see("Showing 30 of 200 clusters")
+
+    def test_skip_and_approve_name_one_cluster_or_wave(self):
+        command = "drover rollout approve e4c10b77 --wave 3"
+        self.world.campaigns[0]["actions"][0].update(kind="ACTION_KIND_APPROVE", command=command)
+        self.go(CAMPAIGN)
+        for label in ("Approve wave 3", "Skip shop-067", "Approve shop-068"):
+            self.browser.click(label)
+            self.browser.click(label)
+            self.browser.wait("closed dialog", lambda: not self.browser.text("dialog[open]"))
+        expected = [
+            {"id": "e4c10b77", "request": "CAMPAIGN_REQUEST_APPROVE", "wave": 3},
+            {"id": "e4c10b77", "request": "CAMPAIGN_REQUEST_SKIP", "cluster": "shop-067"},
+            {"id": "e4c10b77", "request": "CAMPAIGN_REQUEST_APPROVE", "cluster": "shop-068"},
+        ]
+        self.assertEqual(expected, self.made("CampaignService/AskCampaign"))
+        self.fleet(self.world, "vera")
+        self.go(CAMPAIGN)
+        self.assertEqual([], self.browser.texts("table button"))
+
+    def test_a_campaign_that_left_clusters_behind_is_not_a_success(self):
+        campaign = self.world.campaigns[0]
+        campaign.update(state="CAMPAIGN_STATE_DONE", counts={"blocked": 1}, cluster="catalog", selector="")
+        for screen in ("rollouts", CAMPAIGN, ""):
+            self.go(screen)
+            for text in ("INCOMPLETE", "catalog", "0 of 1 cluster at 2.19.4"):
+                self.browser.see(text)
+
+    def test_every_hold_of_a_rollout_is_shown(self):
+        self.world.data["rollouts"][1]["holds"] = [
+            {"cause": "PAUSE_CAUSE_NO_RETURN", "denied_by": "CHG0043"},
+            {"cause": "PAUSE_CAUSE_CAMPAIGN", "campaign": "e4c10b77"},
+            {"cause": "PAUSE_CAUSE_OPERATOR", "by": "alice"},
+        ]
+        self.go("rollout/5e11ab90")
+        for text in ("CHG0043 refused the approval", "Held by campaign e4c10b77", "Paused by alice"):
+            self.browser.see(text, ".holds")
+
+    def test_one_unreachable_host_is_not_a_lost_connection(self):
+        vars(self.world)["on_GetHost"] = refuse(503, "UNAVAILABLE", "h17 is disconnected")
+        self.browser.open(f"{self.stand_in.url}#/host/h17")
+        self.browser.see("h17 is disconnected", ".refused")
+        self.assertNotIn("no connection", self.browser.text())
+
+    def test_a_rejected_cookie_is_explained(self):
+        self.browser.run("const send = fetch; fetch = (url, options) => send(url, {...options, credentials: 'omit'})")
+        self.browser.open(f"{self.stand_in.url}#ada")
+        self.browser.click("Sign in")
+        self.browser.see("your browser did not keep the session cookie")
+
+
+if __name__ == "__main__":
+    main()
