@@ -15,7 +15,7 @@ drover_unity_group(drover_simulation scenario sim_controller sim_file sim_networ
   sim_world simulation world_faults)
 drover_unity_group(drover_simulation_test campaigns_test crash_points_test found_test promises_test)
 drover_unity_group(common_base_test base/files_test base/selector_test base/status_test base/time_test base/time_zone_test
-  base/words_test)
+  base/executor_test base/words_test)
 drover_unity_group(common_crypto_test crypto/certificate_test crypto/hash_test crypto/join_token_test crypto/key_test
   crypto/pinning_test)
 drover_unity_group(docker_test container_test engine_guard_test engine_json_test fake_engine_server image_reference_test
@@ -53,7 +53,7 @@ drover_unity_group(drover_rollout_test checks/p9_index_version_test state_sample
 drover_unity_group(drover_campaign_test asking_test campaign_world followers_test property_test step_test)
 drover_unity_group(cluster_file_test cluster_file_test labels_test writer_test)
 drover_unity_group(cluster_file_test service_file_test windows_test)
-drover_unity_group(drover_driver_test campaign_views_test campaigns_test event_intake_test event_loop_test find_rollout_test
+drover_unity_group(drover_driver_test campaign_views_test campaigns_test event_intake_test find_rollout_test
   fleet_history_test live_effects_test open_times_test rollout_driver_test saved_rollback_test service_api_test)
 drover_unity_group(drover_store_test backup_test convert_test open_store_test power_cut_test reopen_test schema_test
   vitals_test)
@@ -62,10 +62,10 @@ drover_unity_group(opensearch_test ask_urls_test endpoint_pool_test health_test 
 drover_unity_group(opensearch_test rest_client_test restore_test retry_shards_test security_check_test settings_test
   settled_test snapshot_calls_test snapshot_test tls_test upgrade_snapshots_test version_id_test)
 drover_unity_group(fleet_test admin_test authority_test convert_test enrolment_test fleet_fixture host_table_test identity_test
-  order_test output_upload_test query_test stream_test worker_test)
+  order_test output_upload_test query_test stream_test)
 drover_unity_group(api_test access_test actions_test authorize_test backup_test campaign_draft_test cluster_changes_test
   cluster_service_test control_server_test control_streams_test convert_test discover_projects_test discover_test
-  discovery_world executor_test)
+  discovery_world)
 drover_unity_group(api_test plan_request_test fake_cluster_api fake_reindex fakes gathering_test large_fleet_test leftovers_test outlooks_test
   rehearsal_test reindex_test restore_test rollout_view_test selection_test served snapshot_removal_test)
 drover_unity_group(cli_test args_test campaign_test completion_test context_test fake_control leftovers_test operator_test

@@ -96,7 +96,7 @@ Status Operations::RecoverOne(const OpenOperation& operation) {
 }
 
 void Operations::Intake(std::function<void()> task) {
-  if (!intake_.Push("", std::move(task))) {
+  if (!intake_.Post(std::move(task))) {
     LogWarning(kOperations,
                "dropped a message of the controller: the agent stops or is overloaded; it "
                "will be sent again after the next connection");
@@ -122,7 +122,7 @@ Status Operations::EnterFleet(const std::string& fleet) {
   const auto result = std::make_shared<Result>();
   const std::future<void> done = result->done.get_future();
   // After every order that came over an earlier connection.
-  const bool queued = intake_.Push("", [this, fleet, result] {
+  const bool queued = intake_.Post([this, fleet, result] {
     result->status = LeaveOldFleet(fleet);
     result->done.set_value();
   });
@@ -270,7 +270,7 @@ void Operations::Enqueue(const std::shared_ptr<Active>& active) {
     sink_->OnJournaled();
   }
   // Refused only while the agent stops: what was accepted is ended by the next start.
-  if (!projects_.Push(order.project(), [this, active] { RunNext(active); })) Remove(*active);
+  if (!projects_.PostKeyed(order.project(), [this, active] { RunNext(active); })) Remove(*active);
 }
 
 void Operations::Remove(const Active& active) {
@@ -361,7 +361,7 @@ bool Operations::Stop(Millis grace) {
     stopping_ = true;
   }
   changed_.notify_all();
-  projects_.Stop();
+  projects_.Cancel();
   bool idle = projects_.WaitIdle(grace);
   if (!idle) {
     abandon_ = true;
@@ -372,7 +372,7 @@ bool Operations::Stop(Millis grace) {
     }
   }
   if (!idle) idle = projects_.WaitIdle(limits_.kill_grace);
-  intake_.Stop();
+  intake_.Cancel();
   return idle;
 }
 

@@ -12,7 +12,7 @@
 
 #include "agent/compose/verbs.h"
 #include "agent/journal/journal.h"
-#include "agent/session/keyed_executor.h"
+#include "common/base/executor.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "drover/agent/v1/gateway.pb.h"
@@ -110,8 +110,8 @@ class Operations {
   std::atomic<bool> abandon_{false};
 
   // Last, so that their threads end before what they use.
-  KeyedExecutor projects_;
-  KeyedExecutor intake_;
+  Executor projects_;
+  Executor intake_;
 };
 
 }  // namespace drover::agent

@@ -46,10 +46,10 @@ void Queries::Answer(const v1::Query& query, const std::shared_ptr<grpc::Channel
   const bool follow = query.has_tail_log() && query.tail_log().follow();
   bool taken = false;
   if (follow) {
-    taken = follow_threads_.Push(
+    taken = follow_threads_.PostKeyed(
         query.query_id(), [this, query, channel, reply] { RunFollow(query, channel, reply); });
   } else {
-    taken = reads_.Push(query.query_id(), [this, query, reply] {
+    taken = reads_.PostKeyed(query.query_id(), [this, query, reply] {
       v1::QueryResult result = verbs_->Answer(query);
       result.set_query_id(query.query_id());
       if (result.ByteSizeLong() > kMaxResultBytes) {

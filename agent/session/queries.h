@@ -11,8 +11,8 @@
 #include <string>
 
 #include "agent/compose/verbs.h"
-#include "agent/session/keyed_executor.h"
 #include "agent/session/upload.h"
+#include "common/base/executor.h"
 #include "drover/agent/v1/gateway.pb.h"
 
 namespace drover::agent {
@@ -50,8 +50,8 @@ class Queries {
   bool stopped_ = false;
   std::map<std::string, Follow> follows_;  // by query id
   // Last, so that their threads end first.
-  KeyedExecutor reads_;
-  KeyedExecutor follow_threads_;
+  Executor reads_;
+  Executor follow_threads_;
 };
 
 }  // namespace drover::agent

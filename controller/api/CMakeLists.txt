@@ -13,6 +13,7 @@ drover_room(drover_api
   SOURCES
     access_service.cc
     authorize.cc
+    call_pools.cc
     campaign_draft.cc
     campaign_service.cc
     campaign_view.cc

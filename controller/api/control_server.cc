@@ -18,9 +18,6 @@
 namespace drover::api {
 namespace {
 
-// Most workers wait: for a cluster, a host, the disk.
-constexpr int kThreads = 12;
-
 IdentifyFunction ByCertificate(const std::string& fleet, fleet::OperatorAdmin& operators) {
   return [fleet, &operators](const grpc::CallbackServerContext& context) {
     return IdentifyCaller(fleet, operators, context);
@@ -35,7 +32,7 @@ struct ControlServer::Rooms {
       : parts(the_parts),
         desk(options.identify ? options.identify
                               : ByCertificate(the_parts.fleet->FleetName(), operators),
-             kThreads, options.count),
+             options.count),
         access(desk, parts, operators, sign_ins),
         metrics(desk, options.metrics) {
     if (options.campaigns != nullptr) campaigns.emplace(desk, parts, *options.campaigns);
@@ -49,7 +46,7 @@ struct ControlServer::Rooms {
   FleetService fleet{desk, parts, busy, sign_ins};
   ClusterService clusters{desk, parts, busy};
   RolloutService rollouts{desk, parts, busy};
-  jobs::ReindexCare care{desk.executor(), parts, busy};
+  jobs::ReindexCare care{desk.pools().remote(), parts, busy};
   IndexService indexes{desk, parts, busy, care};
   SnapshotService snapshots{desk, parts, busy};
   RehearsalService rehearsals{desk, parts, busy};

@@ -6,15 +6,9 @@
 #include "common/rpc/channel.h"
 
 namespace drover::api {
-namespace {
 
-// More than this many calls waiting for a worker means that something hangs: refuse, don't hoard.
-constexpr size_t kMaxJobs = 1000;
-
-}  // namespace
-
-Desk::Desk(IdentifyFunction identify, int threads, CountFunction count)
-    : identify_(std::move(identify)), count_(std::move(count)), executor_(threads, kMaxJobs) {}
+Desk::Desk(IdentifyFunction identify, CountFunction count)
+    : identify_(std::move(identify)), count_(std::move(count)) {}
 
 StatusOr<Caller> Desk::Admit(const grpc::CallbackServerContext& context, const std::string& rpc) {
   DROVER_ASSIGN_OR_RETURN(const Caller caller, identify_(context));
@@ -77,7 +71,7 @@ void Desk::Refuse(const grpc::Status& why) {
 
 void Desk::Shutdown() {
   Refuse({grpc::StatusCode::UNAVAILABLE, "the controller is stopping"});
-  executor_.Shutdown();
+  pools_.Shutdown();
 }
 
 }  // namespace drover::api

@@ -14,7 +14,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/api/authorize.h"
-#include "controller/jobs/executor.h"
+#include "controller/api/call_pools.h"
 
 namespace drover::api {
 
@@ -34,12 +34,12 @@ using IdentifyFunction = std::function<StatusOr<Caller>(const grpc::CallbackServ
 class Desk {
  public:
   // `identify` says who calls, `count` hears how it ended; neither may block.
-  Desk(IdentifyFunction identify, int threads, CountFunction count = nullptr);
+  explicit Desk(IdentifyFunction identify, CountFunction count = nullptr);
 
   // Authorize(context, role): the first thing each handler does. `rpc` is a key of RequiredRoles().
   StatusOr<Caller> Admit(const grpc::CallbackServerContext& context, const std::string& rpc);
 
-  jobs::Executor& executor() { return executor_; }
+  CallPools& pools() { return pools_; }
 
   // What a call ends with where it is not taken.
   grpc::Status Refusal();
@@ -65,7 +65,7 @@ class Desk {
  private:
   const IdentifyFunction identify_;
   const CountFunction count_;
-  jobs::Executor executor_;
+  CallPools pools_;
   std::mutex mutex_;
   struct Open {
     std::weak_ptr<OpenCall> call;

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "common/base/executor.h"
 #include "controller/api/stream.h"
 #include "controller/jobs/cluster_looks.h"
-#include "controller/jobs/executor.h"
 #include "controller/jobs/selection.h"
 
 namespace drover::api {
@@ -43,7 +43,7 @@ class Outlooks {
   const jobs::Parts& parts_;
   jobs::ClusterLooks& looks_;
   std::atomic<bool> stopping_{false};
-  jobs::Executor planners_;  // last: its jobs use what is above
+  Executor planners_;  // last: its jobs use what is above
 };
 
 }  // namespace drover::api

@@ -42,6 +42,11 @@ class Stream final : public OpenCall, public std::enable_shared_from_this<Stream
     Look(lock);
   }
 
+  bool stopped() {
+    const std::lock_guard lock(mutex_);
+    return end_.has_value();
+  }
+
   // Something may have changed: look again.
   void Poke() {
     std::unique_lock lock(mutex_);
@@ -84,7 +89,8 @@ class Stream final : public OpenCall, public std::enable_shared_from_this<Stream
     if (!poked_ || looking_ || writing_ || end_ || !source_) return;
     poked_ = false;
     looking_ = true;
-    const bool taken = desk_.executor().Post([self = this->shared_from_this()] { self->Find(); });
+    const bool taken =
+        desk_.pools().Post(rpc_, [self = this->shared_from_this()] { self->Find(); });
     if (taken) return;
     looking_ = false;
     lock.unlock();
@@ -134,7 +140,7 @@ class Stream final : public OpenCall, public std::enable_shared_from_this<Stream
       if (looking_) return;
     }
     const bool taken =
-        desk_.executor().Post([self = this->shared_from_this()] { self->CloseSource(); });
+        desk_.pools().Post(rpc_, [self = this->shared_from_this()] { self->CloseSource(); });
     if (!taken) CloseSource();
   }
 
@@ -165,7 +171,7 @@ class Stream final : public OpenCall, public std::enable_shared_from_this<Stream
 // Pokes the stream after `delay`, where it is alive then; false where the desk takes no more.
 template <typename Response>
 bool PokeLater(Desk& desk, const std::weak_ptr<Stream<Response>>& stream, Millis delay) {
-  return desk.executor().Post(
+  return desk.pools().local().Post(
       [stream] {
         if (const auto alive = stream.lock()) alive->Poke();
       },
@@ -188,15 +194,17 @@ grpc::ServerWriteReactor<Response>* Streaming(
     stream->Stop(rpc::ToGrpc(caller.status()));
     return reactor;
   }
-  const bool taken = desk.Opened(stream, *context, rpc) &&
-                     desk.executor().Post([stream, caller = *caller, question = *request, make] {
-                       auto source = make(caller, question, stream);
-                       if (!source.ok()) {
-                         stream->Stop(rpc::ToGrpc(source.status()));
-                       } else {
-                         stream->Start(std::move(*source));
-                       }
-                     });
+  const auto run = [stream, caller = *caller, question = *request, make] {
+    if (stream->stopped()) return;
+    auto source = make(caller, question, stream);
+    if (!source.ok()) {
+      stream->Stop(rpc::ToGrpc(source.status()));
+    } else {
+      stream->Start(std::move(*source));
+    }
+  };
+  const bool taken =
+      desk.Opened(stream, *context, rpc) && desk.pools().Post(rpc, run, RequestedCluster(*request));
   if (!taken) stream->Stop(desk.Refusal());
   return reactor;
 }

@@ -86,13 +86,14 @@ grpc::ServerUnaryReactor* Unary(
     call->End(rpc::ToGrpc(caller.status()));
     return reactor;
   }
+  const auto run = [call, caller = *caller, work] {
+    if (call->ended()) return;
+    Response answer;
+    const grpc::Status status = work(caller, call->request(), &answer);
+    call->End(status, &answer);
+  };
   const bool taken =
-      desk.Opened(call, *context, rpc) && desk.executor().Post([call, caller = *caller, work] {
-        if (call->ended()) return;
-        Response answer;
-        const grpc::Status status = work(caller, call->request(), &answer);
-        call->End(status, &answer);
-      });
+      desk.Opened(call, *context, rpc) && desk.pools().Post(rpc, run, RequestedCluster(*request));
   if (!taken) call->End(desk.Refusal());
   return reactor;
 }

@@ -3,7 +3,7 @@ drover_room(drover_driver
     campaign_driver.cc campaign_views.cc campaign_work.cc
     clusters.cc
     coordinator_undo.cc
-    event_intake.cc event_loop.cc
+    event_intake.cc
     find_rollout.cc
     fleet_history.cc
     live_campaigns.cc
@@ -13,6 +13,5 @@ drover_room(drover_driver
     reactions.cc
     rollout_driver.cc
     service_api.cc
-    worker_pool.cc
     world_observer.cc
   DEPENDS drover_campaign drover_rollout drover_base drover_crypto)

@@ -26,7 +26,7 @@ class Campaigns {
                                              const std::string& by) = 0;
   // FAILED_PRECONDITION where it makes no sense in this state, and says what would.
   virtual StatusOr<campaign::Campaign> Ask(const std::string& id, const campaign::Asked& asked) = 0;
-  // `id` may be a prefix that is not ambiguous. NOT_FOUND where no campaign has it.
+  // NOT_FOUND unless a campaign has exactly this ID; see FindCampaign for prefixes.
   virtual StatusOr<campaign::Campaign> Get(const std::string& id) = 0;
   // Newest first.
   virtual StatusOr<std::vector<campaign::Campaign>> List(size_t limit) = 0;

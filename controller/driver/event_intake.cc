@@ -19,7 +19,7 @@ void EventIntake::Drain() {
                       status.code() == StatusCode::kFailedPrecondition;
     if (!done) {
       LogError("driver", "an event could not be committed and is given again: " + Message(status));
-      loop_.PostAt(clock_.Now() + retry_, [this] { Drain(); });
+      loop_.Post([this] { Drain(); }, retry_);
       return;
     }
     waiting_.pop_front();

@@ -6,8 +6,8 @@
 #include <deque>
 #include <functional>
 
+#include "common/base/executor.h"
 #include "common/base/status.h"
-#include "controller/driver/event_loop.h"
 
 namespace drover::driver {
 
@@ -19,9 +19,8 @@ class EventIntake {
   // again.
   using Give = std::function<Status()>;
 
-  // `loop` and `clock` must outlive it. `retry` passes between two tries.
-  EventIntake(EventLoop& loop, Clock& clock, Millis retry = Millis(1'000))
-      : loop_(loop), clock_(clock), retry_(retry) {}
+  // `loop` must outlive it. `retry` passes between two tries.
+  explicit EventIntake(Executor& loop, Millis retry = Millis(1'000)) : loop_(loop), retry_(retry) {}
 
   void Take(Give give);
   size_t waiting() const { return waiting_.size(); }
@@ -29,8 +28,7 @@ class EventIntake {
  private:
   void Drain();
 
-  EventLoop& loop_;
-  Clock& clock_;
+  Executor& loop_;
   Millis retry_;
   std::deque<Give> waiting_;
 };

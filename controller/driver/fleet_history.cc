@@ -17,7 +17,7 @@ constexpr Millis kLookAgain{3'600'000};
 
 void FleetHistory::Add(const rollout::Record& record) {
   waiting_.push_back(record);
-  if (waiting_.size() == 1) loop_.PostAt(clock_.Now() + kGather, [this] { Flush(); });
+  if (waiting_.size() == 1) loop_.Post([this] { Flush(); }, kGather);
 }
 
 void FleetHistory::Flush() {
@@ -47,7 +47,7 @@ void FleetHistory::Forget() {
     LogWarning("driver", "old events could not be deleted: " + Message(forgotten.status()));
   }
   const bool more = forgotten.ok() && *forgotten > 0;
-  loop_.PostAt(now + (more ? kBetweenPieces : kLookAgain), [this] { Forget(); });
+  loop_.Post([this] { Forget(); }, more ? kBetweenPieces : kLookAgain);
 }
 
 }  // namespace drover::driver

@@ -5,8 +5,8 @@
 #include <functional>
 #include <vector>
 
+#include "common/base/executor.h"
 #include "common/base/time.h"
-#include "controller/driver/event_loop.h"
 #include "controller/store/rollout_store.h"
 
 namespace drover::driver {
@@ -20,7 +20,7 @@ class FleetHistory {
   static constexpr Millis kGather{100};
 
   // All outlive it. `stored` is called with each record once it is durable, in their order.
-  FleetHistory(store::RolloutStore& store, EventLoop& loop, Clock& clock, Observer stored)
+  FleetHistory(store::RolloutStore& store, Executor& loop, Clock& clock, Observer stored)
       : store_(store), loop_(loop), clock_(clock), stored_(std::move(stored)) {}
 
   // Durable after kGather at the latest.
@@ -35,7 +35,7 @@ class FleetHistory {
   void Forget();
 
   store::RolloutStore& store_;
-  EventLoop& loop_;
+  Executor& loop_;
   Clock& clock_;
   const Observer stored_;
   std::vector<rollout::Record> waiting_;

@@ -1,5 +1,6 @@
 #include "controller/driver/live_campaigns.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/log.h"
@@ -10,7 +11,7 @@ namespace {
 
 constexpr size_t kPlanners = 16;
 constexpr size_t kReaders = 4;
-constexpr size_t kRecent = 1'000;
+constexpr Millis kClockCheck{10'000};
 
 const Status& Stopping() {
   static const Status stopping = Unavailable("the controller is stopping");
@@ -28,8 +29,7 @@ LiveCampaigns::LiveCampaigns(store::CampaignStore& store, Coordinator& coordinat
       driver_(
           store, [this](const auto& campaign, const auto& action) { Perform(campaign, action); },
           [this](const auto& campaign, const auto& records) { OnCommitted(campaign, records); }),
-      loop_(clock),
-      intake_(loop_, clock),
+      intake_(loop_),
       planners_(kPlanners),
       readers_(kReaders) {
   notices_ = coordinator_.SubscribeRecords([this](const store::StoredRecord& record) {
@@ -67,21 +67,33 @@ void LiveCampaigns::Report(const std::string& id, campaign::EventBody body) {
   });
 }
 
+// A campaign waits for times of day, such as a maintenance window, and the clock can be set
+// meanwhile.
+void LiveCampaigns::TickAt(const std::string& id, Time at) {
+  const Millis left = at - clock_.Now();
+  if (left <= Millis(0)) return Report(id, campaign::Tick{});
+  loop_.Post(
+      [this, id, at] {
+        if (driver_.active().contains(id)) TickAt(id, at);
+      },
+      std::min(left, kClockCheck));
+}
+
 void LiveCampaigns::Perform(const campaign::Campaign& campaign, const campaign::Action& action) {
   if (const auto* timer = std::get_if<campaign::SetTimer>(&action)) {
-    loop_.PostAt(timer->at, [this, id = campaign.id] { Report(id, campaign::Tick{}); });
+    TickAt(campaign.id, timer->at);
     return;
   }
-  const bool reads = std::holds_alternative<campaign::ReadRollout>(action);
+  const bool local = std::holds_alternative<campaign::ReadRollout>(action) ||
+                     std::holds_alternative<campaign::AskRollout>(action);
   // What a worker needs of the campaign does not change; its clusters stay here.
   campaign::Campaign request;
   request.id = campaign.id;
   request.wanted = campaign.wanted;
   request.started_by = campaign.started_by;
-  (reads ? readers_ : planners_).Run([this, request = std::move(request), action] {
+  (local ? readers_ : planners_).Post([this, request = std::move(request), action] {
     const CampaignWork::Answer answer = work_.Do(action, request);
-    loop_.PostAt(clock_.Now() + answer.after,
-                 [this, id = request.id, event = answer.event] { Report(id, event); });
+    loop_.Post([this, id = request.id, event = answer.event] { Report(id, event); }, answer.after);
   });
 }
 
@@ -94,9 +106,9 @@ StatusOr<campaign::Campaign> LiveCampaigns::Start(campaign::Campaign campaign,
   return store_.LoadCampaign(id);
 }
 
-StatusOr<campaign::Campaign> LiveCampaigns::Ask(const std::string& prefix,
+StatusOr<campaign::Campaign> LiveCampaigns::Ask(const std::string& id,
                                                 const campaign::Asked& asked) {
-  DROVER_ASSIGN_OR_RETURN(const campaign::Campaign found, Get(prefix));
+  DROVER_ASSIGN_OR_RETURN(const campaign::Campaign found, Get(id));
   const Status done = loop_.Call<Status>(
       [this, &found, &asked]() -> Status {
         const auto active = driver_.active().find(found.id);
@@ -109,19 +121,8 @@ StatusOr<campaign::Campaign> LiveCampaigns::Ask(const std::string& prefix,
   return store_.LoadCampaign(found.id);
 }
 
-StatusOr<campaign::Campaign> LiveCampaigns::Get(const std::string& prefix) {
-  if (auto exact = store_.LoadCampaign(prefix); exact.ok()) return exact;
-  DROVER_ASSIGN_OR_RETURN(const std::vector<campaign::Campaign> all, store_.ListCampaigns(kRecent));
-  const campaign::Campaign* found = nullptr;
-  for (const campaign::Campaign& campaign : all) {
-    if (prefix.empty() || !campaign.id.starts_with(prefix)) continue;
-    if (found != nullptr) {
-      return InvalidArgument("'" + prefix + "' fits several campaigns; give more of the id");
-    }
-    found = &campaign;
-  }
-  if (found != nullptr) return *found;
-  return NotFound("there is no campaign '" + prefix + "'; drover rollout ls names those there are");
+StatusOr<campaign::Campaign> LiveCampaigns::Get(const std::string& id) {
+  return store_.LoadCampaign(id);
 }
 
 StatusOr<std::vector<campaign::Campaign>> LiveCampaigns::List(size_t limit) {

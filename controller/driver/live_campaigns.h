@@ -8,12 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "common/base/executor.h"
 #include "controller/driver/campaign_driver.h"
 #include "controller/driver/campaign_work.h"
 #include "controller/driver/campaigns.h"
 #include "controller/driver/event_intake.h"
-#include "controller/driver/event_loop.h"
-#include "controller/driver/worker_pool.h"
 
 namespace drover::driver {
 
@@ -44,6 +43,7 @@ class LiveCampaigns final : public Campaigns {
   void Perform(const campaign::Campaign& campaign, const campaign::Action& action);
   void OnCommitted(const campaign::Campaign& campaign,
                    const std::vector<store::StoredRecord>& records);
+  void TickAt(const std::string& id, Time at);
   void OnNotice(const std::string& rollout);
 
   // From any thread.
@@ -59,10 +59,10 @@ class LiveCampaigns final : public Campaigns {
   SubscriptionId notices_ = 0;
   bool stopped_ = false;
   CampaignDriver driver_;
-  EventLoop loop_;
+  Executor loop_;
   EventIntake intake_;
-  // Reads are quick and never wait behind plans.
-  WorkerPool planners_, readers_;
+  // Reads, pauses and aborts are quick and never wait behind plans.
+  Executor planners_, readers_;
 };
 
 }  // namespace drover::driver

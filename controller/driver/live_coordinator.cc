@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <condition_variable>
+#include <future>
 #include <utility>
 
 #include "common/base/log.h"
@@ -65,11 +65,10 @@ LiveCoordinator::LiveCoordinator(store::RolloutStore& store, fleet::Agents& agen
       clock_(clock),
       clusters_(std::move(clusters), find_spec_),
       observer_(clusters_, agents, leftovers, clock),
-      intake_(loop_, clock),
-      loop_(clock),
+      intake_(loop_),
       history_(store, loop_, clock, [this](const auto& record) { ShowRecord(record); }) {
   effects_ = std::make_unique<LiveEffects>(
-      clusters_, agents_, observer_, loop_,
+      clusters_, agents_, observer_, loop_, clock_,
       [this](const RolloutId& id, rollout::EventBody body) { Report(id, std::move(body)); });
   driver_ = std::make_unique<RolloutDriver>(
       store_, *effects_,
@@ -203,26 +202,17 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::GetPlan(const st
 }
 
 StatusOr<rollout::Rollout> LiveCoordinator::AwaitChecked(const RolloutId& id) {
-  struct Waiter {
-    std::mutex mutex;
-    std::condition_variable changed;
-    bool checked = false;
-  };
-  auto waiter = std::make_shared<Waiter>();
-  const auto watch = [waiter](const rollout::Rollout& rollout,
-                              const std::vector<store::StoredRecord>&) {
+  std::promise<void> checked;
+  const std::future<void> done = checked.get_future();
+  bool reported = false;
+  const auto watch = [&](const rollout::Rollout& rollout, const auto& /*records*/) {
     if (rollout.phase == rollout::Phase::kPlanned || rollout.phase == rollout::Phase::kChecking) {
       return;
     }
-    const std::lock_guard<std::mutex> lock(waiter->mutex);
-    waiter->checked = true;
-    waiter->changed.notify_all();
+    if (!std::exchange(reported, true)) checked.set_value();
   };
   DROVER_ASSIGN_OR_RETURN(const SubscriptionId subscription, Subscribe(id.str(), watch));
-  {
-    std::unique_lock<std::mutex> lock(waiter->mutex);
-    waiter->changed.wait_for(lock, kCheckTimeout, [&] { return waiter->checked; });
-  }
+  done.wait_for(kCheckTimeout);
   Unsubscribe(subscription);
   return Get(id.str());
 }

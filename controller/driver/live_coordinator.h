@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "common/base/executor.h"
 #include "controller/driver/clusters.h"
 #include "controller/driver/coordinator.h"
 #include "controller/driver/event_intake.h"
-#include "controller/driver/event_loop.h"
 #include "controller/driver/fleet_history.h"
 #include "controller/driver/live_effects.h"
 #include "controller/driver/reactions.h"
@@ -105,8 +105,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   Clock& clock_;
   Clusters clusters_;
   WorldObserver observer_;
+  Executor loop_;
   EventIntake intake_;
-  EventLoop loop_;
   FleetHistory history_;  // on the loop only
   std::unique_ptr<LiveEffects> effects_;
   std::unique_ptr<RolloutDriver> driver_;  // on the loop only

@@ -98,11 +98,12 @@ struct LiveEffects::Job {
 };
 
 LiveEffects::LiveEffects(Clusters& clusters, fleet::Agents& agents, WorldObserver& observer,
-                         EventLoop& loop, Report report)
+                         Executor& loop, Clock& clock, Report report)
     : clusters_(clusters),
       agents_(agents),
       observer_(observer),
       loop_(loop),
+      clock_(clock),
       report_(std::move(report)),
       calls_(kMaxCalls),
       waits_(kMaxWaits) {}
@@ -115,10 +116,10 @@ void LiveEffects::Stop() {
   waits_.Stop();
 }
 
-void LiveEffects::OnCluster(WorkerPool& workers, const Job& job,
+void LiveEffects::OnCluster(Executor& workers, const Job& job,
                             std::function<rollout::EventBody(opensearch::ClusterApi&)> call,
                             std::function<rollout::EventBody(const std::string& error)> failed) {
-  workers.Run([this, job, call = std::move(call), failed = std::move(failed)] {
+  workers.Post([this, job, call = std::move(call), failed = std::move(failed)] {
     if (stopped_) return;
     StatusOr<std::shared_ptr<opensearch::ClusterApi>> api =
         clusters_.Get(job.plan->spec, job.identity);
@@ -128,7 +129,7 @@ void LiveEffects::OnCluster(WorkerPool& workers, const Job& job,
 }
 
 void LiveEffects::FollowSnapshot(const Job& job, const rollout::TakeSnapshot& order) {
-  calls_.Run([this, job, order] {
+  calls_.Post([this, job, order] {
     const auto report = [&](rollout::SnapshotView view, const std::string& error,
                             std::vector<std::string> deleted = {}) {
       if (stopped_) return;
@@ -182,10 +183,9 @@ void LiveEffects::ReadContainer(const Job& job, const rollout::ReadContainer& re
   if (read.fresh) return ReadContainerAfresh(job, read);
   rollout::ContainerSeen seen;
   seen.id = job.id;
-  for (const rollout::HostView& host : agents_.Hosts()) {
-    if (host.name != read.host) continue;
-    seen.connected = host.connected;
-    const rollout::ProjectView* project = host.Project(read.project);
+  if (const auto host = agents_.Host(read.host)) {
+    seen.connected = host->connected;
+    const rollout::ProjectView* project = host->Project(read.project);
     const rollout::ServiceView* service =
         project == nullptr ? nullptr : project->Service(read.service);
     if (service != nullptr) seen.container = service->container;
@@ -243,7 +243,7 @@ struct LiveEffects::Performer {
   }
 
   void operator()(const rollout::ObserveWorld& observe) {
-    self.calls_.Run([&self = self, job = job, observe] {
+    self.calls_.Post([&self = self, job = job, observe] {
       if (self.stopped_) return;
       ObserveOptions options{.hosts = observe.with_hosts,
                              .repository = observe.with_repository,
@@ -390,9 +390,11 @@ struct LiveEffects::Performer {
   void operator()(const rollout::ReadContainer& read) { self.ReadContainer(job, read); }
   void operator()(const rollout::ReadLog& read) { self.ReadLog(job, read); }
   void operator()(const rollout::SetTimer& timer) {
-    self.loop_.PostAt(timer.at, [&self = self, job = job] {
-      if (!self.stopped_) self.report_(job.rollout, rollout::TimerFired{job.id});
-    });
+    self.loop_.Post(
+        [&self = self, job = job] {
+          if (!self.stopped_) self.report_(job.rollout, rollout::TimerFired{job.id});
+        },
+        timer.at - self.clock_.Now());
   }
 };
 

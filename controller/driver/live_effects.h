@@ -7,10 +7,9 @@
 #include <memory>
 #include <string>
 
+#include "common/base/executor.h"
 #include "controller/driver/clusters.h"
 #include "controller/driver/effects.h"
-#include "controller/driver/event_loop.h"
-#include "controller/driver/worker_pool.h"
 #include "controller/driver/world_observer.h"
 #include "controller/fleet/agents.h"
 #include "controller/rollout/event.h"
@@ -29,8 +28,8 @@ class LiveEffects final : public Effects {
   using Report = std::function<void(const RolloutId&, rollout::EventBody)>;
 
   // All must outlive the effects. `loop` runs the timers.
-  LiveEffects(Clusters& clusters, fleet::Agents& agents, WorldObserver& observer, EventLoop& loop,
-              Report report);
+  LiveEffects(Clusters& clusters, fleet::Agents& agents, WorldObserver& observer, Executor& loop,
+              Clock& clock, Report report);
   ~LiveEffects() override;
 
   void Perform(const rollout::Rollout& rollout, const rollout::Outstanding& action) override;
@@ -46,7 +45,7 @@ class LiveEffects final : public Effects {
   struct Performer;
   // Runs `call` on one of `workers` with the cluster's client; a client that cannot be made is
   // `failed`.
-  void OnCluster(WorkerPool& workers, const Job& job,
+  void OnCluster(Executor& workers, const Job& job,
                  std::function<rollout::EventBody(opensearch::ClusterApi&)> call,
                  std::function<rollout::EventBody(const std::string& error)> failed);
   void FollowSnapshot(const Job& job, const rollout::TakeSnapshot& order);
@@ -60,12 +59,13 @@ class LiveEffects final : public Effects {
   Clusters& clusters_;
   fleet::Agents& agents_;
   WorldObserver& observer_;
-  EventLoop& loop_;
+  Executor& loop_;
+  Clock& clock_;
   Report report_;
   std::atomic<bool> stopped_{false};
   // What rollouts ask, and what each member of their batches waits for: those can be hundreds, and
   // nobody's settings come back later for it.
-  WorkerPool calls_, waits_;
+  Executor calls_, waits_;
 };
 
 }  // namespace drover::driver

@@ -208,7 +208,9 @@ std::vector<rollout::HostView> WorldObserver::HostsOnceConnected(const rollout::
              std::any_of(spec.members.begin(), spec.members.end(),
                          [&host](const auto& member) { return member.host == host.name; });
     });
-    if (!away || clock_.Now() >= agents_are_back_) return hosts;
+    const Millis left = agents_are_back_ - clock_.Now();
+    // More than the whole wait is left if the clock was set back.
+    if (!away || left <= Millis(0) || left > kReconnectTime) return hosts;
     std::this_thread::sleep_for(kReconnectLook);
   }
 }

@@ -31,8 +31,8 @@ Gateway::Gateway(const GatewayOptions& options, Authority& authority, store::Fle
 Gateway::~Gateway() {
   Shutdown();
   // Their tasks use everything else.
-  records_.Stop();
-  callbacks_.Stop();
+  records_.Shutdown();
+  callbacks_.Shutdown();
 }
 
 StatusOr<std::unique_ptr<Gateway>> Gateway::Make(const GatewayOptions& options,
@@ -62,9 +62,11 @@ void Gateway::Shutdown() {
 
 void Gateway::EndSession(const SessionPtr& session, const Status& status) {
   session->End(status);
-  callbacks_.RunAfter(kEndGrace, [weak = std::weak_ptr<Session>(session)] {
-    if (const SessionPtr still = weak.lock()) still->CutIfNotDone();
-  });
+  callbacks_.Post(
+      [weak = std::weak_ptr<Session>(session)] {
+        if (const SessionPtr still = weak.lock()) still->CutIfNotDone();
+      },
+      kEndGrace);
 }
 
 bool Gateway::Send(const SessionPtr& session, agent::v1::ControllerMessage message) {
@@ -74,6 +76,13 @@ bool Gateway::Send(const SessionPtr& session, agent::v1::ControllerMessage messa
 }
 
 std::vector<rollout::HostView> Gateway::Hosts() { return hosts_.Views(); }
+
+std::optional<rollout::HostView> Gateway::Host(const std::string& name) {
+  const auto record = hosts_.FindByName(name);
+  const auto host = record && !record->revoked ? hosts_.GetById(record->id) : std::nullopt;
+  if (!host) return std::nullopt;
+  return host->view;
+}
 
 StatusOr<Gateway::SessionPtr> Gateway::SessionOf(const std::string& host) const {
   DROVER_ASSIGN_OR_RETURN(const HostTable::Target target, hosts_.Find(host));

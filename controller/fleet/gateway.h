@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/executor.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "common/rpc/limits.h"
@@ -28,7 +29,6 @@
 #include "controller/fleet/rehearsal_hosts.h"
 #include "controller/fleet/session.h"
 #include "controller/fleet/token_bucket.h"
-#include "controller/fleet/worker.h"
 #include "controller/store/fleet_store.h"
 #include "drover/agent/v1/gateway.pb.h"
 
@@ -75,6 +75,7 @@ class Gateway final : public Agents,
 
   // Agents.
   std::vector<rollout::HostView> Hosts() override;
+  std::optional<rollout::HostView> Host(const std::string& name) override;
   Status Start(const rollout::OperationOrder& order) override;
   Status Cancel(const std::string& host, const OperationId& id) override;
   void Acknowledge(const std::string& host, const OperationId& id, uint64_t sequence) override;
@@ -200,9 +201,9 @@ class Gateway final : public Agents,
   int64_t last_subscription_ = 0;
 
   // Runs what others gave us to call: listener, answers, followers, subscribers.
-  Worker callbacks_;
+  Executor callbacks_;
   // Runs what waits for the store.
-  Worker records_;
+  Executor records_;
   Queries queries_;
   std::unique_ptr<Service> service_;
 };

@@ -76,7 +76,7 @@ void Gateway::NotifyChanged(const HostId& host) {
     const std::lock_guard lock(dirty_mutex_);
     if (!dirty_.insert(host).second) return;
   }
-  callbacks_.Run([this, host] {
+  callbacks_.Post([this, host] {
     {
       const std::lock_guard lock(dirty_mutex_);
       dirty_.erase(host);

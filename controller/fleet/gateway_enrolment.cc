@@ -182,10 +182,12 @@ StatusOr<agent::v1::RenewCertificateResponse> Gateway::Renew(
 }
 
 void Gateway::RunChecks() {
-  records_.RunAfter(options_.check_interval, [this] {
-    Check();
-    RunChecks();
-  });
+  records_.Post(
+      [this] {
+        Check();
+        RunChecks();
+      },
+      options_.check_interval);
 }
 
 void Gateway::Check() {

@@ -25,8 +25,8 @@ agent::v1::Query LogQuery(const std::string& project, const std::string& service
 template <typename T>
 Queries::Reader ReaderFor(std::function<StatusOr<T>(const agent::v1::QueryResult&)> read,
                           std::function<void(StatusOr<T>)> done) {
-  return [read = std::move(read),
-          done = std::move(done)](const StatusOr<agent::v1::QueryResult>& result) -> Worker::Task {
+  return [read = std::move(read), done = std::move(done)](
+             const StatusOr<agent::v1::QueryResult>& result) -> Executor::Task {
     StatusOr<T> answer = result.ok() ? read(*result) : StatusOr<T>(result.status());
     return [done, answer = std::move(answer)]() mutable { done(std::move(answer)); };
   };
@@ -36,7 +36,7 @@ Queries::Reader ReaderFor(std::function<StatusOr<T>(const agent::v1::QueryResult
 
 void Gateway::Ask(const std::string& host, agent::v1::Query query, Millis timeout, Answered done) {
   AskAndRead(host, std::move(query), timeout,
-             [done = std::move(done)](StatusOr<agent::v1::QueryResult> result) -> Worker::Task {
+             [done = std::move(done)](StatusOr<agent::v1::QueryResult> result) -> Executor::Task {
                return [done, result = std::move(result)] { done(result); };
              });
 }
@@ -45,7 +45,7 @@ void Gateway::AskAndRead(const std::string& host, agent::v1::Query query, Millis
                          Queries::Reader reader) {
   const auto session = SessionOf(host);
   if (!session.ok()) {
-    callbacks_.Run(reader(session.status()));
+    callbacks_.Post(reader(session.status()));
     return;
   }
   const std::string id = queries_.Begin((*session)->host(), host, timeout, std::move(reader));
@@ -150,7 +150,7 @@ void Gateway::FollowLog(const std::string& host, const std::string& project,
                         std::function<void(Status)> done) {
   const auto session = SessionOf(host);
   if (!session.ok()) {
-    callbacks_.Run([done = std::move(done), status = session.status()] { done(status); });
+    callbacks_.Post([done = std::move(done), status = session.status()] { done(status); });
     return;
   }
   agent::v1::ControllerMessage message;

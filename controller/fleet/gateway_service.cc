@@ -28,7 +28,7 @@ grpc::ServerUnaryReactor* Gateway::Service::Enroll(grpc::CallbackServerContext* 
     reactor->Finish(rpc::ToGrpc(TooOften("enrolments")));
     return reactor;
   }
-  gateway_.records_.Run(
+  gateway_.records_.Post(
       [this, request, response, reactor] { Answer(gateway_.Enroll(*request), response, reactor); });
   return reactor;
 }
@@ -54,7 +54,7 @@ grpc::ServerUnaryReactor* Gateway::Service::RenewCertificate(
     reactor->Finish(rpc::ToGrpc(TooOften("renewals")));
     return reactor;
   }
-  gateway_.records_.Run([this, id = host->id, request, response, reactor] {
+  gateway_.records_.Post([this, id = host->id, request, response, reactor] {
     Answer(gateway_.Renew(id, *request), response, reactor);
   });
   return reactor;

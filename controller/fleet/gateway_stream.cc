@@ -33,12 +33,15 @@ Gateway::SessionPtr Gateway::Connect(grpc::CallbackServerContext* context) {
     EndSession(session, Unavailable("the controller is restarting; connect again"));
     return session;
   }
-  callbacks_.RunAfter(options_.hello_timeout, [this, weak = std::weak_ptr<Session>(session)] {
-    const SessionPtr still = weak.lock();
-    if (still == nullptr || !StopWaiting(*still)) return;
-    EndSession(still, DeadlineExceeded("no Hello within " + FormatDuration(options_.hello_timeout) +
-                                       "; connect again"));
-  });
+  callbacks_.Post(
+      [this, weak = std::weak_ptr<Session>(session)] {
+        const SessionPtr still = weak.lock();
+        if (still == nullptr || !StopWaiting(*still)) return;
+        EndSession(still,
+                   DeadlineExceeded("no Hello within " + FormatDuration(options_.hello_timeout) +
+                                    "; connect again"));
+      },
+      options_.hello_timeout);
   session->Read();
   return session;
 }
@@ -141,11 +144,11 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
       const Status replaced = Aborted("host " + name + " connected anew; this connection is over");
       EndSession(*old, replaced);
       queries_.FailHost(session->host(), Unavailable("host " + name + ": its agent reconnected"));
-      callbacks_.Run([this, name] {
+      callbacks_.Post([this, name] {
         if (listener_ != nullptr) listener_->OnAgentLost(name, "its agent connected anew");
       });
     }
-    callbacks_.Run([this, name] {
+    callbacks_.Post([this, name] {
       if (listener_ != nullptr) listener_->OnAgentConnected(name);
     });
   }
@@ -185,7 +188,7 @@ void Gateway::OnOperation(const SessionPtr& session, const agent::v1::OperationE
   const std::lock_guard order(order_mutex_);
   if (!hosts_.IsCurrent(*session)) return;
   // The next message is read when the listener has had this one.
-  callbacks_.Run([this, session, name = host->name, converted = std::move(converted)] {
+  callbacks_.Post([this, session, name = host->name, converted = std::move(converted)] {
     if (listener_ != nullptr) listener_->OnOperationEvent(name, converted);
     session->Read();
   });
@@ -201,7 +204,7 @@ void Gateway::OnEnd(const SessionPtr& session, const std::string& reason) {
     StoreLastSeen(session->host(), now);
     queries_.FailHost(session->host(), Unavailable("host " + host->record.name +
                                                    ": its agent disconnected: " + reason));
-    callbacks_.Run([this, name = host->record.name, reason] {
+    callbacks_.Post([this, name = host->record.name, reason] {
       if (listener_ != nullptr) listener_->OnAgentLost(name, reason);
     });
   }
@@ -218,7 +221,7 @@ void Gateway::StoreLastSeen(const HostId& host, Time now) {
     if (gone_.size() > 1) return;
   }
   // Those that go while others are being noted are noted together.
-  records_.Run([this, now] {
+  records_.Post([this, now] {
     std::vector<HostId> gone;
     {
       const std::lock_guard lock(gone_mutex_);

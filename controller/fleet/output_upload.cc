@@ -26,17 +26,17 @@ LogChunk LineSplitter::Rest() {
   return out;
 }
 
-OutputUpload::OutputUpload(HostId host, Queries& queries, Worker& worker)
+OutputUpload::OutputUpload(HostId host, Queries& queries, Executor& worker)
     : host_(std::move(host)), queries_(queries), worker_(worker) {}
 
-OutputUpload* OutputUpload::Make(HostId host, Queries& queries, Worker& worker) {
+OutputUpload* OutputUpload::Make(HostId host, Queries& queries, Executor& worker) {
   const std::shared_ptr<OutputUpload> upload(new OutputUpload(std::move(host), queries, worker));
   upload->self_ = upload;
   upload->ReadNext();
   return upload.get();
 }
 
-OutputUpload* OutputUpload::Refuse(const Status& status, Queries& queries, Worker& worker) {
+OutputUpload* OutputUpload::Refuse(const Status& status, Queries& queries, Executor& worker) {
   const std::shared_ptr<OutputUpload> upload(new OutputUpload(HostId(), queries, worker));
   upload->self_ = upload;
   upload->End(status);
@@ -63,7 +63,7 @@ void OutputUpload::OnReadDone(bool ok) {
     id = query_id_;
   }
   LogChunk lines = ok ? splitter_.Take(chunk_) : splitter_.Rest();
-  worker_.Run([self = self_, id, ok, lines = std::move(lines)] {
+  worker_.Post([self = self_, id, ok, lines = std::move(lines)] {
     const bool wanted = lines.lines.empty() && !lines.gap
                             ? !id.empty()
                             : self->queries_.Feed(self->host_, id, lines);

@@ -8,11 +8,11 @@
 #include <mutex>
 #include <string>
 
+#include "common/base/executor.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "controller/fleet/agents.h"
 #include "controller/fleet/queries.h"
-#include "controller/fleet/worker.h"
 #include "drover/agent/v1/gateway.grpc.pb.h"
 
 namespace drover::fleet {
@@ -37,12 +37,12 @@ class OutputUpload final : public grpc::ServerReadReactor<agent::v1::OutputChunk
                            public std::enable_shared_from_this<OutputUpload> {
  public:
   // `queries` and `worker` outlive the call.
-  static OutputUpload* Make(HostId host, Queries& queries, Worker& worker);
+  static OutputUpload* Make(HostId host, Queries& queries, Executor& worker);
   // A call that is refused at once.
-  static OutputUpload* Refuse(const Status& status, Queries& queries, Worker& worker);
+  static OutputUpload* Refuse(const Status& status, Queries& queries, Executor& worker);
 
  private:
-  OutputUpload(HostId host, Queries& queries, Worker& worker);
+  OutputUpload(HostId host, Queries& queries, Executor& worker);
   void OnReadDone(bool ok) override;
   void OnCancel() override;
   void OnDone() override;
@@ -51,7 +51,7 @@ class OutputUpload final : public grpc::ServerReadReactor<agent::v1::OutputChunk
 
   const HostId host_;
   Queries& queries_;
-  Worker& worker_;
+  Executor& worker_;
   std::shared_ptr<OutputUpload> self_;  // until OnDone
   agent::v1::OutputChunk chunk_;
   LineSplitter splitter_;

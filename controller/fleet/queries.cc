@@ -28,8 +28,8 @@ Queries::Pending Queries::TakeLocked(Entries::iterator at) {
 }
 
 void Queries::Deliver(const Pending& pending, const Status& status) {
-  if (pending.reader) return worker_.Run(pending.reader(status));
-  worker_.Run([follower = pending.follower, status] { follower(status); });
+  if (pending.reader) return worker_.Post(pending.reader(status));
+  worker_.Post([follower = pending.follower, status] { follower(status); });
 }
 
 std::string Queries::Begin(const HostId& host, const std::string& host_name, Millis timeout,
@@ -42,7 +42,7 @@ void Queries::LookAtLocked(SteadyTime deadline) {
   if (deadline >= next_look_) return;
   next_look_ = deadline;
   const auto left = deadline - std::chrono::steady_clock::now();
-  worker_.RunAfter(std::chrono::ceil<Millis>(left), [this] { Expire(); });
+  worker_.Post([this] { Expire(); }, std::chrono::ceil<Millis>(left));
 }
 
 void Queries::Expire() {
@@ -74,9 +74,11 @@ std::string Queries::BeginFollow(const HostId& host, const std::string& host_nam
 }
 
 void Queries::Probe(const HostId& host, const std::string& id) {
-  worker_.RunAfter(kFollowProbe, [this, host, id] {
-    if (Feed(host, id, {})) Probe(host, id);
-  });
+  worker_.Post(
+      [this, host, id] {
+        if (Feed(host, id, {})) Probe(host, id);
+      },
+      kFollowProbe);
 }
 
 void Queries::Complete(const HostId& from, agent::v1::QueryResult result) {
@@ -88,7 +90,7 @@ void Queries::Complete(const HostId& from, agent::v1::QueryResult result) {
   const Pending pending = TakeLocked(found);
   lock.unlock();
   if (result.has_error()) return Deliver(pending, ErrorOf(result.error(), pending.host_name));
-  worker_.Run(pending.reader(std::move(result)));
+  worker_.Post(pending.reader(std::move(result)));
 }
 
 void Queries::Fail(const std::string& id, const Status& status) {

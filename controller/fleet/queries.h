@@ -10,12 +10,12 @@
 #include <string>
 #include <utility>
 
+#include "common/base/executor.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "common/crypto/crypto.h"
 #include "controller/fleet/agents.h"
-#include "controller/fleet/worker.h"
 #include "drover/agent/v1/gateway.pb.h"
 
 namespace drover::fleet {
@@ -26,14 +26,14 @@ class Queries {
  public:
   // Reads the result, the host's error or DEADLINE_EXCEEDED on whichever thread has it; what it
   // returns runs on the worker's. Thousands may answer at once.
-  using Reader = std::function<Worker::Task(StatusOr<agent::v1::QueryResult>)>;
+  using Reader = std::function<Executor::Task(StatusOr<agent::v1::QueryResult>)>;
   using Sink = std::function<bool(const LogChunk&)>;
   using FollowDone = std::function<void(Status)>;
 
   // How often a follower that gets no output is asked, with an empty chunk, if it still listens.
   static constexpr Millis kFollowProbe{5'000};
 
-  explicit Queries(Worker& worker) : worker_(worker) {}
+  explicit Queries(Executor& worker) : worker_(worker) {}
 
   // The id to send.
   std::string Begin(const HostId& host, const std::string& host_name, Millis timeout,
@@ -81,7 +81,7 @@ class Queries {
   void LookAtLocked(SteadyTime deadline);
   void Probe(const HostId& host, const std::string& id);
 
-  Worker& worker_;
+  Executor& worker_;
   // An answer to the controller before this one is none to a query of this one.
   const std::string life_ = crypto::RandomHex(8);
   std::mutex mutex_;

@@ -5,7 +5,6 @@ drover_room(drover_jobs
     cluster_survey.cc
     discover.cc
     discovery.cc
-    executor.cc
     fleet_search.cc
     found_nodes.cc
     host_look.cc

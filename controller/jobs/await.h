@@ -2,11 +2,9 @@
 #ifndef DROVER_CONTROLLER_JOBS_AWAIT_H_
 #define DROVER_CONTROLLER_JOBS_AWAIT_H_
 
-#include <condition_variable>
 #include <functional>
+#include <future>
 #include <memory>
-#include <mutex>
-#include <optional>
 #include <utility>
 
 #include "common/base/status.h"
@@ -19,21 +17,11 @@ namespace drover::jobs {
 template <typename Answer>
 StatusOr<Answer> Await(Millis limit,
                        const std::function<void(std::function<void(StatusOr<Answer>)>)>& ask) {
-  struct Box {
-    std::mutex mutex;
-    std::condition_variable filled;
-    std::optional<StatusOr<Answer>> answer;
-  };
-  const auto box = std::make_shared<Box>();
-  ask([box](StatusOr<Answer> answer) {
-    const std::lock_guard lock(box->mutex);
-    box->answer = std::move(answer);
-    box->filled.notify_all();
-  });
-  std::unique_lock lock(box->mutex);
-  box->filled.wait_for(lock, limit, [&box] { return box->answer.has_value(); });
-  if (!box->answer) return DeadlineExceeded("the host gave no answer");
-  return std::move(*box->answer);
+  const auto promise = std::make_shared<std::promise<StatusOr<Answer>>>();
+  auto future = promise->get_future();
+  ask([promise](StatusOr<Answer> answer) { promise->set_value(std::move(answer)); });
+  if (future.wait_for(limit) == std::future_status::ready) return future.get();
+  return DeadlineExceeded("the host gave no answer");
 }
 
 }  // namespace drover::jobs

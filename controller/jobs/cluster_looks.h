@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/jobs/executor.h"
+#include "common/base/executor.h"
 #include "controller/jobs/parts.h"
 #include "drover/control/v1/cluster.pb.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/jobs/executor.h"
+#include "common/base/executor.h"
 #include "controller/jobs/found_nodes.h"
 #include "controller/jobs/parts.h"
 

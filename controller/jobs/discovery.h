@@ -4,9 +4,9 @@
 
 #include <memory>
 
+#include "common/base/executor.h"
 #include "controller/api/convert/convert.h"
 #include "controller/jobs/discover.h"
-#include "controller/jobs/executor.h"
 #include "controller/jobs/parts.h"
 #include "controller/jobs/source.h"
 

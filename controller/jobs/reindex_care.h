@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
+#include "common/base/executor.h"
 #include "controller/jobs/busy_clusters.h"
-#include "controller/jobs/executor.h"
 #include "controller/jobs/parts.h"
 
 namespace drover::jobs {

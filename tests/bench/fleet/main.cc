@@ -37,7 +37,7 @@ constexpr int kWrongUse = 2;
   std::vector<std::unique_ptr<PlayedAgent>> agents;
   for (size_t i = 0; i < count; ++i) {
     agents.push_back(std::make_unique<PlayedAgent>(stage, i));
-    stage.timers.Run([host = agents.back().get()] { host->Connect(); });
+    stage.timers.Post([host = agents.back().get()] { host->Connect(); });
   }
   for (;;) {
     std::this_thread::sleep_for(std::chrono::seconds(1));

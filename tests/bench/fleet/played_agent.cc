@@ -43,7 +43,7 @@ void PlayedAgent::Connect() {
   const uint64_t epoch = epoch_;
   lock.unlock();
   stream->Open(words_.Hello(epoch, clock_.Now()));
-  stage_.timers.RunAfter(rpc::kHandshakeTimeout, [this, attempt] { GiveUpUnlessWelcome(attempt); });
+  stage_.timers.Post([this, attempt] { GiveUpUnlessWelcome(attempt); }, rpc::kHandshakeTimeout);
 }
 
 void PlayedAgent::GiveUpUnlessWelcome(int attempt) {
@@ -72,7 +72,7 @@ void PlayedAgent::OnWelcome(const pb::Welcome& welcome) {
   const int attempt = attempt_;
   lock.unlock();
   stage_.scores.Connected();
-  stage_.timers.RunAfter(rpc::kReportInterval, [this, attempt] { Report(attempt); });
+  stage_.timers.Post([this, attempt] { Report(attempt); }, rpc::kReportInterval);
 }
 
 void PlayedAgent::Report(int attempt) {
@@ -81,7 +81,7 @@ void PlayedAgent::Report(int attempt) {
   lock.unlock();
   if (stream == nullptr) return;
   stream->SendReport(words_.Report(clock_.Now()));
-  stage_.timers.RunAfter(rpc::kReportInterval, [this, attempt] { Report(attempt); });
+  stage_.timers.Post([this, attempt] { Report(attempt); }, rpc::kReportInterval);
 }
 
 void PlayedAgent::OnClosed(const grpc::Status& status) {
@@ -90,13 +90,13 @@ void PlayedAgent::OnClosed(const grpc::Status& status) {
   lock.unlock();
   stage_.scores.Closed(was_welcome, status.error_message());
   // The stream is let go outside of its own reaction.
-  stage_.timers.Run([this, was_welcome] {
+  stage_.timers.Post([this, was_welcome] {
     std::unique_lock held(mutex_);
     const auto gone = std::exchange(stream_, nullptr);
     backoff_.SetWindow(window_);
     held.unlock();
     if (was_welcome) backoff_.Reset();
-    stage_.timers.RunAfter(backoff_.Next(), [this] { Connect(); });
+    stage_.timers.Post([this] { Connect(); }, backoff_.Next());
   });
 }
 

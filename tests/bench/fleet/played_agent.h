@@ -10,8 +10,8 @@
 
 #include "agent/session/backoff.h"
 #include "agent/session/stream.h"
+#include "common/base/executor.h"
 #include "common/base/time.h"
-#include "controller/fleet/worker.h"
 #include "tests/bench/fleet/host_words.h"
 #include "tests/bench/fleet/identities.h"
 #include "tests/bench/fleet/scores.h"
@@ -23,7 +23,7 @@ struct Stage {
   std::string address;  // of the controller
   Identities identities;
   Scores scores;
-  fleet::Worker timers;
+  Executor timers;
 };
 
 // With the agent's own stream and backoff, and without journal and Docker. Lives as long as the

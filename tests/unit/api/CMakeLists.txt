@@ -13,7 +13,6 @@ drover_test(api_test unit
     discover_projects_test.cc
     discover_test.cc
     discovery_world.cc
-    executor_test.cc
     fake_cluster_api.cc
     fake_reindex.cc
     fakes.cc

@@ -123,7 +123,7 @@ jobs::Proposals DiscoveryWorld::Discover(const std::string& focus) {
   };
   const jobs::FleetSearch search = jobs::SearchFleet(parts);
   const jobs::FoundNodes found = jobs::FindNodes(search);
-  jobs::Executor jobs(1, 100);
+  Executor jobs(1, 100);
   return jobs::Propose(search, found,
                        jobs::SurveyClusters(parts, jobs, found.nodes, search.addresses), focus);
 }

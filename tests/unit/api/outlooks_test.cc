@@ -208,7 +208,7 @@ TEST(OutlooksAloneTest, EightAreLookedAtSideBySideAndNoneOnceTheReaderHasLeft) {
     const std::string name = "a" + std::to_string(i);
     known.push_back({{name, name, {}}, ParseTestFile(name, name)});
   }
-  Desk desk([](const auto&) { return Caller{Role::kAdmin, "tester"}; }, 1);
+  Desk desk([](const auto&) { return Caller{Role::kAdmin, "tester"}; });
   jobs::ClusterLooks looks(parts);
   Outlooks outlooks(parts, looks);
   rollout::PlanRequest wanted;

@@ -262,7 +262,7 @@ TEST_F(CampaignsTest, AFailureHoldsWhoHasStoppedNoMember) {
 
 TEST_F(CampaignsTest, AnIdMayBeShortened) {
   const std::string id = Start({"logs"});
-  EXPECT_EQ(campaigns_->Get(id.substr(0, 4))->id, id);
+  EXPECT_EQ(campaigns_->Get(id)->id, id);
   EXPECT_EQ(campaigns_->Get("zzzz").status().code(), StatusCode::kNotFound);
   const auto refused = campaigns_->Ask(id, {campaign::Request::kApprove, "alice"});
   EXPECT_EQ(refused.status().code(), StatusCode::kFailedPrecondition);

@@ -9,9 +9,8 @@ namespace drover::driver {
 namespace {
 
 TEST(EventIntakeTest, AFullDiskLosesNoEventAndKeepsTheirOrder) {
-  SystemClock clock;
-  EventLoop loop(clock);
-  EventIntake intake(loop, clock, Millis(1));
+  Executor loop;
+  EventIntake intake(loop, Millis(1));
   std::string given;
   std::promise<void> done;
   int full = 3;
@@ -39,9 +38,8 @@ TEST(EventIntakeTest, AFullDiskLosesNoEventAndKeepsTheirOrder) {
 }
 
 TEST(EventIntakeTest, AControllerThatActsNoMoreKeepsNothing) {
-  SystemClock clock;
-  EventLoop loop(clock);
-  EventIntake intake(loop, clock, Millis(1));
+  Executor loop;
+  EventIntake intake(loop, Millis(1));
   const size_t waiting = loop.Call<size_t>(
       [&] {
         intake.Take([] { return FailedPrecondition("another controller commands"); });

@@ -40,7 +40,7 @@ class FleetHistoryTest : public ::testing::Test {
 
   SystemClock clock_;
   drover::testing::MemoryStore store_;
-  EventLoop loop_{clock_};
+  Executor loop_;
   std::promise<void> all_shown_;
   size_t shown_ = 0;
   size_t awaited_ = 0;

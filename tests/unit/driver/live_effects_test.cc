@@ -87,7 +87,7 @@ class Results {
 
 TEST(LiveEffects, SettingsDoNotWaitBehindThoseWhoWaitForHealth) {
   SystemClock clock;
-  EventLoop loop(clock);
+  Executor loop;
   SilentHosts hosts;
   NoLeftovers leftovers;
   const auto cluster = std::make_shared<BusyCluster>();
@@ -95,7 +95,7 @@ TEST(LiveEffects, SettingsDoNotWaitBehindThoseWhoWaitForHealth) {
   WorldObserver observer(clusters, hosts, leftovers, clock);
   Results results;
   LiveEffects effects(
-      clusters, hosts, observer, loop,
+      clusters, hosts, observer, loop, clock,
       [&results](const RolloutId&, const rollout::EventBody& body) { results.Take(body); });
   rollout::Rollout rollout;
   rollout.plan = std::make_shared<const rollout::Plan>(rollout::testing::HealthyPlan());

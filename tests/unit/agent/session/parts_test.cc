@@ -1,4 +1,4 @@
-// The small parts: backoff, executor, failures in words, identity, notification.
+// The small parts: backoff, failures in words, identity, notification.
 #include <gtest/gtest.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -14,7 +14,6 @@
 #include "agent/session/backoff.h"
 #include "agent/session/failure.h"
 #include "agent/session/identity.h"
-#include "agent/session/keyed_executor.h"
 #include "common/base/notify.h"
 #include "common/rpc/limits.h"
 
@@ -60,53 +59,6 @@ TEST(BackoffTest, LongestDelayGrowsWithTheFleet) {
 TEST(BackoffTest, IsSlowWhereItWasRefused) {
   Backoff backoff([] { return 0.0; });
   EXPECT_EQ(backoff.NextSlow(), Millis(5'000));
-}
-
-TEST(KeyedExecutorTest, IsBoundedAndDropsWhatWaitsAtItsEnd) {
-  std::promise<void> gate;
-  std::promise<void> began;
-  std::atomic<int> ran{0};
-  {
-    KeyedExecutor executor(1, 2);
-    EXPECT_TRUE(executor.Push("a", [&] {
-      began.set_value();
-      gate.get_future().wait();
-    }));
-    ASSERT_EQ(began.get_future().wait_for(kPatience), std::future_status::ready);
-    EXPECT_TRUE(executor.Push("a", [&] { ++ran; }));
-    EXPECT_TRUE(executor.Push("b", [&] { ++ran; }));
-    EXPECT_FALSE(executor.Push("c", [&] { ++ran; }));
-    executor.Stop();
-    EXPECT_FALSE(executor.WaitIdle(Millis(1)));
-    gate.set_value();
-    EXPECT_TRUE(executor.WaitIdle(kPatience));
-    EXPECT_FALSE(executor.Push("a", [&] { ++ran; }));
-  }
-  EXPECT_EQ(ran, 0);
-}
-
-TEST(KeyedExecutorTest, RunsEachKeyInOrderAndAllOfThem) {
-  std::mutex mutex;
-  std::map<std::string, std::vector<int>> seen;
-  std::promise<void> done;
-  std::atomic<int> left{300};
-  KeyedExecutor executor(4, 1000);
-  for (int i = 0; i < 100; ++i) {
-    for (const char* key : {"a", "b", "c"}) {
-      executor.Push(key, [&, key, i] {
-        {
-          std::lock_guard lock(mutex);
-          seen[key].push_back(i);
-        }
-        if (--left == 0) done.set_value();
-      });
-    }
-  }
-  ASSERT_EQ(done.get_future().wait_for(kPatience), std::future_status::ready);
-  for (const auto& [key, order] : seen) {
-    EXPECT_EQ(order.size(), 100U);
-    EXPECT_TRUE(std::is_sorted(order.begin(), order.end())) << key;
-  }
 }
 
 TEST(FailureTest, SaysWhatToDo) {

@@ -1,0 +1,49 @@
+// The thread pools of the control API. A call never queues behind a slower kind of call.
+#ifndef DROVER_CONTROLLER_API_CALL_POOLS_H_
+#define DROVER_CONTROLLER_API_CALL_POOLS_H_
+
+#include <string>
+
+#include "common/base/executor.h"
+
+namespace drover::api {
+
+// Thread safe.
+class CallPools {
+ public:
+  CallPools();
+
+  // `rpc` is a key of RequiredRoles(). If `cluster` is given, the calls that contact it share a
+  // few threads, which leaves the rest to other clusters. False if the task was not accepted.
+  bool Post(const std::string& rpc, Executor::Task task, const std::string& cluster = "");
+
+  // For work that uses only memory and the database.
+  Executor& local() { return local_; }
+  // For work that waits on clusters or hosts.
+  Executor& remote() { return remote_; }
+
+  // Runs the tasks that are due, then joins the threads.
+  void Shutdown();
+
+ private:
+  Executor commands_;
+  Executor local_;
+  Executor status_;
+  Executor remote_;
+};
+
+// The cluster that a request names, or an empty string. ClusterService calls the field `name`.
+template <typename Request>
+std::string RequestedCluster(const Request& request) {
+  if constexpr (requires { std::string(request.cluster()); }) {
+    return request.cluster();
+  } else if constexpr (requires { request.name(); }) {
+    return request.name();
+  } else {
+    return "";
+  }
+}
+
+}  // namespace drover::api
+
+#endif  // DROVER_CONTROLLER_API_CALL_POOLS_H_
