@@ -226,9 +226,9 @@ Status Controller::Build() {
       [](const std::string& url) { return opensearch::AskUrls({}, {url}).front(); }, clock);
   MakeControl(parts);
   DROVER_RETURN_IF_ERROR(coordinator->Recover());
+  control->PutReindexesRight();
   DROVER_RETURN_IF_ERROR(campaigns->Recover());
   coordinator->KeepEvents(config.keep_events);
-  control->PutReindexesRight();
   return OkStatus();
 }
 

@@ -1,4 +1,4 @@
-# The controller's structs as messages of the control services; the jobs tell what they do in them.
+# The controller's structs as messages of the control services.
 drover_room(drover_convert
   SOURCES
     convert/actions.cc
@@ -7,7 +7,7 @@ drover_room(drover_convert
     convert/rollout.cc
     convert/rollout_view.cc
     convert/snapshot.cc
-  DEPENDS drover_campaign drover_rollout drover_rpc drover_control_proto drover_base)
+  DEPENDS drover_jobs drover_campaign drover_rollout drover_rpc drover_control_proto drover_base)
 
 drover_room(drover_api
   SOURCES
@@ -30,6 +30,7 @@ drover_room(drover_api
     index_service.cc
     log_tail.cc
     metrics_service.cc
+    outlook.cc
     outlooks.cc
     plan_request.cc
     prepare_repository.cc

@@ -1,11 +1,13 @@
 #include "controller/api/cluster_service.h"
 
+#include <map>
 #include <utility>
 #include <vector>
 
 #include "controller/api/cluster_changes.h"
 #include "controller/api/plan_request.h"
 #include "controller/api/unary.h"
+#include "controller/jobs/messages.h"
 #include "controller/jobs/selection.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/same_members.h"
@@ -60,11 +62,9 @@ rollout::PlanRequest PlanRequestOf(const pb::CheckClusterRequest& request, const
 
 }  // namespace
 
-ClusterService::ClusterService(Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy,
-                               Millis look_timeout)
+ClusterService::ClusterService(Desk& desk, const jobs::Parts& parts, Millis look_timeout)
     : desk_(desk),
       parts_(parts),
-      busy_(busy),
       looks_(parts),
       look_timeout_(look_timeout),
       discovery_(parts, kMaxSurveys) {}
@@ -76,8 +76,8 @@ void ClusterService::Shutdown() {
 }
 
 std::string ClusterService::ActiveRollout(const std::string& cluster) {
-  const auto open = jobs::OpenRollouts(parts_, cluster);
-  return open.ok() && !open->empty() ? open->front().id.str() : "";
+  const auto open = parts_.rollouts->FindEntries({.open = true, .cluster = cluster});
+  return open.ok() && !open->empty() ? open->front().id : "";
 }
 
 // A cluster that got another name in its file is there under both.
@@ -152,7 +152,7 @@ grpc::Status ClusterService::Remove(const Caller& caller, const std::string& nam
                                     pb::Cluster* out) {
   const auto record = parts_.clusters->GetCluster(name);
   if (!record.ok()) return rpc::ToGrpc(record.status());
-  const auto hold = jobs::HoldIdle(parts_, busy_, name, "removing it");
+  const auto hold = parts_.coordinator->LockCluster(name, "the removal");
   if (!hold.ok()) return jobs::ClusterBusy(hold.status());
   const Status removed = parts_.clusters->RemoveCluster(name);
   if (!removed.ok()) return rpc::ToGrpc(removed);
@@ -186,6 +186,9 @@ Status ClusterService::List(const pb::ListClustersRequest& request,
   response->set_selector(request.selector());
   std::vector<jobs::ClusterToLookAt> wanted;
   std::vector<pb::Cluster*> shown;
+  DROVER_ASSIGN_OR_RETURN(const auto open, parts_.rollouts->FindEntries({.open = true}));
+  std::map<std::string, std::string> active;
+  for (const store::Entry& entry : open) active.emplace(entry.cluster, entry.id);
   for (const auto& [record, spec] : known) {
     pb::Cluster* const cluster = response->add_clusters();
     if (!spec.ok()) {
@@ -196,7 +199,7 @@ Status ClusterService::List(const pb::ListClustersRequest& request,
     }
     Fill(record, *spec, cluster);
     if (request.files_only()) continue;
-    cluster->set_active_rollout(ActiveRollout(record.name));
+    cluster->set_active_rollout(active[record.name]);
     wanted.push_back({record.file, *spec});
     shown.push_back(cluster);
   }

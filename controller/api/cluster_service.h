@@ -7,7 +7,6 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/desk.h"
 #include "controller/api/outlooks.h"
-#include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/cluster_looks.h"
 #include "controller/jobs/discovery.h"
 #include "controller/jobs/parts.h"
@@ -18,8 +17,7 @@ namespace drover::api {
 class ClusterService final : public pb::ClusterService::CallbackService {
  public:
   // `look_timeout` is how long a cluster may take to answer before it is listed without its state.
-  ClusterService(Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy,
-                 Millis look_timeout = Millis(3'000));
+  ClusterService(Desk& desk, const jobs::Parts& parts, Millis look_timeout = Millis(3'000));
 
   void Shutdown();
 
@@ -64,7 +62,6 @@ class ClusterService final : public pb::ClusterService::CallbackService {
 
   Desk& desk_;
   const jobs::Parts& parts_;
-  jobs::BusyClusters& busy_;
   jobs::ClusterLooks looks_;
   Outlooks outlooks_{parts_, looks_};
   const Millis look_timeout_;

@@ -40,16 +40,15 @@ struct ControlServer::Rooms {
 
   const jobs::Parts parts;
   Desk desk;
-  jobs::BusyClusters busy;
   SignIns sign_ins{*parts.clock};
   AccessService access;
-  FleetService fleet{desk, parts, busy, sign_ins};
-  ClusterService clusters{desk, parts, busy};
-  RolloutService rollouts{desk, parts, busy};
-  jobs::ReindexCare care{desk.pools().remote(), parts, busy};
-  IndexService indexes{desk, parts, busy, care};
-  SnapshotService snapshots{desk, parts, busy};
-  RehearsalService rehearsals{desk, parts, busy};
+  FleetService fleet{desk, parts, sign_ins};
+  ClusterService clusters{desk, parts};
+  RolloutService rollouts{desk, parts};
+  jobs::ReindexCare care{desk.pools().remote(), parts};
+  IndexService indexes{desk, parts, care};
+  SnapshotService snapshots{desk, parts};
+  RehearsalService rehearsals{desk, parts};
   EventService events{desk, parts};
   MetricsService metrics;
   std::optional<CampaignService> campaigns;

@@ -248,8 +248,7 @@ grpc::ServerUnaryReactor* FleetService::RemoveLeftover(grpc::CallbackServerConte
   return Unary<pb::RemoveLeftoverRequest, pb::RemoveLeftoverResponse>(
       desk_, context, request, response, "FleetService/RemoveLeftover",
       [this](const Caller& caller, const auto& question, auto* answer) {
-        return jobs::RemoveLeftover(parts_, busy_, caller.name, Name(caller.role), question,
-                                    answer);
+        return jobs::RemoveLeftover(parts_, caller.name, Name(caller.role), question, answer);
       });
 }
 

@@ -4,7 +4,6 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/desk.h"
 #include "controller/api/sign_ins.h"
-#include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/discovery.h"
 #include "controller/jobs/parts.h"
 #include "drover/control/v1/fleet.grpc.pb.h"
@@ -13,12 +12,8 @@ namespace drover::api {
 
 class FleetService final : public pb::FleetService::CallbackService {
  public:
-  FleetService(Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy, SignIns& sign_ins)
-      : desk_(desk),
-        parts_(parts),
-        busy_(busy),
-        sign_ins_(sign_ins),
-        discovery_(parts, kMostSurveys) {}
+  FleetService(Desk& desk, const jobs::Parts& parts, SignIns& sign_ins)
+      : desk_(desk), parts_(parts), sign_ins_(sign_ins), discovery_(parts, kMostSurveys) {}
 
   // To be called when the desk has shut down.
   void Shutdown() { discovery_.Shutdown(); }
@@ -74,7 +69,6 @@ class FleetService final : public pb::FleetService::CallbackService {
 
   Desk& desk_;
   const jobs::Parts& parts_;
-  jobs::BusyClusters& busy_;
   SignIns& sign_ins_;
   jobs::Discovery discovery_;
 };

@@ -1,6 +1,6 @@
 #include "controller/api/host_list.h"
 
-#include "controller/api/convert/message_size.h"
+#include "controller/jobs/messages.h"
 
 namespace drover::api {
 namespace {
@@ -15,7 +15,7 @@ class HostList final : public jobs::Source<pb::StreamHostsResponse> {
       pb::Host* const shown = message->add_hosts();
       ToProto(host, shown, brief_);
       bytes += shown->ByteSizeLong();
-      return bytes < kMessageIsFull;
+      return bytes < jobs::kMessageIsFull;
     });
     if (!last.has_value()) return jobs::Found::End(grpc::Status::OK);
     last_ = *last;

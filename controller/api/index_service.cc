@@ -5,6 +5,7 @@
 
 #include "controller/api/stream.h"
 #include "controller/api/unary.h"
+#include "controller/jobs/messages.h"
 #include "controller/jobs/reindex_run.h"
 #include "controller/rollout/planning/paths.h"
 
@@ -77,7 +78,7 @@ grpc::ServerWriteReactor<pb::ReindexIndexesResponse>* IndexService::ReindexIndex
         DROVER_ASSIGN_OR_RETURN(auto api, parts_.reindex_api(spec));
         // The same command may come again as soon as it was left.
         care_.Await(spec.name, kCarePatience);
-        auto hold = jobs::HoldIdle(parts_, busy_, spec.name, "a reindex");
+        auto hold = parts_.coordinator->LockCluster(spec.name, "a reindex");
         if (!hold.ok()) {
           stream->Stop(jobs::ClusterBusy(hold.status()));
           return hold.status();

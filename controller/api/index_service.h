@@ -3,7 +3,6 @@
 
 #include "controller/api/convert/convert.h"
 #include "controller/api/desk.h"
-#include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/parts.h"
 #include "controller/jobs/reindex_care.h"
 #include "drover/control/v1/index.grpc.pb.h"
@@ -13,9 +12,9 @@ namespace drover::api {
 class IndexService final : public pb::IndexService::CallbackService {
  public:
   // `poll` is how often a copy that runs is looked at.
-  IndexService(Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy,
-               jobs::ReindexCare& care, Millis poll = Millis(1'000))
-      : desk_(desk), parts_(parts), busy_(busy), care_(care), poll_(poll) {}
+  IndexService(Desk& desk, const jobs::Parts& parts, jobs::ReindexCare& care,
+               Millis poll = Millis(1'000))
+      : desk_(desk), parts_(parts), care_(care), poll_(poll) {}
 
   grpc::ServerUnaryReactor* ListIndexes(grpc::CallbackServerContext* context,
                                         const pb::ListIndexesRequest* request,
@@ -26,7 +25,6 @@ class IndexService final : public pb::IndexService::CallbackService {
  private:
   Desk& desk_;
   const jobs::Parts& parts_;
-  jobs::BusyClusters& busy_;
   jobs::ReindexCare& care_;
   const Millis poll_;
 };

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "controller/jobs/outlook.h"
+#include "controller/api/outlook.h"
 
 namespace drover::api {
 namespace {
@@ -76,23 +76,22 @@ void Outlooks::PlanFor(const std::shared_ptr<Run>& run, const jobs::KnownCluster
     rollout::PlanRequest wanted = run->wanted();
     wanted.cluster = cluster.record.name;
     const StatusOr<rollout::Plan> plan = parts_.coordinator->Draft(wanted);
-    run->Add(cluster, jobs::OutlookOfPlan(plan, parts_.agents->Hosts()), version);
+    run->Add(cluster, OutlookOfPlan(plan, parts_.agents->Hosts()), version);
   });
   if (taken) return;
-  run->Add(cluster, jobs::OutlookOfPlan(Unavailable("the controller is busy or stopping"), {}),
-           version);
+  run->Add(cluster, OutlookOfPlan(Unavailable("the controller is busy or stopping"), {}), version);
 }
 
 void Outlooks::LookAt(const std::shared_ptr<Run>& run, const jobs::KnownCluster& cluster) {
   const std::string& to_version = run->wanted().to_version;
-  if (auto outlook = jobs::OutlookOfFile(cluster, to_version)) {
+  if (auto outlook = OutlookOfFile(cluster, to_version)) {
     run->Add(cluster, std::move(*outlook), "");
     return;
   }
   looks_.Then({cluster.record.file, *cluster.spec}, jobs::Depth::kHealth,
               [this, run, cluster](const jobs::Look& look) {
                 if (run->left()) return;
-                auto outlook = jobs::OutlookOfLook(look, run->wanted().to_version);
+                auto outlook = OutlookOfLook(look, run->wanted().to_version);
                 if (!outlook) return PlanFor(run, cluster, look.version());
                 run->Add(cluster, std::move(*outlook), look.version());
               });

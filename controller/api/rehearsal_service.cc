@@ -7,6 +7,7 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/snapshots.h"
 #include "controller/jobs/await.h"
+#include "controller/jobs/messages.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 
 namespace drover::api {
@@ -121,7 +122,7 @@ StatusOr<rollout::RehearsalPlan> RehearsalService::Plan(const std::string& id,
 RehearsalService::Made RehearsalService::Begin(
     const Caller& caller, const pb::RehearseRequest& request,
     const std::shared_ptr<Stream<pb::RehearseResponse>>& stream) {
-  auto hold = jobs::HoldIdle(parts_, busy_, request.cluster(), "a rehearsal");
+  auto hold = parts_.coordinator->LockCluster(request.cluster(), "a rehearsal");
   if (!hold.ok()) {
     stream->Stop(jobs::ClusterBusy(hold.status()));
     return hold.status();

@@ -5,7 +5,6 @@
 
 #include "controller/api/desk.h"
 #include "controller/api/stream.h"
-#include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/parts.h"
 #include "controller/jobs/rehearsal_run.h"
 #include "drover/control/v1/rehearsal.grpc.pb.h"
@@ -16,9 +15,8 @@ namespace pb = drover::control::v1;
 
 class RehearsalService final : public pb::RehearsalService::CallbackService {
  public:
-  RehearsalService(Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy,
-                   const jobs::RehearsalLimits& limits = {})
-      : desk_(desk), parts_(parts), busy_(busy), limits_(limits) {}
+  RehearsalService(Desk& desk, const jobs::Parts& parts, const jobs::RehearsalLimits& limits = {})
+      : desk_(desk), parts_(parts), limits_(limits) {}
 
   grpc::ServerWriteReactor<pb::RehearseResponse>* Rehearse(
       grpc::CallbackServerContext* context, const pb::RehearseRequest* request) override;
@@ -35,7 +33,6 @@ class RehearsalService final : public pb::RehearsalService::CallbackService {
 
   Desk& desk_;
   const jobs::Parts& parts_;
-  jobs::BusyClusters& busy_;
   const jobs::RehearsalLimits limits_;
 };
 

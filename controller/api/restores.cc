@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "controller/api/snapshots.h"
+#include "controller/jobs/messages.h"
 #include "controller/jobs/restore_run.h"
 #include "controller/rollout/planning/restore.h"
 
@@ -95,10 +96,9 @@ StatusOr<jobs::RestoreRun::Order> MakeOrder(const pb::ProveSnapshotRequest& requ
 
 template <typename Request, typename Response>
 StatusOr<std::unique_ptr<jobs::Source<Response>>> BeginAny(
-    Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy, const Caller& caller,
-    const Request& request, Millis poll, const std::string& work,
-    const std::shared_ptr<Stream<Response>>& stream) {
-  auto hold = jobs::HoldIdle(parts, busy, request.cluster(), "a " + work);
+    Desk& desk, const jobs::Parts& parts, const Caller& caller, const Request& request, Millis poll,
+    const std::string& work, const std::shared_ptr<Stream<Response>>& stream) {
+  auto hold = parts.coordinator->LockCluster(request.cluster(), "a " + work);
   if (!hold.ok()) {
     stream->Stop(jobs::ClusterBusy(hold.status()));
     return hold.status();
@@ -152,19 +152,19 @@ grpc::Status Preview(const jobs::Parts& parts, const pb::PlanRestoreRequest& req
 }
 
 StatusOr<std::unique_ptr<jobs::Source<pb::RestoreSnapshotResponse>>> BeginRun(
-    Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy, const Caller& caller,
+    Desk& desk, const jobs::Parts& parts, const Caller& caller,
     const pb::RestoreSnapshotRequest& request, Millis poll,
     const std::shared_ptr<Stream<pb::RestoreSnapshotResponse>>& stream) {
   return BeginAny<pb::RestoreSnapshotRequest, pb::RestoreSnapshotResponse>(
-      desk, parts, busy, caller, request, poll, "restore", stream);
+      desk, parts, caller, request, poll, "restore", stream);
 }
 
 StatusOr<std::unique_ptr<jobs::Source<pb::ProveSnapshotResponse>>> BeginRun(
-    Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy, const Caller& caller,
+    Desk& desk, const jobs::Parts& parts, const Caller& caller,
     const pb::ProveSnapshotRequest& request, Millis poll,
     const std::shared_ptr<Stream<pb::ProveSnapshotResponse>>& stream) {
-  return BeginAny<pb::ProveSnapshotRequest, pb::ProveSnapshotResponse>(
-      desk, parts, busy, caller, request, poll, "proof", stream);
+  return BeginAny<pb::ProveSnapshotRequest, pb::ProveSnapshotResponse>(desk, parts, caller, request,
+                                                                       poll, "proof", stream);
 }
 
 }  // namespace drover::api

@@ -6,7 +6,6 @@
 
 #include "controller/api/convert/convert.h"
 #include "controller/api/stream.h"
-#include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/parts.h"
 #include "drover/control/v1/snapshot.pb.h"
 
@@ -21,11 +20,11 @@ grpc::Status Preview(const jobs::Parts& parts, const pb::PlanRestoreRequest& req
 // A refusal is as above, and CLUSTER_BUSY where the cluster is held or a rollout has not ended.
 // Blocks while it looks at the cluster.
 StatusOr<std::unique_ptr<jobs::Source<pb::RestoreSnapshotResponse>>> BeginRun(
-    Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy, const Caller& caller,
+    Desk& desk, const jobs::Parts& parts, const Caller& caller,
     const pb::RestoreSnapshotRequest& request, Millis poll,
     const std::shared_ptr<Stream<pb::RestoreSnapshotResponse>>& stream);
 StatusOr<std::unique_ptr<jobs::Source<pb::ProveSnapshotResponse>>> BeginRun(
-    Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy, const Caller& caller,
+    Desk& desk, const jobs::Parts& parts, const Caller& caller,
     const pb::ProveSnapshotRequest& request, Millis poll,
     const std::shared_ptr<Stream<pb::ProveSnapshotResponse>>& stream);
 

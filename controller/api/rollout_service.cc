@@ -145,11 +145,6 @@ grpc::ServerUnaryReactor* RolloutService::StartRollout(grpc::CallbackServerConte
   return Unary<pb::StartRolloutRequest, pb::StartRolloutResponse>(
       desk_, context, request, response, "RolloutService/StartRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
-        const auto plan = parts_.coordinator->GetPlan(question.plan_id());
-        if (!plan.ok()) return rpc::ToGrpc(plan.status());
-        // Until the rollout is there for a reindex to see. A call that is sent again is no other.
-        const auto hold = busy_.Take((*plan)->spec.name, "the start of a rollout", true);
-        if (!hold.ok()) return jobs::ClusterBusy(hold.status());
         driver::Refusal refusal;
         const auto rollout = parts_.coordinator->Start(question.plan_id(), caller.name, &refusal);
         if (!rollout.ok()) return ToGrpc(rollout.status(), refusal);

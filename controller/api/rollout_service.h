@@ -3,7 +3,6 @@
 
 #include "controller/api/convert/convert.h"
 #include "controller/api/desk.h"
-#include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/parts.h"
 #include "drover/control/v1/rollout.grpc.pb.h"
 
@@ -11,8 +10,7 @@ namespace drover::api {
 
 class RolloutService final : public pb::RolloutService::CallbackService {
  public:
-  RolloutService(Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy)
-      : desk_(desk), parts_(parts), busy_(busy) {}
+  RolloutService(Desk& desk, const jobs::Parts& parts) : desk_(desk), parts_(parts) {}
 
   grpc::ServerUnaryReactor* CreatePlan(grpc::CallbackServerContext* context,
                                        const pb::CreatePlanRequest* request,
@@ -59,7 +57,6 @@ class RolloutService final : public pb::RolloutService::CallbackService {
  private:
   Desk& desk_;
   const jobs::Parts& parts_;
-  jobs::BusyClusters& busy_;
 };
 
 }  // namespace drover::api

@@ -5,7 +5,9 @@
 
 #include "common/base/words.h"
 #include "controller/api/snapshots.h"
-#include "controller/jobs/busy_clusters.h"
+#include "controller/driver/find_rollout.h"
+#include "controller/jobs/messages.h"
+#include "controller/jobs/parts.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 #include "controller/rollout/planning/restore.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -16,7 +18,7 @@ namespace {
 // FAILED_PRECONDITION where a rollout of the cluster that has not ended took the snapshot.
 Status NotNeeded(const jobs::Parts& parts, const std::string& cluster,
                  const std::string& snapshot) {
-  DROVER_ASSIGN_OR_RETURN(const auto open, jobs::OpenRollouts(parts, cluster));
+  DROVER_ASSIGN_OR_RETURN(const auto open, driver::OpenRollouts(*parts.rollouts, cluster));
   for (const rollout::Rollout& rollout : open) {
     if (rollout.plan->snapshot != snapshot) continue;
     return FailedPrecondition("snapshot " + snapshot + " is the way back of rollout " +
@@ -42,7 +44,7 @@ std::optional<std::string> LastWayBack(const std::vector<rollout::Rollout>& roll
 
 // What a retention does not let go, however old it is.
 StatusOr<std::set<std::string>> NamesToKeep(const jobs::Parts& parts, const std::string& cluster) {
-  DROVER_ASSIGN_OR_RETURN(const auto open, jobs::OpenRollouts(parts, cluster));
+  DROVER_ASSIGN_OR_RETURN(const auto open, driver::OpenRollouts(*parts.rollouts, cluster));
   std::set<std::string> keep;
   for (const rollout::Rollout& rollout : open) keep.insert(rollout.plan->snapshot);
   // Any number of restarts may have come after the upgrade.

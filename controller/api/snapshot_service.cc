@@ -157,7 +157,7 @@ grpc::ServerWriteReactor<pb::RestoreSnapshotResponse>* SnapshotService::RestoreS
   return Streaming<pb::RestoreSnapshotRequest, pb::RestoreSnapshotResponse>(
       desk_, context, request, "SnapshotService/RestoreSnapshot",
       [this](const Caller& caller, const auto& question, const auto& stream) -> Made {
-        return BeginRun(desk_, parts_, busy_, caller, question, poll_, stream);
+        return BeginRun(desk_, parts_, caller, question, poll_, stream);
       });
 }
 
@@ -167,7 +167,7 @@ grpc::ServerWriteReactor<pb::ProveSnapshotResponse>* SnapshotService::ProveSnaps
   return Streaming<pb::ProveSnapshotRequest, pb::ProveSnapshotResponse>(
       desk_, context, request, "SnapshotService/ProveSnapshot",
       [this](const Caller& caller, const auto& question, const auto& stream) -> Made {
-        return BeginRun(desk_, parts_, busy_, caller, question, poll_, stream);
+        return BeginRun(desk_, parts_, caller, question, poll_, stream);
       });
 }
 

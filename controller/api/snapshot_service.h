@@ -3,7 +3,6 @@
 
 #include "controller/api/convert/convert.h"
 #include "controller/api/desk.h"
-#include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/parts.h"
 #include "drover/control/v1/snapshot.grpc.pb.h"
 
@@ -12,9 +11,8 @@ namespace drover::api {
 class SnapshotService final : public pb::SnapshotService::CallbackService {
  public:
   // `poll` is how often a running snapshot is looked at.
-  SnapshotService(Desk& desk, const jobs::Parts& parts, jobs::BusyClusters& busy,
-                  Millis poll = Millis(500))
-      : desk_(desk), parts_(parts), busy_(busy), poll_(poll) {}
+  SnapshotService(Desk& desk, const jobs::Parts& parts, Millis poll = Millis(500))
+      : desk_(desk), parts_(parts), poll_(poll) {}
 
   grpc::ServerWriteReactor<pb::CreateSnapshotResponse>* CreateSnapshot(
       grpc::CallbackServerContext* context, const pb::CreateSnapshotRequest* request) override;
@@ -47,7 +45,6 @@ class SnapshotService final : public pb::SnapshotService::CallbackService {
  private:
   Desk& desk_;
   const jobs::Parts& parts_;
-  jobs::BusyClusters& busy_;
   const Millis poll_;
 };
 

@@ -1,7 +1,7 @@
 drover_room(drover_driver
   SOURCES
     campaign_driver.cc campaign_views.cc campaign_work.cc
-    clusters.cc
+    cluster_locks.cc clusters.cc
     coordinator_undo.cc
     event_intake.cc
     find_rollout.cc

@@ -1,4 +1,7 @@
 // Rollbacks: what undoes which rollout, and how one takes over from the other.
+#include <algorithm>
+
+#include "controller/driver/find_rollout.h"
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/new_id.h"
 #include "controller/rollout/comparing.h"
@@ -12,8 +15,18 @@
 namespace drover::driver {
 namespace {
 
-// Restarts every night do not push the rollouts out that matter here.
-constexpr size_t kNewestToUndo = 100;
+// Earlier attempts of a rollback are among these.
+constexpr size_t kEarlierRollouts = 100;
+
+// Newest first: every rollout of the cluster since `since`, however many, and some before it.
+StatusOr<std::vector<rollout::Rollout>> HistorySince(store::RolloutStore& store,
+                                                     const rollout::Rollout& since) {
+  const std::string& cluster = since.plan->spec.name;
+  DROVER_ASSIGN_OR_RETURN(const auto entries, store.FindEntries({.cluster = cluster}));
+  const auto found = std::ranges::find(entries, since.id.str(), &store::Entry::id);
+  return store.ListRollouts(cluster,
+                            static_cast<size_t>(found - entries.begin()) + kEarlierRollouts);
+}
 
 // An older rollout than the last one that changed images is not undone: what followed rests on it.
 // What was undone itself counts no more, and neither do the rollbacks that did it or tried.
@@ -75,8 +88,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
     const std::vector<rollout::Waiver>& waivers) {
   DROVER_ASSIGN_OR_RETURN(rollout::Rollout undone, Get(rollout_id));
   const std::string& cluster = undone.plan->spec.name;
-  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest,
-                          store_.ListRollouts(cluster, kNewestToUndo));
+  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest, HistorySince(store_, undone));
   DROVER_RETURN_IF_ERROR(CheckNewest(undone, newest));
   rollout::TakeRepositoriesOfAttempts(newest, &undone);
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
@@ -90,8 +102,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   }
   rollout::World world = observer_.Observe(spec, options);
   DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(undone, newest, world));
-  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> now,
-                          store_.ListRollouts(cluster, kNewestToUndo));
+  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> now, OpenRollouts(store_, cluster));
   world.other_rollout = RolloutInTheWay(now);
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(cluster));
   DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, rollout::MakeUndoPlan(PlanId(NewId()), request,
@@ -108,8 +119,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
     const std::vector<rollout::Waiver>& waivers) {
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout named, Get(rollback_id));
   const std::string& cluster = named.plan->spec.name;
-  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest,
-                          store_.ListRollouts(cluster, kNewestToUndo));
+  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest, HistorySince(store_, named));
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout* rollback,
                           rollout::FindRollbackToRevert(named.id, newest));
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout upgrade, Get(rollback->plan->undo->rollout));
@@ -131,8 +141,7 @@ Status LiveCoordinator::CheckStillFits(const rollout::Plan& plan, Refusal* refus
   const RolloutId id(plan.undo->rollout);
   DROVER_ASSIGN_OR_RETURN(rollout::Rollout undone, store_.LoadRollout(id));
   if (const rollout::Rollout* active = driver_->Find(id)) undone = *active;
-  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest,
-                          store_.ListRollouts(plan.request.cluster, kNewestToUndo));
+  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest, HistorySince(store_, undone));
   const Status status =
       plan.Reverts() ? rollout::FindRollbackToRevert(RolloutId(plan.undo->reverts), newest).status()
                      : CheckNewest(undone, newest);

@@ -1,8 +1,10 @@
-// Which rollout somebody means.
+// Finds rollouts and campaigns without decoding the history.
 #ifndef DROVER_CONTROLLER_DRIVER_FIND_ROLLOUT_H_
 #define DROVER_CONTROLLER_DRIVER_FIND_ROLLOUT_H_
 
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
@@ -10,12 +12,24 @@
 
 namespace drover::driver {
 
-// One that has not ended is among so many of a cluster's newest.
-inline constexpr size_t kNewestOfCluster = 10;
+// Returns NOT_FOUND if no cluster has this name.
+using ClusterLookup = std::function<Status(const std::string& name)>;
 
-// The rollout of that id, or with an id that begins so and no other; or of the cluster of that name
-// the one that has not ended, else its newest.
-StatusOr<RolloutId> FindRollout(store::RolloutStore& store, const std::string& said);
+// `reference` is, in this order: a full ID; a cluster name, for its open or else its newest
+// rollout; or the prefix of exactly one ID among all rollouts and campaigns. A cluster name is
+// never taken as a prefix. INVALID_ARGUMENT if it is ambiguous; NOT_FOUND also if it refers to the
+// other kind.
+StatusOr<RolloutId> FindRollout(store::RolloutStore& store, const std::string& reference,
+                                const ClusterLookup& find_cluster);
+StatusOr<std::string> FindCampaign(store::RolloutStore& store, const std::string& reference,
+                                   const ClusterLookup& find_cluster);
+
+// Decodes only the rollouts that match. Newest first.
+StatusOr<std::vector<rollout::Rollout>> LoadRollouts(store::RolloutStore& store,
+                                                     const store::EntryQuery& query);
+// Of all clusters if `cluster` is empty.
+StatusOr<std::vector<rollout::Rollout>> OpenRollouts(store::RolloutStore& store,
+                                                     const std::string& cluster);
 
 }  // namespace drover::driver
 

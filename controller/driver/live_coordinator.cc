@@ -157,10 +157,9 @@ rollout::World LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& reque
                                                   .inspection = true,
                                                   .preflight = true,
                                                   .request = request});
-  const auto newest = store_.ListRollouts(request.cluster, kNewestOfCluster);
-  if (!newest.ok()) return world;
-  for (const rollout::Rollout& rollout : *newest) {
-    if (rollout::HasEnded(rollout.phase)) continue;
+  const auto open = OpenRollouts(store_, request.cluster);
+  if (!open.ok()) return world;
+  for (const rollout::Rollout& rollout : *open) {
     world.other_rollout = rollout.id.str();
     world.other_works = rollout.phase != rollout::Phase::kPaused;
   }
@@ -199,6 +198,30 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::CreatePlan(
 
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::GetPlan(const std::string& id) {
   return store_.LoadPlan(PlanId(id));
+}
+
+rollout::ClusterSpec LiveCoordinator::SpecOrName(const std::string& cluster) const {
+  rollout::ClusterSpec spec = find_spec_(cluster).value_or(rollout::ClusterSpec());
+  spec.name = cluster;
+  return spec;
+}
+
+StatusOr<std::unique_ptr<ClusterLock>> LiveCoordinator::LockCluster(const std::string& cluster,
+                                                                    const std::string& work) {
+  const rollout::ClusterSpec spec = SpecOrName(cluster);
+  return loop_.Call<StatusOr<std::unique_ptr<ClusterLock>>>(
+      [&] { return driver_->LockCluster(spec, work); }, Unavailable("the controller is stopping"));
+}
+
+Status LiveCoordinator::CheckIdle(const std::string& cluster) {
+  const rollout::ClusterSpec spec = SpecOrName(cluster);
+  return loop_.Call<Status>([&] { return driver_->CheckIdle(spec); },
+                            Unavailable("the controller is stopping"));
+}
+
+StatusOr<RolloutId> LiveCoordinator::Resolve(const std::string& reference) const {
+  return FindRollout(store_, reference,
+                     [this](const std::string& name) { return find_spec_(name).status(); });
 }
 
 StatusOr<rollout::Rollout> LiveCoordinator::AwaitChecked(const RolloutId& id) {
@@ -248,7 +271,7 @@ StatusOr<rollout::Rollout> LiveCoordinator::Start(const std::string& plan_id, co
 
 StatusOr<rollout::Rollout> LiveCoordinator::Ask(const std::string& rollout_id,
                                                 const rollout::Asked& asked) {
-  DROVER_ASSIGN_OR_RETURN(const RolloutId id, FindRollout(store_, rollout_id));
+  DROVER_ASSIGN_OR_RETURN(const RolloutId id, Resolve(rollout_id));
   const Status status = loop_.Call<Status>(
       [this, id, asked] {
         const rollout::Rollout* rollout = driver_->Find(id);
@@ -265,7 +288,7 @@ StatusOr<rollout::Rollout> LiveCoordinator::Ask(const std::string& rollout_id,
 }
 
 StatusOr<rollout::Rollout> LiveCoordinator::Get(const std::string& rollout_id) {
-  DROVER_ASSIGN_OR_RETURN(const RolloutId id, FindRollout(store_, rollout_id));
+  DROVER_ASSIGN_OR_RETURN(const RolloutId id, Resolve(rollout_id));
   return loop_.Call<StatusOr<rollout::Rollout>>(
       [this, id]() -> StatusOr<rollout::Rollout> {
         if (const rollout::Rollout* rollout = driver_->Find(id)) return *rollout;
@@ -281,7 +304,7 @@ StatusOr<std::vector<rollout::Rollout>> LiveCoordinator::List(const std::string&
 
 StatusOr<SubscriptionId> LiveCoordinator::Subscribe(const std::string& rollout_id,
                                                     RolloutObserver observer) {
-  DROVER_ASSIGN_OR_RETURN(const RolloutId id, FindRollout(store_, rollout_id));
+  DROVER_ASSIGN_OR_RETURN(const RolloutId id, Resolve(rollout_id));
   return loop_.Call<StatusOr<SubscriptionId>>(
       [this, id, observer]() -> StatusOr<SubscriptionId> {
         if (const rollout::Rollout* rollout = driver_->Find(id)) {

@@ -49,6 +49,9 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   StatusOr<std::shared_ptr<const rollout::Plan>> CreatePlan(const rollout::PlanRequest& request,
                                                             const std::string& by) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> GetPlan(const std::string& id) override;
+  StatusOr<std::unique_ptr<ClusterLock>> LockCluster(const std::string& cluster,
+                                                     const std::string& work) override;
+  Status CheckIdle(const std::string& cluster) override;
   StatusOr<rollout::Rollout> Start(const std::string& plan_id, const std::string& by,
                                    Refusal* refusal) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
@@ -77,6 +80,9 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
  private:
   rollout::World ObserveForPlan(const rollout::PlanRequest& request,
                                 const rollout::ClusterSpec& spec);
+  // Has only the name if the cluster's file is missing or invalid.
+  rollout::ClusterSpec SpecOrName(const std::string& cluster) const;
+  StatusOr<RolloutId> Resolve(const std::string& reference) const;
   struct Subscription {
     RolloutId rollout;
     RolloutObserver on_rollout;

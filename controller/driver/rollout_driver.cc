@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "controller/rollout/host_locks.h"
-#include "controller/rollout/planning/same_members.h"
 
 namespace drover::driver {
 namespace {
@@ -31,20 +30,6 @@ Status RolloutDriver::Recover(Time now) {
   return OkStatus();
 }
 
-Status RolloutDriver::MayBegin(const rollout::Plan& plan) const {
-  for (const auto& [id, rollout] : active_) {
-    const std::string& other = rollout.plan->request.cluster;
-    const bool same = other == plan.request.cluster;
-    const std::string member = same ? "" : rollout::MemberOfBoth(rollout.plan->spec, plan.spec);
-    if (!same && member.empty()) continue;
-    return FailedPrecondition("rollout " + id.str() + " of cluster " + other +
-                              (same ? "" : ", which has the same member " + member + ",") +
-                              " has not ended (" + rollout::Name(rollout.phase) +
-                              "); watch it with drover rollout watch " + id.str());
-  }
-  return OkStatus();
-}
-
 Status RolloutDriver::Start(const std::shared_ptr<const rollout::Plan>& plan, const std::string& by,
                             Time now) {
   const RolloutId id(plan->id.str());
@@ -52,7 +37,7 @@ Status RolloutDriver::Start(const std::shared_ptr<const rollout::Plan>& plan, co
   if (const rollout::Rollout* const known = Find(id)) {
     return known->phase == rollout::Phase::kPlanned ? Handle(id, event) : OkStatus();
   }
-  DROVER_RETURN_IF_ERROR(MayBegin(*plan));
+  DROVER_RETURN_IF_ERROR(CheckIdle(plan->spec));
   rollout::Transition first = Step(rollout::NewRollout(plan, now), event);
   first.records.insert(first.records.begin(),
                        {"rollout.created", "", "", "rollout " + id.str(), {}});

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "controller/driver/cluster_locks.h"
 #include "controller/driver/effects.h"
 #include "controller/rollout/event.h"
 #include "controller/rollout/step.h"
@@ -32,8 +33,17 @@ class RolloutDriver {
   Status Recover(Time now);
 
   // A rollout of a saved plan is there and has started, or neither; once more is the same start.
-  // FAILED_PRECONDITION where another one of the same cluster has not ended.
+  // FAILED_PRECONDITION if the cluster is not idle.
   Status Start(const std::shared_ptr<const rollout::Plan>& plan, const std::string& by, Time now);
+
+  // See ClusterLocks.
+  Status CheckIdle(const rollout::ClusterSpec& cluster) const {
+    return locks_.CheckIdle(cluster, active_);
+  }
+  StatusOr<std::unique_ptr<ClusterLock>> LockCluster(const rollout::ClusterSpec& cluster,
+                                                     const std::string& work) {
+    return locks_.Lock(cluster, work, active_);
+  }
 
   // NOT_FOUND where no such rollout is active. Where the commit fails nothing is performed, the
   // state stays as it was, and the error is returned: the event may be given again.
@@ -44,7 +54,6 @@ class RolloutDriver {
   const rollout::Rollout* Find(const RolloutId& id) const;
 
  private:
-  Status MayBegin(const rollout::Plan& plan) const;
   rollout::Transition Step(const rollout::Rollout& rollout, const rollout::Event& event) const;
   // Commits it, then acts.
   Status Take(rollout::Transition transition, const rollout::Event& event);
@@ -53,6 +62,7 @@ class RolloutDriver {
   Effects& effects_;
   Observer observer_;
   std::map<RolloutId, rollout::Rollout> active_;
+  ClusterLocks locks_;
 };
 
 }  // namespace drover::driver

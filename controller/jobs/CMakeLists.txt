@@ -1,6 +1,5 @@
 drover_room(drover_jobs
   SOURCES
-    busy_clusters.cc
     cluster_looks.cc
     cluster_survey.cc
     discover.cc
@@ -10,9 +9,9 @@ drover_room(drover_jobs
     host_look.cc
     index_reindex.cc
     leftovers.cc
+    messages.cc
     node_endpoints.cc
     node_groups.cc
-    outlook.cc
     rehearsal_host.cc
     rehearsal_run.cc
     reindex_care.cc
@@ -20,4 +19,4 @@ drover_room(drover_jobs
     restore_run.cc
     seed_groups.cc
     selection.cc
-  DEPENDS drover_convert drover_driver drover_opensearch drover_rollout drover_rpc drover_control_proto drover_base)
+  DEPENDS drover_driver drover_opensearch drover_rollout drover_rpc drover_control_proto drover_base)

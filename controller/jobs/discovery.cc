@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "controller/api/convert/message_size.h"
 #include "controller/jobs/cluster_survey.h"
 #include "controller/jobs/fleet_search.h"
+#include "controller/jobs/messages.h"
 
 namespace drover::jobs {
 namespace {
@@ -24,12 +24,12 @@ class ProposalList final : public Source<pb::StreamClustersResponse> {
 
   Found Find(pb::StreamClustersResponse* message) override {
     size_t bytes = 0;
-    for (; cluster_ < proposals_.clusters.size() && bytes < api::kMessageIsFull; ++cluster_) {
+    for (; cluster_ < proposals_.clusters.size() && bytes < kMessageIsFull; ++cluster_) {
       pb::DiscoveredCluster* const cluster = message->add_clusters();
       Fill(parts_, proposals_.clusters[cluster_], cluster);
       bytes += cluster->ByteSizeLong();
     }
-    for (; sentence_ < proposals_.left_out.size() && bytes < api::kMessageIsFull; ++sentence_) {
+    for (; sentence_ < proposals_.left_out.size() && bytes < kMessageIsFull; ++sentence_) {
       message->add_left_out(proposals_.left_out[sentence_]);
       bytes += proposals_.left_out[sentence_].size();
     }

@@ -5,10 +5,11 @@
 #include <memory>
 
 #include "common/base/executor.h"
-#include "controller/api/convert/convert.h"
 #include "controller/jobs/discover.h"
 #include "controller/jobs/parts.h"
 #include "controller/jobs/source.h"
+#include "drover/control/v1/cluster.pb.h"
+#include "drover/control/v1/fleet.pb.h"
 
 namespace drover::jobs {
 

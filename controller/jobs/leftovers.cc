@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/rpc/channel.h"
+#include "controller/driver/find_rollout.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 
 namespace drover::jobs {
@@ -94,7 +95,7 @@ void Fill(const Parts& parts, const Places& places, const std::string& host,
   out->set_service(leftover.service);
   out->set_name(leftover.name);
   out->set_bytes(leftover.bytes);
-  api::ToProto(leftover.created_at, out->mutable_created_at());
+  ToProto(leftover.created_at, out->mutable_created_at());
   out->set_rollout(RolloutOf(parts, leftover.name));
   out->set_path(leftover.path);
   out->set_restored(leftover.restored);
@@ -127,7 +128,7 @@ void AddSnapshots(const Parts& parts, const rollout::ClusterSpec& spec,
     out->set_name(snapshot.name);
     const auto bytes = (*api)->SnapshotBytes(snapshot.repository, snapshot.name);
     if (bytes) out->set_bytes(*bytes);
-    api::ToProto(snapshot.started_at, out->mutable_created_at());
+    ToProto(snapshot.started_at, out->mutable_created_at());
     out->set_rollout(made_by);
     out->set_path(snapshot.repository);
   }
@@ -167,7 +168,7 @@ void AddFromHosts(const Parts& parts, const Places& places, bool all,
 // FAILED_PRECONDITION while a rollout that has this service as a member has not ended; also where
 // no cluster's file names the service any more.
 Status NoRolloutUses(const Parts& parts, const pb::RemoveLeftoverRequest& request) {
-  DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(parts, ""));
+  DROVER_ASSIGN_OR_RETURN(const auto open, driver::OpenRollouts(*parts.rollouts, ""));
   for (const rollout::Rollout& rollout : open) {
     Places places;
     AddPlaces(rollout.plan->spec, &places);
@@ -221,16 +222,16 @@ Status ListLeftovers(const Parts& parts, const std::string& cluster,
   return OkStatus();
 }
 
-grpc::Status RemoveLeftover(const Parts& parts, BusyClusters& busy, const std::string& by,
-                            const std::string& role, const pb::RemoveLeftoverRequest& request,
+grpc::Status RemoveLeftover(const Parts& parts, const std::string& by, const std::string& role,
+                            const pb::RemoveLeftoverRequest& request,
                             pb::RemoveLeftoverResponse* response) {
   if (const Status sound = CheckRequest(request); !sound.ok()) return rpc::ToGrpc(sound);
   const auto applied = ReadClusters(parts, "", nullptr);
   if (!applied.ok()) return rpc::ToGrpc(applied.status());
   const auto place = applied->places.find({request.host(), request.project(), request.service()});
-  std::unique_ptr<BusyClusters::Hold> hold;
+  std::unique_ptr<driver::ClusterLock> hold;
   if (place != applied->places.end()) {
-    auto held = HoldIdle(parts, busy, place->second, "a removal of what rollouts left");
+    auto held = parts.coordinator->LockCluster(place->second, "the removal of a retained backup");
     if (!held.ok()) return ClusterBusy(held.status());
     hold = *std::move(held);
   }

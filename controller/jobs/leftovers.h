@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "controller/api/convert/convert.h"
-#include "controller/jobs/busy_clusters.h"
+#include "controller/jobs/messages.h"
 #include "controller/jobs/parts.h"
+#include "drover/control/v1/fleet.pb.h"
 
 namespace drover::jobs {
 
@@ -18,8 +18,8 @@ Status ListLeftovers(const Parts& parts, const std::string& cluster,
                      pb::ListLeftoversResponse* response);
 
 // Removes one from its host and records who did, and the role in which. Blocks while it is removed.
-grpc::Status RemoveLeftover(const Parts& parts, BusyClusters& busy, const std::string& by,
-                            const std::string& role, const pb::RemoveLeftoverRequest& request,
+grpc::Status RemoveLeftover(const Parts& parts, const std::string& by, const std::string& role,
+                            const pb::RemoveLeftoverRequest& request,
                             pb::RemoveLeftoverResponse* response);
 
 }  // namespace drover::jobs

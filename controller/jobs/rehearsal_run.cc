@@ -5,7 +5,7 @@
 
 #include "common/base/log.h"
 #include "common/rpc/channel.h"
-#include "controller/api/convert/convert.h"
+#include "controller/jobs/messages.h"
 
 namespace drover::jobs {
 namespace {
@@ -68,12 +68,12 @@ grpc::Status RehearsalRefusal(const Status& status, const std::string& host) {
   } else if (status.code() == StatusCode::kFailedPrecondition) {
     refusal.reason = driver::RefusalReason::kCheck;
   }
-  return api::ToGrpc(status, refusal);
+  return ToGrpc(status, refusal);
 }
 
 RehearsalRun::RehearsalRun(std::shared_ptr<RehearsalHost> host,
                            std::shared_ptr<opensearch::RehearsalNode> node, Order order,
-                           std::unique_ptr<BusyClusters::Hold> hold, const RehearsalLimits& limits,
+                           std::unique_ptr<driver::ClusterLock> hold, const RehearsalLimits& limits,
                            Later later)
     : host_(std::move(host)),
       node_(std::move(node)),

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "common/base/time.h"
-#include "controller/jobs/busy_clusters.h"
+#include "controller/jobs/parts.h"
 #include "controller/jobs/rehearsal_host.h"
 #include "controller/jobs/source.h"
 #include "controller/opensearch/rehearsal_node.h"
@@ -41,8 +41,8 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   };
 
   RehearsalRun(std::shared_ptr<RehearsalHost> host, std::shared_ptr<opensearch::RehearsalNode> node,
-               Order order, std::unique_ptr<BusyClusters::Hold> hold, const RehearsalLimits& limits,
-               Later later);
+               Order order, std::unique_ptr<driver::ClusterLock> hold,
+               const RehearsalLimits& limits, Later later);
 
   Found Find(pb::RehearseResponse* message) override;
   // Where it is left early, the container is removed.
@@ -88,7 +88,7 @@ class RehearsalRun final : public Source<pb::RehearseResponse> {
   const std::shared_ptr<RehearsalHost> host_;
   const std::shared_ptr<opensearch::RehearsalNode> node_;
   const Order order_;
-  std::unique_ptr<BusyClusters::Hold> hold_;
+  std::unique_ptr<driver::ClusterLock> hold_;
   const RehearsalLimits limits_;
   const Later later_;
   Step step_ = Step::kBegin;

@@ -24,7 +24,7 @@ constexpr Millis kLastMoment{10'000};  // of work that the workers' end has caug
 // One cluster and what is left in it.
 struct ReindexCare::Case {
   std::string cluster;
-  std::unique_ptr<BusyClusters::Hold> hold;
+  std::unique_ptr<driver::ClusterLock> hold;
   std::shared_ptr<opensearch::ReindexApi> api;
   std::vector<std::string> indexes;
   std::unique_ptr<IndexReindex> present;
@@ -45,7 +45,7 @@ void ReindexCare::LookAtAll() {
   }
 }
 
-void ReindexCare::Take(const std::string& cluster, std::unique_ptr<BusyClusters::Hold> hold) {
+void ReindexCare::Take(const std::string& cluster, std::unique_ptr<driver::ClusterLock> hold) {
   const auto one = std::make_shared<Case>();
   one->cluster = cluster;
   one->hold = std::move(hold);
@@ -103,7 +103,7 @@ Status ReindexCare::Find(Case& one) {
   DROVER_ASSIGN_OR_RETURN(one.api, parts_.reindex_api(spec));
   DROVER_ASSIGN_OR_RETURN(one.indexes, one.api->Unfinished());
   if (one.indexes.empty() || one.hold) return OkStatus();
-  DROVER_ASSIGN_OR_RETURN(one.hold, HoldIdle(parts_, busy_, one.cluster, "a reindex"));
+  DROVER_ASSIGN_OR_RETURN(one.hold, parts_.coordinator->LockCluster(one.cluster, "a reindex"));
   const std::lock_guard lock(mutex_);
   ++held_[one.cluster];
   return OkStatus();

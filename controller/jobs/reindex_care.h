@@ -11,7 +11,6 @@
 #include <string>
 
 #include "common/base/executor.h"
-#include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/parts.h"
 
 namespace drover::jobs {
@@ -21,15 +20,14 @@ namespace drover::jobs {
 class ReindexCare {
  public:
   // `poll` is how often an index that it waits for is looked at.
-  ReindexCare(Executor& workers, const Parts& parts, BusyClusters& busy,
-              Millis poll = Millis(1'000))
-      : workers_(workers), parts_(parts), busy_(busy), poll_(poll) {}
+  ReindexCare(Executor& workers, const Parts& parts, Millis poll = Millis(1'000))
+      : workers_(workers), parts_(parts), poll_(poll) {}
 
   // Looks at every cluster that is known, as soon as it answers.
   void LookAtAll();
 
   // Looks at one now; `hold` is of this cluster, and held until all is right or a call fails.
-  void Take(const std::string& cluster, std::unique_ptr<BusyClusters::Hold> hold);
+  void Take(const std::string& cluster, std::unique_ptr<driver::ClusterLock> hold);
 
   // Returns once the cluster is not worked on, after `patience` at the latest.
   void Await(const std::string& cluster, Millis patience);
@@ -49,7 +47,6 @@ class ReindexCare {
 
   Executor& workers_;
   const Parts& parts_;
-  BusyClusters& busy_;
   const Millis poll_;
   std::mutex mutex_;
   std::condition_variable changed_;

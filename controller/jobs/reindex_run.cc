@@ -14,7 +14,7 @@ using Ticks = std::chrono::steady_clock;
 
 ReindexRun::ReindexRun(std::shared_ptr<opensearch::ReindexApi> api,
                        std::vector<std::string> indexes, bool keep_old,
-                       std::unique_ptr<BusyClusters::Hold> hold, Millis poll, Later later,
+                       std::unique_ptr<driver::ClusterLock> hold, Millis poll, Later later,
                        Leave leave)
     : api_(std::move(api)),
       indexes_(std::move(indexes)),

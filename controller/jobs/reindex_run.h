@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "common/base/time.h"
-#include "controller/jobs/busy_clusters.h"
 #include "controller/jobs/index_reindex.h"
+#include "controller/jobs/parts.h"
 #include "controller/jobs/source.h"
 #include "controller/opensearch/reindex_api.h"
 #include "drover/control/v1/index.pb.h"
@@ -24,10 +24,10 @@ class ReindexRun final : public Source<pb::ReindexIndexesResponse> {
   // `later` has the stream look again after a while; false where that is not possible any more.
   using Later = std::function<bool(Millis)>;
   // Takes over the hold of the cluster where an index is left that has to be put right.
-  using Leave = std::function<void(std::unique_ptr<BusyClusters::Hold>)>;
+  using Leave = std::function<void(std::unique_ptr<driver::ClusterLock>)>;
 
   ReindexRun(std::shared_ptr<opensearch::ReindexApi> api, std::vector<std::string> indexes,
-             bool keep_old, std::unique_ptr<BusyClusters::Hold> hold, Millis poll, Later later,
+             bool keep_old, std::unique_ptr<driver::ClusterLock> hold, Millis poll, Later later,
              Leave leave);
 
   Found Find(pb::ReindexIndexesResponse* message) override;
@@ -39,7 +39,7 @@ class ReindexRun final : public Source<pb::ReindexIndexesResponse> {
   const std::shared_ptr<opensearch::ReindexApi> api_;
   const std::vector<std::string> indexes_;
   const bool keep_old_;
-  std::unique_ptr<BusyClusters::Hold> hold_;
+  std::unique_ptr<driver::ClusterLock> hold_;
   const Millis poll_;
   const Later later_;
   const Leave leave_;

@@ -21,7 +21,7 @@ std::string Number(size_t count, const std::string& thing) {
 }  // namespace
 
 RestoreRun::RestoreRun(std::shared_ptr<opensearch::ClusterApi> api, Order order,
-                       std::unique_ptr<BusyClusters::Hold> hold, Millis poll, Later later)
+                       std::unique_ptr<driver::ClusterLock> hold, Millis poll, Later later)
     : api_(std::move(api)),
       order_(std::move(order)),
       hold_(std::move(hold)),

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/base/time.h"
-#include "controller/jobs/busy_clusters.h"
+#include "controller/jobs/parts.h"
 #include "controller/jobs/source.h"
 #include "controller/opensearch/cluster_api.h"
 #include "drover/control/v1/snapshot.pb.h"
@@ -35,7 +35,7 @@ class RestoreRun {
   };
 
   RestoreRun(std::shared_ptr<opensearch::ClusterApi> api, Order order,
-             std::unique_ptr<BusyClusters::Hold> hold, Millis poll, Later later);
+             std::unique_ptr<driver::ClusterLock> hold, Millis poll, Later later);
 
   Found Find(pb::RestoreProgress* message);
   // Where a proof is left early, what it restored is deleted.
@@ -59,7 +59,7 @@ class RestoreRun {
 
   const std::shared_ptr<opensearch::ClusterApi> api_;
   const Order order_;
-  std::unique_ptr<BusyClusters::Hold> hold_;
+  std::unique_ptr<driver::ClusterLock> hold_;
   const Millis poll_;
   const Later later_;
   Step step_ = Step::kClean;

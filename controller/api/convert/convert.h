@@ -11,6 +11,7 @@
 #include "common/base/time.h"
 #include "controller/driver/coordinator.h"
 #include "controller/fleet/fleet_admin.h"
+#include "controller/jobs/messages.h"
 #include "controller/rollout/planning/observation.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/rollout.h"
@@ -26,7 +27,9 @@ namespace drover::api {
 
 namespace pb = drover::control::v1;
 
-void ToProto(Time time, google::protobuf::Timestamp* out);
+using jobs::ToGrpc;
+using jobs::ToProto;
+
 void ToProto(Millis span, google::protobuf::Duration* out);
 // Rounded down to whole milliseconds.
 Millis FromProto(const google::protobuf::Duration& span);
@@ -39,7 +42,6 @@ std::vector<rollout::Waiver> WaiversOf(const Request& request, const std::string
   return waivers;
 }
 
-void ToProto(const rollout::CheckResult& check, pb::CheckResult* out);
 void ToProto(const rollout::Wait& wait, pb::Wait* out);
 void ToProto(const rollout::PlannedMember& member, pb::MemberRef* out);
 void ToProto(const store::StoredRecord& record, pb::Event* out);
@@ -52,9 +54,6 @@ void ToProto(const rollout::SnapshotView& snapshot, pb::Snapshot* out);
 
 // `brief`: of the projects the names alone, and no policy.
 void ToProto(const fleet::HostStatus& host, pb::Host* out, bool brief = false);
-
-// The status with an ErrorDetail beside the sentence where the refusal has a reason.
-grpc::Status ToGrpc(const Status& status, const driver::Refusal& refusal);
 
 }  // namespace drover::api
 

@@ -21,6 +21,23 @@ StatusOr<std::vector<store::StoredRecord>> FakeRolloutStore::ListRecords(const R
   return found;
 }
 
+void FakeRolloutStore::Put(rollout::Rollout rollout) {
+  auto plan = std::make_shared<rollout::Plan>(*rollout.plan);
+  plan->id = PlanId(rollout.id.str());
+  plan->request.cluster = plan->spec.name;
+  rollout.plan = plan;
+  rollouts_.SavePlan(*plan).IgnoreError();
+  rollouts_.Commit(&rollout, Time(), {}, nullptr).IgnoreError();
+}
+
+StatusOr<std::unique_ptr<driver::ClusterLock>> FakeCoordinator::LockCluster(
+    const std::string& cluster, const std::string& work) {
+  const std::lock_guard lock(mutex_);
+  rollout::ClusterSpec spec;
+  spec.name = cluster;
+  return locks_.Lock(spec, work, rollouts_);
+}
+
 void FakeCoordinator::Commit(rollout::Rollout rollout,
                              const std::vector<rollout::Record>& records) {
   const std::lock_guard lock(mutex_);
@@ -31,7 +48,8 @@ void FakeCoordinator::Commit(rollout::Rollout rollout,
     store_.Add(stored.back());
     rollout.sequence = sequence_;
   }
-  rollouts_[rollout.id.str()] = rollout;
+  rollouts_[rollout.id] = rollout;
+  store_.Put(rollout);
   for (const auto& [id, observer] : observers_) {
     if (observer.first == rollout.id.str()) observer.second(rollout, stored);
   }
@@ -82,6 +100,13 @@ StatusOr<rollout::Rollout> FakeCoordinator::Start(const std::string& plan_id,
     *refusal = start_refusal;
     return start_error;
   }
+  if (plan) {
+    const std::lock_guard lock(mutex_);
+    if (Status idle = locks_.CheckIdle(plan->spec, {}); !idle.ok()) {
+      refusal->reason = driver::RefusalReason::kClusterBusy;
+      return idle;
+    }
+  }
   return Get(plan_id);
 }
 
@@ -102,9 +127,9 @@ StatusOr<rollout::Rollout> FakeCoordinator::Ask(const std::string& rollout_id,
 
 StatusOr<rollout::Rollout> FakeCoordinator::Get(const std::string& rollout_id) {
   const std::lock_guard lock(mutex_);
-  const auto found = rollouts_.lower_bound(rollout_id);
+  const auto found = rollouts_.lower_bound(RolloutId(rollout_id));
   if (rollout_id.empty() || found == rollouts_.end() ||
-      found->first.compare(0, rollout_id.size(), rollout_id) != 0) {
+      found->first.str().compare(0, rollout_id.size(), rollout_id) != 0) {
     return NotFound("there is no rollout '" + rollout_id + "'");
   }
   return found->second;
@@ -125,7 +150,7 @@ StatusOr<std::vector<rollout::Rollout>> FakeCoordinator::List(const std::string&
 StatusOr<driver::SubscriptionId> FakeCoordinator::Subscribe(const std::string& rollout_id,
                                                             driver::RolloutObserver observer) {
   const std::lock_guard lock(mutex_);
-  const auto found = rollouts_.find(rollout_id);
+  const auto found = rollouts_.find(RolloutId(rollout_id));
   if (found == rollouts_.end()) return NotFound("there is no rollout '" + rollout_id + "'");
   observer(found->second, {});
   observers_[next_subscription_] = {rollout_id, std::move(observer)};

@@ -12,7 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "controller/driver/cluster_locks.h"
 #include "controller/jobs/parts.h"
+#include "tests/support/memory_store.h"
 
 namespace drover::api {
 
@@ -22,10 +24,11 @@ class FakeClock final : public Clock {
   Time now = FromUnixMillis(1'800'000'000'000);
 };
 
-// Records by sequence; the only part of the store that the services read.
+// The parts of the store that the services read.
 class FakeRolloutStore final : public store::RolloutStore {
  public:
   void Add(const store::StoredRecord& record);
+  void Put(rollout::Rollout rollout);
 
   Status SavePlan(const rollout::Plan&) override { return Unimplemented("fake"); }
   StatusOr<std::shared_ptr<const rollout::Plan>> LoadPlan(const PlanId&) override {
@@ -35,8 +38,11 @@ class FakeRolloutStore final : public store::RolloutStore {
                 std::vector<store::StoredRecord>*) override {
     return Unimplemented("fake");
   }
-  StatusOr<rollout::Rollout> LoadRollout(const RolloutId&) override {
-    return Unimplemented("fake");
+  StatusOr<rollout::Rollout> LoadRollout(const RolloutId& id) override {
+    return rollouts_.LoadRollout(id);
+  }
+  StatusOr<std::vector<store::Entry>> FindEntries(const store::EntryQuery& query) override {
+    return rollouts_.FindEntries(query);
   }
   StatusOr<std::vector<rollout::Rollout>> LoadUnfinished() override {
     return Unimplemented("fake");
@@ -56,6 +62,7 @@ class FakeRolloutStore final : public store::RolloutStore {
  private:
   std::mutex mutex_;
   std::vector<store::StoredRecord> records_;
+  drover::testing::MemoryStore rollouts_;
 };
 
 class FakeCoordinator final : public driver::Coordinator {
@@ -73,6 +80,8 @@ class FakeCoordinator final : public driver::Coordinator {
   StatusOr<std::shared_ptr<const rollout::Plan>> CreatePlan(const rollout::PlanRequest& request,
                                                             const std::string& by) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> GetPlan(const std::string& id) override;
+  StatusOr<std::unique_ptr<driver::ClusterLock>> LockCluster(const std::string& cluster,
+                                                             const std::string& work) override;
   StatusOr<rollout::Rollout> Start(const std::string& plan_id, const std::string& by,
                                    driver::Refusal* refusal) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
@@ -109,7 +118,8 @@ class FakeCoordinator final : public driver::Coordinator {
   std::mutex mutex_;
   uint64_t sequence_ = 0;
   driver::SubscriptionId next_subscription_ = 1;
-  std::map<std::string, rollout::Rollout> rollouts_;
+  driver::ClusterLocks::Rollouts rollouts_;
+  driver::ClusterLocks locks_;
   std::map<driver::SubscriptionId, std::pair<std::string, driver::RolloutObserver>> observers_;
   std::map<driver::SubscriptionId, driver::RecordObserver> record_observers_;
 };

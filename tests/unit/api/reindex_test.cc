@@ -372,20 +372,5 @@ TEST_F(ReindexServiceTest, ListsWhatIsTooOld) {
   EXPECT_THAT(names("2.19.4"), IsEmpty());
 }
 
-TEST(BusyClustersTest, AReindexAndAStartExcludeEachOther) {
-  jobs::BusyClusters busy;
-  auto reindex = busy.Take("a", "a reindex", false);
-  ASSERT_TRUE(reindex.ok());
-  EXPECT_FALSE(busy.Take("a", "a reindex", false).ok());
-  EXPECT_THAT(Message(busy.Take("a", "the start of a rollout", true).status()),
-              HasSubstr("a reindex of cluster a has not ended"));
-  EXPECT_TRUE(busy.Take("b", "a reindex", false).ok());
-  reindex->reset();
-  const auto start = busy.Take("a", "the start of a rollout", true);
-  ASSERT_TRUE(start.ok());
-  EXPECT_TRUE(busy.Take("a", "the start of a rollout", true).ok());
-  EXPECT_FALSE(busy.Take("a", "a reindex", false).ok());
-}
-
 }  // namespace
 }  // namespace drover::api

@@ -1,6 +1,6 @@
 // What one cluster's state means for a version that it is to go to.
-#ifndef DROVER_CONTROLLER_JOBS_OUTLOOK_H_
-#define DROVER_CONTROLLER_JOBS_OUTLOOK_H_
+#ifndef DROVER_CONTROLLER_API_OUTLOOK_H_
+#define DROVER_CONTROLLER_API_OUTLOOK_H_
 
 #include <optional>
 #include <string>
@@ -9,12 +9,10 @@
 #include "controller/api/convert/convert.h"
 #include "controller/jobs/selection.h"
 
-namespace drover::jobs {
-
-namespace pb = drover::control::v1;
+namespace drover::api {
 
 // What the file alone decides: it does not parse, or keeps the cluster at another minor version.
-std::optional<pb::ClusterOutlook> OutlookOfFile(const KnownCluster& cluster,
+std::optional<pb::ClusterOutlook> OutlookOfFile(const jobs::KnownCluster& cluster,
                                                 const std::string& to_version);
 
 // What a look at versions and health decides: no answer, that version, a newer one.
@@ -25,6 +23,6 @@ std::optional<pb::ClusterOutlook> OutlookOfLook(const pb::Cluster& look,
 pb::ClusterOutlook OutlookOfPlan(const StatusOr<rollout::Plan>& plan,
                                  const std::vector<rollout::HostView>& hosts);
 
-}  // namespace drover::jobs
+}  // namespace drover::api
 
-#endif  // DROVER_CONTROLLER_JOBS_OUTLOOK_H_
+#endif  // DROVER_CONTROLLER_API_OUTLOOK_H_

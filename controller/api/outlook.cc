@@ -1,14 +1,14 @@
-#include "controller/jobs/outlook.h"
+#include "controller/api/outlook.h"
 
 #include "common/base/words.h"
 #include "controller/driver/campaign_views.h"
 #include "controller/rollout/planning/stay.h"
 #include "controller/rollout/planning/version.h"
 
-namespace drover::jobs {
+namespace drover::api {
 namespace {
 
-pb::ClusterOutlook Make(pb::Outlook outlook, const std::string& reason) {
+pb::ClusterOutlook MakeOutlook(pb::Outlook outlook, const std::string& reason) {
   pb::ClusterOutlook made;
   made.set_outlook(outlook);
   made.set_reason(reason);
@@ -32,35 +32,36 @@ std::string WhyNotSeen(const rollout::Plan& plan) {
 
 }  // namespace
 
-std::optional<pb::ClusterOutlook> OutlookOfFile(const KnownCluster& cluster,
+std::optional<pb::ClusterOutlook> OutlookOfFile(const jobs::KnownCluster& cluster,
                                                 const std::string& to_version) {
-  if (!cluster.spec.ok()) return Make(pb::OUTLOOK_BLOCKED, Message(cluster.spec.status()));
+  if (!cluster.spec.ok()) return MakeOutlook(pb::OUTLOOK_BLOCKED, Message(cluster.spec.status()));
   const std::string why = rollout::KeptFrom(*cluster.spec, to_version);
   if (why.empty()) return std::nullopt;
-  return Make(pb::OUTLOOK_STAYS, why);
+  return MakeOutlook(pb::OUTLOOK_STAYS, why);
 }
 
 std::optional<pb::ClusterOutlook> OutlookOfLook(const pb::Cluster& look,
                                                 const std::string& to_version) {
   if (look.version().empty()) {
-    return Make(pb::OUTLOOK_UNREACHABLE, WithoutName(look.problem()));
+    return MakeOutlook(pb::OUTLOOK_UNREACHABLE, WithoutName(look.problem()));
   }
   // Several are no version: the checks say what to do about them.
   const auto runs = rollout::ParseVersion(look.version());
   const auto wanted = rollout::ParseVersion(to_version);
   if (!runs || !wanted || *runs < *wanted) return std::nullopt;
-  if (*runs == *wanted) return Make(pb::OUTLOOK_DONE, "");
-  return Make(pb::OUTLOOK_NEWER, "it runs something newer, and nodes cannot be downgraded");
+  if (*runs == *wanted) return MakeOutlook(pb::OUTLOOK_DONE, "");
+  return MakeOutlook(pb::OUTLOOK_NEWER, "it runs something newer, and nodes cannot be downgraded");
 }
 
 pb::ClusterOutlook OutlookOfPlan(const StatusOr<rollout::Plan>& plan,
                                  const std::vector<rollout::HostView>& hosts) {
   if (!plan.ok()) {
     const bool away = plan.status().code() == StatusCode::kUnavailable;
-    return Make(away ? pb::OUTLOOK_UNREACHABLE : pb::OUTLOOK_BLOCKED, Message(plan.status()));
+    return MakeOutlook(away ? pb::OUTLOOK_UNREACHABLE : pb::OUTLOOK_BLOCKED,
+                       Message(plan.status()));
   }
   if (const rollout::CheckResult* other = driver::OtherRollout(*plan)) {
-    pb::ClusterOutlook busy = Make(pb::OUTLOOK_BLOCKED, "");
+    pb::ClusterOutlook busy = MakeOutlook(pb::OUTLOOK_BLOCKED, "");
     api::ToProto(*other, busy.add_checks());
     return busy;
   }
@@ -87,4 +88,4 @@ pb::ClusterOutlook OutlookOfPlan(const StatusOr<rollout::Plan>& plan,
   return outlook;
 }
 
-}  // namespace drover::jobs
+}  // namespace drover::api
