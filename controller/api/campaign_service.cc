@@ -1,17 +1,14 @@
 #include "controller/api/campaign_service.h"
 
-#include <algorithm>
-
 #include "controller/api/campaign_draft.h"
 #include "controller/api/campaign_view.h"
 #include "controller/api/campaign_watch.h"
+#include "controller/api/history_page.h"
 #include "controller/api/unary.h"
+#include "controller/jobs/selection.h"
 
 namespace drover::api {
 namespace {
-
-constexpr uint32_t kCampaignsDefault = 50;
-constexpr uint32_t kCampaignsMax = 500;
 
 StatusOr<campaign::Asked> ReadAsked(const Caller& caller, const pb::AskCampaignRequest& request) {
   campaign::Asked asked;
@@ -68,7 +65,9 @@ grpc::ServerUnaryReactor* CampaignService::GetCampaign(grpc::CallbackServerConte
   return Unary<pb::GetCampaignRequest, pb::GetCampaignResponse>(
       desk_, context, request, response, "CampaignService/GetCampaign",
       [this](const Caller&, const auto& question, auto* answer) {
-        const auto campaign = campaigns_.Get(question.id());
+        const auto id = jobs::CampaignId(parts_, question.id());
+        if (!id.ok()) return rpc::ToGrpc(id.status());
+        const auto campaign = campaigns_.Get(*id);
         if (!campaign.ok()) return rpc::ToGrpc(campaign.status());
         Show(*campaign, answer->mutable_campaign());
         return grpc::Status(grpc::Status::OK);
@@ -81,14 +80,13 @@ grpc::ServerUnaryReactor* CampaignService::ListCampaigns(grpc::CallbackServerCon
   return Unary<pb::ListCampaignsRequest, pb::ListCampaignsResponse>(
       desk_, context, request, response, "CampaignService/ListCampaigns",
       [this](const Caller&, const auto& question, auto* answer) {
-        const uint32_t size = question.page_size() == 0
-                                  ? kCampaignsDefault
-                                  : std::min(question.page_size(), kCampaignsMax);
-        const auto campaigns = campaigns_.List(size);
-        if (!campaigns.ok()) return rpc::ToGrpc(campaigns.status());
-        const Time now = parts_.clock->Now();
-        for (const auto& campaign : *campaigns) ToProto(campaign, now, answer->add_campaigns());
-        return grpc::Status(grpc::Status::OK);
+        const auto load = [this](const std::string& id, pb::Campaign* out) -> Status {
+          DROVER_ASSIGN_OR_RETURN(const auto campaign, campaigns_.Get(id));
+          ToProto(campaign, parts_.clock->Now(), out);
+          return OkStatus();
+        };
+        return rpc::ToGrpc(FillPage(*parts_.rollouts, {.kind = store::EntryKind::kCampaign},
+                                    question, load, answer->mutable_campaigns(), answer));
       });
 }
 
@@ -109,7 +107,9 @@ grpc::ServerUnaryReactor* CampaignService::AskCampaign(grpc::CallbackServerConte
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto asked = ReadAsked(caller, question);
         if (!asked.ok()) return rpc::ToGrpc(asked.status());
-        const auto campaign = campaigns_.Ask(question.id(), *asked);
+        const auto id = jobs::CampaignId(parts_, question.id());
+        if (!id.ok()) return rpc::ToGrpc(id.status());
+        const auto campaign = campaigns_.Ask(*id, *asked);
         if (!campaign.ok()) return rpc::ToGrpc(campaign.status());
         Show(*campaign, answer->mutable_campaign());
         return grpc::Status(grpc::Status::OK);

@@ -5,6 +5,7 @@
 
 #include "controller/api/campaign_view.h"
 #include "controller/api/convert/convert.h"
+#include "controller/jobs/selection.h"
 
 namespace drover::api {
 namespace {
@@ -67,10 +68,10 @@ class CampaignWatch final : public jobs::Source<pb::WatchCampaignResponse> {
 StatusOr<std::unique_ptr<jobs::Source<pb::WatchCampaignResponse>>> MakeCampaignWatch(
     const jobs::Parts& parts, driver::Campaigns& campaigns, const pb::WatchCampaignRequest& request,
     const std::shared_ptr<Stream<pb::WatchCampaignResponse>>& stream) {
-  DROVER_ASSIGN_OR_RETURN(const campaign::Campaign found, campaigns.Get(request.id()));
+  DROVER_ASSIGN_OR_RETURN(const std::string id, jobs::CampaignId(parts, request.id()));
   const driver::SubscriptionId subscription =
-      campaigns.Subscribe(found.id, [stream](const auto&, const auto&) { stream->Poke(); });
-  return std::make_unique<CampaignWatch>(parts, campaigns, found.id, request.since_sequence(),
+      campaigns.Subscribe(id, [stream](const auto&, const auto&) { stream->Poke(); });
+  return std::make_unique<CampaignWatch>(parts, campaigns, id, request.since_sequence(),
                                          subscription);
 }
 

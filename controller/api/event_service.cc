@@ -7,6 +7,7 @@
 
 #include "controller/api/stream.h"
 #include "controller/api/unary.h"
+#include "controller/jobs/selection.h"
 
 namespace drover::api {
 namespace {
@@ -20,8 +21,7 @@ StatusOr<RolloutId> Resolve(const jobs::Parts& parts, const std::string& prefix)
   const StatusOr<rollout::Rollout> rollout = parts.coordinator->Get(prefix);
   if (rollout.ok()) return rollout->id;
   // The id of a campaign, whose events are in the same history.
-  const auto of_campaign = parts.rollouts->ListRecords(RolloutId(prefix), 0, 1);
-  if (of_campaign.ok() && !of_campaign->empty()) return RolloutId(prefix);
+  if (const auto id = jobs::CampaignId(parts, prefix); id.ok()) return RolloutId(*id);
   return rollout.status();
 }
 

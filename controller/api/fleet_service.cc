@@ -154,11 +154,21 @@ grpc::ServerUnaryReactor* FleetService::ListJoinTokens(grpc::CallbackServerConte
       [this](const Caller&, const auto& question, auto* answer) {
         const auto tokens = parts_.fleet->ListTokens();
         if (!tokens.ok()) return rpc::ToGrpc(tokens.status());
-        for (const fleet::TokenStatus& token : *tokens) {
-          if (answer->tokens_size() == kMostListedTokens) break;
-          if (question.all() || token.state == store::TokenState::kActive) {
-            FillToken(token, answer->add_tokens());
+        auto next = tokens->begin();
+        if (!question.page_token().empty()) {
+          next = std::ranges::find(*tokens, question.page_token(), &fleet::TokenStatus::id);
+          if (next == tokens->end()) {
+            return rpc::ToGrpc(
+                InvalidArgument("the page token is not valid; use the one from the previous page"));
           }
+        }
+        for (; next != tokens->end(); ++next) {
+          if (!question.all() && next->state != store::TokenState::kActive) continue;
+          if (answer->tokens_size() == kMostListedTokens) {
+            answer->set_next_page_token(next->id);
+            break;
+          }
+          FillToken(*next, answer->add_tokens());
         }
         return grpc::Status(grpc::Status::OK);
       });

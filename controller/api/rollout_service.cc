@@ -2,21 +2,22 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
+#include "controller/api/history_page.h"
 #include "controller/api/plan_request.h"
 #include "controller/api/rollout_out.h"
 #include "controller/api/rollout_watch.h"
 #include "controller/api/unary.h"
+#include "controller/driver/find_rollout.h"
 #include "controller/driver/open_times.h"
 #include "controller/rollout/rollback/rollback.h"
 
 namespace drover::api {
 namespace {
-
-constexpr uint32_t kPageDefault = 50;
-constexpr uint32_t kPageMax = 500;
 
 // The answer of every call that steers a rollout: the rollout as it is then.
 template <typename Response>
@@ -38,10 +39,36 @@ grpc::Status Ask(const jobs::Parts& parts, const Caller& caller, rollout::Reques
 // The rollback that has undone it; empty where none has.
 std::string UndoneBy(const jobs::Parts& parts, const rollout::Rollout& rollout) {
   if (!HasEnded(rollout.phase)) return "";
-  const auto newest = parts.coordinator->List(rollout.plan->spec.name, kPageMax);
+  const auto newest = driver::LoadRollouts(
+      *parts.rollouts,
+      {.cluster = rollout.plan->spec.name, .ended_as = {rollout::Phase::kRolledBack}});
   if (!newest.ok()) return "";
   const rollout::Rollout* rollback = rollout::UndoneBy(rollout.id.str(), *newest);
   return rollback == nullptr ? "" : rollback->id.str();
+}
+
+Status ListRolloutPage(const jobs::Parts& parts, const Caller& caller,
+                       pb::ListRolloutsRequest request, pb::ListRolloutsResponse* response) {
+  static const std::map<int, rollout::Phase> kFinalStates = {
+      {pb::ROLLOUT_STATE_SUCCEEDED, rollout::Phase::kSucceeded},
+      {pb::ROLLOUT_STATE_FAILED, rollout::Phase::kFailed},
+      {pb::ROLLOUT_STATE_ABORTED, rollout::Phase::kAborted},
+      {pb::ROLLOUT_STATE_ROLLED_BACK, rollout::Phase::kRolledBack}};
+  const std::set<int> states(request.states().begin(), request.states().end());
+  store::EntryQuery query{.cluster = request.cluster()};
+  for (const int state : states) {
+    if (state == pb::ROLLOUT_STATE_UNSPECIFIED || !pb::RolloutState_IsValid(state)) {
+      return InvalidArgument("states: " + std::to_string(state) + " is not a rollout state");
+    }
+    if (kFinalStates.contains(state)) query.ended_as.push_back(kFinalStates.at(state));
+  }
+  if (!states.empty() && query.ended_as.empty()) request.set_open_only(true);
+  const auto load = [&](const std::string& id, pb::Rollout* out) -> Status {
+    DROVER_ASSIGN_OR_RETURN(const auto rollout, parts.rollouts->LoadRollout(RolloutId(id)));
+    ShowTo(caller, rollout, parts.clock->Now(), out);
+    return states.empty() || states.contains(out->state()) ? OkStatus() : NotFound(id);
+  };
+  return FillPage(*parts.rollouts, query, request, load, response->mutable_rollouts(), response);
 }
 
 // Tier 0: no volume was opened by the new image, so that an end of the rollout is the way back.
@@ -172,14 +199,7 @@ grpc::ServerUnaryReactor* RolloutService::ListRollouts(grpc::CallbackServerConte
   return Unary<pb::ListRolloutsRequest, pb::ListRolloutsResponse>(
       desk_, context, request, response, "RolloutService/ListRollouts",
       [this](const Caller& caller, const auto& question, auto* answer) {
-        const uint32_t size =
-            question.page_size() == 0 ? kPageDefault : std::min(question.page_size(), kPageMax);
-        const auto rollouts = parts_.coordinator->List(question.cluster(), size);
-        if (!rollouts.ok()) return rpc::ToGrpc(rollouts.status());
-        for (const auto& rollout : *rollouts) {
-          ShowTo(caller, rollout, parts_.clock->Now(), answer->add_rollouts());
-        }
-        return grpc::Status(grpc::Status::OK);
+        return rpc::ToGrpc(ListRolloutPage(parts_, caller, question, answer));
       });
 }
 

@@ -4,7 +4,7 @@ drover_room(drover_cli
     progress.cc screen.cc
     session.cc suggest.cc text_file.cc watch.cc watch_output.cc
     commands/campaign.cc commands/waves.cc commands/cluster.cc commands/events.cc commands/host.cc commands/index.cc commands/leftovers.cc
-    commands/logs.cc commands/metrics.cc commands/operator.cc commands/plan.cc commands/plan_args.cc commands/restore.cc commands/rollout.cc
+    commands/logs.cc commands/metrics.cc commands/operator.cc commands/plan.cc commands/plan_args.cc commands/restore.cc commands/rollout.cc commands/rollout_list.cc
     commands/several.cc commands/snapshot.cc commands/status.cc commands/rehearse.cc
     render/campaign.cc render/checks.cc render/event.cc render/format.cc render/line.cc render/listings.cc
     render/member_grid.cc render/operators.cc render/outlook.cc render/plan.cc render/rehearsal.cc render/rollout.cc

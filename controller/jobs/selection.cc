@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/words.h"
+#include "controller/driver/find_rollout.h"
 
 namespace drover::jobs {
 namespace {
@@ -76,6 +77,12 @@ StatusOr<std::vector<KnownCluster>> FindCluster(const Parts& parts, const std::s
   std::vector<KnownCluster> found;
   found.push_back({std::move(record), std::move(spec)});
   return found;
+}
+
+StatusOr<std::string> CampaignId(const Parts& parts, const std::string& reference) {
+  return driver::FindCampaign(*parts.rollouts, reference, [&parts](const std::string& name) {
+    return parts.clusters->GetCluster(name).status();
+  });
 }
 
 }  // namespace drover::jobs

@@ -27,6 +27,9 @@ StatusOr<std::vector<KnownCluster>> FindCluster(const Parts& parts, const std::s
 // in its place.
 std::string WhyNoneFits(const Selector& selector, const std::vector<Labels>& all);
 
+// The full ID of the campaign that an operator means; see driver::FindCampaign.
+StatusOr<std::string> CampaignId(const Parts& parts, const std::string& reference);
+
 }  // namespace drover::jobs
 
 #endif  // DROVER_CONTROLLER_JOBS_SELECTION_H_

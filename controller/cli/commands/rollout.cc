@@ -1,6 +1,7 @@
 #include "controller/cli/render/rollout.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/commands/rollout_list.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
@@ -27,26 +28,6 @@ struct RolloutArgs {
   bool now = false;
   bool outside_window = false;
 };
-
-Exit List(Session& session, const RolloutArgs& args) {
-  v1::ListRolloutsRequest request;
-  request.set_cluster(args.cluster);
-  v1::ListRolloutsResponse response;
-  const grpc::Status status =
-      session.Call(session.connection().rollouts(), &Rollouts::ListRollouts, request, response);
-  if (!status.ok()) return session.Fail(status);
-  Lines lines = RenderRollouts(response.rollouts(), session.OutView());
-  if (!args.cluster.empty()) return session.Show(response, lines);
-  const v1::ListCampaignsResponse campaigns = KnownCampaigns(session);
-  if (!session.is_table()) return session.ShowAll({{"", &response}, {"", &campaigns}});
-  if (campaigns.campaigns_size() > 0) {
-    // A campaign that waits has no rollout yet, and whoever began it knows how to begin.
-    if (response.rollouts().empty()) lines.clear();
-    if (!lines.empty()) lines.emplace_back();
-    Append(lines, RenderCampaigns(campaigns, session.OutView()));
-  }
-  return session.Show(response, lines);
-}
 
 grpc::Status Get(Session& session, const std::string& id, v1::Rollout& rollout) {
   v1::GetRolloutRequest request;
@@ -124,12 +105,12 @@ Exit Control(Session& session, const RolloutArgs& args, v1::CampaignRequest what
     if (rollout.state() == v1::ROLLOUT_STATE_PAUSED) options.resumed_at = rollout.sequence();
     return Watch(session, options);
   }
-  Line line("rollout " + Sanitize(rollout.id()) + " ");
+  Line line("rollout " + Sanitize(rollout.id()) + " of " + Sanitize(rollout.cluster()) + " ");
   line.Add(StateBadge(rollout.state()));
   if (!rollout.reason().empty()) line.Add(": " + Sanitize(rollout.reason()));
   const Exit exit = session.Show(rollout, {line});
   if (!HasEnded(rollout.state())) {
-    session.Say("look with: drover rollout watch " + rollout.id());
+    session.Say("watch it with: drover rollout watch " + rollout.id());
   }
   return exit;
 }
@@ -224,11 +205,9 @@ void AddRollouts(CLI::App& app, Command& selected) {
   CLI::App* group = app.add_subcommand("rollout", "Rollouts: look at them and steer them");
   group->require_subcommand(1);
   auto args = std::make_shared<RolloutArgs>();
-  CLI::App* sub = group->add_subcommand("ls", "All rollouts, the newest first");
-  sub->add_option("--cluster", args->cluster, "Only those of this cluster")->type_name("CLUSTER");
-  OnRun(sub, selected, args, &List);
+  AddRolloutList(group, selected);
   AddOne(group, selected, args, "show", "How a rollout stands", &ShowOne);
-  sub = AddOne(group, selected, args, "watch", "Follow a rollout to its end", &WatchOne);
+  CLI::App* sub = AddOne(group, selected, args, "watch", "Follow a rollout to its end", &WatchOne);
   sub->add_option("--since", args->since, "Only events after this sequence number")->type_name("N");
   sub->add_flag("--through-pauses", args->through_pauses,
                 "Go on while it is paused, instead of ending with exit code 5");
