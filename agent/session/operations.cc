@@ -42,10 +42,9 @@ bool DeadlinePassed(const v1::StartOperation& order, Time now) {
 }
 
 std::string LateMessage(const v1::StartOperation& order, Time now) {
-  return "the time " + FormatTime(*BeginBy(order)) +
-         " to begin by had passed when the operation was to begin at " + FormatTime(now) +
-         " (this host's clock): nothing was done; check that the clocks of host and controller "
-         "agree, and order it again";
+  return "the request expired " + FormatDuration(now - *BeginBy(order)) +
+         " before this host could run it, so nothing was done. The connection may be slow, or the "
+         "controller's clock may have changed";
 }
 
 v1::OperationErrorCode CodeOf(const Status& journal_error) {

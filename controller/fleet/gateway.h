@@ -159,6 +159,7 @@ class Gateway final : public Agents,
   // Stops every order of this controller; returns what the agent is told.
   Status Fence(const std::string& host, uint64_t seen);
   agent::v1::ControllerMessage Welcome() const;
+  void SyncClock(const SessionPtr& session, const google::protobuf::Timestamp& host_time);
   bool StopWaiting(const Session& session);
 
   // gateway_enrolment.cc: identities. The ones that return a response wait for the store.

@@ -13,6 +13,11 @@ namespace {
 // Beyond the first disconnect in this time, last_seen in the store is good enough as it is.
 constexpr Millis kLastSeenGrain{60'000};
 
+std::optional<Time> TimeIfSet(const google::protobuf::Timestamp& time) {
+  if (time.seconds() == 0) return std::nullopt;
+  return FromProto(time);
+}
+
 }  // namespace
 
 Gateway::SessionPtr Gateway::Connect(grpc::CallbackServerContext* context) {
@@ -108,6 +113,13 @@ agent::v1::ControllerMessage Gateway::Welcome() const {
   return message;
 }
 
+void Gateway::SyncClock(const SessionPtr& session, const google::protobuf::Timestamp& host_time) {
+  if (session->clock_sync().Update(TimeIfSet(host_time), clock_.Now(),
+                                   std::chrono::steady_clock::now())) {
+    Send(session, Welcome());
+  }
+}
+
 void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) {
   if (!StopWaiting(*session)) {
     EndSession(session, InvalidArgument("a connection says Hello once"));
@@ -127,6 +139,8 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
   const agent::v1::ControllerMessage welcome = Welcome();
   const std::string name = record->name;
   const Time now = clock_.Now();
+  session->clock_sync().Reset(TimeIfSet(hello.report().host_time()), now,
+                              std::chrono::steady_clock::now());
   {
     const std::lock_guard order(order_mutex_);
     const auto old = hosts_.Attach(session, now, [&](rollout::HostView& view) {
@@ -162,6 +176,7 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
 void Gateway::OnReport(const SessionPtr& session, const agent::v1::HostReport& report) {
   const Time now = clock_.Now();
   hosts_.Update(*session, [&](rollout::HostView& view) { ApplyReport(report, now, &view); });
+  SyncClock(session, report.host_time());
   NotifyChanged(session->host());
   session->Read();
 }
@@ -177,6 +192,9 @@ void Gateway::OnOperation(const SessionPtr& session, const agent::v1::OperationE
       (error.highest_epoch() == 0 || error.highest_epoch() > options_.epoch)) {
     EndSession(session, Fence(host->name, error.highest_epoch()));
     return;
+  }
+  if (error.code() == agent::v1::OPERATION_ERROR_CODE_DEADLINE_PASSED) {
+    SyncClock(session, event.end().ended_at());
   }
   OperationEvent converted = FromProto(event);
   if (converted.is_end) {

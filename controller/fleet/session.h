@@ -13,6 +13,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
+#include "controller/fleet/clock_sync.h"
 #include "drover/agent/v1/gateway.grpc.pb.h"
 
 namespace drover::fleet {
@@ -44,6 +45,8 @@ class Session final
 
   const HostId& host() const { return host_; }
   const std::string& address() const { return address_; }  // as AddressOfPeer
+  // Only for Owner::OnMessage.
+  ClockSync& clock_sync() { return clock_sync_; }
 
   // Asks for the next message.
   void Read();
@@ -70,6 +73,7 @@ class Session final
   const HostId host_;
   const std::string address_;
   std::shared_ptr<Session> self_;  // until OnDone
+  ClockSync clock_sync_;
   agent::v1::AgentMessage incoming_;
   agent::v1::ControllerMessage outgoing_;
 

@@ -66,7 +66,7 @@ void PlayedAgent::OnMessage(pb::ControllerMessage message) {
 
 void PlayedAgent::OnWelcome(const pb::Welcome& welcome) {
   std::unique_lock lock(mutex_);
-  welcome_ = true;
+  if (std::exchange(welcome_, true)) return;
   epoch_ = welcome.epoch();
   window_ = agent::FromProto(welcome.reconnect_window());
   const int attempt = attempt_;

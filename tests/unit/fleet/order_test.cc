@@ -31,6 +31,45 @@ TEST_F(OrderTest, StartAndCancelReachTheAgentWithTheEpoch) {
   EXPECT_EQ(cancel.cancel_operation().epoch(), kEpoch);
 }
 
+TEST_F(OrderTest, AfterAClockStepAReportOrARefusalIsAnsweredWithTheTime) {
+  const auto agent = ConnectHost("h1");
+  pb::AgentMessage report, refusal;
+  report.mutable_report();
+  refusal.mutable_operation_event()->mutable_end()->mutable_error()->set_code(
+      pb::OPERATION_ERROR_CODE_DEADLINE_PASSED);
+  for (const pb::AgentMessage& message : {report, refusal}) {
+    clock_.Move(Millis(-60'000));
+    ASSERT_TRUE(agent->Send(message));
+    const pb::ControllerMessage reply = agent->Read();
+    ASSERT_TRUE(reply.has_welcome());
+    EXPECT_LE(reply.welcome().controller_time().seconds(), ToUnixMillis(clock_.Now()) / 1000);
+  }
+}
+
+TEST(ClockSyncTest, ReactsToDriftButNotToDelayedMessages) {
+  using std::chrono::seconds;
+  ClockSync sync;
+  sync.Reset(Time(seconds(500)), Time(), {});
+  const auto update = [&sync](int at, int drift) {
+    return sync.Update(Time(seconds(500 + at + drift)), Time(seconds(at)),
+                       ClockSync::Steady(seconds(at)));
+  };
+  EXPECT_FALSE(update(1'000, 0));
+  EXPECT_FALSE(update(1'030, -20)) << "a delayed message";
+  EXPECT_TRUE(update(1'060, 2)) << "the controller's clock was slowed down";
+  EXPECT_FALSE(update(1'090, 2));
+  EXPECT_FALSE(update(1'120, -3));
+  EXPECT_TRUE(update(1'420, -3)) << "the difference has lasted";
+}
+
+TEST_F(OrderTest, FindsOneHostUnlessItIsRevoked) {
+  const auto agent = ConnectHost("h1");
+  EXPECT_TRUE(gateway_->Host("h1").value().connected);
+  EXPECT_FALSE(gateway_->Host("h2").has_value());
+  ASSERT_TRUE(gateway_->RevokeHost("h1").ok());
+  EXPECT_FALSE(gateway_->Host("h1").has_value());
+}
+
 TEST_F(OrderTest, StartSaysWhyItCannot) {
   const Status none = gateway_->Start(Order("a"));
   EXPECT_EQ(none.code(), StatusCode::kNotFound);
