@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <mutex>
@@ -30,6 +31,7 @@
 #include "controller/config/config.h"
 #include "controller/driver/live_campaigns.h"
 #include "controller/driver/live_coordinator.h"
+#include "controller/driver/retention.h"
 #include "controller/driver/service_api.h"
 #include "controller/fleet/agent_port.h"
 #include "controller/fleet/authority.h"
@@ -104,6 +106,21 @@ fleet::AuthorityOptions AuthorityOptionsOf(const config::Config& config) {
   return options;
 }
 
+// A missing CA is created, which would lock out every certificate of the old one.
+Status CheckCaNotLost(store::Store& store, const std::string& directory) {
+  const std::string path = directory + "/ca.pem";
+  std::error_code error;
+  if (std::filesystem::file_size(path, error) > 0 && !error) return OkStatus();
+  DROVER_ASSIGN_OR_RETURN(const auto hosts, store.ListHosts());
+  DROVER_ASSIGN_OR_RETURN(const auto operators, store.ListOperators());
+  if (hosts.empty() && operators.empty()) return OkStatus();
+  return FailedPrecondition(
+      path +
+      " is missing or empty, but drover.db has hosts or operators that a new CA would lock out. "
+      "Restore ca.pem and ca.key from a backup. If they are lost, start once with "
+      "--replace-lost-ca, then re-enroll every host and recreate every operator");
+}
+
 driver::LiveCoordinator::SpecFinder FindSpecIn(store::ClusterStore& clusters) {
   // Every call of a rollout asks, so a file is parsed only when it has changed.
   struct Parsed {
@@ -146,6 +163,7 @@ struct Controller {
   config::Config config;
   SystemClock clock;
   std::unique_ptr<store::Store> store;
+  std::unique_ptr<driver::Retention> retention;
   std::unique_ptr<fleet::Authority> authority;
   std::unique_ptr<fleet::Operators> operators;
   std::unique_ptr<fleet::Gateway> gateway;
@@ -182,6 +200,7 @@ void Controller::MakeControl(const jobs::Parts& parts) {
 Status Controller::Build() {
   DROVER_ASSIGN_OR_RETURN(store, store::OpenStore(config.data_folder));
   DROVER_RETURN_IF_ERROR(api::ClaimSocket(config.control_socket));
+  if (!config.replace_lost_ca) DROVER_RETURN_IF_ERROR(CheckCaNotLost(*store, config.data_folder));
   DROVER_ASSIGN_OR_RETURN(authority, fleet::Authority::Open(AuthorityOptionsOf(config), clock));
   DROVER_ASSIGN_OR_RETURN(operators, fleet::Operators::Make(*authority, *store, clock));
   DROVER_ASSIGN_OR_RETURN(const fleet::GatewayOptions options,
@@ -229,6 +248,9 @@ Status Controller::Build() {
   control->PutReindexesRight();
   DROVER_RETURN_IF_ERROR(campaigns->Recover());
   coordinator->KeepEvents(config.keep_events);
+  retention = std::make_unique<driver::Retention>(
+      *store, *store, clock, driver::RetentionPolicy{config.keep_plans, config.keep_rollouts});
+  retention->Start();
   return OkStatus();
 }
 

@@ -19,7 +19,7 @@ const std::map<std::string, LogLevel> kLogLevels = {{"debug", LogLevel::kDebug},
 
 constexpr char kKnownKeys[] =
     "data_folder, agent_listen, agent_address, control_socket, control_group, fleet, keep_events, "
-    "log_level, reflection";
+    "keep_plans, keep_rollouts, log_level, reflection";
 // Somebody is to have read them.
 constexpr Millis kKeepEventsMin{3'600'000};
 
@@ -49,12 +49,14 @@ Status SetKey(const std::string& file_name, const std::string& key, const YAML::
       return Wrong(file_name, value, key, "debug, info, warning or error");
     }
     config->log_level = level->second;
-  } else if (key == "keep_events") {
+  } else if (key == "keep_events" || key == "keep_plans" || key == "keep_rollouts") {
     const auto age = value.IsScalar() ? ParseDuration(value.Scalar()) : std::nullopt;
     if (!age || *age < kKeepEventsMin) {
       return Wrong(file_name, value, key, "a duration of at least 1h, for example 2160h (90 days)");
     }
-    config->keep_events = *age;
+    if (key == "keep_events") config->keep_events = *age;
+    if (key == "keep_plans") config->keep_plans = *age;
+    if (key == "keep_rollouts") config->keep_rollouts = *age;
   } else if (key == "reflection") {
     if (!value.IsScalar() || !YAML::convert<bool>::decode(value, config->reflection)) {
       return Wrong(file_name, value, key, "true or false");
@@ -105,6 +107,7 @@ struct Flags {
   std::string config_path = kDefaultConfigPath;
   std::optional<std::string> data_folder, listen, socket, advertise, log_level;
   bool take_over = false;
+  bool replace_lost_ca = false;
 };
 
 StatusOr<Config> Combine(const Flags& flags, bool path_was_given) {
@@ -120,6 +123,7 @@ StatusOr<Config> Combine(const Flags& flags, bool path_was_given) {
   if (flags.socket) config.control_socket = *flags.socket;
   if (flags.advertise) config.agent_address = *flags.advertise;
   config.take_over = flags.take_over;
+  config.replace_lost_ca = flags.replace_lost_ca;
   if (flags.log_level) config.log_level = kLogLevels.at(*flags.log_level);
   DROVER_RETURN_IF_ERROR(CheckConfig(config, "command line"));
   if (config.agent_address.empty()) {
@@ -157,6 +161,8 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
                "where that one is gone for good");
   app.add_option("--log-level", flags.log_level, "debug, info, warning or error")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}));
+  app.add_flag("--replace-lost-ca", flags.replace_lost_ca,
+               "Create a new CA if ca.pem is missing. Every host must then be re-enrolled");
   app.fallthrough();
   CLI::App* const backup = app.add_subcommand(
       "backup",

@@ -30,10 +30,16 @@ struct Config {
   Millis health_interval{30'000};
   // Operator certificates that their holder may renew, by name.
   std::vector<std::string> renewable_certificates = {"web"};
+  // How long a plan that was never started is kept.
+  Millis keep_plans{7LL * 24 * 3'600'000};
+  // How long finished rollouts and campaigns are kept; unset: forever.
+  std::optional<Millis> keep_rollouts;
   // gRPC server reflection, for debugging with generic clients.
   bool reflection = false;
   // Only a flag, for one start: this controller commands although agents have obeyed another one.
   bool take_over = false;
+  // Only a flag: create a missing CA although certificates of the old one are in use.
+  bool replace_lost_ca = false;
 };
 
 inline constexpr char kDefaultConfigPath[] = "/etc/drover/controller.yaml";

@@ -11,6 +11,7 @@ drover_room(drover_driver
     live_effects.cc
     open_times.cc
     reactions.cc
+    retention.cc
     rollout_driver.cc
     service_api.cc
     world_observer.cc

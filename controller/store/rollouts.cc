@@ -81,7 +81,9 @@ StatusOr<std::shared_ptr<const rollout::Plan>> SqliteStore::LoadPlanLocked(const
   }
   Use saved(rollouts_.find_plan, id.str());
   if (!saved.Next()) {
-    return NotFound("there is no plan " + id.str() + ": drover plan makes one");
+    return NotFound(
+        "there is no plan " + id.str() +
+        "; plans that are not started expire (keep_plans). Create a new one with drover plan");
   }
   v1::Plan message;
   DROVER_RETURN_IF_ERROR(saved.Parse(0, &message));

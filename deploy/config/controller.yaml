@@ -23,6 +23,13 @@
 # rollout stay as long as the rollout.
 #keep_events: 2160h
 
+# Retention of plans that were never started.
+#keep_plans: 168h
+
+# Retention of finished rollouts and campaigns. By default they are kept forever. Upgrades that can
+# be rolled back are never deleted.
+#keep_rollouts: 8760h
+
 # debug, info, warning or error.
 #log_level: info
 
