@@ -143,12 +143,11 @@ StatusOr<fleet::GatewayOptions> TakeEpoch(store::EpochStore& epochs, bool take_o
   DROVER_ASSIGN_OR_RETURN(const store::EpochHistory history, epochs.Epochs());
   if (history.fenced_by != 0 && !take_over) {
     return MakeStatus(kFencedCode,
-                      "another controller commands the agents, with epoch " +
+                      "another controller has taken over the agents, with epoch " +
                           std::to_string(history.fenced_by) + "; this one stopped with epoch " +
                           std::to_string(history.last) +
-                          ", and what its data folder knows is older than what the other has done. "
-                          "Keep the other "
-                          "one; if it is gone for good, start this one once with --take-over");
+                          ", and its database is out of date. Keep the other one; if it is "
+                          "permanently gone, start this one once with --take-over");
   }
   fleet::GatewayOptions options;
   DROVER_ASSIGN_OR_RETURN(
@@ -326,7 +325,7 @@ int Run(const config::Config& config) {
   if (const Status status = controller.Build(); !status.ok()) return Fail(status);
   if (const Status status = controller.Serve(); !status.ok()) return Fail(status);
   LogInfo(kRoom, std::string("drover-controller ") + BuildVersion() + " serves agents on " +
-                     config.agent_listen + " (they dial " + config.agent_address +
+                     config.agent_listen + " (advertised as " + config.agent_address +
                      ") and operators on " + config.control_socket);
   Notify("READY=1");
   int signal = 0;
@@ -344,10 +343,12 @@ int RunBackUp(const config::CommandLine& command) {
   if (!status.ok()) return Fail(status);
   // For the metrics of the controller that runs; the backup is good without it.
   if (const Status noted = store::NoteBackup(folder, SystemClock().Now()); !noted.ok()) {
-    std::cerr << "drover-controller: its metrics will not say so: " << Message(noted) << "\n";
+    std::cerr << "drover-controller: the backup could not be recorded for the metrics: "
+              << Message(noted) << "\n";
   }
   std::cout << "backed up " << folder << " to " << command.file
-            << "\nIt holds the key of the fleet's authority: keep it like a private key.\n";
+            << "\nThe backup contains the private key of the fleet's certificate authority. Store "
+               "it securely.\n";
   return 0;
 }
 
@@ -357,7 +358,7 @@ int RunRestore(const config::CommandLine& command) {
   if (!status.ok()) return Fail(status);
   std::cout << "restored " << folder << " from " << command.file
             << "\nGive it to the user that runs drover-controller (chown -R drover: " << folder
-            << "), see that the old controller is stopped for good, and start this one.\n";
+            << "), make sure that the old controller is permanently stopped, and start this one.\n";
   return 0;
 }
 

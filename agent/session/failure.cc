@@ -12,8 +12,8 @@ std::string ExplainUnavailable(const std::string& text, const std::string& addre
   if (Has(text, "CERTIFICATE_VERIFY_FAILED") || Has(text, "certificate verify failed") ||
       Has(text, "Hostname Verification") || Has(text, "Peer name")) {
     return where +
-           " shows a certificate of another authority: it is not the controller this host was "
-           "enrolled to, or it was set up anew. If that is so, make a token there (drover token "
+           " presents a certificate from another CA: it is not the controller that enrolled this "
+           "host, or it was reinstalled. If it was reinstalled, create a token there (drover token "
            "create) and run drover-agent join --force on this host";
   }
   if (Has(text, "Connection refused")) {
@@ -25,8 +25,8 @@ std::string ExplainUnavailable(const std::string& text, const std::string& addre
   if (Has(text, "Socket closed") || Has(text, "handshak") || Has(text, "Handshake") ||
       Has(text, "Connection reset")) {
     return where +
-           " closed the connection. Where this goes on, suspect TLS: this host's certificate may "
-           "have ended or be of another authority (see drover-agent status), or the clocks differ";
+           " closed the connection. If this continues, suspect TLS: this host's certificate may "
+           "have expired or be from another CA (see drover-agent status), or the clocks differ";
   }
   return where + " is not reachable";
 }
@@ -40,18 +40,18 @@ Failure ExplainFailure(const Status& status, const std::string& address) {
     case StatusCode::kPermissionDenied:
     case StatusCode::kUnauthenticated:
       return {"the controller at " + address + " refuses this host" + said +
-                  ": its certificate is revoked or is not an agent's. Look at drover host ls; to "
-                  "admit the host again, make a token (drover token create) and run drover-agent "
+                  ": its certificate is revoked or is not an agent's. Check drover host ls; to "
+                  "re-enroll the host, create a token (drover token create) and run drover-agent "
                   "join --force here",
               true};
     case StatusCode::kUnimplemented:
-      return {"what answers at " + address +
+      return {"the server at " + address +
                   " is not a Drover controller's port for agents; its default is 7441" + said,
               true};
     case StatusCode::kUnavailable:
       return {ExplainUnavailable(text, address) + said, false};
     case StatusCode::kOk:
-      return {"the controller at " + address + " ended the connection", false};
+      return {"the controller at " + address + " closed the connection", false};
     default:
       return {"the connection to the controller at " + address + " failed: " + status.ToString(),
               false};

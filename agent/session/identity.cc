@@ -25,7 +25,7 @@ constexpr Member kMembers[] = {
 
 Status Damaged(const std::string& path, const std::string& what) {
   return DataLoss(path + " is damaged (" + what +
-                  "): make a token (drover token create) and run drover-agent join --force");
+                  "): create a token (drover token create) and run drover-agent join --force");
 }
 
 }  // namespace
@@ -34,8 +34,8 @@ StatusOr<HostIdentity> IdentityFile::Load() const {
   auto bytes = ReadFile(path_);
   if (bytes.status().code() == StatusCode::kNotFound) {
     return NotFound("this host is not enrolled (no " + path_ +
-                    "): run drover token create where the controller is, and paste the "
-                    "drover-agent join command that it prints here");
+                    "): run drover token create on the controller, and paste the drover-agent join "
+                    "command that it prints here");
   }
   if (!bytes.ok()) return bytes.status();
   const json document = json::parse(*bytes, nullptr, /*allow_exceptions=*/false);

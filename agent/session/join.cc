@@ -18,7 +18,7 @@
 namespace drover::agent {
 namespace {
 
-constexpr char kNewToken[] = "make a new token where the controller is (drover token create)";
+constexpr char kNewToken[] = "create a new token on the controller (drover token create)";
 
 StatusOr<std::string> CompleteAddress(const std::string& text) {
   const Status wrong = InvalidArgument("\"" + text +
@@ -39,10 +39,10 @@ StatusOr<std::string> CompleteAddress(const std::string& text) {
 Status PrepareFolder(const std::string& folder) {
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
     return MakeStatus(StatusCode::kUnavailable,
-                      "cannot make the state folder " + folder + ": " + std::strerror(errno));
+                      "cannot create the state directory " + folder + ": " + std::strerror(errno));
   }
   if (::access(folder.c_str(), W_OK | X_OK) != 0) {
-    return MakeStatus(StatusCode::kUnavailable, "cannot write in the state folder " + folder +
+    return MakeStatus(StatusCode::kUnavailable, "cannot write to the state directory " + folder +
                                                     ": " + std::strerror(errno) +
                                                     "; run this as root");
   }
@@ -106,9 +106,8 @@ StatusOr<PendingJoin> LoadOrCreatePending(const std::string& path, const std::st
 
 Status ExplainAuthority(const Status& status, const std::string& address) {
   if (status.code() == StatusCode::kUnauthenticated) {
-    return Unauthenticated("the token is of another controller than the one at " + address +
-                           " (the authority it shows is not the one in the token): check the "
-                           "address, or " +
+    return Unauthenticated("the token is from another controller than the one at " + address +
+                           " (its CA is not the one in the token): check the address, or " +
                            kNewToken);
   }
   // The fetch has said what is wrong and what to look at.
@@ -119,13 +118,13 @@ Status ExplainEnroll(const Status& status, const JoinRequest& request, const std
   switch (status.code()) {
     case StatusCode::kUnauthenticated:
     case StatusCode::kPermissionDenied:
-      return Unauthenticated("the controller does not take this token: " + Message(status));
+      return Unauthenticated("the controller rejected this token: " + Message(status));
     case StatusCode::kAlreadyExists:
       return AlreadyExists("the name " + request.name + " is taken: " + Message(status) +
                            "; otherwise choose another name with --name");
     case StatusCode::kInvalidArgument:
     case StatusCode::kFailedPrecondition:
-      return Annotate(status, "the controller refuses the enrolment");
+      return Annotate(status, "the controller refused the enrollment");
     default:
       return MakeStatus(status.code(), ExplainFailure(status, address).text);
   }
@@ -148,7 +147,7 @@ Status Enroll(const std::shared_ptr<grpc::Channel>& channel, const JoinRequest& 
   const auto certificate = crypto::ReadCertificate(response.certificate_chain());
   if (!certificate.ok() || response.host_id().empty()) {
     return Internal("the controller at " + identity->controller +
-                    " gave no usable certificate; its version may not fit this agent's");
+                    " gave no usable certificate; its version may be incompatible with this agent");
   }
   identity->host_id = response.host_id();
   identity->certificate_chain = response.certificate_chain();

@@ -85,8 +85,8 @@ Status Operations::RecoverOne(const OpenOperation& operation) {
     if (!end.has_ended_at()) *end.mutable_ended_at() = ToProto(clock_->Now());
   } else {
     end = MakeEnd(v1::OPERATION_STATE_INTERRUPTED, v1::OPERATION_ERROR_CODE_CANCELED,
-                  "not begun: the agent was restarted while the operation waited; nothing was "
-                  "done, it is safe to order again",
+                  "not started: the agent was restarted while the operation waited; nothing was "
+                  "done, so it is safe to retry",
                   clock_->Now());
   }
   LogInfo(kOperations, "operation " + id + " was open when the agent stopped: ends as " +
@@ -97,7 +97,7 @@ Status Operations::RecoverOne(const OpenOperation& operation) {
 void Operations::Intake(std::function<void()> task) {
   if (!intake_.Post(std::move(task))) {
     LogWarning(kOperations,
-               "dropped a message of the controller: the agent stops or is overloaded; it "
+               "dropped a message of the controller: the agent is stopping or is overloaded; it "
                "will be sent again after the next connection");
   }
 }
@@ -116,7 +116,7 @@ void Operations::Acknowledge(v1::AckEvents acks) {
 Status Operations::EnterFleet(const std::string& fleet) {
   struct Result {
     std::promise<void> done;
-    Status status = Unavailable("the agent stops");
+    Status status = Unavailable("the agent is stopping");
   };
   const auto result = std::make_shared<Result>();
   const std::future<void> done = result->done.get_future();
@@ -130,7 +130,7 @@ Status Operations::EnterFleet(const std::string& fleet) {
   while (queued && done.wait_for(kIntakeSlice) != std::future_status::ready && !stopping_) {
   }
   if (!queued || done.wait_for(Millis(0)) != std::future_status::ready) {
-    return Unavailable("the agent stops");
+    return Unavailable("the agent is stopping");
   }
   return result->status;
 }
@@ -139,7 +139,7 @@ Status Operations::LeaveOldFleet(const std::string& fleet) {
   DROVER_ASSIGN_OR_RETURN(const bool left, journal_->EnterFleet(fleet));
   if (!left) return OkStatus();
   LogInfo(kOperations,
-          "this host has joined another fleet: epoch and ended operations are forgotten");
+          "this host has joined another fleet: its epoch and finished operations are discarded");
   const std::lock_guard lock(mutex_);
   for (const auto& [id, active] : active_) {
     if (!active->begun) active->stop.canceled = true;
@@ -177,7 +177,7 @@ std::shared_ptr<Operations::Active> Operations::FindActive(const std::string& op
 // The journal knows the id: its events are the answer, and nothing is done.
 void Operations::Repeat(const std::string& operation_id) {
   LogInfo(kOperations,
-          "operation " + operation_id + " was ordered again: answered from the journal");
+          "operation " + operation_id + " was requested again: answered from the journal");
   const auto events = journal_->EventsOf(operation_id);
   if (!events.ok()) {
     LogError(kOperations, "operation " + operation_id + ": " + Message(events.status()));
@@ -256,7 +256,7 @@ void Operations::Enqueue(const std::shared_ptr<Active>& active) {
   }
   if (full) {
     return Refuse(*active, v1::OPERATION_ERROR_CODE_INTERNAL,
-                  "too many operations wait on this host; order it again later");
+                  "too many operations are queued on this host; retry later");
   }
   // One that begins at once is journaled as accepted and running in one commit.
   if (waits) {
@@ -366,7 +366,9 @@ bool Operations::Stop(Millis grace) {
     abandon_ = true;
     std::lock_guard lock(mutex_);
     for (auto& [id, active] : active_) {
-      LogWarning(kOperations, "operation " + id + " is cut off: the next start examines it");
+      LogWarning(
+          kOperations,
+          "operation " + id + " was interrupted: the agent checks its result at the next start");
       active->stop.canceled = true;
     }
   }

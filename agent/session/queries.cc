@@ -25,7 +25,7 @@ v1::QueryResult FailedResult(const v1::Query& query, v1::OperationErrorCode code
 
 v1::QueryResult Busy(const v1::Query& query) {
   return FailedResult(query, v1::OPERATION_ERROR_CODE_INTERNAL,
-                      "this host answers too many queries already; ask again in a moment");
+                      "this host is handling too many queries; retry in a moment");
 }
 
 }  // namespace

@@ -169,7 +169,7 @@ Status Session::HoldConnection(const std::shared_ptr<grpc::Channel>& channel,
   if (!closed_) return OkStatus();
   Status status = rpc::FromGrpc(close_status_);
   // An orderly end by the controller is a reason to wait as well.
-  if (status.ok()) status = Unavailable("it has ended the call");
+  if (status.ok()) status = Unavailable("it closed the stream");
   const bool lost = welcomed_ && status.code() == StatusCode::kUnavailable;
   return lost ? Unavailable(kConnectionLost + Message(status)) : status;
 }
@@ -183,8 +183,8 @@ void Session::PlanRenewal(const HostIdentity& identity) {
   }
   renew_at_ = RenewalTime(certificate->not_before, certificate->not_after, renewal_random_);
   if (certificate->not_after <= parts_.clock->Now()) {
-    LogError(kRoom, "this host's certificate ended at " + FormatTime(certificate->not_after) +
-                        ": make a token (drover token create) and run drover-agent join --force");
+    LogError(kRoom, "this host's certificate expired at " + FormatTime(certificate->not_after) +
+                        ": create a token (drover token create) and run drover-agent join --force");
   }
 }
 
@@ -261,7 +261,7 @@ void Session::OnStartOperation(v1::StartOperation order) {
   if ((order.has_deadline() && !translate(order.mutable_deadline())) ||
       (order.has_begin_by() && !translate(order.mutable_begin_by()))) {
     LogWarning(kRoom,
-               "this host's clock was set, or the host slept: connecting anew, to hear the "
+               "this host's clock was set, or the host was suspended: reconnecting to get the "
                "controller's time");
     connect_anew_ = true;
     changed_.notify_all();

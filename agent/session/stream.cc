@@ -34,7 +34,7 @@ void ControlStream::Send(v1::AgentMessage message) {
   std::unique_lock lock(mutex_);
   if (closed_) return;
   if (waiting_.size() >= kMaxWaiting) {
-    LogWarning("session", "the controller does not read: the connection is made anew");
+    LogWarning("session", "the controller is not reading messages: reconnecting");
     lock.unlock();
     return Close();
   }

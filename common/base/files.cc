@@ -58,8 +58,8 @@ Status WriteAll(int fd, const std::string& bytes, const std::string& path) {
 
 Status SyncFolder(const std::string& folder) {
   Descriptor fd(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (fd.get() < 0) return FromErrno(errno, "cannot open folder", folder);
-  if (::fsync(fd.get()) != 0) return FromErrno(errno, "cannot sync folder", folder);
+  if (fd.get() < 0) return FromErrno(errno, "cannot open directory", folder);
+  if (::fsync(fd.get()) != 0) return FromErrno(errno, "cannot sync directory", folder);
   return OkStatus();
 }
 
@@ -112,7 +112,7 @@ Status WriteFileAtomically(const std::string& path, const std::string& bytes, mo
   const auto [folder, prefix] = TemporaryOf(path);
   std::string temporary = folder + prefix + std::string(kRandom, 'X');
   Descriptor fd(::mkostemp(temporary.data(), O_CLOEXEC));
-  if (fd.get() < 0) return FromErrno(errno, "cannot create a file beside", path);
+  if (fd.get() < 0) return FromErrno(errno, "cannot create a file next to", path);
   Status status = FillTemporary(fd.get(), path, bytes, mode);
   if (status.ok() && ::rename(temporary.c_str(), path.c_str()) != 0) {
     status = FromErrno(errno, "cannot replace", path);

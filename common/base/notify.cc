@@ -22,7 +22,7 @@ Status NotifyServiceManager(const std::string& state) {
   // "@name" is an abstract socket.
   if (address.sun_path[0] == '@') address.sun_path[0] = '\0';
   const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return Unavailable(std::string("cannot make a socket: ") + std::strerror(errno));
+  if (fd < 0) return Unavailable(std::string("cannot create a socket: ") + std::strerror(errno));
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + length);
   const ssize_t sent = ::sendto(fd, state.data(), state.size(), MSG_NOSIGNAL,
                                 reinterpret_cast<const sockaddr*>(&address), size);

@@ -188,13 +188,13 @@ StatusOr<std::string> MakeAuthority(const std::string& key_pem, const std::strin
   DROVER_RETURN_IF_ERROR(SetBasics(ca, common_name, not_before, not_after));
   if (X509_set_issuer_name(ca, X509_get_subject_name(ca)) != 1 ||
       X509_set_pubkey(ca, key.get()) != 1) {
-    return OpensslFailure("fill in the authority's certificate");
+    return OpensslFailure("fill in the CA's certificate");
   }
   DROVER_RETURN_IF_ERROR(AddExtension(ca, ca, NID_basic_constraints, "critical,CA:TRUE,pathlen:0"));
   DROVER_RETURN_IF_ERROR(AddExtension(ca, ca, NID_key_usage, "critical,keyCertSign,cRLSign"));
   DROVER_RETURN_IF_ERROR(AddExtension(ca, ca, NID_subject_key_identifier, "hash"));
   if (X509_sign(ca, key.get(), EVP_sha256()) <= 0) {
-    return OpensslFailure("sign the authority's certificate");
+    return OpensslFailure("sign the CA's certificate");
   }
   return WriteCertificate(ca);
 }
@@ -207,7 +207,7 @@ StatusOr<std::string> SignRequest(const std::string& request_pem, const Certific
   DROVER_ASSIGN_OR_RETURN(CertificatePtr ca, ParseCertificate(ca_certificate_pem));
   if (X509_check_private_key(ca.get(), ca_key.get()) != 1) {
     TakeOpensslError();
-    return InvalidArgument("the authority's key does not belong to its certificate");
+    return InvalidArgument("the CA's key does not belong to its certificate");
   }
   CertificatePtr leaf(X509_new());
   DROVER_RETURN_IF_ERROR(

@@ -64,7 +64,7 @@ std::string RandomHex(size_t bytes) {
   std::vector<unsigned char> buffer(bytes);
   if (RAND_bytes(buffer.data(), static_cast<int>(bytes)) != 1) {
     // A guessable secret is worse than no process.
-    LogError("crypto", "the system gives no random bytes; ending");
+    LogError("crypto", "the system provides no random bytes; exiting");
     std::abort();
   }
   return ToHex(buffer.data(), buffer.size());

@@ -12,7 +12,7 @@ constexpr size_t kPrefixSize = sizeof(kPrefix) - 1;
 constexpr size_t kDigestDigits = 64;
 constexpr size_t kSecretBytes = 16;
 constexpr char kWhatToDo[] =
-    "; paste the whole token as `drover token create` printed it, or make a new one";
+    "; paste the whole token as `drover token create` printed it, or create a new one";
 
 bool IsHex(const std::string& text) {
   return std::all_of(text.begin(), text.end(),

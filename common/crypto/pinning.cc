@@ -107,11 +107,10 @@ StatusOr<std::string> FindPinned(SSL* ssl, const std::string& address,
       return WriteCertificate(certificate);
     }
   }
-  return Unauthenticated(
-      "the server at " + address +
-      " is not the controller that made the join token: none of its certificates has the digest in "
-      "the token; check the address, or make a new token on that controller with `drover token "
-      "create`");
+  return Unauthenticated("the server at " + address +
+                         " is not the controller that created the join token: none of its "
+                         "certificates has the digest in the token; check the address, or create a "
+                         "new token on that controller with `drover token create`");
 }
 
 }  // namespace

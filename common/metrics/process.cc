@@ -35,7 +35,7 @@ std::string ProcessText() {
   rusage used{};
   ::getrusage(RUSAGE_SELF, &used);
   Registry registry;
-  registry.Counter("process_cpu_seconds_total", "Time on the processors.")
+  registry.Counter("process_cpu_seconds_total", "CPU time used.")
       .Add({}, SecondsOf(used.ru_utime) + SecondsOf(used.ru_stime));
   registry.Gauge("process_resident_memory_bytes", "Memory in use.").Set({}, ResidentBytes());
   registry.Gauge("process_open_fds", "Open files.").Set({}, OpenFiles());

@@ -52,7 +52,7 @@ std::shared_ptr<grpc::Channel> MakeTlsChannel(const std::string& address,
                                               const Identity& identity) {
   grpc::SslCredentialsOptions options;
   // gRPC takes an empty CA as "the machine's": any public CA could then answer as the controller.
-  options.pem_root_certs = identity.ca.empty() ? "no authority was given" : identity.ca;
+  options.pem_root_certs = identity.ca.empty() ? "no CA certificate was given" : identity.ca;
   options.pem_private_key = identity.key;
   options.pem_cert_chain = identity.certificate_chain;
   grpc::ChannelArguments arguments = ClientArguments();

@@ -42,7 +42,7 @@ StatusOr<IdentityFile> ParseIdentityFile(const std::string& text) {
   }
   if (file.identity.key.empty()) return InvalidArgument("it holds no private key");
   if (certificates.size() < 2) {
-    return InvalidArgument("expected two certificates in it, its own and the fleet's authority");
+    return InvalidArgument("expected two certificates in it, its own and that of the fleet's CA");
   }
   file.identity.ca = certificates.back();
   certificates.pop_back();

@@ -133,7 +133,7 @@ const std::map<std::string, Role>& RequiredRoles() {
 StatusOr<Caller> CallerOfUri(const std::string& fleet, const std::string& uri) {
   const std::string prefix = "spiffe://" + fleet + "/";
   const Status refused =
-      PermissionDenied("the certificate's identity '" + uri + "' is no operator's of fleet '" +
+      PermissionDenied("the certificate's identity '" + uri + "' is not an operator of fleet '" +
                        fleet + "': expected " + prefix + "{viewer,operator,admin}/<name>");
   if (fleet.empty() || uri.compare(0, prefix.size(), prefix) != 0) return refused;
   const std::string rest = uri.substr(prefix.size());
@@ -155,7 +155,7 @@ StatusOr<Caller> CallerAs(const std::string& as, const Caller& by) {
         "except for letters, digits and ._-@");
   }
   if (*role > by.role) {
-    return PermissionDenied(by.name + " has the role " + Name(by.role) + " and can't ask for " +
+    return PermissionDenied(by.name + " has the role " + Name(by.role) + " and cannot act for " +
                             person + " as " + Name(*role));
   }
   return Caller{*role, person + " by " + by.name, person};
@@ -175,8 +175,8 @@ StatusOr<Caller> ByCertificate(const std::string& fleet, fleet::OperatorAdmin& o
   const std::string uri = auth ? rpc::PeerUri(*auth) : "";
   if (uri.empty()) {
     return Unauthenticated(
-        "no certificate was shown: use an operator's certificate, or the unix socket on the "
-        "controller's machine");
+        "no client certificate was presented: use an operator's certificate, or the unix socket on "
+        "the controller's machine");
   }
   DROVER_ASSIGN_OR_RETURN(Caller caller, CallerOfUri(fleet, uri));
   DROVER_ASSIGN_OR_RETURN(const crypto::CertificateInfo certificate,

@@ -129,7 +129,7 @@ Status CheckHosts(const rollout::ClusterSpec& spec, const std::string& file_name
     return InvalidArgument(
         file_name + ": " + what + ": host '" + host +
         "' is not enrolled; enrolled: " + (enrolled.empty() ? "none yet" : Joined(enrolled, ", ")) +
-        ". To enrol one: drover token create");
+        ". To enroll one: drover token create");
   };
   for (const auto& member : spec.members) {
     DROVER_RETURN_IF_ERROR(check("member " + Place(member), member.host));

@@ -90,8 +90,8 @@ std::vector<std::string> ClusterService::OtherNames(const rollout::ClusterSpec& 
     const auto other = parts_.parse_cluster_file(record.file, record.name);
     const std::string member = other.ok() ? rollout::MemberOfBoth(*other, spec) : "";
     if (member.empty()) continue;
-    warnings.push_back("warning: cluster " + record.name + " has the member " + member +
-                       " as well; where that is its old name: drover cluster remove " +
+    warnings.push_back("warning: cluster " + record.name + " has the node " + member +
+                       " as well; if that is this cluster's old name, run: drover cluster remove " +
                        record.name);
   }
   return warnings;
@@ -161,7 +161,8 @@ grpc::Status ClusterService::Remove(const Caller& caller, const std::string& nam
   Fill(*record, spec.ok() ? *spec : rollout::ClusterSpec(), out);
   rollout::Record event;
   event.kind = "cluster.removed";
-  event.text = "cluster " + name + " was removed: Drover forgot its file, the cluster runs on";
+  event.text =
+      "cluster " + name + " was removed: Drover no longer manages it, and it keeps running";
   event.fields = {{"by", caller.name}, {"cluster", name}};
   parts_.coordinator->Append(event);
   return grpc::Status::OK;
@@ -212,13 +213,13 @@ StatusOr<std::unique_ptr<jobs::Source<pb::CheckClustersResponse>>> ClusterServic
     const Caller& caller, const pb::CheckClustersRequest& request,
     const std::shared_ptr<Outlooks::Answers>& stream) {
   if (request.selector().empty() != request.all()) {
-    return InvalidArgument("which clusters? expected a selector, or `all`");
+    return InvalidArgument("no clusters are selected: expected either a selector or `all`");
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::PlanRequest wanted,
                           ReadPlanRequest(caller, request.plan()));
   if (wanted.kind != rollout::Kind::kUpgrade || !rollout::ParseVersion(wanted.to_version)) {
     return InvalidArgument("'" + wanted.to_version +
-                           "' is not a version to go to: expected three numbers such as 2.19.1");
+                           "' is not a version: expected three numbers such as 2.19.1");
   }
   DROVER_RETURN_IF_ERROR(rollout::CheckWaivers(wanted.waivers));
   DROVER_RETURN_IF_ERROR(rollout::CheckOwnBackup(wanted));

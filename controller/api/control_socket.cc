@@ -30,7 +30,7 @@ StatusOr<pid_t> Listener(const std::string& path) {
   }
   path.copy(address.sun_path, path.size());
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd < 0) return Unavailable("cannot make a socket: " + Why(errno));
+  if (fd < 0) return Unavailable("cannot create a socket: " + Why(errno));
   const int done = ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address));
   const int error = done == 0 ? 0 : errno;
   ucred peer{};
@@ -40,7 +40,7 @@ StatusOr<pid_t> Listener(const std::string& path) {
   if (error == ECONNREFUSED || error == ENOENT) return pid_t{0};
   // EAGAIN: its queue is full, so somebody listens.
   if (error == 0 || error == EAGAIN) return peer.pid > 0 ? peer.pid : pid_t{1};
-  return Unavailable("cannot look whether somebody listens on " + path + ": " + Why(error));
+  return Unavailable("cannot check whether a process listens on " + path + ": " + Why(error));
 }
 
 }  // namespace
@@ -51,15 +51,15 @@ Status ClaimSocket(const std::string& path) {
   struct stat info {};
   if (::lstat(path.c_str(), &info) != 0) return OkStatus();
   if (!S_ISSOCK(info.st_mode)) {
-    return FailedPrecondition("the control socket's path " + path +
-                              " is a file that is no socket: move it away, or choose another path "
-                              "with --socket");
+    return FailedPrecondition(
+        "the control socket's path " + path +
+        " is a file, not a socket: move it, or choose another path with --socket");
   }
   DROVER_ASSIGN_OR_RETURN(const pid_t pid, Listener(path));
   if (pid != 0) {
-    return FailedPrecondition("the control socket " + path + " is in use by a process that runs (" +
+    return FailedPrecondition("the control socket " + path + " is in use by a running process (" +
                               (pid > 1 ? "pid " + std::to_string(pid) : "unknown pid") +
-                              "), a drover-controller with another data folder: stop that one "
+                              "), a drover-controller with another data directory: stop that one "
                               "first, or give this one a socket of its own with --socket");
   }
   if (::unlink(path.c_str()) == 0 || errno == ENOENT) return OkStatus();

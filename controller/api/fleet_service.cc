@@ -126,15 +126,16 @@ grpc::ServerUnaryReactor* FleetService::CreateJoinToken(grpc::CallbackServerCont
       desk_, context, request, response, "FleetService/CreateJoinToken",
       [this](const Caller& caller, const auto& question, auto* answer) {
         if (question.has_ttl() && FromProto(question.ttl()) <= Millis(0)) {
-          return rpc::ToGrpc(InvalidArgument(
-              "a join token has to live for a while: expected between one minute and seven days"));
+          return rpc::ToGrpc(
+              InvalidArgument("the join token's lifetime is not valid: expected between one minute "
+                              "and seven days"));
         }
         const Millis ttl = question.has_ttl() ? FromProto(question.ttl()) : Millis(0);
         const int uses = question.has_uses() ? question.uses() : 1;
         const auto token = parts_.fleet->CreateToken(ttl, uses);
         if (!token.ok()) return rpc::ToGrpc(token.status());
         Record("token.created", "",
-               "a join token was made, valid until " + FormatTime(token->expires_at) + " (ID " +
+               "a join token was created, valid until " + FormatTime(token->expires_at) + " (ID " +
                    token->id + ", uses " + std::to_string(uses) + ")",
                caller);
         answer->set_id(token->id);
@@ -211,7 +212,7 @@ grpc::ServerUnaryReactor* FleetService::CordonHost(grpc::CallbackServerContext* 
         const auto host = parts_.fleet->CordonHost(question.host());
         if (host.ok()) {
           Record("host.cordoned", host->view.name,
-                 host->view.name + " was cordoned: it takes no new operation", caller);
+                 host->view.name + " was cordoned: it accepts no new operations", caller);
         }
         return AnswerHost(host, answer);
       });
@@ -225,7 +226,7 @@ grpc::ServerUnaryReactor* FleetService::UncordonHost(grpc::CallbackServerContext
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto host = parts_.fleet->UncordonHost(question.host());
         if (host.ok()) {
-          Record("host.uncordoned", host->view.name, host->view.name + " takes operations again",
+          Record("host.uncordoned", host->view.name, host->view.name + " accepts operations again",
                  caller);
         }
         return AnswerHost(host, answer);

@@ -103,7 +103,7 @@ StatusOr<std::string> FindHost(fleet::FleetAdmin& fleet, const pb::TailLogReques
   if (!view.connected) {
     return Unavailable("the agent of host " + view.name + " is not connected" +
                        (view.last_seen ? ", last seen " + FormatTime(*view.last_seen) : "") +
-                       ": look at systemctl status drover-agent there");
+                       ": run systemctl status drover-agent on that host");
   }
   if (!HasNamed(view.projects, request.project())) {
     return NotFound("host " + view.name + " has no project '" + request.project() +

@@ -50,7 +50,7 @@ std::optional<pb::ClusterOutlook> OutlookOfLook(const pb::Cluster& look,
   const auto wanted = rollout::ParseVersion(to_version);
   if (!runs || !wanted || *runs < *wanted) return std::nullopt;
   if (*runs == *wanted) return MakeOutlook(pb::OUTLOOK_DONE, "");
-  return MakeOutlook(pb::OUTLOOK_NEWER, "it runs something newer, and nodes cannot be downgraded");
+  return MakeOutlook(pb::OUTLOOK_NEWER, "it runs a newer version, and nodes cannot be downgraded");
 }
 
 pb::ClusterOutlook OutlookOfPlan(const StatusOr<rollout::Plan>& plan,

@@ -18,7 +18,7 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
     plan.kind = rollout::Kind::kRestart;
   } else if (request.kind() == pb::ROLLOUT_KIND_ROLLBACK) {
     return InvalidArgument(
-        "a rollback is not planned by itself: it begins from the rollout that it undoes");
+        "a rollback is planned from the rollout that it undoes: run drover rollout rollback ID");
   } else if (request.kind() != pb::ROLLOUT_KIND_UPGRADE) {
     return InvalidArgument("the kind of rollout is missing: expected upgrade or restart");
   }

@@ -41,10 +41,10 @@ StatusOr<rollout::SnapshotView> ChooseSnapshot(ClusterAtHand& cluster, const std
     if (newest == nullptr || snapshot.ended_at >= newest->ended_at) newest = &snapshot;
   }
   if (newest != nullptr) return *newest;
-  return FailedPrecondition("repository " + cluster.repository() +
-                            " has no whole snapshot to rehearse with; take one first: drover "
-                            "snapshot create " +
-                            cluster.spec.name);
+  return FailedPrecondition(
+      "repository " + cluster.repository() +
+      " has no successful snapshot to rehearse with; take one first: drover snapshot create " +
+      cluster.spec.name);
 }
 
 // Of the cluster, before anything of a rehearsal is decided.

@@ -98,7 +98,8 @@ template <typename Request, typename Response>
 StatusOr<std::unique_ptr<jobs::Source<Response>>> BeginAny(
     Desk& desk, const jobs::Parts& parts, const Caller& caller, const Request& request, Millis poll,
     const std::string& work, const std::shared_ptr<Stream<Response>>& stream) {
-  auto hold = parts.coordinator->LockCluster(request.cluster(), "a " + work);
+  const std::string label = work == "proof" ? "a test restore" : "a restore";
+  auto hold = parts.coordinator->LockCluster(request.cluster(), label);
   if (!hold.ok()) {
     stream->Stop(jobs::ClusterBusy(hold.status()));
     return hold.status();
@@ -114,7 +115,7 @@ StatusOr<std::unique_ptr<jobs::Source<Response>>> BeginAny(
   order->stall = at.cluster.spec.rules.recover_stall;
   rollout::Record event;
   event.kind = "snapshot." + work;
-  event.text = caller.name + " begins a " + work + " of snapshot " + request.name() +
+  event.text = caller.name + " started " + label + " of snapshot " + request.name() +
                " in cluster " + request.cluster() + ": " +
                std::to_string(order->plan.indices.size()) + " indexes";
   event.fields = {

@@ -88,8 +88,7 @@ Status CheckResume(const jobs::Parts& parts, const Caller& caller,
                    const pb::ResumeRolloutRequest& question) {
   if (!question.outside_window()) return CheckWindow(parts, question.id());
   if (question.reason().empty()) {
-    return InvalidArgument(
-        "why outside of the maintenance window? Say it for the record: --reason");
+    return InvalidArgument("resuming outside the maintenance window requires --reason");
   }
   return Authorize(caller, "RolloutService/WaiveCheck");
 }
@@ -320,8 +319,8 @@ grpc::ServerUnaryReactor* RolloutService::WaiveCheck(grpc::CallbackServerContext
       [](const Caller&, const auto& question, auto*) {
         const std::string check = question.check_id().empty() ? "ID" : question.check_id();
         return NotYet(
-            "a check is waived with the plan, so that what is waived is in it: drover "
-            "plan NAME --to VERSION --waive " +
+            "checks can be waived only when the plan is created: drover plan NAME --to VERSION "
+            "--waive " +
             check + " --reason TEXT");
       });
 }

@@ -35,13 +35,14 @@ const SignIns::AnnouncedPage* SignIns::PageLocked() {
 
 StatusOr<bool> SignIns::Announce(const std::string& url, const Caller& page) {
   if (!IsPageUrl(url)) {
-    return InvalidArgument("`" + url.substr(0, kUrlMax) +
-                           "` is no address of a page: expected http(s)://HOST[:PORT][/PATH]");
+    return InvalidArgument(
+        "`" + url.substr(0, kUrlMax) +
+        "` is not a valid web UI address: expected http(s)://HOST[:PORT][/PATH]");
   }
   const std::lock_guard lock(mutex_);
   const AnnouncedPage* const present = PageLocked();
   if (present != nullptr && present->caller.name != page.name && present->caller.role > page.role) {
-    return PermissionDenied("the page of " + present->caller.name + " is at " + present->url +
+    return PermissionDenied("the web UI of " + present->caller.name + " is at " + present->url +
                             ", and " + page.name + " has a lower role: stop that one first");
   }
   const bool is_new = present == nullptr || present->url != url;
@@ -69,23 +70,23 @@ StatusOr<NewSignIn> SignIns::Create(const std::string& name, std::optional<Role>
   const AnnouncedPage* const page = PageLocked();
   if (page == nullptr) {
     return FailedPrecondition(
-        "no page has announced itself: install drover-web, or look at its log where it is");
+        "no web UI has registered with the controller: install drover-web, or check its log");
   }
   if (name != caller.Person() && caller.role != Role::kAdmin) {
-    return PermissionDenied("only an admin makes a link for somebody else; you are " +
+    return PermissionDenied("only an admin can create a link for another user; you are " +
                             caller.Person());
   }
   const Role most = std::min(caller.role, page->caller.role);
   if (role.value_or(most) > most) {
     return PermissionDenied("the role " + Name(*role) + " is more than " +
-                            (caller.role < *role ? caller.Person() : "the page") +
+                            (caller.role < *role ? caller.Person() : "the web UI") +
                             " has: choose at most " + Name(most));
   }
   const Time now = clock_.Now();
   std::erase_if(by_hash_, [now](const auto& one) { return one.second.expires_at <= now; });
   if (by_hash_.size() >= kMostCodes) {
     return MakeStatus(StatusCode::kResourceExhausted,
-                      "a thousand links wait for being used; try again in five minutes");
+                      "there are too many unused sign-in links; try again in five minutes");
   }
   const std::string code = crypto::RandomHex(kCodeBytes);
   const SignIn who{name, role.value_or(most), now + kCodeLife};
@@ -99,7 +100,7 @@ StatusOr<SignIn> SignIns::Redeem(const std::string& code, const Caller& page) {
   const auto found = by_hash_.find(crypto::Sha256Hex(code));
   if (found == by_hash_.end() || found->second.expires_at <= clock_.Now()) {
     return PermissionDenied(
-        "this link was used or is older than five minutes: make another with `drover web login`");
+        "this link was used or is older than five minutes: create another with `drover web login`");
   }
   SignIn who = found->second;
   by_hash_.erase(found);

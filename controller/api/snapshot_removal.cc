@@ -21,8 +21,8 @@ Status NotNeeded(const jobs::Parts& parts, const std::string& cluster,
   DROVER_ASSIGN_OR_RETURN(const auto open, driver::OpenRollouts(*parts.rollouts, cluster));
   for (const rollout::Rollout& rollout : open) {
     if (rollout.plan->snapshot != snapshot) continue;
-    return FailedPrecondition("snapshot " + snapshot + " is the way back of rollout " +
-                              rollout.id.str() + ", which has not ended (" +
+    return FailedPrecondition("snapshot " + snapshot + " is needed to roll back rollout " +
+                              rollout.id.str() + ", which has not finished (" +
                               rollout::Name(rollout.phase) + ")");
   }
   return OkStatus();
@@ -79,9 +79,9 @@ Status DeleteOrLook(ClusterAtHand& cluster, const rollout::SnapshotView& snapsho
                         ended.code() == StatusCode::kNotFound;
   if (!in_doubt) return ended;
   const auto seen = cluster.api->GetSnapshot(snapshot.repository, snapshot.name);
-  if (!seen.ok()) return Annotate(ended, "it is not known whether it is gone");
+  if (!seen.ok()) return Annotate(ended, "it is not known whether it was deleted");
   if (seen->state.empty()) return OkStatus();
-  return Annotate(ended, "it is there still, and may be on its way out");
+  return Annotate(ended, "it still exists, but the deletion may be in progress");
 }
 
 Status DeleteOne(const jobs::Parts& parts, const Caller& caller, ClusterAtHand& cluster,

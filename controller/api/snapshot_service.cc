@@ -45,7 +45,7 @@ Status Verify(ClusterAtHand& cluster, pb::VerifyRepositoryResponse* response) {
     // One that no node can use is not left behind. That it may stay is the smaller harm.
     if (registered) (void)cluster.api->DeleteRepository(cluster.repository());
     return FailedPrecondition("repository " + cluster.repository() + " of cluster " +
-                              cluster.spec.name + " does not verify: " + verified.verify_error);
+                              cluster.spec.name + " failed verification: " + verified.verify_error);
   }
   DROVER_ASSIGN_OR_RETURN(const auto nodes, cluster.api->Nodes());
   response->set_repository(cluster.repository());

@@ -67,9 +67,9 @@ class SnapshotFollower final : public jobs::Source<pb::CreateSnapshotResponse> {
             "snapshot " + name_ + " made no progress for " + FormatDuration(limit) +
                 " (rules.snapshot_stall): " + std::to_string(last_.shards_done) + " of " +
                 std::to_string(last_.shards_total) +
-                " shards are done. It was begun and may go on: drover snapshot show " + cluster +
-                " " + name_ + " looks again, drover snapshot delete " + cluster + " " + name_ +
-                " ends it"};
+                " shards are done. It may still be running: drover snapshot show " + cluster + " " +
+                name_ + " shows its state, drover snapshot delete " + cluster + " " + name_ +
+                " cancels it"};
   }
 
   grpc::Status Lost(const Status& status) const {
@@ -77,9 +77,10 @@ class SnapshotFollower final : public jobs::Source<pb::CreateSnapshotResponse> {
       return {grpc::StatusCode::ABORTED, "snapshot " + name_ + " is not in repository " +
                                              cluster_.repository() + " any more: it was deleted"};
     }
-    return rpc::ToGrpc(Annotate(status, "snapshot " + name_ +
-                                            " was begun and goes on, but the cluster does not "
-                                            "answer; look with drover snapshot show"));
+    return rpc::ToGrpc(Annotate(
+        status,
+        "snapshot " + name_ +
+            " was started, but the cluster does not answer; check it with drover snapshot show"));
   }
 
   Desk& desk_;
@@ -99,8 +100,8 @@ Status CheckName(const std::string& name) {
   const bool is_one = !name.empty() && name[0] != '_' && name.find_first_of("*,") == name.npos;
   if (is_one) return OkStatus();
   return InvalidArgument("'" + name +
-                         "' is no name of a snapshot: '*', ',' and _all would stand for several; "
-                         "name each one as drover snapshot ls shows it");
+                         "' is not a snapshot name: '*', ',' and _all would match several; name "
+                         "each one as drover snapshot ls shows it");
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ StatusOr<std::vector<rollout::Rollout>> HistorySince(store::RolloutStore& store,
 Status CheckNewest(const rollout::Rollout& undone, const std::vector<rollout::Rollout>& newest) {
   const std::string id = undone.id.str();
   if (const rollout::Rollout* rollback = rollout::UndoneBy(id, newest)) {
-    return FailedPrecondition("rollout " + id + " was undone already, by rollback " +
+    return FailedPrecondition("rollout " + id + " was already rolled back by rollback " +
                               rollback->id.str());
   }
   for (const rollout::Rollout& rollout : newest) {
@@ -43,7 +43,7 @@ Status CheckNewest(const rollout::Rollout& undone, const std::vector<rollout::Ro
     if (of == id || !changed_images || rollout::UndoneBy(of, newest) != nullptr) continue;
     const std::string what =
         rollout.plan->undo ? "rollback " + rollout.id.str() + " of rollout " + of : "rollout " + of;
-    return FailedPrecondition(what + " came after " + id + " and changed images: undo " +
+    return FailedPrecondition(what + " came after " + id + " and changed images: roll back " +
                               (rollout.plan->undo ? of : "that one") +
                               " first: drover rollout rollback " + of);
   }
@@ -156,7 +156,7 @@ Status LiveCoordinator::CheckStillFits(const rollout::Plan& plan, Refusal* refus
   refusal->changes = changes;
   return FailedPrecondition(
       "the plan is stale: rollout " + id.str() +
-      " has gone on since this plan was made; plan anew: drover rollout " +
+      " has changed since this plan was created; plan again: drover rollout " +
       (plan.Reverts() ? "revert " + plan.undo->reverts : "rollback " + id.str()));
 }
 
@@ -177,7 +177,7 @@ Status LiveCoordinator::HandOver(const rollout::Plan& plan, const std::string& b
 
 Status LiveCoordinator::BeginOnLoop(const std::shared_ptr<const rollout::Plan>& plan,
                                     const std::string& by, Refusal* refusal) {
-  if (fenced_) return FailedPrecondition("another controller commands; this one acts no more");
+  if (fenced_) return FailedPrecondition("another controller has taken over; this one is stopping");
   // What was begun before has handed over, and would look stale.
   if (plan->undo && driver_->Find(RolloutId(plan->id.str())) == nullptr) {
     DROVER_RETURN_IF_ERROR(CheckStillFits(*plan, refusal));

@@ -18,7 +18,7 @@ void EventIntake::Drain() {
     const bool done = status.ok() || status.code() == StatusCode::kNotFound ||
                       status.code() == StatusCode::kFailedPrecondition;
     if (!done) {
-      LogError("driver", "an event could not be committed and is given again: " + Message(status));
+      LogError("driver", "an event could not be committed and will be retried: " + Message(status));
       loop_.Post([this] { Drain(); }, retry_);
       return;
     }

@@ -105,7 +105,7 @@ void LiveCoordinator::OnFenced(const fleet::Fenced& fenced) {
 }
 
 Status LiveCoordinator::Handle(const RolloutId& id, rollout::EventBody body) {
-  if (fenced_) return FailedPrecondition("another controller commands; this one acts no more");
+  if (fenced_) return FailedPrecondition("another controller has taken over; this one is stopping");
   return driver_->Handle(id, {clock_.Now(), std::move(body)});
 }
 

@@ -82,11 +82,11 @@ Status MayResume(const rollout::Rollout& rollout, Time now) {
   if (before != nullptr && before->verdict == rollout::Verdict::kWaived) return OkStatus();
   const rollout::CheckResult check = CheckNow(*rollout.plan, now, Millis(0));
   if (check.verdict != rollout::Verdict::kBlock) return OkStatus();
-  return FailedPrecondition("rollout " + rollout.id.str() +
-                            " has stopped no member yet, and goes on to do so only in a "
-                            "maintenance window: " +
-                            check.evidence + ". Resume it then, or now: drover rollout resume " +
-                            rollout.id.str() + " --outside-window --reason TEXT");
+  return FailedPrecondition(
+      "rollout " + rollout.id.str() +
+      " has not stopped a node yet, and can continue only in a maintenance window: " +
+      check.evidence + ". Resume it then, or now: drover rollout resume " + rollout.id.str() +
+      " --outside-window --reason TEXT");
 }
 
 }  // namespace drover::driver

@@ -187,9 +187,9 @@ bool AgentPort::AcceptAll(int listener) {
 std::string AgentPort::Problem() const {
   const OpenFile next(::fcntl(stop_.get(), F_DUPFD_CLOEXEC, 0));
   if (next.get() >= 0 && next.get() < files_for_agents_) return "";
-  return "no further agent is let in: the controller may open " + std::to_string(allowed_files_) +
+  return "no more agents can connect: the controller may open " + std::to_string(allowed_files_) +
          " files, and each agent takes one. Set LimitNOFILE= higher (systemctl edit "
-         "drover-controller) and restart it; rollouts go on where they were";
+         "drover-controller) and restart it; open rollouts will continue";
 }
 
 void AgentPort::SayFull() {

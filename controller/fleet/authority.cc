@@ -42,8 +42,8 @@ StatusOr<std::string> ReadOrMakeKey(const std::string& path) {
   }
   struct stat info {};
   if (::stat(path.c_str(), &info) == 0 && (info.st_mode & 077) != 0) {
-    return FailedPrecondition(path + " can be read by others than its owner; run `chmod 600 " +
-                              path + "`, and think about who may have read it");
+    return FailedPrecondition(path + " is readable by other users; run `chmod 600 " + path +
+                              "`, and check whether the key was exposed");
   }
   return key;
 }
@@ -52,7 +52,7 @@ Status MakeFolder(const std::string& folder) {
   std::error_code error;
   if (std::filesystem::is_directory(folder, error)) return OkStatus();
   std::filesystem::create_directories(folder, error);
-  if (error) return Unavailable("cannot make the folder " + folder + ": " + error.message());
+  if (error) return Unavailable("cannot create the directory " + folder + ": " + error.message());
   std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
   return OkStatus();
 }
@@ -94,8 +94,9 @@ Status Authority::OpenAuthority() {
   DROVER_ASSIGN_OR_RETURN(certificate_, ReadIfThere(Path("ca.pem")));
   std::error_code error;
   if (!certificate_.empty() && !std::filesystem::exists(Path("ca.key"), error)) {
-    return FailedPrecondition(Path("ca.key") + " is missing beside ca.pem; restore it from a " +
-                              "backup: a new authority would lock out every enrolled host");
+    return FailedPrecondition(Path("ca.key") +
+                              " is missing although ca.pem exists; restore it from a " +
+                              "backup: a new CA would lock out every enrolled host");
   }
   DROVER_ASSIGN_OR_RETURN(key_, ReadOrMakeKey(Path("ca.key")));
   if (certificate_.empty()) {
@@ -104,23 +105,23 @@ Status Authority::OpenAuthority() {
     DROVER_ASSIGN_OR_RETURN(certificate_, crypto::MakeAuthority(key_, name, now - kBackdate,
                                                                 now + rpc::kAuthorityLife));
     DROVER_RETURN_IF_ERROR(WriteFileAtomically(Path("ca.pem"), certificate_, 0644));
-    LogInfo("fleet", "made the authority of the fleet " + name + " in " + options_.folder);
+    LogInfo("fleet", "created the CA of fleet " + name + " in " + options_.folder);
   }
   const auto info = crypto::ReadCertificate(certificate_);
   if (!info.ok()) return FailedPrecondition(Path("ca.pem") + ": " + Message(info.status()));
   if (!crypto::CertificateFitsKey(certificate_, key_)) {
-    return FailedPrecondition(
-        Path("ca.pem") + " and the ca.key beside it are not a pair; restore both from one backup");
+    return FailedPrecondition(Path("ca.pem") +
+                              " and ca.key are not a pair; restore both from one backup");
   }
   fleet_name_ = info->common_name;
   ends_ = info->not_after;
   if (!options_.fleet_name.empty() && options_.fleet_name != fleet_name_) {
     return FailedPrecondition("the configuration names the fleet " + options_.fleet_name +
-                              ", but the authority in " + options_.folder + " is of the fleet " +
-                              fleet_name_ + "; name it so, or choose another data folder");
+                              ", but the CA in " + options_.folder + " belongs to fleet " +
+                              fleet_name_ + "; use that name, or choose another data directory");
   }
   if (ends_ <= now) {
-    return FailedPrecondition(Path("ca.pem") + " ended at " + FormatTime(ends_) +
+    return FailedPrecondition(Path("ca.pem") + " expired at " + FormatTime(ends_) +
                               "; check the machine's clock");
   }
   DROVER_ASSIGN_OR_RETURN(digest_, crypto::CertificateDigest(certificate_));
@@ -191,7 +192,7 @@ Status Authority::RenewServerCertificate() {
   DROVER_ASSIGN_OR_RETURN(const std::string leaf,
                           crypto::SignRequest(request, fields, key_, certificate_));
   DROVER_RETURN_IF_ERROR(WriteFileAtomically(Path("controller.pem"), leaf + certificate_, 0644));
-  LogInfo("fleet", "the controller's certificate ends at " + FormatTime(fields.not_after));
+  LogInfo("fleet", "the controller's certificate expires at " + FormatTime(fields.not_after));
   return OkStatus();
 }
 

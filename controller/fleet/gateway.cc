@@ -87,22 +87,22 @@ std::optional<rollout::HostView> Gateway::Host(const std::string& name) {
 StatusOr<Gateway::SessionPtr> Gateway::SessionOf(const std::string& host) const {
   DROVER_ASSIGN_OR_RETURN(const HostTable::Target target, hosts_.Find(host));
   if (target.record.revoked) {
-    return FailedPrecondition(
-        "host " + host + " was revoked; enrol it anew with a token from `drover token create`");
+    return FailedPrecondition("host " + host +
+                              " was revoked; re-enroll it with a token from `drover token create`");
   }
   if (target.session == nullptr) {
     return Unavailable("host " + host +
-                       ": its agent is not connected; look at `systemctl status drover-agent` "
-                       "there, its log also names TLS errors");
+                       ": its agent is not connected; run `systemctl status drover-agent` on that "
+                       "host, which also shows TLS errors");
   }
   return target.session;
 }
 
 Status Gateway::SendOrder(const std::string& host, agent::v1::ControllerMessage message) {
-  if (fenced_) return Unavailable("another controller commands; this one acts no more");
+  if (fenced_) return Unavailable("another controller has taken over; this one is stopping");
   DROVER_ASSIGN_OR_RETURN(const SessionPtr session, SessionOf(host));
   if (Send(session, std::move(message))) return OkStatus();
-  return Unavailable("host " + host + ": its agent's connection ended just now");
+  return Unavailable("host " + host + ": its agent's connection has just closed");
 }
 
 Status Gateway::Start(const rollout::OperationOrder& order) {

@@ -34,10 +34,10 @@ StatusOr<HostStatus> Gateway::RevokeHost(const std::string& host) {
   // Sought after the change: a connection made since was refused by it.
   DROVER_ASSIGN_OR_RETURN(const HostTable::Target target, hosts_.Find(revoked.view.id.str()));
   if (target.session != nullptr) {
-    EndSession(target.session,
-               PermissionDenied("host " + revoked.view.name +
-                                " was revoked; enrol it anew with a token from `drover token "
-                                "create`"));
+    EndSession(
+        target.session,
+        PermissionDenied("host " + revoked.view.name +
+                         " was revoked; re-enroll it with a token from `drover token create`"));
   }
   return revoked;
 }

@@ -46,8 +46,8 @@ Status CheckHostName(const std::string& name) {
                     name.find_first_not_of(kAllowed) == std::string::npos;
   if (fits) return OkStatus();
   return InvalidArgument("the host name \"" + name.substr(0, kHostNameMax) +
-                         "\" does not fit: 1 to 63 letters, digits, dots, dashes and underscores, "
-                         "a letter or digit first; choose one with --name");
+                         "\" is not valid: expected 1 to 63 letters, digits, dots, dashes and "
+                         "underscores, a letter or digit first; choose one with --name");
 }
 
 }  // namespace
@@ -55,8 +55,9 @@ Status CheckHostName(const std::string& name) {
 StatusOr<NewToken> Gateway::CreateToken(Millis ttl, int uses) {
   if (ttl == Millis(0)) ttl = kTokenLifeDefault;
   if (ttl < kTokenLifeMin || ttl > kTokenLifeMax) {
-    return InvalidArgument("a join token lives between one minute and seven days, not " +
-                           FormatDuration(ttl) + "; choose another --ttl");
+    return InvalidArgument(
+        "a join token's lifetime must be between one minute and seven days, not " +
+        FormatDuration(ttl) + "; choose another --ttl");
   }
   if (uses < 1 || uses > kTokenUsesMax) {
     return InvalidArgument("a join token is for 1 to " + std::to_string(kTokenUsesMax) +
@@ -113,7 +114,7 @@ StatusOr<store::HostRecord> Gateway::AuthorizeAgent(const grpc::AuthContext& cal
   const std::optional<PeerIdentity> identity = ParsePeerUri(uri);
   if (!identity.has_value() || identity->role != Role::kAgent ||
       identity->fleet != authority_.fleet_name()) {
-    return PermissionDenied("the certificate of " + uri + " is not one of a host of the fleet " +
+    return PermissionDenied("the certificate of " + uri + " does not belong to a host of fleet " +
                             authority_.fleet_name() + "; run `drover-agent join` on the host");
   }
   return hosts_.Admit(HostId(identity->id));
@@ -149,7 +150,7 @@ StatusOr<agent::v1::EnrollResponse> Gateway::Enroll(const agent::v1::EnrollReque
   host.certificate_ends = issued.not_after;
   const Status status = hosts_.Enroll(crypto::Sha256Hex(request.token_secret()), now, host);
   if (!status.ok()) {
-    LogWarning("fleet", "refused to enrol host " + host.name + ": " + Message(status));
+    LogWarning("fleet", "refused to enroll host " + host.name + ": " + Message(status));
     return status;  // the store's sentence also says what to do
   }
   LogInfo("fleet", "enrolled host " + host.name + " as " + host.id.str());
@@ -200,9 +201,8 @@ void Gateway::Check() {
     return;
   }
   for (const SessionPtr& session : *refused) {
-    EndSession(session,
-               PermissionDenied("this host was revoked or its certificate has ended; enrol it anew "
-                                "with a token from `drover token create`"));
+    EndSession(session, PermissionDenied("this host was revoked or its certificate has expired; "
+                                         "re-enroll it with a token from `drover token create`"));
   }
   std::vector<HostId> connected;
   for (const SessionPtr& session : hosts_.Sessions()) connected.push_back(session->host());

@@ -35,7 +35,8 @@ void Gateway::ListLeftovers(const std::string& host, Millis timeout,
       [host, clock_offset, done = std::move(done)](StatusOr<pb::QueryResult> result) {
         if (!result.ok()) return done(result.status());
         if (!result->has_leftovers()) {
-          return done(Internal("host " + host + ": its agent answered without leftovers"));
+          return done(
+              Internal("host " + host + ": its agent answered without a list of retained backups"));
         }
         std::vector<Leftover> leftovers;
         for (const pb::Leftover& leftover : result->leftovers().leftovers()) {

@@ -54,7 +54,7 @@ void Gateway::AskAndRead(const std::string& host, agent::v1::Query query, Millis
   *message.mutable_query() = std::move(query);
   // A session that ended since is not the host's any more: nobody else would end the query.
   if (!Send(*session, std::move(message)) || !hosts_.IsCurrent(**session)) {
-    queries_.Fail(id, Unavailable("host " + host + ": its agent's connection ended just now"));
+    queries_.Fail(id, Unavailable("host " + host + ": its agent's connection has just closed"));
   }
 }
 
@@ -159,7 +159,7 @@ void Gateway::FollowLog(const std::string& host, const std::string& project,
       queries_.BeginFollow((*session)->host(), host, std::move(sink), std::move(done));
   message.mutable_query()->set_query_id(id);
   if (!Send(*session, std::move(message)) || !hosts_.IsCurrent(**session)) {
-    queries_.Fail(id, Unavailable("host " + host + ": its agent's connection ended just now"));
+    queries_.Fail(id, Unavailable("host " + host + ": its agent's connection has just closed"));
   }
 }
 

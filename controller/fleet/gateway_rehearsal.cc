@@ -97,7 +97,8 @@ void Gateway::CallRehearsal(const std::string& host, const std::string& id, cons
       [host, done = std::move(done)](StatusOr<pb::QueryResult> result) {
         if (!result.ok()) return done(result.status());
         if (!result->rehearsed().has_answer()) {
-          return done(Internal("host " + host + ": its agent answered without an answer"));
+          return done(
+              Internal("host " + host + ": its agent answered without the node's response"));
         }
         const pb::RehearsalAnswer& answer = result->rehearsed().answer();
         done(NodeAnswer{static_cast<int>(answer.status()), answer.body()});

@@ -15,7 +15,7 @@ void Answer(StatusOr<T> result, T* response, grpc::ServerUnaryReactor* reactor) 
 
 Status TooOften(const std::string& what) {
   return MakeStatus(StatusCode::kResourceExhausted,
-                    "too many " + what + " at once; try again in some seconds");
+                    "too many " + what + " at once; try again in a few seconds");
 }
 
 }  // namespace

@@ -82,12 +82,12 @@ void Gateway::OnMessage(const SessionPtr& session, agent::v1::AgentMessage& mess
 }
 
 std::string Fenced::Text() const {
-  return "host " + host + " has obeyed " +
+  return "host " + host + " has connected to " +
          (epoch == 0 ? "a newer controller" : "a controller of epoch " + std::to_string(epoch)) +
          ", this one has epoch " + std::to_string(own_epoch) +
-         ": another controller took over, or this one runs on an old copy of its database. It acts "
-         "no more. Keep the one that should command and stop the other; if the other one is gone "
-         "for good, start this one once with --take-over";
+         ": another controller took over, or this one runs on an old copy of its database. This "
+         "controller is stopping. Run only one controller; if the other one is permanently gone, "
+         "start this one once with --take-over";
 }
 
 bool Gateway::IsOwnEpoch(uint64_t seen) const {
@@ -122,7 +122,7 @@ void Gateway::SyncClock(const SessionPtr& session, const google::protobuf::Times
 
 void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) {
   if (!StopWaiting(*session)) {
-    EndSession(session, InvalidArgument("a connection says Hello once"));
+    EndSession(session, InvalidArgument("a connection must send Hello only once"));
     return;
   }
   const auto record = hosts_.Admit(session->host());
@@ -155,11 +155,11 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
       return;
     }
     if (*old != nullptr) {
-      const Status replaced = Aborted("host " + name + " connected anew; this connection is over");
+      const Status replaced = Aborted("host " + name + " reconnected; this connection is closed");
       EndSession(*old, replaced);
       queries_.FailHost(session->host(), Unavailable("host " + name + ": its agent reconnected"));
       callbacks_.Post([this, name] {
-        if (listener_ != nullptr) listener_->OnAgentLost(name, "its agent connected anew");
+        if (listener_ != nullptr) listener_->OnAgentLost(name, "its agent reconnected");
       });
     }
     callbacks_.Post([this, name] {

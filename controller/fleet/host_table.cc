@@ -131,12 +131,12 @@ Status HostTable::NoteSeen(const std::vector<HostId>& hosts, Time now, Millis gr
 Status HostTable::CheckAdmitted(const Entry* entry) {
   if (entry == nullptr) {
     return PermissionDenied(
-        "the controller does not know this host's certificate; enrol the host with a token from "
+        "the controller does not know this host's certificate; enroll the host with a token from "
         "`drover token create`");
   }
   if (entry->record.revoked) {
     return PermissionDenied("host " + entry->record.name +
-                            " was revoked; enrol it anew with a token from `drover token create`");
+                            " was revoked; re-enroll it with a token from `drover token create`");
   }
   return OkStatus();
 }

@@ -12,20 +12,20 @@ constexpr size_t kNameMax = 64;
 constexpr size_t kSigningRequestMax = 16 * 1024;
 
 std::string HowToMake(const std::string& name) {
-  return "an admin makes a new one with `drover operator create " + name + "`";
+  return "an admin can create a new one with `drover operator create " + name + "`";
 }
 
 Status CheckRequest(const OperatorRequest& request, std::optional<Role> role) {
   if (!IsPeerName(request.name) || request.name.size() > kNameMax) {
     return InvalidArgument("the name \"" + request.name.substr(0, kNameMax) +
-                           "\" does not fit: expected 1 to 64 letters, digits, and ._-@");
+                           "\" is not valid: expected 1 to 64 letters, digits, and ._-@");
   }
   if (role != Role::kViewer && role != Role::kOperator && role != Role::kAdmin) {
     return InvalidArgument("`" + request.role +
-                           "` is no operator's role: expected viewer, operator or admin");
+                           "` is not an operator role: expected viewer, operator or admin");
   }
   if (request.life < kOperatorLifeMin || request.life > kOperatorLifeMax) {
-    return InvalidArgument("an operator's certificate is good for one hour to 365 days, not " +
+    return InvalidArgument("an operator's certificate can be valid for one hour to 365 days, not " +
                            FormatDuration(request.life) + ": choose another time");
   }
   if (request.signing_request.size() > kSigningRequestMax) {
@@ -53,9 +53,10 @@ Status Operators::CheckFree(const std::string& name) {
       known->second.certificate_ends <= clock_.Now()) {
     return OkStatus();
   }
-  return AlreadyExists(
-      name + " has a certificate that is good until " + FormatTime(known->second.certificate_ends) +
-      ": choose another name, or revoke it first (drover operator revoke " + name + ")");
+  return AlreadyExists(name + " has a certificate that is valid until " +
+                       FormatTime(known->second.certificate_ends) +
+                       ": choose another name, or revoke it first (drover operator revoke " + name +
+                       ")");
 }
 
 Status Operators::Keep(const store::OperatorRecord& record) {
@@ -134,7 +135,7 @@ StatusOr<store::OperatorRecord> Operators::Admitted(const std::string& name,
                             " (any more); " + HowToMake(name));
   }
   if (present.not_after > clock_.Now()) return known->second;
-  return PermissionDenied("the certificate of " + name + " ended at " +
+  return PermissionDenied("the certificate of " + name + " expired at " +
                           FormatTime(present.not_after) + "; " + HowToMake(name));
 }
 

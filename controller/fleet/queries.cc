@@ -57,9 +57,9 @@ void Queries::Expire() {
     if (!deadlines_.empty()) LookAtLocked(deadlines_.begin()->first);
   }
   for (const Pending& pending : late) {
-    Deliver(pending,
-            DeadlineExceeded("host " + pending.host_name + ": its agent did not answer within " +
-                             FormatDuration(pending.timeout) + "; look at the agent's log there"));
+    Deliver(pending, DeadlineExceeded(
+                         "host " + pending.host_name + ": its agent did not answer within " +
+                         FormatDuration(pending.timeout) + "; check the agent's log on that host"));
   }
 }
 

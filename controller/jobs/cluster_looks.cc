@@ -116,7 +116,7 @@ Look LookAtHealth(const Parts& parts, const rollout::ClusterSpec& spec) {
 
 Look NotLookedAt() {
   Look refused;
-  refused.set_problem("not looked at: the controller is busy or stopping");
+  refused.set_problem("not checked: the controller is busy or stopping");
   return refused;
 }
 

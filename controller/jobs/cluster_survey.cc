@@ -33,7 +33,7 @@ void Keep(const EndpointView& answer, Tried* tried) {
   tried->best = answer;
   tried->access = access;
   if (access == Access::kSilent && answer.error.empty()) {
-    tried->best.error = answer.url + ": what answers there is node " + answer.node_name +
+    tried->best.error = answer.url + ": the endpoint belongs to node " + answer.node_name +
                         " of a cluster that has not formed, or another one";
   }
 }

@@ -69,8 +69,8 @@ class Draft {
 
   Proposal Make(const std::set<ProjectKey>& shared_projects) {
     if (group_.name != proposal_.spec.name) {
-      Note("the cluster calls itself \"" + group_.name + "\"; " + proposal_.spec.name +
-           " is what Drover is to call it");
+      Note("the cluster's own name is \"" + group_.name + "\"; " + proposal_.spec.name +
+           " is its name in Drover");
     }
     AddMembers();
     for (const GroupMember& member : group_.members) NoteRisks(*member.container);
@@ -94,7 +94,7 @@ class Draft {
     if (unknown.empty()) return;
     std::vector<std::string> left;
     for (const auto* node : group_.absent) left.push_back(node->name);
-    Note("which node each of these is could not be told: " + Joined(unknown, ", ") +
+    Note("these services could not be matched to nodes: " + Joined(unknown, ", ") +
          "; add node: to each, one of " + Joined(left, ", "));
   }
 
@@ -143,8 +143,8 @@ class Draft {
     if (proposal_.spec.endpoints.empty()) {
       proposal_.spec.endpoints = guesses;
       Note(
-          "no endpoint answers, so these are guesses; put in addresses that the controller "
-          "reaches, and for https tls: {ca: …} and auth: {username: …, password_file: …} (" +
+          "no endpoint answers, so these are guesses; enter addresses that the controller can "
+          "reach, and for https tls: {ca: …} and auth: {username: …, password_file: …} (" +
           Some(silent) + ")");
     } else if (!silent.empty()) {
       Note("endpoints that did not answer are left out (" + Some(silent) + ")");
@@ -155,16 +155,17 @@ class Draft {
     if (!user && !certificate) return;
     std::string lines = "auth: {username: …, password_file: …}";
     if (certificate) lines = "tls: {ca: …} and " + lines;
-    Note(std::string(user ? "the cluster asks for a user" : "the cluster speaks TLS") +
+    Note(std::string(user ? "the cluster requires authentication" : "the cluster uses TLS") +
          ": fill in " + lines + "; once the file is applied, `drover cluster check " +
          proposal_.spec.name + "` names what is still missing");
   }
 
   void NoteGrouping() {
     const std::string check =
-        "; check that they are one cluster and that none is missing, as it did not say so itself";
+        "; check that they are one cluster and that none is missing, because the cluster did not "
+        "confirm it";
     if (group_.members.size() > 1) {
-      Note(std::string("the members were put together by their ") +
+      Note(std::string("the nodes were grouped by their ") +
            (group_.by == GroupedBy::kClusterName ? "cluster.name"
             : group_.by == GroupedBy::kSeedHosts ? "discovery.seed_hosts"
                                                  : "project's name") +
@@ -172,7 +173,7 @@ class Draft {
     }
     if (!group_.unknown_seeds.empty()) {
       Note("discovery.seed_hosts also names " + Joined(group_.unknown_seeds, ", ") +
-           ": no container that runs OpenSearch on an enrolled host is called that; to enrol one: "
+           ": no container that runs OpenSearch on an enrolled host has that name; to enroll one: "
            "drover token create");
     }
   }
@@ -181,8 +182,8 @@ class Draft {
     const std::string& name = proposal_.spec.name;
     if (group_.cluster == nullptr || !group_.cluster->problem.empty()) {
       Note(
-          "snapshot.repository: name the repository that every node can write to; where there is "
-          "none: drover snapshot setup " +
+          "snapshot.repository: name the repository that every node can write to; if there is "
+          "none, run: drover snapshot setup " +
           name);
       return;
     }
@@ -191,8 +192,8 @@ class Draft {
       proposal_.spec.snapshot.repository = names.front();
     } else if (names.empty()) {
       Note(
-          "snapshot.repository: the cluster has no repository yet that snapshots can go to; what "
-          "is needed says, once the file is applied: drover snapshot setup " +
+          "snapshot.repository: the cluster has no writable repository yet; apply this file, then "
+          "run: drover snapshot setup " +
           name);
     } else {
       Note("snapshot.repository: the cluster has " + ListInWords(names) + "; name one of them");
@@ -223,8 +224,7 @@ class Draft {
       return;
     }
     Note(at.first + "/" + at.second + "/" + service.name + " has the image " + service.image +
-         ", whose tag is not the cluster's version: it is not brought along by an upgrade "
-         "(companions)");
+         ", whose tag is not the cluster's version: an upgrade does not include it (companions)");
   }
 
   // 2.17.1 beside nodes of 2.17, and "latest" or "2" of Dashboards' own image; not 26.01.0 of a
@@ -277,8 +277,8 @@ std::string Absent(const std::string& cluster, const rollout::NodeView& node, bo
       "cluster " + cluster + ": node " + node.name + (address.empty() ? "" : " at " + address);
   if (complete) return text + " runs on no enrolled host: drover token create";
   return text +
-         " is in no member: it runs in one of the places that are left out here, or on a host that "
-         "is not enrolled (drover token create)";
+         " matches no entry of members: it runs in a container that is omitted here, or on a host "
+         "that is not enrolled (drover token create)";
 }
 
 bool CanConcern(const LeftOut& entry, const NodeGroup& group) {

@@ -80,13 +80,13 @@ class Finder {
     const auto running = search_.running.find(host.name);
     if (!host.connected || running == search_.running.end()) {
       found_.complete = false;
-      LeaveOut("host " + host.name + " is not connected: what runs there is not known");
+      LeaveOut("host " + host.name + " is not connected: its containers are unknown");
     } else if (IsBlind(running->second.status())) {
       SearchByLooks(host, running->second.status());
     } else if (!running->second.ok()) {
       found_.complete = false;
       LeaveOut("host " + host.name +
-               ": what runs there is not known: " + Message(running->second.status()));
+               ": its containers are unknown: " + Message(running->second.status()));
     } else {
       SearchProcesses(host, *running->second);
     }
@@ -98,7 +98,7 @@ class Finder {
              (old ? "its agent is too old to say what runs in the containers; upgrade drover-agent "
                     "there"
                   : "what runs in the containers is not known: " + Message(why)) +
-             ". Meanwhile nodes were looked for by their image's name and port 9200");
+             ". Nodes were identified instead by image name and port 9200");
     for (const ProjectView& reported : host.projects) {
       const ProjectKey key(host.name, reported.name);
       at_ = key;
@@ -134,11 +134,10 @@ class Finder {
       if (!said.insert(container).second) continue;
       found_.complete = false;
       LeaveOut("host " + host.name + ": container " + container +
-               (process.stack.empty()
-                    ? " runs OpenSearch and was not made by Compose; Drover upgrades services of "
-                      "Compose projects"
-                    : " runs OpenSearch as a part of the Swarm stack " + process.stack +
-                          "; Drover does not upgrade those"));
+               (process.stack.empty() ? " runs OpenSearch and was not created by Compose; Drover "
+                                        "upgrades services of Compose projects"
+                                      : " runs OpenSearch as a part of the Swarm stack " +
+                                            process.stack + "; Drover does not upgrade those"));
     }
     for (const auto& [project, services] : projects) SearchProject(host, project, services);
   }
@@ -173,7 +172,7 @@ class Finder {
       const std::string own = service->container ? Plain(service->container->name) : "";
       if (containers.size() == 1 && !own.empty() && !containers.contains(own)) {
         LeaveOut("host " + host.name + ": container " + *containers.begin() +
-                 " runs OpenSearch beside " + own + ", the one container of " + place + "/" +
+                 " runs OpenSearch alongside " + own + ", the one container of " + place + "/" +
                  service_name);
         continue;
       }
@@ -216,12 +215,12 @@ class Finder {
         if (!images_.contains(ImageFamily(service.image)) || mentioned_.contains(place)) continue;
         const std::string cause = !service.container ? "no container"
                                   : Runs(service)    ? "no OpenSearch runs in its container"
-                                                     : "its container does not run";
+                                                     : "its container is not running";
         by_cause[cause].push_back(place);
       }
       for (const auto& [cause, places] : by_cause) {
         found_.left_out.push_back(
-            {ListInWords(places) + ": the image of a node, but " + cause + "; no member",
+            {ListInWords(places) + ": has an OpenSearch image, but " + cause + "; not included",
              {host.name, reported.name},
              false});
       }

@@ -66,7 +66,7 @@ Status IndexReindex::DoAfter(ReindexStep step, const rollout::ReindexView& view)
     case ReindexStep::kPutSettings:
       memory_.settings_put = true;
       return DoIfPossible(api_.PutSettings(index_, view.record->settings),
-                          "its settings are not all as before; set them by hand");
+                          "some of its settings were not restored; set them by hand");
     case ReindexStep::kMoveAliases:
       return api_.MoveAliases(index_);
     case ReindexStep::kForgetRecord:
@@ -113,7 +113,7 @@ StatusOr<ReindexProgress> IndexReindex::TurnBack(const Status& why) {
   failures_ = 0;
   waits_since_ = {};
   ReindexProgress progress;
-  progress.text = "does not go on: " + Message(why);
+  progress.text = "cannot continue: " + Message(why);
   return progress;
 }
 
@@ -129,7 +129,7 @@ std::optional<rollout::ReindexDecision> IndexReindex::Onwards(const rollout::Rei
 ReindexProgress IndexReindex::Ended(const rollout::ReindexView& view, const std::string& text) {
   ReindexProgress progress;
   progress.what = begun_ ? ReindexProgress::What::kDone : ReindexProgress::What::kLeftAlone;
-  progress.text = begun_ ? index_ + " is made anew by " + view.version + by_hand_ : text;
+  progress.text = begun_ ? index_ + " was reindexed by " + view.version + by_hand_ : text;
   return progress;
 }
 
@@ -155,8 +155,9 @@ StatusOr<ReindexProgress> IndexReindex::Follow(const rollout::ReindexView& view,
     progress.what = ReindexProgress::What::kWaiting;
     failures_ = 0;
     if (!WaitsTooLong(progress)) return progress;
-    return TurnBack(FailedPrecondition(decision.text + " for " + FormatDuration(options_.patience) +
-                                       ", in vain: see why in the cluster, then run this again"));
+    return TurnBack(
+        FailedPrecondition(decision.text + " for " + FormatDuration(options_.patience) +
+                           ", and timed out: find the cause in the cluster, then run this again"));
   }
   waits_since_ = {};
   begun_ = owes_ = true;
@@ -181,12 +182,12 @@ StatusOr<ReindexProgress> IndexReindex::Advance() {
   if (is_way_out_ && decision.step == ReindexStep::kDone) {
     const auto onwards = Onwards(*view);
     if (!onwards) {
-      return MakeStatus(why_->code(), Message(*why_) + ". " + index_ + " is as it was before");
+      return MakeStatus(why_->code(), Message(*why_) + ". " + index_ + " is in its original state");
     }
     decision = *onwards;
     if (options_.only_put_right && decision.step != ReindexStep::kDone) {
       ReindexProgress progress = Ended(*view, "");
-      progress.text = index_ + " is as it was before";
+      progress.text = index_ + " is in its original state";
       return progress;
     }
   }

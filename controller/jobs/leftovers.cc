@@ -177,9 +177,9 @@ Status NoRolloutUses(const Parts& parts, const pb::RemoveLeftoverRequest& reques
     }
     if (places.count({request.host(), request.project(), request.service()}) == 0) continue;
     return FailedPrecondition("rollout " + rollout.id.str() + " of cluster " +
-                              rollout.plan->spec.name + " has not ended (" +
+                              rollout.plan->spec.name + " has not finished (" +
                               rollout::Name(rollout.phase) +
-                              ") and may need it; nothing was removed: wait for its end");
+                              ") and may need it; nothing was removed: wait until it finishes");
   }
   return OkStatus();
 }
@@ -191,7 +191,8 @@ Status CheckRequest(const pb::RemoveLeftoverRequest& request) {
   }
   if (request.kind() == pb::LEFTOVER_KIND_UNSPECIFIED || request.host().empty() ||
       request.project().empty() || request.service().empty() || request.name().empty()) {
-    return InvalidArgument("a leftover is removed by its kind, host, project, service and name");
+    return InvalidArgument(
+        "to remove a retained backup, give its kind, host, project, service and name");
   }
   return OkStatus();
 }

@@ -86,7 +86,7 @@ Found RehearsalRun::Wait() {
   next_look_ = Ticks::now() + limits_.poll;
   if (later_(limits_.poll)) return Found::Nothing();
   return Found::End({grpc::StatusCode::UNAVAILABLE,
-                     "the controller is stopping: the rehearsal is ended and its node removed"});
+                     "the controller is stopping: the rehearsal is canceled and its node removed"});
 }
 
 Found RehearsalRun::Find(pb::RehearseResponse* message) {
@@ -150,7 +150,7 @@ Found RehearsalRun::Fail(const std::string& subject, const std::string& text,
 
 Found RehearsalRun::NodeEnded(const RehearsalView& view, pb::RehearseResponse* message) {
   std::string text = view.oom_killed ? "it was killed for lack of memory"
-                                     : "it ended with exit code " + std::to_string(view.exit_code);
+                                     : "it exited with exit code " + std::to_string(view.exit_code);
   const size_t first = view.log.size() > kLogLines ? view.log.size() - kLogLines : 0;
   for (size_t i = first; i < view.log.size(); ++i) text += "\n" + view.log[i];
   return Fail("node", text, message);
@@ -174,8 +174,8 @@ Found RehearsalRun::Begin(pb::RehearseResponse* message) {
   const StatusOr<RehearsalView> view = host_->Start(OrderOf(order_.plan));
   if (!view.ok()) return GiveUp(view.status(), message);
   Describe(order_.plan, view->container, message->mutable_place());
-  message->set_text("makes a node of " + order_.plan.version + " on " + order_.plan.host +
-                    " after " + order_.plan.project + "/" + order_.plan.service + ", for " +
+  message->set_text("creating a node of " + order_.plan.version + " on " + order_.plan.host +
+                    ", based on " + order_.plan.project + "/" + order_.plan.service + ", for " +
                     Number(order_.plan.indices.size()) + " of snapshot " +
                     order_.plan.snapshot.name);
   step_ = Step::kPrepare;
@@ -193,7 +193,7 @@ Found RehearsalRun::Prepare(pb::RehearseResponse* message) {
   if (view->state == RehearsalView::State::kRunning) {
     step_ = Step::kBoot;
     since_ = Ticks::now();
-    message->set_text("the container runs; waits until its node answers");
+    message->set_text("the container is running; waiting for its node to answer");
     return Found::Message();
   }
   if (view->progress == last_text_) return Wait();
@@ -261,7 +261,7 @@ Found RehearsalRun::GlobalState(pb::RehearseResponse* message) {
   }
   for (const std::string& setting : *archived) {
     Note("setting " + setting, order_.plan.version + " does not know it, and archives it",
-         "take it away before the upgrade: PUT _cluster/settings {\"persistent\":{\"" + setting +
+         "remove it before the upgrade: PUT _cluster/settings {\"persistent\":{\"" + setting +
              "\":null}}",
          message);
   }
@@ -300,7 +300,7 @@ Found RehearsalRun::Watch(pb::RehearseResponse* message) {
   if (moved) since_ = Ticks::now();
   last_ = *seen;
   if (Ticks::now() - since_ < limits_.stall) return Wait();
-  return Report({}, "nothing of it moved for " + FormatDuration(limits_.stall), message);
+  return Report({}, "it made no progress for " + FormatDuration(limits_.stall), message);
 }
 
 Found RehearsalRun::Report(const opensearch::ServedIndex& served, const std::string& text,
@@ -342,14 +342,14 @@ Found RehearsalRun::Remove(pb::RehearseResponse* message) {
   begun_ = false;
   if (!ended.ok()) {
     Note("node", Message(ended),
-         "its host removes it by itself once nobody has asked for it for " + FormatDuration(kLease),
+         "its host removes it automatically after it has been unused for " + FormatDuration(kLease),
          message);
   }
   if (!failure_.ok()) return Do(message);
   message->set_verdict(passed_ ? pb::REHEARSAL_VERDICT_PASSED : pb::REHEARSAL_VERDICT_FAILED);
   message->set_text(!ended.ok() ? "the node could not be removed"
                     : keep      ? "the node is kept"
-                                : "the node is removed, with all that it wrote");
+                                : "the node is removed, with its data");
   if (order_.ended) order_.ended(passed_);
   return Found::Message();
 }

@@ -35,7 +35,7 @@ struct ReindexCare::Case {
 void ReindexCare::LookAtAll() {
   const auto clusters = parts_.clusters->ListClusters();
   if (!clusters.ok()) {
-    LogError(kRoom, "what is left of reindexes is not looked for: " + Message(clusters.status()));
+    LogError(kRoom, "cannot check for interrupted reindexes: " + Message(clusters.status()));
     return;
   }
   for (const store::ClusterRecord& cluster : *clusters) {
@@ -79,9 +79,8 @@ void ReindexCare::Work(const std::shared_ptr<Case>& one) {
   if (next.ok()) return;
   one->present.reset();
   one->indexes.clear();
-  Say(*one,
-      "what a reindex in cluster " + one->cluster +
-          " has left is not put right yet, and will be tried again: " + Message(next.status()));
+  Say(*one, "the check for interrupted reindexes in cluster " + one->cluster +
+                " did not finish, and will be retried: " + Message(next.status()));
   const Millis delay = one->retry;
   one->retry = std::min(2 * delay, kLongestRetry);
   Go(one, delay);
@@ -114,8 +113,8 @@ StatusOr<std::optional<Millis>> ReindexCare::Step(Case& one) {
     if (one.indexes.empty()) DROVER_RETURN_IF_ERROR(Find(one));
     if (one.indexes.empty()) return std::optional<Millis>();
     const std::string index = one.indexes.back();
-    Say(one, "the reindex of " + index + " in cluster " + one.cluster +
-                 " did not come to its end: it is put right now");
+    Say(one,
+        "the reindex of " + index + " in cluster " + one.cluster + " was interrupted: cleaning up");
     one.present = std::make_unique<IndexReindex>(
         *one.api, index, IndexReindex::Options{.only_put_right = true, .patience = kPatience});
   }

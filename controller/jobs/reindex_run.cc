@@ -36,7 +36,7 @@ Found ReindexRun::Wait() {
   next_look_ = Ticks::now() + poll_;
   if (later_(poll_)) return Found::Nothing();
   return Found::End({grpc::StatusCode::UNAVAILABLE,
-                     "the controller is stopping; the index is put back as it was, or finished"});
+                     "the controller is stopping; the reindex will be reverted or finished"});
 }
 
 Found ReindexRun::Find(pb::ReindexIndexesResponse* message) {

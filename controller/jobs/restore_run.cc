@@ -44,7 +44,7 @@ Status RestoreRun::DeleteAll(const std::vector<std::string>& names) {
     if (first.ok()) first = status;
   }
   if (first.ok()) return first;
-  return Annotate(first, "index " + left + " of the proof stays behind; delete it");
+  return Annotate(first, "index " + left + " from the test restore was not deleted; delete it");
 }
 
 Found RestoreRun::Wait() {
@@ -52,7 +52,7 @@ Found RestoreRun::Wait() {
   if (later_(poll_)) return Found::Nothing();
   return Found::End({grpc::StatusCode::UNAVAILABLE,
                      begun_ && !order_.proof
-                         ? "the controller is stopping; the restore goes on in the cluster"
+                         ? "the controller is stopping; the restore continues in the cluster"
                          : "the controller is stopping"});
 }
 
@@ -70,10 +70,10 @@ Found RestoreRun::GiveUp(const std::string& why, pb::RestoreProgress* message) {
 }
 
 std::string RestoreRun::WhyStalled() {
-  std::string why = "nothing of the " + std::string(order_.proof ? "proof" : "restore") +
-                    " moved for " + FormatDuration(order_.stall) +
+  std::string why = "the " + std::string(order_.proof ? "test restore" : "restore") +
+                    " made no progress for " + FormatDuration(order_.stall) +
                     " (rules.recover_stall): " + std::to_string(last_.shards_done) + " of " +
-                    std::to_string(last_.shards_total) + " shards are there";
+                    std::to_string(last_.shards_total) + " shards are restored";
   // The cluster explains whichever shard it finds first.
   const StatusOr<std::string> explained = api_->ExplainAllocation();
   for (const std::string& target : Targets()) {
@@ -81,9 +81,9 @@ std::string RestoreRun::WhyStalled() {
     why += "; the cluster says: " + *explained;
     break;
   }
-  return why + (order_.proof ? ". Nothing is proven"
-                             : ". The cluster goes on with it: delete the index that does not "
-                               "come, mend the cause, restore it again");
+  return why + (order_.proof ? ". The snapshot is not verified"
+                             : ". The restore is still running. Delete the stuck index, fix the "
+                               "cause, then restore it again");
 }
 
 Found RestoreRun::Find(pb::RestoreProgress* message) {
@@ -101,7 +101,7 @@ Found RestoreRun::Do(pb::RestoreProgress* message) {
       if (order_.leftovers.empty()) return Do(message);
       if (const Status status = DeleteAll(order_.leftovers); !status.ok()) return Failed(status);
       message->set_text("deleted " + Number(order_.leftovers.size(), "index") +
-                        " that an earlier proof left behind");
+                        " that an earlier test restore left behind");
       return Found::Message();
     case Step::kBegin:
       return Begin(message);
@@ -138,9 +138,9 @@ Found RestoreRun::Watch(pb::RestoreProgress* message) {
   failures_ = 0;
   if (!seen->failures.empty()) {
     return GiveUp("the cluster gave up restoring " + seen->failures.front() +
-                      (order_.proof ? ": as things are, this snapshot is no way back"
-                                    : "; the index is there and red: delete it, put right what is "
-                                      "said, restore it again"),
+                      (order_.proof ? ": this snapshot cannot currently be used for a rollback"
+                                    : "; the index exists and is red: delete it, fix the cause, "
+                                      "then restore it again"),
                   message);
   }
   const bool moved = seen->shards_done != last_.shards_done ||
@@ -191,7 +191,7 @@ Found RestoreRun::Delete(pb::RestoreProgress* message) {
   if (const Status status = DeleteAll(Targets()); !status.ok()) return Failed(status);
   begun_ = false;
   step_ = Step::kEnd;
-  message->set_text("deleted what the proof restored");
+  message->set_text("deleted the indexes of the test restore");
   return Found::Message();
 }
 

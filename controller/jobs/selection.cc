@@ -28,7 +28,7 @@ std::string WhyNone(const Condition& condition, const std::vector<Labels>& all) 
     return "no cluster has labels yet: write labels: {env: prod} into a cluster file, then drover "
            "cluster apply FILE";
   }
-  const std::string none = "no cluster fits " + condition.text + ": ";
+  const std::string none = "no cluster matches " + condition.text + ": ";
   if (values.empty()) {
     return none + "none has the label " + condition.label + "; there is " +
            NearestInWords({names.begin(), names.end()}, condition.label);
@@ -47,9 +47,9 @@ std::string WhyNoneFits(const Selector& selector, const std::vector<Labels>& all
   for (const Condition& condition : selector.conditions()) {
     const size_t fitting = CountFitting(condition, all);
     if (fitting == 0) return WhyNone(condition, all);
-    alone.push_back(condition.text + " alone fits " + std::to_string(fitting));
+    alone.push_back(condition.text + " alone matches " + std::to_string(fitting));
   }
-  return "no cluster fits all of it: " + ListInWords(alone);
+  return "no cluster matches all conditions: " + ListInWords(alone);
 }
 
 StatusOr<std::vector<KnownCluster>> ChooseClusters(const Parts& parts,

@@ -80,13 +80,13 @@ Status CheckWhole(SQLite::Database& database, const std::string& name) {
   const std::string answer = database.execAndGet("PRAGMA integrity_check(1)").getString();
   SQLite::Statement keys(database, "PRAGMA foreign_key_check");
   if (answer == "ok" && !keys.executeStep()) return OkStatus();
-  return DataLoss(name + " is damaged (" + (answer == "ok" ? "rows without their owner" : answer) +
+  return DataLoss(name + " is damaged (" + (answer == "ok" ? "foreign key violations" : answer) +
                   "): use another backup");
 }
 
 Status CheckSchema(SQLite::Database& database, const std::string& name) {
   if (!database.tableExists("schema_steps")) {
-    return FailedPrecondition(name + " is no database of drover-controller");
+    return FailedPrecondition(name + " is not a drover-controller database");
   }
   const int version = database.execAndGet("SELECT max(version) FROM schema_steps").getInt();
   if (version >= 1 && version <= SchemaVersion()) return OkStatus();
@@ -183,15 +183,15 @@ Status Restore(const std::string& file, const std::string& folder) {
   std::error_code error;
   if (!fs::exists(file, error)) return NotFound("there is no file " + file);
   if (fs::exists(folder, error) && !fs::is_empty(folder, error)) {
-    return FailedPrecondition("the data folder " + folder +
-                              " is not empty: move what is in it away first; nothing was changed");
+    return FailedPrecondition("the data directory " + folder +
+                              " is not empty: move its contents first; nothing was changed");
   }
   return Guarded(file, [&]() -> Status {
     SQLite::Database from(file, SQLite::OPEN_READONLY, kBackupBusyTimeoutMs);
     DROVER_RETURN_IF_ERROR(CheckWhole(from, file));
     DROVER_RETURN_IF_ERROR(CheckSchema(from, file));
     if (!from.tableExists("side_files")) {
-      return FailedPrecondition(file + " was not made by drover-controller backup");
+      return FailedPrecondition(file + " was not created by drover-controller backup");
     }
     DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> taken, DataFolder::Take(folder));
     DROVER_RETURN_IF_ERROR(WriteSideFiles(from, folder));

@@ -192,7 +192,7 @@ v1::Refused ToProto(rollout::Refused refused) {
 
 Status DecodeErrors::status() const {
   if (first_.empty()) return OkStatus();
-  return DataLoss("a stored record cannot be understood: " + first_ +
+  return DataLoss("a stored record cannot be decoded: " + first_ +
                   "; it was written by a newer drover-controller (run that one) or is damaged "
                   "(restore drover.db from a backup; do not delete it)");
 }

@@ -26,9 +26,8 @@ Status FromErrno(int error, const std::string& what, const std::string& path) {
     case EACCES:
     case EPERM:
     case EROFS:
-      return PermissionDenied(message +
-                              "; the data folder must belong to the user that runs "
-                              "drover-controller");
+      return PermissionDenied(
+          message + "; the data directory must belong to the user that runs drover-controller");
     case ENOSPC:
     case EDQUOT:
       return MakeStatus(StatusCode::kResourceExhausted, message + "; free some space there");
@@ -41,11 +40,11 @@ Status MakeFolder(const std::string& folder) {
   std::error_code error;
   const std::filesystem::path parent = std::filesystem::absolute(folder, error).parent_path();
   if (!error) std::filesystem::create_directories(parent, error);
-  if (error) return FromErrno(error.value(), "cannot make folder", parent.string());
+  if (error) return FromErrno(error.value(), "cannot create directory", parent.string());
   if (::mkdir(folder.c_str(), kFolderMode) == 0) return OkStatus();
-  if (errno != EEXIST) return FromErrno(errno, "cannot make folder", folder);
+  if (errno != EEXIST) return FromErrno(errno, "cannot create directory", folder);
   if (!std::filesystem::is_directory(folder, error)) {
-    return FailedPrecondition("the data folder " + folder + " is a file, not a folder");
+    return FailedPrecondition("the data directory " + folder + " is a file, not a directory");
   }
   return OkStatus();
 }
@@ -76,12 +75,11 @@ StatusOr<std::unique_ptr<DataFolder>> DataFolder::Take(const std::string& folder
   std::unique_ptr<DataFolder> taken(new DataFolder(folder, fd));
   if (::flock(fd, LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return FromErrno(errno, "cannot lock", path);
-    return FailedPrecondition("the data folder " + folder +
-                              " is in use by another "
-                              "drover-controller (" +
-                              Holder(path) +
-                              "): stop that one first, or "
-                              "give this one a data folder of its own");
+    return FailedPrecondition(
+        "the data directory " + folder +
+        " is in use by another "
+        "drover-controller (" +
+        Holder(path) + "): stop that one first, or give this one a data directory of its own");
   }
   const StatusOr<std::string> before = ReadFile(path, kMaxLockBytes);
   taken->was_left_open_ = before.ok() && before->find(kOpen) != std::string::npos;

@@ -41,13 +41,12 @@ Status TranslateCode(const std::string& path, int code, const std::string& what)
     case SQLITE_CANTOPEN:
     case SQLITE_AUTH:
       return PermissionDenied(message +
-                              "; the file and its folder must belong to the user that "
-                              "runs drover-controller and be writable");
+                              "; the file and its directory must belong to the user that runs "
+                              "drover-controller and be writable");
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
       return Unavailable(message +
-                         "; another program holds it (a backup?): try again when it has "
-                         "ended");
+                         "; another program holds it (a backup?): try again when it has finished");
     case SQLITE_IOERR:
       return Unavailable(message + "; see the kernel's log for the disk");
     default:

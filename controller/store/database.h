@@ -19,10 +19,10 @@ namespace drover::store {
 
 // The end of every message about a lost database.
 inline constexpr char kWayOut[] =
-    "move the data folder aside, do not delete it, then make it anew from the last backup: "
-    "drover-controller restore FILE --data-folder DIR. Without a backup: start on an empty folder, "
-    "enrol the hosts again (drover-agent join --force), apply the cluster files, and continue an "
-    "upgrade that was under way with drover cluster adopt";
+    "move the data directory aside, do not delete it, then recreate it from the last backup: "
+    "drover-controller restore FILE --data-folder DIR. Without a backup: start with an empty "
+    "directory, re-enroll the hosts (drover-agent join --force), apply the cluster files, and "
+    "continue an upgrade that was under way with drover cluster adopt";
 
 // What SQLite threw about the database `path`, as a Status that says what to do.
 Status FromSqlite(const std::string& path, const SQLite::Exception& e);

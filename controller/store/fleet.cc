@@ -48,7 +48,7 @@ Status NameTaken(const std::string& name) {
 
 Status TokenUnknown() {
   return Unauthenticated(
-      "this controller did not make the join token: make one here with drover token create");
+      "this controller did not create the join token: create one here with drover token create");
 }
 
 Status CheckUsable(const TokenRecord& token, Time now) {

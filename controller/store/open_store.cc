@@ -43,10 +43,11 @@ Status CheckLog(const DataFolder& taken, const std::string& folder) {
   std::error_code error;
   const std::string path = folder + "/drover.db-wal";
   if (!taken.was_left_open() || std::filesystem::exists(path, error)) return OkStatus();
-  return DataLoss("the last drover-controller on " + folder + " did not end orderly, and " + path +
+  return DataLoss("the last drover-controller on " + folder + " did not shut down cleanly, and " +
+                  path +
                   " with its newest commits is gone. If another SQLite program has opened "
                   "drover.db since, nothing is lost: remove " +
-                  folder + "/lock and start again. Else: " + kWayOut);
+                  folder + "/lock and start again. Otherwise " + kWayOut);
 }
 
 // A start on an empty database would be a fleet without hosts and rollouts, and would look well.
@@ -57,7 +58,7 @@ Status CheckNotLost(const std::string& folder) {
   const std::string trace = TraceIn(folder);
   if (trace.empty()) return OkStatus();
   return DataLoss("the database " + path + (error ? " is gone" : " is empty") + ", but " + trace +
-                  " is there, so a controller ran on this folder: " + kWayOut);
+                  " exists, so a controller has used this directory: " + kWayOut);
 }
 
 }  // namespace
@@ -84,7 +85,7 @@ StatusOr<std::unique_ptr<Store>> OpenStore(const std::string& folder, const std:
         std::make_unique<SqliteStore>(std::move(taken), std::move(database)));
   } catch (const SQLite::Exception& e) {
     // The statements did not fit the tables: somebody changed them by hand.
-    return DataLoss("the tables of " + path + " are not as drover-controller made them (" +
+    return DataLoss("the tables of " + path + " were changed outside drover-controller (" +
                     e.what() + "): " + kWayOut);
   }
 }

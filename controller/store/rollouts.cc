@@ -66,7 +66,7 @@ Status SqliteStore::SavePlan(const rollout::Plan& plan) {
       return OkStatus();
     }
     if (saved.Text(0) == bytes) return OkStatus();
-    return AlreadyExists("another plan has the id " + plan.id.str() + ": make the plan again");
+    return AlreadyExists("another plan has the id " + plan.id.str() + ": create the plan again");
   });
 }
 
@@ -222,7 +222,7 @@ StatusOr<rollout::Rollout> SqliteStore::LoadRollout(const RolloutId& id) {
   return database_->Run([&]() -> StatusOr<rollout::Rollout> {
     Use row(rollouts_.load, id.str());
     if (row.Next()) return ReadRollout(row);
-    return NotFound("there is no rollout " + id.str() + ": drover rollout ls names them");
+    return NotFound("there is no rollout " + id.str() + ": see drover rollout ls");
   });
 }
 

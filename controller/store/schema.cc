@@ -118,9 +118,9 @@ StatusOr<int> Version(Database* database) {
       return connection.execAndGet("SELECT coalesce(max(version), 0) FROM schema_steps").getInt();
     }
     if (connection.execAndGet("SELECT count(*) FROM sqlite_master").getInt() != 0) {
-      return FailedPrecondition("the database " + database->path() +
-                                " belongs to another program: give drover-controller a data "
-                                "folder of its own");
+      return FailedPrecondition(
+          "the database " + database->path() +
+          " belongs to another program: give drover-controller a data directory of its own");
     }
     connection.exec(
         "CREATE TABLE schema_steps (version INTEGER PRIMARY KEY, applied_at_ms INTEGER NOT NULL)");

@@ -94,7 +94,7 @@ TEST_F(EnrolmentTest, ATokenOfAnotherControllerIsNamedAsSuch) {
   const Outcome outcome = Join(token, "stranger", "stranger");
 
   EXPECT_EQ(outcome.exit_code, 2);
-  EXPECT_THAT(outcome.Text(), AllOf(HasSubstr("token is of another controller"),
+  EXPECT_THAT(outcome.Text(), AllOf(HasSubstr("token is from another controller"),
                                     HasSubstr(kController), HasSubstr("drover token create")));
   ExpectNotEnrolled("stranger", hosts_);
 }

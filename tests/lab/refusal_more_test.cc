@@ -62,7 +62,7 @@ TEST_F(LongRefusalMoreTest, ASecondRolloutOfTheSameCluster) {
   EXPECT_THAT(second.Text(),
               AllOf(HasSubstr("P29"), HasSubstr("rollout " + id + " of busy has not ended")));
   EXPECT_EQ(planned.exit_code, kRefused) << planned.out << planned.err;
-  EXPECT_THAT(planned.Text(), AllOf(HasSubstr(id), HasSubstr("has not ended")));
+  EXPECT_THAT(planned.Text(), AllOf(HasSubstr(id), HasSubstr("has not finished")));
   const Outcome watch = Drover({"rollout", "watch", id, "--timeout", "5m"});
   EXPECT_EQ(watch.exit_code, 0) << watch.out << watch.err;
   ExpectKept({.version = "2.19.1"});

@@ -117,14 +117,14 @@ TEST_F(LongRehearseTest, PassesAndLeavesNothingBehindInAnyEnding) {
 
   {
     Daemon left = Begin("left");
-    left.AwaitLog("the container runs");
+    left.AwaitLog("the container is running");
     EXPECT_EQ(left.End(SIGINT), kAborted) << left.Log();
     WaitUntil("the container to be gone", [] { return Containers().empty(); });
   }
 
   {
     const Daemon rehearsal = Begin("without-its-agent");
-    rehearsal.AwaitLog("the container runs");
+    rehearsal.AwaitLog("the container is running");
     EXPECT_NE(Containers(), "");
     MustLab({"drover", "agent", "kill", "h1"});
     EXPECT_NE(Containers(), "") << "nobody was there to remove it";
@@ -135,7 +135,7 @@ TEST_F(LongRehearseTest, PassesAndLeavesNothingBehindInAnyEnding) {
 
   {
     const Daemon rehearsal = Begin("without-its-controller");
-    rehearsal.AwaitLog("the container runs");
+    rehearsal.AwaitLog("the container is running");
     KillNow(ControllerPids());
     rehearsal.AwaitLog("error:");
     MustLab({"drover", "controller", "start"});

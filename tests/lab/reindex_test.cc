@@ -99,7 +99,7 @@ TEST_F(ReindexTest, NoUpdateIsLostWhileOthersWriteAndTheControllerDies) {
 
   const Outcome outcome = Reindex("written");
   EXPECT_EQ(outcome.exit_code, 0) << outcome.err;
-  EXPECT_THAT(outcome.Text(), HasSubstr("written is made anew by 2.19.1"));
+  EXPECT_THAT(outcome.Text(), HasSubstr("written was reindexed by 2.19.1"));
   client.End(SIGTERM);
   const std::string log = client.Log();
   const json counts = json::parse(log.substr(log.find('{')), nullptr, false);

@@ -82,7 +82,7 @@ TEST_F(TwoControllersTest, TheOneThatTheAgentsLeftStopsAtTheFirstAgentItSees) {
   const Outcome by_hand = Execute(ControllerCommand("data", port_));
   EXPECT_EQ(by_hand.exit_code, kFenced);
   EXPECT_THAT(by_hand.text,
-              AllOf(HasSubstr("another controller commands"), HasSubstr("--take-over")));
+              AllOf(HasSubstr("another controller has taken over"), HasSubstr("--take-over")));
 }
 
 TEST_F(TwoControllersTest, TheOperatorChoosesWhoTakesOverAndTheOtherStops) {

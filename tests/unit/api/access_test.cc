@@ -137,7 +137,7 @@ TEST_F(AccessTest, OneThatEndsIsRefusedOnAConnectionThatStands) {
   clock_.moved = (2 * kHour).count();
   const grpc::Status refused = Ask(channel).status;
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::PERMISSION_DENIED);
-  EXPECT_THAT(refused.error_message(), HasSubstr("ended at"));
+  EXPECT_THAT(refused.error_message(), HasSubstr("expired at"));
 }
 
 // The handshake fails: no call is ever heard.
@@ -265,7 +265,7 @@ TEST_F(SignInTest, ALinkIsGoodForFiveMinutesAndForNoMoreThanThePage) {
   const std::string code = Link("alice", pb::ROLE_VIEWER);
   Link("alice", pb::ROLE_ADMIN);
   EXPECT_EQ(status_.error_code(), grpc::StatusCode::PERMISSION_DENIED);
-  EXPECT_THAT(status_.error_message(), HasSubstr("the page"));
+  EXPECT_THAT(status_.error_message(), HasSubstr("the web UI"));
   Link("alice\nb");
   EXPECT_EQ(status_.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   served_.clock.now += Millis(5 * 60'000);

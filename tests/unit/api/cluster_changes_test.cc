@@ -33,7 +33,7 @@ TEST(CheckHostsTest, AnUnknownHostIsAnErrorThatNamesTheKnown) {
   EXPECT_EQ(status.code(), StatusCode::kInvalidArgument);
   EXPECT_EQ(Message(status),
             "prod.yaml: member h9/search/opensearch: host 'h9' is not enrolled; enrolled: h1, h2. "
-            "To enrol one: drover token create");
+            "To enroll one: drover token create");
   EXPECT_TRUE(CheckHosts(spec, "prod.yaml", {TestHost("h1"), TestHost("h9")}).ok());
 }
 

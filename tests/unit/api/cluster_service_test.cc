@@ -95,7 +95,7 @@ TEST_F(ClusterServiceTest, ASecondNameOfAClusterIsNoticed) {
   pb::ApplyClusterResponse answer;
   ASSERT_TRUE(clusters->ApplyCluster(&context, request, &answer).ok());
   ASSERT_EQ(answer.changes_size(), 1);
-  EXPECT_THAT(answer.changes(0), HasSubstr("cluster old has the member h1/search/opensearch as "));
+  EXPECT_THAT(answer.changes(0), HasSubstr("cluster old has the node h1/search/opensearch as "));
   EXPECT_THAT(answer.changes(0), HasSubstr("drover cluster remove old"));
 }
 

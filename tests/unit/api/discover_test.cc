@@ -83,9 +83,10 @@ TEST_F(DiscoverTest, AHostThatIsAwayIsNamedAndItsNodeIsNotSaidToBeElsewhere) {
   world_.Host("h3").connected = false;
   const jobs::Proposals found = world_.Discover();
   EXPECT_EQ(Members(found.clusters[0]).size(), 2U);
-  EXPECT_THAT(Text(found.left_out), AllOf(HasSubstr("host h3 is not connected"),
-                                          HasSubstr("node os-3 at 10.0.0.3 is in no member"),
-                                          Not(HasSubstr("runs on no enrolled host"))));
+  EXPECT_THAT(Text(found.left_out),
+              AllOf(HasSubstr("host h3 is not connected"),
+                    HasSubstr("node os-3 at 10.0.0.3 matches no entry of members"),
+                    Not(HasSubstr("runs on no enrolled host"))));
 }
 
 TEST_F(DiscoverTest, AnAgentOfBeforeIsSearchedByImageAndPortAndSaid) {
@@ -237,8 +238,8 @@ TEST_F(DiscoverTest, AMemberThatIsStoppedAndACopiedFolderAreNamedAndAreNoMembers
   EXPECT_EQ(Members(found.clusters[0]).size(), 3U);
   EXPECT_THAT(
       Text(found.left_out),
-      AllOf(HasSubstr("h1/stopped/os-9: the image of a node, but its container does not run"),
-            HasSubstr("h2/search-bak/node: the image of a node, but no container")));
+      AllOf(HasSubstr("h1/stopped/os-9: has an OpenSearch image, but its container is not running"),
+            HasSubstr("h2/search-bak/node: has an OpenSearch image, but no container")));
 }
 
 TEST_F(DiscoverTest, ANameThatNoFileCouldHoldIsSpelledAnew) {

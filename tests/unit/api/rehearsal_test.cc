@@ -222,7 +222,7 @@ TEST_F(RehearsalTest, NotBesideARollout) {
   plan->spec.name = "search-prod";
   rollout.plan = plan;
   served_.coordinator.Commit(rollout, {});
-  ExpectRefused(pb::ERROR_REASON_CLUSTER_BUSY, "has not ended");
+  ExpectRefused(pb::ERROR_REASON_CLUSTER_BUSY, "has not finished");
 }
 
 }  // namespace

@@ -108,7 +108,7 @@ TEST(ReindexTest, KilledAtAnyStepItIsPutRightAndLosesNothing) {
     } else {
       ExpectAsBefore(api);
     }
-    EXPECT_THAT(right->text, HasSubstr(was_gone ? "made anew" : "as it was before"));
+    EXPECT_THAT(right->text, HasSubstr(was_gone ? "was reindexed" : "in its original state"));
     ASSERT_TRUE(RunToEnd(api).ok());
     ExpectMadeAnew(api);
   }
@@ -213,7 +213,7 @@ TEST(ReindexTest, ACopyThatFailsOrIsNotTheSameIsGivenUp) {
   for (const auto& [api, text] : said) {
     const std::string message = Message(RunToEnd(*api).status());
     EXPECT_THAT(message, HasSubstr(text));
-    EXPECT_THAT(message, HasSubstr("logs is as it was before"));
+    EXPECT_THAT(message, HasSubstr("logs is in its original state"));
     ExpectAsBefore(*api);
   }
 }
@@ -254,7 +254,7 @@ TEST(ReindexTest, ABlockThatWasTakenAwayIsSeen) {
 TEST(ReindexTest, ItDoesNotWaitForEver) {
   FakeReindexApi api;
   api.copied_each_look = 0;
-  EXPECT_THAT(Message(RunToEnd(api, {.patience = Millis(0)}).status()), HasSubstr("in vain"));
+  EXPECT_THAT(Message(RunToEnd(api, {.patience = Millis(0)}).status()), HasSubstr("timed out"));
   ExpectAsBefore(api);
 }
 
@@ -334,7 +334,7 @@ TEST_F(ReindexServiceTest, ARolloutThatHasNotEndedRefusesIt) {
   served.coordinator.Commit(rollout, {});
   const auto [last, status] = Reindex({"logs"});
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(status.error_message(), HasSubstr("has not ended (PAUSED)"));
+  EXPECT_THAT(status.error_message(), HasSubstr("has not finished (PAUSED)"));
   pb::ErrorDetail detail;
   ASSERT_TRUE(detail.ParseFromString(status.error_details()));
   EXPECT_EQ(detail.reason(), pb::ERROR_REASON_CLUSTER_BUSY);

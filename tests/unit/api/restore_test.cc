@@ -126,7 +126,7 @@ TEST_F(RestoreTest, NotWhileARolloutRuns) {
   std::vector<pb::RestoreSnapshotResponse> seen;
   const grpc::Status status = Restore(&seen);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(status.error_message(), HasSubstr("has not ended"));
+  EXPECT_THAT(status.error_message(), HasSubstr("has not finished"));
   EXPECT_THAT(served_.cluster_api->begun_restores, IsEmpty());
 }
 
@@ -149,7 +149,7 @@ TEST_F(RestoreTest, OneOfWhichNothingMovesEndsWithItsReason) {
   std::vector<pb::RestoreSnapshotResponse> seen;
   const grpc::Status status = Restore(&seen);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(status.error_message(), HasSubstr("1 of 2 shards are there"));
+  EXPECT_THAT(status.error_message(), HasSubstr("1 of 2 shards are restored"));
   EXPECT_THAT(status.error_message(), HasSubstr("the disk is full"));
   EXPECT_THAT(served_.cluster_api->DeletedIndices(), IsEmpty());
 }
@@ -161,7 +161,7 @@ TEST_F(RestoreTest, AProofOfWhichNothingMovesEndsAndCleansUp) {
   served_.cluster_api->explanation = "shard 0 of another (primary): it is another's";
   std::vector<pb::ProveSnapshotResponse> seen;
   const grpc::Status status = Prove(&seen);
-  EXPECT_THAT(status.error_message(), HasSubstr("nothing of the proof moved"));
+  EXPECT_THAT(status.error_message(), HasSubstr("the test restore made no progress"));
   EXPECT_THAT(status.error_message(), ::testing::Not(HasSubstr("another's")));
   EXPECT_THAT(served_.cluster_api->DeletedIndices(), ElementsAre("drover-proof-logs"));
 }
@@ -193,7 +193,7 @@ TEST_F(RestoreTest, AProofThatFailsCleansUpToo) {
   std::vector<pb::ProveSnapshotResponse> seen;
   const grpc::Status status = Prove(&seen);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(status.error_message(), HasSubstr("no way back"));
+  EXPECT_THAT(status.error_message(), HasSubstr("cannot currently be used for a rollback"));
   EXPECT_THAT(served_.cluster_api->DeletedIndices(), ElementsAre("drover-proof-logs"));
 }
 
@@ -203,8 +203,9 @@ TEST_F(RestoreTest, AProofDeletesWhatItCanAndNamesTheRest) {
   std::vector<pb::ProveSnapshotResponse> seen;
   const grpc::Status status = Prove(&seen);
   EXPECT_FALSE(status.ok());
-  EXPECT_THAT(status.error_message(), HasSubstr("index drover-proof-a, drover-proof-c of the proof "
-                                                "stays behind"));
+  EXPECT_THAT(
+      status.error_message(),
+      HasSubstr("index drover-proof-a, drover-proof-c from the test restore was not deleted"));
   EXPECT_THAT(served_.cluster_api->DeletedIndices(), ElementsAre("drover-proof-b"));
 }
 

@@ -54,13 +54,14 @@ TEST_F(SelectionTest, WithoutASelectorAllAreListedAsBefore) {
 }
 
 TEST_F(SelectionTest, OneThatFitsNoneIsToldWhatThereIs) {
-  EXPECT_THAT(List("env=prd"), ElementsAre("no cluster fits env=prd: env is prod and dev"));
+  EXPECT_THAT(List("env=prd"), ElementsAre("no cluster matches env=prd: env is prod and dev"));
   EXPECT_THAT(List("env=prod,regoin=eu"),
-              ElementsAre("no cluster fits regoin=eu: none has the label regoin; there is region, "
-                          "ring and env"));
-  EXPECT_THAT(List("env=prod, ring"),
-              ElementsAre("no cluster fits all of it: env=prod alone fits 2 "
-                          "and ring alone fits 1"));
+              ElementsAre("no cluster matches regoin=eu: none has the label regoin; there is "
+                          "region, ring and env"));
+  EXPECT_THAT(
+      List("env=prod, ring"),
+      ElementsAre(
+          "no cluster matches all conditions: env=prod alone matches 2 and ring alone matches 1"));
 }
 
 TEST_F(SelectionTest, AMistakeNamesItsPlace) {
@@ -81,7 +82,7 @@ TEST(WhyNoneFitsTest, OfManyValuesTheNearestAreNamed) {
   std::vector<Labels> all;
   for (int i = 10; i < 40; ++i) all.push_back({{"pair", "a" + std::to_string(i)}});
   EXPECT_EQ(jobs::WhyNoneFits(*Selector::Parse("pair=a3"), all),
-            "no cluster fits pair=a3: pair is a30, a31, a32, a33, a34, a35, a36, a37, a38, a39, "
+            "no cluster matches pair=a3: pair is a30, a31, a32, a33, a34, a35, a36, a37, a38, a39, "
             "a10, a11 and 18 more");
 }
 

@@ -135,7 +135,7 @@ TEST_F(SnapshotRemovalTest, TheWayBackOfARolloutStays) {
   pb::DeleteSnapshotsResponse response;
   const grpc::Status status = snapshots_->DeleteSnapshots(&context, request, &response);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(status.error_message(), HasSubstr("way back of rollout"));
+  EXPECT_THAT(status.error_message(), HasSubstr("needed to roll back rollout"));
   EXPECT_EQ(ReasonOf(status), pb::ERROR_REASON_CLUSTER_BUSY);
   EXPECT_THAT(served_.cluster_api->deleted_snapshots, IsEmpty());
 }
@@ -223,7 +223,7 @@ TEST_F(SeveralSnapshotsTest, TheOthersAreDeletedWhereOneFails) {
   EXPECT_THAT(status.error_message(),
               AllOf(HasSubstr("deleted 2 of 4 snapshots: drover-1 and drover-4"),
                     HasSubstr("snapshot drover-2: the repository is read-only"),
-                    HasSubstr("snapshot drover-3: it is there still")));
+                    HasSubstr("snapshot drover-3: it still exists")));
   EXPECT_THAT(Deleted(), ElementsAre("drover-1", "drover-4"));
 }
 

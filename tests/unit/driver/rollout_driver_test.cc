@@ -137,7 +137,7 @@ TEST_F(RolloutDriverTest, OneRolloutAtATimeOfAClusterWithTwoNames) {
       driver_->Start(std::make_shared<const rollout::Plan>(plan), "tester", kStart);
 
   EXPECT_EQ(second.code(), StatusCode::kFailedPrecondition);
-  EXPECT_THAT(Message(second), HasSubstr("which has the same member h1/"));
+  EXPECT_THAT(Message(second), HasSubstr("which shares the node h1/"));
   for (rollout::MemberSpec& member : plan.spec.members) member.project = "another";
   EXPECT_TRUE(Start(plan).ok());
 }

@@ -134,7 +134,7 @@ class SavedRollbackTest : public ::testing::Test {
 };
 
 constexpr char kPlanAnew[] =
-    "rollout 7f3c9a1e has gone on since this plan was made; plan anew: drover rollout rollback "
+    "rollout 7f3c9a1e has changed since this plan was created; plan again: drover rollout rollback "
     "7f3c9a1e";
 
 // It owes its settings, and tries on to put them back all the while.
@@ -212,7 +212,7 @@ TEST_F(SavedRollbackTest, APlanIsStaleOnceAnotherRollbackIsDone) {
   Keep(h.rollout());
   const std::string plan = Plan("7f3c9a1e");
   KeepRollback(h.rollout(), "7f3c9a1e", "b0b0b0b0", Phase::kRolledBack);
-  ExpectStale(plan, "rollout 7f3c9a1e was undone already, by rollback b0b0b0b0", "b0b0b0b0");
+  ExpectStale(plan, "rollout 7f3c9a1e was already rolled back by rollback b0b0b0b0", "b0b0b0b0");
 }
 
 TEST_F(SavedRollbackTest, APlanIsStaleOnceAnotherRollbackHasBegunToChangeMembers) {
@@ -258,9 +258,9 @@ TEST_F(SavedRollbackTest, WhatWasUndoneDoesNotKeepAnOlderRolloutFromIt) {
   KeepRollback(second, "00000002", "00000003", Phase::kFailed);
   EXPECT_THAT(WhyNot("7f3c9a1e"),
               HasSubstr("rollback 00000003 of rollout 00000002 came after 7f3c9a1e and changed "
-                        "images: undo 00000002 first: drover rollout rollback 00000002"));
+                        "images: roll back 00000002 first: drover rollout rollback 00000002"));
   KeepRollback(second, "00000002", "00000004", Phase::kRolledBack);
-  EXPECT_THAT(WhyNot("00000002"), HasSubstr("was undone already, by rollback 00000004"));
+  EXPECT_THAT(WhyNot("00000002"), HasSubstr("was already rolled back by rollback 00000004"));
   EXPECT_THAT(WhyNot("00000004"), HasSubstr("has undone rollout 00000002; to upgrade again: "));
   EXPECT_THAT(Plan("7f3c9a1e"), Not(IsEmpty()));
 }

@@ -70,7 +70,7 @@ TEST(FailureTest, SaysWhatToDo) {
   EXPECT_TRUE(has(Unavailable("Socket closed"), "suspect TLS"));
   EXPECT_TRUE(has(Unavailable("Ssl handshake failed: SSL_ERROR_SSL: error:0A000086:SSL "
                               "routines::certificate verify failed"),
-                  "another authority"));
+                  "another CA"));
   EXPECT_TRUE(has(Unavailable("DNS resolution failed for c:7441"), "does not resolve"));
   EXPECT_FALSE(has(Unavailable(std::string(kConnectionLost) + "Socket closed"), "TLS"));
   EXPECT_TRUE(has(PermissionDenied("host is revoked"), "drover-agent join --force"));
