@@ -55,6 +55,7 @@ drover_unity_group(cluster_file_test cluster_file_test labels_test writer_test)
 drover_unity_group(cluster_file_test service_file_test windows_test)
 drover_unity_group(drover_driver_test campaign_views_test campaigns_test event_intake_test find_rollout_test
   fleet_history_test live_effects_test open_times_test rollout_driver_test saved_rollback_test service_api_test)
+drover_unity_group(drover_driver_test cluster_locks_test retention_test)
 drover_unity_group(drover_store_test backup_test convert_test open_store_test power_cut_test reopen_test schema_test
   vitals_test)
 drover_unity_group(opensearch_test ask_urls_test endpoint_pool_test health_test http_server in_use_test inspect_test
@@ -65,12 +66,12 @@ drover_unity_group(fleet_test admin_test authority_test convert_test enrolment_t
   order_test output_upload_test query_test stream_test)
 drover_unity_group(api_test access_test actions_test authorize_test backup_test campaign_draft_test cluster_changes_test
   cluster_service_test control_server_test control_streams_test convert_test discover_projects_test discover_test
-  discovery_world)
+  discovery_world history_page_test)
 drover_unity_group(api_test plan_request_test fake_cluster_api fake_reindex fakes gathering_test large_fleet_test leftovers_test outlooks_test
   rehearsal_test reindex_test restore_test rollout_view_test selection_test served snapshot_removal_test)
 drover_unity_group(cli_test args_test campaign_test completion_test context_test fake_control leftovers_test operator_test
   rehearse_test restore_test text_file_test text_test)
-drover_unity_group(cli_test events_test table_test)
+drover_unity_group(cli_test events_test rollout_list_test table_test)
 drover_unity_group(web_test proxy_test client config_notify_test config_test fake_controller notify/follower_test openapi_test served_site
   server_test signin_test site_test walk_test)
 drover_unity_group(web_notify_test notify/asking_test notify/sender_test)

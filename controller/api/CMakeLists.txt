@@ -7,7 +7,7 @@ drover_room(drover_convert
     convert/rollout.cc
     convert/rollout_view.cc
     convert/snapshot.cc
-  DEPENDS drover_jobs drover_campaign drover_rollout drover_rpc drover_control_proto drover_base)
+  DEPENDS drover_messages drover_campaign drover_rollout drover_rpc drover_control_proto drover_base)
 
 drover_room(drover_api
   SOURCES

@@ -1,5 +1,6 @@
 #include "controller/api/fleet_service.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "controller/api/host_list.h"

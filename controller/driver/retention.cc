@@ -4,7 +4,6 @@
 #include <thread>
 
 #include "common/base/log.h"
-#include "controller/rollout/control.h"
 
 namespace drover::driver {
 namespace {
@@ -18,7 +17,7 @@ constexpr Millis kRemovalGap{5};
 // which upgrades are undone, and can be reverted.
 bool IsNeededForRollback(const rollout::Rollout& rollout) {
   const auto changed = [](const rollout::MemberState& node) {
-    return node.new_image_ran || !node.cold_copy.empty();
+    return node.NewImageRan() || !node.cold_copy.empty();
   };
   return rollout.plan->undo ||
          (rollout.plan->ChangesImages() && (std::ranges::any_of(rollout.members, changed) ||
@@ -27,9 +26,9 @@ bool IsNeededForRollback(const rollout::Rollout& rollout) {
 
 // A rollout that was closed can be the only record of what must be restored by hand.
 bool HasPendingCleanup(const rollout::Rollout& rollout) {
-  return rollout.phase != rollout::Phase::kSucceeded &&
-         (!rollout::SettingsToRestore(rollout).empty() || rollout.policies_stopped ||
-          !rollout.exclusions.empty());
+  const rollout::PendingCleanup& cleanup = rollout.cleanup;
+  return !cleanup.SettingsToRestore().empty() || cleanup.policies_stopped() ||
+         cleanup.HasExclusions();
 }
 
 }  // namespace

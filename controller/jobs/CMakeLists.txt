@@ -1,3 +1,6 @@
+# Separate, so that the converters can use it without linking the jobs.
+drover_room(drover_messages SOURCES messages.cc DEPENDS drover_rpc drover_control_proto drover_base)
+
 drover_room(drover_jobs
   SOURCES
     cluster_looks.cc
@@ -9,7 +12,6 @@ drover_room(drover_jobs
     host_look.cc
     index_reindex.cc
     leftovers.cc
-    messages.cc
     node_endpoints.cc
     node_groups.cc
     rehearsal_host.cc
@@ -19,4 +21,4 @@ drover_room(drover_jobs
     restore_run.cc
     seed_groups.cc
     selection.cc
-  DEPENDS drover_driver drover_opensearch drover_rollout drover_rpc drover_control_proto drover_base)
+  DEPENDS drover_messages drover_driver drover_opensearch drover_rollout drover_rpc drover_control_proto drover_base)

@@ -255,6 +255,7 @@ TEST(IncludeLintTest, BreachesAreFound) {
   const auto walls = [](const std::string& path, const std::string& include) {
     return Walls(SourceFile{path, {"#include <" + include + ">"}});
   };
+  EXPECT_FALSE(walls("controller/jobs/a.cc", "controller/api/convert/convert.h").empty());
   EXPECT_THAT(walls("controller/rollout/x.cc", "vector"), IsEmpty());
   EXPECT_THAT(walls("controller/rollout/x.cc", "controller/rollout/planning/plan.h"), IsEmpty());
   EXPECT_THAT(walls("controller/rollout/planning/x.cc", "controller/rollout/engine.h"),

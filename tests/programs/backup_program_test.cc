@@ -61,5 +61,21 @@ TEST_F(BackupProgramTest, ADataFolderWithoutItsDatabaseIsNoNewFleet) {
                     HasSubstr("drover cluster adopt")));
 }
 
+TEST_F(BackupProgramTest, ALostCaIsReplacedOnlyOnRequest) {
+  auto controller = StartController("data", port_);
+  Join("h1", "data", port_);
+  controller.reset();
+  for (const char* name : {"data/ca.pem", "data/ca.key"}) {
+    std::filesystem::remove(File(name));
+    const Outcome refused = Controller({}, "data");
+    EXPECT_EQ(refused.exit_code, 1);
+    EXPECT_THAT(refused.text,
+                AllOf(HasSubstr("ca.pem is missing"), HasSubstr("--replace-lost-ca")));
+    EXPECT_FALSE(std::filesystem::exists(File(name)));
+  }
+  controller = StartController("data", port_, {"--replace-lost-ca"});
+  Join("h2", "data", port_);
+}
+
 }  // namespace
 }  // namespace drover::programs

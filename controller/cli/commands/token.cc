@@ -80,9 +80,14 @@ Exit ListTokens(Session& session, const TokenArgs& args) {
   v1::ListJoinTokensRequest request;
   request.set_all(args.all);
   v1::ListJoinTokensResponse response;
-  const grpc::Status status =
-      session.Call(session.connection().fleet(), &Fleet::ListJoinTokens, request, response);
-  if (!status.ok()) return FailTokenCall(session, status);
+  do {
+    v1::ListJoinTokensResponse page;
+    const grpc::Status status =
+        session.Call(session.connection().fleet(), &Fleet::ListJoinTokens, request, page);
+    if (!status.ok()) return FailTokenCall(session, status);
+    response.mutable_tokens()->MergeFrom(page.tokens());
+    request.set_page_token(page.next_page_token());
+  } while (!request.page_token().empty());
   if (response.tokens().empty()) {
     return session.Show(response, {Line("no active join tokens; create one: drover token create")});
   }

@@ -17,6 +17,7 @@ drover_test(api_test unit
     fake_reindex.cc
     fakes.cc
     gathering_test.cc
+    history_page_test.cc
     large_fleet_test.cc
     leftovers_test.cc numbers_test.cc outlooks_test.cc rehearsal_test.cc
     plan_request_test.cc

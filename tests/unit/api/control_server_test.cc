@@ -389,5 +389,40 @@ TEST_F(ControlServerTest, ACancelledCallDoesNotDisturbItsWorker) {
   release.set_value();
 }
 
+TEST(CallPoolsTest, CallsThatHangOnClustersDelayNoFasterKind) {
+  CallPools pools;
+  std::promise<void> release;
+  const auto hang = [released = release.get_future().share()] { released.wait(); };
+  const auto answers = [&pools](const std::string& rpc, const std::string& cluster) {
+    const auto ran = std::make_shared<std::promise<void>>();
+    const std::future<void> done = ran->get_future();
+    return RequiredRoles().contains(rpc) &&
+           pools.Post(
+               rpc, [ran] { ran->set_value(); }, cluster) &&
+           done.wait_for(Millis(10'000)) == std::future_status::ready;
+  };
+  const auto flood = [&](const std::string& rpc, const std::string& cluster) {
+    for (int i = 0; i < 200; ++i) EXPECT_TRUE(pools.Post(rpc, hang, cluster));
+  };
+  pb::CheckClusterRequest check;
+  check.set_name("dead");
+  flood("ClusterService/CheckCluster", RequestedCluster(check));
+  EXPECT_TRUE(answers("RolloutService/CreatePlan", "healthy"));
+  for (const char* rpc :
+       {"RolloutService/StartRollout", "SnapshotService/ListSnapshots", "IndexService/ListIndexes",
+        "ClusterService/GetCluster", "FleetService/ListLeftovers"})
+    flood(rpc, "");
+  EXPECT_TRUE(answers("ClusterService/ListClusters", ""));
+  flood("ClusterService/ListClusters", "");
+  EXPECT_TRUE(answers("FleetService/StreamHosts", ""));
+  EXPECT_TRUE(answers("RolloutService/ListRollouts", "dead"));
+  flood("RolloutService/ListRollouts", "");
+  for (const char* rpc : {"RolloutService/PauseRollout", "RolloutService/AbortRollout",
+                          "CampaignService/AskCampaign"}) {
+    EXPECT_TRUE(answers(rpc, "dead")) << rpc;
+  }
+  release.set_value();
+}
+
 }  // namespace
 }  // namespace drover::api

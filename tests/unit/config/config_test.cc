@@ -84,5 +84,13 @@ TEST(AddressTest, SplitsHostAndPort) {
   }
 }
 
+TEST(ConfigTest, RetentionOfRolloutsIsOffUnlessSet) {
+  EXPECT_FALSE(Config().keep_rollouts.has_value());
+  const Config config = ParseConfig("keep_plans: 1h\nkeep_rollouts: 2h\n", "c.yaml").value();
+  EXPECT_EQ(config.keep_plans, Millis(3'600'000));
+  EXPECT_EQ(config.keep_rollouts, Millis(7'200'000));
+  EXPECT_FALSE(ParseConfig("keep_rollouts: 0s\n", "c.yaml").ok());
+}
+
 }  // namespace
 }  // namespace drover::config

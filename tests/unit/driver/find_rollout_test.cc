@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "controller/rollout/step.h"
-#include "tests/support/memory_store.h"
+#include "controller/store/store.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::driver {
@@ -27,23 +27,32 @@ class FindRolloutTest : public ::testing::Test {
     rollout.phase = phase;
     ASSERT_TRUE(store_.Commit(&rollout, at_, {}, nullptr).ok());
   }
+  void AddCampaign(const std::string& id) {
+    campaign::Campaign campaign;
+    campaign.id = id;
+    ASSERT_TRUE(store_.CommitCampaign(&campaign, at_, {}, nullptr).ok());
+  }
+  static Status FindCluster(const std::string& name) {
+    return name == "dc1" ? OkStatus() : NotFound(name);
+  }
   std::string Find(const std::string& said) {
-    const StatusOr<RolloutId> found = FindRollout(store_, said);
+    const StatusOr<RolloutId> found = FindRollout(store_, said, FindCluster);
     return found.ok() ? found->str() : Message(found.status());
   }
 
   Time at_ = rollout::testing::kStart;
-  drover::testing::MemoryStore store_;
+  std::unique_ptr<store::Store> database_ = store::OpenStore(store::kInMemory).value();
+  store::Store& store_ = *database_;
 };
 
 TEST_F(FindRolloutTest, ByItsIdOrItsBeginning) {
-  EXPECT_THAT(Find("a"), HasSubstr("none has run yet"));
+  EXPECT_THAT(Find("a"), HasSubstr("there is no rollout 'a'"));
   Add("a1c0ffee", "logs", Phase::kSucceeded);
   Add("a2c0ffee", "audit", Phase::kSucceeded);
   EXPECT_EQ(Find("a1c0ffee"), "a1c0ffee");
   EXPECT_EQ(Find("a2"), "a2c0ffee");
-  EXPECT_THAT(Find("a"), HasSubstr("fits 2 rollouts"));
-  EXPECT_THAT(Find("b"), HasSubstr("there is no rollout 'b', and none of a cluster of that name"));
+  EXPECT_THAT(Find("a"), HasSubstr("a2c0ffee (audit), a1c0ffee (logs)"));
+  EXPECT_THAT(Find("b"), HasSubstr("there is no rollout 'b' and no cluster"));
 }
 
 // Whoever has to stop one at night knows the cluster's name.
@@ -57,10 +66,34 @@ TEST_F(FindRolloutTest, ByItsCluster) {
   EXPECT_EQ(Find("logs"), "33333333");
 }
 
-TEST_F(FindRolloutTest, Issue34AClusterNameWinsOverTheBeginningOfAnId) {
+TEST_F(FindRolloutTest, AClusterNameWinsOverTheBeginningOfAnId) {
   Add("dbc05878", "logs", Phase::kRolling);
   Add("11111111", "db", Phase::kRolling);
   EXPECT_EQ(Find("db"), "11111111");
+}
+
+TEST_F(FindRolloutTest, TheNameOfAClusterWithoutRolloutsIsNotAPrefix) {
+  AddCampaign("dc1fffff");
+  EXPECT_EQ(FindCampaign(store_, "dc1", FindCluster).status().code(), StatusCode::kNotFound);
+  Add("dc105878", "logs", Phase::kRolling);
+  EXPECT_THAT(Find("dc1"), HasSubstr("cluster dc1 has no rollouts"));
+  EXPECT_THAT(Find(""), HasSubstr("there is no rollout"));
+}
+
+TEST_F(FindRolloutTest, RolloutsAndCampaignsShareTheirPrefixes) {
+  Add("ab111111", "logs", Phase::kRolling);
+  AddCampaign("ab222222");
+  EXPECT_THAT(Find("ab"), HasSubstr("ambiguous"));
+  EXPECT_THAT(Message(FindCampaign(store_, "ab", FindCluster).status()), HasSubstr("ambiguous"));
+  EXPECT_EQ(FindCampaign(store_, "ab2", FindCluster).value(), "ab222222");
+  EXPECT_THAT(Find("ab2"), HasSubstr("there is no rollout"));
+}
+
+TEST_F(FindRolloutTest, NewerRolloutsDoNotHideAnOpenOne) {
+  Add("aaaaaaaa", "logs", Phase::kPaused);
+  for (int i = 0; i < 20; ++i) Add(std::to_string(10'000'000 + i), "logs", Phase::kFailed);
+  EXPECT_EQ(Find("logs"), "aaaaaaaa");
+  EXPECT_EQ(OpenRollouts(store_, "").value().size(), 1U);
 }
 
 }  // namespace

@@ -279,5 +279,17 @@ TEST_F(SavedRollbackTest, ADraftIsAPlanThatIsNotKept) {
   EXPECT_TRUE(coordinator_->GetPlan((*plan)->id.str()).ok());
 }
 
+TEST_F(SavedRollbackTest, ALaterUpgradeCountsHoweverManyRolloutsFollowIt) {
+  Rollout done = rollout::NewRollout(
+      std::make_shared<rollout::Plan>(rollout::testing::HealthyPlan()), clock_.Now());
+  done.phase = Phase::kSucceeded;
+  const Rollout unchanged = done;
+  done.members[0].new_image = rollout::NewImage::kYes;
+  Keep(done, "00000001");
+  Keep(done, "00000002");
+  for (int i = 0; i < 110; ++i) Keep(unchanged, std::to_string(10'000'000 + i));
+  EXPECT_THAT(WhyNot("00000001"), HasSubstr("rollout 00000002 came after"));
+}
+
 }  // namespace
 }  // namespace drover::driver

@@ -82,6 +82,7 @@ TEST(SchemaTest, OneOpensWhole) {
     ASSERT_TRUE(made.ok()) << made.status();
     ASSERT_TRUE((*made)->SavePlan(*rollout.plan).ok());
     ASSERT_TRUE((*made)->Commit(&rollout, Time(), {testing::SampleRecord("a")}, nullptr).ok());
+    ASSERT_TRUE((*made)->SavePlan(testing::SamplePlan("unstarted", "logs")).ok());
     ASSERT_TRUE((*made)->AppendRecord(Time(), testing::SampleRecord("fleet")).ok());
     ASSERT_TRUE((*made)->PutCluster({"logs", "name: logs", Time()}).ok());
   }
@@ -103,6 +104,14 @@ TEST(SchemaTest, OneOpensWhole) {
   EXPECT_EQ((*store)->ListRecords(RolloutId(), 0, 10)->size(), 2U);
   EXPECT_TRUE((*store)->GetCluster("logs").ok());
   EXPECT_EQ((*store)->Epochs()->last, 7U);
+
+  // The age of an unstarted plan counts from the migration.
+  for (const int hours : {-1, 1}) {
+    const Time cutoff = SystemClock().Now() + std::chrono::hours(hours);
+    const auto old =
+        (*store)->FindEntries({.kind = EntryKind::kUnstartedPlan, .older_than = cutoff});
+    EXPECT_EQ(old.value().size(), hours < 0 ? 0U : 1U);
+  }
 
   campaign::Campaign campaign;
   campaign.id = "cccc0001";

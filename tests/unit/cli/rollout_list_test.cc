@@ -1,0 +1,58 @@
+#include <gmock/gmock.h>
+
+#include <nlohmann/json.hpp>
+
+#include "tests/unit/cli/fake_control.h"
+
+namespace drover::cli {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+// Three pages of one rollout each. The open rollouts fill the first two.
+class RolloutListTest : public CliTest {
+ protected:
+  RolloutListTest() {
+    rollouts_.list = [](const v1::ListRolloutsRequest& request,
+                        v1::ListRolloutsResponse& response) {
+      const size_t page = request.page_token().size();
+      v1::Rollout* rollout = response.add_rollouts();
+      rollout->set_id("page" + std::to_string(page));
+      rollout->set_state(page < 2 ? v1::ROLLOUT_STATE_PAUSED : v1::ROLLOUT_STATE_FAILED);
+      response.set_more_open(page == 0);
+      if (page < 2) response.set_next_page_token(request.page_token() + "x");
+      return grpc::Status::OK;
+    };
+  }
+};
+
+TEST_F(RolloutListTest, ACutListSaysHowToContinue) {
+  EXPECT_THAT(Run({"rollout", "ls"}).out,
+              AllOf(HasSubstr("page1"), Not(HasSubstr("page2")), HasSubstr("--page-token xx/")));
+  EXPECT_EQ(nlohmann::json::parse(Run({"rollout", "ls", "-o", "json"}).out)["next_page_token"],
+            "xx/");
+  EXPECT_THAT(Run({"rollout", "ls", "--page-token", "xx/"}).out,
+              AllOf(HasSubstr("page2"), Not(HasSubstr("page1")), Not(HasSubstr("--all"))));
+  EXPECT_THAT(Run({"rollout", "ls", "--all"}).out,
+              AllOf(HasSubstr("page0"), HasSubstr("page2"), Not(HasSubstr("--all"))));
+}
+
+TEST_F(RolloutListTest, ChecksTheStateFilter) {
+  EXPECT_EQ(Run({"rollout", "ls", "--all", "--state", "open,FAILED"}).exit, Exit::kOk);
+  EXPECT_THAT(Run({"rollout", "ls", "--state", "stuck"}).err, HasSubstr("unknown state 'stuck'"));
+  // Like an older controller, the fake ignores the filter.
+  EXPECT_THAT(Run({"rollout", "ls", "--state", "failed"}).err, HasSubstr("cannot filter"));
+}
+
+TEST_F(RolloutListTest, AbortNamesTheCluster) {
+  rollouts_.abort = [](const v1::AbortRolloutRequest&, v1::AbortRolloutResponse& response) {
+    response.mutable_rollout()->set_id("dbc05878");
+    response.mutable_rollout()->set_cluster("logs");
+    return grpc::Status::OK;
+  };
+  EXPECT_THAT(Run({"rollout", "abort", "dbc"}).out, HasSubstr("rollout dbc05878 of logs"));
+}
+
+}  // namespace
+}  // namespace drover::cli
