@@ -19,7 +19,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from bench_roll import BIN, machine, put_part, say
+from bench_roll import BIN, ROOT, machine, put_part, say
 
 PLAYERS = BIN / "drover_bench_fleet"
 BEGIN, END = "<!-- fleet -->\n", "<!-- /fleet -->\n"
@@ -252,7 +252,16 @@ def main() -> int:
     parser.add_argument("--folder", default="/var/tmp", help="on the disk that the controller writes to")
     parser.add_argument("--record", action="store_true")
     parser.add_argument("--log", required=True)
+    parser.add_argument("--only", choices=("agents", "history"), help="run one of the two parts")
+    parser.add_argument("--clusters", type=int, default=200, help="for the history part")
+    parser.add_argument("--rollouts", type=int, default=10_000, help="for the history part")
     arguments = parser.parse_args()
+    history = 0
+    if arguments.only != "agents":
+        options = [f"--{name}={getattr(arguments, name)}" for name in ("clusters", "rollouts", "folder")]
+        history = subprocess.call([ROOT / "tests/bench/fleet/history.py", *options, *(["--record"] if arguments.record else [])])
+    if arguments.only == "history":
+        return history
     allow_files(arguments.hosts)
     with tempfile.TemporaryDirectory(prefix="drover-bench-", dir=arguments.folder) as folder:
         found = measure(arguments.hosts, Path(folder))
@@ -261,7 +270,7 @@ def main() -> int:
     print(text)
     if arguments.record:
         record(text)
-    return 0 if all(kept for *_, kept in rows(found, arguments.hosts)) else 1
+    return history if all(kept for *_, kept in rows(found, arguments.hosts)) else 1
 
 
 if __name__ == "__main__":
