@@ -110,7 +110,7 @@ Exit Control(Session& session, const RolloutArgs& args, v1::CampaignRequest what
   if (!rollout.reason().empty()) line.Add(": " + Sanitize(rollout.reason()));
   const Exit exit = session.Show(rollout, {line});
   if (!HasEnded(rollout.state())) {
-    session.Say("watch it with: drover rollout watch " + rollout.id());
+    session.Say("follow it with: drover rollout watch " + rollout.id());
   }
   return exit;
 }

@@ -37,7 +37,8 @@ std::string StateKey(std::string name) {
 
 Status AddStateFilter(const std::string& name, v1::ListRolloutsRequest* request) {
   constexpr std::string_view kEnumPrefix = "ROLLOUT_STATE_";
-  const std::string wanted = StateKey(name);
+  // Tables show RESTORING as CLEANING UP.
+  const std::string wanted = StateKey(name) == "cleaning_up" ? "restoring" : StateKey(name);
   const int before = request->states_size();
   std::string known = "open";
   for (int number = 1; number <= v1::RolloutState_MAX; ++number) {

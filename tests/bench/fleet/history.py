@@ -18,9 +18,9 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "scripts/lib"))
 sys.dont_write_bytecode = True
 
-from bench_fleet import PATIENCE, Fleet, allow_files, cpu
-from bench_roll import BIN, machine, put_part, say
-from operate import FAULTS, Planned, Stage
+from bench_fleet import PATIENCE, Fleet, allow_files, cpu  # noqa: E402
+from bench_roll import BIN, machine, put_part, say  # noqa: E402
+from operate import FAULTS, Planned, Stage  # noqa: E402
 
 HANGING_CALLS = 50
 SAMPLES = 20
