@@ -28,7 +28,10 @@ Queries::Pending Queries::TakeLocked(Entries::iterator at) {
 }
 
 void Queries::Deliver(const Pending& pending, const Status& status) {
-  if (pending.reader) return worker_.Post(pending.reader(status));
+  if (pending.reader) {
+    worker_.Post(pending.reader(status));
+    return;
+  }
   worker_.Post([follower = pending.follower, status] { follower(status); });
 }
 

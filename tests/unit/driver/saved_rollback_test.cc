@@ -254,7 +254,7 @@ TEST_F(SavedRollbackTest, WhatWasUndoneDoesNotKeepAnOlderRolloutFromIt) {
   second.phase = Phase::kFailed;
   Keep(second, "00000002");
   EXPECT_THAT(WhyNot("7f3c9a1e"),
-              HasSubstr("undo that one first: drover rollout rollback 00000002"));
+              HasSubstr("roll back that one first: drover rollout rollback 00000002"));
   KeepRollback(second, "00000002", "00000003", Phase::kFailed);
   EXPECT_THAT(WhyNot("7f3c9a1e"),
               HasSubstr("rollback 00000003 of rollout 00000002 came after 7f3c9a1e and changed "
