@@ -112,7 +112,7 @@ TEST(ConvertPlanTest, PromisesOnlyWhatHolds) {
   pb::Plan out;
   ToProto(plan, &out);
   ASSERT_EQ(out.promises_size(), 2);
-  EXPECT_EQ(out.promises(0), "one member down at a time");
+  EXPECT_EQ(out.promises(0), "one node down at a time");
   EXPECT_EQ(out.promises(1), "no shard without a started copy");
   EXPECT_EQ(out.prefetch_images_size(), 1);
   EXPECT_EQ(out.repository_verified_nodes(), 3u);

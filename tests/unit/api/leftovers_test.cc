@@ -104,7 +104,7 @@ TEST_F(LeftoversTest, OfAClusterAreOfItsMembersAndItsRepository) {
 }
 
 TEST_F(LeftoversTest, OfAllAreThoseOfServicesOfNoClusterToo) {
-  EXPECT_THAT(Words(List("")), testing::Contains(":h9/other drover-old of  1000"));
+  EXPECT_THAT(Words(List("")), ::testing::Contains(":h9/other drover-old of  1000"));
 }
 
 TEST_F(LeftoversTest, ARepositoryThatCannotBeReadIsNamed) {
