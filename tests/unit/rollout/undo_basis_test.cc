@@ -115,8 +115,8 @@ TEST(UndoBasisTest, ASettingThatIsOwedAgainIsInThePlanOrItIsStale) {
   MovePrimariesOff(h);
   const Plan plan = Saved(h);
   Rollout later = h.rollout();
-  ASSERT_FALSE(later.settings.empty());
-  later.settings.front().changed = true;
+  ASSERT_FALSE(later.cleanup.settings().empty());
+  later.cleanup.MayHaveChanged(later.cleanup.settings().front().name);
   EXPECT_THAT(ChangedSince(plan, later, {}),
               ElementsAre(HasSubstr("the plan does not restore it")));
 }

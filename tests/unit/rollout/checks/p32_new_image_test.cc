@@ -14,17 +14,17 @@ using testing::Project;
 using testing::RunOne;
 using testing::UpgradeRequest;
 
-ImageView& NewImage(World& world, const std::string& host) {
+ImageView& NewImageOn(World& world, const std::string& host) {
   return Project(world, host).images.front();
 }
 
 TEST(P32Test, AnImageThatNoRegistryHasBlocks) {
   World world = HealthyWorld();
-  NewImage(world, "h2").present = false;
+  NewImageOn(world, "h2").present = false;
   testing::ExpectNotChecked(RunOne("P32", world), "not pulled yet");
-  NewImage(world, "h2").digest = "sha256:1";
+  NewImageOn(world, "h2").digest = "sha256:1";
   ExpectPasses(RunOne("P32", world), "");  // it will be pulled
-  NewImage(world, "h2").not_found = "manifest unknown";
+  NewImageOn(world, "h2").not_found = "manifest unknown";
   const CheckResult result = RunOne("P32", world);
   ExpectBlocks(result,
                "registry.test:5000/opensearch:2.19.1 is not on h2, and its registry has "
@@ -35,17 +35,17 @@ TEST(P32Test, AnImageThatNoRegistryHasBlocks) {
 // An image that was built or loaded there needs no registry.
 TEST(P32Test, AnImageThatTheHostHasPasses) {
   World world = HealthyWorld();
-  NewImage(world, "h2").not_found = "manifest unknown";
+  NewImageOn(world, "h2").not_found = "manifest unknown";
   ExpectPasses(RunOne("P32", world), "");
 }
 
 TEST(P32Test, AnImageOfAnotherVersionBlocks) {
   for (const std::string home : {"/usr/share/opensearch", "/usr/share/wazuh-indexer"}) {
     World world = HealthyWorld();
-    NewImage(world, "h2").paths = {home + "/lib"};
+    NewImageOn(world, "h2").paths = {home + "/lib"};
     ExpectBlocks(RunOne("P32", world),
                  "registry.test:5000/opensearch:2.19.1 does not hold OpenSearch 2.19.1");
-    NewImage(world, "h2").paths.push_back(home + "/lib/opensearch-2.19.1.jar");
+    NewImageOn(world, "h2").paths.push_back(home + "/lib/opensearch-2.19.1.jar");
     ExpectPasses(RunOne("P32", world), "");
   }
 }
