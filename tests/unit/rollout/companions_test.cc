@@ -143,7 +143,7 @@ TEST(Companions, TheSecondStartsOnlyOnceTheFirstIsHealthy) {
   h.Run([&] { return h.rollout().companions[0].progress_mark == "running, starting"; });
   EXPECT_EQ(h.Count("UpService dash@h2"), 0);
   ASSERT_TRUE(h.rollout().companions[0].wait.has_value());
-  EXPECT_THAT(h.rollout().companions[0].wait->reason, HasSubstr("healthy"));
+  EXPECT_THAT(h.rollout().companions[0].wait->reason, HasSubstr("health check"));
   EXPECT_TRUE(h.rollout().companions[0].wait->until.has_value());
   h.companions["dash@h1"].container->health = "healthy";
   h.Run();

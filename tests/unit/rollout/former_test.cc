@@ -128,7 +128,7 @@ TEST_F(FormerTest, AHostWhereComposeFailsGetsItsContainerBack) {
   EXPECT_EQ(os2().container->id, "old-os-2");
   EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("tier 0")));
   EXPECT_THAT(h.rollout().outcome,
-              Contains(AllOf(HasSubstr("os-2"), HasSubstr("file could not be put back"))));
+              Contains(AllOf(HasSubstr("os-2"), HasSubstr("file could not be restored"))));
 }
 
 TEST_F(FormerTest, ItStartsBeforeItsFileIsPutBack) {

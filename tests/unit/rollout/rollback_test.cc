@@ -35,7 +35,7 @@ TEST(RollbackTest, ThePlanSaysWhichWaysBackThereWillBe) {
   Plan plan = testing::HealthyPlan();
   const std::vector<std::string> rolling = WaysBackAhead(plan);
   ASSERT_EQ(rolling.size(), 3u);
-  EXPECT_EQ(rolling[0], "until a member starts 2.19.1: abort, no loss (tier 0)");
+  EXPECT_EQ(rolling[0], "until a node starts 2.19.1: abort, no loss (tier 0)");
   EXPECT_THAT(rolling[1], AllOf(HasSubstr("are on 2.17.1"), HasSubstr("no loss (tier 1)")));
   EXPECT_THAT(rolling[2], HasSubstr("loses what was written since (tier 3)"));
 

@@ -212,7 +212,9 @@ TEST(Services, NoneStopsWhileAnotherMemberIsDown) {
   h.Ask(Request::kStart);
   h.Run([&] { return h.state("prepper@h1").step == MemberStep::kJoined; });
   h.members["prepper@h4"].running = false;
-  h.Run([&] { return h.rollout().wait && h.rollout().wait->reason.ends_with("does not run"); });
+  h.Run([&] {
+    return h.rollout().wait && h.rollout().wait->reason.ends_with("(rule: other containers)");
+  });
   EXPECT_THAT(h.rollout().wait->reason, HasSubstr("prepper@h4 does not run"));
   EXPECT_EQ(h.Count("StopService prepper@h2"), 0);
   h.members["prepper@h4"].running = true;

@@ -166,7 +166,8 @@ TEST(SharedVersion, APauseSaysWhoseFileIsAhead) {
   EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("the file of os-3 names 2.19.1, as os-2")));
   h.Ask(Request::kAbort);
   h.Run();
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("drover cluster adopt search-prod goes on")));
+  EXPECT_THAT(h.rollout().outcome,
+              Contains(HasSubstr("drover cluster adopt search-prod continues")));
 }
 
 // What the rollout did itself is known also where the world at its end does not show it.

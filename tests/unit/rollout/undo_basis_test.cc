@@ -144,7 +144,7 @@ TEST(UndoBasisTest, ASkippedMemberAndAMissingBasisMakeItStale) {
   later.members[1].skipped = true;
   EXPECT_THAT(ChangedSince(plan, later, {}), ElementsAre(HasSubstr("skipped")));
   plan.undo->basis.clear();
-  EXPECT_THAT(ChangedSince(plan, h.rollout(), {}), ElementsAre(HasSubstr("is not known")));
+  EXPECT_THAT(ChangedSince(plan, h.rollout(), {}), ElementsAre(HasSubstr("cannot be verified")));
 }
 
 }  // namespace
