@@ -1,4 +1,4 @@
-foreach(room rollout campaign clusterfile opensearch store fleet driver metrics jobs api config cli)
+foreach(room rollout campaign clusterfile opensearch store fleet driver metrics attention jobs api config cli)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt)
     add_subdirectory(${room})
   endif()

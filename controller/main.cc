@@ -189,6 +189,8 @@ void Controller::MakeControl(const jobs::Parts& parts) {
                                                BuildVersion());
   api::ControlOptions options;
   options.campaigns = campaigns.get();
+  options.attention = store.get();
+  options.ca_expires_at = authority->expires_at();
   options.metrics = [this] { return numbers->Text(); };
   options.count = [this](const std::string& rpc, grpc::StatusCode code, Millis took) {
     numbers->CountCall(rpc, code, took);
@@ -201,7 +203,8 @@ Status Controller::Build() {
   DROVER_RETURN_IF_ERROR(api::ClaimSocket(config.control_socket));
   if (!config.replace_lost_ca) DROVER_RETURN_IF_ERROR(CheckCaNotLost(*store, config.data_folder));
   DROVER_ASSIGN_OR_RETURN(authority, fleet::Authority::Open(AuthorityOptionsOf(config), clock));
-  DROVER_ASSIGN_OR_RETURN(operators, fleet::Operators::Make(*authority, *store, clock));
+  DROVER_ASSIGN_OR_RETURN(
+      operators, fleet::Operators::Make(*authority, *store, clock, config.renewable_certificates));
   DROVER_ASSIGN_OR_RETURN(const fleet::GatewayOptions options,
                           TakeEpoch(*store, config.take_over, clock.Now()));
   DROVER_ASSIGN_OR_RETURN(gateway, fleet::Gateway::Make(options, *authority, *store, clock));
@@ -275,6 +278,7 @@ Status Controller::Serve() {
                        ": is another controller running?");
   }
   agent_port->Start();
+  control->StartHealthChecks(config.health_interval);
   return api::OpenSocketTo(config.control_socket, config.control_group);
 }
 

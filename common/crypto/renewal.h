@@ -10,6 +10,9 @@
 
 namespace drover::crypto {
 
+// A certificate is valid from this long before it was issued, for clocks that are behind.
+inline constexpr Millis kBackdate = std::chrono::hours(24);
+
 // No operator name contains a colon.
 inline constexpr std::string_view kRenewalPrefix = "renews:";
 

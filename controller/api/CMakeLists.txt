@@ -12,6 +12,8 @@ drover_room(drover_convert
 drover_room(drover_api
   SOURCES
     access_service.cc
+    attention_monitor.cc
+    attention_service.cc
     authorize.cc
     call_pools.cc
     campaign_draft.cc
@@ -42,5 +44,5 @@ drover_room(drover_api
     snapshot_removal.cc
     snapshot_service.cc
     snapshots.cc
-  DEPENDS drover_jobs drover_driver drover_convert drover_opensearch drover_campaign drover_rollout drover_rpc drover_crypto drover_control_proto
+  DEPENDS drover_attention drover_jobs drover_driver drover_convert drover_opensearch drover_campaign drover_rollout drover_rpc drover_crypto drover_control_proto
           drover_base)

@@ -70,8 +70,8 @@ grpc::ServerUnaryReactor* AccessService::CreateOperator(grpc::CallbackServerCont
         const auto made = operators_.Create(wanted);
         if (!made.ok()) return rpc::ToGrpc(made.status());
         Record("operator.created",
-               made->record.name + " got a certificate of the role " + made->record.role +
-                   ", good until " + FormatTime(made->record.certificate_ends),
+               made->record.name + " was issued a certificate with the role " + made->record.role +
+                   ", valid until " + FormatTime(made->record.certificate_ends),
                caller);
         Show(made->record, answer->mutable_operator_());
         answer->set_certificate(made->certificate);
@@ -108,6 +108,25 @@ grpc::ServerUnaryReactor* AccessService::RevokeOperator(grpc::CallbackServerCont
       });
 }
 
+grpc::ServerUnaryReactor* AccessService::RenewOperator(grpc::CallbackServerContext* context,
+                                                       const pb::RenewOperatorRequest* request,
+                                                       pb::RenewOperatorResponse* response) {
+  return Unary<pb::RenewOperatorRequest, pb::RenewOperatorResponse>(
+      desk_, context, request, response, "AccessService/RenewOperator",
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        if (!caller.certificate) {
+          return rpc::ToGrpc(FailedPrecondition(
+              "only the holder of a certificate can renew it: connect with that certificate"));
+        }
+        const auto renewed =
+            operators_.Renew(caller.name, *caller.certificate, question.signing_request());
+        if (!renewed.ok()) return rpc::ToGrpc(renewed.status());
+        Record("operator.renewed", "the certificate of " + caller.name + " was renewed", caller);
+        answer->set_certificate(*renewed);
+        return grpc::Status();
+      });
+}
+
 grpc::ServerUnaryReactor* AccessService::GetCaller(grpc::CallbackServerContext* context,
                                                    const pb::GetCallerRequest* request,
                                                    pb::GetCallerResponse* response) {
@@ -135,7 +154,7 @@ grpc::ServerUnaryReactor* AccessService::CreateSignIn(grpc::CallbackServerContex
         const auto made = sign_ins_.Create(name, Wanted(question.role()), caller);
         if (!made.ok()) return rpc::ToGrpc(made.status());
         Record("sign_in.created",
-               "a link was made that signs in " + name + " as " + Name(made->who.role), caller);
+               "a sign-in link was created for " + name + " as " + Name(made->who.role), caller);
         answer->set_url(made->url);
         answer->set_name(made->who.name);
         answer->set_role(Shown(made->who.role));
@@ -165,9 +184,14 @@ grpc::ServerUnaryReactor* AccessService::AnnouncePage(grpc::CallbackServerContex
   return Unary<pb::AnnouncePageRequest, pb::AnnouncePageResponse>(
       desk_, context, request, response, "AccessService/AnnouncePage",
       [this](const Caller& caller, const auto& question, auto* answer) {
+        // A renewed certificate counts once it is in use: the reply with it may have been lost.
+        if (caller.certificate) {
+          const Status noted = operators_.NoteInUse(caller.name, *caller.certificate);
+          if (!noted.ok()) return rpc::ToGrpc(noted);
+        }
         const auto is_new = sign_ins_.Announce(question.url(), caller);
         if (!is_new.ok()) return rpc::ToGrpc(is_new.status());
-        if (*is_new) Record("page.announced", "the page is at " + question.url(), caller);
+        if (*is_new) Record("page.announced", "the web UI is at " + question.url(), caller);
         answer->set_fleet(parts_.fleet->FleetName());
         return grpc::Status(grpc::Status::OK);
       });

@@ -28,6 +28,9 @@ class AccessService final : public pb::AccessService::CallbackService {
   grpc::ServerUnaryReactor* RevokeOperator(grpc::CallbackServerContext* context,
                                            const pb::RevokeOperatorRequest* request,
                                            pb::RevokeOperatorResponse* response) override;
+  grpc::ServerUnaryReactor* RenewOperator(grpc::CallbackServerContext* context,
+                                          const pb::RenewOperatorRequest* request,
+                                          pb::RenewOperatorResponse* response) override;
   grpc::ServerUnaryReactor* GetCaller(grpc::CallbackServerContext* context,
                                       const pb::GetCallerRequest* request,
                                       pb::GetCallerResponse* response) override;

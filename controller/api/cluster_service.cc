@@ -43,6 +43,7 @@ void Merge(const jobs::Look& look, pb::Cluster* out) {
   if (look.members_size() > 0) *out->mutable_members() = look.members();
   out->set_version(look.version());
   out->set_health(look.health());
+  *out->mutable_nodes() = look.nodes();
   out->set_problem(look.problem());
 }
 
@@ -206,7 +207,7 @@ Status ClusterService::List(const pb::ListClustersRequest& request,
   }
   const auto looks = looks_.At(wanted, jobs::Depth::kHealth, look_timeout_);
   for (size_t i = 0; i < looks.size(); ++i) Merge(looks[i], shown[i]);
-  return OkStatus();
+  return annotate_ && !request.files_only() ? annotate_(response) : OkStatus();
 }
 
 StatusOr<std::unique_ptr<jobs::Source<pb::CheckClustersResponse>>> ClusterService::CheckSeveral(

@@ -1,6 +1,7 @@
 #ifndef DROVER_CONTROLLER_API_CLUSTER_SERVICE_H_
 #define DROVER_CONTROLLER_API_CLUSTER_SERVICE_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -20,6 +21,11 @@ class ClusterService final : public pb::ClusterService::CallbackService {
   ClusterService(Desk& desk, const jobs::Parts& parts, Millis look_timeout = Millis(3'000));
 
   void Shutdown();
+  jobs::ClusterLooks& looks() { return looks_; }
+
+  using Annotator = std::function<Status(pb::ListClustersResponse*)>;
+  // `annotate` completes each list of observed clusters. Set it before the first call.
+  void AnnotateLists(const Annotator& annotate) { annotate_ = annotate; }
 
   grpc::ServerUnaryReactor* DiscoverClusters(grpc::CallbackServerContext* context,
                                              const pb::DiscoverClustersRequest* request,
@@ -65,6 +71,7 @@ class ClusterService final : public pb::ClusterService::CallbackService {
   jobs::ClusterLooks looks_;
   Outlooks outlooks_{parts_, looks_};
   const Millis look_timeout_;
+  Annotator annotate_;
   jobs::Discovery discovery_;
 };
 

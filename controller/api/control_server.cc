@@ -5,6 +5,7 @@
 
 #include "common/rpc/channel.h"
 #include "controller/api/access_service.h"
+#include "controller/api/attention_service.h"
 #include "controller/api/campaign_service.h"
 #include "controller/api/cluster_service.h"
 #include "controller/api/event_service.h"
@@ -34,7 +35,18 @@ struct ControlServer::Rooms {
                               : ByCertificate(the_parts.fleet->FleetName(), operators),
              options.count),
         access(desk, parts, operators, sign_ins),
-        metrics(desk, options.metrics) {
+        monitor(parts, operators, options),
+        metrics(desk, [this, others = options.metrics]() -> StatusOr<std::string> {
+          DROVER_ASSIGN_OR_RETURN(const std::string text, monitor.Metrics());
+          return (others ? others() : "") + text;
+        }) {
+    clusters.looks().ObserveHealth(
+        [this](const auto& cluster, const auto& seen) { monitor.RecordHealth(cluster, seen); });
+    clusters.AnnotateLists([this](pb::ListClustersResponse* response) {
+      const auto list = monitor.List();
+      if (list.ok()) AttachAttention(*list, response);
+      return list.status();
+    });
     if (options.campaigns != nullptr) campaigns.emplace(desk, parts, *options.campaigns);
   }
 
@@ -42,6 +54,8 @@ struct ControlServer::Rooms {
   Desk desk;
   SignIns sign_ins{*parts.clock};
   AccessService access;
+  AttentionMonitor monitor;
+  AttentionService attention{desk, parts, monitor};
   FleetService fleet{desk, parts, sign_ins};
   ClusterService clusters{desk, parts};
   RolloutService rollouts{desk, parts};
@@ -64,15 +78,21 @@ std::vector<grpc::Service*> ControlServer::Services() {
   std::vector<grpc::Service*> services = {&rooms_->fleet,      &rooms_->clusters, &rooms_->rollouts,
                                           &rooms_->snapshots,  &rooms_->events,   &rooms_->indexes,
                                           &rooms_->rehearsals, &rooms_->access,   &rooms_->metrics};
+  services.push_back(&rooms_->attention);
   if (rooms_->campaigns) services.push_back(&*rooms_->campaigns);
   return services;
 }
 
 void ControlServer::PutReindexesRight() { rooms_->care.LookAtAll(); }
 
+void ControlServer::StartHealthChecks(Millis interval) {
+  rooms_->monitor.StartHealthChecks(rooms_->clusters.looks(), interval);
+}
+
 void ControlServer::Refuse(const Status& why) { rooms_->desk.Refuse(rpc::ToGrpc(why)); }
 
 void ControlServer::Shutdown() {
+  rooms_->monitor.StopHealthChecks();
   rooms_->desk.Shutdown();
   rooms_->fleet.Shutdown();
   rooms_->clusters.Shutdown();

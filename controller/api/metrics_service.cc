@@ -12,8 +12,9 @@ grpc::ServerUnaryReactor* MetricsService::GetMetrics(grpc::CallbackServerContext
   return Unary<pb::GetMetricsRequest, pb::GetMetricsResponse>(
       desk_, context, request, response, "MetricsService/GetMetrics",
       [this](const Caller&, const auto&, auto* answer) {
-        if (text_) answer->set_text(text_());
-        return grpc::Status(grpc::Status::OK);
+        StatusOr<std::string> text = text_();
+        if (text.ok()) answer->set_text(std::move(*text));
+        return rpc::ToGrpc(text.status());
       });
 }
 

@@ -12,8 +12,8 @@ namespace drover::api {
 
 class MetricsService final : public drover::control::v1::MetricsService::CallbackService {
  public:
-  // `text` may be null: then there is nothing to read. `desk` outlives the service.
-  MetricsService(Desk& desk, std::function<std::string()> text)
+  // `desk` outlives the service.
+  MetricsService(Desk& desk, std::function<StatusOr<std::string>()> text)
       : desk_(desk), text_(std::move(text)) {}
 
   grpc::ServerUnaryReactor* GetMetrics(grpc::CallbackServerContext* context,
@@ -22,7 +22,7 @@ class MetricsService final : public drover::control::v1::MetricsService::Callbac
 
  private:
   Desk& desk_;
-  const std::function<std::string()> text_;
+  const std::function<StatusOr<std::string>()> text_;
 };
 
 }  // namespace drover::api

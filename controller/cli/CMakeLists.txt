@@ -8,7 +8,7 @@ drover_room(drover_cli
     commands/several.cc commands/snapshot.cc commands/status.cc commands/rehearse.cc
     render/campaign.cc render/checks.cc render/event.cc render/format.cc render/line.cc render/listings.cc
     render/member_grid.cc render/operators.cc render/outlook.cc render/plan.cc render/rehearsal.cc render/rollout.cc
-    render/setup.cc render/status.cc render/table.cc render/text.cc
+    render/attention.cc render/setup.cc render/status.cc render/table.cc render/text.cc
     commands/token.cc
   DEPENDS drover_control_proto drover_rpc drover_crypto drover_base)
 

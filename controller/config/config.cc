@@ -19,7 +19,7 @@ const std::map<std::string, LogLevel> kLogLevels = {{"debug", LogLevel::kDebug},
 
 constexpr char kKnownKeys[] =
     "data_folder, agent_listen, agent_address, control_socket, control_group, fleet, keep_events, "
-    "keep_plans, keep_rollouts, log_level, reflection";
+    "keep_plans, keep_rollouts, log_level, reflection, health_interval, renewable_certificates";
 // Somebody is to have read them.
 constexpr Millis kKeepEventsMin{3'600'000};
 
@@ -57,6 +57,20 @@ Status SetKey(const std::string& file_name, const std::string& key, const YAML::
     if (key == "keep_events") config->keep_events = *age;
     if (key == "keep_plans") config->keep_plans = *age;
     if (key == "keep_rollouts") config->keep_rollouts = *age;
+  } else if (key == "health_interval") {
+    const auto interval = value.IsScalar() ? ParseDuration(value.Scalar()) : std::nullopt;
+    if (!interval || *interval < std::chrono::seconds(1) || *interval > std::chrono::hours(1)) {
+      return Wrong(file_name, value, key, "a duration between 1s and 1h");
+    }
+    config->health_interval = *interval;
+  } else if (key == "renewable_certificates") {
+    if (!value.IsSequence()) return Wrong(file_name, value, key, "a list of names, such as [web]");
+    config->renewable_certificates.clear();
+    for (const YAML::Node& name : value) {
+      if (!name.IsScalar())
+        return Wrong(file_name, name, key, "the name of an operator certificate");
+      config->renewable_certificates.push_back(name.Scalar());
+    }
   } else if (key == "reflection") {
     if (!value.IsScalar() || !YAML::convert<bool>::decode(value, config->reflection)) {
       return Wrong(file_name, value, key, "true or false");

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "common/base/log.h"
+#include "common/crypto/renewal.h"
 
 namespace drover::fleet {
 namespace {
@@ -165,6 +166,7 @@ Status Operators::NoteInUse(const std::string& name, const OperatorCertificate& 
   const std::lock_guard changes(changes_mutex_);
   DROVER_ASSIGN_OR_RETURN(store::OperatorRecord record, Admitted(name, present));
   if (record.certificate_ends == present.not_after) return OkStatus();
+  record.created_at = present.not_before + crypto::kBackdate;
   record.certificate_ends = present.not_after;
   return Keep(record);
 }

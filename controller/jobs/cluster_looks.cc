@@ -9,6 +9,7 @@
 
 #include "common/base/words.h"
 #include "controller/jobs/gathering.h"
+#include "controller/opensearch/cancel_scope.h"
 #include "controller/rollout/planning/match.h"
 
 namespace drover::jobs {
@@ -105,6 +106,7 @@ Look LookAtHealth(const Parts& parts, const rollout::ClusterSpec& spec) {
     return look;
   }
   look.set_version(Versions(*nodes));
+  for (const rollout::NodeView& node : *nodes) look.add_nodes(node.name);
   const auto health = (*api)->AwaitHealth({}, kHealthTimeout, {});
   if (health.ok()) {
     look.set_health(health->status);
@@ -152,16 +154,19 @@ std::shared_ptr<ClusterLooks::Pending> ClusterLooks::Begin(const ClusterToLookAt
     if (known) return known;
     pending = known = std::make_shared<Pending>();
   }
-  const bool taken = executor_.Post([this, key, pending, spec = cluster.spec, depth] {
-    Look look = stopping_                 ? NotLookedAt()
-                : depth == Depth::kHealth ? LookAtHealth(parts_, spec)
-                                          : LookAtMembers(parts_, spec);
-    {
-      const std::lock_guard lock(mutex_);
-      pending_.erase(key);
-    }
-    pending->Done(std::move(look));
-  });
+  const bool taken =
+      executor_.Post([this, key, pending, file = cluster.file, spec = cluster.spec, depth] {
+        const opensearch::CancelScope scope(stopping_);
+        Look look = stopping_                 ? NotLookedAt()
+                    : depth == Depth::kHealth ? LookAtHealth(parts_, spec)
+                                              : LookAtMembers(parts_, spec);
+        if (observer_ && depth == Depth::kHealth && !stopping_) observer_({file, spec}, look);
+        {
+          const std::lock_guard lock(mutex_);
+          pending_.erase(key);
+        }
+        pending->Done(std::move(look));
+      });
   if (!taken) {
     {
       const std::lock_guard lock(mutex_);

@@ -44,6 +44,11 @@ class ClusterLooks {
   // not answer takes as long as its endpoints' own limits.
   void Then(const ClusterToLookAt& cluster, Depth depth, std::function<void(const Look&)> done);
 
+  using HealthObserver = std::function<void(const ClusterToLookAt&, const Look&)>;
+  // `observer` gets each result of depth kHealth before the caller does. Set it before any other
+  // call.
+  void ObserveHealth(const HealthObserver& observer) { observer_ = observer; }
+
   void Shutdown();
 
  private:
@@ -52,6 +57,7 @@ class ClusterLooks {
   std::shared_ptr<Pending> Begin(const ClusterToLookAt& cluster, Depth depth);
 
   const Parts& parts_;
+  HealthObserver observer_;
   std::atomic<bool> stopping_{false};
   std::mutex mutex_;
   std::map<std::string, std::shared_ptr<Pending>> pending_;

@@ -89,13 +89,13 @@ Numbers::Numbers(driver::Coordinator& coordinator, fleet::FleetAdmin& fleet,
       stored_(registry_) {
   registry_.Gauge("drover_build_info", "The controller's version.", {"version"}).Set({version}, 1);
   if (const auto known = clusters.ListClusters(); known.ok()) {
-    for (const store::ClusterRecord& cluster : *known) AddCluster(cluster.name);
-  }
-  if (const auto rollouts = coordinator.List("", kMostRollouts); rollouts.ok()) {
-    for (const Rollout& rollout : *rollouts) {  // newest first
-      AddCluster(rollout.plan->spec.name);
-      newest_.emplace(rollout.plan->spec.name,
-                      Newest{rollout.id.str(), Lower(Name(rollout.phase)), clock.Now(), true});
+    for (const store::ClusterRecord& cluster : *known) {
+      AddCluster(cluster.name);
+      const auto rollouts = coordinator.List(cluster.name, 1);
+      if (!rollouts.ok() || rollouts->empty()) continue;
+      const Rollout& rollout = rollouts->front();
+      newest_[cluster.name] = {rollout.id.str(), Lower(Name(rollout.phase)), clock.Now(), false};
+      ShowRollout(rollout);
     }
   }
   subscription_ =
@@ -118,6 +118,18 @@ void Numbers::AddCluster(const std::string& name) {
   }
 }
 
+// Its gauges would keep alerts firing.
+void Numbers::RemoveCluster(const std::string& name) {
+  newest_.erase(name);
+  for (const Phase phase : Phases()) rollouts_.state.Remove({name, Lower(Name(phase))});
+  for (const char* state : {"waiting", "working", "done", "failed"})
+    rollouts_.members.Remove({name, state});
+  for (Metric* gauge : {&rollouts_.started, &rollouts_.wait_since, &rollouts_.wait_until,
+                        &rollouts_.settings, &rollouts_.snapshots}) {
+    gauge->Remove({name});
+  }
+}
+
 void Numbers::CountTime(const std::string& cluster, Newest* newest, Time until) {
   if (!IsEnd(newest->state) && until > newest->since) {
     rollouts_.state_seconds.Add({cluster, newest->state}, Seconds(until - newest->since));
@@ -130,9 +142,13 @@ void Numbers::OnRecord(const store::StoredRecord& stored) {
   const rollout::Record& record = stored.record;
   const std::lock_guard lock(mutex_);
   if (record.kind == "cluster.applied") AddCluster(FieldOf(record, "cluster"));
+  if (record.kind == "cluster.removed") removed_.insert(FieldOf(record, "cluster"));
+  // These carry the campaign's ID in place of a rollout's.
+  if (record.kind.starts_with("campaign.")) return;
   if (stored.rollout.str().empty() || stored.cluster.empty()) return;
   AddCluster(stored.cluster);
   Newest& newest = newest_[stored.cluster];
+  removed_.erase(stored.cluster);
   if (newest.id != stored.rollout.str())
     newest = {stored.rollout.str(), "planned", stored.at, true};
   newest.moved = true;
@@ -160,18 +176,19 @@ void Numbers::CountCall(const std::string& rpc, int code, Millis took) {
 void Numbers::ReadHosts() {
   std::map<Metric::Labels, double> states{{{"connected"}, 0}, {{"lost"}, 0}};
   std::map<Metric::Labels, double> connected, cordoned, disks, certificates, clocks;
-  for (const fleet::HostStatus& host : fleet_.ListHosts()) {
-    if (host.revoked) continue;
+  fleet_.WalkHosts({}, [&](const fleet::HostStatus& host) {
+    if (host.revoked) return true;
     const rollout::HostView& view = host.view;
     ++states[{view.connected ? "connected" : "lost"}];
-    if (connected.size() == kMostHosts) continue;
+    if (connected.size() == kMostHosts) return true;
     connected[{view.name}] = view.connected ? 1 : 0;
     cordoned[{view.name}] = view.cordoned ? 1 : 0;
     certificates[{view.name}] = Seconds(host.certificate_ends);
-    if (!view.connected) continue;
+    if (!view.connected) return true;
     clocks[{view.name}] = Seconds(view.clock_offset);
     if (!view.disks.empty()) disks[{view.name}] = static_cast<double>(view.disks[0].free_bytes);
-  }
+    return true;
+  });
   hosts_.all.Replace(states);
   hosts_.connected.Replace(connected);
   hosts_.cordoned.Replace(cordoned);
@@ -207,19 +224,28 @@ void Numbers::ReadRollouts() {
   {
     const std::lock_guard lock(mutex_);
     ended.swap(ended_);
+    for (const std::string& cluster : std::exchange(removed_, {})) RemoveCluster(cluster);
     for (auto& [cluster, newest] : newest_) {
       CountTime(cluster, &newest, clock_.Now());
-      if (std::exchange(newest.moved, false) || !IsEnd(newest.state)) moved.push_back(newest.id);
+      const bool running = !IsEnd(newest.state) && newest.state != "paused";
+      if (std::exchange(newest.moved, false) || running) moved.push_back(cluster);
     }
   }
+  std::map<std::string, Rollout> read;  // by ID
+  for (const std::string& cluster : moved) {
+    auto rollouts = coordinator_.List(cluster, 1);
+    if (!rollouts.ok() || rollouts->empty()) continue;
+    ShowRollout(rollouts->front());
+    const std::string id = rollouts->front().id.str();
+    read.emplace(id, std::move(rollouts->front()));
+  }
   for (const std::string& id : ended) {
-    const auto rollout = coordinator_.Get(id);
+    auto known = read.extract(id);
+    const auto rollout =
+        known ? StatusOr<Rollout>(std::move(known.mapped())) : coordinator_.Get(id);
     if (!rollout.ok() || !HasEnded(rollout->phase)) continue;
     const auto kind = static_cast<size_t>(rollout->plan->request.kind);
     rollouts_.ended.Add({rollout->plan->spec.name, kKinds.at(kind), Lower(Name(rollout->phase))});
-  }
-  for (const std::string& id : moved) {
-    if (const auto rollout = coordinator_.Get(id); rollout.ok()) ShowRollout(*rollout);
   }
 }
 
@@ -243,55 +269,55 @@ std::string Numbers::Text() {
 
 Numbers::HostMetrics::HostMetrics(Registry& r)
     : all(r.Gauge("drover_hosts", "Enrolled hosts.", {"state"})),
-      connected(r.Gauge("drover_host_connected", "Whether its agent is connected.", {"host"})),
-      cordoned(r.Gauge("drover_host_cordoned", "Whether it takes no new operation.", {"host"})),
-      disk(r.Gauge("drover_host_disk_free_bytes", "Where images and volumes are.", {"host"})),
+      connected(
+          r.Gauge("drover_host_connected", "Whether the host's agent is connected.", {"host"})),
+      cordoned(r.Gauge("drover_host_cordoned", "Whether the host is cordoned.", {"host"})),
+      disk(r.Gauge("drover_host_disk_free_bytes", "Free space for images and volumes.", {"host"})),
       certificate(r.Gauge("drover_host_certificate_end_timestamp_seconds",
-                          "When its certificate ends.", {"host"})),
+                          "When the agent's certificate expires.", {"host"})),
       clock_offset(r.Gauge("drover_host_clock_offset_seconds",
-                           "The host's clock less the controller's.", {"host"})) {}
+                           "The host's clock minus the controller's.", {"host"})) {}
 
 Numbers::RolloutMetrics::RolloutMetrics(Registry& r)
     : state(r.Gauge("drover_rollout_state", "State of a cluster's newest rollout.",
                     {"cluster", "state"})),
-      members(r.Gauge("drover_rollout_members", "Members of a cluster's newest rollout.",
+      members(r.Gauge("drover_rollout_members", "Nodes of a cluster's newest rollout.",
                       {"cluster", "state"})),
-      started(r.Gauge("drover_rollout_start_timestamp_seconds", "When it started.", {"cluster"})),
+      started(r.Gauge("drover_rollout_start_timestamp_seconds", "When the newest rollout started.",
+                      {"cluster"})),
       wait_since(r.Gauge("drover_rollout_wait_start_timestamp_seconds",
-                         "Since when the rollout waits; nothing where it does not.", {"cluster"})),
+                         "Start of the current wait, if any.", {"cluster"})),
       wait_until(r.Gauge("drover_rollout_wait_limit_timestamp_seconds",
-                         "Until when it waits at most; nothing where it waits for a person.",
-                         {"cluster"})),
+                         "Deadline of the current wait, if it has one.", {"cluster"})),
       settings(r.Gauge("drover_rollout_settings_changed",
-                       "Whether settings of the cluster are the rollout's now.", {"cluster"})),
-      ended(r.Counter("drover_rollouts_total", "Rollouts that ended.",
-                      {"cluster", "kind", "outcome"})),
+                       "Whether the rollout has yet to restore cluster settings.", {"cluster"})),
+      ended(
+          r.Counter("drover_rollouts_total", "Finished rollouts.", {"cluster", "kind", "outcome"})),
       state_seconds(r.Counter("drover_rollout_state_seconds_total",
                               "How long rollouts were in a state.", {"cluster", "state"})),
-      steps(r.Histogram("drover_member_step_duration_seconds", "How long members took for a step.",
-                        {"step"}, kSteps)),
+      steps(r.Histogram("drover_member_step_duration_seconds", "Duration of node steps.", {"step"},
+                        kSteps)),
       snapshots(r.Gauge("drover_snapshot_success_timestamp_seconds",
-                        "When a rollout's snapshot was done last.", {"cluster"})) {}
+                        "When a rollout last completed a snapshot.", {"cluster"})) {}
 
 Numbers::CallMetrics::CallMetrics(Registry& r)
     : operations(
-          r.Counter("drover_operations_total", "Verbs of agents that ended.", {"verb", "outcome"})),
+          r.Counter("drover_operations_total", "Finished agent operations.", {"verb", "outcome"})),
       operation_seconds(r.Histogram("drover_operation_duration_seconds",
-                                    "How long agents took for a verb.", {"verb"}, kSteps)),
-      calls(r.Counter("drover_calls_total", "Calls of the control services, by gRPC's code.",
+                                    "Duration of agent operations.", {"verb"}, kSteps)),
+      calls(r.Counter("drover_calls_total", "Control API calls, by gRPC status code.",
                       {"call", "code"})),
       call_seconds(r.Histogram("drover_call_duration_seconds",
-                               "How long the control services took, streams included.", {"call"},
+                               "Duration of control API calls, including streams.", {"call"},
                                kCalls)) {}
 
 Numbers::DatabaseMetrics::DatabaseMetrics(Registry& r)
-    : commits(r.Histogram("drover_commit_duration_seconds",
-                          "How long the database took for a change, until it was durable.", {},
+    : commits(r.Histogram("drover_commit_duration_seconds", "Duration of database commits.", {},
                           kCommits)),
-      size(r.Gauge("drover_database_size_bytes", "Of the database's files.")),
+      size(r.Gauge("drover_database_size_bytes", "Size of the database files.")),
       backup(r.Gauge("drover_backup_success_timestamp_seconds",
-                     "When the controller was backed up last; nothing where it never was.")),
+                     "Time of the last controller backup, if any.")),
       backups_since(r.Gauge("drover_backup_watch_start_timestamp_seconds",
-                            "Since when it is noted whether the controller is backed up.")) {}
+                            "When backup tracking started.")) {}
 
 }  // namespace drover::metrics

@@ -65,6 +65,7 @@ class Numbers {
 
   void OnRecord(const store::StoredRecord& stored);
   void AddCluster(const std::string& name);
+  void RemoveCluster(const std::string& name);
   void CountTime(const std::string& cluster, Newest* newest, Time until);
   void ReadHosts();
   void ReadRollouts();
@@ -88,6 +89,7 @@ class Numbers {
   std::map<std::string, Newest> newest_;  // by cluster
   std::vector<std::string> ended_;        // rollouts that are not counted yet
   std::set<std::string> clusters_;        // that have a counter for each ending
+  std::set<std::string> removed_;         // clusters whose gauges are still there
 
   driver::SubscriptionId subscription_ = 0;
 };

@@ -5,6 +5,8 @@
 #include <memory>
 #include <string_view>
 
+#include "controller/opensearch/cancel_scope.h"
+
 namespace drover::opensearch {
 namespace {
 
@@ -212,12 +214,12 @@ void CurlLane::Run(const ConnectionSettings& settings, size_t answer_limit,
     if (handles.back()->easy() != nullptr) curl_multi_add_handle(multi, handles.back()->easy());
   }
   int running = 1;
-  while (running > 0) {
+  while (running > 0 && !CancelScope::IsCanceled()) {
     if (curl_multi_perform(multi, &running) != CURLM_OK) break;
     TakeEnded(multi);
     if (running > 0) curl_multi_poll(multi, nullptr, 0, kPollMillis, nullptr);
   }
-  // Only after an error of the multi handle itself is anything left in it; removing twice is
+  // Only after a cancellation or an error of the handle is anything left in it; removing twice is
   // harmless.
   for (const auto& handle : handles) curl_multi_remove_handle(multi, handle->easy());
 }

@@ -128,6 +128,25 @@ TEST(Listing, StatusOfAFleetIsOneScreen) {
     cluster.set_name("logs-" + std::to_string(i));
     if (i == 7) cluster.set_problem("https://10.0.0.11:9200: no connection: Connection refused");
   }
+  status.attention = Parse<v1::GetAttentionResponse>(R"pb(
+    items {
+      severity: SEVERITY_CRITICAL
+      summary: "logs-7 is unreachable"
+      reason: "Connection refused"
+      command: "drover cluster show logs-7"
+    }
+    items {
+      severity: SEVERITY_WARNING
+      subject: "rollout 5e21c0aa"
+      rollout_id: "5e21c0aa"
+      summary: "logs-9: restart failed"
+      dismissible: true
+    }
+    items { severity: SEVERITY_UNKNOWN summary: "the agent of h3 is disconnected" }
+  )pb");
+  for (v1::Cluster& cluster : *status.clusters.mutable_clusters()) {
+    if (cluster.name() == "logs-9") *cluster.add_attention() = status.attention->items(1);
+  }
   Expect("cli/status_fleet_80.txt", cli::Print(cli::RenderStatus(status, At(80)), At(0)));
 }
 

@@ -69,7 +69,7 @@ TEST_F(ManyClustersTest, WhichCanGoAndWhatKeepsTheOthers) {
                                                 {"many-stays", "OUTLOOK_STAYS"}}));
   const Outcome plan = Drover({"plan", "--selector", "suite=many", "--to", "2.19.1"});
   EXPECT_EQ(plan.exit_code, kRefused) << plan.out << plan.err;
-  EXPECT_THAT(plan.out, HasSubstr("3 clusters to 2.19.1: 1 blocked · 1 can go"));
+  EXPECT_THAT(plan.out, HasSubstr("3 clusters to 2.19.1: 1 blocked · 1 ready"));
   EXPECT_EQ(Drover({"rollout", "ls", "-o", "json"}).Json(), before);
 }
 

@@ -47,6 +47,8 @@ const std::vector<Room> kRooms = {
     {"controller/rollout/checks", {"common/base/", "controller/rollout/planning/"}},
     {"controller/rollout", {"common/base/"}},
     {"controller/campaign", {"common/base/", "controller/rollout/"}},
+    {"controller/attention",
+     {"common/base/", "common/metrics/", "controller/rollout/planning/", "drover/control/"}},
     {"controller/clusterfile", {"common/base/", "controller/rollout/", "yaml-cpp/"}},
     {"controller/config", {"common/base/", "CLI/", "yaml-cpp/"}},
     {"controller/store",
@@ -75,13 +77,14 @@ const std::vector<Room> kRooms = {
     {"controller/api",
      {"common/", "controller/rollout/", "controller/campaign/", "controller/store/",
       "controller/opensearch/", "controller/driver/", "controller/fleet/", "controller/jobs/",
-      "drover/control/", "google/", "grpc"}},
+      "controller/attention/", "drover/control/", "google/", "grpc"}},
     {"controller/cli",
      {"common/", "drover/control/", "google/", "grpc", "CLI/", "nlohmann/", "yaml-cpp/"}},
     // Strangers reach this one: it knows nothing that would be worth reaching.
     {"web/server", {"common/base/", "boost/", "zlib.h"}},
     {"web/bridge",
-     {"common/base/", "common/rpc/", "drover/control/", "google/", "grpc", "nlohmann/"}},
+     {"common/base/", "common/crypto/", "common/rpc/", "drover/control/", "google/", "grpc",
+      "nlohmann/"}},
     {"web/signin", {"common/base/", "common/crypto/"}},
     // web/notify/settings.h is plain data.
     {"web/config", {"common/base/", "web/notify/settings.h", "CLI/", "yaml-cpp/"}},
@@ -123,8 +126,8 @@ const std::vector<Library> kLibraries = {
     {"controller/", {"controller/"}},
     {"drover/agent/", {"agent/", "controller/fleet/"}},
     {"drover/control/",
-     {"controller/api/", "controller/jobs/", "controller/cli/", "web/bridge/", "web/notify/",
-      "web/site/"}},
+     {"controller/api/", "controller/attention/", "controller/jobs/", "controller/cli/",
+      "web/bridge/", "web/notify/", "web/site/"}},
     {"web/", {"web/"}},
     {"drover/store/", {"controller/store/"}},
 };
@@ -184,7 +187,8 @@ const Room* RoomOf(const std::string& path) {
 std::vector<std::string> Walls(const SourceFile& file) {
   std::vector<std::string> findings;
   const Room* room = RoomOf(file.path);
-  const bool pure = StartsWithAny(file.path, {"controller/rollout/", "controller/campaign/"});
+  const bool pure = StartsWithAny(
+      file.path, {"controller/rollout/", "controller/campaign/", "controller/attention/"});
   for (const Include& include : Includes(file)) {
     const std::string at = At(file, include.line) + ": " + include.path + ": ";
     for (const Library& library : kLibraries) {

@@ -1,23 +1,70 @@
 #include "controller/cli/render/status.h"
+#include "common/base/words.h"
 #include "controller/cli/answers.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/output.h"
+#include "controller/cli/render/text.h"
+#include "drover/control/v1/attention.grpc.pb.h"
 
 namespace drover::cli {
 namespace {
 
-// One JSON object of the five answers, under the names that their own commands use.
+std::unique_ptr<v1::AttentionService::Stub> AttentionStub(Session& session) {
+  return v1::AttentionService::NewStub(std::shared_ptr<grpc::ChannelInterface>(
+      std::shared_ptr<grpc::ChannelInterface>(), &session.connection().channel()));
+}
+
+// All pages. An older controller has no such list, which is not an error.
+grpc::Status FetchAttention(Session& session, std::optional<v1::GetAttentionResponse>& list) {
+  const auto stub = AttentionStub(session);
+  v1::GetAttentionRequest request;
+  do {
+    v1::GetAttentionResponse page;
+    const grpc::Status status =
+        session.Call(*stub, &v1::AttentionService::Stub::GetAttention, request, page);
+    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) return {};
+    if (!status.ok()) return status;
+    request.set_page_token(page.next_page_token());
+    page.clear_next_page_token();
+    if (list) {
+      list->mutable_items()->MergeFrom(page.items());
+    } else {
+      list = std::move(page);
+    }
+  } while (!request.page_token().empty());
+  return {};
+}
+
+// The newest rollouts, and all open ones.
+grpc::Status FetchRecentRollouts(Session& session, v1::ListRolloutsResponse& list) {
+  v1::ListRolloutsRequest request;
+  request.set_page_size(20);
+  do {
+    v1::ListRolloutsResponse page;
+    const grpc::Status status = session.Call(
+        session.connection().rollouts(), &v1::RolloutService::Stub::ListRollouts, request, page);
+    if (!status.ok()) return status;
+    list.mutable_rollouts()->MergeFrom(page.rollouts());
+    list.set_next_page_token(page.next_page_token());
+    request.set_page_token(page.more_open() ? page.next_page_token() : "");
+  } while (!request.page_token().empty());
+  return {};
+}
+
+// One JSON object of the answers, under the names that their own commands use.
 Exit ShowStatus(Session& session, const StatusData& data) {
   if (session.options().format == Format::kTable) {
     View view = session.OutView();
     return session.Show(data.controller, RenderStatus(data, view));
   }
-  return session.ShowAll({{"controller", &data.controller},
-                          {"hosts", &data.hosts},
-                          {"clusters", &data.clusters},
-                          {"rollouts", &data.rollouts},
-                          {"campaigns", &data.campaigns}});
+  Named parts = {{"controller", &data.controller},
+                 {"hosts", &data.hosts},
+                 {"clusters", &data.clusters},
+                 {"rollouts", &data.rollouts},
+                 {"campaigns", &data.campaigns}};
+  if (data.attention) parts.emplace_back("attention", &*data.attention);
+  return session.ShowAll(parts);
 }
 
 Exit RunStatus(Session& session, const NoArgs&) {
@@ -32,21 +79,41 @@ Exit RunStatus(Session& session, const NoArgs&) {
   status = session.Call(connection.clusters(), &v1::ClusterService::Stub::ListClusters,
                         v1::ListClustersRequest(), data.clusters);
   if (!status.ok()) return session.Fail(status);
-  v1::ListRolloutsRequest recent;
-  recent.set_page_size(20);
-  status = session.Call(connection.rollouts(), &v1::RolloutService::Stub::ListRollouts, recent,
-                        data.rollouts);
+  // After ListClusters, whose health checks it includes.
+  status = FetchAttention(session, data.attention);
+  if (!status.ok()) return session.Fail(status);
+  status = FetchRecentRollouts(session, data.rollouts);
   if (!status.ok()) return session.Fail(status);
   data.campaigns = KnownCampaigns(session);
   return ShowStatus(session, data);
+}
+
+struct DismissArgs {
+  std::vector<std::string> subject;
+};
+
+Exit RunDismiss(Session& session, const DismissArgs& args) {
+  if (const Status status = session.CanShow(); !status.ok()) return session.Fail(status);
+  v1::DismissAttentionRequest request;
+  request.set_subject(Joined(args.subject, " "));
+  v1::DismissAttentionResponse response;
+  const grpc::Status status = session.Call(
+      *AttentionStub(session), &v1::AttentionService::Stub::DismissAttention, request, response);
+  if (!status.ok()) return session.Fail(status);
+  return session.Show(response, {Line("dismissed: " + Sanitize(response.item().summary()))});
 }
 
 }  // namespace
 
 void AddStatus(CLI::App& app, Command& selected) {
   CLI::App* sub =
-      app.add_subcommand("status", "One screen: controller, hosts, clusters, what runs now");
+      app.add_subcommand("status", "Show what needs attention, hosts, clusters and open rollouts");
   OnRun(sub, selected, std::make_shared<NoArgs>(), &RunStatus);
+  const auto args = std::make_shared<DismissArgs>();
+  sub =
+      app.add_subcommand("dismiss", "Accept a problem that status lists, such as a failed rollout");
+  sub->add_option("subject", args->subject, "The item, as drover status prints it")->required();
+  OnRun(sub, selected, args, &RunDismiss);
 }
 
 }  // namespace drover::cli

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/cli/render/attention.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/table.h"
 #include "controller/cli/render/text.h"
@@ -128,14 +129,16 @@ Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clus
   if (labelled) headers.insert(headers.end() - 1, "LABELS");
   Table table(headers);
   for (const v1::Cluster& cluster : clusters) {
+    const bool partial = !cluster.nodes().empty() && cluster.nodes_size() < cluster.members_size();
     std::vector<Line> row = {
         Line(Sanitize(cluster.name()), Tone::kBold),
         Line(cluster.version().empty() ? "-" : Sanitize(cluster.version())),
         HealthWord(cluster.health()),
-        Line(std::to_string(cluster.members_size())),
+        Line((partial ? std::to_string(cluster.nodes_size()) + "/" : "") +
+             std::to_string(cluster.members_size())),
         Line(Sanitize(cluster.repository())),
         Line(cluster.active_rollout().empty() ? "-" : Sanitize(cluster.active_rollout())),
-        Line(Sanitize(cluster.problem()), Tone::kBad)};
+        Line(Sanitize(ClusterProblems(cluster)), Tone::kBad)};
     if (labelled) row.insert(row.end() - 1, Line(LabelWords(cluster.labels())));
     table.Add(std::move(row));
   }

@@ -27,10 +27,10 @@ struct Group {
 constexpr Group kGroups[] = {
     {v1::OUTLOOK_BLOCKED, "blocked", "blocked", Tone::kBad},
     {v1::OUTLOOK_UNREACHABLE, "unreachable", "unreachable", Tone::kBad},
-    {v1::OUTLOOK_READY, "can go", "can go", Tone::kGood},
-    {v1::OUTLOOK_STAYS, "stays", "left out, as the file says", Tone::kWarn},
-    {v1::OUTLOOK_NEWER, "newer", "newer already", Tone::kPlain},
-    {v1::OUTLOOK_DONE, "there", "there already", Tone::kPlain},
+    {v1::OUTLOOK_READY, "ready", "ready", Tone::kGood},
+    {v1::OUTLOOK_STAYS, "pinned", "pinned by the cluster file", Tone::kWarn},
+    {v1::OUTLOOK_NEWER, "newer", "already newer", Tone::kPlain},
+    {v1::OUTLOOK_DONE, "at target", "at the target", Tone::kPlain},
 };
 
 const Group* GroupOf(const v1::ClusterOutlook& cluster) {
@@ -78,7 +78,7 @@ std::string Why(const v1::ClusterOutlook& cluster) {
   if (!cluster.reason().empty()) return cluster.reason();
   if (cluster.outlook() == v1::OUTLOOK_READY && cluster.hops_size() > 1) return Way(cluster);
   if (cluster.outlook() == v1::OUTLOOK_READY && HasNoReturn(cluster)) {
-    return "to another major version: --accept-no-return";
+    return "major upgrade: needs --accept-no-return";
   }
   std::vector<std::string> ids = Ids(cluster, v1::VERDICT_BLOCK);
   if (ids.empty()) {
@@ -178,7 +178,7 @@ void SortOutlooks(v1::CheckClustersResponse& response) {
 Lines RenderOutlooks(const v1::CheckClustersResponse& response, const OutlookTable& table,
                      const View& view) {
   if (response.clusters().empty()) {
-    return {Line("no cluster is known yet; begin with: drover cluster discover -o cluster.yaml")};
+    return {Line("no clusters yet; start with: drover cluster discover -o cluster.yaml")};
   }
   std::vector<std::string> headers = {"CLUSTER", "VERSION", "TO " + table.to_version, "WHY"};
   if (table.plans) headers.insert(headers.end() - 1, "PLAN");
@@ -199,12 +199,12 @@ Lines RenderOutlooks(const v1::CheckClustersResponse& response, const OutlookTab
   Lines out = rows.Fit(view);
   if (plain > 0) {
     out.emplace_back((rows.empty() ? "" : "and ") + std::to_string(plain) +
-                     " that need no work; -v lists them");
+                     " that need no preparation; -v lists them");
   }
   out.emplace_back();
   out.push_back(Sums(response, table.to_version));
   const std::string blocks = WhatBlocks(response);
-  if (!blocks.empty()) out.emplace_back("what blocks: " + blocks);
+  if (!blocks.empty()) out.emplace_back("blocking checks: " + blocks);
   return out;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "controller/cli/render/attention.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
@@ -21,7 +22,7 @@ bool IsFine(const v1::Host& host) {
 
 // One that rolls is shown with its rollout.
 bool IsFine(const v1::Cluster& cluster) {
-  return cluster.problem().empty() &&
+  return cluster.problem().empty() && cluster.attention().empty() &&
          (cluster.health() == "green" || !cluster.active_rollout().empty());
 }
 
@@ -41,7 +42,7 @@ void AppendHosts(Lines& out, const google::protobuf::RepeatedPtrField<v1::Host>&
                  const View& view) {
   const auto notable = Notable(all, view);
   if (!notable.empty() || all.empty()) Append(out, RenderHosts(notable, view));
-  if (notable.size() < all.size()) out.emplace_back("all of them: drover host ls");
+  if (notable.size() < all.size()) out.emplace_back("full list: drover host ls");
 }
 
 void AppendClusters(Lines& out, const google::protobuf::RepeatedPtrField<v1::Cluster>& all,
@@ -51,7 +52,7 @@ void AppendClusters(Lines& out, const google::protobuf::RepeatedPtrField<v1::Clu
   if (!notable.empty() || all.empty()) Append(out, RenderClusters(notable, view));
   if (others == 0) return;
   out.emplace_back((notable.empty() ? "all " : "and ") + std::to_string(others) +
-                   " are green or at work; all of them: drover cluster ls");
+                   " are green or in a rollout; full list: drover cluster ls");
 }
 
 Lines Controller(const StatusData& data, const View& view) {
@@ -61,7 +62,8 @@ Lines Controller(const StatusData& data, const View& view) {
   if (controller.has_started_at()) {
     text += " · up since " + Moment(controller.started_at(), view.now);
   }
-  if (!controller.agent_address().empty()) text += " · agents dial " + controller.agent_address();
+  if (!controller.agent_address().empty())
+    text += " · agents connect to " + controller.agent_address();
   if (!controller.fleet().empty()) text += " · fleet " + controller.fleet();
   text += " · epoch " + std::to_string(controller.epoch());
   Lines lines;
@@ -101,16 +103,16 @@ void AppendRollouts(Lines& out, const v1::ListRolloutsResponse& rollouts, const 
   }
   out.emplace_back();
   if (!running.empty()) {
-    out.emplace_back("running now", Tone::kBold);
+    out.emplace_back("open rollouts", Tone::kBold);
     Append(out, RenderRollouts(running, view));
-    if (running.size() > kMostLooks) out.emplace_back("look: drover rollout watch ROLLOUT");
+    if (running.size() > kMostLooks) out.emplace_back("follow: drover rollout watch ROLLOUT");
     for (const v1::Rollout& rollout : running) {
       if (running.size() > kMostLooks) break;
-      out.emplace_back("look: drover rollout watch " + Sanitize(rollout.id()));
+      out.emplace_back("follow: drover rollout watch " + Sanitize(rollout.id()));
     }
     return;
   }
-  out.emplace_back(last.empty() ? "no rollout yet" : "nothing runs now; the last rollout was",
+  out.emplace_back(last.empty() ? "no rollout yet" : "no rollout is open; the last one was",
                    Tone::kBold);
   if (!last.empty()) Append(out, RenderRollouts(last, view));
 }
@@ -126,7 +128,7 @@ void AppendCampaigns(Lines& out, const v1::ListCampaignsResponse& campaigns, con
   out.emplace_back("campaigns", Tone::kBold);
   Append(out, RenderCampaigns(running, view));
   for (const v1::Campaign& campaign : running.campaigns()) {
-    out.emplace_back("look: drover rollout watch " + Sanitize(campaign.id()));
+    out.emplace_back("follow: drover rollout watch " + Sanitize(campaign.id()));
   }
 }
 
@@ -135,9 +137,12 @@ void AppendCampaigns(Lines& out, const v1::ListCampaignsResponse& campaigns, con
 Lines RenderStatus(const StatusData& data, const View& view) {
   Lines out = Controller(data, view);
   if (!data.controller.page().empty()) {
-    out.emplace_back("page " + Sanitize(data.controller.page()) + " · sign in: drover web login");
+    out.emplace_back("web UI " + Sanitize(data.controller.page()) + " · sign in: drover web login");
   }
-  if (!data.controller.problem().empty()) {
+  if (data.attention) {
+    out.emplace_back();
+    Append(out, RenderAttention(*data.attention, view));
+  } else if (!data.controller.problem().empty()) {
     AppendWrapped(out, data.controller.problem(), 0, Tone::kBad, view);
   }
   out.emplace_back();

@@ -82,6 +82,7 @@ std::vector<const MethodDescriptor*> AllMethods() {
   const google::protobuf::FileDescriptor* const files[] = {
       pb::ListOperatorsRequest::descriptor()->file(),
       pb::GetMetricsRequest::descriptor()->file(),
+      pb::GetAttentionRequest::descriptor()->file(),
       pb::ListCampaignsRequest::descriptor()->file(),
       pb::ListClustersRequest::descriptor()->file(),
       pb::ListEventsRequest::descriptor()->file(),

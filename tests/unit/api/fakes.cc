@@ -58,6 +58,13 @@ void FakeCoordinator::Commit(rollout::Rollout rollout,
   }
 }
 
+void FakeCoordinator::Show(const std::vector<store::StoredRecord>& records) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [id, observer] : record_observers_) {
+    for (const auto& record : records) observer(record);
+  }
+}
+
 size_t FakeCoordinator::Observers() {
   const std::lock_guard lock(mutex_);
   return observers_.size() + record_observers_.size();

@@ -96,7 +96,7 @@ class FakeCoordinator final : public driver::Coordinator {
   driver::SubscriptionId SubscribeRecords(driver::RecordObserver observer) override;
   void Unsubscribe(driver::SubscriptionId id) override;
   void Append(const rollout::Record& record) override;
-  void Show(const std::vector<store::StoredRecord>&) override {}
+  void Show(const std::vector<store::StoredRecord>& records) override;
 
   rollout::World world;
   std::vector<rollout::CheckResult> checks;

@@ -8,6 +8,7 @@
 #include <regex>
 
 #include "common/base/files.h"
+#include "controller/attention/evaluate.h"
 #include "tests/unit/api/fakes.h"
 
 namespace drover::api {
@@ -109,6 +110,29 @@ TEST_F(NumbersTest, FollowARolloutToItsEnd) {
   EXPECT_THAT(text, Not(HasSubstr("7f3c9a1e"))) << "ids are no labels";
 }
 
+TEST_F(NumbersTest, ACampaignsEventIsNotARollout) {
+  rollout::Rollout rollout = TestRollout();
+  coordinator_.Commit(rollout, {Enters("PREFETCHING", "ROLLING")});
+  numbers_->Text();
+  rollout.phase = Phase::kPaused;
+  coordinator_.Commit(rollout, {Enters("ROLLING", "PAUSED")});
+  coordinator_.Show({{9,
+                      clock_.now,
+                      RolloutId("5e21c0aa"),
+                      "search-prod",
+                      {"campaign.cluster", "", "", "", {}}}});
+  clock_.now += Millis(10'000);
+  const std::string text = numbers_->Text();
+  EXPECT_THAT(text, HasSubstr(R"(state{cluster="search-prod",state="paused"} 1)"));
+  EXPECT_THAT(text, HasSubstr(R"(seconds_total{cluster="search-prod",state="paused"} 10)"));
+  coordinator_.Show({{10,
+                      clock_.now,
+                      RolloutId(),
+                      "",
+                      {"cluster.removed", "", "", "", {{"cluster", "search-prod"}}}}});
+  EXPECT_THAT(numbers_->Text(), Not(HasSubstr("drover_rollout_state{")));
+}
+
 // The scrape itself never waits for a disk that is slow.
 TEST_F(NumbersTest, LookAtTheDatabaseOnceAMinute) {
   database_.backups.since = clock_.now + Millis(1'000);
@@ -143,7 +167,10 @@ TEST_F(NumbersTest, RulesAndBoardAskForWhatIsThere) {
   database_.committed(0.004);
   database_.backups = {clock_.now, clock_.now};
   clock_.now += Millis(1'000);
-  const std::string text = numbers_->Text();
+  attention::State state;
+  state.controller_problem = "too few file descriptors";
+  const std::string text =
+      numbers_->Text() + attention::MetricsText(state, attention::Evaluate(state).list);
   const std::regex name("(drover|process)_[a-z_]+");
   int found = 0;
   for (const char* file : {"/deploy/prometheus/drover.rules.yml", "/deploy/grafana/drover.json"}) {

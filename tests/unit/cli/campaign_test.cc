@@ -242,7 +242,7 @@ TEST(CampaignScreenTest, SaysHowLongItStillTakes) {
   *data.campaigns.add_campaigns() = campaign;
   const std::string status = Print(RenderStatus(data, view), view);
   EXPECT_THAT(status, HasSubstr("about 3:39:00 left"));
-  EXPECT_THAT(status, HasSubstr("look: drover rollout watch 5e21c0aa"));
+  EXPECT_THAT(status, HasSubstr("follow: drover rollout watch 5e21c0aa"));
   data.campaigns.mutable_campaigns(0)->set_state(v1::CAMPAIGN_STATE_DONE);
   EXPECT_THAT(Print(RenderStatus(data, view), view), Not(HasSubstr("5e21c0aa")));
 }

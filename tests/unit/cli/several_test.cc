@@ -48,18 +48,17 @@ TEST_F(SeveralTest, WhatNeedsAPersonComesFirst) {
   EXPECT_FALSE(clusters_.several.all());
   EXPECT_EQ(clusters_.several.plan().to_version(), "2.19.1");
   EXPECT_TRUE(clusters_.several.plan().follow_path());
-  EXPECT_EQ(
-      result.out,
-      "CLUSTER  VERSION  TO 2.19.1    WHY\n"
-      "logs     2.17.1   blocked      P2, P17: 3 shards are missing\n"
-      "away     -        unreachable  http://h1:9200: connection refused\n"
-      "calm     2.17.1   can go\n"
-      "newer    2.20.0   newer        it runs something newer\n"
-      "there    2.19.1   there\n"
-      "\n"
-      "5 clusters to 2.19.1: 1 blocked · 1 unreachable · 1 can go · 1 newer already · 1 there "
-      "already\n"
-      "what blocks: P17 in 1, P2 in 1\n");
+  EXPECT_EQ(result.out,
+            "CLUSTER  VERSION  TO 2.19.1    WHY\n"
+            "logs     2.17.1   blocked      P2, P17: 3 shards are missing\n"
+            "away     -        unreachable  http://h1:9200: connection refused\n"
+            "calm     2.17.1   ready\n"
+            "newer    2.20.0   newer        it runs something newer\n"
+            "there    2.19.1   at target\n"
+            "\n"
+            "5 clusters to 2.19.1: 1 blocked · 1 unreachable · 1 ready · 1 already newer · 1 at "
+            "the target\n"
+            "blocking checks: P17 in 1, P2 in 1\n");
   EXPECT_TRUE(Has(result.err, "drover cluster check CLUSTER --to 2.19.1")) << result.err;
 }
 
@@ -75,11 +74,11 @@ TEST_F(SeveralTest, OnATerminalManyThatCanGoAreOnlyCounted) {
   EXPECT_EQ(Run(command).out,
             "CLUSTER  VERSION  TO 2.19.1  WHY\n"
             "logs     2.17.1   blocked    P2: 3 shards are missing\n"
-            "old      1.3.20   can go     to another major version: --accept-no-return\n"
-            "and 30 that need no work; -v lists them\n"
+            "old      1.3.20   ready      major upgrade: needs --accept-no-return\n"
+            "and 30 that need no preparation; -v lists them\n"
             "\n"
-            "32 clusters to 2.19.1: 1 blocked · 31 can go\n"
-            "what blocks: P2 in 1\n");
+            "32 clusters to 2.19.1: 1 blocked · 31 ready\n"
+            "blocking checks: P2 in 1\n");
 }
 
 TEST_F(SeveralTest, APlanSaysHowLongAndWhichWay) {

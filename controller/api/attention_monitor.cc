@@ -1,0 +1,352 @@
+#include "controller/api/attention_monitor.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "common/base/log.h"
+#include "controller/api/campaign_view.h"
+#include "controller/api/convert/convert.h"
+
+namespace drover::api {
+namespace {
+
+using store::AttentionSet;
+
+constexpr Millis kSchedulerPeriod{1'000};
+constexpr size_t kMinChecksPerPeriod = 20;
+constexpr size_t kMaxNotifiers = 100;
+
+bool PlansDowntime(const rollout::Plan& plan) {
+  return plan.StopsAll() || plan.OfService() || !plan.downtime_of.empty();
+}
+
+// A wait can get a new deadline without an event.
+bool HasRunningRollout(const attention::Cluster& cluster) {
+  return std::ranges::any_of(cluster.rollouts, [](const pb::Rollout& rollout) {
+    return !rollout.has_ended_at() && rollout.state() != pb::ROLLOUT_STATE_PAUSED;
+  });
+}
+
+// A campaign retries busy and unreachable clusters. The problem lasts until a retry succeeds.
+void ContinueWait(const pb::CampaignCluster& before, pb::CampaignCluster* row) {
+  const bool busy = before.standing() == pb::CLUSTER_STANDING_BUSY;
+  const bool unreachable = before.standing() == pb::CLUSTER_STANDING_UNREACHABLE;
+  if (before.name() != row->name() || !(busy || unreachable)) return;
+  if (row->standing() == pb::CLUSTER_STANDING_PLANNING ||
+      (unreachable && row->standing() == pb::CLUSTER_STANDING_WAITING)) {
+    *row = before;
+  } else if (busy && row->standing() == pb::CLUSTER_STANDING_BUSY) {
+    *row->mutable_since() = before.since();
+  }
+}
+
+}  // namespace
+
+AttentionMonitor::AttentionMonitor(const jobs::Parts& parts, fleet::OperatorAdmin& operators,
+                                   const ControlOptions& options)
+    : parts_(parts),
+      operators_(operators),
+      campaigns_(options.campaigns),
+      store_(options.attention) {
+  state_.started_at = parts.info.started_at;
+  state_.ca_expires = options.ca_expires_at;
+}
+
+AttentionMonitor::~AttentionMonitor() {
+  timer_.Stop();
+  if (subscription_) parts_.coordinator->Unsubscribe(*subscription_);
+}
+
+void AttentionMonitor::OnRecord(const store::StoredRecord& stored) {
+  const std::string& kind = stored.record.kind;
+  const std::lock_guard lock(changes_mutex_);
+  if (kind.starts_with("campaign.")) {
+    changes_.campaigns.insert(stored.rollout.str());
+  } else if (!stored.cluster.empty()) {
+    changes_.clusters.insert(stored.cluster);
+  }
+  if (kind == "rollout.state" || kind == "cluster.applied" || kind == "cluster.removed")
+    changes_.affects_health = true;
+}
+
+Status AttentionMonitor::Store(AttentionSet set, const std::set<std::string>& add,
+                               const std::set<std::string>& remove) {
+  return store_ == nullptr ? OkStatus() : store_->ChangeKeys(set, add, remove);
+}
+
+Status AttentionMonitor::Load() {
+  if (loaded_) return OkStatus();
+  if (!subscription_) {
+    subscription_ = parts_.coordinator->SubscribeRecords(
+        [this](const store::StoredRecord& stored) { OnRecord(stored); });
+  }
+  if (store_ != nullptr) {
+    DROVER_ASSIGN_OR_RETURN(state_.closed, store_->ListKeys(AttentionSet::kClosed));
+    DROVER_ASSIGN_OR_RETURN(const auto names, store_->ListKeys(AttentionSet::kNotifiers));
+    for (const std::string& name : names) state_.notifiers.try_emplace(name);
+  }
+  if (campaigns_ != nullptr) {
+    DROVER_ASSIGN_OR_RETURN(const auto all, campaigns_->List(INT32_MAX));
+    for (const campaign::Campaign& campaign : all) KeepCampaign(campaign);
+  }
+  for (auto& [name, cluster] : state_.clusters)
+    DROVER_RETURN_IF_ERROR(ReadRollouts(name, &cluster));
+  loaded_ = true;
+  return OkStatus();
+}
+
+Status AttentionMonitor::ReadClusters() {
+  DROVER_ASSIGN_OR_RETURN(const auto records, parts_.clusters->ListClusters());
+  std::set<std::string> names;
+  for (const store::ClusterRecord& record : records) {
+    names.insert(record.name);
+    const auto known = state_.clusters.find(record.name);
+    if (known != state_.clusters.end() && known->second.file == record.file) continue;
+    attention::Cluster cluster;
+    cluster.file = record.file;
+    cluster.known_since = parts_.clock->Now();
+    if (auto spec = parts_.parse_cluster_file(record.file, record.name); spec.ok()) {
+      cluster.spec = *std::move(spec);
+    } else {
+      cluster.file_error = Message(spec.status());
+    }
+    DROVER_RETURN_IF_ERROR(ReadRollouts(record.name, &cluster));
+    state_.clusters[record.name] = std::move(cluster);
+  }
+  std::erase_if(state_.clusters, [&](const auto& entry) { return !names.contains(entry.first); });
+  return OkStatus();
+}
+
+Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluster* cluster) {
+  DROVER_ASSIGN_OR_RETURN(auto rollouts, parts_.coordinator->List(name, 1));
+  if (!rollouts.empty()) {
+    cluster->downtime_planned = PlansDowntime(*rollouts.front().plan);
+    DROVER_ASSIGN_OR_RETURN(const auto open,
+                            parts_.rollouts->FindEntries({.open = true, .cluster = name}));
+    for (const store::Entry& entry : open) {
+      if (entry.id == rollouts.front().id.str()) continue;
+      DROVER_ASSIGN_OR_RETURN(auto older, parts_.rollouts->LoadRollout(RolloutId(entry.id)));
+      rollouts.push_back(std::move(older));
+    }
+  }
+  cluster->rollouts.clear();
+  for (rollout::Rollout& rollout : rollouts) {
+    pb::Rollout view;
+    ToProto(rollout, parts_.clock->Now(), &view);
+    view.clear_checks();
+    cluster->rollouts.push_back(view);  // a copy does not keep the memory of the checks
+  }
+  return OkStatus();
+}
+
+void AttentionMonitor::KeepCampaign(const campaign::Campaign& campaign) {
+  attention::Campaign& kept = state_.campaigns[campaign.id];
+  pb::Campaign view;
+  ToProto(campaign, parts_.clock->Now(), &view);
+  for (const campaign::ClusterState& cluster : campaign.clusters)
+    ToProto(parts_, cluster, view.add_clusters());
+  for (int i = 0; i < std::min(view.clusters_size(), kept.view.clusters_size()); ++i) {
+    if (!view.has_ended_at()) ContinueWait(kept.view.clusters(i), view.mutable_clusters(i));
+  }
+  kept.view = std::move(view);
+  const auto last = parts_.rollouts->ListRecords(RolloutId(campaign.id), campaign.sequence - 1, 1);
+  kept.changed_at = last.ok() && !last->empty() ? last->front().at : campaign.created_at;
+}
+
+Status AttentionMonitor::ReadCampaign(const std::string& id) {
+  const auto campaign = campaigns_->Get(id);
+  if (campaign.ok()) KeepCampaign(*campaign);
+  if (campaign.status().code() != StatusCode::kNotFound) return campaign.status();
+  state_.campaigns.erase(id);
+  return OkStatus();
+}
+
+Status AttentionMonitor::ReadChanges() {
+  DROVER_RETURN_IF_ERROR(Load());
+  Changes changes;
+  {
+    const std::lock_guard lock(changes_mutex_);
+    std::swap(changes, changes_);
+  }
+  loaded_ = false;  // if a read fails, the next call reads everything
+  DROVER_RETURN_IF_ERROR(ReadClusters());
+  for (auto& [name, cluster] : state_.clusters) {
+    if (changes.clusters.contains(name) || HasRunningRollout(cluster)) {
+      DROVER_RETURN_IF_ERROR(ReadRollouts(name, &cluster));
+    }
+  }
+  for (const auto& [id, campaign] : state_.campaigns) {
+    // Its rows show the state of their rollouts.
+    if (!campaign.view.has_ended_at() && !changes.clusters.empty()) changes.campaigns.insert(id);
+  }
+  for (const std::string& id : changes.campaigns) {
+    if (campaigns_ != nullptr) DROVER_RETURN_IF_ERROR(ReadCampaign(id));
+  }
+  loaded_ = true;
+  return OkStatus();
+}
+
+void AttentionMonitor::ReadInfrastructure() {
+  state_.hosts.clear();
+  parts_.fleet->WalkHosts({}, [this](const fleet::HostStatus& host) {
+    const rollout::HostView& view = host.view;
+    if (!host.revoked) {
+      state_.hosts.push_back({view.name, view.connected, view.cordoned, view.engine_error,
+                              view.last_seen.value_or(host.enrolled_at), host.certificate_ends});
+    }
+    return true;
+  });
+  state_.operators.clear();
+  for (const store::OperatorRecord& record : operators_.List()) {
+    if (!record.revoked_at)
+      state_.operators.push_back({record.name, record.created_at, record.certificate_ends});
+    if (const auto notifier = state_.notifiers.find(record.name);
+        notifier != state_.notifiers.end()) {
+      notifier->second.locked_out = record.revoked_at || record.certificate_ends <= state_.now;
+    }
+  }
+  state_.controller_problem = parts_.info.problem ? parts_.info.problem() : "";
+}
+
+StatusOr<attention::Result> AttentionMonitor::Evaluate() {
+  state_.now = parts_.clock->Now();
+  DROVER_RETURN_IF_ERROR(ReadChanges());
+  ReadInfrastructure();
+  attention::Result result = attention::Evaluate(state_);
+  if (!result.resolved.empty()) {
+    // A full disk must not hide the list.
+    const Status stored = Store(AttentionSet::kClosed, result.resolved, {});
+    if (!stored.ok()) LogWarning("attention", Message(stored));
+    state_.closed.insert(result.resolved.begin(), result.resolved.end());
+  }
+  std::set<std::string> listed;
+  for (const pb::AttentionItem& item : result.list.items()) listed.insert(item.campaign_id());
+  std::erase_if(state_.campaigns, [&](const auto& entry) {
+    return entry.second.view.has_ended_at() && !listed.contains(entry.first);
+  });
+  return result;
+}
+
+StatusOr<pb::GetAttentionResponse> AttentionMonitor::List() {
+  const std::lock_guard lock(mutex_);
+  DROVER_ASSIGN_OR_RETURN(attention::Result result, Evaluate());
+  return std::move(result.list);
+}
+
+StatusOr<std::string> AttentionMonitor::Metrics() {
+  const std::lock_guard lock(mutex_);
+  DROVER_ASSIGN_OR_RETURN(const attention::Result result, Evaluate());
+  return attention::MetricsText(state_, result.list);
+}
+
+StatusOr<pb::AttentionItem> AttentionMonitor::Dismiss(const std::string& subject) {
+  const std::lock_guard lock(mutex_);
+  DROVER_ASSIGN_OR_RETURN(const attention::Result result, Evaluate());
+  for (const pb::AttentionItem& item : result.list.items()) {
+    if (item.subject() != subject) continue;
+    if (!item.dismissible()) {
+      return FailedPrecondition(
+          "'" + subject +
+          "' cannot be dismissed. It disappears when its cause is fixed: " + item.summary());
+    }
+    if (item.kind() == pb::ATTENTION_KIND_NOTIFIER_SILENT) {
+      DROVER_RETURN_IF_ERROR(Store(AttentionSet::kNotifiers, {}, {item.name()}));
+      state_.notifiers.erase(item.name());
+    } else {
+      const std::string& key = result.dismiss_keys.at(subject);
+      DROVER_RETURN_IF_ERROR(Store(AttentionSet::kClosed, {key}, {}));
+      state_.closed.insert(key);
+    }
+    return item;
+  }
+  return NotFound(
+      "no item has this subject. Run drover status, which prints the command for each item that "
+      "can be dismissed");
+}
+
+Status AttentionMonitor::Report(const std::string& notifier,
+                                const pb::ReportNotifierRequest& report) {
+  const std::lock_guard lock(mutex_);
+  DROVER_RETURN_IF_ERROR(Load());
+  const bool known = state_.notifiers.contains(notifier);
+  if (report.targets().empty()) {
+    if (known) DROVER_RETURN_IF_ERROR(Store(AttentionSet::kNotifiers, {}, {notifier}));
+    state_.notifiers.erase(notifier);
+    return OkStatus();
+  }
+  if (!known) {
+    if (state_.notifiers.size() >= kMaxNotifiers) {
+      return FailedPrecondition(
+          "too many notifiers are registered: remove unused ones with drover dismiss notifier "
+          "NAME");
+    }
+    DROVER_RETURN_IF_ERROR(Store(AttentionSet::kNotifiers, {notifier}, {}));
+  }
+  state_.notifiers[notifier] = {parts_.clock->Now(), report};
+  return OkStatus();
+}
+
+void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const jobs::Look& seen) {
+  const std::lock_guard lock(mutex_);
+  const auto is_current = [&] {
+    const auto known = state_.clusters.find(cluster.spec.name);
+    return known != state_.clusters.end() && known->second.file == cluster.file;
+  };
+  bool changed = false;
+  {
+    const std::lock_guard changes(changes_mutex_);
+    changed = changes_.clusters.contains(cluster.spec.name);
+  }
+  if (!is_current() && (!ReadClusters().ok() || !is_current())) return;
+  attention::Cluster& known = state_.clusters.at(cluster.spec.name);
+  if (changed && !ReadRollouts(cluster.spec.name, &known).ok()) return;
+  known.sample = attention::NextSample(known, seen, parts_.clock->Now());
+}
+
+void AttentionMonitor::StartHealthChecks(jobs::ClusterLooks& looks, Millis interval) {
+  const std::lock_guard lock(mutex_);
+  state_.health_interval = interval;
+  timer_.Post([this, &looks] { RunDueChecks(looks); });
+}
+
+void AttentionMonitor::RunDueChecks(jobs::ClusterLooks& looks) {
+  timer_.Post([this, &looks] { RunDueChecks(looks); }, kSchedulerPeriod);
+  std::vector<jobs::ClusterToLookAt> batch;
+  {
+    const std::lock_guard lock(mutex_);
+    std::unique_lock changes(changes_mutex_);
+    const Time now = parts_.clock->Now();
+    const Millis interval = state_.health_interval;
+    if (changes_.affects_health || std::chrono::abs(now - state_.now) >= interval) {
+      changes.unlock();
+      if (const Status status = Evaluate().status(); !status.ok())
+        LogWarning("attention", Message(status));
+      changes.lock();
+    }
+    std::multimap<Time, const attention::Cluster*> due;  // least recently checked first
+    for (const auto& [name, cluster] : state_.clusters) {
+      if (checking_.contains(name) || !attention::HealthCheckIsDue(cluster, interval, now))
+        continue;
+      due.emplace(cluster.sample ? cluster.sample->at : Time(), &cluster);
+    }
+    // Spreads the checks of a large fleet over the interval.
+    const auto periods = static_cast<size_t>(std::max<int64_t>(1, interval / kSchedulerPeriod));
+    const size_t limit = kMinChecksPerPeriod + state_.clusters.size() / periods;
+    for (const auto& [at, cluster] : due) {
+      if (batch.size() == limit) break;
+      checking_.insert(cluster->spec.name);
+      batch.push_back({cluster->file, cluster->spec});
+    }
+  }
+  for (const jobs::ClusterToLookAt& cluster : batch) {
+    looks.Then(cluster, jobs::Depth::kHealth, [this, name = cluster.spec.name](const jobs::Look&) {
+      const std::lock_guard lock(changes_mutex_);
+      checking_.erase(name);
+    });
+  }
+}
+
+}  // namespace drover::api

@@ -1,0 +1,175 @@
+#include <algorithm>
+#include <vector>
+
+#include "common/base/words.h"
+#include "controller/attention/rules.h"
+#include "controller/rollout/planning/version.h"
+
+namespace drover::attention {
+namespace {
+
+// A fault counts once two checks this far apart have seen it.
+constexpr Millis kConfirmAfter = std::chrono::seconds(5);
+// Elections and restarting endpoints interrupt a cluster briefly.
+constexpr Millis kConfirmInRollout = std::chrono::minutes(2);
+// A check that is this much overdue is a problem in itself.
+constexpr Millis kCheckOverdue = std::chrono::minutes(5);
+
+bool IsRestartingNodes(const Cluster& cluster) {
+  return std::ranges::any_of(cluster.rollouts, [](const pb::Rollout& rollout) {
+    const pb::RolloutState state = rollout.state();
+    return state == pb::ROLLOUT_STATE_ROLLING || state == pb::ROLLOUT_STATE_ROLLING_BACK ||
+           state == pb::ROLLOUT_STATE_FINISHING || state == pb::ROLLOUT_STATE_RESTORING;
+  });
+}
+
+bool IsMixed(const Sample& sample) { return sample.version.find(',') != std::string::npos; }
+
+pb::AttentionKind FaultOf(const Cluster& cluster, const Sample& sample) {
+  if (sample.health.empty()) return pb::ATTENTION_KIND_CLUSTER_UNREACHABLE;
+  if (sample.health == "red") return pb::ATTENTION_KIND_CLUSTER_RED;
+  if (sample.nodes.size() < cluster.spec.members.size())
+    return pb::ATTENTION_KIND_CLUSTER_NODE_MISSING;
+  return IsMixed(sample) ? pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS
+                         : pb::ATTENTION_KIND_UNSPECIFIED;
+}
+
+bool IsConfirmed(const Sample& sample) {
+  return sample.at - sample.since >= (sample.during_rollout ? kConfirmInRollout : kConfirmAfter);
+}
+
+// Whether a rollout has paused or finished since the check.
+bool IsOutdated(const Cluster& cluster, const Sample& sample) {
+  if (sample.during_rollout) return !IsRestartingNodes(cluster);
+  return !cluster.rollouts.empty() && sample.at < ToTime(cluster.rollouts.front().ended_at());
+}
+
+bool IsExplainedByRollout(const Cluster& cluster, const Sample& sample) {
+  if (cluster.rollouts.empty()) return false;
+  const pb::Rollout& rollout = cluster.rollouts.front();
+  if (sample.fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS) return !rollout.has_ended_at();
+  if (!sample.during_rollout) return false;
+  if (cluster.downtime_planned) return true;
+  if (sample.fault != pb::ATTENTION_KIND_CLUSTER_NODE_MISSING) return false;
+  std::map<uint32_t, size_t> batches;
+  size_t largest = 0;
+  for (const auto& node : rollout.members()) largest = std::max(largest, ++batches[node.batch()]);
+  return sample.nodes.size() + largest >= cluster.spec.members.size();
+}
+
+std::string DescribeNodes(const Cluster& cluster, const Sample& sample) {
+  std::set<std::string> missing;
+  if (sample.nodes.size() < cluster.spec.members.size()) {
+    for (const auto& member : cluster.spec.members) missing.insert(member.node);
+    for (const pb::Rollout& rollout : cluster.rollouts) {
+      for (const auto& node : rollout.members()) missing.insert(node.member().name());
+    }
+    std::erase_if(missing,
+                  [&](const auto& name) { return name.empty() || sample.nodes.contains(name); });
+  }
+  return std::to_string(sample.nodes.size()) + " of " +
+         std::to_string(cluster.spec.members.size()) + " nodes are present" +
+         (missing.empty() ? ""
+                          : "; missing: " + NearestInWords({missing.begin(), missing.end()}, ""));
+}
+
+void AddFault(const State& state, const Cluster& cluster, const Sample& sample, ItemText text,
+              Result* result) {
+  pb::Severity severity = pb::SEVERITY_CRITICAL;
+  text.reason = DescribeNodes(cluster, sample);
+  if (sample.fault == pb::ATTENTION_KIND_CLUSTER_UNREACHABLE) {
+    text.summary += " is unreachable";
+    text.reason = sample.error;
+  } else if (sample.fault == pb::ATTENTION_KIND_CLUSTER_RED) {
+    text.summary += " is red";
+  } else if (sample.fault == pb::ATTENTION_KIND_CLUSTER_NODE_MISSING) {
+    const size_t missing = cluster.spec.members.size() - sample.nodes.size();
+    text.summary +=
+        missing == 1 ? " is missing a node" : " is missing " + std::to_string(missing) + " nodes";
+    severity = pb::SEVERITY_WARNING;
+  } else {
+    text.summary += " runs mixed versions";
+    text.reason = sample.version;
+    severity = pb::SEVERITY_WARNING;
+  }
+  // The health of a service comes from the agents.
+  const bool agents_pending =
+      cluster.spec.service && sample.at - state.started_at < kReconnectGrace;
+  if (!IsConfirmed(sample) || agents_pending) severity = pb::SEVERITY_UNKNOWN;
+  AddItem(sample.fault, severity, text, sample.since, result).add_clusters(cluster.spec.name);
+}
+
+void AddCluster(const State& state, const std::string& name, const Cluster& cluster,
+                Result* result) {
+  ItemText text{"cluster " + name, name, cluster.file_error, "drover cluster show " + name};
+  auto& by_health = *result->list.mutable_clusters_by_health();
+  auto& by_version = *result->list.mutable_clusters_by_version();
+  const Time checked = cluster.sample ? cluster.sample->at : cluster.known_since;
+  const bool stuck =
+      !cluster.file_error.empty() || state.now - checked > state.health_interval + kCheckOverdue;
+  if (!cluster.sample || stuck || (cluster.sample->during_rollout && !IsRestartingNodes(cluster))) {
+    ++by_health["unknown"];
+    ++by_version["unknown"];
+    text.summary += stuck ? " cannot be checked" : " has not been checked yet";
+    AddItem(pb::ATTENTION_KIND_CLUSTER_UNKNOWN, stuck ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN,
+            text, checked, result)
+        .add_clusters(name);
+    return;
+  }
+  const Sample& sample = *cluster.sample;
+  ++by_health[sample.health.empty() ? "unreachable" : sample.health];
+  const std::string version = IsMixed(sample) ? "mixed" : sample.version;
+  ++by_version[version.empty() ? "unknown" : version];
+  if (sample.fault != pb::ATTENTION_KIND_UNSPECIFIED && !IsExplainedByRollout(cluster, sample)) {
+    AddFault(state, cluster, sample, text, result);
+  }
+}
+
+}  // namespace
+
+Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
+  Sample next;
+  next.at = next.since = now;
+  next.health = seen.health();
+  next.version = seen.version();
+  next.error = seen.problem();
+  next.nodes = {seen.nodes().begin(), seen.nodes().end()};
+  next.fault = FaultOf(cluster, next);
+  next.during_rollout = IsRestartingNodes(cluster);
+  if (!cluster.sample || next.fault == pb::ATTENTION_KIND_UNSPECIFIED) return next;
+  const Sample& last = *cluster.sample;
+  if (last.fault != next.fault) return next;
+  // A rollout does not explain a fault that was there before it.
+  if (!last.during_rollout && IsConfirmed(last) && last.nodes == next.nodes &&
+      next.fault != pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS) {
+    next.during_rollout = false;
+  }
+  if (last.during_rollout == next.during_rollout) next.since = std::min(last.since, now);
+  return next;
+}
+
+bool HealthCheckIsDue(const Cluster& cluster, Millis interval, Time now) {
+  if (!cluster.file_error.empty()) return false;
+  if (!cluster.sample) return true;
+  const Sample& sample = *cluster.sample;
+  const bool suspect = sample.fault != pb::ATTENTION_KIND_UNSPECIFIED && !sample.during_rollout &&
+                       !IsConfirmed(sample);
+  return now < sample.at || now - sample.at >= interval || IsOutdated(cluster, sample) ||
+         (suspect && now - sample.since >= kConfirmAfter);
+}
+
+bool HasReached(const Cluster& cluster, const std::string& version, Time after) {
+  if (!cluster.sample || cluster.sample->at < after || version.empty()) return false;
+  if (cluster.sample->nodes.size() < cluster.spec.members.size()) return false;
+  const auto runs = rollout::ParseVersion(cluster.sample->version);
+  const auto wanted = rollout::ParseVersion(version);
+  // A service can also be moved to an older version.
+  return cluster.sample->version == version ||
+         (!cluster.spec.service && runs && wanted && *runs > *wanted);
+}
+
+void AddClusterItems(const State& state, Result* result) {
+  for (const auto& [name, cluster] : state.clusters) AddCluster(state, name, cluster, result);
+}
+
+}  // namespace drover::attention

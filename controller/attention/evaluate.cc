@@ -1,0 +1,67 @@
+#include "controller/attention/evaluate.h"
+
+#include <algorithm>
+#include <cctype>
+#include <cstdint>
+
+#include "controller/attention/rules.h"
+
+namespace drover::attention {
+namespace {
+
+void SetTime(Time time, google::protobuf::Timestamp* stamp) {
+  stamp->set_seconds(ToUnixMillis(time) / 1000);
+  stamp->set_nanos(static_cast<int32_t>(ToUnixMillis(time) % 1000 * 1'000'000));
+}
+
+}  // namespace
+
+Time ToTime(const google::protobuf::Timestamp& stamp) {
+  return FromUnixMillis(stamp.seconds() * 1000 + stamp.nanos() / 1'000'000);
+}
+
+std::string EnumWord(const std::string& name) {
+  std::string word = name.substr(name.find('_', name.find('_') + 1) + 1);
+  for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return word;
+}
+
+pb::AttentionItem& AddItem(pb::AttentionKind kind, pb::Severity severity, const ItemText& text,
+                           Time since, Result* result) {
+  pb::AttentionItem& item = *result->list.add_items();
+  item.set_kind(kind);
+  item.set_severity(severity);
+  item.set_subject(text.subject);
+  item.set_summary(text.summary);
+  item.set_reason(text.reason);
+  item.set_command(text.command);
+  if (since > Time()) SetTime(since, item.mutable_since());
+  return item;
+}
+
+void AllowDismissal(const std::string& key, pb::AttentionItem* item, Result* result) {
+  item->set_dismissible(true);
+  result->dismiss_keys[item->subject()] = key;
+}
+
+std::string SortKey(const pb::AttentionItem& item) {
+  return std::to_string(pb::SEVERITY_CRITICAL - item.severity()) + " " + item.subject();
+}
+
+Result Evaluate(const State& state) {
+  Result result;
+  AddRolloutItems(state, &result);
+  AddClusterItems(state, &result);
+  AddCampaignItems(state, &result);
+  AddInfrastructureItems(state, &result);
+  auto& items = *result.list.mutable_items();
+  std::sort(items.pointer_begin(), items.pointer_end(), [](const auto* a, const auto* b) {
+    return a->severity() != b->severity() ? a->severity() > b->severity()
+                                          : a->subject() < b->subject();
+  });
+  result.list.set_total(static_cast<uint32_t>(items.size()));
+  SetTime(state.now, result.list.mutable_now());
+  return result;
+}
+
+}  // namespace drover::attention

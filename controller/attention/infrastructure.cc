@@ -1,0 +1,133 @@
+#include <algorithm>
+
+#include "controller/attention/rules.h"
+
+namespace drover::attention {
+namespace {
+
+constexpr Millis kExpiryWarning = std::chrono::days(14);
+// Replacing the CA means enrolling every host again.
+constexpr Millis kCaExpiryWarning = std::chrono::days(180);
+// An operator certificate with this lifetime or less is meant to expire.
+constexpr Millis kTemporaryAccess = std::chrono::days(1);
+constexpr Millis kNotifierSilence = std::chrono::minutes(2);
+// Allows for two retries.
+constexpr Millis kDeliveryGrace = std::chrono::minutes(1);
+
+pb::AttentionItem& AddCertificate(const std::string& owner, Time expires, Time now,
+                                  const std::string& advice, const std::string& command,
+                                  Result* result) {
+  const bool expired = expires <= now;
+  const std::string summary = "the certificate of " + owner +
+                              (expired ? " expired on " : " expires on ") +
+                              FormatTime(expires).substr(0, 10);
+  auto& item = AddItem(pb::ATTENTION_KIND_CERTIFICATE_EXPIRING, pb::SEVERITY_WARNING,
+                       {"certificate " + owner, summary, advice, command},
+                       expired ? expires : Time(), result);
+  item.set_name(owner);
+  return item;
+}
+
+void AddHost(const State& state, const Host& host, Result* result) {
+  if (host.certificate_expires - state.now < kExpiryWarning) {
+    AddCertificate("host " + host.name, host.certificate_expires, state.now,
+                   "a connected agent renews it; once it has expired, re-enroll the host",
+                   "drover host show " + host.name, result)
+        .set_host(host.name);
+  }
+  if (host.cordoned || (host.connected && host.engine_error.empty())) return;
+  ItemText text{"host " + host.name, "the Docker Engine of " + host.name + " is unreachable",
+                host.engine_error, "drover host show " + host.name};
+  if (host.connected) {
+    AddItem(pb::ATTENTION_KIND_HOST_ENGINE_DOWN, pb::SEVERITY_WARNING, text, Time(), result)
+        .set_host(host.name);
+    return;
+  }
+  text.summary = "the agent of " + host.name + " is disconnected";
+  text.reason = "check drover-agent on the host, or cordon the host during maintenance";
+  const bool confirmed = state.now - std::max(host.last_seen, state.started_at) >= kReconnectGrace;
+  AddItem(pb::ATTENTION_KIND_HOST_DISCONNECTED,
+          confirmed ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN, text, host.last_seen, result)
+      .set_host(host.name);
+}
+
+void AddHosts(const State& state, Result* result) {
+  const int first = result->list.items_size();
+  for (const Host& host : state.hosts) AddHost(state, host, result);
+  if (first == result->list.items_size()) return;
+  std::map<std::string, std::set<std::string>> clusters_on;
+  for (const auto& [name, cluster] : state.clusters) {
+    for (const auto& member : cluster.spec.members) clusters_on[member.host].insert(name);
+  }
+  for (int i = first; i < result->list.items_size(); ++i) {
+    pb::AttentionItem& item = *result->list.mutable_items(i);
+    for (const std::string& name : clusters_on[item.host()]) item.add_related_clusters(name);
+  }
+}
+
+void AddOperator(const State& state, const Operator& holder, Result* result) {
+  const Millis lifetime = holder.expires - holder.issued;
+  const Millis left = holder.expires - state.now;
+  if (lifetime <= kTemporaryAccess && !state.notifiers.contains(holder.name)) return;
+  if (left >= std::min(kExpiryWarning, lifetime / 4) || left < -kExpiryWarning) return;
+  const std::string key = "certificate " + holder.name + " " + FormatTime(holder.expires);
+  if (state.closed.contains(key)) return;
+  auto& item = AddCertificate("operator " + holder.name, holder.expires, state.now,
+                              "revoke it, and create a new one if it is still needed",
+                              "drover operator ls", result);
+  AllowDismissal(key, &item, result);
+}
+
+void AddNotifier(const State& state, const std::string& name, const Notifier& notifier,
+                 std::set<std::string>* targets, Result* result) {
+  const Time heard = notifier.reported_at.value_or(state.started_at);
+  const bool silent = notifier.locked_out || state.now - heard >= kNotifierSilence;
+  if (silent || !notifier.reported_at) {
+    const ItemText text{"notifier " + name,
+                        "drover-web (" + name +
+                            (silent ? ") is not sending notifications" : ") has not reported yet"),
+                        notifier.locked_out ? "its certificate was revoked or has expired"
+                                            : "it is stopped or cannot reach the controller",
+                        "systemctl status drover-web"};
+    auto& item =
+        AddItem(pb::ATTENTION_KIND_NOTIFIER_SILENT,
+                silent ? pb::SEVERITY_CRITICAL : pb::SEVERITY_UNKNOWN, text, heard, result);
+    item.set_name(name);
+    item.set_dismissible(true);
+    return;
+  }
+  for (const pb::NotifierTarget& target : notifier.report.targets()) {
+    if (target.problem().empty() || !targets->insert(target.name()).second) continue;
+    const Time since = ToTime(target.failing_since());
+    const ItemText text{"target " + target.name(),
+                        "notifications to " + target.name() + " are failing", target.problem(),
+                        "drover-web --test-notify " + target.name()};
+    AddItem(pb::ATTENTION_KIND_NOTIFIER_FAILING,
+            state.now - since >= kDeliveryGrace ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN, text,
+            since, result)
+        .set_name(target.name());
+  }
+}
+
+}  // namespace
+
+void AddInfrastructureItems(const State& state, Result* result) {
+  AddHosts(state, result);
+  for (const Operator& holder : state.operators) AddOperator(state, holder, result);
+  if (state.ca_expires && *state.ca_expires - state.now < kCaExpiryWarning) {
+    AddCertificate("the CA", *state.ca_expires, state.now,
+                   "set up a new controller and re-enroll the hosts", "", result)
+        .set_subject("certificate CA");
+  }
+  std::set<std::string> targets;
+  for (const auto& [name, notifier] : state.notifiers)
+    AddNotifier(state, name, notifier, &targets, result);
+  if (!state.controller_problem.empty()) {
+    AddItem(pb::ATTENTION_KIND_CONTROLLER_LIMITED, pb::SEVERITY_CRITICAL,
+            {"controller capacity", "the controller cannot serve all agents",
+             state.controller_problem, ""},
+            Time(), result);
+  }
+}
+
+}  // namespace drover::attention

@@ -1,0 +1,55 @@
+#include "common/metrics/registry.h"
+#include "controller/attention/rules.h"
+
+namespace drover::attention {
+namespace {
+
+std::string SeverityLabel(pb::Severity severity) {
+  if (severity == pb::SEVERITY_CRITICAL) return "critical";
+  return severity == pb::SEVERITY_WARNING ? "warning" : "unknown";
+}
+
+void AddCampaignMetrics(const State& state, metrics::Registry* registry) {
+  auto& campaigns = registry->Gauge("drover_campaigns", "Open campaigns.", {"state"});
+  auto& clusters =
+      registry->Gauge("drover_campaign_clusters", "Clusters in open campaigns.", {"standing"});
+  for (int i = pb::CAMPAIGN_STATE_WAVE; i <= pb::CAMPAIGN_STATE_ABORTING; ++i)
+    campaigns.Add({EnumWord(pb::CampaignState_Name(i))}, 0);
+  for (int i = 1; i <= pb::ClusterStanding_MAX; ++i)
+    clusters.Add({EnumWord(pb::ClusterStanding_Name(i))}, 0);
+  for (const auto& [id, campaign] : state.campaigns) {
+    if (campaign.view.has_ended_at()) continue;
+    campaigns.Add({EnumWord(pb::CampaignState_Name(campaign.view.state()))});
+    for (const auto& row : campaign.view.clusters())
+      clusters.Add({EnumWord(pb::ClusterStanding_Name(row.standing()))});
+  }
+}
+
+}  // namespace
+
+std::string MetricsText(const State& state, const pb::GetAttentionResponse& list) {
+  metrics::Registry registry;
+  auto& series =
+      registry.Gauge("drover_attention", "Items that need attention, by affected cluster.",
+                     {"kind", "severity", "cluster", "name"});
+  auto& totals =
+      registry.Gauge("drover_attention_items", "Items that need attention.", {"severity"});
+  for (const char* severity : {"critical", "warning", "unknown"}) totals.Add({severity}, 0);
+  for (const pb::AttentionItem& item : list.items()) {
+    const std::string kind = EnumWord(pb::AttentionKind_Name(item.kind()));
+    const std::string severity = SeverityLabel(item.severity());
+    const std::string& name = item.name().empty() ? item.host() : item.name();
+    totals.Add({severity});
+    if (item.clusters().empty()) series.Add({kind, severity, "", name});
+    for (const std::string& cluster : item.clusters()) series.Add({kind, severity, cluster, name});
+  }
+  auto& clusters =
+      registry.Gauge("drover_clusters", "Clusters by their latest health check.", {"health"});
+  for (const char* health : {"green", "yellow", "red", "unreachable", "unknown"})
+    clusters.Add({health}, 0);
+  for (const auto& entry : list.clusters_by_health()) clusters.Add({entry.first}, entry.second);
+  AddCampaignMetrics(state, &registry);
+  return registry.Text();
+}
+
+}  // namespace drover::attention

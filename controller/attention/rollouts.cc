@@ -1,0 +1,148 @@
+#include <algorithm>
+#include <vector>
+
+#include "common/base/words.h"
+#include "controller/attention/rules.h"
+
+namespace drover::attention {
+namespace {
+
+// A shorter wait is over before anyone could react.
+constexpr Millis kShortestReportedWait = std::chrono::minutes(2);
+constexpr Millis kSettingsGrace = std::chrono::minutes(2);
+
+// "search-prod: upgrade 2.17.1 → 2.19.1".
+std::string Title(const pb::Rollout& rollout) {
+  const bool changes =
+      !rollout.to_version().empty() && rollout.to_version() != rollout.from_version();
+  return rollout.cluster() + ": " + EnumWord(pb::RolloutKind_Name(rollout.kind())) +
+         (changes ? " " + rollout.from_version() + " → " + rollout.to_version() : "");
+}
+
+ItemText TextOf(const pb::Rollout& rollout, const std::string& aspect, const std::string& predicate,
+                const std::string& reason) {
+  return {"rollout " + rollout.id() + aspect, Title(rollout) + " " + predicate, reason,
+          "drover rollout show " + rollout.id()};
+}
+
+// A campaign's hold is not the rollout's problem.
+std::vector<const pb::Hold*> OwnHolds(const pb::Rollout& rollout) {
+  std::vector<const pb::Hold*> holds;
+  for (const pb::Hold& hold : rollout.holds()) {
+    if (hold.cause() != pb::PAUSE_CAUSE_CAMPAIGN) holds.push_back(&hold);
+  }
+  return holds;
+}
+
+void AddPause(const pb::Rollout& rollout, Result* result) {
+  std::vector<std::string> reasons;
+  const pb::Hold* approval = nullptr;
+  bool failed = false;
+  for (const pb::Hold* hold : OwnHolds(rollout)) {
+    reasons.push_back(hold->reason().empty() ? rollout.reason() : hold->reason());
+    failed = failed || hold->cause() == pb::PAUSE_CAUSE_FAILURE;
+    if (hold->cause() == pb::PAUSE_CAUSE_RULE || hold->cause() == pb::PAUSE_CAUSE_NO_RETURN)
+      approval = hold;
+  }
+  if (reasons.empty()) return;
+  pb::AttentionKind kind = pb::ATTENTION_KIND_ROLLOUT_PAUSED;
+  pb::Severity severity = failed ? pb::SEVERITY_CRITICAL : pb::SEVERITY_WARNING;
+  std::string predicate = failed ? "is paused after a failure" : "is paused";
+  if (rollout.state() == pb::ROLLOUT_STATE_RESTORING) {
+    severity = pb::SEVERITY_UNKNOWN;
+    predicate = "is cleaning up";
+  } else if (approval != nullptr && !failed) {
+    kind = pb::ATTENTION_KIND_ROLLOUT_APPROVAL;
+    predicate = approval->denied_by().empty() ? "needs approval"
+                                              : "was denied approval by " + approval->denied_by();
+  } else if (rollout.batch() > 0) {
+    predicate +=
+        " in batch " + std::to_string(rollout.batch()) + " of " + std::to_string(rollout.batches());
+  }
+  AddItem(kind, severity, TextOf(rollout, "", predicate, Joined(reasons, "; ")),
+          ToTime(rollout.wait().since()), result);
+}
+
+void AddFailure(const State& state, const Cluster& cluster, const pb::Rollout& rollout,
+                Result* result) {
+  const bool refused = rollout.refusal() != pb::ERROR_REASON_UNSPECIFIED;
+  const ItemText text =
+      TextOf(rollout, "", refused ? "was refused and changed nothing" : "failed", rollout.reason());
+  if (state.closed.contains(text.subject)) return;
+  // If it failed after its last node, the version proves nothing.
+  const bool nodes_left = std::ranges::any_of(rollout.members(), [](const auto& node) {
+    return node.state() != pb::MEMBER_STATE_DONE || node.skipped();
+  });
+  const Time ended = ToTime(rollout.ended_at());
+  if (rollout.kind() == pb::ROLLOUT_KIND_UPGRADE &&
+      rollout.from_version() != rollout.to_version() && nodes_left &&
+      HasReached(cluster, rollout.to_version(), ended)) {
+    result->resolved.insert(text.subject);
+    return;
+  }
+  auto& item =
+      AddItem(pb::ATTENTION_KIND_ROLLOUT_FAILED, pb::SEVERITY_WARNING, text, ended, result);
+  AllowDismissal(text.subject, &item, result);
+}
+
+void AddLateWait(const pb::Rollout& rollout, Time now, Result* result) {
+  std::vector<const pb::Wait*> waits = {&rollout.wait()};
+  for (const auto& node : rollout.members()) waits.push_back(&node.wait());
+  for (const auto& node : rollout.companions()) waits.push_back(&node.wait());
+  for (const pb::Wait* wait : waits) {
+    const Time since = ToTime(wait->since());
+    const Millis timeout = ToTime(wait->until()) - since;
+    if (!wait->has_until() || timeout < kShortestReportedWait || now - since < timeout * 4 / 5)
+      continue;
+    const std::string predicate = "has waited for " + FormatDuration(now - since) +
+                                  " and times out after " + FormatDuration(timeout);
+    AddItem(pb::ATTENTION_KIND_ROLLOUT_LATE, pb::SEVERITY_WARNING,
+            TextOf(rollout, " wait", predicate, wait->reason()), since, result);
+    return;
+  }
+}
+
+void AddChangedSettings(const State& state, const pb::Rollout& rollout, Result* result) {
+  if (rollout.changed_settings().empty()) return;
+  const ItemText text = TextOf(rollout, " settings", "has not restored the cluster settings",
+                               "shards may stay unassigned: " + rollout.changed_settings());
+  if (state.closed.contains(text.subject)) return;
+  const Time since = ToTime(rollout.has_ended_at() ? rollout.ended_at() : rollout.wait().since());
+  const bool confirmed =
+      rollout.has_ended_at() || (rollout.has_wait() && state.now - since >= kSettingsGrace);
+  auto& item =
+      AddItem(pb::ATTENTION_KIND_ROLLOUT_SETTINGS,
+              confirmed ? pb::SEVERITY_CRITICAL : pb::SEVERITY_UNKNOWN, text, since, result);
+  if (rollout.has_ended_at()) AllowDismissal(text.subject, &item, result);
+}
+
+void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& rollout,
+                Result* result) {
+  const int first = result->list.items_size();
+  const bool paused =
+      rollout.state() == pb::ROLLOUT_STATE_PAUSED || rollout.state() == pb::ROLLOUT_STATE_RESTORING;
+  if (paused) AddPause(rollout, result);
+  if (rollout.state() == pb::ROLLOUT_STATE_FAILED) AddFailure(state, cluster, rollout, result);
+  if (paused || rollout.has_ended_at()) {
+    AddChangedSettings(state, rollout, result);
+  } else {
+    AddLateWait(rollout, state.now, result);
+  }
+  for (int i = first; i < result->list.items_size(); ++i) {
+    pb::AttentionItem& item = *result->list.mutable_items(i);
+    item.add_clusters(rollout.cluster());
+    item.set_rollout_id(rollout.id());
+    *item.mutable_actions() = rollout.actions();
+  }
+  if (!rollout.has_ended_at()) result->list.add_open_rollouts(rollout.id());
+}
+
+}  // namespace
+
+void AddRolloutItems(const State& state, Result* result) {
+  for (const auto& [name, cluster] : state.clusters) {
+    for (const pb::Rollout& rollout : cluster.rollouts) AddRollout(state, cluster, rollout, result);
+  }
+}
+
+}  // namespace drover::attention

@@ -1,0 +1,35 @@
+// What the rules of this module share.
+#ifndef DROVER_CONTROLLER_ATTENTION_RULES_H_
+#define DROVER_CONTROLLER_ATTENTION_RULES_H_
+
+#include <string>
+
+#include "controller/attention/evaluate.h"
+
+namespace drover::attention {
+
+// How long an agent gets to reconnect, also after the controller has started.
+inline constexpr Millis kReconnectGrace = std::chrono::minutes(1);
+
+void AddRolloutItems(const State& state, Result* result);
+void AddClusterItems(const State& state, Result* result);
+void AddCampaignItems(const State& state, Result* result);
+// Hosts, certificates, notifiers and the controller.
+void AddInfrastructureItems(const State& state, Result* result);
+
+struct ItemText {
+  std::string subject, summary, reason, command;
+};
+pb::AttentionItem& AddItem(pb::AttentionKind kind, pb::Severity severity, const ItemText& text,
+                           Time since, Result* result);
+void AllowDismissal(const std::string& key, pb::AttentionItem* item, Result* result);
+
+Time ToTime(const google::protobuf::Timestamp& stamp);
+// "ROLLOUT_KIND_UPGRADE" → "upgrade": without the first two words, in lower case.
+std::string EnumWord(const std::string& name);
+// Whether a health check after `after` found all nodes at `version` or a newer one.
+bool HasReached(const Cluster& cluster, const std::string& version, Time after);
+
+}  // namespace drover::attention
+
+#endif  // DROVER_CONTROLLER_ATTENTION_RULES_H_

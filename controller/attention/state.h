@@ -1,0 +1,82 @@
+// The facts from which Evaluate decides what needs attention.
+#ifndef DROVER_CONTROLLER_ATTENTION_STATE_H_
+#define DROVER_CONTROLLER_ATTENTION_STATE_H_
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/base/time.h"
+#include "controller/rollout/planning/cluster_spec.h"
+#include "drover/control/v1/attention.pb.h"
+#include "drover/control/v1/campaign.pb.h"
+#include "drover/control/v1/cluster.pb.h"
+#include "drover/control/v1/rollout.pb.h"
+
+namespace drover::attention {
+
+namespace pb = drover::control::v1;
+
+// The result of a cluster's latest health check.
+struct Sample {
+  Time at{};
+  std::string health, version, error;
+  std::multiset<std::string> nodes;
+  pb::AttentionKind fault = pb::ATTENTION_KIND_UNSPECIFIED;
+  Time since{};                 // of the first check in a row with this result
+  bool during_rollout = false;  // the fault began while a rollout was restarting nodes
+};
+
+struct Cluster {
+  std::string file;
+  rollout::ClusterSpec spec;
+  std::string file_error;  // if set, `spec` is empty
+  Time known_since{};
+  std::optional<Sample> sample;
+  // The newest rollout first, then any older one that is still open.
+  std::vector<pb::Rollout> rollouts;
+  bool downtime_planned = false;  // by the newest rollout
+};
+
+struct Campaign {
+  pb::Campaign view;  // with its clusters
+  Time changed_at{};  // of its last event
+};
+
+struct Host {
+  std::string name;
+  bool connected = false, cordoned = false;
+  std::string engine_error;
+  Time last_seen{}, certificate_expires{};
+};
+
+struct Operator {
+  std::string name;
+  Time issued{}, expires{};
+};
+
+struct Notifier {
+  std::optional<Time> reported_at;  // not set: not since the controller started
+  pb::ReportNotifierRequest report;
+  bool locked_out = false;  // its certificate was revoked or has expired
+};
+
+struct State {
+  Time now{}, started_at{};
+  Millis health_interval{30'000};
+  std::string controller_problem;
+  std::optional<Time> ca_expires;
+  std::map<std::string, Cluster> clusters;    // by name
+  std::map<std::string, Campaign> campaigns;  // by ID
+  std::vector<Host> hosts;                    // without revoked ones
+  std::vector<Operator> operators;            // without revoked ones
+  std::map<std::string, Notifier> notifiers;  // by name
+  std::set<std::string> closed;               // keys of problems that are permanently over
+};
+
+}  // namespace drover::attention
+
+#endif  // DROVER_CONTROLLER_ATTENTION_STATE_H_

@@ -1,0 +1,76 @@
+#include "controller/cli/render/attention.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "common/base/words.h"
+#include "controller/cli/render/format.h"
+#include "controller/cli/render/text.h"
+
+namespace drover::cli {
+namespace {
+
+constexpr int kItemsWithDetails = 10;
+constexpr int kItemsOnTerminal = 30;
+
+void AppendAttentionItem(Lines& out, const v1::AttentionItem& item, bool details,
+                         const View& view) {
+  std::string text = "? unconfirmed: ";
+  Tone tone = Tone::kDim;
+  if (item.severity() != v1::SEVERITY_UNKNOWN) {
+    const bool critical = item.severity() == v1::SEVERITY_CRITICAL;
+    text = critical ? "✖ " : "! ";
+    tone = critical ? Tone::kBad : Tone::kWarn;
+  }
+  text += item.summary();
+  if (item.has_since()) text += " · " + Ago(item.since(), view.now);
+  AppendWrapped(out, text, 0, tone, view);
+  if (!details) return;
+  if (!item.reason().empty()) AppendWrapped(out, item.reason(), 4, Tone::kPlain, view);
+  if (!item.campaign_id().empty() && !item.clusters().empty()) {
+    const std::vector<std::string> names(item.clusters().begin(), item.clusters().end());
+    AppendWrapped(
+        out, "clusters: " + (view.width == 0 ? Joined(names, ", ") : NearestInWords(names, "")), 4,
+        Tone::kPlain, view);
+  }
+  if (!item.command().empty()) out.emplace_back("    " + Sanitize(item.command()), Tone::kDim);
+  if (item.dismissible())
+    out.emplace_back("    to accept it: drover dismiss " + Sanitize(item.subject()), Tone::kDim);
+}
+
+}  // namespace
+
+Lines RenderAttention(const v1::GetAttentionResponse& list, const View& view) {
+  const int count = list.items_size();
+  if (count == 0) return {Line("nothing needs attention", Tone::kGood)};
+  Lines out = {Line("needs attention (" + std::to_string(count) + ")", Tone::kBold)};
+  const int shown = view.width == 0 ? count : std::min(count, kItemsOnTerminal);
+  for (int i = 0; i < shown; ++i)
+    AppendAttentionItem(out, list.items(i), view.width == 0 || i < kItemsWithDetails, view);
+  if (view.width != 0 && count > kItemsWithDetails) {
+    out.emplace_back((shown < count ? std::to_string(count - shown) + " more; " : "") +
+                     "for all items with details: drover status | less");
+  }
+  return out;
+}
+
+std::string ClusterProblems(const v1::Cluster& cluster) {
+  std::vector<std::string> parts;
+  for (const v1::AttentionItem& item : cluster.attention()) {
+    const bool of_health = item.rollout_id().empty() && item.campaign_id().empty();
+    if (of_health && !cluster.problem().empty()) continue;
+    // The row already has the name.
+    std::string text = item.summary();
+    for (const char* separator : {": ", " is ", " "}) {
+      const std::string prefix = cluster.name() + separator;
+      if (!text.starts_with(prefix)) continue;
+      text.erase(0, prefix.size());
+      break;
+    }
+    parts.push_back(text);
+  }
+  if (!cluster.problem().empty()) parts.push_back(cluster.problem());
+  return Joined(parts, "; ");
+}
+
+}  // namespace drover::cli

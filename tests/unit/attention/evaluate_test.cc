@@ -1,0 +1,276 @@
+#include "controller/attention/evaluate.h"
+
+#include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+#include "controller/attention/rules.h"
+
+namespace drover::attention {
+namespace {
+
+using std::chrono::days;
+using std::chrono::hours;
+using std::chrono::minutes;
+using std::chrono::seconds;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+template <typename T>
+T Proto(const std::string& text) {
+  T message;
+  EXPECT_TRUE(google::protobuf::TextFormat::MergeFromString(text, &message)) << text;
+  return message;
+}
+
+// A healthy cluster "logs" of three nodes, at second 1000.
+class AttentionTest : public ::testing::Test {
+ protected:
+  AttentionTest() {
+    state_.now = logs_.known_since = Time(seconds(1000));
+    logs_.spec.name = "logs";
+    logs_.spec.members = {{"h1", "p", "s", "n1"}, {"h2", "p", "s", "n2"}, {"h3", "p", "s", "n3"}};
+    Check(seconds(0));
+  }
+
+  void Check(Millis after, const std::string& health = "green", int nodes = 3,
+             const std::string& version = "2.17.1") {
+    state_.now += after;
+    pb::Cluster seen;
+    seen.set_health(health);
+    seen.set_version(version);
+    for (int i = 1; i <= nodes; ++i) seen.add_nodes("n" + std::to_string(i));
+    logs_.sample = NextSample(logs_, seen, state_.now);
+  }
+  void SetRollout(const std::string& state, const std::string& more = "") {
+    logs_.rollouts = {
+        Proto<pb::Rollout>("id: 'r1' cluster: 'logs' kind: ROLLOUT_KIND_UPGRADE to_version: "
+                           "'2.19.4' batches: 3 members {batch: 1} state: ROLLOUT_STATE_" +
+                           state + " " + more)};
+  }
+  void SetCampaign(const std::string& state, const std::string& row, const std::string& more = "",
+                   const std::string& id = "c1") {
+    state_.campaigns[id] = {
+        Proto<pb::Campaign>(
+            "id: '" + id +
+            "' kind: ROLLOUT_KIND_UPGRADE to_version: '2.19.4' waves {} waves {} clusters {name: "
+            "'other' standing: CLUSTER_STANDING_DONE} clusters {name: 'logs' wave: 1 since "
+            "{seconds: 1000} standing: CLUSTER_STANDING_" +
+            row + "} state: CAMPAIGN_STATE_" + state + " " + more),
+        state_.now};
+  }
+  // The kinds, with "?" if unknown and "!" if critical.
+  std::string Kinds() {
+    result_ = Evaluate(state_);
+    state_.closed.merge(result_.resolved);
+    std::string kinds;
+    for (const auto& item : result_.list.items()) {
+      kinds += (kinds.empty() ? "" : " ") + EnumWord(pb::AttentionKind_Name(item.kind()));
+      if (item.severity() == pb::SEVERITY_UNKNOWN) kinds += "?";
+      if (item.severity() == pb::SEVERITY_CRITICAL) kinds += "!";
+    }
+    return kinds;
+  }
+  const pb::AttentionItem& First() const { return result_.list.items().at(0); }
+  void DismissFirst() { state_.closed.insert(result_.dismiss_keys.at(First().subject())); }
+
+  State state_;
+  Cluster& logs_ = state_.clusters["logs"];
+  Result result_;
+};
+
+TEST_F(AttentionTest, AClusterWithoutACurrentCheckIsUnknown) {
+  EXPECT_EQ(Kinds(), "");
+  logs_.sample.reset();
+  EXPECT_EQ(Kinds(), "cluster_unknown?");
+  Check(seconds(1));
+  state_.now += minutes(6);
+  EXPECT_EQ(Kinds(), "cluster_unknown");
+  EXPECT_EQ(result_.list.clusters_by_health().at("unknown"), 1U);
+}
+
+TEST_F(AttentionTest, ASecondCheckConfirmsAFaultAndAGoodOneEndsIt) {
+  Check(seconds(30), "yellow", 2);
+  EXPECT_EQ(Kinds(), "cluster_node_missing?");
+  EXPECT_FALSE(HealthCheckIsDue(logs_, seconds(30), state_.now + seconds(4)));
+  EXPECT_TRUE(HealthCheckIsDue(logs_, seconds(30), state_.now + seconds(5)));
+  Check(seconds(5), "yellow", 2);
+  EXPECT_EQ(Kinds(), "cluster_node_missing");
+  EXPECT_EQ(First().reason(), "2 of 3 nodes are present; missing: n3");
+  for (int i = 0; i < 2; ++i) Check(seconds(5), "red");
+  EXPECT_EQ(Kinds(), "cluster_red!");
+  for (int i = 0; i < 2; ++i) Check(seconds(5), "", 0, "");
+  EXPECT_EQ(Kinds(), "cluster_unreachable!");
+  for (int i = 0; i < 2; ++i) Check(seconds(5), "green", 3, "2.17.1, 2.19.4");
+  EXPECT_EQ(Kinds(), "cluster_mixed_versions");
+  Check(seconds(5), "yellow");
+  EXPECT_EQ(Kinds(), "");
+}
+
+TEST_F(AttentionTest, ARunningRolloutExplainsOnlyItsOwnBatch) {
+  SetRollout("ROLLING");
+  for (int i = 0; i < 2; ++i) Check(minutes(3), "yellow", 2);
+  EXPECT_EQ(Kinds(), "");
+  for (int i = 0; i < 2; ++i) Check(minutes(3), "yellow", 1);
+  EXPECT_EQ(Kinds(), "cluster_node_missing");
+  logs_.downtime_planned = true;
+  EXPECT_EQ(Kinds(), "");
+  SetRollout("PAUSED", "holds {cause: PAUSE_CAUSE_FAILURE}");
+  EXPECT_EQ(Kinds(), "rollout_paused! cluster_unknown?");
+  EXPECT_TRUE(HealthCheckIsDue(logs_, seconds(30), state_.now));
+  for (int i = 0; i < 2; ++i) Check(seconds(5), "yellow", 2);
+  SetRollout("ROLLING");
+  Check(seconds(5), "yellow", 2);
+  EXPECT_EQ(Kinds(), "cluster_node_missing") << "a resume does not bring the node back";
+}
+
+TEST_F(AttentionTest, EveryHoldButACampaignsNeedsAttention) {
+  const std::string held = "holds {cause: PAUSE_CAUSE_CAMPAIGN} ";
+  SetRollout("PAUSED", held);
+  EXPECT_EQ(Kinds(), "");
+  SetRollout("PAUSED", held + "holds {cause: PAUSE_CAUSE_RULE denied_by: 'CHG1'}");
+  EXPECT_EQ(Kinds(), "rollout_approval");
+  EXPECT_THAT(First().summary(), HasSubstr("denied approval by CHG1"));
+  SetRollout("PAUSED", held + "holds {cause: PAUSE_CAUSE_OPERATOR}");
+  EXPECT_EQ(Kinds(), "rollout_paused");
+  EXPECT_THAT(First().summary(), ::testing::EndsWith("is paused")) << "not in batch 0";
+  EXPECT_FALSE(First().dismissible());
+  SetRollout("RESTORING", "holds {cause: PAUSE_CAUSE_FAILURE}");
+  EXPECT_EQ(Kinds(), "rollout_paused?");
+}
+
+TEST_F(AttentionTest, AFailureStaysUntilTheTargetIsReachedAndDoesNotReturn) {
+  SetRollout("FAILED", "ended_at {seconds: 1000}");
+  Check(days(400));
+  EXPECT_EQ(Kinds(), "rollout_failed");
+  Check(seconds(1), "green", 2, "2.19.4");
+  EXPECT_EQ(Kinds(), "rollout_failed cluster_node_missing?");
+  Check(seconds(1), "green", 3, "2.19.4");
+  EXPECT_EQ(Kinds(), "");
+  Check(seconds(1), "", 0, "");
+  EXPECT_EQ(Kinds(), "cluster_unreachable?");
+}
+
+TEST_F(AttentionTest, AFailureAfterTheLastNodeStaysUntilDismissed) {
+  SetRollout("FAILED", "ended_at {seconds: 1000}");
+  logs_.rollouts[0].mutable_members(0)->set_state(pb::MEMBER_STATE_DONE);
+  Check(seconds(1), "green", 3, "2.19.4");
+  ASSERT_EQ(Kinds(), "rollout_failed");
+  DismissFirst();
+  EXPECT_EQ(Kinds(), "");
+}
+
+TEST_F(AttentionTest, LateWaitsAndChangedSettings) {
+  SetRollout("ROLLING",
+             "changed_settings: 'x' members {wait {since {seconds: 1000} until {seconds: 1600}}}");
+  Check(minutes(7));
+  EXPECT_EQ(Kinds(), "");
+  Check(minutes(1));
+  EXPECT_EQ(Kinds(), "rollout_late");
+  SetRollout("ABORTED", "changed_settings: 'x' ended_at {seconds: 1000}");
+  Check(seconds(1));
+  ASSERT_EQ(Kinds(), "rollout_settings!");
+  DismissFirst();
+  EXPECT_EQ(Kinds(), "");
+}
+
+TEST_F(AttentionTest, OpenCampaigns) {
+  SetCampaign("STOPPED", "FAILED");
+  EXPECT_EQ(Kinds(), "campaign_stopped");
+  EXPECT_THAT(First().clusters(), ElementsAre("logs"));
+  EXPECT_THAT(First().related_clusters(), ElementsAre("other"));
+  const std::string text = MetricsText(state_, result_.list);
+  for (const char* line :
+       {R"(drover_attention{kind="campaign_stopped",severity="warning",cluster="logs",name=""} 1)",
+        R"(drover_campaigns{state="stopped"} 1)",
+        R"(drover_campaign_clusters{standing="failed"} 1)"}) {
+    EXPECT_THAT(text, HasSubstr(line));
+  }
+  SetCampaign("WAVE", "BLOCKED");
+  EXPECT_EQ(Kinds(), "campaign_incomplete");
+  EXPECT_FALSE(First().dismissible());
+  SetCampaign("ASKING", "WAITING", "wave_awaits_approval: true");
+  EXPECT_EQ(Kinds(), "campaign_approval");
+  SetCampaign("ASKING", "ASKING paused: true");
+  EXPECT_EQ(Kinds(), "") << "the rollout has the item";
+  SetCampaign("WAVE", "BUSY opens_at {seconds: 9000}");
+  EXPECT_EQ(Kinds(), "campaign_waiting");
+  SetCampaign("WAVE", "BUSY opens_at {seconds: 9000} wave: 2");
+  EXPECT_EQ(Kinds(), "");
+  for (const char* state : {"WAVE", "PAUSED"}) {
+    SetCampaign(state, "BUSY");
+    EXPECT_EQ(Kinds(), "");
+    Check(hours(1));
+    EXPECT_EQ(Kinds(), "campaign_waiting");
+  }
+}
+
+TEST_F(AttentionTest, ACampaignIsIncompleteUntilItsClustersReachTheTarget) {
+  for (const char* standing : {"BLOCKED", "UNREACHABLE", "FAILED", "LEFT"}) {
+    SetCampaign("DONE", standing, "ended_at {seconds: 1000}");
+    EXPECT_EQ(Kinds(), "campaign_incomplete");
+    EXPECT_THAT(First().summary(), HasSubstr("1 of 2 clusters at the target"));
+  }
+  SetRollout("SUCCEEDED",
+             "to_version: '2.18.0' started_at {seconds: 900} ended_at {seconds: 1000}");
+  EXPECT_EQ(Kinds(), "campaign_incomplete") << "its own first hop";
+  SetRollout("SUCCEEDED",
+             "kind: ROLLOUT_KIND_RESTART started_at {seconds: 1001} ended_at {seconds: 1002}");
+  EXPECT_EQ(Kinds(), "campaign_incomplete");
+  SetCampaign("DONE", "BLOCKED", "ended_at {seconds: 1003}", "c2");
+  EXPECT_EQ(Kinds(), "campaign_incomplete");
+  EXPECT_EQ(First().campaign_id(), "c2");
+  Check(seconds(5), "green", 3, "3.1.0");
+  EXPECT_EQ(Kinds(), "");
+}
+
+TEST_F(AttentionTest, Hosts) {
+  state_.started_at = state_.now;
+  state_.hosts = {{"h1", false, false, "", Time(), state_.now + days(60)}};
+  EXPECT_EQ(Kinds(), "host_disconnected?");
+  Check(minutes(1));
+  EXPECT_EQ(Kinds(), "host_disconnected");
+  EXPECT_THAT(First().related_clusters(), ElementsAre("logs"));
+  state_.hosts[0].connected = true;
+  state_.hosts[0].engine_error = "connection refused";
+  EXPECT_EQ(Kinds(), "host_engine_down");
+  state_.hosts[0].cordoned = true;
+  EXPECT_EQ(Kinds(), "");
+  Check(days(50));
+  EXPECT_EQ(Kinds(), "certificate_expiring");
+}
+
+TEST_F(AttentionTest, ADismissalAppliesToOneCertificate) {
+  state_.operators = {{"web", state_.now, state_.now + days(90)},
+                      {"guest", state_.now, state_.now + hours(8)}};
+  Check(hours(7));
+  EXPECT_EQ(Kinds(), "");
+  Check(days(76));
+  ASSERT_EQ(Kinds(), "certificate_expiring");
+  DismissFirst();
+  EXPECT_EQ(Kinds(), "");
+  state_.operators[0].expires += days(90);
+  Check(days(90));
+  EXPECT_EQ(Kinds(), "certificate_expiring");
+}
+
+TEST_F(AttentionTest, Notifiers) {
+  state_.started_at = state_.now;
+  Notifier& web = state_.notifiers["web"];
+  EXPECT_EQ(Kinds(), "notifier_silent?");
+  Check(minutes(2));
+  EXPECT_EQ(Kinds(), "notifier_silent!");
+  web.reported_at = state_.now;
+  EXPECT_EQ(Kinds(), "");
+  web.report = Proto<pb::ReportNotifierRequest>(
+      "targets {name: 'ops' problem: '503' failing_since {seconds: 1000}}");
+  EXPECT_EQ(Kinds(), "notifier_failing");
+  web.locked_out = true;
+  EXPECT_EQ(Kinds(), "notifier_silent!");
+}
+
+}  // namespace
+}  // namespace drover::attention
