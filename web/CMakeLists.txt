@@ -4,8 +4,8 @@ drover_room(drover_web_server SOURCES server/http.cc server/pages.cc server/serv
   DEPENDS drover_base ZLIB::ZLIB)
 drover_room(drover_web_bridge
   SOURCES bridge/calls.cc bridge/connect.cc bridge/controller.cc bridge/json.cc bridge/openapi.cc bridge/sequence.cc
-          bridge/summaries.cc
-  DEPENDS drover_control_proto drover_rpc drover_base)
+          bridge/renewal.cc bridge/summaries.cc
+  DEPENDS drover_control_proto drover_crypto drover_rpc drover_base)
 drover_room(drover_web_signin SOURCES signin/door.cc signin/person.cc signin/sessions.cc
   DEPENDS drover_crypto drover_base)
 drover_room(drover_web_config

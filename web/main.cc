@@ -10,6 +10,7 @@
 #include <string>
 
 #include "common/base/build_version.h"
+#include "common/base/executor.h"
 #include "common/base/log.h"
 #include "common/base/notify.h"
 #include "common/base/time.h"
@@ -17,6 +18,7 @@
 #include "web/bridge/calls.h"
 #include "web/bridge/connect.h"
 #include "web/bridge/controller.h"
+#include "web/bridge/renewal.h"
 #include "web/config/config.h"
 #include "web/notify/curl_sender.h"
 #include "web/notify/follower.h"
@@ -34,7 +36,8 @@ namespace {
 
 constexpr char kRoom[] = "web";
 // How often the controller is told where the page is, and until it was told once.
-constexpr timespec kAnnounce{30, 0}, kAnnounceFirst{1, 0};
+constexpr timespec kAnnounce{5, 0}, kAnnounceFirst{1, 0};
+constexpr Millis kRenewalCheck{60'000};
 
 int Fail(const Status& status) {
   std::cerr << "drover-web: " << Message(status) << "\n";
@@ -130,11 +133,28 @@ void Notify(const std::string& state) {
   }
 }
 
+IdentityPaths IdentityOf(const Config& config) {
+  return {config.certificate, config.data_folder + "/renewed.pem"};
+}
+
+// Each error is logged once.
+void KeepRenewing(const Config& config, Controller& controller, Executor& timer,
+                  const Status& last) {
+  const Status status =
+      RenewIfDue(IdentityOf(config), config.controller, SystemClock().Now(), controller);
+  if (!status.ok() && status != last)
+    LogWarning(kRoom, "cannot renew the certificate: " + Message(status));
+  timer.Post(
+      [&config, &controller, &timer, status] { KeepRenewing(config, controller, timer, status); },
+      kRenewalCheck);
+}
+
 Status Serve(const CommandLine& command, const sigset_t& signals) {
   const Config& config = command.config;
   SystemClock clock;
   DROVER_ASSIGN_OR_RETURN(const auto sessions, Sessions::Open(config.data_folder, clock));
-  DROVER_ASSIGN_OR_RETURN(auto channel, Connect(config.controller, config.certificate));
+  DROVER_ASSIGN_OR_RETURN(auto channel,
+                          Connect(config.controller, CurrentIdentity(IdentityOf(config))));
   Controller controller(std::move(channel));
   Door door(TokensOf(config), ProxyOf(config), *sessions, clock);
   const Pages pages(EmbeddedFiles(), command.pages);
@@ -152,6 +172,8 @@ Status Serve(const CommandLine& command, const sigset_t& signals) {
                      config.listen_address + " port " + std::to_string(server->port()) +
                      ", for the controller at " + config.controller);
   messenger.Start([&site] { return notify::Fleet{site.place().fleet, site.place().url}; });
+  Executor renewals;
+  renewals.Post([&] { KeepRenewing(config, controller, renewals, OkStatus()); });
   Notify("READY=1");
   int signal = 0;
   do {
@@ -180,7 +202,7 @@ int Run(const CommandLine& command) {
 int SignOutAll(const Config& config) {
   const Status status = Sessions::SignOutAll(config.data_folder);
   if (!status.ok()) return Fail(status);
-  std::cout << "everybody is signed out of the page\n";
+  std::cout << "all users are signed out of the web UI\n";
   return 0;
 }
 
@@ -188,7 +210,8 @@ int TestNotify(const Config& config, const std::string& name) {
   const auto& targets = config.notifications.targets;
   const auto target = std::find_if(targets.begin(), targets.end(),
                                    [&](const notify::Target& one) { return one.name == name; });
-  if (target == targets.end()) return Fail(NotFound("web.yaml names no target '" + name + "'"));
+  if (target == targets.end())
+    return Fail(NotFound("web.yaml has no notification target '" + name + "'"));
   ::signal(SIGPIPE, SIG_IGN);
   // Only the controller knows the fleet's name, and it may be away.
   std::string url = UrlOf(config);
@@ -196,15 +219,23 @@ int TestNotify(const Config& config, const std::string& name) {
   const Time now = SystemClock().Now();
   notify::Notice notice;
   notice.subject = notice.kind = "test";
-  notice.summary = "a test of notifications";
-  notice.reason = "somebody typed drover-web --test-notify " + name;
+  notice.summary = "test notification";
+  notice.reason = "sent by drover-web --test-notify " + name;
   notice.at = now;
-  const notify::Message message{"test." + std::to_string(ToUnixMillis(now)), {notice}};
-  const notify::Outcome outcome =
-      notify::CurlSender().Send(notify::Pack({"test", url}, *target, message, now));
+  notify::Message message{"test_" + std::to_string(ToUnixMillis(now)), {notice}, "test"};
+  const auto send = [&] {
+    return notify::CurlSender().Send(notify::Pack({"test", url}, *target, message, now));
+  };
+  notify::Outcome outcome = send();
+  if (outcome.ok() && target->type == notify::TargetType::kPagerDuty) {
+    message.notices.front().resolved = true;
+    outcome = send();
+  }
   if (!outcome.ok()) return Fail(Unavailable(name + ": " + outcome.problem));
-  std::cout << name << " took it: " << outcome.status << " " << notify::OneLine(outcome.answer)
-            << "\n";
+  if (!outcome.rejected.empty())
+    return Fail(Unavailable(name + ": " + outcome.rejected + "; it accepted the other recipients"));
+  std::cout << name << " accepted the message: " << outcome.status << " "
+            << notify::OneLine(outcome.answer) << "\n";
   return 0;
 }
 

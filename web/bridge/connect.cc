@@ -15,7 +15,7 @@ StatusOr<std::shared_ptr<grpc::Channel>> Connect(const std::string& address,
   const StatusOr<std::string> pem = ReadFile(certificate_path);
   if (!pem.ok()) {
     return Annotate(pem.status(),
-                    "the page needs a certificate of its own, made with drover "
+                    "drover-web needs its own certificate; create one with drover "
                     "operator create (docs/how-to/web-server.md)");
   }
   const StatusOr<rpc::IdentityFile> file = rpc::ParseIdentityFile(*pem);

@@ -1,5 +1,6 @@
 #include "web/bridge/controller.h"
 
+#include <future>
 #include <utility>
 #include <vector>
 
@@ -54,7 +55,8 @@ class Controller::Stream final : public grpc::ClientBidiReactor<grpc::ByteBuffer
 
   void Start(const Call& call, const std::string& as) {
     SayForWhom(as, context_);
-    controller_.stub_.PrepareBidiStreamingCall(&context_, PathOf(call), {}, this);
+    grpc::GenericStub(controller_.channel())
+        .PrepareBidiStreamingCall(&context_, PathOf(call), {}, this);
     AddHold();
     StartWriteLast(&request_, grpc::WriteOptions());
     StartCall();
@@ -108,8 +110,7 @@ class Controller::Stream final : public grpc::ClientBidiReactor<grpc::ByteBuffer
   bool released_ = false;  // guarded by mutex_
 };
 
-Controller::Controller(std::shared_ptr<grpc::Channel> channel)
-    : channel_(std::move(channel)), stub_(channel_) {}
+Controller::Controller(std::shared_ptr<grpc::Channel> channel) : channel_(std::move(channel)) {}
 
 Controller::~Controller() { Stop(); }
 
@@ -144,11 +145,12 @@ void Controller::Ask(const Call& call, const std::string& request, const std::st
   asked->context.set_deadline(std::chrono::system_clock::now() + patience);
   SayForWhom(as, asked->context);
   Enter(asked);
-  stub_.UnaryCall(&asked->context, PathOf(call), {}, &asked->request, &asked->answer,
-                  [this, asked, done = std::move(done)](const grpc::Status& status) {
-                    done(status, status.ok() ? ToBytes(asked->answer) : "");
-                    Leave(asked);
-                  });
+  grpc::GenericStub(channel()).UnaryCall(
+      &asked->context, PathOf(call), {}, &asked->request, &asked->answer,
+      [this, asked, done = std::move(done)](const grpc::Status& status) {
+        done(status, status.ok() ? ToBytes(asked->answer) : "");
+        Leave(asked);
+      });
 }
 
 std::shared_ptr<Reading> Controller::Read(const Call& call, const std::string& request,
@@ -158,6 +160,30 @@ std::shared_ptr<Reading> Controller::Read(const Call& call, const std::string& r
   return stream;
 }
 
-bool Controller::IsUp() const { return channel_->GetState(true) == GRPC_CHANNEL_READY; }
+grpc::Status Controller::Wait(const Call& call, const google::protobuf::Message& request,
+                              const std::string& as, Millis patience,
+                              google::protobuf::Message* answer) {
+  const auto done = std::make_shared<std::promise<std::pair<grpc::Status, std::string>>>();
+  auto result = done->get_future();
+  Ask(call, request.SerializeAsString(), as, patience,
+      [done](const grpc::Status& status, std::string bytes) {
+        done->set_value({status, std::move(bytes)});
+      });
+  const auto [status, bytes] = result.get();
+  if (!status.ok() || answer->ParseFromString(bytes)) return status;
+  return {grpc::StatusCode::INTERNAL, "cannot parse the controller's reply to " + call.name};
+}
+
+std::shared_ptr<grpc::Channel> Controller::channel() const {
+  const std::lock_guard lock(mutex_);
+  return channel_;
+}
+
+void Controller::Reconnect(std::shared_ptr<grpc::Channel> channel) {
+  const std::lock_guard lock(mutex_);
+  previous_channel_ = std::exchange(channel_, std::move(channel));
+}
+
+bool Controller::IsUp() const { return channel()->GetState(true) == GRPC_CHANNEL_READY; }
 
 }  // namespace drover::web

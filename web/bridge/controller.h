@@ -2,6 +2,7 @@
 #ifndef DROVER_WEB_BRIDGE_CONTROLLER_H_
 #define DROVER_WEB_BRIDGE_CONTROLLER_H_
 
+#include <google/protobuf/message.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
 
@@ -46,9 +47,15 @@ class Controller {
   // A call with one answer. `done` comes once, on a thread of gRPC's.
   void Ask(const Call& call, const std::string& request, const std::string& as, Millis patience,
            Done done);
+  // Like Ask, but blocks.
+  grpc::Status Wait(const Call& call, const google::protobuf::Message& request,
+                    const std::string& as, Millis patience, google::protobuf::Message* answer);
   // A call with many. The first message has to be asked for, too.
   std::shared_ptr<Reading> Read(const Call& call, const std::string& request, const std::string& as,
                                 Reader reader);
+
+  // New calls use `channel`; running ones finish on the old one.
+  void Reconnect(std::shared_ptr<grpc::Channel> channel);
 
   // Whether a connection stands.
   bool IsUp() const;
@@ -61,9 +68,12 @@ class Controller {
   void Enter(const std::shared_ptr<Running>& call);
   void Leave(const std::shared_ptr<Running>& call);
 
-  const std::shared_ptr<grpc::Channel> channel_;
-  grpc::GenericStub stub_;
-  std::mutex mutex_;
+  std::shared_ptr<grpc::Channel> channel() const;
+
+  mutable std::mutex mutex_;
+  std::shared_ptr<grpc::Channel> channel_;  // guarded by mutex_
+  // Kept so that its last call does not destroy it on one of gRPC's threads; guarded by mutex_.
+  std::shared_ptr<grpc::Channel> previous_channel_;
   std::condition_variable left_;
   std::set<std::shared_ptr<Running>> running_;  // guarded by mutex_
   bool stopping_ = false;                       // guarded by mutex_

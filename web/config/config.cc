@@ -54,7 +54,7 @@ class Parser : public ValueReader {
              {"log_level", [this](const auto& node) { return Level(node); }}}));
     if (!IsLoopback(config_.listen_address) && config_.tls_certificate.empty()) {
       return Wrong(listen_, "listen",
-                   "an address of this machine alone (127.0.0.1:7442) as long as there is no tls");
+                   "a loopback address such as 127.0.0.1:7442, unless tls is set");
     }
     return config_;
   }
@@ -87,7 +87,7 @@ class Parser : public ValueReader {
   Status Url(const YAML::Node& node) {
     const std::string text = node.IsScalar() ? node.Scalar() : "";
     if (!text.starts_with("http://") && !text.starts_with("https://")) {
-      return Wrong(node, "url", "what the page's links begin with, like https://drover.example");
+      return Wrong(node, "url", "the public URL of the web UI, such as https://drover.example");
     }
     config_.url = text.substr(0, text.find_last_not_of('/') + 1);
     return OkStatus();
@@ -157,7 +157,7 @@ class Parser : public ValueReader {
                {"may", List(&token.may, "tokens.may",
                             "metrics or calls like RolloutService/GetRollout", is_call_)}}));
       if (token.name.empty() || token.role.empty() || token.secret.empty()) {
-        return Wrong(item, "tokens", "name, role and file for each");
+        return Wrong(item, "tokens", "name, role and file for each token");
       }
       config_.tokens.push_back(std::move(token));
     }

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/files.h"
+
 namespace drover::web {
 namespace {
 
@@ -16,15 +18,15 @@ constexpr size_t kMostTargets = 50;
 constexpr std::string_view kSecretPrefix = "whsec_";
 constexpr std::string_view kBase64 =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
+constexpr char kPagerDutyUrl[] = "https://events.pagerduty.com/v2/enqueue";
 constexpr char kAddress[] =
-    "an address like https://change.example/drover; one with a secret in it goes into url_file";
+    "a URL such as https://change.example/drover; use url_file if it contains a secret";
 
 const std::map<std::string, TargetType>& Types() {
-  static const std::map<std::string, TargetType> types = {{"webhook", TargetType::kWebhook},
-                                                          {"slack", TargetType::kSlack},
-                                                          {"teams", TargetType::kTeams},
-                                                          {"ntfy", TargetType::kNtfy},
-                                                          {"email", TargetType::kEmail}};
+  static const std::map<std::string, TargetType> types = {
+      {"webhook", TargetType::kWebhook}, {"slack", TargetType::kSlack},
+      {"teams", TargetType::kTeams},     {"ntfy", TargetType::kNtfy},
+      {"email", TargetType::kEmail},     {"pagerduty", TargetType::kPagerDuty}};
   return types;
 }
 
@@ -41,8 +43,9 @@ bool IsWebAddress(const std::string& text) { return IsAddress(text, {"http", "ht
 
 // Who can put himself in between could say "go".
 bool IsTrustedAddress(const std::string& text) {
-  return IsAddress(text, {"https"}) || text.starts_with("http://127.0.0.1:") ||
-         text.starts_with("http://localhost:");
+  return IsWebAddress(text) &&
+         (text.starts_with("https://") || text.starts_with("http://127.0.0.1:") ||
+          text.starts_with("http://localhost:"));
 }
 
 // It becomes a part of a mail's head.
@@ -73,8 +76,8 @@ Set SigningSecrets(const ValueReader& reader, std::vector<std::string>* secrets,
     if (lines->empty() || lines->size() > 2 ||
         !std::all_of(lines->begin(), lines->end(), IsSigningSecret)) {
       return reader.Wrong(node, name,
-                          "a file with one secret, or two on two lines while one is exchanged, "
-                          "each of: echo whsec_$(openssl rand -base64 32)");
+                          "a file with one secret, or two on two lines during a rotation; "
+                          "create one with: echo whsec_$(openssl rand -base64 32)");
     }
     *secrets = std::move(*lines);
     return OkStatus();
@@ -125,7 +128,7 @@ Set Template(const ValueReader& reader, std::string* text) {
       known += (known.empty() ? "{" : ", {") + std::string(name) + "}";
     }
     return InvalidArgument(reader.Where(node.Mark()) + ": notify.text: {" + unknown +
-                           "} stands for nothing; expected " + known);
+                           "} is not a placeholder; expected " + known);
   };
 }
 
@@ -140,6 +143,29 @@ Set Tell(const ValueReader& reader, bool* all) {
   };
 }
 
+Set StartTlsMode(const ValueReader& reader, notify::StartTls* mode) {
+  return [&reader, mode](const YAML::Node& node) {
+    const std::map<std::string, notify::StartTls> modes = {
+        {"auto", notify::StartTls::kAuto},
+        {"required", notify::StartTls::kRequired},
+        {"off", notify::StartTls::kOff}};
+    const auto found = modes.find(node.IsScalar() ? node.Scalar() : "");
+    if (found == modes.end()) return reader.Wrong(node, "notify.starttls", "auto, required or off");
+    *mode = found->second;
+    return OkStatus();
+  };
+}
+
+Set CaFile(const ValueReader& reader, std::string* path) {
+  return [&reader, path](const YAML::Node& node) -> Status {
+    DROVER_RETURN_IF_ERROR(reader.Path(path, "notify.ca_file")(node));
+    const auto pem = ReadFile(*path);
+    if (!pem.ok()) return Annotate(pem.status(), reader.Where(node.Mark()) + ": notify.ca_file");
+    if (pem->find("CERTIFICATE-----") != std::string::npos) return OkStatus();
+    return reader.Wrong(node, "notify.ca_file", "a file with PEM certificates");
+  };
+}
+
 void AddMailKeys(const ValueReader& reader, Target* target, std::map<std::string, Set>* keys) {
   (*keys)["server"] =
       One(reader, &target->url, "notify.server", "smtps://mail.example or smtp://mail.example",
@@ -148,6 +174,7 @@ void AddMailKeys(const ValueReader& reader, Target* target, std::map<std::string
           });
   (*keys)["to"] = reader.List(&target->to, "notify.to", "mail addresses", IsMailAddress);
   (*keys)["from"] = One(reader, &target->from, "notify.from", "a mail address", IsMailAddress);
+  (*keys)["starttls"] = StartTlsMode(reader, &target->starttls);
   (*keys)["user"] = reader.Text(&target->user, "notify.user");
   (*keys)["password_file"] = reader.SecretLine(&target->password, "notify.password_file");
 }
@@ -155,6 +182,13 @@ void AddMailKeys(const ValueReader& reader, Target* target, std::map<std::string
 // What each kind takes beside what all take.
 void AddKeys(const ValueReader& reader, Target* target, std::map<std::string, Set>* keys) {
   if (target->type == TargetType::kEmail) return AddMailKeys(reader, target, keys);
+  if (target->type == TargetType::kPagerDuty) {
+    target->url = kPagerDutyUrl;
+    (*keys)["url"] = One(reader, &target->url, "notify.url",
+                         "an https URL, or an http URL on localhost", IsTrustedAddress);
+    (*keys)["routing_key_file"] = reader.SecretLine(&target->token, "notify.routing_key_file");
+    return;
+  }
   (*keys)["url_file"] = SecretAddress(reader, &target->url);
   // Whoever has the address of these two may write there: it is a secret.
   if (target->type == TargetType::kSlack || target->type == TargetType::kTeams) return;
@@ -167,18 +201,31 @@ void AddKeys(const ValueReader& reader, Target* target, std::map<std::string, Se
 }
 
 Status Complete(const ValueReader& reader, const YAML::Node& node, Target* target) {
-  if (target->name.empty()) return reader.Wrong(node, "notify", "a name for each");
+  if (target->name.empty()) return reader.Wrong(node, "notify", "a name for each target");
   if (target->type == TargetType::kEmail) {
     if (target->url.empty() || target->to.empty()) {
-      return reader.Wrong(node, "notify", "server and to for an e-mail");
+      return reader.Wrong(node, "notify", "server and to for an email target");
+    }
+    const bool needs_tls =
+        !target->password.empty() || !target->ca_file.empty() || target->url.starts_with("smtps:");
+    if (target->starttls == notify::StartTls::kOff && needs_tls) {
+      return reader.Wrong(node["starttls"], "notify.starttls",
+                          "auto or required, because smtps://, password_file and ca_file need TLS");
     }
     if (target->from.empty()) target->from = target->to.front();
     if (target->user.empty()) target->user = target->from;
     return OkStatus();
   }
-  if (target->url.empty()) return reader.Wrong(node, "notify", "its address: url or url_file");
-  const size_t slash = target->url.find('/', target->url.find("://") + 3);
-  const bool topic = slash != std::string::npos && target->url.back() != '/';
+  if (target->type == TargetType::kPagerDuty) {
+    if (target->token.empty())
+      return reader.Wrong(node, "notify", "routing_key_file for a PagerDuty target");
+    if (target->all)
+      return reader.Wrong(node["tell"], "notify.tell",
+                          "needs-you, because PagerDuty gets only problems");
+  }
+  if (target->url.empty()) return reader.Wrong(node, "notify", "url or url_file");
+  const std::string url = target->url.substr(0, target->url.find_first_of("?#"));
+  const bool topic = url.find('/', url.find("://") + 3) != std::string::npos && url.back() != '/';
   if (target->type == TargetType::kNtfy && !topic) {
     return reader.Wrong(node, "notify", "an address with the topic: https://ntfy.example/drover");
   }
@@ -191,13 +238,14 @@ Status ReadTarget(const ValueReader& reader, const YAML::Node& node, Target* tar
   const auto found = Types().find(word);
   if (found == Types().end()) {
     return reader.Wrong(word.empty() ? node : type, "notify.type",
-                        "webhook, slack (also for Mattermost), teams, ntfy or email");
+                        "webhook, slack (also for Mattermost), teams, ntfy, email or pagerduty");
   }
   target->type = found->second;
   std::map<std::string, Set> keys = {
       {"name", reader.Name(&target->name, "notify.name")},
       {"type", [](const YAML::Node&) { return OkStatus(); }},
       {"clusters", reader.List(&target->clusters, "notify.clusters", "patterns", IsPattern)},
+      {"ca_file", CaFile(reader, &target->ca_file)},
       {"tell", Tell(reader, &target->all)},
       {"text", Template(reader, &target->text)},
       {"log_lines", reader.Flag(&target->log_lines, "notify.log_lines")}};
@@ -235,14 +283,14 @@ Status ReadQuestions(const ValueReader& reader, const YAML::Node& node,
     DROVER_RETURN_IF_ERROR(reader.Map(
         item, "ask",
         {{"clusters", reader.List(&question.clusters, "ask.clusters", "patterns", IsPattern)},
-         {"url", One(reader, &question.url, "ask.url", "an https address, or one of this machine",
-                     IsTrustedAddress)},
+         {"url", One(reader, &question.url, "ask.url",
+                     "an https address, or an http address on localhost", IsTrustedAddress)},
          {"secret_file", SigningSecrets(reader, &question.secrets, "ask.secret_file")},
          {"every", reader.Span(&question.every, "ask.every")},
          {"until", reader.Span(&question.until, "ask.until")}}));
     // Who can't tell whom a question is from would have to answer anybody.
     if (question.url.empty() || question.secrets.empty()) {
-      return reader.Wrong(item, "ask", "url and secret_file for each");
+      return reader.Wrong(item, "ask", "url and secret_file for each entry");
     }
     questions->push_back(std::move(question));
   }

@@ -19,10 +19,10 @@ constexpr size_t kLongestSecret = 4096;
 Status CheckPrivate(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) {
-    return NotFound("cannot look at " + path + ": " + std::strerror(errno));
+    return NotFound("cannot access " + path + ": " + std::strerror(errno));
   }
   if ((info.st_mode & (S_IROTH | S_IWOTH)) == 0) return OkStatus();
-  return PermissionDenied("everybody on this machine can read or write " + path +
+  return PermissionDenied("every user can read or write " + path +
                           ", which holds a secret: chmod o-rw " + path);
 }
 
@@ -52,9 +52,9 @@ StatusOr<std::string> ReadSecret(const std::string& path) {
   if (text.size() >= kShortestSecret && text.find_first_of(" \t\r\n") == std::string::npos) {
     return text;
   }
-  return InvalidArgument(path + " holds no secret: expected one line of at least " +
+  return InvalidArgument(path + " does not contain a valid secret: expected one line of at least " +
                          std::to_string(kShortestSecret) +
-                         " characters without spaces, for example of: openssl rand -hex 32");
+                         " characters without spaces; create one with: openssl rand -hex 32");
 }
 
 }  // namespace drover::web

@@ -37,16 +37,19 @@ std::vector<Notice> Problem(Asking::Ask* ask, const std::string& problem, Time n
   if (problem.empty()) return {};
   ask->problem = problem;
   if (++ask->problems != kTellProblem) return {};
-  return {News(*ask, "the question whether it may go on gets no answer",
-               problem + "; it is asked again, and the rollout stays paused", now)};
+  return {News(*ask, "the approval request is failing",
+               problem + "; Drover keeps retrying, and the rollout stays paused", now)};
 }
 
 }  // namespace
 
-bool MayBeApproved(const pb::Rollout& rollout) {
-  return rollout.state() == pb::ROLLOUT_STATE_PAUSED &&
-         (rollout.pause_cause() == pb::PAUSE_CAUSE_RULE ||
-          rollout.pause_cause() == pb::PAUSE_CAUSE_NO_RETURN);
+const pb::Hold* PendingApproval(const pb::Rollout& rollout) {
+  if (rollout.state() != pb::ROLLOUT_STATE_PAUSED) return nullptr;
+  for (const pb::Hold& hold : rollout.holds()) {
+    if (hold.cause() == pb::PAUSE_CAUSE_RULE || hold.cause() == pb::PAUSE_CAUSE_NO_RETURN)
+      return &hold;
+  }
+  return nullptr;
 }
 
 Answer ReadAnswer(const Outcome& outcome) {
@@ -61,7 +64,7 @@ Answer ReadAnswer(const Outcome& outcome) {
   const std::string word = TextAt(json, "answer"), by = TextAt(json, "by");
   if (word != "go" && word != "stop") return answer;
   if (!IsPersonName(by)) {
-    answer.problem = "it said " + word +
+    answer.problem = "the approver answered " + word +
                      " without a name: expected \"by\" with letters, digits "
                      "and -_.@, at most 64";
     return answer;
@@ -75,30 +78,51 @@ std::vector<Notice> Asking::Look(const pb::Rollout& rollout, Time now) {
   const auto known = asks_.find(rollout.id());
   // The same pause, while it puts back what it owes.
   if (known != asks_.end() && rollout.state() == pb::ROLLOUT_STATE_RESTORING) return {};
-  if (!MayBeApproved(rollout)) {
-    if (known == asks_.end()) return {};
-    Notice over = News(known->second, "", "", now);
-    over.over = true;
-    asks_.erase(known);
-    return {over};
-  }
+  const pb::Hold* const hold = PendingApproval(rollout);
+  if (hold == nullptr) return Forget(rollout.id(), now);
   const Time since = rollout.has_wait() ? ToTime(rollout.wait().since()) : now;
-  if (known != asks_.end() && known->second.reason == rollout.reason() &&
+  const bool denied = !hold->denied_by().empty();
+  if (known != asks_.end() && known->second.reason == hold->reason() &&
       (!known->second.went || since <= known->second.since)) {
+    known->second.denial_recorded = denied;
+    known->second.over = known->second.over || denied;
     return {};
   }
+  std::vector<Notice> ended = Forget(rollout.id(), now);
   const auto question =
       std::find_if(questions_.begin(), questions_.end(),
                    [&](const Question& one) { return Fits(one.clusters, rollout.cluster()); });
-  if (question == questions_.end()) return {};
+  if (question == questions_.end() || denied) return ended;
   Ask ask;
   ask.question = static_cast<size_t>(question - questions_.begin());
-  ask.reason = rollout.reason();
+  ask.reason = hold->reason();
   ask.since = since;
   ask.notice = NoticeOf(rollout, now);
   ask.next = now;
   asks_[rollout.id()] = std::move(ask);
-  return {};
+  return ended;
+}
+
+std::vector<Notice> Asking::Forget(const std::string& rollout, Time now) {
+  const auto known = asks_.extract(rollout);
+  if (!known) return {};
+  return {ResolutionOf(
+      News(known.mapped(), "the rollout no longer waits for this approval", "", now), now)};
+}
+
+void Asking::ReopenApproved() {
+  for (auto& [rollout, ask] : asks_) {
+    if (ask.went) ask.since = Time();
+  }
+}
+
+std::vector<Denial> Asking::UnrecordedDenials() const {
+  std::vector<Denial> denials;
+  for (const auto& [rollout, ask] : asks_) {
+    if (!ask.denied_by.empty() && !ask.denial_recorded)
+      denials.push_back({rollout, ask.reason, ask.denied_by});
+  }
+  return denials;
 }
 
 std::optional<Time> Asking::NextOf(size_t question) const {
@@ -116,7 +140,7 @@ std::optional<Asking::Due> Asking::Take(size_t question, const std::string& flee
     const Question& asked = questions_[question];
     ask.next = now + asked.every;
     if (now >= ask.since + asked.until) continue;
-    Message message{Plain(fleet) + "." + std::to_string(ToUnixMillis(ask.since)) + "." + rollout,
+    Message message{Plain(fleet) + "_" + std::to_string(ToUnixMillis(ask.since)) + "_" + rollout,
                     {ask.notice}};
     return Due{rollout, std::move(message), ask.since + asked.until};
   }
@@ -126,13 +150,14 @@ std::optional<Asking::Due> Asking::Take(size_t question, const std::string& flee
 std::vector<Notice> Asking::Expire(Time now) {
   std::vector<Notice> news;
   for (auto& [rollout, ask] : asks_) {
+    if (ask.over) continue;
     const Millis patience = questions_[ask.question].until;
-    if (ask.over || now < ask.since + patience) continue;
+    if (now < ask.since + patience) continue;
     ask.over = true;
-    news.push_back(News(ask, "nobody approved it within " + FormatDuration(patience),
-                        "the rollout stays paused" +
-                            (ask.problem.empty() ? "" : "; the last answer: " + ask.problem),
-                        now));
+    news.push_back(News(
+        ask, "the rollout was not approved within " + FormatDuration(patience),
+        "the rollout stays paused" + (ask.problem.empty() ? "" : "; last error: " + ask.problem),
+        now));
   }
   return news;
 }
@@ -143,7 +168,8 @@ std::vector<Notice> Asking::Answered(const std::string& rollout, const Answer& a
   if (answer.word == Answer::Word::kNone) return Problem(&found->second, answer.problem, now);
   if (answer.word == Answer::Word::kGo) return {};
   found->second.over = true;
-  return {News(found->second, answer.by + " says stop", "the rollout stays paused", now)};
+  found->second.denied_by = answer.by;
+  return {News(found->second, answer.by + " denied the approval", "the rollout stays paused", now)};
 }
 
 std::vector<Notice> Asking::Done(const std::string& rollout, const Answer& answer,
@@ -151,7 +177,7 @@ std::vector<Notice> Asking::Done(const std::string& rollout, const Answer& answe
   const auto found = asks_.find(rollout);
   if (found == asks_.end()) return {};
   if (!problem.empty()) {
-    return Problem(&found->second, answer.by + " says go, and the controller refuses: " + problem,
+    return Problem(&found->second, answer.by + " approved, but the controller refused: " + problem,
                    now);
   }
   found->second.over = found->second.went = true;
@@ -166,8 +192,9 @@ std::optional<std::string> Asking::ReasonOf(const std::string& rollout) const {
 
 void Asking::Restore(std::map<std::string, Ask> asks) {
   // The settings may have changed meanwhile.
-  std::erase_if(asks,
-                [this](const auto& entry) { return entry.second.question >= questions_.size(); });
+  for (auto& [rollout, ask] : asks) {
+    if (ask.question >= questions_.size()) ask.over = true;
+  }
   asks_ = std::move(asks);
 }
 

@@ -16,9 +16,14 @@
 
 namespace drover::web::notify {
 
-// Whether a "go" from outside counts for this pause: one by a rule or at a point of no return,
-// never a failure's or a person's.
-bool MayBeApproved(const drover::control::v1::Rollout& rollout);
+// The hold that an answer from outside applies to: that of a rule or a point of no return. Null if
+// there is none, or if the rollout is not paused.
+const drover::control::v1::Hold* PendingApproval(const drover::control::v1::Rollout& rollout);
+
+// A "stop" that the controller has yet to record.
+struct Denial {
+  std::string rollout, reason, by;
+};
 
 struct Answer {
   enum class Word { kNone, kGo, kStop };
@@ -42,6 +47,8 @@ class Asking {
     bool went = false;    // over, as the rollout went on
     std::string problem;  // of the last answer that was none
     int problems = 0;
+    std::string denied_by;
+    bool denial_recorded = false;
   };
 
   explicit Asking(std::vector<Question> questions) : questions_(std::move(questions)) {}
@@ -66,6 +73,12 @@ class Asking {
   // What the controller said to a "go"; empty: it goes on.
   std::vector<Notice> Done(const std::string& rollout, const Answer& answer,
                            const std::string& problem, Time now);
+
+  std::vector<Denial> UnrecordedDenials() const;
+  // Ends the question about a rollout that no longer waits for it.
+  std::vector<Notice> Forget(const std::string& rollout, Time now);
+  // A restored controller may have lost the approvals, so their questions can be asked again.
+  void ReopenApproved();
 
   // The reason of the pause that is asked about; nothing where it is over.
   std::optional<std::string> ReasonOf(const std::string& rollout) const;

@@ -1,6 +1,6 @@
 #include "web/notify/follower.h"
 
-#include <future>
+#include <algorithm>
 #include <utility>
 
 #include "common/base/log.h"
@@ -15,36 +15,14 @@ namespace pb = drover::control::v1;
 // Of a list: of large clusters many rollouts are more than one message holds.
 constexpr uint32_t kMostListed = 30;
 
-// Anything else is an answer, if not the one that was wanted.
-bool IsAway(const grpc::Status& status) {
-  return status.error_code() == grpc::StatusCode::UNAVAILABLE ||
-         status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED ||
-         status.error_code() == grpc::StatusCode::CANCELLED;
-}
-
-// In the page's own name where `as` is empty. Blocks.
-template <typename Answer>
-grpc::Status Fetch(Controller& controller, const std::string& call,
-                   const google::protobuf::Message& request, const std::string& as, Millis patience,
-                   Answer* answer) {
-  const auto done = std::make_shared<std::promise<std::pair<grpc::Status, std::string>>>();
-  auto result = done->get_future();
-  controller.Ask(*FindCall(call), request.SerializeAsString(), as, patience,
-                 [done](const grpc::Status& status, std::string bytes) {
-                   done->set_value({status, std::move(bytes)});
-                 });
-  const auto [status, bytes] = result.get();
-  if (status.ok()) {
-    answer->ParseFromString(bytes);
-  } else if (!IsAway(status)) {
-    LogWarning("notify", "the controller refuses " + call + ": " + status.error_message());
+// Empty if the error may be temporary.
+std::string RefusalOf(const grpc::Status& status) {
+  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+    return "the controller is older than drover-web: upgrade drover-controller";
   }
-  return status;
-}
-
-template <typename List>
-auto ToVector(const List& list) {
-  return std::vector<typename List::value_type>(list.begin(), list.end());
+  const bool refused = status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
+                       status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
+  return refused ? status.error_message() : "";
 }
 
 }  // namespace
@@ -76,25 +54,38 @@ void Follower::Stop() {
   changed_.wait(lock, [this] { return !following_; });
 }
 
+grpc::Status Follower::Fetch(const std::string& call, const google::protobuf::Message& request,
+                             google::protobuf::Message* answer, const std::string& as) {
+  grpc::Status status = controller_.Wait(*FindCall(call), request, as, rhythm_.patience, answer);
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(logged_[call], status.error_message()) != status.error_message() &&
+      !status.ok() && status.error_code() != grpc::StatusCode::CANCELLED) {
+    LogWarning("notify", call + " failed: " + status.error_message());
+  }
+  return status;
+}
+
 void Follower::Run() {
-  std::optional<Time> silent_since;
+  std::optional<Time> failing_since;
   std::unique_lock lock(mutex_);
   while (!stopping_) {
     const bool follows = following_;
     lock.unlock();
     const Fleet fleet = fleet_();
     notifier_.SetFleet(fleet);
-    // Before the controller has said whose it is there is nobody to tell for.
-    const bool answers = !fleet.name.empty() && (follows ? Refresh() : Begin());
-    if (answers) {
-      silent_since.reset();
-    } else if (!silent_since) {
-      silent_since = clock_.Now();
+    pb::ReportNotifierResponse reported;
+    grpc::Status status = Fetch("AttentionService/ReportNotifier", notifier_.Report(), &reported);
+    // Messages need the fleet's name, which is known within moments of the first connection. A
+    // controller that cannot store the report may still have problems to list.
+    if (!fleet.name.empty()) status = Refresh(follows && !failing_since);
+    if (status.ok()) {
+      failing_since.reset();
+    } else {
+      if (!failing_since) failing_since = clock_.Now();
+      notifier_.Unreachable({*failing_since, RefusalOf(status)});
     }
-    notifier_.Silent(silent_since);
-    // It says so within moments of this program's start.
-    const Millis retry = fleet.name.empty() ? rhythm_.gather : rhythm_.retry;
-    Sleep(answers ? rhythm_.again : retry);
+    const Millis pause = status.ok() ? rhythm_.again : rhythm_.retry;
+    Sleep(fleet.name.empty() ? rhythm_.gather : pause);
     lock.lock();
   }
 }
@@ -104,84 +95,117 @@ void Follower::Sleep(Millis span) {
   std::unique_lock lock(mutex_);
   const bool follows = following_;
   const auto woken = [&] {
-    return stopping_ || following_ != follows || campaigns_ || !rollouts_.empty();
+    return stopping_ || following_ != follows || !pending_.campaigns.empty() ||
+           !pending_.rollouts.empty();
   };
   if (!changed_.wait_for(lock, span, woken)) return;
   changed_.wait_for(lock, rhythm_.gather, [this] { return stopping_; });
 }
 
-bool Follower::Begin() {
-  {
-    // The lists have what these were about.
-    const std::lock_guard lock(mutex_);
-    rollouts_.clear();
-    campaigns_ = false;
+grpc::Status Follower::ReadAttention(pb::GetAttentionResponse* list) {
+  pb::GetAttentionRequest request;
+  grpc::Status status = Fetch("AttentionService/GetAttention", request, list);
+  while (status.ok() && !list->next_page_token().empty()) {
+    request.set_page_token(list->next_page_token());
+    pb::GetAttentionResponse page;
+    status = Fetch("AttentionService/GetAttention", request, &page);
+    list->mutable_items()->MergeFrom(page.items());
+    list->set_next_page_token(page.next_page_token());
   }
+  return status;
+}
+
+// The sequence comes from these lists only: a restore takes the controller back to an earlier one.
+grpc::Status Follower::ListRecent(Changed* changed, uint64_t* sequence) {
   pb::ListRolloutsRequest newest;
   newest.set_page_size(kMostListed);
   pb::ListRolloutsResponse rollouts;
   pb::ListCampaignsResponse campaigns;
-  if (IsAway(Fetch(controller_, "RolloutService/ListRollouts", newest, "", rhythm_.patience,
-                   &rollouts)) ||
-      IsAway(Fetch(controller_, "CampaignService/ListCampaigns", pb::ListCampaignsRequest(), "",
-                   rhythm_.patience, &campaigns))) {
-    return false;
+  grpc::Status status = Fetch("RolloutService/ListRollouts", newest, &rollouts);
+  // Of the first list only, or events between the two calls could be skipped.
+  for (const pb::Rollout& rollout : rollouts.rollouts()) {
+    changed->rollouts.insert(rollout.id());
+    *sequence = std::max(*sequence, rollout.sequence());
   }
-  notifier_.Look(ToVector(rollouts.rollouts()), ToVector(campaigns.campaigns()));
-  OpenStream();
-  return true;
+  if (status.ok())
+    status = Fetch("CampaignService/ListCampaigns", pb::ListCampaignsRequest(), &campaigns);
+  for (const pb::Campaign& campaign : campaigns.campaigns())
+    changed->campaigns.insert(campaign.id());
+  for (const std::string& id : notifier_.Open("rollout.")) changed->rollouts.insert(id);
+  for (const std::string& id : notifier_.Open("campaign.")) changed->campaigns.insert(id);
+  notifier_.ReopenApproved();
+  return status;
 }
 
-bool Follower::Refresh() {
-  std::unique_lock lock(mutex_);
-  std::set<std::string> ids = std::exchange(rollouts_, {});
-  const bool campaigns = std::exchange(campaigns_, false);
-  lock.unlock();
-  for (const std::string& id : notifier_.Open()) ids.insert(id);
-  if (LookAt(ids, campaigns)) return true;
-  lock.lock();
-  rollouts_.merge(ids);
-  campaigns_ = campaigns_ || campaigns;
-  return false;
-}
-
-bool Follower::LookAt(const std::set<std::string>& ids, bool campaigns) {
-  std::vector<pb::Rollout> rollouts;
-  for (const std::string& id : ids) {
-    pb::GetRolloutRequest request;
+grpc::Status Follower::ReadChanged(const Changed& changed, Observation* seen) {
+  grpc::Status failure;
+  const auto read = [&](const std::string& call, auto request, const std::string& id,
+                        auto* answer) {
+    if (!failure.ok()) return false;
     request.set_id(id);
+    const grpc::Status status = Fetch(call, request, answer);
+    const grpc::StatusCode code = status.error_code();
+    if (code == grpc::StatusCode::NOT_FOUND) notifier_.Forget(id);
+    if (code == grpc::StatusCode::UNAVAILABLE || code == grpc::StatusCode::DEADLINE_EXCEEDED ||
+        code == grpc::StatusCode::CANCELLED)
+      failure = status;
+    return status.ok();
+  };
+  for (const std::string& id : changed.rollouts) {
     pb::GetRolloutResponse answer;
-    const grpc::Status status =
-        Fetch(controller_, "RolloutService/GetRollout", request, "", rhythm_.patience, &answer);
-    if (IsAway(status)) return false;
-    if (status.error_code() == grpc::StatusCode::NOT_FOUND) notifier_.Forget(id);
-    if (status.ok()) rollouts.push_back(std::move(*answer.mutable_rollout()));
+    if (read("RolloutService/GetRollout", pb::GetRolloutRequest(), id, &answer))
+      seen->rollouts.push_back(std::move(*answer.mutable_rollout()));
   }
-  pb::ListCampaignsResponse answer;
-  if (campaigns && IsAway(Fetch(controller_, "CampaignService/ListCampaigns",
-                                pb::ListCampaignsRequest(), "", rhythm_.patience, &answer))) {
-    return false;
+  for (const std::string& id : changed.campaigns) {
+    pb::GetCampaignResponse answer;
+    if (read("CampaignService/GetCampaign", pb::GetCampaignRequest(), id, &answer))
+      seen->campaigns.push_back(std::move(*answer.mutable_campaign()));
   }
-  notifier_.Look(rollouts, ToVector(answer.campaigns()));
-  return true;
+  return failure;
+}
+
+grpc::Status Follower::Refresh(bool following) {
+  std::unique_lock lock(mutex_);
+  Changed changed = std::exchange(pending_, {});
+  const bool has_stream = following_;
+  lock.unlock();
+  RecordDenials(&changed);
+  Observation seen;
+  uint64_t sequence = 0;
+  grpc::Status status = following ? grpc::Status() : ListRecent(&changed, &sequence);
+  if (status.ok()) status = ReadAttention(&seen.attention);
+  if (!status.ok()) return status;
+  if (!following)
+    changed.rollouts.insert(seen.attention.open_rollouts().begin(),
+                            seen.attention.open_rollouts().end());
+  for (const pb::AttentionItem& item : seen.attention.items()) {
+    if (!item.rollout_id().empty() && notifier_.IsNews(item))
+      changed.rollouts.insert(item.rollout_id());
+  }
+  status = ReadChanged(changed, &seen);
+  if (!status.ok()) return status;
+  notifier_.Look(seen);
+  if (!following && !has_stream) OpenStream(sequence);
+  return status;
 }
 
 void Follower::Note(const pb::Event& event) {
+  if (event.rollout_id().empty()) return;
   const std::lock_guard lock(mutex_);
-  if (event.kind().starts_with("campaign.")) {
-    campaigns_ = true;
-  } else if (event.kind() == "rollout.state" && !event.rollout_id().empty()) {
+  if (event.kind() == "campaign.state") {
+    pending_.campaigns.insert(event.rollout_id());
+  } else if (event.kind() == "rollout.state" || event.kind().starts_with("operator.")) {
     // Only that: members' steps are nobody's news.
-    rollouts_.insert(event.rollout_id());
+    pending_.rollouts.insert(event.rollout_id());
   } else {
     return;
   }
   changed_.notify_all();
 }
 
-void Follower::OpenStream() {
+void Follower::OpenStream(uint64_t sequence) {
   pb::WatchEventsRequest request;
-  request.set_since_sequence(notifier_.sequence());
+  request.set_since_sequence(sequence);
   Reader reader;
   reader.message = [this](const std::string& bytes) {
     pb::WatchEventsResponse message;
@@ -209,23 +233,38 @@ void Follower::OpenStream() {
   reading->Next();
 }
 
-std::string Follower::ApproveRollout(const std::string& rollout, const std::string& reason,
-                                     const std::string& by) {
+// An answer applies to the pause that was asked about, and to no other.
+grpc::Status Follower::CheckPending(const std::string& rollout, const std::string& reason) {
   pb::GetRolloutRequest question;
   question.set_id(rollout);
   pb::GetRolloutResponse found;
-  grpc::Status status =
-      Fetch(controller_, "RolloutService/GetRollout", question, "", rhythm_.patience, &found);
-  if (!status.ok()) return status.error_message();
-  // The answer was to this pause and to no other one.
-  if (!MayBeApproved(found.rollout()) || found.rollout().reason() != reason) {
-    return "it is not paused for that any more";
+  grpc::Status status = Fetch("RolloutService/GetRollout", question, &found);
+  const pb::Hold* const hold = PendingApproval(found.rollout());
+  if (!status.ok() || (hold != nullptr && hold->reason() == reason && hold->denied_by().empty()))
+    return status;
+  return {grpc::StatusCode::FAILED_PRECONDITION, "the rollout no longer waits for this approval"};
+}
+
+void Follower::RecordDenials(Changed* changed) {
+  for (const Denial& denial : notifier_.UnrecordedDenials()) {
+    changed->rollouts.insert(denial.rollout);
+    if (!CheckPending(denial.rollout, denial.reason).ok()) continue;
+    pb::DenyRolloutRequest request;
+    request.set_id(denial.rollout);
+    pb::DenyRolloutResponse answer;
+    // After an error it is still unrecorded, and is tried again.
+    Fetch("RolloutService/DenyRollout", request, &answer, "operator/" + denial.by);
   }
+}
+
+std::string Follower::ApproveRollout(const std::string& rollout, const std::string& reason,
+                                     const std::string& by) {
+  grpc::Status status = CheckPending(rollout, reason);
   pb::ApproveRolloutRequest request;
   request.set_id(rollout);
   pb::ApproveRolloutResponse answer;
-  status = Fetch(controller_, "RolloutService/ApproveRollout", request, "operator/" + by,
-                 rhythm_.patience, &answer);
+  if (status.ok())
+    status = Fetch("RolloutService/ApproveRollout", request, &answer, "operator/" + by);
   return status.ok() ? "" : status.error_message();
 }
 

@@ -4,6 +4,7 @@
 
 #include <condition_variable>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -26,7 +27,7 @@ using WhoseFleet = std::function<Fleet()>;
 
 struct Rhythm {
   Millis gather{1'000};     // after an event, so that several make one look
-  Millis again{30'000};     // between two looks at what is open, without an event
+  Millis again{3'000};      // between two reads of the attention list, without an event
   Millis retry{5'000};      // while the controller is away
   Millis patience{10'000};  // for an answer
 };
@@ -46,15 +47,24 @@ class Follower {
                              const std::string& by);
 
  private:
+  struct Changed {
+    std::set<std::string> rollouts, campaigns;
+  };
+
   void Run();
-  // Everything that is listed, then the events after it. False where the controller does not
-  // answer.
-  bool Begin();
-  // What events were about, and what is open.
-  bool Refresh();
-  bool LookAt(const std::set<std::string>& rollouts, bool campaigns);
+  // Reads the attention list and what events were about. Without an event stream, it also lists
+  // recent work and opens one.
+  grpc::Status Refresh(bool following);
+  grpc::Status ReadAttention(drover::control::v1::GetAttentionResponse* list);
+  grpc::Status ListRecent(Changed* changed, uint64_t* sequence);
+  grpc::Status ReadChanged(const Changed& changed, Observation* seen);
+  void RecordDenials(Changed* changed);
+  grpc::Status CheckPending(const std::string& rollout, const std::string& reason);
+  // As drover-web itself if `as` is empty. Blocks.
+  grpc::Status Fetch(const std::string& call, const google::protobuf::Message& request,
+                     google::protobuf::Message* answer, const std::string& as = "");
   void Note(const drover::control::v1::Event& event);
-  void OpenStream();
+  void OpenStream(uint64_t sequence);
   void Sleep(Millis span);
 
   Controller& controller_;
@@ -66,9 +76,9 @@ class Follower {
   std::mutex mutex_;
   std::condition_variable changed_;
   // All guarded by mutex_.
-  std::set<std::string> rollouts_;  // that events were about
-  bool campaigns_ = false;          // whether any were about one
-  bool following_ = false;          // the stream of events is open
+  Changed pending_;                            // what events were about
+  std::map<std::string, std::string> logged_;  // the last error of each call
+  bool following_ = false;                     // the stream of events is open
   bool stopping_ = false;
   std::shared_ptr<Reading> reading_;
 };

@@ -9,8 +9,8 @@ namespace {
 
 constexpr char kNewLine[] = "\r\n";
 constexpr size_t kBase64Line = 76;
-// Bytes of an encoded word: with its frame it stays below the 75 characters that RFC 2047 allows.
-constexpr size_t kWordBytes = 42;
+// Bytes of an encoded word. RFC 2047 allows 76 characters in a line, including "Subject: ".
+constexpr size_t kWordBytes = 39;
 
 // "Mon, 23 Nov 2026 02:13:54 +0000", whatever the locale.
 std::string MailDate(Time at) {
@@ -46,7 +46,7 @@ std::string EncodedWords(const std::string& text) {
 
 std::string MailText(const Fleet& fleet, const Target& target, const Message& message, Time at) {
   std::string to;
-  for (const std::string& one : target.to) to += (to.empty() ? "" : ", ") + one;
+  for (const std::string& one : target.to) to += (to.empty() ? "" : ",\r\n ") + one;
   std::string mail = "Date: " + MailDate(at) + kNewLine + "From: " + target.from + kNewLine +
                      "To: " + to + kNewLine + "Message-ID: <" + message.id + "@drover>" + kNewLine +
                      "Subject: " + EncodedWords("[" + fleet.name + "] " + message.Title()) +

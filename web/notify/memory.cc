@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 
 namespace drover::web::notify {
 namespace {
@@ -16,9 +17,9 @@ class Writer {
   void Do(const char* key, bool value) { json[key] = value; }
   void Do(const char* key, int value) { json[key] = value; }
   void Do(const char* key, int64_t value) { json[key] = value; }
-  void Do(const char* key, uint64_t value) { json[key] = value; }
   void Do(const char* key, Time value) { json[key] = ToUnixMillis(value); }
   void Do(const char* key, const std::vector<std::string>& value) { json[key] = value; }
+  void Do(const char* key, const std::set<std::string>& value) { json[key] = value; }
   void Do(const char* key, const std::optional<Time>& value) {
     if (value) Do(key, *value);
   }
@@ -60,6 +61,10 @@ void Fields(Way& way, Notice& notice) {
   way.Do("kind", notice.kind);
   way.Do("needs_you", notice.needs_you);
   way.Do("cluster", notice.cluster);
+  way.Do("clusters", notice.clusters);
+  way.Do("related", notice.related);
+  way.Do("resolved", notice.resolved);
+  way.Do("critical", notice.critical);
   way.Do("summary", notice.summary);
   way.Do("reason", notice.reason);
   way.Do("place", notice.place);
@@ -77,18 +82,12 @@ void Fields(Way& way, Fleet& fleet) {
 template <typename Way>
 void Fields(Way& way, Observer::Told& told) {
   way.Do("kind", told.kind);
-  way.Do("reason", told.reason);
-  way.Do("late", told.late);
-  way.Do("settings_since", told.settings_since);
-  way.Do("settings", told.settings);
   way.Do("at", told.at);
 }
 
 template <typename Way>
 void Fields(Way& way, Observer::State& state) {
-  way.Do("sequence", state.sequence);
-  way.Do("began", state.began);
-  way.Do("silent", state.silent);
+  way.Do("began_at", state.began_at);
 }
 
 template <typename Way>
@@ -99,6 +98,8 @@ void Fields(Way& way, Queue::State& state) {
   way.Do("tried_at", state.tried_at);
   way.Do("next", state.next);
   way.Do("asked_to_wait", state.asked_to_wait);
+  way.Do("alerted", state.alerted);
+  way.Do("source", state.source);
 }
 
 template <typename Way>
@@ -108,6 +109,7 @@ void Fields(Way& way, Asking::Ask& ask) {
   way.Do("next", ask.next);
   way.Do("over", ask.over);
   way.Do("went", ask.went);
+  way.Do("denied_by", ask.denied_by);
   way.Do("problem", ask.problem);
   way.Do("problems", ask.problems);
 }
@@ -147,6 +149,10 @@ Memory ReadMemory(const Json& json) {
   for (const auto& [id, told] : json.at("told").items()) {
     memory.observer.told[id] = Read<Observer::Told>(told);
   }
+  for (const Json& one : json.value("problems", Json::array())) {
+    const Notice notice = ReadNotice(one);
+    memory.observer.problems[notice.subject] = notice;
+  }
   for (const auto& [target, queue] : json.at("targets").items()) {
     auto& state = memory.queues[target] = Read<Queue::State>(queue);
     for (const Json& one : queue.at("notices")) {
@@ -171,6 +177,8 @@ std::string ToText(const Memory& memory) {
                {"targets", Json::object()},
                {"asks", Json::object()}};
   for (const auto& [id, told] : memory.observer.told) json["told"][id] = Written(told);
+  for (const auto& [subject, notice] : memory.observer.problems)
+    json["problems"].push_back(Written(notice));
   for (const auto& [target, state] : memory.queues) {
     Json& queue = json["targets"][target] = Written(state);
     queue["notices"] = Json::array();
@@ -188,7 +196,7 @@ StatusOr<Memory> FromText(const std::string& text) {
   try {
     return ReadMemory(Json::parse(text));
   } catch (const Json::exception& e) {
-    return DataLoss(std::string("this is no state of notifications: ") + e.what());
+    return DataLoss(std::string("the notification state is not valid: ") + e.what());
   }
 }
 

@@ -26,7 +26,9 @@ bool TurnsText(std::string_view rest) {
 
 std::string Filled(const std::string& text, const Fleet& fleet, const Notice& notice,
                    const Escape& escape) {
-  std::string filled;
+  // A template without the summary would read like a new problem.
+  std::string filled =
+      notice.resolved && text.find("{summary}") == std::string::npos ? "Resolved: " : "";
   for (size_t at = 0; at < text.size();) {
     const size_t end = text[at] == '{' ? text.find('}', at) : std::string::npos;
     const std::string name = end == std::string::npos ? "" : text.substr(at + 1, end - at - 1);
@@ -66,8 +68,11 @@ std::string Message::Title() const {
   if (notices.size() == 1) return OneLine(notices.front().summary, 200);
   const auto needed = std::count_if(notices.begin(), notices.end(),
                                     [](const Notice& notice) { return notice.needs_you; });
-  if (needed == 0) return std::to_string(notices.size()) + " things happened";
-  return std::to_string(needed) + (needed == 1 ? " thing needs you" : " things need you");
+  const bool resolved = std::ranges::all_of(notices, &Notice::resolved);
+  if (needed == 0)
+    return std::to_string(notices.size()) + (resolved ? " problems are resolved" : " updates");
+  return std::to_string(needed) +
+         (needed == 1 ? " problem needs attention" : " problems need attention");
 }
 
 std::string Cut(const std::string& text, size_t most) {
@@ -116,6 +121,12 @@ bool Fits(const std::vector<std::string>& patterns, const std::string& cluster) 
          std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return ::fnmatch(pattern.c_str(), cluster.c_str(), 0) == 0;
          });
+}
+
+bool Fits(const std::vector<std::string>& patterns, const Notice& notice) {
+  const auto fits = [&](const std::string& cluster) { return Fits(patterns, cluster); };
+  if (notice.clusters.empty() && notice.related.empty()) return fits(notice.cluster);
+  return std::ranges::any_of(notice.clusters, fits) || std::ranges::any_of(notice.related, fits);
 }
 
 }  // namespace drover::web::notify

@@ -24,7 +24,11 @@ struct Notice {
   bool needs_you = false;
   // It is not so any more: who was not told before need not be told now.
   bool over = false;
-  std::string cluster;  // empty: the whole fleet's
+  bool resolved = false;  // set by a queue: it ends a problem that the target knows of
+  bool critical = false;
+  std::string cluster;  // if it is about exactly one
+  // As in AttentionItem. A notice without any cluster goes to every target.
+  std::vector<std::string> clusters, related;
   std::string summary;
   std::string reason;
   std::vector<Choice> choices;
@@ -44,6 +48,9 @@ struct Message {
   // The same for each attempt to send the same notices.
   std::string id;
   std::vector<Notice> notices;  // never empty
+  // The fleet's name when the open incidents were triggered. PagerDuty needs the same key to
+  // resolve one.
+  std::string source = {};
   bool NeedsYou() const;
   // One line: the only notice's summary, or how many there are.
   std::string Title() const;
@@ -68,6 +75,7 @@ std::string TextOf(const Fleet& fleet, const Target& target, const Message& mess
 // Whether one of the patterns ("search-*") fits; none fits everything, and so does a notice of the
 // whole fleet.
 bool Fits(const std::vector<std::string>& patterns, const std::string& cluster);
+bool Fits(const std::vector<std::string>& patterns, const Notice& notice);
 
 }  // namespace drover::web::notify
 

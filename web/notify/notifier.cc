@@ -12,6 +12,7 @@ namespace {
 
 constexpr char kRoom[] = "notify";
 constexpr mode_t kOwnerOnly = 0600;
+constexpr size_t kMaxReportedProblem = 1'000;
 // Between two looks at the clock where nothing is due, as clocks are set.
 constexpr Millis kLongestSleep{60'000};
 
@@ -22,11 +23,10 @@ Notifier::Notifier(const Settings& settings, Sender& sender, Clock& clock, const
     : sender_(sender),
       clock_(clock),
       path_(std::move(path)),
-      sent_(metrics_.Counter("drover_notifications_total",
-                             "Attempts to tell a target something, by what came of them.",
+      sent_(metrics_.Counter("drover_notifications_total", "Delivery attempts, by outcome.",
                              {"target", "outcome"})),
-      waiting_(metrics_.Gauge("drover_notifications_waiting",
-                              "Things that a target has not been told yet.", {"target"})),
+      waiting_(
+          metrics_.Gauge("drover_notifications_waiting", "Undelivered notifications.", {"target"})),
       asking_(settings.questions) {
   for (const Target& target : settings.targets) {
     queues_.emplace_back(target, chance);
@@ -51,7 +51,8 @@ void Notifier::Load() {
       if (found != memory->queues.end()) queue.Restore(std::move(found->second));
     }
   } else if (memory.status().code() != StatusCode::kNotFound) {
-    LogWarning(kRoom, path_ + ": " + drover::Message(memory.status()) + "; beginning anew");
+    LogWarning(kRoom,
+               path_ + ": " + drover::Message(memory.status()) + "; starting with an empty state");
   }
   for (const Queue& queue : queues_) {
     waiting_.Set({queue.target().name}, static_cast<double>(queue.waiting()));
@@ -63,7 +64,8 @@ void Notifier::Save() {
   for (const Queue& queue : queues_) memory.queues[queue.target().name] = queue.state();
   const Status status = WriteFileAtomically(path_, ToText(memory), kOwnerOnly);
   if (!status.ok())
-    LogError(kRoom, "a restart would tell things again: " + drover::Message(status));
+    LogError(kRoom, "cannot save the state, so a restart may repeat notifications: " +
+                        drover::Message(status));
 }
 
 void Notifier::SetFleet(const Fleet& fleet) {
@@ -71,77 +73,107 @@ void Notifier::SetFleet(const Fleet& fleet) {
   if (!fleet.name.empty()) fleet_ = fleet;
 }
 
-void Notifier::Tell(const std::vector<Notice>& news) {
+bool Notifier::Tell(const std::vector<Notice>& news) {
   const Time now = clock_.Now();
+  bool changed = !news.empty();
   for (Queue& queue : queues_) {
     for (const Notice& notice : news) queue.Put(notice, now);
+    for (const auto& [subject, problem] : observer_.state().problems) {
+      if (queue.CatchUp(problem, now)) changed = true;
+    }
     waiting_.Set({queue.target().name}, static_cast<double>(queue.waiting()));
   }
   ++changes_;
   changed_.notify_all();
+  return changed;
 }
 
-void Notifier::Look(const std::vector<drover::control::v1::Rollout>& rollouts,
-                    const std::vector<drover::control::v1::Campaign>& campaigns) {
+void Notifier::Look(const Observation& seen) {
   const std::lock_guard lock(mutex_);
   const Time now = clock_.Now();
-  const bool first = !observer_.state().began;
-  std::vector<Notice> news = observer_.Look(rollouts, campaigns, now);
-  for (const auto& rollout : rollouts) {
+  const bool first = !observer_.state().began_at;
+  std::vector<Notice> news = observer_.Look(seen, now);
+  for (const auto& rollout : seen.rollouts) {
     for (Notice& notice : asking_.Look(rollout, now)) news.push_back(std::move(notice));
   }
   for (Notice& notice : asking_.Expire(now)) news.push_back(std::move(notice));
-  Tell(news);
-  if (first || !news.empty()) Save();
+  if (Tell(news) || first) Save();
 }
 
-void Notifier::Silent(std::optional<Time> since) {
+void Notifier::Unreachable(const Outage& outage) {
   const std::lock_guard lock(mutex_);
-  const std::vector<Notice> news = observer_.Silent(since, clock_.Now());
-  if (news.empty()) return;
-  Tell(news);
-  Save();
+  if (Tell(observer_.Unreachable(outage, clock_.Now()))) Save();
 }
 
-void Notifier::Forget(const std::string& rollout) {
+void Notifier::Forget(const std::string& id) {
   const std::lock_guard lock(mutex_);
-  observer_.Forget(rollout);
+  observer_.Forget(id);
+  if (Tell(asking_.Forget(id, clock_.Now()))) Save();
 }
 
-std::vector<std::string> Notifier::Open() const {
+bool Notifier::IsNews(const drover::control::v1::AttentionItem& item) const {
   const std::lock_guard lock(mutex_);
-  return observer_.Open();
+  return observer_.IsNews(item);
 }
 
-uint64_t Notifier::sequence() const {
+std::vector<std::string> Notifier::Open(const std::string& prefix) const {
   const std::lock_guard lock(mutex_);
-  return observer_.state().sequence;
+  return observer_.Open(prefix);
+}
+
+std::vector<Denial> Notifier::UnrecordedDenials() const {
+  const std::lock_guard lock(mutex_);
+  return asking_.UnrecordedDenials();
+}
+
+void Notifier::ReopenApproved() {
+  const std::lock_guard lock(mutex_);
+  asking_.ReopenApproved();
+}
+
+drover::control::v1::ReportNotifierRequest Notifier::Report() const {
+  const std::lock_guard lock(mutex_);
+  drover::control::v1::ReportNotifierRequest report;
+  for (const Queue& queue : queues_) {
+    auto& target = *report.add_targets();
+    target.set_name(queue.target().name);
+    if (queue.problem().empty()) continue;
+    // It quotes a server, and protobuf refuses invalid UTF-8.
+    std::string problem = queue.problem().substr(0, kMaxReportedProblem);
+    std::ranges::replace_if(
+        problem, [](unsigned char c) { return c >= 0x80; }, '?');
+    target.set_problem(problem);
+    target.mutable_failing_since()->set_seconds(ToUnixMillis(queue.problem_since()) / 1000);
+  }
+  return report;
 }
 
 void Notifier::SayWhatCameOf(const Queue& queue, Verdict verdict, const Outcome& outcome) {
   const std::string& name = queue.target().name;
   switch (verdict) {
     case Verdict::kDelivered:
-      return LogDebug(kRoom, name + " was told");
+      if (!outcome.rejected.empty()) return LogWarning(kRoom, name + ": " + outcome.rejected);
+      return LogDebug(kRoom, "notified " + name);
     case Verdict::kFailed:
       // Each further attempt fails alike.
       if (queue.state().attempts > 1) return;
-      return LogWarning(kRoom, name + ": " + outcome.problem + "; it is tried again");
+      return LogWarning(kRoom, name + ": " + outcome.problem + "; will retry");
     case Verdict::kGivenUp:
-      return LogError(kRoom, name + " was not told for a day: " + outcome.problem);
+      return LogError(kRoom, name + ": gave up on a message after a day: " + outcome.problem);
     case Verdict::kGone:
       break;
   }
   const std::string summary =
-      "notifications to " + name + " are switched off: it wants no more (410)";
+      "notifications to " + name + " are disabled: the server answered 410 Gone";
   LogError(kRoom, summary);
   Notice notice;
   notice.subject = "target " + name;
   notice.kind = "target.gone";
   notice.needs_you = true;
   notice.summary = summary;
-  notice.reason = "correct it in web.yaml and restart drover-web";
+  notice.reason = "fix the target in web.yaml and restart drover-web";
   notice.at = clock_.Now();
+  observer_.AddProblem(notice);
   Tell({notice});
 }
 
@@ -151,6 +183,8 @@ std::optional<Time> Notifier::Deliver(size_t target) {
   const std::optional<notify::Message> message = queue.Take(fleet_.name, clock_.Now());
   if (!message) return queue.Due();
   const Outgoing outgoing = Pack(fleet_, queue.target(), *message, clock_.Now());
+  // After a crash, the incident that this may open must still be resolved.
+  if (queue.target().type == TargetType::kPagerDuty) Save();
   lock.unlock();
   const Outcome outcome = sender_.Send(outgoing);
   lock.lock();
@@ -178,7 +212,7 @@ std::optional<Time> Notifier::Ask(size_t question, const Approve& approve) {
   lock.lock();
   if (stopping_) return std::nullopt;
   if (answer.word != Answer::Word::kNone) {
-    LogInfo(kRoom, answer.by + " says " + (go ? "go" : "stop") + " to rollout " + due->rollout +
+    LogInfo(kRoom, answer.by + (go ? " approved rollout " : " denied rollout ") + due->rollout +
                        (problem.empty() ? "" : ": " + problem));
   }
   const Time now = clock_.Now();

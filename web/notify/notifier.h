@@ -43,14 +43,17 @@ class Notifier {
   }
 
   void SetFleet(const Fleet& fleet);
-  void Look(const std::vector<drover::control::v1::Rollout>& rollouts,
-            const std::vector<drover::control::v1::Campaign>& campaigns);
-  // As Observer has them.
-  void Silent(std::optional<Time> since);
-  void Forget(const std::string& rollout);
-  // Rollouts to look at again although nothing was heard of them, and the event to go on after.
-  std::vector<std::string> Open() const;
-  uint64_t sequence() const;
+  // As in Observer and Asking.
+  void Look(const Observation& seen);
+  void Unreachable(const Outage& outage);
+  void Forget(const std::string& id);
+  bool IsNews(const drover::control::v1::AttentionItem& item) const;
+  std::vector<std::string> Open(const std::string& prefix) const;
+  std::vector<Denial> UnrecordedDenials() const;
+  void ReopenApproved();
+
+  // Tells the controller which targets work.
+  drover::control::v1::ReportNotifierRequest Report() const;
 
   // Sends what the target is to be told now, if anything; blocks meanwhile. Returns when there is
   // something again, as far as is known.
@@ -71,7 +74,8 @@ class Notifier {
 
   void Load();
   void Save();
-  void Tell(const std::vector<Notice>& news);
+  // Returns whether there is something to save.
+  bool Tell(const std::vector<Notice>& news);
   void SayWhatCameOf(const Queue& queue, Verdict verdict, const Outcome& outcome);
   void Repeat(const Step& step);
 

@@ -1,6 +1,7 @@
 #include "web/notify/observer.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "web/notify/words.h"
@@ -11,131 +12,113 @@ namespace {
 namespace pb = drover::control::v1;
 
 constexpr Millis kSilence{120'000};
-// A controller that puts settings back takes a moment for it.
-constexpr Millis kSettingsLeft{120'000};
 // What has ended is known for so long, should it be seen again.
 constexpr Millis kRemember{7LL * 24 * 3'600'000};
-constexpr char kRuns[] = "rollout.runs";
+constexpr size_t kFewClusters = 10;
+constexpr char kControllerSubject[] = "controller";
 
 bool HasEnded(const std::string& kind) { return kind.ends_with(".ended"); }
 
-Notice Over(const std::string& subject, const std::string& cluster, Time now) {
-  Notice notice;
-  notice.subject = subject;
-  notice.cluster = cluster;
-  notice.over = true;
-  notice.at = now;
-  return notice;
-}
-
 }  // namespace
 
-bool Observer::IsOld(const std::string& id, bool ended, uint64_t sequence) const {
-  return ended && !state_.told.contains(id) && (!state_.began || sequence <= state_.sequence);
+bool Observer::IsNews(const pb::AttentionItem& item) const {
+  if (item.severity() == pb::SEVERITY_UNKNOWN) return false;
+  const auto known = state_.problems.find(item.subject());
+  if (known == state_.problems.end()) return true;
+  const Notice& before = known->second;
+  if (before.kind == "target.gone") return false;
+  const Notice notice = NoticeOf(item, before.at);
+  // A long list of clusters is sent again only when it has doubled or halved.
+  const size_t fewer = std::min(notice.clusters.size(), before.clusters.size());
+  const size_t more = std::max(notice.clusters.size(), before.clusters.size());
+  if (notice.clusters != before.clusters && (fewer <= kFewClusters || more >= 2 * fewer))
+    return true;
+  // Other reasons contain measurements, which change while the problem stays the same.
+  const bool stable = notice.kind == "rollout.paused" || notice.kind == "campaign.stopped" ||
+                      notice.kind == "campaign.asks";
+  return notice.kind != before.kind || notice.critical != before.critical ||
+         (stable && notice.reason != before.reason);
 }
 
-void Observer::Tell(Notice notice, const std::string& reason, Told* told,
-                    std::vector<Notice>* out) const {
-  const bool news = notice.kind != told->kind || (notice.needs_you && reason != told->reason);
-  if (!news) return;
-  told->kind = notice.kind;
-  told->reason = reason;
-  told->at = notice.at;
-  if (state_.began || notice.needs_you) out->push_back(std::move(notice));
+void Observer::CompareProblems(const Observation& seen, Time now, std::vector<Notice>* out) {
+  std::set<std::string> listed;
+  for (const pb::AttentionItem& item : seen.attention.items()) {
+    listed.insert(item.subject());
+    if (!IsNews(item)) continue;
+    out->push_back(state_.problems[item.subject()] = NoticeOf(item, now));
+    // Only the queues of targets that want them keep log lines.
+    for (const pb::Rollout& rollout : seen.rollouts) {
+      if (rollout.id() == item.rollout_id()) out->back().log_lines = LogLinesOf(rollout);
+    }
+  }
+  std::erase_if(state_.problems, [&](const auto& entry) {
+    if (listed.contains(entry.first)) return false;
+    Notice& notice = out->emplace_back(ResolutionOf(entry.second, now));
+    if (entry.first == kControllerSubject) notice.kind = "controller.answers";
+    return true;
+  });
 }
 
-std::vector<Notice> Observer::Look(const std::vector<pb::Rollout>& rollouts,
-                                   const std::vector<pb::Campaign>& campaigns, Time now) {
+void Observer::AddProgress(const std::string& id, Notice notice, std::vector<Notice>* out) {
+  // While the subject has a problem, progress would look like its resolution.
+  const auto problem = state_.problems.find(notice.subject);
+  const bool reported = problem != state_.problems.end();
+  if (reported && problem->second.kind != notice.kind) return;
+  Told& told = state_.told[id];
+  if (told.kind == notice.kind) return;
+  told = {notice.kind, notice.at};
+  if (state_.began_at && !reported && !notice.needs_you) out->push_back(std::move(notice));
+}
+
+std::vector<Notice> Observer::Look(const Observation& seen, Time now) {
   std::vector<Notice> news;
-  uint64_t sequence = state_.sequence;
-  for (const pb::Rollout& rollout : rollouts) {
-    LookAt(rollout, now, &news);
-    sequence = std::max(sequence, rollout.sequence());
+  CompareProblems(seen, now, &news);
+  const Time controller_now = ToTime(seen.attention.now());
+  const Time horizon =
+      std::max(state_.began_at.value_or(controller_now), controller_now - kRemember / 2);
+  const auto add = [&](const auto& work) {
+    const bool old = work.has_ended_at() && ToTime(work.ended_at()) < horizon &&
+                     !state_.told.contains(work.id());
+    if (!old) AddProgress(work.id(), NoticeOf(work, now), &news);
+  };
+  for (const pb::Rollout& rollout : seen.rollouts) {
+    if (rollout.state() != pb::ROLLOUT_STATE_PLANNED &&
+        rollout.state() != pb::ROLLOUT_STATE_RESTORING)
+      add(rollout);
   }
-  for (const pb::Campaign& campaign : campaigns) {
-    LookAt(campaign, now, &news);
-    sequence = std::max(sequence, campaign.sequence());
+  for (const pb::Campaign& campaign : seen.campaigns) {
+    if (campaign.state() != pb::CAMPAIGN_STATE_PLANNED) add(campaign);
   }
-  state_.sequence = sequence;
-  state_.began = true;
+  state_.began_at = std::min(state_.began_at.value_or(controller_now), controller_now);
   std::erase_if(state_.told, [now](const auto& entry) {
-    const Told& told = entry.second;
-    return HasEnded(told.kind) && !told.settings_since && now - told.at > kRemember;
+    return HasEnded(entry.second.kind) && now - entry.second.at > kRemember;
   });
   return news;
 }
 
-void Observer::LookAt(const pb::Rollout& rollout, Time now, std::vector<Notice>* out) {
-  if (rollout.state() == pb::ROLLOUT_STATE_PLANNED) return;
-  if (IsOld(rollout.id(), rollout.has_ended_at(), rollout.sequence())) return;
-  Told& told = state_.told[rollout.id()];
-  // Once the cluster takes back what it is owed, a paused rollout restores it and pauses again.
-  const bool same_pause =
-      rollout.state() == pb::ROLLOUT_STATE_RESTORING && told.kind == "rollout.paused";
-  if (!same_pause) Tell(NoticeOf(rollout, now), rollout.reason(), &told, out);
-  LookAtWaits(rollout, &told, now, out);
-  LookAtSettings(rollout, &told, now, out);
-}
-
-void Observer::LookAtWaits(const pb::Rollout& rollout, Told* told, Time now,
-                           std::vector<Notice>* out) {
-  std::optional<Notice> late;
-  if (told->kind == kRuns) late = LateNotice(rollout, now);
-  if (late.has_value() == told->late) return;
-  told->late = late.has_value();
-  out->push_back(late ? std::move(*late)
-                      : Over("rollout " + rollout.id() + " wait", rollout.cluster(), now));
-}
-
-void Observer::LookAtSettings(const pb::Rollout& rollout, Told* told, Time now,
-                              std::vector<Notice>* out) {
-  const bool rests = rollout.has_ended_at() || rollout.state() == pb::ROLLOUT_STATE_PAUSED;
-  if (rests && !rollout.changed_settings().empty()) {
-    if (!told->settings_since) told->settings_since = now;
-    if (told->settings || now - *told->settings_since < kSettingsLeft) return;
-    told->settings = true;
-    out->push_back(SettingsNotice(rollout, now));
-    return;
-  }
-  told->settings_since.reset();
-  if (!std::exchange(told->settings, false)) return;
-  out->push_back(Over("rollout " + rollout.id() + " settings", rollout.cluster(), now));
-}
-
-void Observer::LookAt(const pb::Campaign& campaign, Time now, std::vector<Notice>* out) {
-  if (campaign.state() == pb::CAMPAIGN_STATE_PLANNED) return;
-  if (IsOld(campaign.id(), campaign.has_ended_at(), campaign.sequence())) return;
-  Tell(NoticeOf(campaign, now), campaign.reason(), &state_.told[campaign.id()], out);
-}
-
-std::vector<Notice> Observer::Silent(std::optional<Time> since, Time now) {
+std::vector<Notice> Observer::Unreachable(const Outage& outage, Time now) {
+  const bool refused = !outage.refusal.empty();
   Notice notice;
-  notice.subject = "controller";
+  notice.subject = kControllerSubject;
+  notice.kind = refused ? "controller.refuses" : "controller.silent";
+  const auto known = state_.problems.find(notice.subject);
+  if (known != state_.problems.end() && known->second.kind == notice.kind) return {};
+  if (!refused && now - outage.since < kSilence) return {};
+  notice.needs_you = notice.critical = true;
   notice.at = now;
-  if (!since) {
-    if (!std::exchange(state_.silent, false)) return {};
-    notice.kind = "controller.answers";
-    notice.summary = "the controller answers again";
-    return {notice};
-  }
-  const bool runs = std::any_of(state_.told.begin(), state_.told.end(),
-                                [](const auto& entry) { return entry.second.kind == kRuns; });
-  if (state_.silent || !runs || now - *since < kSilence) return {};
-  state_.silent = true;
-  notice.kind = "controller.silent";
-  notice.needs_you = true;
-  notice.summary = "the controller has been silent for " + FormatDuration(now - *since) +
-                   " while a rollout runs";
-  notice.reason =
-      "agents finish what they were told and wait; look at systemctl status drover-controller";
-  return {notice};
+  notice.summary =
+      refused ? "the controller refuses drover-web, so problems are not being reported"
+              : "drover-web cannot reach the controller, so problems are not being reported";
+  notice.reason = refused ? outage.refusal
+                          : "run systemctl status drover-controller, and check the network and the "
+                            "certificate of drover-web";
+  return {state_.problems[notice.subject] = notice};
 }
 
-std::vector<std::string> Observer::Open() const {
+std::vector<std::string> Observer::Open(const std::string& prefix) const {
   std::vector<std::string> open;
   for (const auto& [id, told] : state_.told) {
-    const bool waits = !HasEnded(told.kind) || told.settings_since;
-    if (waits && told.kind.starts_with("rollout.")) open.push_back(id);
+    if (!HasEnded(told.kind) && told.kind.starts_with(prefix)) open.push_back(id);
   }
   return open;
 }

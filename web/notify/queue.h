@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,15 +33,20 @@ class Queue {
     int64_t stamp = 0;
     int attempts = 0;  // failed ones since the last delivery
     std::optional<Time> failing_since;
-    std::optional<Time> tried_at;  // the last attempt's end
-    Time next;                     // not before
-    Time asked_to_wait;            // by Retry-After
+    std::optional<Time> tried_at;   // the last attempt's end
+    Time next;                      // not before
+    Time asked_to_wait;             // by Retry-After
+    std::set<std::string> alerted;  // subjects of the open problems that the target knows of
+    std::string source;             // as in Message
   };
 
   Queue(Target target, Chance chance) : target_(std::move(target)), chance_(std::move(chance)) {}
 
   // Takes it where this target is told such things. Of one subject only the newest stays.
   void Put(const Notice& notice, Time now);
+  // Puts an open problem that the target does not know of, because it is new or deliveries were
+  // given up. Returns whether it did.
+  bool CatchUp(const Notice& problem, Time now);
 
   // What is to be sent now, where anything is; it is then under way until Ended.
   std::optional<Message> Take(const std::string& fleet, Time now);
@@ -49,19 +55,25 @@ class Queue {
   // When Take has something; nothing while there is none or it is under way.
   std::optional<Time> Due() const;
 
+  // Why the last delivery failed, for some recipients or all; empty if it worked.
+  const std::string& problem() const { return problem_; }
+  Time problem_since() const { return problem_since_; }
   size_t waiting() const { return state_.notices.size(); }
   const Target& target() const { return target_; }
   const State& state() const { return state_; }
-  void Restore(State state) { state_ = std::move(state); }
+  void Restore(State state);
 
  private:
   void Changed(Time now);
+  void Remove(const Notice& sent, bool delivered);
+  bool IsPager() const { return target_.type == TargetType::kPagerDuty; }
 
   const Target target_;
   const Chance chance_;
   State state_;
-  int64_t sent_ = 0;  // stamp of what is under way
-  bool sending_ = false;
+  std::vector<Notice> sending_;
+  std::string problem_;
+  Time problem_since_{};
   bool off_ = false;
 };
 

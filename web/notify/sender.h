@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/time.h"
+#include "web/notify/settings.h"
 
 namespace drover::web::notify {
 
@@ -17,13 +18,17 @@ struct Outgoing {
   std::string body;                  // an e-mail's with its headers
   std::string from, user, password;
   std::vector<std::string> to;
+  StartTls starttls = StartTls::kAuto;
+  std::string ca_file;
+  std::string token;  // a secret in the headers or the body, to keep out of errors
 };
 
 struct Outcome {
   long status = 0;      // HTTP's or SMTP's; 0: no answer
   std::string problem;  // a sentence without the address; empty: it was taken
   std::optional<Millis> retry_after;
-  std::string answer;  // the beginning of the body
+  std::string answer;         // the beginning of the body
+  std::string rejected = {};  // names the recipients that did not get a mail
 
   bool ok() const { return problem.empty(); }
   // The receiver does not want any of these again.

@@ -12,20 +12,25 @@
 
 namespace drover::web::notify {
 
-enum class TargetType { kWebhook, kSlack, kTeams, kNtfy, kEmail };
+enum class TargetType { kWebhook, kSlack, kTeams, kNtfy, kEmail, kPagerDuty };
+
+// For smtp:// servers. kAuto uses STARTTLS if it is offered, and requires it to send a password.
+enum class StartTls { kAuto, kRequired, kOff };
 
 struct Target {
   std::string name;
   TargetType type = TargetType::kWebhook;
   std::string url;                    // an e-mail's server: smtps://mail.example
   std::vector<std::string> secrets;   // that sign: whsec_…; two while one is exchanged
-  std::string token;                  // ntfy's
+  std::string token;                  // ntfy's, or PagerDuty's routing key
   std::string text;                   // with {placeholders}; empty: the usual words
   std::vector<std::string> clusters;  // patterns; none: every cluster
   bool all = false;                   // also what is only good to know
   bool log_lines = false;
   std::string from, user, password;  // e-mail's
   std::vector<std::string> to;
+  StartTls starttls = StartTls::kAuto;
+  std::string ca_file;  // empty: the system's trust store
 };
 
 // Who is asked whether a rollout may go on.

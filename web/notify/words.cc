@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <vector>
 
 namespace drover::web::notify {
@@ -9,9 +10,6 @@ namespace {
 
 namespace pb = drover::control::v1;
 
-// A wait is near its end when this share of its time is gone; short ones end before anybody looks.
-constexpr double kLate = 0.8;
-constexpr Millis kShortWait{120'000};
 constexpr int kMostOutcome = 6;
 
 // "ROLLOUT_KIND_UPGRADE" → "upgrade".
@@ -35,15 +33,6 @@ std::string NameOf(const pb::Rollout& rollout) {
          (moves ? " " + rollout.from_version() + " → " + rollout.to_version() : "");
 }
 
-const pb::MemberProgress* FailedMember(const pb::Rollout& rollout) {
-  for (const auto* list : {&rollout.members(), &rollout.companions()}) {
-    for (const pb::MemberProgress& member : *list) {
-      if (member.has_failure() && !member.skipped()) return &member;
-    }
-  }
-  return nullptr;
-}
-
 template <typename Choices>
 void AddChoices(const Choices& actions, Notice* notice) {
   for (const pb::Action& action : actions) {
@@ -57,6 +46,7 @@ Notice About(const pb::Rollout& rollout, const std::string& kind, Time now) {
   notice.subject = "rollout " + rollout.id();
   notice.kind = kind;
   notice.cluster = rollout.cluster();
+  notice.clusters = {rollout.cluster()};
   notice.place = "rollout/" + rollout.id();
   notice.at = now;
   return notice;
@@ -65,29 +55,18 @@ Notice About(const pb::Rollout& rollout, const std::string& kind, Time now) {
 void SayPaused(const pb::Rollout& rollout, Notice* notice) {
   notice->needs_you = true;
   notice->summary = NameOf(rollout) + " is paused";
-  if (rollout.batches() > 0) {
+  if (rollout.batch() > 0) {
     notice->summary +=
         " in batch " + std::to_string(rollout.batch()) + " of " + std::to_string(rollout.batches());
   }
   notice->reason = rollout.reason();
   AddChoices(rollout.actions(), notice);
-  const pb::MemberProgress* const failed = FailedMember(rollout);
-  if (failed == nullptr) return;
-  const std::string& name =
-      failed->member().name().empty() ? failed->member().service() : failed->member().name();
-  notice->reason = name + " failed at " +
-                   Word(pb::MemberState_Name(failed->failure().step()), "MEMBER_STATE_") + ": " +
-                   failed->failure().reason();
-  notice->log_lines.assign(failed->failure().log_lines().begin(),
-                           failed->failure().log_lines().end());
 }
 
 void SayEnded(const pb::Rollout& rollout, Notice* notice) {
   const bool refused = rollout.refusal() != pb::ERROR_REASON_UNSPECIFIED;
   const std::string state = Word(pb::RolloutState_Name(rollout.state()), "ROLLOUT_STATE_");
-  // A failure is nobody's wish, an abort is.
-  notice->needs_you = refused || rollout.state() == pb::ROLLOUT_STATE_FAILED;
-  notice->summary = NameOf(rollout) + (refused ? " was refused, nothing was touched" : " " + state);
+  notice->summary = NameOf(rollout) + (refused ? " was refused and changed nothing" : " " + state);
   if (!refused && rollout.has_started_at() && rollout.has_ended_at()) {
     notice->summary +=
         " after " + FormatDuration(ToTime(rollout.ended_at()) - ToTime(rollout.started_at()));
@@ -96,7 +75,6 @@ void SayEnded(const pb::Rollout& rollout, Notice* notice) {
   for (int i = 0; i < std::min(rollout.outcome_size(), kMostOutcome); ++i) {
     notice->reason += (notice->reason.empty() ? "" : "; ") + rollout.outcome(i);
   }
-  if (notice->needs_you) AddChoices(rollout.actions(), notice);
 }
 
 std::string NameOf(const pb::Campaign& campaign) {
@@ -106,9 +84,27 @@ std::string NameOf(const pb::Campaign& campaign) {
          (campaign.to_version().empty() ? "" : " to " + campaign.to_version());
 }
 
-uint32_t CountOf(const pb::Campaign& campaign, const std::string& standing) {
-  const auto found = campaign.counts().find(standing);
-  return found == campaign.counts().end() ? 0 : found->second;
+// The `kind` of a webhook's notice. By default, CLUSTER_NODE_MISSING is "cluster.node_missing".
+std::string NoticeKind(pb::AttentionKind kind) {
+  static const std::map<pb::AttentionKind, std::string> released = {
+      {pb::ATTENTION_KIND_ROLLOUT_FAILED, "rollout.ended"},
+      {pb::ATTENTION_KIND_ROLLOUT_APPROVAL, "rollout.paused"},
+      {pb::ATTENTION_KIND_CAMPAIGN_APPROVAL, "campaign.asks"},
+      {pb::ATTENTION_KIND_CAMPAIGN_INCOMPLETE, "campaign.ended"}};
+  if (const auto found = released.find(kind); found != released.end()) return found->second;
+  std::string name = Word(pb::AttentionKind_Name(kind), "ATTENTION_KIND_");
+  const size_t space = name.find(' ');
+  if (space == std::string::npos) return "problem";  // from a newer controller
+  std::replace(name.begin(), name.end(), ' ', '_');
+  name[space] = '.';
+  return name;
+}
+
+std::string PlaceOf(const pb::AttentionItem& item) {
+  if (!item.rollout_id().empty()) return "rollout/" + item.rollout_id();
+  if (!item.campaign_id().empty()) return "campaign/" + item.campaign_id();
+  if (!item.host().empty()) return "host/" + item.host();
+  return item.clusters().empty() ? "" : "cluster/" + item.clusters(0);
 }
 
 }  // namespace
@@ -126,7 +122,7 @@ Notice NoticeOf(const pb::Rollout& rollout, Time now) {
     notice.kind = "rollout.paused";
     SayPaused(rollout, &notice);
   } else {
-    notice.summary = NameOf(rollout) + " runs";
+    notice.summary = NameOf(rollout) + " is running";
     notice.reason = rollout.started_by().empty() ? "" : "started by " + rollout.started_by();
   }
   return notice;
@@ -140,59 +136,75 @@ Notice NoticeOf(const pb::Campaign& campaign, Time now) {
   notice.place = "campaign/" + campaign.id();
   notice.reason = campaign.reason();
   notice.at = now;
-  const std::string state = Word(pb::CampaignState_Name(campaign.state()), "CAMPAIGN_STATE_");
-  const uint32_t asking = CountOf(campaign, "asking");
+  for (const pb::CampaignCluster& row : campaign.clusters()) notice.related.push_back(row.name());
+  std::string predicate = "is running";
   if (campaign.has_ended_at()) {
     notice.kind = "campaign.ended";
-  } else if (campaign.state() == pb::CAMPAIGN_STATE_STOPPED) {
-    notice.kind = "campaign.stopped";
-  } else if (campaign.state() == pb::CAMPAIGN_STATE_ASKING || asking > 0) {
-    notice.kind = "campaign.asks";
+    predicate =
+        (campaign.state() == pb::CAMPAIGN_STATE_DONE ? "finished with " : "was aborted with ") +
+        std::to_string(campaign.at_target()) + " of " + std::to_string(campaign.total()) +
+        (campaign.kind() == pb::ROLLOUT_KIND_RESTART ? " clusters restarted"
+                                                     : " clusters at the target");
   } else if (campaign.state() == pb::CAMPAIGN_STATE_PAUSED) {
     notice.kind = "campaign.paused";
+    predicate = "is paused";
+  } else if (campaign.state() == pb::CAMPAIGN_STATE_ABORTING) {
+    predicate = "is being aborted";
+  } else if (campaign.state() == pb::CAMPAIGN_STATE_STOPPED ||
+             campaign.state() == pb::CAMPAIGN_STATE_ASKING) {
+    notice.kind =
+        campaign.state() == pb::CAMPAIGN_STATE_STOPPED ? "campaign.stopped" : "campaign.asks";
+    notice.needs_you = true;
+    predicate = "is waiting for an operator";
   }
-  notice.needs_you = notice.kind == "campaign.stopped" || notice.kind == "campaign.asks";
-  notice.summary = NameOf(campaign) + (notice.kind == "campaign.runs"   ? " runs"
-                                       : notice.kind == "campaign.asks" ? " asks for an approval"
-                                                                        : " is " + state);
-  if (notice.needs_you) AddChoices(campaign.actions(), &notice);
+  notice.summary = NameOf(campaign) + " " + predicate;
   return notice;
 }
 
-std::optional<Notice> LateNotice(const pb::Rollout& rollout, Time now) {
-  std::vector<std::pair<std::string, const pb::Wait*>> waits;
-  if (rollout.has_wait()) waits.emplace_back("", &rollout.wait());
+Notice NoticeOf(const pb::AttentionItem& item, Time now) {
+  Notice notice;
+  notice.subject = item.subject();
+  notice.kind = NoticeKind(item.kind());
+  // Only a finished campaign can be dismissed.
+  if (notice.kind == "campaign.ended" && !item.dismissible()) notice.kind = "campaign.runs";
+  notice.needs_you = true;
+  notice.critical = item.severity() == pb::SEVERITY_CRITICAL;
+  notice.clusters.assign(item.clusters().begin(), item.clusters().end());
+  notice.related.assign(item.related_clusters().begin(), item.related_clusters().end());
+  if (notice.clusters.size() == 1 && notice.related.empty())
+    notice.cluster = notice.clusters.front();
+  notice.summary = item.summary();
+  notice.reason = item.reason();
+  notice.place = PlaceOf(item);
+  notice.at = now;
+  AddChoices(item.actions(), &notice);
+  if (notice.choices.empty() && !item.command().empty())
+    notice.choices.push_back({"Investigate:", item.command()});
+  if (item.dismissible())
+    notice.choices.push_back({"Accept it:", "drover dismiss " + item.subject()});
+  return notice;
+}
+
+Notice ResolutionOf(const Notice& problem, Time now) {
+  Notice notice = problem;
+  notice.kind = "resolved";
+  notice.over = true;
+  notice.needs_you = notice.critical = false;
+  notice.reason.clear();
+  notice.choices.clear();
+  notice.log_lines.clear();
+  notice.at = now;
+  return notice;
+}
+
+std::vector<std::string> LogLinesOf(const pb::Rollout& rollout) {
   for (const auto* list : {&rollout.members(), &rollout.companions()}) {
     for (const pb::MemberProgress& member : *list) {
-      if (member.has_wait()) waits.emplace_back(member.member().name() + " ", &member.wait());
+      if (!member.has_failure() || member.skipped()) continue;
+      return {member.failure().log_lines().begin(), member.failure().log_lines().end()};
     }
   }
-  for (const auto& [who, wait] : waits) {
-    if (!wait->has_until()) continue;
-    const Millis whole = ToTime(wait->until()) - ToTime(wait->since());
-    const Millis gone = now - ToTime(wait->since());
-    const double late = kLate * static_cast<double>(whole.count());
-    if (whole < kShortWait || static_cast<double>(gone.count()) < late) continue;
-    Notice notice = About(rollout, "rollout.late", now);
-    notice.subject += " wait";
-    notice.needs_you = true;
-    notice.summary = NameOf(rollout) + " has waited for " + FormatDuration(gone) + " of " +
-                     FormatDuration(whole) + ", then it pauses";
-    notice.reason = who + "waits for " + wait->reason() + "; this ends when " + wait->ends_when();
-    return notice;
-  }
-  return std::nullopt;
-}
-
-Notice SettingsNotice(const pb::Rollout& rollout, Time now) {
-  Notice notice = About(rollout, "rollout.settings", now);
-  notice.subject += " settings";
-  notice.needs_you = true;
-  notice.summary = rollout.cluster() + " still has the settings of its upgrade";
-  notice.reason =
-      rollout.changed_settings() +
-      "; shards may not be allocated. The controller tries on: does the cluster answer?";
-  return notice;
+  return {};
 }
 
 }  // namespace drover::web::notify

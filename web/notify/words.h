@@ -2,10 +2,11 @@
 #ifndef DROVER_WEB_NOTIFY_WORDS_H_
 #define DROVER_WEB_NOTIFY_WORDS_H_
 
-#include <optional>
 #include <string>
+#include <vector>
 
 #include "common/base/time.h"
+#include "drover/control/v1/attention.pb.h"
 #include "drover/control/v1/campaign.pb.h"
 #include "drover/control/v1/rollout.pb.h"
 #include "web/notify/notice.h"
@@ -19,11 +20,13 @@ Time ToTime(const google::protobuf::Timestamp& stamp);
 Notice NoticeOf(const drover::control::v1::Rollout& rollout, Time now);
 Notice NoticeOf(const drover::control::v1::Campaign& campaign, Time now);
 
-// That a wait has used most of its time; nothing where none has.
-std::optional<Notice> LateNotice(const drover::control::v1::Rollout& rollout, Time now);
+Notice NoticeOf(const drover::control::v1::AttentionItem& item, Time now);
 
-// That the cluster is left with the settings of its upgrade.
-Notice SettingsNotice(const drover::control::v1::Rollout& rollout, Time now);
+// Says that `problem` is over, to the targets that know of it.
+Notice ResolutionOf(const Notice& problem, Time now);
+
+// Of the node that failed, if any.
+std::vector<std::string> LogLinesOf(const drover::control::v1::Rollout& rollout);
 
 }  // namespace drover::web::notify
 

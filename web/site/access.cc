@@ -132,6 +132,8 @@ void Site::OnOwnRole(const grpc::Status& own_status, const std::string& answer) 
 void Site::OnProof(const grpc::Status& status, const std::string& answer) {
   pb::GetCallerResponse caller;
   caller.ParseFromString(answer);
+  refused_ = status.error_code() == grpc::StatusCode::PERMISSION_DENIED ||
+             status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
   const bool old = status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
   if (old || (status.ok() && caller.role() != pb::ROLE_VIEWER)) {
     ready_ = false;

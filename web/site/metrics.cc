@@ -35,19 +35,17 @@ void Site::Metrics(const Request& request, const Way& answer) {
                   [this, send](const grpc::Status& status, const std::string& bytes) {
                     drover::control::v1::GetMetricsResponse metrics;
                     metrics.ParseFromString(bytes);
-                    const bool away = status.error_code() == grpc::StatusCode::UNAVAILABLE ||
-                                      status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;
-                    send(metrics.text() + OwnMetrics(!away));
+                    send(metrics.text() + OwnMetrics(status.ok()));
                   });
 }
 
 std::string Site::OwnMetrics(bool controller_up) const {
-  return Head("drover_controller_up", "gauge", "Whether drover-web reaches the controller.") +
+  return Head("drover_controller_up", "gauge", "Whether the controller returned its metrics.") +
          "drover_controller_up " + (controller_up ? "1" : "0") + "\n" +
          Head("drover_web_streams", "gauge", "Event streams that are open.") +
          "drover_web_streams " + std::to_string(seats_.taken()) + "\n" +
          Head("drover_web_sign_ins_total", "counter",
-              "Sign-ins by link; of tokens and of people from the proxy only those refused.") +
+              "Sign-ins by link, and refused tokens and proxy users.") +
          SignIns("link", "ok", signed_in_) + SignIns("link", "refused", refused_links_) +
          SignIns("other", "refused", refused_others_) +
          (options_.more_metrics ? options_.more_metrics() : "");

@@ -101,7 +101,7 @@ void Site::HandleCall(const Call& call, const Request& request, const Way& answe
 }
 
 void Site::Health(const Way& answer) const {
-  const bool up = ready_ && controller_.IsUp();
+  const bool up = ready_ && !refused_ && controller_.IsUp();
   Response response;
   response.status = up ? 200 : 503;
   response.body = std::string(R"({"page":true,"controller":)") + (up ? "true}" : "false}");

@@ -82,6 +82,7 @@ class Site {
   // Shared with the streams, which may outlive this.
   const std::shared_ptr<EventTexts> texts_ = std::make_shared<EventTexts>();
   std::atomic<bool> ready_ = false;
+  std::atomic<bool> refused_ = false;  // the controller does not accept drover-web's certificate
   mutable std::mutex told_mutex_;
   std::string problem_;  // why it is not ready; guarded by told_mutex_
   std::string logged_;   // guarded by told_mutex_

@@ -28,4 +28,4 @@ drover_test(api_test unit
     served.cc
     snapshot_removal_test.cc
     undone_test.cc
-  DEPENDS drover_api drover_numbers drover_fleet drover_memory_store)
+  DEPENDS drover_api drover_numbers drover_fleet drover_memory_store drover_web_bridge)

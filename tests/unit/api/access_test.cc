@@ -4,14 +4,18 @@
 
 #include <atomic>
 
+#include "common/base/files.h"
 #include "common/crypto/crypto.h"
+#include "common/crypto/renewal.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/identity_file.h"
 #include "controller/fleet/operators.h"
 #include "drover/control/v1/access.grpc.pb.h"
 #include "drover/control/v1/fleet.grpc.pb.h"
 #include "tests/support/memory_store.h"
 #include "tests/support/temp_folder.h"
 #include "tests/unit/api/served.h"
+#include "web/bridge/renewal.h"
 
 namespace drover::api {
 namespace {
@@ -43,7 +47,7 @@ class AccessTest : public ::testing::Test {
  protected:
   AccessTest()
       : authority_(*fleet::Authority::Open({folder_.File("ca"), "test-fleet", {}, {}}, clock_)),
-        operators_(*fleet::Operators::Make(*authority_, store_, clock_)),
+        operators_(*fleet::Operators::Make(*authority_, store_, clock_, {"web"})),
         tls_{*operators_, rpc::MakeServerCredentials(authority_->server_files(), Millis(1000))},
         served_(false, &tls_) {}
 
@@ -288,6 +292,89 @@ TEST_F(SignInTest, ThePageIsWhereItSaysUntilItIsSilent) {
   ASSERT_TRUE(Announce("http://test.localhost:7442").ok());
   ASSERT_TRUE(Revoke("web").ok());
   EXPECT_EQ(page(), "");
+}
+
+class RenewalTest : public AccessTest {
+ protected:
+  // A certificate of ten hours, six of which have passed.
+  void Install(const std::string& name) {
+    clock_.moved = (-6 * kHour).count();
+    original_ = Make(name, pb::ROLE_OPERATOR, 10 * kHour);
+    clock_.moved = 0;
+    ASSERT_TRUE(
+        WriteFileAtomically(paths_.configured, rpc::FormatIdentityFile({"", original_}, "")).ok());
+    client_.emplace(Channel(original_));
+  }
+  Status Renew(const web::IdentityPaths& paths) {
+    return web::RenewIfDue(paths, "127.0.0.1:" + std::to_string(tls_.port), clock_.Now(), *client_);
+  }
+  bool Announce() {
+    pb::AnnouncePageRequest request;
+    request.set_url("http://localhost:7442");
+    pb::AnnouncePageResponse response;
+    return client_
+        ->Wait(*web::FindCall("AccessService/AnnouncePage"), request, "", Millis(10'000), &response)
+        .ok();
+  }
+  Time Expiry() { return operators_->List().at(0).certificate_ends; }
+
+  web::IdentityPaths paths_{folder_.File("web.pem"), folder_.File("renewed.pem")};
+  rpc::Identity original_;
+  std::optional<web::Controller> client_;
+};
+
+TEST_F(RenewalTest, ARenewalOutlivesTheOriginalAndARestore) {
+  Install("web");
+  const auto restored = *fleet::Operators::Make(*authority_, store_, clock_);
+  const std::string configured = *ReadFile(paths_.configured);
+  ASSERT_EQ(Renew(paths_), OkStatus());
+  EXPECT_EQ(*ReadFile(paths_.configured), configured);
+  ASSERT_EQ(web::CurrentIdentity(paths_), paths_.renewed);
+  const std::string renewed = *ReadFile(paths_.renewed);
+  ASSERT_EQ(Renew(paths_), OkStatus());
+  EXPECT_EQ(*ReadFile(paths_.renewed), renewed) << "it is not due again";
+
+  clock_.moved = (5 * kHour).count();
+  EXPECT_FALSE(Ask(Channel(original_)).status.ok());
+  EXPECT_TRUE(Announce());
+  EXPECT_EQ(std::chrono::round<std::chrono::hours>(Expiry() - clock_.Now()), 5 * kHour);
+  const rpc::Identity identity = rpc::ParseIdentityFile(renewed)->identity;
+  EXPECT_EQ(Ask(Channel(identity)).caller.role(), pb::ROLE_OPERATOR);
+  const auto info = *crypto::ReadCertificate(identity.certificate_chain);
+  EXPECT_EQ(restored->Admit("web", {crypto::OriginalSerial(info), info.not_before, info.not_after}),
+            OkStatus());
+
+  clock_.moved = (6 * kHour).count();
+  ASSERT_EQ(Renew(paths_), OkStatus());
+  EXPECT_NE(*ReadFile(paths_.renewed), renewed);
+  EXPECT_TRUE(Announce());
+  ASSERT_TRUE(Revoke("web").ok());
+  EXPECT_FALSE(Announce());
+  Install("web");
+  EXPECT_FALSE(Ask(Channel(identity)).status.ok());
+  EXPECT_EQ(web::CurrentIdentity(paths_), paths_.configured);
+}
+
+TEST_F(RenewalTest, ALostCertificateChangesNothing) {
+  Install("web");
+  const Time expiry = Expiry();
+  for (int i = 0; i < 2; ++i)
+    EXPECT_FALSE(Renew({paths_.configured, folder_.File("missing/renewed.pem")}).ok());
+  EXPECT_TRUE(Announce());
+  EXPECT_EQ(Expiry(), expiry) << "the warning depends on it";
+  EXPECT_EQ(Renew(paths_), OkStatus());
+}
+
+TEST_F(RenewalTest, PeopleCannotExtendTheirAccess) {
+  Install("alice");
+  EXPECT_THAT(Message(Renew(paths_)), HasSubstr("renewable_certificates"));
+  Install("web");
+  pb::RenewOperatorResponse response;
+  EXPECT_EQ(client_
+                ->Wait(*web::FindCall("AccessService/RenewOperator"), pb::RenewOperatorRequest(),
+                       "viewer/web", Millis(10'000), &response)
+                .error_code(),
+            grpc::StatusCode::FAILED_PRECONDITION);
 }
 
 }  // namespace

@@ -69,7 +69,7 @@ notify:
 TEST_F(ConfigNotifyTest, AnErrorNamesThePlace) {
   const std::string slack = "notify:\n  - {name: a, type: slack, url_file: slack.url, ";
   EXPECT_THAT(ErrorOf(slack + "text: \"{clustr}!\"}"),
-              AllOf(HasSubstr("web.yaml:2:55: notify.text: {clustr} stands for nothing"),
+              AllOf(HasSubstr("web.yaml:2:55: notify.text: {clustr} is not a placeholder"),
                     HasSubstr("{cluster}, {summary}, {reason}, {link}")));
   EXPECT_THAT(ErrorOf(slack + "tell: some}"), HasSubstr("needs-you or all"));
   EXPECT_THAT(ErrorOf(slack + "log_lines: 1}"), HasSubstr("true or false"));
@@ -117,6 +117,22 @@ TEST_F(ConfigNotifyTest, WhoIsAsked) {
       << "whoever is in between could say go";
   EXPECT_THAT(ErrorOf("ask: [{url: 'https://change.example/drover'}]"), HasSubstr("secret_file"));
   EXPECT_THAT(ErrorOf("ask: [{every: 0s}]"), HasSubstr("a time like 30s"));
+}
+
+TEST_F(ConfigNotifyTest, SettingsThatCannotWorkAreRefused) {
+  const std::string pager = "type: pagerduty, routing_key_file: ntfy.token, ";
+  const std::string mail = "type: email, server: 'smtp://m', to: [a@b], ";
+  for (const auto& [keys, error] : std::vector<std::pair<std::string, std::string>>{
+           {"type: pagerduty", "routing_key_file"},
+           {pager + "tell: all", "only problems"},
+           {pager + "url: 'http://a/b'", "an https URL"},
+           {mail + "starttls: maybe", "auto, required or off"},
+           {mail + "starttls: off, password_file: mail.password", "need TLS"},
+           {mail + "ca_file: missing.pem", "missing.pem"},
+           {mail + "ca_file: ntfy.token", "PEM"},
+           {"type: ntfy, url: 'https://a/?priority=5'", "with the topic"}}) {
+    EXPECT_THAT(ErrorOf("notify: [{name: a, " + keys + "}]"), HasSubstr(error));
+  }
 }
 
 }  // namespace

@@ -93,7 +93,7 @@ TEST_F(ConfigTest, OnlyWithTlsItIsOpenToOthers) {
   Write("k", "key");
   for (const char* address : {"0.0.0.0:80", "10.0.0.1:7442", "'[::]:80'"}) {
     const std::string listen = std::string("listen: ") + address + "\n";
-    EXPECT_THAT(ErrorOf(listen), HasSubstr("as long as there is no tls")) << address;
+    EXPECT_THAT(ErrorOf(listen), HasSubstr("unless tls is set")) << address;
     EXPECT_TRUE(Parse(listen + "tls: {certificate: c, key: k}").ok()) << address;
   }
   EXPECT_TRUE(Parse("listen: 127.0.0.2:80").ok());
@@ -110,7 +110,7 @@ TEST_F(ConfigTest, ASecretThatOthersCanReadIsNone) {
   }
   for (const char* text : {"", "\n", "short", "0123456789 0123456789 0123456789"}) {
     Write("a.token", text, 0600);
-    EXPECT_THAT(ErrorOf(tokens), HasSubstr("holds no secret"));
+    EXPECT_THAT(ErrorOf(tokens), HasSubstr("does not contain a valid secret"));
   }
   Write("page.key", "key", 0644);
   EXPECT_THAT(ErrorOf("tls: {certificate: a, key: page.key}"), HasSubstr("chmod o-rw"));

@@ -70,7 +70,7 @@ TEST(AskingTest, StopLeavesItPausedAndTellsPeople) {
   asking.Take(0, "prod", kNow);
   const auto news = asking.Answered("7f3c9a1e", {Word::kStop, "CHG0042", ""}, kNow);
   ASSERT_THAT(news, SizeIs(1));
-  EXPECT_EQ(news[0].summary, "search-prod: CHG0042 says stop");
+  EXPECT_EQ(news[0].summary, "search-prod: CHG0042 denied the approval");
   EXPECT_TRUE(news[0].needs_you);
   asking.Look(ByRule(), kNow);
   EXPECT_FALSE(asking.NextOf(0));
@@ -83,7 +83,7 @@ TEST(AskingTest, TimeThatIsUpLeavesItPausedAndTellsPeople) {
   EXPECT_THAT(asking.Expire(end - Millis(1)), IsEmpty());
   const auto news = asking.Expire(end);
   ASSERT_THAT(news, SizeIs(1));
-  EXPECT_EQ(news[0].summary, "search-prod: nobody approved it within 12 h 0 min");
+  EXPECT_EQ(news[0].summary, "search-prod: the rollout was not approved within 12 h 0 min");
   EXPECT_THAT(asking.Expire(end), IsEmpty());
   EXPECT_FALSE(asking.Take(0, "prod", end));
 }
@@ -119,6 +119,23 @@ TEST(AskingTest, OnlyGoAndStopWithANameAreAnswers) {
   }
   const Outcome refused{500, "it answered 500", std::nullopt, R"({"answer":"go","by":"a"})"};
   EXPECT_EQ(ReadAnswer(refused).word, Word::kNone);
+}
+
+TEST(AskingTest, AnApprovalThatARestoreLostIsRequestedAgain) {
+  Asking asking = MakeAsking();
+  asking.Look(ByRule(), kNow);
+  asking.Done("7f3c9a1e", {Word::kGo, "CHG0042", ""}, "", kNow);
+  asking.ReopenApproved();
+  asking.Look(ByRule(), kNow);
+  EXPECT_TRUE(asking.NextOf(0));
+}
+
+TEST(AskingTest, ADenialThatTheControllerHasIsNotAskedAgain) {
+  Asking asking = MakeAsking();
+  pb::Rollout denied = ByRule();
+  denied.mutable_holds(0)->set_denied_by("alice");
+  asking.Look(denied, kNow);
+  EXPECT_FALSE(asking.NextOf(0));
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "tests/support/temp_folder.h"
 #include "tests/unit/web/notify/samples.h"
 #include "tests/unit/web/served_site.h"
@@ -18,7 +20,9 @@ constexpr char kRule[] = "rules.pause_after: start";
 
 class NoSender final : public Sender {
  public:
-  Outcome Send(const Outgoing&) override { return {}; }
+  Outcome Send(const Outgoing&) override {
+    return {200, "", std::nullopt, R"({"answer":"stop","by":"CHG0043"})"};
+  }
 };
 
 class FollowerTest : public ::testing::Test {
@@ -29,11 +33,13 @@ class FollowerTest : public ::testing::Test {
     target.all = true;
     Settings settings;
     settings.targets = {target};
+    settings.questions = {Question()};
     notifier_ = std::make_unique<Notifier>(
         settings, sender_, clock_, [] { return 0.0; }, folder_.File("notify.json"));
     controller_ = std::make_unique<Controller>(Connect(fake_.address(), "").value());
     Rhythm rhythm;
     rhythm.gather = rhythm.retry = Millis(5);
+    rhythm.again = Millis(200);
     follower_ = std::make_unique<Follower>(
         *controller_, *notifier_, clock_,
         [] {
@@ -51,6 +57,7 @@ class FollowerTest : public ::testing::Test {
     pb::GetRolloutResponse answer;
     *answer.mutable_rollout() = rollout;
     fake_.Answer("RolloutService/GetRollout", answer);
+    fake_.Answer("AttentionService/GetAttention", Seen(rollout).attention);
   }
   bool Waiting(int count) {
     const std::string line =
@@ -80,14 +87,13 @@ TEST_F(FollowerTest, AnEventMakesItLookAgain) {
   Show(Running(41));
   follower_->Start();
   ASSERT_TRUE(Eventually([&] { return fake_.Open(kEvents) == 1; }));
-  EXPECT_EQ(notifier_->sequence(), 41u);
   Show(Paused(42, pb::PAUSE_CAUSE_FAILURE, "os-2 failed", clock_.Now()));
   Tell("rollout.state", "7f3c9a1e");
   EXPECT_TRUE(Waiting(1));
-  pb::ListCampaignsResponse campaigns;
-  campaigns.add_campaigns()->set_id("c1");
-  campaigns.mutable_campaigns(0)->set_state(pb::CAMPAIGN_STATE_STOPPED);
-  fake_.Answer("CampaignService/ListCampaigns", campaigns);
+  pb::GetCampaignResponse campaign;
+  campaign.mutable_campaign()->set_id("c1");
+  campaign.mutable_campaign()->set_state(pb::CAMPAIGN_STATE_WAVE);
+  fake_.Answer("CampaignService/GetCampaign", campaign);
   Tell("campaign.state", "c1");
   EXPECT_TRUE(Waiting(2));
 }
@@ -106,9 +112,7 @@ TEST_F(FollowerTest, WhatIsSeenIsSentByItself) {
 TEST_F(FollowerTest, GoesOnWhenItsStreamBreaks) {
   follower_->Start();
   ASSERT_TRUE(Eventually([&] { return fake_.Open(kEvents) == 1; }));
-  pb::ListRolloutsResponse list;
-  *list.add_rollouts() = Paused(42, pb::PAUSE_CAUSE_FAILURE, "os-2 failed", clock_.Now());
-  fake_.Answer("RolloutService/ListRollouts", list);
+  Show(Paused(42, pb::PAUSE_CAUSE_FAILURE, "os-2 failed", clock_.Now()));
   fake_.End(kEvents, grpc::Status(grpc::StatusCode::UNAVAILABLE, "restarting"));
   EXPECT_TRUE(Waiting(1)) << "what happened meanwhile is in the list";
   EXPECT_TRUE(Eventually([&] { return fake_.Open(kEvents) == 1; }));
@@ -144,9 +148,20 @@ TEST_F(FollowerTest, ApprovesNoOtherPauseThanTheOneThatWasAskedAbout) {
            {pb::PAUSE_CAUSE_RULE, "rules.pause_after: first"}}) {
     Show(Paused(42, cause, reason, clock_.Now()));
     EXPECT_THAT(follower_->ApproveRollout("7f3c9a1e", kRule, "CHG0042"),
-                HasSubstr("not paused for that"));
+                HasSubstr("no longer waits"));
     EXPECT_EQ(fake_.asked().back().call, "RolloutService/GetRollout");
   }
+}
+
+TEST_F(FollowerTest, RecordsADenialInTheApproversName) {
+  Show(Paused(42, pb::PAUSE_CAUSE_RULE, kRule, clock_.Now()));
+  notifier_->Start([](const auto&, const auto&, const auto&) { return std::string(); });
+  follower_->Start();
+  EXPECT_TRUE(Eventually([&] {
+    return std::ranges::any_of(fake_.asked(), [](const auto& asked) {
+      return asked.call == "RolloutService/DenyRollout" && asked.as == "operator/CHG0043";
+    });
+  }));
 }
 
 }  // namespace

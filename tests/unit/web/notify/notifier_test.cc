@@ -67,19 +67,20 @@ class NotifierTest : public ::testing::Test {
 
 TEST_F(NotifierTest, AnHourAwayBecomesOneMessageWithThePresentState) {
   receiver_.Respond({503, "text/plain", "", {}});
-  notifier_->Look({}, {});
+  notifier_->Look({});
   std::map<std::string, std::string> said;  // by id
   for (uint64_t i = 0; i < 12; ++i) {
     const std::string reason = "os-" + std::to_string(i) + " failed";
-    notifier_->Look({Running(2 * i + 1)}, {});
-    notifier_->Look({Paused(2 * i + 2, pb::PAUSE_CAUSE_FAILURE, reason, clock_.Now())}, {});
+    notifier_->Look(Seen(Running(2 * i + 1)));
+    notifier_->Look(Seen(Paused(2 * i + 2, pb::PAUSE_CAUSE_FAILURE, reason, clock_.Now())));
     RunUntil(clock_.Now() + 5 * kMinute);
     if (i == 6) Restart();
   }
   const auto in_vain = receiver_.Take();
   EXPECT_GT(in_vain.size(), 5u);
   for (const Request& request : in_vain) {
-    const std::string notices = Json::parse(request.body)["data"]["notices"].dump();
+    const std::string notices = request.body;
+    EXPECT_THAT(request.Get("webhook-id"), Not(HasSubstr(".")));
     const auto [first, is_new] = said.emplace(request.Get("webhook-id"), notices);
     EXPECT_EQ(first->second, notices) << "the same id says the same";
   }
@@ -98,7 +99,7 @@ TEST_F(NotifierTest, AnHourAwayBecomesOneMessageWithThePresentState) {
 
 TEST_F(NotifierTest, AMessageKeepsItsIdOverARestart) {
   receiver_.Respond({503, "text/plain", "", {}});
-  notifier_->Look({Paused(1, pb::PAUSE_CAUSE_FAILURE, "os-1 failed", clock_.Now())}, {});
+  notifier_->Look(Seen(Paused(1, pb::PAUSE_CAUSE_FAILURE, "os-1 failed", clock_.Now())));
   RunUntil(clock_.Now());
   EXPECT_THAT(notifier_->Metrics(),
               HasSubstr("drover_notifications_total{target=\"desk\",outcome=\"failed\"} 1\n"));
@@ -114,7 +115,7 @@ TEST_F(NotifierTest, WhatIsKeptHoldsNoSecretAndIsItsOwnersAlone) {
   pb::Rollout paused = Paused(1, pb::PAUSE_CAUSE_FAILURE, "os-1 failed", clock_.Now());
   auto* const failure = paused.add_members()->mutable_failure();
   failure->add_log_lines("password=correct");
-  notifier_->Look({paused}, {});
+  notifier_->Look(Seen(paused));
   const std::string path = folder_.File("notify.json");
   const auto text = ReadFile(path);
   ASSERT_TRUE(text.ok());
@@ -128,11 +129,11 @@ TEST_F(NotifierTest, WhatIsKeptHoldsNoSecretAndIsItsOwnersAlone) {
 TEST_F(NotifierTest, AStateThatIsNoneIsBegunAnew) {
   ASSERT_TRUE(WriteFileAtomically(folder_.File("notify.json"), "{\"fleet\": 3}").ok());
   Restart();
-  EXPECT_EQ(notifier_->sequence(), 0u);
+  EXPECT_THAT(notifier_->Open(""), SizeIs(0));
 }
 
 TEST_F(NotifierTest, AGoFromOutsideIsCarriedOutInItsName) {
-  notifier_->Look({Paused(1, pb::PAUSE_CAUSE_RULE, "rules.pause_after: start", clock_.Now())}, {});
+  notifier_->Look(Seen(Paused(1, pb::PAUSE_CAUSE_RULE, "rules.pause_after: start", clock_.Now())));
   std::vector<std::string> approved;
   const Approve approve = [&](const std::string& rollout, const std::string& reason,
                               const std::string& by) {
@@ -160,7 +161,7 @@ TEST_F(NotifierTest, AGoFromOutsideIsCarriedOutInItsName) {
 
 TEST_F(NotifierTest, AStopIsRememberedOverARestart) {
   const auto paused = Paused(1, pb::PAUSE_CAUSE_RULE, "rules.pause_after: start", clock_.Now());
-  notifier_->Look({paused}, {});
+  notifier_->Look(Seen(paused));
   receiver_.Respond({200, "application/json", R"({"answer":"stop","by":"CHG0042"})", {}});
   const Approve never = [](const auto&, const auto&, const auto&) {
     ADD_FAILURE();
@@ -168,11 +169,16 @@ TEST_F(NotifierTest, AStopIsRememberedOverARestart) {
   };
   EXPECT_FALSE(notifier_->Ask(0, never));
   Restart();
-  notifier_->Look({paused}, {});
+  notifier_->Look(Seen(paused));
   EXPECT_FALSE(notifier_->Ask(0, never));
   receiver_.Take();
   RunUntil(clock_.Now());
-  EXPECT_THAT(receiver_.Take().back().body, HasSubstr("CHG0042 says stop"));
+  EXPECT_THAT(receiver_.Take().back().body, HasSubstr("CHG0042 denied the approval"));
+  ASSERT_THAT(notifier_->UnrecordedDenials(), SizeIs(1));
+  pb::Rollout denied = paused;
+  denied.mutable_holds(0)->set_denied_by("CHG0042");
+  notifier_->Look(Seen(denied));
+  EXPECT_THAT(notifier_->UnrecordedDenials(), SizeIs(0));
 }
 
 TEST_F(NotifierTest, ATargetThatIsGoneIsToldToTheOthers) {
@@ -183,10 +189,65 @@ TEST_F(NotifierTest, ATargetThatIsGoneIsToldToTheOthers) {
   settings_.targets.push_back(ops);
   Restart();
   receiver_.Respond({410, "text/plain", "", {}});
-  notifier_->Look({Paused(1, pb::PAUSE_CAUSE_FAILURE, "os-1 failed", clock_.Now())}, {});
+  notifier_->Look(Seen(Paused(1, pb::PAUSE_CAUSE_FAILURE, "os-1 failed", clock_.Now())));
   EXPECT_FALSE(notifier_->Deliver(0));
   notifier_->Deliver(1);
-  EXPECT_THAT(other.Take().back().body, HasSubstr("notifications to desk are switched off"));
+  EXPECT_THAT(other.Take().back().body, HasSubstr("notifications to desk are disabled"));
+}
+
+TEST_F(NotifierTest, AnOpenProblemOutlastsDaysOfFailuresAndIsResolvedAfterARestart) {
+  const Observation paused = Seen(Paused(1, pb::PAUSE_CAUSE_FAILURE, "os-1 failed", clock_.Now()));
+  receiver_.Respond({404, "text/plain", "no route /hook", {}});
+  notifier_->Look(paused);
+  RunUntil(clock_.Now() + 3'000 * kMinute);
+  EXPECT_EQ(notifier_->Report().targets(0).problem(), "the server answered 404: no route ...");
+  receiver_.Take();
+  receiver_.Respond({200, "text/plain", "ok", {}});
+  notifier_->Look(paused);
+  RunUntil(clock_.Now());
+  EXPECT_THAT(receiver_.Take(), SizeIs(1));
+  EXPECT_EQ(notifier_->Report().targets(0).problem(), "");
+  Restart();
+  notifier_->Look({});
+  RunUntil(clock_.Now());
+  const Json notice = Json::parse(receiver_.Take().at(0).body)["data"]["notices"][0];
+  EXPECT_EQ(notice["resolved"], true);
+  EXPECT_EQ(notice["needs_you"], false);
+  EXPECT_EQ(notice["summary"], "Resolved: search-prod is paused");
+}
+
+TEST_F(NotifierTest, PagerDutyGetsAResolveEvenIfTheTriggersReplyWasLost) {
+  settings_.targets[0].type = TargetType::kPagerDuty;
+  settings_.targets[0].token = "routing-key";
+  Restart();
+  receiver_.Respond({504, "text/plain", "", {}});
+  notifier_->Look(Seen(Paused(1, pb::PAUSE_CAUSE_FAILURE, "os-1 failed", clock_.Now())));
+  RunUntil(clock_.Now());
+  const Json trigger = Json::parse(receiver_.Take().at(0).body);
+  EXPECT_EQ(trigger["event_action"], "trigger");
+  EXPECT_EQ(trigger["payload"]["source"], "search-prod");
+  EXPECT_THAT(*ReadFile(folder_.File("notify.json")), Not(HasSubstr("routing-key")));
+  Restart();
+  notifier_->SetFleet({"renamed", ""});
+  receiver_.Respond({202, "text/plain", "", {}});
+  notifier_->Look(Seen(Running(2)));
+  RunUntil(clock_.Now() + kMinute);
+  EXPECT_EQ(Json::parse(receiver_.Take().at(0).body), Json({{"routing_key", "routing-key"},
+                                                            {"event_action", "resolve"},
+                                                            {"dedup_key", trigger["dedup_key"]}}));
+}
+
+TEST_F(NotifierTest, TheStateOfAnEarlierReleaseIsRead) {
+  ASSERT_TRUE(WriteFileAtomically(folder_.File("notify.json"), R"({"fleet": {}, "asks": {},
+    "observer": {"sequence": 31, "began": true, "silent": false},
+    "told": {"a": {"kind": "rollout.paused", "reason": "x", "late": false, "at": 1}},
+    "targets": {"desk": {"stamp": 5, "notices": [{"subject": "rollout a", "needs_you": true,
+      "summary": "a is paused", "stamp": 5, "choices": []}]}}})")
+                  .ok());
+  Restart();
+  EXPECT_THAT(notifier_->Open("rollout."), SizeIs(1));
+  RunUntil(clock_.Now());
+  EXPECT_THAT(receiver_.Take().at(0).body, HasSubstr("a is paused"));
 }
 
 // A name that nobody writes is an alert that never comes.

@@ -120,13 +120,13 @@ TEST(NotifyPackTest, AMailHasNoHeaderThatANameBrings) {
   const std::string mail = MailText(kFleet, target, message, kNow);
   const std::string head = mail.substr(0, mail.find("\r\n\r\n"));
   EXPECT_THAT(head, StartsWith("Date: Fri, 15 Jan 2027 08:00:00 +0000\r\n"));
-  EXPECT_THAT(head, HasSubstr("\r\nTo: ops@example.com, night@example.com\r\n"));
+  EXPECT_THAT(head, HasSubstr("\r\nTo: ops@example.com,\r\n night@example.com\r\n"));
   EXPECT_THAT(head, HasSubstr("\r\nSubject: =?UTF-8?B?"));
   EXPECT_THAT(head, Not(HasSubstr("Bcc")));
   for (size_t at = 0; at < mail.size();) {
     const size_t end = mail.find("\r\n", at);
     ASSERT_NE(end, std::string::npos);
-    EXPECT_LE(end - at, 100u);
+    EXPECT_LE(end - at, 76u);
     at = end + 2;
   }
   EXPECT_THAT(Decoded(mail), AllOf(HasSubstr("x Bcc: a@b ä"), HasSubstr("- Tries os-2 again.")));
@@ -145,7 +145,7 @@ TEST(NotifyPackTest, ManyAreAList) {
   for (int i = 0; i < 30; ++i) message.notices.push_back(message.notices.front());
   const std::string text =
       TextOf(kFleet, Target(), message, [](const std::string& value) { return value; });
-  EXPECT_THAT(text, StartsWith("31 things need you\n- search-prod is paused: os-2 failed"));
+  EXPECT_THAT(text, StartsWith("31 problems need attention\n- search-prod is paused: os-2 failed"));
   EXPECT_THAT(text, HasSubstr("\n… and 11 more\n"));
 }
 
@@ -164,6 +164,20 @@ TEST(NotifyPackTest, NoTargetGetsMoreThanItTakes) {
 TEST(NotifyPackTest, ALineIsCutBetweenCharacters) {
   EXPECT_EQ(OneLine("a\n\tb\x7f"), "a b ");
   EXPECT_EQ(OneLine("aä", 2), "a…");
+}
+
+TEST(NotifyPackTest, SlackDoesNotFormatTheText) {
+  EXPECT_EQ(Json::parse(PackFor(TargetType::kSlack, "*a*").body)["mrkdwn"], false);
+}
+
+TEST(NotifyPackTest, AnNtfyQueryIsNotPartOfTheTopic) {
+  Target target;
+  target.type = TargetType::kNtfy;
+  target.url = "https://ntfy.example/base/drover?priority=5&icon=a/b";
+  const Outgoing sent = Pack(kFleet, target, MessageOf("os-2"), kNow);
+  EXPECT_EQ(sent.url, "https://ntfy.example/base/?priority=5&icon=a/b");
+  EXPECT_EQ(Json::parse(sent.body)["topic"], "drover");
+  EXPECT_FALSE(Json::parse(sent.body).contains("priority"));
 }
 
 }  // namespace

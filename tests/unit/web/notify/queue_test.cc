@@ -149,6 +149,25 @@ TEST(NotifyQueueTest, PatternsChooseClusters) {
   notice.cluster = "";
   queue.Put(notice, kNow);
   EXPECT_EQ(queue.waiting(), 2u) << "the whole fleet's is everybody's";
+  notice.subject = "campaign c1";
+  notice.clusters = {"metrics"};
+  queue.Put(notice, kNow);
+  EXPECT_EQ(queue.waiting(), 2u);
+  notice.related = {"logs"};
+  queue.Put(notice, kNow);
+  EXPECT_EQ(queue.waiting(), 3u);
+}
+
+TEST(NotifyQueueTest, AProblemThatEndsWhileItIsSentIsResolved) {
+  Queue queue = MakeQueue();
+  queue.Put(About("a"), kNow);
+  queue.Take("prod", kNow);
+  queue.Put(About("a", false), kNow);
+  queue.Ended(kTaken, kNow);
+  EXPECT_TRUE(queue.Take("prod", kNow).value().notices.at(0).resolved);
+  queue.Ended(kTaken, kNow);
+  queue.Put(About("a", false), kNow);
+  EXPECT_FALSE(queue.Due());
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "common/base/time.h"
 #include "drover/control/v1/rollout.pb.h"
+#include "web/notify/observer.h"
 
 namespace drover::web::notify {
 
@@ -50,6 +51,8 @@ inline pb::Rollout Paused(uint64_t sequence, pb::PauseCause cause, const std::st
   rollout.set_state(pb::ROLLOUT_STATE_PAUSED);
   rollout.set_pause_cause(cause);
   rollout.set_reason(reason);
+  rollout.add_holds()->set_cause(cause);
+  rollout.mutable_holds(0)->set_reason(reason);
   SetTime(since, rollout.mutable_wait()->mutable_since());
   pb::Action* const action = rollout.add_actions();
   action->set_kind(pb::ACTION_KIND_RESUME);
@@ -64,6 +67,25 @@ inline pb::Rollout Ended(uint64_t sequence, pb::RolloutState state, Time at) {
   SetTime(at - Millis(600'000), rollout.mutable_started_at());
   SetTime(at, rollout.mutable_ended_at());
   return rollout;
+}
+
+// With the item that the controller lists for a pause.
+inline Observation Seen(const pb::Rollout& rollout) {
+  Observation seen;
+  seen.rollouts = {rollout};
+  SetTime(FromUnixMillis(kStart), seen.attention.mutable_now());
+  if (!rollout.has_ended_at()) seen.attention.add_open_rollouts(rollout.id());
+  if (rollout.holds().empty() || rollout.pause_cause() == pb::PAUSE_CAUSE_CAMPAIGN) return seen;
+  pb::AttentionItem& item = *seen.attention.add_items();
+  item.set_subject("rollout " + rollout.id());
+  item.set_kind(pb::ATTENTION_KIND_ROLLOUT_PAUSED);
+  item.set_severity(pb::SEVERITY_WARNING);
+  item.set_summary(rollout.cluster() + " is paused");
+  item.set_reason(rollout.reason());
+  item.set_rollout_id(rollout.id());
+  item.add_clusters(rollout.cluster());
+  *item.mutable_actions() = rollout.actions();
+  return seen;
 }
 
 }  // namespace drover::web::notify

@@ -47,7 +47,7 @@ TEST(CurlSenderTest, AFailureSaysWhyAndWhenToComeBack) {
   Receiver receiver;
   receiver.Respond({429, "text/plain", "slow\ndown", {{"Retry-After", "120"}}});
   Outcome outcome = CurlSender().Send(PostTo(receiver.url()));
-  EXPECT_EQ(outcome.problem, "it answered 429: slow down");
+  EXPECT_EQ(outcome.problem, "the server answered 429: slow down");
   EXPECT_EQ(outcome.retry_after, Millis(120'000));
   receiver.Respond({410, "text/plain", "", {}});
   EXPECT_TRUE(CurlSender().Send(PostTo(receiver.url())).gone());
