@@ -35,3 +35,9 @@
 
 # gRPC server reflection, for debugging with generic clients.
 #reflection: false
+
+# Time between health checks of a cluster.
+#health_interval: 30s
+
+# Operator certificates that their holder can renew. List only those of drover-web.
+#renewable_certificates: [web]

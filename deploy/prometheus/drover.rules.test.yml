@@ -2,64 +2,69 @@
 rule_files: [drover.rules.yml]
 evaluation_interval: 1m
 tests:
+  # Each problem lasts 70 minutes. Only a campaign holds the rollout of "held", and "new" is not confirmed.
   - interval: 1m
     input_series:
-      - {series: 'drover_rollout_state{cluster="a",state="paused"}', values: '0 0 1x20'}
-      - {series: 'drover_rollout_settings_changed{cluster="a"}', values: '1x22'}
-      - {series: 'drover_rollouts_total{cluster="a",kind="upgrade",outcome="failed"}', values: '0 0 1x20'}
-      - {series: 'drover_rollout_wait_start_timestamp_seconds{cluster="b"}', values: '0x22'}
-      - {series: 'drover_rollout_wait_limit_timestamp_seconds{cluster="b"}', values: '600x22'}
-      - {series: 'drover_host_connected{host="h1"}', values: '0x22'}
-      - {series: 'drover_host_connected{host="h2"}', values: '0x22'}
-      - {series: 'drover_host_cordoned{host="h2"}', values: '1x22'}
-      - {series: 'drover_notifications_waiting{target="ops"}', values: '0 0 1x20'}
-      - {series: 'drover_notifications_waiting{target="desk"}', values: '1x10 0x11'}
-    alert_rule_test:
-      - {eval_time: 16m, alertname: DroverNotificationsWait, exp_alerts: []}
-      - eval_time: 18m
-        alertname: DroverNotificationsWait
-        exp_alerts:
-          - exp_labels: {severity: warning, target: ops}
-            exp_annotations:
-              summary: ops has not been told for 15 minutes what it should know
-              description: journalctl -u drover-web says why; drover-web --test-notify ops tries it
-      - {eval_time: 4m, alertname: DroverRolloutPaused, exp_alerts: []}
-      - eval_time: 8m
-        alertname: DroverRolloutPaused
-        exp_alerts:
-          - exp_labels: {severity: warning, cluster: a, state: paused}
-            exp_annotations:
-              summary: The rollout of a is paused and waits for a person
-              description: drover rollout ls names it; drover rollout show ID says why, and what can be done.
-      - eval_time: 8m
-        alertname: DroverSettingsLeftChanged
-        exp_alerts:
-          - exp_labels: {severity: critical, cluster: a}
-            exp_annotations:
-              summary: a still has the settings of its upgrade
-              description: Shards may not be allocated. The controller tries on; does the cluster answer?
-      - eval_time: 4m
-        alertname: DroverRolloutFailed
-        exp_alerts:
-          - exp_labels: {severity: warning, cluster: a, kind: upgrade, outcome: failed}
-            exp_annotations:
-              summary: A rollout of a has failed
-              description: drover rollout ls names it; drover rollout show ID says why, and what can be done.
-      - {eval_time: 7m, alertname: DroverWaitNearItsLimit, exp_alerts: []}
-      - eval_time: 9m
-        alertname: DroverWaitNearItsLimit
-        exp_alerts:
-          - exp_labels: {severity: warning, cluster: b}
-            exp_annotations:
-              summary: The rollout of b has waited for most of the time it has
-              description: It pauses when the time is up. drover rollout watch ID says what it waits for.
-      - eval_time: 12m
-        alertname: DroverHostAway
-        exp_alerts:
-          - exp_labels: {severity: warning, host: h1}
-            exp_annotations:
-              summary: h1 is not connected
-              description: "Look at systemctl status drover-agent there, or cordon it: drover host cordon h1"
+      - {series: 'drover_attention{kind="rollout_paused",severity="warning",cluster="a"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="rollout_failed",severity="warning",cluster="b"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="rollout_late",severity="warning",cluster="c"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="rollout_settings",severity="warning",cluster="a"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="cluster_red",severity="warning",cluster="d"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="cluster_unreachable",severity="warning",cluster="e"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="cluster_node_missing",severity="warning",cluster="a"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="cluster_unknown",severity="warning",cluster="f"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="campaign_stopped",severity="warning",cluster="a"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="campaign_stopped",severity="warning",cluster="b"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="campaign_waiting",severity="warning",cluster="c"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="campaign_incomplete",severity="warning",cluster="b"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="host_disconnected",severity="warning",name="h1"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="host_engine_down",severity="warning",name="h2"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="controller_limited",severity="warning"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="notifier_silent",severity="warning",name="web"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="certificate_expiring",severity="warning",name="host h1"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="certificate_expiring",severity="warning",name="operator web"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="cluster_red",severity="unknown",cluster="new"}', values: '1x70 stale'}
+      - {series: 'drover_rollout_state{cluster="a",state="paused"}', values: '1x70 stale'}
+      - {series: 'drover_rollout_state{cluster="held",state="paused"}', values: '1x70 stale'}
+      - {series: 'drover_notifications_waiting{target="ops"}', values: '1x70 stale'}
+      - {series: 'drover_notifications_waiting{target="desk"}', values: '1x10 0x60'}
+      - {series: 'drover_controller_up', values: '0x70 1'}
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="DroverRolloutFailed",cluster="b"}', value: 1}
+          - {labels: '{alertname="DroverWaitNearItsLimit",cluster="c"}', value: 1}
+          - {labels: '{alertname="DroverSettingsLeftChanged",cluster="a"}', value: 1}
+          - {labels: '{alertname="DroverCampaignStopped",cluster="a"}', value: 1}
+          - {labels: '{alertname="DroverCampaignStopped",cluster="b"}', value: 1}
+          - {labels: '{alertname="DroverCampaignIncomplete",cluster="b"}', value: 1}
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="DroverRolloutFailed",cluster="b"}', value: 1}
+          - {labels: '{alertname="DroverWaitNearItsLimit",cluster="c"}', value: 1}
+          - {labels: '{alertname="DroverSettingsLeftChanged",cluster="a"}', value: 1}
+          - {labels: '{alertname="DroverCampaignStopped",cluster="a"}', value: 1}
+          - {labels: '{alertname="DroverCampaignStopped",cluster="b"}', value: 1}
+          - {labels: '{alertname="DroverCampaignIncomplete",cluster="b"}', value: 1}
+          - {labels: '{alertname="DroverSilent"}', value: 1}
+          - {labels: '{alertname="DroverRolloutPaused",cluster="a",state="paused"}', value: 1}
+          - {labels: '{alertname="DroverClusterDown",cluster="d"}', value: 1}
+          - {labels: '{alertname="DroverClusterDown",cluster="e"}', value: 1}
+          - {labels: '{alertname="DroverClusterDegraded",cluster="a"}', value: 1}
+          - {labels: '{alertname="DroverClusterUnknown",cluster="f"}', value: 1}
+          - {labels: '{alertname="DroverCampaignWaiting",cluster="c"}', value: 1}
+          - {labels: '{alertname="DroverHostAway",host="h1"}', value: 1}
+          - {labels: '{alertname="DroverEngineDown",host="h2"}', value: 1}
+          - {labels: '{alertname="DroverControllerLimited"}', value: 1}
+          - {labels: '{alertname="DroverNotificationsWait",target="ops"}', value: 1}
+          - {labels: '{alertname="DroverNotifierDown",name="web"}', value: 1}
+          - {labels: '{alertname="DroverCertificateEnds",host="h1",name="host h1"}', value: 1}
+          - {labels: '{alertname="DroverCertificateEnds",name="operator web"}', value: 1}
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 72m
+        exp_samples: []
   # "new" was never backed up, "kept" once, a day after it began.
   - interval: 1h
     input_series:
@@ -73,8 +78,9 @@ tests:
         exp_alerts:
           - exp_labels: &backup {severity: warning, instance: new}
             exp_annotations: &backup_text
-              summary: The controller was not backed up for two days
-              description: "drover-controller backup FILE makes one, and belongs into a daily job: its database and the authority's key are in no other place."
+              summary: The controller has not been backed up for two days
+              description: Run drover-controller backup FILE, and schedule it daily.
+              runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovernobackup
       - eval_time: 73h
         alertname: DroverNoBackup
         exp_alerts:

@@ -1,4 +1,4 @@
-# Alerts on a fleet. The numbers come from `drover metrics`, or from /metrics of drover-web.
+# Alerts for the metrics of `drover metrics` or drover-web. If you publish the manual, change runbook_url to your copy.
 groups:
   - name: drover
     rules:
@@ -7,64 +7,149 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Nothing answers for the fleet
-          description: "Look at systemctl status drover-controller. Agents finish what they were told and wait."
+          summary: "Drover is not reporting metrics"
+          description: "Run systemctl status drover-controller drover-web."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droversilent
       - alert: DroverRolloutPaused
-        expr: drover_rollout_state{state="paused"} == 1
+        expr: >-
+          drover_rollout_state{state="paused"} == 1
+          and ignoring (state, kind, severity) drover_attention{kind=~"rollout_paused|rollout_approval"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The rollout of {{ $labels.cluster }} is paused and waits for a person"
-          description: "drover rollout ls names it; drover rollout show ID says why, and what can be done."
+          summary: "The rollout of {{ $labels.cluster }} is paused and needs an operator"
+          description: "Run drover rollout show {{ $labels.cluster }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverrolloutpaused
       - alert: DroverRolloutFailed
-        expr: increase(drover_rollouts_total{outcome="failed"}[15m]) > 0
+        expr: max without (kind, severity) (drover_attention{kind="rollout_failed",severity!="unknown"})
         labels: {severity: warning}
         annotations:
-          summary: "A rollout of {{ $labels.cluster }} has failed"
-          description: "drover rollout ls names it; drover rollout show ID says why, and what can be done."
+          summary: "The last rollout of {{ $labels.cluster }} failed"
+          description: "Run drover rollout show {{ $labels.cluster }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverrolloutfailed
       - alert: DroverWaitNearItsLimit
-        expr: >-
-          (time() - drover_rollout_wait_start_timestamp_seconds)
-          > 0.8 * (drover_rollout_wait_limit_timestamp_seconds - drover_rollout_wait_start_timestamp_seconds)
+        expr: max without (kind, severity) (drover_attention{kind="rollout_late",severity!="unknown"})
         labels: {severity: warning}
         annotations:
-          summary: "The rollout of {{ $labels.cluster }} has waited for most of the time it has"
-          description: "It pauses when the time is up. drover rollout watch ID says what it waits for."
+          summary: "A wait in the rollout of {{ $labels.cluster }} is about to time out"
+          description: "Run drover rollout show {{ $labels.cluster }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverwaitnearitslimit
       - alert: DroverSettingsLeftChanged
+        expr: max without (kind, severity) (drover_attention{kind="rollout_settings",severity!="unknown"})
+        labels: {severity: critical}
+        annotations:
+          summary: "A rollout has not restored the settings of {{ $labels.cluster }}"
+          description: "Run drover rollout show {{ $labels.cluster }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droversettingsleftchanged
+      - alert: DroverClusterDown
         expr: >-
-          drover_rollout_settings_changed == 1
-          and on (cluster) (drover_rollout_state{state=~"paused|succeeded|failed|aborted|rolled_back"} == 1)
+          max without (kind, severity) (drover_attention{kind=~"cluster_red|cluster_unreachable",severity!="unknown"})
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }} still has the settings of its upgrade"
-          description: "Shards may not be allocated. The controller tries on; does the cluster answer?"
+          summary: "{{ $labels.cluster }} is red or unreachable"
+          description: "Run drover cluster show {{ $labels.cluster }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverclusterdown
+      - alert: DroverClusterDegraded
+        expr: >-
+          max without (kind, severity) (drover_attention{kind=~"cluster_node_missing|cluster_mixed_versions",severity!="unknown"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} is missing a node or runs mixed versions"
+          description: "Run drover cluster show {{ $labels.cluster }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverclusterdegraded
+      - alert: DroverClusterUnknown
+        expr: max without (kind, severity) (drover_attention{kind="cluster_unknown",severity!="unknown"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The health of {{ $labels.cluster }} cannot be checked"
+          description: "Run drover status."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverclusterunknown
+      - alert: DroverCampaignStopped
+        expr: max without (kind, severity) (drover_attention{kind="campaign_stopped",severity!="unknown"})
+        labels: {severity: warning}
+        annotations:
+          summary: "A campaign has stopped{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          description: "Run drover status."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovercampaignstopped
+      - alert: DroverCampaignWaiting
+        expr: max without (kind, severity) (drover_attention{kind=~"campaign_approval|campaign_waiting"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A campaign needs approval or is delayed{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          description: "Run drover status."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovercampaignwaiting
+      - alert: DroverCampaignIncomplete
+        expr: max without (kind, severity) (drover_attention{kind="campaign_incomplete",severity!="unknown"})
+        labels: {severity: warning}
+        annotations:
+          summary: "A campaign did not bring {{ $labels.cluster }} to its target"
+          description: "Run drover status."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovercampaignincomplete
       - alert: DroverHostAway
-        expr: drover_host_connected == 0 unless on (host) drover_host_cordoned == 1
+        expr: >-
+          max without (kind, severity, name)
+          (label_replace(drover_attention{kind="host_disconnected"}, "host", "$1", "name", "(.+)"))
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.host }} is not connected"
-          description: "Look at systemctl status drover-agent there, or cordon it: drover host cordon {{ $labels.host }}"
+          summary: "The agent of {{ $labels.host }} is disconnected"
+          description: "Run systemctl status drover-agent on the host."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverhostaway
+      - alert: DroverEngineDown
+        expr: >-
+          max without (kind, severity, name)
+          (label_replace(drover_attention{kind="host_engine_down"}, "host", "$1", "name", "(.+)"))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The Docker Engine of {{ $labels.host }} is unreachable"
+          description: "Run drover host show {{ $labels.host }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverenginedown
+      - alert: DroverControllerLimited
+        expr: max without (kind, severity) (drover_attention{kind="controller_limited",severity!="unknown"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The controller cannot serve all agents"
+          description: "Run drover status."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovercontrollerlimited
       - alert: DroverNotificationsWait
         expr: drover_notifications_waiting > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.target }} has not been told for 15 minutes what it should know"
-          description: "journalctl -u drover-web says why; drover-web --test-notify {{ $labels.target }} tries it"
+          summary: "Notifications to {{ $labels.target }} have been undelivered for 15 minutes"
+          description: "Run journalctl -u drover-web."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovernotificationswait
+      - alert: DroverNotifierDown
+        expr: >-
+          max without (kind, severity) (drover_attention{kind=~"notifier_failing|notifier_silent",severity!="unknown"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Notifications through {{ $labels.name }} are not working"
+          description: "Run drover status."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovernotifierdown
       - alert: DroverCertificateEnds
-        expr: drover_host_certificate_end_timestamp_seconds - time() < 14 * 86400
+        expr: >-
+          max without (kind, severity)
+          (label_replace(drover_attention{kind="certificate_expiring"}, "host", "$1", "name", "host (.+)"))
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.host }} ends within 14 days"
-          description: "Agents renew theirs by themselves while they are connected; this one does not."
+          summary: "The certificate of {{ $labels.name }} is about to expire or has expired"
+          description: "Run drover status."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovercertificateends
       - alert: DroverNoBackup
         expr: >-
           time() - (drover_backup_success_timestamp_seconds or drover_backup_watch_start_timestamp_seconds)
           > 2 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The controller was not backed up for two days"
-          description: "drover-controller backup FILE makes one, and belongs into a daily job: its database and the authority's key are in no other place."
+          summary: "The controller has not been backed up for two days"
+          description: "Run drover-controller backup FILE, and schedule it daily."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovernobackup

@@ -43,6 +43,18 @@ class ManualTest(unittest.TestCase):
         alerts = re.findall(r"- alert: (\w+)", read("deploy/prometheus/drover.rules.yml"))
         self.assertCountEqual(alerts, re.findall(r"^## (.*)", read("docs/how-to/alerts.md"), re.MULTILINE))
 
+    def test_each_alert_links_to_its_runbook(self) -> None:
+        rules = read("deploy/prometheus/drover.rules.yml")
+        alerts = [alert.lower() for alert in re.findall(r"- alert: (\w+)", rules)]
+        self.assertEqual(alerts, re.findall(r"runbook_url: \S+/docs/how-to/alerts.md#(\w+)", rules))
+
+    def test_each_attention_kind_has_an_alert_and_is_documented(self) -> None:
+        proto = read("proto/drover/control/v1/attention.proto").lower()
+        kinds = set(re.findall(r"attention_kind_(\w+) = [1-9]", proto))
+        selectors = re.findall(r'kind=~?"([^"]+)"', read("deploy/prometheus/drover.rules.yml"))
+        self.assertEqual(kinds, set("|".join(selectors).split("|")))
+        self.assertEqual(kinds, set(quoted(read("docs/reference/attention.md"), "Kind")))
+
     def test_the_event_reference_lists_the_recorded_kinds(self) -> None:
         arguments = [argument for code in sources("controller") for argument in RECORDED.findall(code)]
         kinds = {text for argument in arguments for text in literals(argument) if EVENT_KIND.fullmatch(text)}
