@@ -10,6 +10,7 @@
 #include <regex>
 
 #include "agent/docker/image_reference.h"
+#include "common/yaml/yaml_file.h"
 
 namespace drover::agent {
 namespace {
@@ -76,7 +77,7 @@ class Policy::Value {
     if (node_.IsScalar() && node_.Scalar() == "all") return PolicyVerbs();
     DROVER_ASSIGN_OR_RETURN(
         std::vector<std::string> verbs,
-        List("verbs (" + known + ") or all", "one of " + known + " or all", IsVerbOrAll));
+        List("operations (" + known + ") or all", "one of " + known + " or all", IsVerbOrAll));
     if (std::find(verbs.begin(), verbs.end(), "all") != verbs.end()) return PolicyVerbs();
     return verbs;
   }
@@ -84,7 +85,7 @@ class Policy::Value {
   StatusOr<Millis> StopTime() const {
     const std::optional<Millis> limit =
         node_.IsScalar() ? ParseDuration(node_.Scalar()) : std::nullopt;
-    if (!limit || *limit == Millis(0)) return Wrong(node_, "a duration, as 90s or 5m");
+    if (!limit || *limit == Millis(0)) return Wrong(node_, "a duration such as 90s or 5m");
     return *limit;
   }
 
@@ -111,13 +112,13 @@ Status Policy::Take(const std::string& key, const Value& value) {
   if (key == "project_roots") {
     DROVER_ASSIGN_OR_RETURN(
         project_roots_,
-        value.List("absolute paths", "an absolute path, as /srv/opensearch", IsAbsolute));
+        value.List("absolute paths", "an absolute path such as /srv/opensearch", IsAbsolute));
   } else if (key == "images") {
-    DROVER_ASSIGN_OR_RETURN(images_,
-                            value.List("repository patterns",
-                                       "a repository without tag, as registry.lab:5000/opensearch "
-                                       "or docker.io/opensearchproject/*",
-                                       IsPattern));
+    DROVER_ASSIGN_OR_RETURN(
+        images_, value.List("repository patterns",
+                            "a repository without a tag, such as registry.example:5000/opensearch "
+                            "or docker.io/opensearchproject/*",
+                            IsPattern));
     for (const std::string& image : images_) {
       normalized_images_.push_back(image == "*" ? "*" : NormalizeRepository(image));
     }
@@ -133,26 +134,24 @@ Status Policy::Take(const std::string& key, const Value& value) {
 StatusOr<Policy> Policy::Parse(const std::string& text, const std::string& path) {
   Policy policy;
   policy.path_ = path;
-  try {
-    const YAML::Node root = YAML::Load(text);
+  return yaml::ReadAs<Policy>(text, path, [&](const YAML::Node& root) -> StatusOr<Policy> {
     if (root.IsNull()) return policy;
     if (!root.IsMap()) return Value(path, kDocument, root).Wrong(root, "keys and values");
     std::set<std::string> seen;
     for (const auto& entry : root) {
       const std::string key = entry.first.IsScalar() ? entry.first.Scalar() : "?";
       const std::string where = At(path, entry.first.Mark());
-      if (!seen.insert(key).second) return InvalidArgument(where + ": " + key + " is there twice");
+      if (!seen.insert(key).second) return InvalidArgument(where + ": " + key + " appears twice");
       if (key != "project_roots" && key != "images" && key != "verbs" && key != "max_stop_time") {
         return InvalidArgument(where + ": unknown key \"" + key +
                                "\"; expected project_roots, images, verbs or max_stop_time");
       }
       const YAML::Node node = entry.second;
+      DROVER_RETURN_IF_ERROR(yaml::RequireValue(path, entry.first, node));
       DROVER_RETURN_IF_ERROR(policy.Take(key, Value(path, key, node)));
     }
-  } catch (const YAML::Exception& error) {
-    return InvalidArgument(At(path, error.mark) + ": " + error.msg);
-  }
-  return policy;
+    return policy;
+  });
 }
 
 Status Policy::Deny(const std::string& sentence) const {
@@ -192,7 +191,7 @@ Status Policy::AllowsPath(const std::string& path) const {
   }
   const std::string shown = *resolved == path ? path : path + " (that is " + *resolved + ")";
   return Deny(shown +
-              " lies outside of what the host's policy allows; add its folder to "
+              " is outside the directories that the host's policy allows; add its directory to "
               "project_roots in " +
               path_);
 }
@@ -218,7 +217,7 @@ std::vector<std::string> Policy::Summary() const {
 
 StatusOr<std::string> ResolvePath(const std::string& path) {
   char* resolved = realpath(path.c_str(), nullptr);
-  if (resolved == nullptr) return NotFound(path + " does not exist or may not be read");
+  if (resolved == nullptr) return NotFound(path + " does not exist or is not readable");
   std::string result(resolved);
   std::free(resolved);
   return result;

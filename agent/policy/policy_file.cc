@@ -61,7 +61,7 @@ std::shared_ptr<const Policy> PolicyFile::Load(const Seen& seen) const {
   if (!S_ISREG(seen.mode)) return deny("This host allows nothing: " + path_ + " is not a file");
   if (seen.owner != owner_ || (seen.mode & (S_IWGRP | S_IWOTH)) != 0) {
     return deny("This host allows nothing: " + path_ +
-                " must be root's own and not writable for others; run chown root " + path_ +
+                " must be owned by root and not writable by others; run chown root " + path_ +
                 " and chmod 644 " + path_);
   }
   const StatusOr<std::string> text = ReadFile(path_, kMaxPolicyBytes);

@@ -1,7 +1,7 @@
 drover_room(drover_cli
   SOURCES
     answers.cc app.cc campaign_watch.cc completion.cc connection.cc context.cc follower.cc hops_watch.cc interrupts.cc output.cc
-    progress.cc screen.cc
+    examples.cc progress.cc screen.cc
     session.cc suggest.cc text_file.cc watch.cc watch_output.cc
     commands/campaign.cc commands/waves.cc commands/cluster.cc commands/events.cc commands/host.cc commands/index.cc commands/leftovers.cc
     commands/logs.cc commands/metrics.cc commands/operator.cc commands/plan.cc commands/plan_args.cc commands/restore.cc commands/rollout.cc commands/rollout_list.cc
@@ -10,6 +10,6 @@ drover_room(drover_cli
     render/member_grid.cc render/operators.cc render/outlook.cc render/plan.cc render/rehearsal.cc render/rollout.cc
     render/attention.cc render/setup.cc render/status.cc render/table.cc render/text.cc
     commands/token.cc
-  DEPENDS drover_control_proto drover_rpc drover_crypto drover_base)
+  DEPENDS drover_control_proto drover_rpc drover_crypto drover_base drover_yaml)
 
 drover_program(drover static SOURCES main.cc DEPENDS drover_cli)

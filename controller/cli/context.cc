@@ -4,6 +4,7 @@
 
 #include "common/base/files.h"
 #include "common/rpc/identity_file.h"
+#include "common/yaml/yaml_file.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -25,6 +26,7 @@ StatusOr<Target> ParseTarget(const YAML::Node& node, const std::string& name,
                                                       {"certificate", &target.certificate},
                                                       {"key", &target.key}};
   for (const auto& entry : node) {
+    DROVER_RETURN_IF_ERROR(yaml::RequireValue(path, entry.first, entry.second));
     const std::string key = entry.first.as<std::string>();
     const auto field = fields.find(key);
     if (field == fields.end()) {
@@ -32,7 +34,7 @@ StatusOr<Target> ParseTarget(const YAML::Node& node, const std::string& name,
                 "unknown key `" + key + "`; expected address, ca, certificate or key");
     }
     if (!entry.second.IsScalar()) {
-      return At(path, entry.second.Mark(), "`" + key + "` must be a text");
+      return At(path, entry.second.Mark(), "`" + key + "` must be a string");
     }
     *field->second = entry.second.as<std::string>();
   }
@@ -47,6 +49,7 @@ StatusOr<Contexts> ParseRoot(const YAML::Node& root, const std::string& path) {
   if (root.IsNull()) return contexts;
   if (!root.IsMap()) return At(path, root.Mark(), "expected a map with `current` and `contexts`");
   for (const auto& entry : root) {
+    DROVER_RETURN_IF_ERROR(yaml::RequireValue(path, entry.first, entry.second));
     const std::string key = entry.first.as<std::string>();
     if (key == "current" && entry.second.IsScalar()) {
       contexts.current = entry.second.as<std::string>();
@@ -69,8 +72,9 @@ StatusOr<Target> ByName(const Contexts& contexts, const std::string& name,
   if (found != contexts.targets.end()) return found->second;
   std::vector<std::string> names;
   for (const auto& [known, target] : contexts.targets) names.push_back(known);
-  return InvalidArgument("no context `" + name + "` in " + path + "; " +
-                         (names.empty() ? "it names none" : "it has " + Join(names, ", ")));
+  return InvalidArgument(
+      "no context `" + name + "` in " + path + "; " +
+      (names.empty() ? "it defines no contexts" : "it has " + Join(names, ", ")));
 }
 
 StatusOr<Contexts> LoadContexts(const std::string& path) {
@@ -128,11 +132,8 @@ std::string ContextsPath(const Variables& variable) {
 }
 
 StatusOr<Contexts> ParseContexts(const std::string& text, const std::string& path) {
-  try {
-    return ParseRoot(YAML::Load(text), path);
-  } catch (const YAML::Exception& e) {
-    return At(path, e.mark, e.msg);
-  }
+  return yaml::ReadAs<Contexts>(text, path,
+                                [&](const YAML::Node& root) { return ParseRoot(root, path); });
 }
 
 StatusOr<Target> ChooseTarget(const GlobalOptions& options, const Variables& variable) {
@@ -148,8 +149,8 @@ StatusOr<Target> ChooseTarget(const GlobalOptions& options, const Variables& var
   if (target.address.empty()) {
     DROVER_RETURN_IF_ERROR(ReadFile(target.certificate).status());
     return InvalidArgument(target.certificate +
-                           " does not say where the controller is: expected a line `Address: "
-                           "HOST:PORT`, or give --address");
+                           " does not contain the controller's address: add a line `Address: "
+                           "HOST:PORT`, or use --address");
   }
   if (target.is_unix()) {
     if (target.socket_path().empty() || target.socket_path().front() != '/') {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/yaml/yaml_file.h"
 #include "controller/clusterfile/keys.h"
 #include "controller/clusterfile/labels.h"
 #include "controller/clusterfile/service_keys.h"
@@ -88,8 +89,7 @@ class Reader {
     return {key, false, [this, what, key, &out](const YAML::Node& value) {
               const std::string name = what + "." + key;
               if (!out.empty()) {
-                problems_.Add(value.Mark(),
-                              name + " stands under tls and under auth; expected once");
+                problems_.Add(value.Mark(), name + " is set under both tls and auth; remove one");
               }
               out = ReadText(value, name, "the path of a file", problems_);
               if (!out.empty() && out.front() != '/') {
@@ -133,7 +133,7 @@ class Reader {
       }
       const std::string plain = NormalizedEndpoint(url);
       if (std::count(spec_.endpoints.begin(), spec_.endpoints.end(), plain) > 0) {
-        problems_.Add(item.Mark(), "endpoint \"" + url + "\" stands twice; expected it once");
+        problems_.Add(item.Mark(), "endpoint \"" + url + "\" appears twice; remove one");
         continue;
       }
       spec_.endpoints.push_back(plain);
@@ -176,7 +176,7 @@ class Reader {
     if (!node.IsMap() || !(node[first] || node[second])) return;
     if (first_value.empty() == second_value.empty()) return;
     const bool has_first = !first_value.empty();
-    problems_.Add(node.Mark(), (has_first ? first : second) + " stands without " +
+    problems_.Add(node.Mark(), (has_first ? first : second) + " is set without " +
                                    (has_first ? second : first) + "; expected both");
   }
 
@@ -201,16 +201,15 @@ class Reader {
     }
     if (!node.IsMap()) return;
     if (!node["repository"]) {
-      problems_.Add(node.Mark(),
-                    "snapshot has no repository; it must have one. Where the cluster has none, "
-                    "leave snapshot out");
+      problems_.Add(
+          node.Mark(),
+          "snapshot.repository is required. If the cluster has no repository, omit snapshot");
     }
     if (repository.type.empty() && !node["type"] && !repository.settings.empty()) {
       const std::string& key = repository.settings.begin()->first;
-      problems_.Add(node.Mark(),
-                    "snapshot has \"" + key +
-                        "\" but no type; expected type: fs (or s3, "
-                        "…), or the repository's name alone where it is registered already");
+      problems_.Add(node.Mark(), "snapshot has \"" + key +
+                                     "\" but no type; expected type: fs (or s3, …), or only the "
+                                     "repository's name if it is already registered");
     }
   }
 
@@ -230,7 +229,7 @@ class Reader {
     const std::string value =
         ReadText(entry.value, "snapshot." + entry.key, "the setting's value", problems_);
     if (!spec_.snapshot.settings.emplace(entry.key, value).second) {
-      problems_.Add(entry.key_mark, "snapshot." + entry.key + " stands twice; expected it once");
+      problems_.Add(entry.key_mark, "snapshot." + entry.key + " appears twice; remove one");
     }
   }
 
@@ -286,7 +285,7 @@ class Reader {
     const auto [entry, is_new] = seen_.emplace(thing, what);
     if (is_new) return;
     problems_.Add(node.Mark(),
-                  what + " is " + thing + ", as " + entry->second + " is; expected each once");
+                  what + " is " + thing + ", which duplicates " + entry->second + "; remove one");
   }
 
   void ReadRules(const YAML::Node& node) {
@@ -307,9 +306,9 @@ class Reader {
   }
 
   void ReadMaxUnavailable(const YAML::Node& node) {
-    const std::string expected = spec_.service
-                                     ? "a whole number of at least 1, or a share such as 25%"
-                                     : "a whole number of at least 1, a share such as 25%, or zone";
+    const std::string expected =
+        spec_.service ? "a whole number of at least 1, or a percentage such as 25%"
+                      : "a whole number of at least 1, a percentage such as 25%, or zone";
     const std::string text = ReadText(node, "rules.max_unavailable", expected, problems_);
     const bool fits = rollout::ParseMost(text, &spec_.rules);
     if (text.empty() || (fits && !(spec_.service && spec_.rules.whole_zones))) return;
@@ -319,7 +318,7 @@ class Reader {
   // After the members are known, wherever they stand in the file.
   void CheckPauses() {
     if (!pauses_.IsDefined()) return;
-    const std::string expected = "[start], [first], [each] or names of members";
+    const std::string expected = "[start], [first], [each] or node names";
     const std::vector<YAML::Node> items =
         pauses_.IsScalar() ? std::vector<YAML::Node>{pauses_}
         : pauses_.IsSequence() && pauses_.size() == 0
@@ -342,10 +341,10 @@ class Reader {
     }
     if (std::count(known.begin(), known.end(), name) > 0) return;
     const std::string nearest = Nearest(name, known);
-    problems_.Add(item.Mark(),
-                  "rules.pause_after has \"" + name + "\", which is no member's node; " +
-                      (nearest.empty() ? "expected start, first, each or a member's node"
-                                       : "did you mean " + nearest + "?"));
+    problems_.Add(item.Mark(), "rules.pause_after has \"" + name +
+                                   "\", which is not a node under members; " +
+                                   (nearest.empty() ? "expected start, first, each or a node name"
+                                                    : "did you mean " + nearest + "?"));
   }
 
   ClusterSpec& spec_;
@@ -359,13 +358,12 @@ class Reader {
 StatusOr<ClusterSpec> ParseClusterFile(const std::string& text, const std::string& file_name) {
   Problems problems(file_name);
   if (text.size() > kLongestFile) {
-    return InvalidArgument(file_name + ": is longer than 1 MiB; expected a cluster file");
+    return InvalidArgument(file_name + ": the file is larger than 1 MiB; expected a cluster file");
   }
   ClusterSpec spec;
-  try {
-    const YAML::Node document = YAML::Load(text);
+  const auto read = [&](const YAML::Node& document) -> Status {
     if (const std::optional<YAML::Mark> second = SecondDocument(text)) {
-      problems.Add(*second, "a second document begins; expected one cluster a file");
+      problems.Add(*second, "a second YAML document starts here; expected one cluster per file");
     } else if (document.IsNull()) {
       return InvalidArgument(file_name +
                              ":1:1: the file is empty; expected a cluster: name, "
@@ -373,10 +371,9 @@ StatusOr<ClusterSpec> ParseClusterFile(const std::string& text, const std::strin
     } else {
       Reader(spec, problems).Read(document);
     }
-  } catch (const YAML::Exception& e) {
-    problems.Add(e.mark, "not valid YAML: " + e.msg);
-  }
-  DROVER_RETURN_IF_ERROR(problems.ToStatus());
+    return problems.ToStatus();
+  };
+  DROVER_RETURN_IF_ERROR(yaml::Read(text, file_name, read));
   return spec;
 }
 

@@ -29,7 +29,8 @@ std::string ValueProblem(const std::string& name, const YAML::Node& value) {
   if (!problem.empty()) return "is \"" + text + "\"; " + problem;
   const std::string other = value.Tag() == kPlain ? TakenFor(text) : "";
   if (other.empty()) return "";
-  return "is " + other + " " + text + "; labels are texts, so write " + name + ": \"" + text + "\"";
+  return "is " + other + " " + text + "; labels are strings, so write " + name + ": \"" + text +
+         "\"";
 }
 
 }  // namespace

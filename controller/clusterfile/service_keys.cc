@@ -11,7 +11,7 @@ constexpr char kService[] = "service";
 std::string UrlProblem(const std::string& url) {
   constexpr size_t kLongest = 300;
   if (url.find('@') != std::string::npos) {
-    return "health.url: a user or password in an address is refused; use auth: {username: …, "
+    return "health.url: a URL must not contain a user or password; use auth: {username: …, "
            "password_file: …}";
   }
   static const std::regex form(
@@ -46,8 +46,8 @@ void ReadData(const YAML::Node& node, rollout::ServiceSpec& service, Problems& p
   service.no_data = text == "none";
   if (text.empty() || service.no_data) return;
   problems.Add(node.Mark(), "data is \"" + text +
-                                "\"; expected none, where an older image can read whatever the "
-                                "members have written; else leave it out");
+                                "\"; expected none if an older image can read everything that the "
+                                "service writes; otherwise omit the key");
 }
 
 }  // namespace
@@ -59,7 +59,7 @@ bool IsService(const YAML::Node& root) {
 }
 
 void CheckKind(const YAML::Node& node, Problems& problems) {
-  const std::string expected = "service, or cluster, which it is without this line";
+  const std::string expected = "service or cluster (the default)";
   const std::string kind = ReadText(node, "kind", expected, problems);
   if (kind.empty() || kind == kService || kind == "cluster") return;
   problems.Add(node.Mark(), "kind is \"" + kind + "\"; expected " + expected);

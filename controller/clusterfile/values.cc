@@ -21,7 +21,7 @@ std::string EndpointProblem(const std::string& url) {
   static const std::string expected = "expected http://HOST:PORT or https://HOST:PORT";
   if (url.size() > kLongestUrl) return expected;
   if (url.find('@') != std::string::npos) {
-    return "a user or password in an address is refused; use auth: {username: …, password_file: …}";
+    return "a URL must not contain a user or password; use auth: {username: …, password_file: …}";
   }
   static const std::regex form(
       "(https?)://([A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?|\\[[0-9A-Fa-f:.]+\\])(:([0-9]{1,5}))?/"

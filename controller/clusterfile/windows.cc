@@ -81,8 +81,8 @@ rollout::Window ReadWindow(const YAML::Node& node, const std::string& what, Prob
       problems);
   if (window.from != kNoTime && window.from == window.to) {
     problems.Add(node["to"].Mark(), what +
-                                        " ends when it begins; expected another time, and for "
-                                        "whole days from: \"00:00\", to: \"24:00\"");
+                                        " starts and ends at the same time; for whole days, use "
+                                        "from: \"00:00\", to: \"24:00\"");
   }
   return window;
 }

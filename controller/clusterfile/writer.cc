@@ -89,7 +89,7 @@ void WriteAccess(const ClusterSpec& spec, YAML::Emitter& out) {
     line.AddUnlessEmpty("client_certificate", tls.client_certificate);
     line.AddUnlessEmpty("client_key", tls.client_key);
   } else if (https) {
-    Remark(out, "tls: {ca: /etc/drover/ca.pem}   where the nodes' authority is not the system's");
+    Remark(out, "tls: {ca: /etc/drover/ca.pem}   if the system does not trust the nodes' CA");
     Remark(out, "  with the demo certificates, add server_name: node-0.example.com to tls");
   }
   if (!spec.auth.username.empty()) {
@@ -105,8 +105,7 @@ void WriteAccess(const ClusterSpec& spec, YAML::Emitter& out) {
 void WriteSnapshot(const ClusterSpec& spec, YAML::Emitter& out) {
   const rollout::RepositorySpec& repository = spec.snapshot;
   if (repository == rollout::RepositorySpec{}) {
-    Remark(out,
-           "snapshot: {repository: backups}   where the snapshot goes that an upgrade takes first");
+    Remark(out, "snapshot: {repository: backups}   repository for the pre-upgrade snapshot");
     return;
   }
   Key(out, "snapshot");
@@ -139,7 +138,7 @@ void WriteMembers(const ClusterSpec& spec, YAML::Emitter& out) {
   }
   out << YAML::EndSeq;
   if (spec.companions.empty()) return;
-  Remark(out, "Other services that follow the cluster, after its last member.");
+  Remark(out, "Other services to upgrade after the cluster's last node.");
   Key(out, "companions") << YAML::BeginSeq;
   for (const rollout::CompanionSpec& companion : spec.companions) {
     Line line(out);
@@ -159,20 +158,20 @@ void Rule(YAML::Emitter& out, const std::string& key, const std::string& value,
 void WriteRules(const rollout::Rules& rules, bool of_service, YAML::Emitter& out) {
   Key(out, "rules") << YAML::BeginMap;
   Rule(out, "max_unavailable", rollout::DescribeMost(rules),
-       std::string("members down at a time: a number") +
-           (of_service ? " or 25%" : ", 25%, or zone"));
+       std::string("nodes down at a time: a number") + (of_service ? " or 25%" : ", 25%, or zone"));
   if (rules.min_copies > 1) {
-    Rule(out, "min_copies", std::to_string(rules.min_copies), "of each shard, that stay started");
+    Rule(out, "min_copies", std::to_string(rules.min_copies),
+         "started copies to keep of each shard");
   }
-  Rule(out, "join_timeout", Spell(rules.join_timeout), "from up to joined");
+  Rule(out, "join_timeout", Spell(rules.join_timeout), "from container start until the node joins");
   if (!of_service) {
     Rule(out, "recover_stall", Spell(rules.recover_stall), "recovery without progress");
     Rule(out, "snapshot_stall", Spell(rules.snapshot_stall), "snapshot without progress");
   }
   Rule(out, "stop_timeout", Spell(rules.stop_timeout), "then the container is killed");
-  Rule(out, "pull_timeout", Spell(rules.pull_timeout), "of the image, on each host");
+  Rule(out, "pull_timeout", Spell(rules.pull_timeout), "image pull on each host");
   Key(out, "pause_after") << YAML::Flow << rules.pause_after
-                          << YAML::Comment("first, each, or names of members");
+                          << YAML::Comment("first, each, or node names");
   if (!of_service) {
     Rule(out, "recovery_concurrency", std::to_string(rules.recovery_concurrency),
          "shards a node recovers at once; 0: the cluster's own setting");

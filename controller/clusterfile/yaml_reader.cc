@@ -58,16 +58,16 @@ std::vector<Entry> ReadMap(const YAML::Node& node, const std::string& what, Prob
   }
   for (const auto& item : node) {
     if (!item.first.IsScalar()) {
-      problems.Add(item.first.Mark(), Within(what) + " has a key that is no text; expected a word");
+      problems.Add(item.first.Mark(),
+                   Within(what) + " has a key that is not a string; expected a name");
       continue;
     }
     const std::string key = item.first.Scalar();
     const auto twin = std::find_if(entries.begin(), entries.end(),
                                    [&](const Entry& entry) { return entry.key == key; });
     if (twin != entries.end()) {
-      problems.Add(item.first.Mark(), Child(what, key) + " stands twice, first on line " +
-                                          std::to_string(twin->key_mark.line + 1) +
-                                          "; expected it once");
+      problems.Add(item.first.Mark(), Child(what, key) + " appears twice, first on line " +
+                                          std::to_string(twin->key_mark.line + 1) + "; remove one");
       continue;
     }
     entries.push_back({key, item.first.Mark(), item.second});
@@ -80,7 +80,7 @@ std::string SecretHint(const std::string& what, const std::string& key) {
   if (what == "snapshot") {
     return refused + "put it into the OpenSearch keystore of every node (opensearch-keystore add)";
   }
-  return refused + "write it into a file of its own and name that in auth.password_file";
+  return refused + "store it in a separate file and set auth.password_file to its path";
 }
 
 void ReadFields(const YAML::Node& node, const std::string& what, const std::vector<Field>& fields,
@@ -116,7 +116,7 @@ void ReadFields(const YAML::Node& node, const std::string& what, const std::vect
     const bool there = std::any_of(entries.begin(), entries.end(),
                                    [&](const Entry& entry) { return entry.key == field.key; });
     if (field.required && !there) {
-      problems.Add(node.Mark(), Within(what) + " has no " + field.key + "; it must have one");
+      problems.Add(node.Mark(), Within(what) + " has no " + field.key + ", which is required");
     }
   }
 }

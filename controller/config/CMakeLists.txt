@@ -1,1 +1,1 @@
-drover_room(drover_config SOURCES config.cc DEPENDS drover_base)
+drover_room(drover_config SOURCES config.cc DEPENDS drover_base drover_yaml)

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "common/base/files.h"
+#include "common/yaml/yaml_file.h"
 
 namespace drover::config {
 namespace {
@@ -27,13 +28,6 @@ std::string Where(const std::string& file_name, const YAML::Mark& mark) {
   return file_name + ":" + std::to_string(mark.line + 1) + ":" + std::to_string(mark.column + 1);
 }
 
-Status Wrong(const std::string& file_name, const YAML::Node& node, const std::string& key,
-             const std::string& expected) {
-  return InvalidArgument(Where(file_name, node.Mark()) + ": " + key + ": '" +
-                         (node.IsScalar() ? node.Scalar() : "(not a single value)") +
-                         "' is wrong; expected " + expected);
-}
-
 Status SetKey(const std::string& file_name, const std::string& key, const YAML::Node& key_node,
               const YAML::Node& value, Config* config) {
   const std::map<std::string, std::string*> texts = {
@@ -41,18 +35,19 @@ Status SetKey(const std::string& file_name, const std::string& key, const YAML::
       {"agent_address", &config->agent_address}, {"control_socket", &config->control_socket},
       {"control_group", &config->control_group}, {"fleet", &config->fleet}};
   if (const auto it = texts.find(key); it != texts.end()) {
-    if (!value.IsScalar()) return Wrong(file_name, value, key, "a text");
+    if (!value.IsScalar()) return yaml::WrongValue(file_name, value, key, "a string");
     *it->second = value.Scalar();
   } else if (key == "log_level") {
     const auto level = value.IsScalar() ? kLogLevels.find(value.Scalar()) : kLogLevels.end();
     if (level == kLogLevels.end()) {
-      return Wrong(file_name, value, key, "debug, info, warning or error");
+      return yaml::WrongValue(file_name, value, key, "debug, info, warning or error");
     }
     config->log_level = level->second;
   } else if (key == "keep_events" || key == "keep_plans" || key == "keep_rollouts") {
     const auto age = value.IsScalar() ? ParseDuration(value.Scalar()) : std::nullopt;
     if (!age || *age < kKeepEventsMin) {
-      return Wrong(file_name, value, key, "a duration of at least 1h, for example 2160h (90 days)");
+      return yaml::WrongValue(file_name, value, key,
+                              "a duration of at least 1h, for example 2160h (90 days)");
     }
     if (key == "keep_events") config->keep_events = *age;
     if (key == "keep_plans") config->keep_plans = *age;
@@ -72,9 +67,7 @@ Status SetKey(const std::string& file_name, const std::string& key, const YAML::
       config->renewable_certificates.push_back(name.Scalar());
     }
   } else if (key == "reflection") {
-    if (!value.IsScalar() || !YAML::convert<bool>::decode(value, config->reflection)) {
-      return Wrong(file_name, value, key, "true or false");
-    }
+    return yaml::ReadBool(file_name, value, key, &config->reflection);
   } else {
     return InvalidArgument(Where(file_name, key_node.Mark()) + ": unknown key '" + key +
                            "'; expected one of " + kKnownKeys);
@@ -111,6 +104,7 @@ StatusOr<Config> ParseDocument(const YAML::Node& document, const std::string& fi
   }
   for (const auto& entry : document) {
     const std::string key = entry.first.IsScalar() ? entry.first.Scalar() : "";
+    DROVER_RETURN_IF_ERROR(yaml::RequireValue(file_name, entry.first, entry.second));
     DROVER_RETURN_IF_ERROR(SetKey(file_name, key, entry.first, entry.second, &config));
   }
   DROVER_RETURN_IF_ERROR(CheckConfig(config, file_name));
@@ -152,27 +146,26 @@ StatusOr<Config> Combine(const Flags& flags, bool path_was_given) {
 }  // namespace
 
 StatusOr<Config> ParseConfig(const std::string& text, const std::string& file_name) {
-  try {
-    return ParseDocument(YAML::Load(text), file_name);
-  } catch (const YAML::Exception& e) {
-    return InvalidArgument(Where(file_name, e.mark) + ": this is not YAML: " + e.msg);
-  }
+  return yaml::ReadAs<Config>(
+      text, file_name, [&](const YAML::Node& root) { return ParseDocument(root, file_name); });
 }
 
 CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string& version) {
   CommandLine out;
   Flags flags;
-  CLI::App app("Keeps Drover's rollouts and talks to agents and clusters.", "drover-controller");
+  CLI::App app("Run the Drover controller, which stores rollouts and directs agents and clusters",
+               "drover-controller");
   app.set_version_flag("--version", "drover-controller " + version);
   const CLI::Option* path =
-      app.add_option("--config", flags.config_path, "settings file")->capture_default_str();
-  app.add_option("--data-folder", flags.data_folder, "database, authority, keys");
-  app.add_option("--listen", flags.listen, "address for agents: IP:PORT");
-  app.add_option("--advertise", flags.advertise, "what agents dial: HOST:PORT");
-  app.add_option("--socket", flags.socket, "unix socket for the drover command");
+      app.add_option("--config", flags.config_path, "Configuration file")->capture_default_str();
+  app.add_option("--data-folder", flags.data_folder,
+                 "Directory for the database, certificate authority (CA) and keys");
+  app.add_option("--listen", flags.listen, "Address to listen on for agents: IP:PORT");
+  app.add_option("--advertise", flags.advertise, "Address that agents connect to: HOST:PORT");
+  app.add_option("--socket", flags.socket, "Unix socket for the drover command");
   app.add_flag("--take-over", flags.take_over,
-               "command the agents although another controller did so since this one stopped; only "
-               "where that one is gone for good");
+               "Take the agents over from a controller that ran since this one stopped. Use this "
+               "only if that controller is permanently gone");
   app.add_option("--log-level", flags.log_level, "debug, info, warning or error")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}));
   app.add_flag("--replace-lost-ca", flags.replace_lost_ca,
@@ -180,17 +173,18 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
   app.fallthrough();
   CLI::App* const backup = app.add_subcommand(
       "backup",
-      "Write one file with everything a controller needs to start elsewhere, while this one runs "
-      "or "
-      "not. The file holds the key of the fleet's authority: who has it can admit agents and "
-      "operators. Keep it like a private key.");
-  backup->add_option("file", out.file, "new file (mode 0600)")->required();
-  backup->add_flag("--force", out.force, "replace the file");
-  CLI::App* const restore = app.add_subcommand(
-      "restore",
-      "Make the data folder from a backup; it must be empty. The controller that is started on it "
-      "commands the agents: stop the old one first.");
-  restore->add_option("file", out.file, "made by drover-controller backup")->required();
+      "Back up the controller to one file, whether or not it is running. Keep the file secret: it "
+      "contains the CA key, which can issue agent and operator certificates.");
+  backup->add_option("file", out.file, "Backup file to create (mode 0600)")->required();
+  backup->add_flag("--force", out.force, "Overwrite the file if it exists");
+  CLI::App* const restore =
+      app.add_subcommand("restore",
+                         "Restore a backup into an empty data directory. Stop the old controller "
+                         "first: the restored one takes over the agents when it starts.");
+  restore->add_option("file", out.file, "File written by drover-controller backup")->required();
+  app.footer("Example:\n  drover-controller --advertise controller.example:7441");
+  backup->footer("Example:\n  drover-controller backup /srv/backups/drover.backup");
+  restore->footer("Example:\n  drover-controller restore /srv/backups/drover.backup");
   app.require_subcommand(0, 1);
   try {
     app.parse(argc, argv);

@@ -1,25 +1,25 @@
-# What Drover's controller may do on this host. This file is the host's own: the agent alone reads
-# it, and nothing that the controller sends can widen it. It has to belong to root and must not be
-# writable by anybody else. A change counts at once, without a restart.
+# Host policy: what Drover may do on this host. The controller cannot override it. This file must be
+# owned by root and not writable by others. Changes take effect without a restart.
 #
-# As it stands it allows nothing.
+# The default policy allows nothing.
 
-# Folders below which Compose projects may be looked at and changed. Symlinks, `include`, `env_file`
-# and `extends` are resolved first: a project that reaches outside of these folders is refused.
+# Directories that contain the Compose projects that Drover may inspect and change. Symlinks,
+# `include`, `env_file` and `extends` are resolved first; a project with files elsewhere is refused.
 project_roots: []
 #  - /srv/search
 
-# Image repositories that may be pulled and run, without a tag; `*` stands for any text without a
+# Image repositories that may be pulled and run, without a tag. `*` matches any text without a
 # slash. A name without a registry means Docker Hub.
 images: []
 #  - docker.io/opensearchproject/opensearch
 #  - registry.example:5000/*
 
-# Verbs that may be run: PullImage, SetImage, RestoreFile, StopService, UpService, DownProject,
-# CopyVolume; for rollbacks RestoreVolume and SetAsideVolume, which move a stopped container's data
-# aside, within its volume; RemoveLeftover, which removes what those left; Rehearse
-# (a throw-away container beside a service, for drover rehearse); or the word all.
+# Allowed operations: `all`, or a list of these.
+# Upgrades and restarts: PullImage, SetImage, RestoreFile, StopService, UpService, DownProject, CopyVolume.
+# Rollbacks: RestoreVolume and SetAsideVolume, which retain a stopped container's data in its volume.
+# Removing retained data and backups: RemoveLeftover.
+# Running a temporary container for `drover rehearse`: Rehearse.
 verbs: []
 
-# The longest time that a stop may give a container before the Engine kills it.
+# Maximum stop timeout, after which the Engine kills a container.
 max_stop_time: 10m

@@ -1,26 +1,25 @@
-# Settings of drover-controller. Every line shows its default; none is needed.
+# Configuration of drover-controller. All keys are optional, and show their default or an example.
 
-# Database, authority and keys. Only one controller can use it at a time.
+# Directory for the database, CA and keys. Only one controller can use it at a time.
 #data_folder: /var/lib/drover
 
-# Where agents, and operators with a certificate, connect (TLS, client certificates).
+# Listen address for agents and remote operators (mutual TLS).
 #agent_listen: 0.0.0.0:7441
 
-# What agents dial; part of the command that `drover token create` prints. The default is this
-# machine's name with the port above.
+# Address that agents connect to, as printed by `drover token create`. The default is this
+# machine's host name with the port above.
 #agent_address: controller.example:7441
 
-# The socket of the drover command on this machine. Whoever may open it is an administrator.
+# Socket for the local drover command. Anyone who can open it is an admin.
 #control_socket: /run/drover/control.sock
 
-# The group that may open it, beside root.
+# Group that can open the socket, in addition to root.
 #control_group: drover
 
-# Name of the fleet in the certificates; chosen at random when the authority is made, fixed then.
+# Fleet name in certificates. Random by default, and fixed when the CA is created.
 #fleet: production
 
-# How long the fleet's events are kept: hosts that came and went, what operators did. Those of a
-# rollout stay as long as the rollout.
+# Retention of host and operator events. A rollout's events are kept as long as the rollout.
 #keep_events: 2160h
 
 # Retention of plans that were never started.

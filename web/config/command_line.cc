@@ -11,17 +11,18 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
   CommandLine out;
   std::string path = kDefaultConfigPath;
   bool sign_out_all = false;
-  CLI::App app("Serves Drover's page, its HTTP API and its metrics.", "drover-web");
+  CLI::App app("Serve Drover's web UI, HTTP API and metrics", "drover-web");
   app.set_version_flag("--version", "drover-web " + version);
   const CLI::Option* named =
-      app.add_option("--config", path, "settings file")->capture_default_str();
-  app.add_flag("--sign-out-all", sign_out_all,
-               "end the sessions of everybody who signed in at the page, and exit");
+      app.add_option("--config", path, "Configuration file")->capture_default_str();
+  app.add_flag("--sign-out-all", sign_out_all, "Sign all users out of the web UI, and exit");
   const CLI::Option* test =
       app.add_option("--test-notify", out.target,
-                     "send one message to the target of that name, print its answer, and exit");
-  app.add_option("--pages", out.pages, "serve the page's files from this folder; to work on them")
+                     "Send a test notification to this target, print the response, and exit");
+  app.add_option("--pages", out.pages,
+                 "Serve the web UI's files from this directory, for development")
       ->check(CLI::ExistingDirectory);
+  app.footer("Example:\n  drover-web --config /etc/drover/web.yaml");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& e) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/yaml/yaml_file.h"
 #include "web/config/notify.h"
 #include "web/config/reader.h"
 
@@ -188,12 +189,9 @@ class Parser : public ValueReader {
 
 StatusOr<Config> ParseConfig(const std::string& text, const std::string& file_name,
                              const IsCall& is_call) {
-  try {
-    return Parser(file_name, is_call).Parse(YAML::Load(text));
-  } catch (const YAML::Exception& e) {
-    return InvalidArgument(file_name + ":" + std::to_string(e.mark.line + 1) + ":" +
-                           std::to_string(e.mark.column + 1) + ": this is not YAML: " + e.msg);
-  }
+  return yaml::ReadAs<Config>(text, file_name, [&](const YAML::Node& root) {
+    return Parser(file_name, is_call).Parse(root);
+  });
 }
 
 }  // namespace drover::web

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "common/base/person_name.h"
+#include "common/yaml/yaml_file.h"
 #include "web/config/config.h"
 
 namespace drover::web {
@@ -13,9 +14,7 @@ std::string ValueReader::Where(const YAML::Mark& mark) const {
 
 Status ValueReader::Wrong(const YAML::Node& node, const std::string& key,
                           const std::string& expected) const {
-  return InvalidArgument(Where(node.Mark()) + ": " + key + ": '" +
-                         (node.IsScalar() ? node.Scalar() : "(not a single value)") +
-                         "' is wrong; expected " + expected);
+  return yaml::WrongValue(file_name_, node, key, expected);
 }
 
 Status ValueReader::Unknown(const YAML::Node& key, const std::string& what,
@@ -38,7 +37,10 @@ Status ValueReader::Map(const YAML::Node& node, const std::string& name,
     if (found == keys.end()) {
       return Unknown(entry.first, what, known);
     }
-    DROVER_RETURN_IF_ERROR(found->second(entry.second));
+    Status status = found->second(entry.second);
+    if (status.ok()) continue;
+    DROVER_RETURN_IF_ERROR(yaml::RequireValue(file_name_, entry.first, entry.second));
+    return status;
   }
   return OkStatus();
 }
@@ -57,10 +59,7 @@ Set ValueReader::Text(std::string* text, const std::string& name) const {
 
 Set ValueReader::Flag(bool* flag, const std::string& name) const {
   return [this, flag, name](const YAML::Node& node) {
-    const std::string word = node.IsScalar() ? node.Scalar() : "";
-    if (word != "true" && word != "false") return Wrong(node, name, "true or false");
-    *flag = word == "true";
-    return OkStatus();
+    return yaml::ReadBool(file_name_, node, name, flag);
   };
 }
 

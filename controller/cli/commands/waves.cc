@@ -8,6 +8,7 @@
 
 #include "common/base/files.h"
 #include "common/base/time.h"
+#include "common/yaml/yaml_file.h"
 #include "controller/cli/control.h"
 
 namespace drover::cli {
@@ -74,6 +75,9 @@ Status CheckKeys(const std::string& file, const YAML::Node& map,
   if (!map.IsMap()) return InvalidArgument(PlaceOf(file, map) + "expected a map with " + expected);
   for (const auto& entry : map) {
     const auto key = entry.first.as<std::string>();
+    // An empty list of waves, or an empty limit under at_once, selects the default.
+    const bool may_be_empty = key == "waves" || keys.contains("apart");
+    if (!may_be_empty) DROVER_RETURN_IF_ERROR(yaml::RequireValue(file, entry.first, entry.second));
     if (keys.contains(key)) continue;
     return InvalidArgument(PlaceOf(file, entry.first) + "unknown key '" + key + "'; expected " +
                            expected);
@@ -95,7 +99,9 @@ Status ReadWave(const std::string& file, const YAML::Node& node, v1::WaveSpec* w
   if (node["soak"]) {
     DROVER_RETURN_IF_ERROR(SetSoak(place + "soak", node["soak"].as<std::string>(), wave));
   }
-  wave->set_ask(node["ask"] && node["ask"].as<bool>());
+  bool ask = false;
+  if (node["ask"]) DROVER_RETURN_IF_ERROR(yaml::ReadBool(file, node["ask"], "ask", &ask));
+  wave->set_ask(ask);
   return OkStatus();
 }
 
@@ -126,17 +132,16 @@ StatusOr<v1::CampaignOptions> ReadWaveFile(const std::string& file) {
                            "' is neither a list such as 1,10%,rest nor a file");
   }
   v1::CampaignOptions options;
-  try {
-    const YAML::Node root = YAML::Load(*text);
+  const auto read = [&](const YAML::Node& root) -> Status {
     DROVER_RETURN_IF_ERROR(CheckKeys(file, root, {"at_once", "budget", "check", "waves"}));
     for (const YAML::Node& wave : root["waves"]) {
       DROVER_RETURN_IF_ERROR(ReadWave(file, wave, options.add_waves()));
     }
     DROVER_RETURN_IF_ERROR(ReadLimits(file, root, &options));
     options.set_check(root["check"].as<std::string>(""));
-  } catch (const YAML::Exception& e) {
-    return InvalidArgument(file + ":" + std::to_string(e.mark.line + 1) + ": " + e.msg);
-  }
+    return OkStatus();
+  };
+  DROVER_RETURN_IF_ERROR(yaml::Read(*text, file, read));
   return options;
 }
 

@@ -113,8 +113,8 @@ const std::vector<Refusal> kRefusals = {
     {"UnknownMemberKey", "service: opensearch}", "services: opensearch}",
      "7:33: members[1] has an unknown key \"services\"; did you mean service?"},
     {"MissingKey", "service: opensearch}", "node: n}",
-     "7:5: members[1] has no service; it must have one"},
-    {"NoName", "name: search-prod\n", "", "1:1: this file has no name; it must have one"},
+     "7:5: members[1] has no service, which is required"},
+    {"NoName", "name: search-prod\n", "", "1:1: this file has no name, which is required"},
     {"BadName", "search-prod", "\"search prod\"", "1:7: name is \"search prod\"; expected letters"},
     {"EmptyEndpoints", "[https://10.0.0.11:9200, \"https://10.0.0.12:9200/\"]", "[]",
      "2:12: endpoints is an empty list; expected a list such as [https://10.0.0.11:9200]"},
@@ -127,23 +127,23 @@ const std::vector<Refusal> kRefusals = {
     {"BadPort", "https://10.0.0.11:9200", "https://h:99999",
      "2:13: endpoint \"https://h:99999\": expected a port from 1 to 65535"},
     {"UrlWithPassword", "https://10.0.0.11:9200", "https://drover:hunter2@h:9200",
-     "2:13: endpoint: a user or password in an address is refused; use auth:"},
+     "2:13: endpoint: a URL must not contain a user or password; use auth:"},
     {"EndpointTwice", "https://10.0.0.11:9200", "https://10.0.0.12:9200",
-     "2:37: endpoint \"https://10.0.0.12:9200/\" stands twice; expected it once"},
+     "2:37: endpoint \"https://10.0.0.12:9200/\" appears twice; remove one"},
     {"LiteralPassword", "password_file: /etc/drover/search.password", "password: hunter2",
-     "4:26: auth.password would put a secret into this file; write it into a file of its own and "
-     "name that in auth.password_file"},
+     "4:26: auth.password would put a secret into this file; store it in a separate file and set "
+     "auth.password_file to its path"},
     {"SecretInSnapshot", "bucket: b", "secret_key: hunter2",
      "5:43: snapshot.secret_key would put a secret into this file; put it into the OpenSearch "
      "keystore"},
     {"UserWithoutFile", ", password_file: /etc/drover/search.password", "",
-     "4:7: username stands without password_file; expected both"},
+     "4:7: username is set without password_file; expected both"},
     {"RelativePath", "/etc/drover/search-ca.pem", "search-ca.pem",
      "3:11: tls.ca is \"search-ca.pem\"; expected an absolute path"},
-    {"KeyTwice", "tls:", "name:", "3:1: name stands twice, first on line 1; expected it once"},
+    {"KeyTwice", "tls:", "name:", "3:1: name appears twice, first on line 1; remove one"},
     {"UpgradeFolder", "base_path: p/q", "upgrade_folder: mine",
      "5:70: snapshot.upgrade_folder is \"mine\"; expected own or shared"},
-    {"NoRepository", "repository: backups, ", "", "5:11: snapshot has no repository; it must have"},
+    {"NoRepository", "repository: backups, ", "", "5:11: snapshot.repository is required"},
     {"SettingsWithoutType", "type: s3, ", "", "5:11: snapshot has \"base_path\" but no type;"},
     {"SettingNoText", "base_path: p/q", "base_path: [a]",
      "5:65: snapshot.base_path is a list; expected the setting's value"},
@@ -156,13 +156,11 @@ const std::vector<Refusal> kRefusals = {
      "10:59: companions[1].image is \"opensearchproject/opensearch-dashboards:2.19.1\"; expected "
      "{version} in it"},
     {"NoneDown", "max_unavailable: 2", "max_unavailable: 0",
-     "12:20: rules.max_unavailable is \"0\"; expected a whole number of at least 1, a share such "
-     "as "
-     "25%, or zone"},
+     "12:20: rules.max_unavailable is \"0\"; expected a whole number of at least 1, a percentage "
+     "such as 25%, or zone"},
     {"NoNumber", "max_unavailable: 2", "max_unavailable: two",
-     "12:20: rules.max_unavailable is \"two\"; expected a whole number of at least 1, a share such "
-     "as "
-     "25%, or zone"},
+     "12:20: rules.max_unavailable is \"two\"; expected a whole number of at least 1, a percentage "
+     "such as 25%, or zone"},
     {"NoUnit", "join_timeout: 5m", "join_timeout: 5",
      "13:17: rules.join_timeout is \"5\"; expected a duration such as 90s, 10m or 1h"},
     {"ZeroDuration", "join_timeout: 5m", "join_timeout: 0s",
@@ -173,7 +171,7 @@ const std::vector<Refusal> kRefusals = {
      "name:", "1:1: name has no value; give it one or remove the key"},
     {"NoYaml", "tls: {ca: /etc/drover/search-ca.pem}", "tls: {ca: [}", "3:12: not valid YAML: "},
     {"TwoDocuments", "tls: {ca: /etc/drover/search-ca.pem}", "---\nname: b",
-     "3:1: a second document begins; expected one cluster a file"},
+     "3:1: a second YAML document starts here; expected one cluster per file"},
 };
 
 INSTANTIATE_TEST_SUITE_P(Table, ClusterFileRefuses, ::testing::ValuesIn(kRefusals),
@@ -183,10 +181,9 @@ TEST(ClusterFile, NamesAllProblemsAtOnce) {
   const auto spec = ParseClusterFile("name: a\nendpoint: [x]\nmembers: []\n", "f.yaml");
   ASSERT_FALSE(spec.ok());
   EXPECT_EQ(Message(spec.status()),
-            "f.yaml:2:1: this file has an unknown key \"endpoint\"; did you mean endpoints?\n"
-            "f.yaml:3:10: members is an empty list; expected a list of {host: …, project: …, "
-            "service: …}\n"
-            "f.yaml:1:1: this file has no endpoints; it must have one");
+            "f.yaml:2:1: this file has an unknown key \"endpoint\"; did you mean "
+            "endpoints?\nf.yaml:3:10: members is an empty list; expected a list of {host: …, "
+            "project: …, service: …}\nf.yaml:1:1: this file has no endpoints, which is required");
 }
 
 TEST(ClusterFile, MayAskBeforeAnythingStops) {
@@ -205,7 +202,7 @@ TEST(ClusterFile, RefusesAPauseAfterNoMember) {
   const auto spec = ParseClusterFile(text, "f");
   ASSERT_FALSE(spec.ok());
   EXPECT_THAT(Message(spec.status()), HasSubstr("f:18:24: rules.pause_after has \"os-3\", which is "
-                                                "no member's node; did you mean os-1?"));
+                                                "not a node under members; did you mean os-1?"));
 }
 
 TEST(ClusterFile, RefusesWhatIsNoClusterFile) {
@@ -214,7 +211,7 @@ TEST(ClusterFile, RefusesWhatIsNoClusterFile) {
   EXPECT_THAT(Message(ParseClusterFile("- a\n- b\n", "f").status()),
               HasSubstr("f:1:1: this file is a list; expected keys and values"));
   EXPECT_THAT(Message(ParseClusterFile("[a]: b\n", "f").status()),
-              HasSubstr("has a key that is no text"));
+              HasSubstr("has a key that is not a string"));
   EXPECT_FALSE(ParseClusterFile(std::string(2 << 20, ' '), "f").ok());
 }
 

@@ -32,11 +32,10 @@ TEST(LabelsTest, AreTextsByName) {
 TEST(LabelsTest, WhatIsNoTextIsSaidWithItsLineAndTheRemedy) {
   const std::vector<std::pair<std::string, std::string>> wrong = {
       {"labels: {ring: 1}",
-       "2:16: labels.ring is the number 1; labels are texts, so write ring: \"1\""},
-      {"labels: {since: 2.10}", "2:17: labels.since is the number 2.10; labels are texts"},
+       "2:16: labels.ring is the number 1; labels are strings, so write ring: \"1\""},
+      {"labels: {since: 2.10}", "2:17: labels.since is the number 2.10; labels are strings"},
       {"labels: {region: no}",
-       "2:18: labels.region is the boolean no; labels are texts, so write "
-       "region: \"no\""},
+       "2:18: labels.region is the boolean no; labels are strings, so write region: \"no\""},
       {"labels: {canary: True}", "2:18: labels.canary is the boolean True"},
       {"labels: {region: [eu, us]}", "2:18: labels.region is a list; expected one value"},
       {"labels: {region: {a: b}}", "2:18: labels.region is a map; expected one value"},
@@ -44,7 +43,7 @@ TEST(LabelsTest, WhatIsNoTextIsSaidWithItsLineAndTheRemedy) {
       {"labels: {region: \"\"}", "2:18: labels.region has no value"},
       {"labels: {region: \"eu west\"}", "2:18: labels.region is \"eu west\"; expected letters"},
       {"labels: {my region: eu}", "2:10: labels has the name \"my region\"; expected letters"},
-      {"labels: {env: a, env: b}", "2:18: labels.env stands twice"},
+      {"labels: {env: a, env: b}", "2:18: labels.env appears twice"},
       {"labels: [env, prod]", "2:9: labels is a list; expected keys and values"},
       {"labels: env=prod", "2:9: labels is \"env=prod\"; expected keys and values"},
       {"label: {env: prod}", "2:1: this file has an unknown key \"label\"; did you mean labels?"}};

@@ -88,10 +88,10 @@ TEST_P(ServiceFileRefuses, WithPlaceValueAndExpectation) {
 
 const std::vector<Refusal> kRefusals = {
     {"OtherKind", "kind: service", "kind: servise",
-     "1:7: kind is \"servise\"; expected service, or cluster"},
+     "1:7: kind is \"servise\"; expected service or cluster"},
     {"Endpoints", "labels: {env: prod}", "endpoints: [http://h:9200]",
      "3:1: this file has an unknown key \"endpoints\""},
-    {"NoMembers", "members:", "labelz:", "1:1: this file has no members; it must have one"},
+    {"NoMembers", "members:", "labelz:", "1:1: this file has no members, which is required"},
     {"NodeOfAMember", "service: prepper}", "service: prepper, node: a}",
      "5:51: members[1] has an unknown key \"node\""},
     {"ImageWithoutVersion", ":{version}", ":2.10.0",
@@ -99,14 +99,14 @@ const std::vector<Refusal> kRefusals = {
     {"NoAddress", "http://{host}:4900/list", "{host}:4900",
      "8:15: health.url is \"{host}:4900\"; expected an address such as"},
     {"Password", "http://{host}", "http://a:hunter2@{host}",
-     "8:15: health.url: a user or password in an address is refused"},
+     "8:15: health.url: a URL must not contain a user or password"},
     {"Steady", "45s", "long", "8:50: health.steady is \"long\""},
     {"Data", "data: none", "data: some", "9:7: data is \"some\"; expected none"},
     {"Zone", "25%", "zone", "10:26: rules.max_unavailable is \"zone\"; expected a whole number"},
     {"RuleOfClusters", "max_unavailable: 25%", "min_copies: 2",
      "10:9: rules has an unknown key \"min_copies\""},
     {"PauseAfterNobody", "[prepper@h1]", "[prepper@h3]",
-     "10:45: rules.pause_after has \"prepper@h3\", which is no member's node"},
+     "10:45: rules.pause_after has \"prepper@h3\", which is not a node under members"},
 };
 
 INSTANTIATE_TEST_SUITE_P(ServiceFile, ServiceFileRefuses, ::testing::ValuesIn(kRefusals),

@@ -44,8 +44,8 @@ TEST(WindowsTest, WhatIsWrongIsSaidWithItsPlace) {
       {"[{from: \"22:00\", to: \"4\", zone: UTC}]",
        "2:31: windows[1].to is \"4\"; expected a time"},
       {"[{from: \"22:00\", to: \"22:00\", zone: UTC}]",
-       "2:31: windows[1] ends when it begins; expected another time, and for whole days from: "
-       "\"00:00\", to: \"24:00\""},
+       "2:31: windows[1] starts and ends at the same time; for whole days, use from: \"00:00\", "
+       "to: \"24:00\""},
       {"[{from: \"22:00\", to: \"04:00\", zone: Europe/Berlim}]",
        "2:46: windows[1].zone is \"Europe/Berlim\"; did you mean Europe/Berlin?"},
       {"[{from: \"22:00\", to: \"04:00\", zone: MEZZ/XXXXXXXXXXXX}]",

@@ -9,3 +9,6 @@ drover_test(common_crypto_test unit
 drover_test(common_rpc_test unit
   SOURCES rpc/channel_test.cc rpc/status_test.cc
   DEPENDS drover_rpc drover_crypto drover_agent_proto)
+drover_test(common_yaml_test unit
+  SOURCES yaml_files_test.cc
+  DEPENDS drover_cli drover_cluster_file drover_config drover_policy drover_web_config)

@@ -47,12 +47,12 @@ TEST(ConfigTest, MistakesNameThePlaceTheValueAndWhatWasExpected) {
   for (const Case& c : {Case{"a: 1\n", "c.yaml:1:1", "'a'", "data_folder"},
                         Case{"\nlog_level: loud\n", "c.yaml:2:12", "'loud'", "warning"},
                         Case{"reflection: perhaps\n", "c.yaml:1:13", "'perhaps'", "true or false"},
-                        Case{"fleet: [a]\n", "c.yaml:1:8", "", "a text"},
+                        Case{"fleet: [a]\n", "c.yaml:1:8", "", "a string"},
                         Case{"keep_events: 90d\n", "c.yaml:1:14", "'90d'", "2160h (90 days)"},
                         Case{"keep_events: 1m\n", "c.yaml:1:14", "'1m'", "at least 1h"},
                         Case{"data_folder: here\n", "data_folder", "'here'", "absolute path"},
                         Case{"agent_listen: nowhere\n", "agent_listen", "'nowhere'", "HOST:PORT"},
-                        Case{"a: b: c\n", "c.yaml:1:", "", "not YAML"}}) {
+                        Case{"a: b: c\n", "c.yaml:1:", "", "not valid YAML"}}) {
     const StatusOr<Config> config = ParseConfig(c.text, "c.yaml");
     EXPECT_EQ(config.status().code(), StatusCode::kInvalidArgument) << c.text;
     EXPECT_THAT(Message(config.status()), HasSubstr(c.place));

@@ -46,7 +46,7 @@ TEST_F(ConfigNotifyTest, EveryKindOfTarget) {
   const auto config = Parse(R"(
 notify:
   - {name: ops, type: slack, url_file: slack.url, clusters: [search-*], tell: needs-you}
-  - {name: desk, type: webhook, url: "https://change.example/drover", secret_file: desk.secret, tell: all, log_lines: true}
+  - {name: desk, type: webhook, url: "https://change.example/drover", secret_file: desk.secret, tell: all, log_lines: TRUE}
   - {name: night, type: ntfy, url: "https://ntfy.example/drover", token_file: ntfy.token, text: "{cluster}: {summary}"}
   - {name: mail, type: email, server: "smtps://mail.example", to: [ops@example.com], password_file: mail.password}
   - {name: team, type: teams, url_file: slack.url}

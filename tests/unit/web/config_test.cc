@@ -86,7 +86,7 @@ TEST_F(ConfigTest, AnErrorNamesPlaceValueAndWhatIsExpected) {
   EXPECT_THAT(ErrorOf("tokens: [{name: a, role: viewer}]"), HasSubstr("name, role and file"));
   EXPECT_THAT(ErrorOf("proxy: {user: a}"), HasSubstr("peers and secret_file"));
   EXPECT_THAT(ErrorOf("- a"), HasSubstr("1:1: expected keys and values"));
-  EXPECT_THAT(ErrorOf("a: [\n"), HasSubstr("not YAML"));
+  EXPECT_THAT(ErrorOf("a: [\n"), HasSubstr("not valid YAML"));
 }
 
 TEST_F(ConfigTest, OnlyWithTlsItIsOpenToOthers) {

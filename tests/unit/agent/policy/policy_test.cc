@@ -194,7 +194,7 @@ TEST_F(PolicyOnDisk, MustBeTheOwnersAlone) {
   ASSERT_EQ(chmod(path_.c_str(), 0644), 0);
   EXPECT_TRUE(file.Current()->AllowsVerb("PullImage").ok());
   PolicyFile of_another(path_, geteuid() + 1);
-  EXPECT_THAT(Message(of_another.Current()->AllowsVerb("PullImage")), HasSubstr("root's own"));
+  EXPECT_THAT(Message(of_another.Current()->AllowsVerb("PullImage")), HasSubstr("owned by root"));
 }
 
 TEST(Names, AreStrict) {

@@ -1,0 +1,73 @@
+#include "controller/cli/examples.h"
+
+namespace drover::cli {
+namespace {
+
+constexpr const char* kExamples[] = {
+    "drover upgrade search --to 2.19.1",
+    "drover status",
+    "drover dismiss campaign 7f3c9a1e",
+    "drover host ls",
+    "drover host show h1",
+    "drover host revoke h1",
+    "drover host cordon h1",
+    "drover host uncordon h1",
+    "drover token create --uses 20 --ttl 4h",
+    "drover token ls --all",
+    "drover token revoke 5d41402a",
+    "drover operator create oncall --role operator --for 30d",
+    "drover operator ls",
+    "drover operator revoke oncall",
+    "drover web login --role viewer",
+    "drover metrics",
+    "drover cluster ls --selector env=prod",
+    "drover cluster discover search -o search.yaml",
+    "drover cluster apply search.yaml",
+    "drover cluster show search",
+    "drover cluster check search --to 2.19.1",
+    "drover cluster remove search",
+    "drover cluster adopt search",
+    "drover plan search --to 2.19.1 -o plan.json",
+    "drover apply plan.json",
+    "drover restart search --members os-2",
+    "drover index ls search --too-old-for 3.8.0",
+    "drover index reindex search logs-2021 --keep-old",
+    "drover rollout ls --cluster search",
+    "drover rollout show search",
+    "drover rollout watch 7f3c9a1e --through-pauses",
+    "drover rollout pause 7f3c9a1e",
+    "drover rollout resume 7f3c9a1e --watch",
+    "drover rollout skip 7f3c9a1e search",
+    "drover rollout abort 7f3c9a1e --reason \"search latency rose\"",
+    "drover rollout close 7f3c9a1e --reason \"the cluster was decommissioned\"",
+    "drover rollout approve 7f3c9a1e --by CHG-1042",
+    "drover rollout rollback 7f3c9a1e --plan",
+    "drover rollout revert 2b8e40d6 --plan",
+    "drover snapshot ls search",
+    "drover snapshot create search --name before-migration",
+    "drover snapshot show search before-migration",
+    "drover snapshot verify search",
+    "drover snapshot setup search --type fs --place /mnt/snapshots",
+    "drover snapshot restore search before-migration orders --prefix restored-",
+    "drover snapshot prove search before-migration --sample 5",
+    "drover snapshot delete search before-migration",
+    "drover snapshot prune search --keep 3 --older-than 720h",
+    "drover leftovers search",
+    "drover leftovers remove h1/search/opensearch drover-7f3c9a1e --kind copy",
+    "drover rehearse search --to 3.8.0",
+    "drover events --rollout 7f3c9a1e --follow",
+    "drover logs h1/search/opensearch --tail 50",
+    "drover completion bash",
+    "drover version",
+};
+
+}  // namespace
+
+std::string ExampleFooter(const std::string& command) {
+  for (const std::string example : kExamples) {
+    if ((example + " ").starts_with(command + " ")) return "Example:\n  " + example;
+  }
+  return "";
+}
+
+}  // namespace drover::cli
