@@ -119,7 +119,7 @@ int ServeUntilSignal(Session& session, const sigset_t& signals) {
   Notify("STOPPING=1");
   if (session.Stop(kStopGrace)) return 0;
   // A verb's thread does not end; the journal says that it runs, so the next start examines it.
-  LogWarning(kRoom, "leaving while an operation still runs");
+  LogWarning(kRoom, "exiting while an operation is still running");
   std::_Exit(0);
 }
 
@@ -216,27 +216,29 @@ int PrintStatus(const Settings& settings) {
   const auto certificate = crypto::ReadCertificate(identity->certificate_chain);
   if (!certificate.ok()) return Fail(certificate.status(), kError);
   const Time end = certificate->not_after;
-  std::cout << "host         " << identity->host_name << " (" << identity->host_id << ")\n"
-            << "controller   " << identity->controller << "\n"
-            << "certificate  "
-            << (end > now ? "ends " + FormatTime(end)
-                          : "ended " + FormatTime(end) +
-                                ": make a token (drover token create) and run drover-agent join "
-                                "--force")
-            << "\n";
+  std::cout
+      << "host         " << identity->host_name << " (" << identity->host_id << ")\n"
+      << "controller   " << identity->controller << "\n"
+      << "certificate  "
+      << (end > now
+              ? "expires " + FormatTime(end)
+              : "expired " + FormatTime(end) +
+                    ": create a token (drover token create) and run drover-agent join --force")
+      << "\n";
   return PrintJournal(settings, now);
 }
 
 int Main(int argc, char** argv) {
   Settings settings;
   JoinRequest join;
-  CLI::App app("Drover's agent: runs Compose verbs on this Docker host for its controller.");
+  CLI::App app("Run Compose operations on this Docker host for a Drover controller");
   app.set_version_flag("--version", std::string("drover-agent ") + BuildVersion());
   app.fallthrough();
-  app.add_option("--state-dir", settings.state_folder, "Folder of identity and journal")
+  app.add_option("--state-dir", settings.state_folder,
+                 "Directory for the host's identity and journal")
       ->envname("DROVER_AGENT_STATE_DIR")
       ->capture_default_str();
-  app.add_option("--policy", settings.policy_path, "What this host allows")
+  app.add_option("--policy", settings.policy_path, "Host policy file")
       ->envname("DROVER_AGENT_POLICY")
       ->capture_default_str();
   app.add_option("--log-level", settings.log_level, "debug, info, warning or error")
@@ -244,8 +246,9 @@ int Main(int argc, char** argv) {
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))
       ->capture_default_str();
   app.require_subcommand(0, 1);
-  app.add_subcommand("run", "Serve the controller (what happens without a subcommand)");
-  CLI::App* join_command = app.add_subcommand("join", "Enrol this host with a join token");
+  CLI::App* run_command =
+      app.add_subcommand("run", "Connect to the controller and run its operations (default)");
+  CLI::App* join_command = app.add_subcommand("join", "Enroll this host with a join token");
   join_command->add_option("--token", join.token, "DROVER-1-…, from drover token create")
       ->envname("DROVER_JOIN_TOKEN");
   std::string token_file;
@@ -253,9 +256,14 @@ int Main(int argc, char** argv) {
                            "Read the token from this file instead; - is standard input");
   join_command->add_option("address", join.address, "HOST:PORT of the controller")->required();
   join_command->add_option("--name", join.name, "Name of this host; default: its host name");
-  join_command->add_flag("--force", join.force, "Replace an earlier enrolment");
+  join_command->add_flag("--force", join.force, "Replace an existing enrollment");
   CLI::App* status_command =
-      app.add_subcommand("status", "What this host is enrolled to, and its open operations");
+      app.add_subcommand("status", "Show this host's enrollment and unfinished operations");
+  app.footer("Example:\n  drover-agent --policy /etc/drover/agent.yaml");
+  run_command->footer("Example:\n  drover-agent run --log-level debug");
+  join_command->footer(
+      "Example:\n  drover-agent join --token-file token.txt controller.example:7441");
+  status_command->footer("Example:\n  drover-agent status");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -105,7 +105,7 @@ set(CPACK_COMPONENT_CLI_DESCRIPTION
  Plans, starts, watches and steers the rollouts of a drover-controller.")
 set(CPACK_DEBIAN_AGENT_PACKAGE_SUGGESTS "docker.io | docker-ce")
 set(CPACK_COMPONENT_AGENT_DESCRIPTION
-    "runs Compose verbs on this Docker host for Drover
+    "runs Compose operations on this Docker host for Drover
  Dials its controller, never listens, and does only what /etc/drover/agent.yaml allows.")
 set(CPACK_DEBIAN_CONTROLLER_PACKAGE_DEPENDS "systemd | adduser, ca-certificates, tzdata")
 set(CPACK_DEBIAN_CONTROLLER_PACKAGE_RECOMMENDS drover)
@@ -114,7 +114,7 @@ set(CPACK_COMPONENT_CONTROLLER_DESCRIPTION
  Takes the snapshot, then stops, changes and starts the members in the safe order.")
 set(CPACK_DEBIAN_WEB_PACKAGE_DEPENDS "systemd | adduser, ca-certificates")
 set(CPACK_COMPONENT_WEB_DESCRIPTION
-    "page, HTTP API, metrics and notifications of a drover-controller
+    "web UI, HTTP API, metrics and notifications of a drover-controller
  Shows what a fleet's upgrades do and wait for. Listens on this machine alone until told otherwise.")
 
 # CMake's own target `package`, which it makes for a CPackConfig.cmake at the top, builds everything first, tests too.

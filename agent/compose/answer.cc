@@ -134,9 +134,9 @@ StatusOr<v1::Project> ComposeVerbs::InspectProject(const v1::InspectProject& que
   v1::Project project = Describe(scan, place, view);
   for (const v1::Service& service : project.services()) {
     if (service.has_container() || !scan.ContainerOf(place.name, service.name())) continue;
-    return VerbError(v1::OPERATION_ERROR_CODE_ENGINE_DOWN,
-                     "The Engine lists a container of " + service.name() +
-                         " and does not describe it; ask again");
+    return VerbError(
+        v1::OPERATION_ERROR_CODE_ENGINE_DOWN,
+        "The Engine lists a container of " + service.name() + " but cannot inspect it; try again");
   }
   // They rest on the files alone, and say most where Compose refuses those.
   AddEdits(query, scan, view, &project);
@@ -223,8 +223,9 @@ StatusOr<v1::LogTail> ComposeVerbs::ReadLogTail(const v1::TailLog& query) {
 v1::QueryResult ComposeVerbs::Answer(const v1::Query& query) {
   v1::QueryResult result;
   result.set_query_id(query.query_id());
-  Status status = VerbError(v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB,
-                            "The agent does not know this query; upgrade the agent on this host");
+  Status status =
+      VerbError(v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB,
+                "The agent does not support this query; upgrade the agent on this host");
   try {
     if (query.has_inspect_project()) {
       StatusOr<v1::Project> project = InspectProject(query.inspect_project(), kReadTimeout);

@@ -104,8 +104,8 @@ StatusOr<ComposeSpelling> ComposeCli::Choose(const ProjectPlace& project) {
   if (spellings.empty()) {
     return FailedPrecondition("This host has neither docker compose nor docker-compose for " +
                               AgentUser() +
-                              ", the agent's user; install one of them for all users (a plugin in "
-                              "another user's home folder does not count)");
+                              ", the agent's user; install one of them for all users (the agent "
+                              "cannot use a plugin in another user's home directory)");
   }
   const StatusOr<EngineInfo> engine =
       engine_ == nullptr ? StatusOr<EngineInfo>(EngineInfo()) : engine_->Info();
@@ -114,7 +114,7 @@ StatusOr<ComposeSpelling> ComposeCli::Choose(const ProjectPlace& project) {
     std::erase_if(spellings, [](const ComposeSpelling& spelling) { return spelling.is_v1(); });
     if (spellings.empty()) {
       return FailedPrecondition(
-          "docker-compose " + v1 + " cannot make a container anew on this host's Docker Engine " +
+          "docker-compose " + v1 + " cannot recreate containers on this host's Docker Engine " +
           engine->version + "; install the docker compose plugin for all users");
     }
   }
@@ -151,8 +151,9 @@ StatusOr<CommandResult> ComposeCli::Run(const ProjectPlace& project,
       result.ok() && result->exit_status == kDockerFailed && spelling.argv.front() == "docker";
   if (!result.ok() || result->exit_status == kNoProgram || no_plugin) Forget();
   if (!no_plugin) return result;
-  return FailedPrecondition("The plugin of `" + spelling.spelling +
-                            "` is gone from this host; install it again for all users");
+  return FailedPrecondition(
+      "The `" + spelling.spelling +
+      "` plugin is no longer installed on this host; reinstall it for all users");
 }
 
 StatusOr<CommandResult> ComposeCli::Config(const ProjectPlace& project,

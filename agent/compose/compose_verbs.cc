@@ -88,21 +88,22 @@ Status ComposeVerbs::CheckArguments(const v1::StartOperation& order) {
   const std::optional<Named> named = NamedBy(order.verb());
   if (!named) {
     return VerbError(v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB,
-                     "The agent does not know this verb; upgrade the agent on this host");
+                     "The agent does not support this operation; upgrade the agent on this host");
   }
   if (order.has_deadline() && TimeOnWire(order.deadline()) <= parts_.clock->Now()) {
-    return VerbError(v1::OPERATION_ERROR_CODE_DEADLINE_PASSED,
-                     "The order's deadline had passed when it arrived; is the host's clock right?");
+    return VerbError(
+        v1::OPERATION_ERROR_CODE_DEADLINE_PASSED,
+        "The request had expired when it arrived; check the clocks of the host and the controller");
   }
   if (!IsProjectName(order.project())) {
     return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_PROJECT,
-                     "\"" + order.project().substr(0, 200) + "\" is not a project's name");
+                     "\"" + order.project().substr(0, 200) + "\" is not a valid project name");
   }
   const std::shared_ptr<const Policy> policy = parts_.policy->Current();
   DROVER_RETURN_IF_ERROR(policy->AllowsVerb(named->verb));
   if (named->service && !IsServiceName(*named->service)) {
     return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
-                     "\"" + named->service->substr(0, 200) + "\" is not a service's name");
+                     "\"" + named->service->substr(0, 200) + "\" is not a valid service name");
   }
   if (named->image) {
     const auto image = ParseImageReference(*named->image);
@@ -114,7 +115,8 @@ Status ComposeVerbs::CheckArguments(const v1::StartOperation& order) {
   DROVER_RETURN_IF_ERROR(CheckVolume(order.verb()));
   if (named->stop_time) {
     if (*named->stop_time < Millis(0)) {
-      return VerbError(v1::OPERATION_ERROR_CODE_POLICY_DENIED, "A stop cannot take less than 0 s");
+      return VerbError(v1::OPERATION_ERROR_CODE_POLICY_DENIED,
+                       "The stop timeout must not be negative");
     }
     DROVER_RETURN_IF_ERROR(policy->AllowsStopTime(*named->stop_time));
   }
@@ -164,8 +166,8 @@ StatusOr<ComposeVerbs::Prepared> ComposeVerbs::Prepare(const v1::StartOperation&
       return VerbError(v1::OPERATION_ERROR_CODE_FILE_CHANGED,
                        kept.status().code() == StatusCode::kDataLoss
                            ? Message(kept.status())
-                           : "This host keeps no file of the operation " + wanted + " of " +
-                                 order.project() + "; there is nothing to put back");
+                           : "This host has no saved file from operation " + wanted + " of " +
+                                 order.project() + "; there is nothing to restore");
     }
     DROVER_RETURN_IF_ERROR(parts_.policy->Current()->AllowsPath(kept->path));
   }
@@ -177,7 +179,8 @@ v1::OperationError ComposeVerbs::Check(const v1::StartOperation& order) {
     const StatusOr<Prepared> prepared = Prepare(order);
     return prepared.ok() ? v1::OperationError() : ToOperationError(prepared.status());
   } catch (const std::exception& error) {
-    return ToOperationError(Internal(std::string("Checking the order failed: ") + error.what()));
+    return ToOperationError(
+        Internal(std::string("Validating the request failed: ") + error.what()));
   }
 }
 
@@ -230,7 +233,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::RunVerb(const Job& job, const Prepared&
     case v1::Verb::VERB_NOT_SET:
       break;
   }
-  return Internal("A verb without its kind");
+  return Internal("The request specifies no operation");
 }
 
 v1::OperationEnd ComposeVerbs::Run(const v1::StartOperation& order, const Progress& progress,
@@ -243,7 +246,7 @@ v1::OperationEnd ComposeVerbs::Run(const v1::StartOperation& order, const Progre
     result =
         prepared.ok() ? RunVerb(job, *prepared) : StatusOr<v1::OperationEnd>(prepared.status());
   } catch (const std::exception& error) {
-    result = Internal(std::string("The verb failed: ") + error.what());
+    result = Internal(std::string("The operation failed: ") + error.what());
   }
   v1::OperationEnd end;
   if (result.ok()) {

@@ -70,20 +70,21 @@ bool EnvFileIsOfProject(const std::string& version) {
 
 Status Missing(const ContainerSummary& container, const std::string& what) {
   return NotFound("The container " + container.name + " was started with " + what +
-                  "; put it back as it was, or have the project's owner start " +
-                  Label(container.labels, kServiceLabel) +
-                  " with the files that are right today. Until then Drover leaves it alone");
+                  "; restore the file, or recreate " + Label(container.labels, kServiceLabel) +
+                  " from the current files. Drover cannot manage it until then");
 }
 
 Status AllThere(const ContainerSummary& container, const ProjectPlace& place) {
   if (place.files.empty() || std::count(place.files.begin(), place.files.end(), "-") > 0) {
-    return Missing(container, "a Compose file from a pipe (-f -), which is not kept anywhere");
+    return Missing(container, "a Compose file from standard input (-f -), which was not saved");
   }
   for (const std::string& path : place.files) {
-    if (!IsFile(path)) return Missing(container, "the Compose file " + path + ", which is gone");
+    if (!IsFile(path))
+      return Missing(container, "the Compose file " + path + ", which no longer exists");
   }
   for (const std::string& path : place.env_files) {
-    if (!IsFile(path)) return Missing(container, "the env file " + path + ", which is gone");
+    if (!IsFile(path))
+      return Missing(container, "the env file " + path + ", which no longer exists");
   }
   return OkStatus();
 }

@@ -84,15 +84,15 @@ ProjectPlace PlaceOfFolder(const std::string& folder, const Variables::Environme
 
 // Why Drover leaves the folder of a running project alone; empty where it does not.
 std::string NotOurs(const Policy& policy, const ProjectPlace& place) {
-  const std::string runs =
-      "The project " + place.name + " runs here, but its folder " + place.working_dir + " is not ";
+  const std::string runs = "The project " + place.name + " runs here, but its directory " +
+                           place.working_dir + " is not ";
   if (!ResolvePath(place.working_dir).ok()) {
     return runs +
-           "on this host; start it from a folder that is, below project_roots, if Drover is "
-           "to look after it";
+           "on this host; to manage it with Drover, start it from a local directory under "
+           "project_roots";
   }
   const Status allowed = policy.AllowsPath(place.working_dir);
-  return allowed.ok() ? "" : runs + "below project_roots: " + Message(allowed);
+  return allowed.ok() ? "" : runs + "under project_roots: " + Message(allowed);
 }
 
 class Finder {
@@ -134,7 +134,7 @@ class Finder {
       if (places[i].name != places[i - 1].name || !places[i].error.empty()) continue;
       places[i].error = "The projects in " + places[i - 1].working_dir + " and " +
                         places[i].working_dir + " have the same name " + places[i].name +
-                        "; give one of them another (name: or COMPOSE_PROJECT_NAME)";
+                        "; rename one of them (name: or COMPOSE_PROJECT_NAME)";
     }
     if (places.size() > kMaxProjects) places.resize(kMaxProjects);
     return std::move(found_);
@@ -167,11 +167,10 @@ class Finder {
     const auto [it, first] = found_.services.emplace(std::pair(place.name, service), place);
     names_.emplace(container.id, container.name);
     if (!first && it->second.error.empty() && !SameFiles(it->second, place)) {
-      it->second.error = "The containers " + names_[it->second.container] + " and " +
-                         container.name + " of " + service +
-                         " were started in different folders or with different files; have the "
-                         "project's owner start " +
-                         service + " with the right ones. Until then Drover leaves it alone";
+      it->second.error =
+          "The containers " + names_[it->second.container] + " and " + container.name + " of " +
+          service + " were started in different directories or with different files; recreate " +
+          service + " from the correct files. Drover cannot manage it until then";
     }
     return place;
   }

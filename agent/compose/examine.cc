@@ -54,8 +54,8 @@ v1::OperationEnd ComposeVerbs::Examine(const v1::StartOperation& order, Time sta
   if (end.state() == v1::OPERATION_STATE_INTERRUPTED && !end.has_error()) {
     end.mutable_error()->set_code(v1::OPERATION_ERROR_CODE_INTERNAL);
     end.mutable_error()->set_message(
-        "The agent or its host was restarted in the middle; the verb had not taken effect and is "
-        "safe to order again");
+        "The agent or its host restarted during the operation; it had not taken effect and is safe "
+        "to retry");
   }
   *end.mutable_started_at() = WireTime(started_at);
   *end.mutable_ended_at() = WireTime(parts_.clock->Now());
@@ -105,7 +105,8 @@ StatusOr<v1::OperationEnd> ComposeVerbs::ExamineVerb(const v1::StartOperation& o
       return end;
     }
     default:
-      return VerbError(v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB, "The agent does not know it");
+      return VerbError(v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB,
+                       "The agent does not support this operation");
   }
 }
 

@@ -114,8 +114,8 @@ Status SeesContainers(Engine* engine, const std::string& proc,
     std::error_code error;
     if (fs::exists(proc + "/" + std::to_string(processes->front().pid), error)) return OkStatus();
     return FailedPrecondition(
-        "The agent does not see the processes of this host's containers; where it runs in a "
-        "container itself, run that with --pid=host");
+        "The agent cannot see the processes of this host's containers; if the agent runs in a "
+        "container, add --pid=host");
   }
   return OkStatus();
 }
@@ -125,7 +125,7 @@ Status SeesContainers(Engine* engine, const std::string& proc,
 StatusOr<v1::FoundProcesses> FindProcesses(Engine* engine, const std::string& proc,
                                            const std::string& text, Millis limit) {
   if (!IsProgram(text)) {
-    return InvalidArgument("Processes are looked for by their program: java, or a class as in " +
+    return InvalidArgument("A process search needs a program name: java, or a class such as " +
                            std::string("org.example.Server"));
   }
   const auto deadline = steady_clock::now() + limit;

@@ -14,7 +14,7 @@ namespace {
 // alone, and gone with its descriptor.
 StatusOr<Descriptor> InMemory(const std::string& text) {
   Descriptor file(memfd_create("compose", MFD_CLOEXEC));
-  if (!file.open()) return FileFailure("A file in memory", "made");
+  if (!file.open()) return FileFailure("A file in memory", "created");
   for (size_t at = 0; at < text.size();) {
     const ssize_t wrote = write(file.get(), text.data() + at, text.size() - at);
     if (wrote <= 0) return FileFailure("A file in memory", "written");

@@ -183,12 +183,12 @@ StatusOr<ImageReference> Target(const WantedEdit& wanted, const ImageReference& 
   if (image.Repository() == present.Repository()) image.name = present.name;
   if (wanted.back) return image;
   if (image.tag.empty() && image.digest.empty()) {
-    return InvalidArgument("The wanted image " + wanted.image + " has no tag; give one");
+    return InvalidArgument("The target image " + wanted.image + " has no tag; add one");
   }
   if (!present.digest.empty() && image.digest.empty()) {
     return FailedPrecondition("The image of " + wanted.service + " is pinned by its digest (" +
                               present.name + Suffix(present).substr(0, 60) +
-                              "…); give the new one with its digest too: " + wanted.image +
+                              "…); specify the new image with a digest too: " + wanted.image +
                               "@sha256:…");
   }
   return image;
@@ -211,8 +211,8 @@ StatusOr<ImageEdit> PlanImageEdit(const ProjectPlace& place, const ProjectFiles&
   DROVER_ASSIGN_OR_RETURN(const ImageReference present, ParseImageReference(*resolved));
   if (!SameImage(*resolved, wanted.expect)) {
     return Aborted("The service " + service + " in " + files.files[0].path + " has the image " +
-                   *resolved + " and not " + wanted.expect +
-                   "; look at what changed it, and plan again");
+                   *resolved + " instead of " + wanted.expect +
+                   "; find out what changed it, and plan again");
   }
   DROVER_ASSIGN_OR_RETURN(const ImageReference target, Target(wanted, present));
   DROVER_ASSIGN_OR_RETURN(const TracedImage image, TraceImage(files, service));
@@ -224,8 +224,9 @@ StatusOr<ImageEdit> PlanImageEdit(const ProjectPlace& place, const ProjectFiles&
   }
   if (edit) return *std::move(edit);
   return FailedPrecondition("The image of " + service + " in " + files.files[0].path + ", " +
-                            *resolved + ", does not stand in one place that can be changed to " +
-                            wanted.image + "; write it as one text in the Compose file");
+                            *resolved +
+                            ", is not defined in a single place that can be changed to " +
+                            wanted.image + "; write it as one string in the Compose file");
 }
 
 }  // namespace drover::agent

@@ -20,7 +20,7 @@ constexpr size_t kMaxKept = 500;
 constexpr char kSuffix[] = ".kept";
 
 Status Damaged(const std::string& path) {
-  return DataLoss(path + " is damaged; put the Compose file back by hand");
+  return DataLoss(path + " is damaged; restore the Compose file manually");
 }
 
 StatusOr<KeptFile> ReadKept(const std::string& path) {

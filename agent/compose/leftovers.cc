@@ -61,8 +61,8 @@ StatusOr<v1::RemovedLeftover> ComposeVerbs::RemoveLeftover(const v1::RemoveLefto
   const std::unique_lock lock(leftovers_mutex_, std::try_to_lock);
   if (!lock) {
     return FailedPrecondition(
-        "A volume of this host is being copied or restored; nothing was removed, try again when "
-        "that has ended");
+        "A volume on this host is being backed up or restored; nothing was removed. Try again when "
+        "that has finished");
   }
   const VolumePlace place{query.project(), query.service(), query.name()};
   const v1::Leftovers all = ListLeftovers();
@@ -76,9 +76,9 @@ StatusOr<v1::RemovedLeftover> ComposeVerbs::RemoveLeftover(const v1::RemoveLefto
     return removed;
   }
   return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
-                   "This host keeps no " + query.name().substr(0, 200) + " of " +
+                   "This host has no retained data named " + query.name().substr(0, 200) + " for " +
                        query.project().substr(0, 200) + "/" + query.service().substr(0, 200) +
-                       "; look with drover leftovers");
+                       "; list it with: drover leftovers");
 }
 
 }  // namespace drover::agent

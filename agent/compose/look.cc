@@ -105,15 +105,15 @@ void ComposeVerbs::AddContents(const v1::InspectProject& query, const ImageDetai
     if (!looked.ok()) image->set_error(ValidUtf8(Message(looked)));
   }
   if (query.image_folder().empty()) {
-    if (query.image_paths().empty()) image->set_error("it was not looked into");
+    if (query.image_paths().empty()) image->set_error("it was not inspected");
     return;
   }
   const auto names = NamesInImage(detail, image->reference(), query.image_folder());
   if (!names.ok()) {
     image->set_error(ValidUtf8(Message(names.status())));
   } else if (names->size() > kMaxNames) {
-    image->set_error(query.image_folder() + " holds more than " + std::to_string(kMaxNames) +
-                     " names");
+    image->set_error(query.image_folder() + " has more than " + std::to_string(kMaxNames) +
+                     " entries");
   } else {
     for (const std::string& name : *names) image->add_entries(ValidUtf8(name));
   }

@@ -51,7 +51,8 @@ Status MakeFolder(const std::string& folder) {
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error || chmod(folder.c_str(), 0700) != 0) {
-    return InvalidArgument("The state folder " + folder + " cannot be made or is not the agent's");
+    return InvalidArgument("The state directory " + folder +
+                           " cannot be created or is not owned by the agent's user");
   }
   return OkStatus();
 }

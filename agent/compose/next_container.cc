@@ -12,12 +12,12 @@
 namespace drover::agent {
 namespace {
 
-constexpr char kOwnLayer[] = "the container's own layer";
+constexpr char kOwnLayer[] = "the container's writable layer";
 
 // What a mount is of, for a person; an anonymous volume by its long name.
 std::string SourceOf(const ContainerMount& mount) {
   if (mount.type == "volume") {
-    return "volume " + mount.name + (mount.subpath.empty() ? "" : ", folder " + mount.subpath);
+    return "volume " + mount.name + (mount.subpath.empty() ? "" : ", subpath " + mount.subpath);
   }
   return mount.type == "tmpfs" ? "memory (tmpfs)" : mount.source;
 }
@@ -205,9 +205,9 @@ Status KeepsPlaces(const std::string& service, const std::vector<ContainerMount>
     const std::string before = PlaceOf(now, path), after = PlaceOf(next, path);
     if (IsSame(before, after)) continue;
     return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
-                     "A new container of " + service + " would have other data: " + path +
+                     "A new container of " + service + " would use different data: " + path +
                          " is on " + before + " now and would be on " + after +
-                         "; write the place that it has now into its Compose file");
+                         "; set the current location in its Compose file");
   }
   return OkStatus();
 }
@@ -215,7 +215,7 @@ Status KeepsPlaces(const std::string& service, const std::vector<ContainerMount>
 Status KeepsImage(const std::string& service, const v1::Kept& kept, const std::string& image_id) {
   if (kept.image_id().empty() || kept.image_id() == image_id) return OkStatus();
   return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
-                   "A new container of " + service + " would run another image than planned: " +
+                   "A new container of " + service + " would not run the planned image: " +
                        (kept.image().empty() ? "its tag" : kept.image()) + " is " +
                        Short(image_id) + " on this host now and was " + Short(kept.image_id()) +
                        "; the tag has moved: plan again");

@@ -191,10 +191,10 @@ Status PullFailure(const std::string& image, const std::string& words,
   if (SaysNoImage(words)) {
     return VerbError(v1::OPERATION_ERROR_CODE_IMAGE_NOT_FOUND,
                      "There is no image " + image +
-                         " in its registry, or it may not be read; "
-                         "check the name and the tag, and the logins of the agent's user (docker "
-                         "login as " +
-                         AgentUser() + "): no other user's count (" + shown + ")",
+                         " in its registry, or access is denied; check the name, the tag and the "
+                         "registry credentials (docker login as " +
+                         AgentUser() + "): the agent uses only its own user's credentials (" +
+                         shown + ")",
                      output);
   }
   return VerbError(v1::OPERATION_ERROR_CODE_REGISTRY_UNREACHABLE,
@@ -205,13 +205,13 @@ Status CommandFailure(const std::string& what, const StatusOr<CommandResult>& re
   if (!result.ok()) return AsVerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED, result.status());
   if (result->ok()) return OkStatus();
   const std::vector<std::string> lines = LastLines(*result);
-  const std::string last = lines.empty() ? "it said nothing" : lines.back();
+  const std::string last = lines.empty() ? "no output" : lines.back();
   if (result->canceled) {
     return VerbError(v1::OPERATION_ERROR_CODE_CANCELED, what + " was canceled", lines);
   }
   if (result->timed_out) {
     return VerbError(v1::OPERATION_ERROR_CODE_DEADLINE_PASSED,
-                     what + " was not done by the order's deadline and was ended", lines);
+                     what + " timed out and was terminated", lines);
   }
   const std::string all = result->out + result->err;
   if (SaysDiskFull(all)) {
@@ -232,15 +232,15 @@ Status CommandFailure(const std::string& what, const StatusOr<CommandResult>& re
   if (HasAny(all, {"port is already allocated", "address already in use"})) {
     return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
                      what +
-                         " failed because a port is taken: by another container (docker ps), by a "
-                         "program, or by no one where an Engine was killed while it started this "
-                         "container; then start Docker on this host again: " +
+                         " failed because a port is in use; check other containers (docker ps) and "
+                         "processes. If none uses it, the Engine may have been killed while "
+                         "starting this container; restart Docker on this host: " +
                          last,
                      lines);
   }
-  return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
-                   what + " ended with status " + std::to_string(result->exit_status) + ": " + last,
-                   lines);
+  return VerbError(
+      v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
+      what + " exited with status " + std::to_string(result->exit_status) + ": " + last, lines);
 }
 
 }  // namespace drover::agent

@@ -187,9 +187,9 @@ StatusOr<ProjectPlace> ProjectCatalog::Find(const HostScan& scan, const std::str
     found = &place;
   }
   if (found != nullptr) return *found;
-  return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_PROJECT,
-                   "There is no Compose project " + name +
-                       " on this host under the folders that its policy allows");
+  return VerbError(
+      v1::OPERATION_ERROR_CODE_UNKNOWN_PROJECT,
+      "There is no Compose project " + name + " in the directories that this host's policy allows");
 }
 
 StatusOr<ProjectPlace> ProjectCatalog::Find(const HostScan& scan, const std::string& name,
@@ -351,13 +351,13 @@ StatusOr<ResolvedConfig> ProjectCatalog::Config(const ProjectPlace& place,
   const std::set<std::string> profiles = ProfilesInUse(files, place.services);
   const StatusOr<CommandResult> result =
       compose_->Config(place, {profiles.begin(), profiles.end()}, with_room);
-  if (const Status failure = CommandFailure("Compose's config of " + place.name, result);
+  if (const Status failure = CommandFailure("compose config for " + place.name, result);
       !failure.ok()) {
     const bool refused = result.ok() && !result->canceled && !result->timed_out;
     if (!refused) return failure;
     const v1::OperationError error = ToOperationError(failure);
     return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
-                     "Compose refuses " + place.files[0] + ": " + error.message(),
+                     "Compose rejects " + place.files[0] + ": " + error.message(),
                      {error.output().begin(), error.output().end()});
   }
   DROVER_ASSIGN_OR_RETURN(ResolvedConfig config, ParseComposeConfig(result->out, place.name));

@@ -75,7 +75,7 @@ class Loader {
   StatusOr<int> Read(const std::string& path, bool required) {
     const StatusOr<std::string> real = ResolvePath(path);
     if (!real.ok()) {
-      if (required) return NotFound(path + " does not exist or may not be read");
+      if (required) return NotFound(path + " does not exist or is not readable");
       return -1;
     }
     if (const auto it = index_.find(*real); it != index_.end()) return it->second;
@@ -108,7 +108,7 @@ class Loader {
             "million values; check its anchors and aliases");
       }
       if (root.IsMap()) return root;
-      return InvalidArgument(source.path + ":1:1: a Compose file is a map with `services`");
+      return InvalidArgument(source.path + ":1:1: a Compose file must be a map with `services`");
     } catch (const YAML::Exception& error) {
       return InvalidArgument(Position(source.path, error.mark) + ": " + error.msg);
     }
@@ -117,7 +117,7 @@ class Loader {
   Status Group(const std::vector<std::string>& paths, const std::vector<std::string>& env_files,
                bool env_required, const std::vector<int>& outer_env, const std::string& folder,
                int depth) {
-    if (depth > kMaxNesting) return InvalidArgument(paths[0] + ": include goes too deep");
+    if (depth > kMaxNesting) return InvalidArgument(paths[0] + ": include is nested too deeply");
     FileGroup group{{}, Variables(environment_)};
     std::vector<int> env = outer_env;
     group.variables.AddFixed("COMPOSE_PROJECT_NAME", place_.name);

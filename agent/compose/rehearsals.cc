@@ -37,8 +37,8 @@ std::vector<std::string> LinesOf(const std::string& bytes) {
 Status NotKnown(const std::string& id) {
   return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
                    "The rehearsal " + id.substr(0, 40) +
-                       " is not on this host any more: the agent was started anew, or nothing was "
-                       "asked about it for too long");
+                       " no longer exists on this host: the agent restarted, or the rehearsal was "
+                       "idle for too long");
 }
 
 Status CheckCall(const v1::CallRehearsal& call) {
@@ -47,7 +47,7 @@ Status CheckCall(const v1::CallRehearsal& call) {
   const std::string& path = call.path();
   const bool good = std::regex_match(call.method(), methods) && path.starts_with('/') &&
                     std::none_of(path.begin(), path.end(), is_odd);
-  return good ? OkStatus() : InvalidArgument("The request to the rehearsal's container is none");
+  return good ? OkStatus() : InvalidArgument("The request to the rehearsal container is invalid");
 }
 
 std::string AddressOf(const ContainerDetail& detail) {
@@ -108,19 +108,20 @@ StatusOr<v1::Rehearsed> Rehearsals::Answer(const v1::Rehearse& query) {
       break;
   }
   return VerbError(v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB,
-                   "The agent does not know this step of a rehearsal; upgrade the agent");
+                   "The agent does not support this rehearsal step; upgrade the agent");
 }
 
 Status Rehearsals::CheckOrder(const std::string& id, const v1::StartRehearsal& order) const {
   static const std::regex ids("[a-z0-9]{1,40}");
   static const std::regex names("[A-Za-z_][A-Za-z0-9_.]{0,199}");
-  if (!std::regex_match(id, ids)) return InvalidArgument("\"" + id.substr(0, 40) + "\" is no id");
+  if (!std::regex_match(id, ids))
+    return InvalidArgument("\"" + id.substr(0, 40) + "\" is not a valid ID");
   for (const auto& [name, value] : order.environment()) {
     if (!std::regex_match(name, names) || value.find('\0') != std::string::npos) {
-      return InvalidArgument("\"" + name.substr(0, 200) + "\" is not a variable's name");
+      return InvalidArgument("\"" + name.substr(0, 200) + "\" is not a valid variable name");
     }
   }
-  if (order.port() == 0 || order.port() > 65'535) return InvalidArgument("The port is none");
+  if (order.port() == 0 || order.port() > 65'535) return InvalidArgument("The port is invalid");
   const std::shared_ptr<const Policy> policy = parts_.policy->Current();
   DROVER_RETURN_IF_ERROR(policy->AllowsVerb("Rehearse"));
   return policy->AllowsImage(order.image());
@@ -144,8 +145,8 @@ StatusOr<v1::Rehearsal> Rehearsals::Start(const std::string& id, const v1::Start
     if (before != nullptr && before->id != id && !before->kept) {
       const auto left = std::chrono::duration_cast<Millis>(before->lease_ends - parts_.now());
       return FailedPrecondition("The rehearsal " + before->id +
-                                " runs on this host; wait for its end, then try again. Where "
-                                "nobody follows it any more, it is removed within " +
+                                " is running on this host; try again when it finishes. If it was "
+                                "abandoned, it is removed within " +
                                 FormatDuration(std::max(left, Millis(1'000))));
     }
     if (before == nullptr || before->id != id) {
@@ -208,13 +209,13 @@ NewContainer MadeAfter(const ContainerDetail& member, const std::string& id,
 Status Rehearsals::Make(Present& present, const ContainerDetail& member) {
   const auto tell = [this, &present](const v1::OperationProgress& progress) {
     const std::lock_guard lock(mutex_);
-    present.progress = "the image is pulled: " + progress.text();
+    present.progress = "pulling the image: " + progress.text();
   };
   DROVER_RETURN_IF_ERROR(parts_.pull(present.order.image(), tell, present.stop));
-  if (present.stop.canceled) return Aborted("The rehearsal was ended");
+  if (present.stop.canceled) return Aborted("The rehearsal was canceled");
   DROVER_ASSIGN_OR_RETURN(const std::string id, parts_.engine->CreateContainer(
                                                     MadeAfter(member, present.id, present.order)));
-  if (present.stop.canceled) return Aborted("The rehearsal was ended");
+  if (present.stop.canceled) return Aborted("The rehearsal was canceled");
   DROVER_RETURN_IF_ERROR(parts_.engine->StartContainer(id));
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail detail, parts_.engine->InspectContainer(id));
   const std::lock_guard lock(mutex_);
@@ -228,7 +229,7 @@ void Rehearsals::Prepare(Present& present, const ContainerDetail& member) {
   try {
     made = Make(present, member);
   } catch (const std::exception& error) {
-    made = Internal(std::string("Making the container failed: ") + error.what());
+    made = Internal(std::string("Creating the container failed: ") + error.what());
   }
   const std::lock_guard lock(mutex_);
   present.error = made;
@@ -294,7 +295,7 @@ StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
     request.address = present->address;
     container = present->container;
   }
-  if (container.empty()) return Unavailable("The rehearsal's container does not run yet");
+  if (container.empty()) return Unavailable("The rehearsal container is not running yet");
   // By its label, now: an address goes to another container once this one is gone.
   const StatusOr<ContainerDetail> detail = parts_.engine->InspectContainer(container);
   if (detail.status().code() == StatusCode::kNotFound) return NotKnown(id);
@@ -303,7 +304,7 @@ StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
   if (label == detail->labels.end() || label->second != id) return NotKnown(id);
   if (detail->state != "running" || AddressOf(*detail) != request.address ||
       request.address.empty()) {
-    return Unavailable("The rehearsal's container has no address in a network of the Engine");
+    return Unavailable("The rehearsal container has no address in a Docker network");
   }
   request.port = static_cast<uint16_t>(present->order.port());
   request.method = call.method();
@@ -362,8 +363,8 @@ void Rehearsals::Tend() {
   }
   Status done = OkStatus();
   if (present != nullptr && !present->kept && parts_.now() >= present->lease_ends) {
-    LogWarning(kRoom, "nobody asked about the rehearsal " + present->id +
-                          " any more: its container is removed");
+    LogWarning(kRoom,
+               "the rehearsal " + present->id + " was idle for too long: removing its container");
     done = Remove(present);
   } else if (!swept_) {
     done = Sweep(present != nullptr ? present->id : "");

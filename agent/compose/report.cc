@@ -212,7 +212,7 @@ v1::HostReport ComposeVerbs::Report() {
     AddMemory(&report);
     AddVersions(&report);
   } catch (const std::exception& error) {
-    report.set_engine_error(std::string("Looking at the host failed: ") + error.what());
+    report.set_engine_error(std::string("Inspecting the host failed: ") + error.what());
   }
   return report;
 }

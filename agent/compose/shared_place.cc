@@ -61,12 +61,12 @@ Status ReplaceObstacle(const std::string& path, int error) {
   const std::string folder = std::filesystem::path(path).parent_path().string();
   if (error == EROFS) {
     return FailedPrecondition(path +
-                              " cannot be written: its file system is read-only for the agent. "
-                              "Where systemd runs it, give its unit ReadWritePaths=" +
+                              " cannot be written: its file system is read-only for the agent. If "
+                              "systemd runs the agent, add ReadWritePaths=" +
                               folder + " (systemctl edit drover-agent) and restart it");
   }
   return FailedPrecondition(path + " cannot be written: " + std::strerror(error) +
-                            "; let the agent's user write to " + folder);
+                            "; give the agent's user write permission on " + folder);
 }
 
 }  // namespace drover::agent

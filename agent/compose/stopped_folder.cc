@@ -37,13 +37,13 @@ StatusOr<std::string> FolderOf(const VolumeDetail& volume, const std::string& mo
   if (local && bind && device.starts_with('/')) {
     return std::filesystem::path(device).lexically_normal().string();
   }
-  return InvalidVolume("The volume " + volume.name + " is " +
-                       (local ? "mounted from " + (device.empty() ? "elsewhere" : device) +
-                                    (type.empty() ? "" : " (type " + type + ")")
-                              : "of the volume driver " + volume.driver) +
-                       ", and Docker has it on this host only while a container runs on it: it can "
-                       "be neither copied nor set aside. Have the data in a plain volume, a bind "
-                       "mount or a volume with type: none and o: bind");
+  return InvalidVolume(
+      "The volume " + volume.name + " is " +
+      (local ? "mounted from " + (device.empty() ? "elsewhere" : device) +
+                   (type.empty() ? "" : " (type " + type + ")")
+             : "managed by the volume driver " + volume.driver) +
+      ", and Docker mounts it only while a container uses it, so Drover cannot back up or replace "
+      "its data. Use a local volume, a bind mount or a volume with type: none and o: bind");
 }
 
 }  // namespace
@@ -53,10 +53,11 @@ StatusOr<std::string> FolderOf(const VolumeDetail& volume, const std::string& mo
 StatusOr<std::string> ComposeVerbs::FolderOfMount(const ContainerDetail& container,
                                                   const ContainerMount& mount) {
   if (!mount.subpath.empty()) {
-    return InvalidVolume(container.name + " has at " + mount.destination + " only the folder " +
-                         mount.subpath + " of the volume " + mount.name +
-                         " (volume: subpath), and what is beside it may be another's: it can be "
-                         "neither copied nor set aside. Give the service a volume of its own");
+    return InvalidVolume(container.name + " mounts at " + mount.destination +
+                         " only the subdirectory " + mount.subpath + " of the volume " +
+                         mount.name +
+                         " (volume: subpath). Other services may use that volume, so Drover cannot "
+                         "back up or replace its data. Give the service a volume of its own");
   }
   if (mount.type != "volume") return mount.source;
   DROVER_ASSIGN_OR_RETURN(const VolumeDetail volume, parts_.engine->InspectVolume(mount.name));
@@ -70,20 +71,20 @@ StatusOr<std::string> ComposeVerbs::StoppedFolder(const std::string& project,
   if (container.state != "exited" && container.state != "created" && container.state != "dead") {
     return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
                      "The container " + container.name + " is " + container.state +
-                         "; its volume " + (to_change ? "is changed" : "is copied") +
-                         " only while it is stopped, and nothing more was done to it: stop the "
-                         "container and go on (restart: always starts it with the Engine)");
+                         ", but its volume " + (to_change ? "can be changed" : "can be backed up") +
+                         " only while it is stopped. No further changes were made: stop the "
+                         "container, then resume (restart: always starts it with the Engine)");
   }
   const std::vector<ContainerMount> mounts = mounted_.Of(container).mounts;
   const ContainerMount* mount = MountAt(mounts, path);
   const bool outlives = mount != nullptr && (mount->type == "volume" || !mount->source.empty());
   if (!outlives) {
-    return InvalidVolume(container.name + " has " + path +
-                         " in no volume: there is nothing there that outlives the container");
+    return InvalidVolume(container.name + " has no volume at " + path +
+                         ": data there is lost with the container");
   }
   if (to_change && !mount->writable) {
-    return InvalidVolume(container.name + " may only read " + mount->source + " at " +
-                         mount->destination + "; what is there is not its own to change");
+    return InvalidVolume(container.name + " mounts " + mount->source + " read-only at " +
+                         mount->destination + ", so Drover does not change it");
   }
   DROVER_ASSIGN_OR_RETURN(const std::string top, FolderOfMount(container, *mount));
   const std::string named = top + path.substr(mount->destination.size());
@@ -92,7 +93,7 @@ StatusOr<std::string> ComposeVerbs::StoppedFolder(const std::string& project,
   if (!root.ok()) return InvalidVolume(Message(root.status()));
   if (!folder.ok()) return InvalidVolume(Message(folder.status()));
   if (!LiesUnder(*folder, *root)) {
-    return InvalidVolume(named + " leads out of the volume " + top + ", to " + *folder);
+    return InvalidVolume(named + " points outside the volume " + top + ", to " + *folder);
   }
   return *folder;
 }
@@ -103,9 +104,10 @@ StillStopped ComposeVerbs::StillStoppedAt(const std::string& folder, const Volum
     DROVER_ASSIGN_OR_RETURN(const std::string now,
                             StoppedFolder(place.project, place.service, path, /*to_change=*/true));
     if (now == folder) return OkStatus();
-    return InvalidVolume("The container of " + place.service + " has " + path + " at " + now +
-                         " now, and had it at " + folder +
-                         " when this began; nothing more was moved: look who made it anew");
+    return InvalidVolume(
+        "The container of " + place.service + " now mounts " + path + " from " + now +
+        ", but used " + folder +
+        " when the operation started; nothing more was moved. Find out who recreated it");
   };
 }
 

@@ -36,7 +36,7 @@ std::optional<size_t> ScalarOffset(const std::string& text, const YAML::Node& no
 StatusOr<TracedText> TraceScalar(const ProjectFiles& files, const ImageSite& site) {
   const std::string where = Where(files, site.file, site.node.Mark());
   if (!site.node.IsScalar()) {
-    return InvalidArgument(where + ": the image is not a text");
+    return InvalidArgument(where + ": the image is not a string");
   }
   const std::string& value = site.node.Scalar();
   const std::string& text = files.files[static_cast<size_t>(site.file)].text;
@@ -44,7 +44,7 @@ StatusOr<TracedText> TraceScalar(const ProjectFiles& files, const ImageSite& sit
   const auto refused = [&where] {
     return FailedPrecondition(where +
                               ": the image is written as a block or with escapes; write it on one "
-                              "line, plain or in quotes, so that it alone can be replaced");
+                              "line, plain or in quotes, so that Drover can edit it");
   };
   if (!offset) return refused();
   size_t begin = *offset;
@@ -126,7 +126,8 @@ StatusOr<TracedImage> TraceImage(const ProjectFiles& files, const std::string& s
 StatusOr<std::string> ResolveImage(const ProjectFiles& files, const std::string& service) {
   DROVER_ASSIGN_OR_RETURN(const ImageSite site, SiteOf(files, service));
   if (!site.node.IsScalar()) {
-    return InvalidArgument(Where(files, site.file, site.node.Mark()) + ": the image is not a text");
+    return InvalidArgument(Where(files, site.file, site.node.Mark()) +
+                           ": the image is not a string");
   }
   const TracedText scalar = TracedText::Of(site.node.Scalar(), ByteOrigin::kFixed, 0);
   DROVER_ASSIGN_OR_RETURN(const TracedText image, site.variables->Interpolate(scalar));
@@ -162,8 +163,8 @@ Status CheckVariables(const ProjectFiles& files, const std::string& service,
   }
   const bool one = unset.size() == 1;
   return FailedPrecondition(
-      Listed(unset) + (one ? " is" : " are") + " not set where the agent runs Compose; write " +
-      (one ? "it" : "them") + " into " + files.env_file +
+      Listed(unset) + (one ? " is" : " are") + " not set in the agent's Compose environment; add " +
+      (one ? "it" : "them") + " to " + files.env_file +
       (started_with.empty() ? "" : ", so that the image of " + service + " is " + started_with));
 }
 

@@ -200,7 +200,7 @@ StatusOr<TracedText> Variables::InterpolateAt(const TracedText& text, const Walk
       at += 2;
     } else if (bytes[at + 1] == '{') {
       const std::optional<size_t> close = ClosingBrace(bytes, at + 2);
-      if (!close) return InvalidArgument("A ${ without its } in " + bytes);
+      if (!close) return InvalidArgument("Unclosed ${ in " + bytes);
       DROVER_ASSIGN_OR_RETURN(const TracedText value, Braced(text.Part(at + 2, *close), walk));
       result.Append(value);
       at = *close + 1;
@@ -212,7 +212,8 @@ StatusOr<TracedText> Variables::InterpolateAt(const TracedText& text, const Walk
       if (value) result.Append(*value);
       at = end;
     } else {
-      return InvalidArgument("A single $ that names no variable in " + bytes + "; write $$");
+      return InvalidArgument("A $ is not followed by a variable name in " + bytes +
+                             "; write $$ for a literal $");
     }
   }
   return result;
@@ -223,7 +224,7 @@ StatusOr<TracedText> Variables::Braced(const TracedText& inner, const Walk& walk
   while (end < inner.text.size() && IsNameByte(inner.text[end])) ++end;
   const std::string name = inner.text.substr(0, end);
   if (name.empty() || !IsNameStart(name[0])) {
-    return InvalidArgument("${" + inner.text + "} names no variable");
+    return InvalidArgument("${" + inner.text + "} has no variable name");
   }
   // That a variable is unset is what `+` is for.
   const bool either = inner.text.compare(end, 1, "+") == 0 || inner.text.compare(end, 2, ":+") == 0;
@@ -245,7 +246,7 @@ StatusOr<TracedText> Variables::Braced(const TracedText& inner, const Walk& walk
       if (there) return *value;
       return InvalidArgument("The variable " + name + " must be set: " + rest.text);
     default:
-      return InvalidArgument("${" + inner.text + "} is not a form of reference that Compose knows");
+      return InvalidArgument("${" + inner.text + "} is not valid Compose interpolation syntax");
   }
 }
 

@@ -25,7 +25,7 @@ CopyOptions ComposeVerbs::CopyOptionsOf(const Job& job) const {
   options.go_on = [&job] {
     if (job.stop.canceled) return Aborted("The copy was canceled");
     const bool late = std::chrono::steady_clock::now() > job.deadline;
-    return late ? DeadlineExceeded("The copy was not done by the order's deadline") : OkStatus();
+    return late ? DeadlineExceeded("The copy timed out") : OkStatus();
   };
   options.progress = [&job, next = SteadyTime{}](uint64_t bytes) mutable {
     const SteadyTime now = std::chrono::steady_clock::now();

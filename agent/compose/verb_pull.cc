@@ -142,8 +142,7 @@ Status ComposeVerbs::PullByEngine(const Job& job, const std::string& image,
     case StatusCode::kAborted:
       return VerbError(v1::OPERATION_ERROR_CODE_CANCELED, "Pulling " + image + " was canceled");
     case StatusCode::kDeadlineExceeded:
-      return VerbError(v1::OPERATION_ERROR_CODE_DEADLINE_PASSED,
-                       "Pulling " + image + " was not done by the order's deadline");
+      return VerbError(v1::OPERATION_ERROR_CODE_DEADLINE_PASSED, "Pulling " + image + " timed out");
     case StatusCode::kUnavailable:
     case StatusCode::kInvalidArgument:
       return pulled;
@@ -164,7 +163,7 @@ Status ComposeVerbs::PullByCli(const Job& job, const std::string& image,
   const Status failure = CommandFailure("docker pull " + image, result);
   if (failure.ok() || !result.ok() || result->canceled || result->timed_out) return failure;
   const std::vector<std::string> lines = LastLines(*result);
-  return PullFailure(image, lines.empty() ? "it said nothing" : lines.back(), lines);
+  return PullFailure(image, lines.empty() ? "no output" : lines.back(), lines);
 }
 
 }  // namespace drover::agent

@@ -110,13 +110,14 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Stop(const Job& job, const Prepared& pr
   const StatusOr<CommandResult> result =
       parts_.compose->Stop(prepared.place, verb.service(), seconds, options);
   const std::string passed_on = relay.Finish();
-  DROVER_RETURN_IF_ERROR(FailureOf("Compose's stop of " + verb.service(), result));
+  DROVER_RETURN_IF_ERROR(FailureOf("compose stop for " + verb.service(), result));
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail stopped,
                           parts_.engine->InspectContainer(found->id));
   if (Runs(stopped.state)) {
     return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
-                     "Compose's stop of " + verb.service() + " was done, but the container " +
-                         stopped.name + " is " + stopped.state + "; does something else start it?",
+                     "compose stop for " + verb.service() + " succeeded, but the container " +
+                         stopped.name + " is " + stopped.state +
+                         "; check whether something else restarts it",
                      LastLines(*result));
   }
   *end.mutable_stop_service() = StopResult(stopped, since, relay.sent());
@@ -136,7 +137,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Down(const Job& job, const Prepared& pr
   options.on_line = TellingLines(job.progress);
   const StatusOr<CommandResult> result =
       parts_.compose->Down(prepared.place, Seconds(verb.has_timeout(), verb.timeout()), options);
-  DROVER_RETURN_IF_ERROR(FailureOf("Compose's down of " + job.order.project(), result));
+  DROVER_RETURN_IF_ERROR(FailureOf("compose down for " + job.order.project(), result));
   const HostScan after = catalog_.Scan();
   DROVER_RETURN_IF_ERROR(after.engine);
   v1::OperationEnd end = Succeeded();

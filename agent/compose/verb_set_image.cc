@@ -33,7 +33,8 @@ Status WriteError(const Status& status, const std::string& path) {
     return VerbError(v1::OPERATION_ERROR_CODE_DISK_FULL, Message(status) + "; free some space");
   }
   return VerbError(v1::OPERATION_ERROR_CODE_INTERNAL,
-                   Message(status) + "; may the agent write to " + path + "?");
+                   Message(status) + "; check that the agent has write permission on " + path +
+                       " and its files");
 }
 
 // Puts `kept` back where the file is what `kept` says was written.
@@ -45,8 +46,8 @@ Status PutBack(const KeptFile& kept) {
   if (hash != kept.new_sha256) {
     return VerbError(v1::OPERATION_ERROR_CODE_FILE_CHANGED,
                      kept.path +
-                         " was changed by somebody else after Drover had set its tag; "
-                         "it is left as it is: change the image back by hand");
+                         " was modified outside Drover after the tag was set, so it was not "
+                         "restored: revert the image manually");
   }
   const Status written = WriteFileAtomically(kept.path, kept.old_text);
   return written.ok() ? written : WriteError(written, kept.path);
@@ -221,10 +222,11 @@ Status ComposeVerbs::WriteEdit(const Job& job, const Prepared& prepared, const I
   if (verified.ok()) return OkStatus();
   const Status restored = PutBack(kept);
   if (restored.ok()) return verified;
-  LogError("compose", "Could not put back " + edit.path + ": " + Message(restored));
+  LogError("compose", "Could not restore " + edit.path + ": " + Message(restored));
   const v1::OperationError error = ToOperationError(verified);
-  return VerbError(error.code(), error.message() + "; and the old file could not be put back: " +
-                                     Message(restored));
+  return VerbError(
+      error.code(),
+      error.message() + "; and the original file could not be restored: " + Message(restored));
 }
 
 // Asks Compose itself what the service's image is now.
@@ -244,8 +246,8 @@ Status ComposeVerbs::VerifyImage(const ProjectPlace& place, const std::string& s
   const auto it = config.services.find(service);
   const std::string seen = it == config.services.end() ? "no such service" : it->second.image;
   return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
-                   "After the edit Compose resolves the image of " + service + " to " + seen +
-                       " and not to " + wanted + "; the file was put back");
+                   "After the edit, Compose resolves the image of " + service + " to " + seen +
+                       " instead of " + wanted + "; the file was restored");
 }
 
 // Other services whose containers have what the file names now.
@@ -298,7 +300,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::ExamineSetImage(const v1::StartOperatio
   if (hash == kept->old_sha256) return interrupted;
   if (hash != kept->new_sha256) {
     return VerbError(v1::OPERATION_ERROR_CODE_FILE_CHANGED,
-                     kept->path + " was changed by somebody else while the agent was down");
+                     kept->path + " was modified outside Drover while the agent was down");
   }
   RunOptions options;
   options.deadline = std::chrono::steady_clock::now() + Millis(30'000);
@@ -333,7 +335,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::ExamineRestore(const v1::RestoreFile& v
     return end;
   }
   return VerbError(v1::OPERATION_ERROR_CODE_FILE_CHANGED,
-                   kept.path + " was changed by somebody else after Drover had set its tag");
+                   kept.path + " was modified outside Drover after the tag was set");
 }
 
 }  // namespace drover::agent

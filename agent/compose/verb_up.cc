@@ -78,7 +78,7 @@ Status ComposeVerbs::UpByCompose(const Job& job, const Prepared& prepared,
                ? AsVerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, refusal)
                : refusal;
   }
-  return FailureOf("Compose's up of " + verb.service(), result);
+  return FailureOf("compose up for " + verb.service(), result);
 }
 
 // Services in the network of the container `former` have none any more: it is gone, or was stopped.
@@ -93,10 +93,10 @@ std::string ComposeVerbs::BringNeighbours(const Job& job, const Prepared& prepar
     const std::string name = Label(container.labels, kServiceLabel);
     const Status status =
         former == now ? parts_.engine->RestartContainer(container.id, kNeighbourGrace)
-                      : FailureOf("Compose's up of " + name,
+                      : FailureOf("compose up for " + name,
                                   parts_.compose->Up(prepared.place, {name, true}, OptionsOf(job)));
-    done += (done.empty() ? "" : "; ") + name + ", which lives in its network, " +
-            (status.ok() ? "was started anew" : "could not be started anew: " + Message(status));
+    done += (done.empty() ? "" : "; ") + name + ", which shares its network namespace, " +
+            (status.ok() ? "was recreated" : "could not be recreated: " + Message(status));
   }
   return done;
 }
@@ -124,8 +124,8 @@ StatusOr<v1::OperationEnd> ComposeVerbs::StartFormer(const Job& job, const Prepa
                           SettleContainers(parts_.engine, job.order.project(), verb.service()));
   if (there && there->id == verb.container_id()) return StartAsItIs(job, prepared, *there);
   return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
-                   "The container that " + verb.service() + " of " + job.order.project() +
-                       " had before is gone");
+                   "The previous container of " + verb.service() + " in " + job.order.project() +
+                       " no longer exists");
 }
 
 StatusOr<v1::OperationEnd> ComposeVerbs::Up(const Job& job, const Prepared& prepared) {
@@ -150,7 +150,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Up(const Job& job, const Prepared& prep
                         now ? "The container " + now->name + " of " + verb.service() +
                                   " was started but is " + now->state + " (" + WhyNotRunning(*now) +
                                   "); read its log"
-                            : "Compose's up of " + verb.service() + " left no container");
+                            : "compose up for " + verb.service() + " created no container");
   }
   if (!verb.or_former() || !before || !now || now->id != before->id) return failure;
   StatusOr<v1::OperationEnd> end = StartAsItIs(job, prepared, *now);

@@ -56,13 +56,12 @@ Status CheckVolume(const v1::Verb& verb) {
     if (IsVolumeName(name)) continue;
     return VerbError(v1::OPERATION_ERROR_CODE_POLICY_DENIED,
                      "\"" + name.substr(0, 200) +
-                         "\" is not a copy's name; it has letters, digits, dots and dashes");
+                         "\" is not a valid backup name; use letters, digits, dots and dashes");
   }
   if (IsPlainPath(arguments.path)) return OkStatus();
-  return VerbError(
-      v1::OPERATION_ERROR_CODE_POLICY_DENIED,
-      "\"" + arguments.path.substr(0, 200) +
-          "\" is not a path in a container; it begins with a slash and has no . or ..");
+  return VerbError(v1::OPERATION_ERROR_CODE_POLICY_DENIED,
+                   "\"" + arguments.path.substr(0, 200) +
+                       "\" is not a valid container path; it must be absolute, without . or ..");
 }
 
 VolumePlace PlaceOf(const v1::StartOperation& order) {

@@ -74,7 +74,7 @@ class HttpEventStream final : public EventStream {
           piece.ok() ? piece->empty() : piece.status().code() == StatusCode::kUnavailable;
       if (ended) api_->BrokeOff();
       DROVER_RETURN_IF_ERROR(piece.status());
-      if (piece->empty()) return Unavailable("The Docker Engine ended its stream of events");
+      if (piece->empty()) return Unavailable("The Docker Engine closed its event stream");
       lines_.Feed(*piece);
       if (lines_.pending_size() > kMaxEventLine)
         return Internal("An event of the Engine is too long");
@@ -357,7 +357,8 @@ class EngineClient final : public Engine {
       DROVER_ASSIGN_OR_RETURN(const std::string piece, exchange->Read(limits));
       if (piece.empty()) break;
       names.Feed(piece);
-      if (!names.ok()) return Internal("The Docker Engine's archive of " + folder + " is no tar");
+      if (!names.ok())
+        return Internal("The Docker Engine's archive of " + folder + " is not a tar file");
     }
     return std::vector<std::string>(names.names().begin(), names.names().end());
   }
@@ -388,9 +389,9 @@ StatusOr<std::string> EngineSocketPath() {
   const std::string text = host == nullptr ? "" : host;
   if (text.empty()) return std::string("/var/run/docker.sock");
   if (text.rfind("unix://", 0) != 0 || text.size() <= 7) {
-    return InvalidArgument("DOCKER_HOST is \"" + text +
-                           "\"; the agent drives the Engine of its own host by a unix socket: set "
-                           "it to unix:///path or leave it out");
+    return InvalidArgument(
+        "DOCKER_HOST is \"" + text +
+        "\", but the agent supports only a local Unix socket: set it to unix:///path or unset it");
   }
   return text.substr(7);
 }

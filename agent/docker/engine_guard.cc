@@ -75,9 +75,9 @@ class Gate {
         return gone_ ? ListOthers(target) : "";
       case GuardedCall::Kind::kPullImage:
         if (rules_.pulls) return "";
-        return Reply(403, ErrorJson("Drover lets nothing be pulled while a member is down"));
+        return Reply(403, ErrorJson("Drover blocks image pulls while a node is down"));
       case GuardedCall::Kind::kRemoveVolume:
-        return Reply(403, ErrorJson("Drover lets no volume be removed"));
+        return Reply(403, ErrorJson("Drover blocks volume removal"));
       case GuardedCall::Kind::kDisconnect:
         return IsKept(ParseConnected(body).value_or(rules_.keep)) ? KeepNetwork() : "";
       case GuardedCall::Kind::kRemoveNetwork:
@@ -96,7 +96,7 @@ class Gate {
 
   StatusOr<ContainerPreview> preview() const {
     const std::lock_guard<std::mutex> lock(mutex_);
-    return dry_run_ ? dry_run_->Preview() : NotFound("This is no dry run");
+    return dry_run_ ? dry_run_->Preview() : NotFound("This is not a dry run");
   }
 
  private:

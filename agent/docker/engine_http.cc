@@ -106,7 +106,8 @@ Status HttpExchange::Begin(const std::string& socket_path, const HttpRequest& re
     if (*result) {
       return Unavailable("The Docker Engine at " + socket_path + " cannot be reached (" + what +
                          ": " + result->message() +
-                         "); is it running, and may the agent open its socket?");
+                         "); check that the Docker daemon is running and that the agent has "
+                         "permission to open its socket");
     }
     result.reset();
     return OkStatus();
@@ -136,7 +137,7 @@ StatusOr<std::string> HttpExchange::Read(const CallLimits& limits) {
     if (!bytes.empty()) return bytes;
     if (error == http::error::end_of_stream || error == asio::error::eof) return std::string();
     if (error && error != http::error::need_buffer) {
-      return Unavailable("The Docker Engine broke off its answer: " + error.message());
+      return Unavailable("The Docker Engine's response was interrupted: " + error.message());
     }
   }
 }

@@ -63,7 +63,7 @@ StatusOr<T> Parsed(const std::string& text, const char* what, const Parse& parse
     return parse(json::parse(text));
   } catch (const json::exception& error) {
     return Internal(std::string("The Docker Engine's answer about ") + what +
-                    " is not the JSON its API promises: " + error.what());
+                    " is not the expected JSON: " + error.what());
   }
 }
 

@@ -29,11 +29,12 @@ Status EngineProcess::MayConnect() const {
   if (!seen_) return OkStatus();
   const int pid = Living();
   if (pid == 0) {
-    return Unavailable("The Docker Engine of this host was stopped (its process in " + pid_path_ +
-                       " has ended); start it when it is to run again");
+    return Unavailable("The Docker Engine of this host was stopped (the process in " + pid_path_ +
+                       " has exited); start it to continue");
   }
   if (pid == ending_pid_ && steady_clock::now() - broke_off_at_ < ending_) {
-    return Unavailable("The Docker Engine of this host has broken off; it may be about to end");
+    return Unavailable(
+        "The Docker Engine of this host closed the connection; it may be shutting down");
   }
   return OkStatus();
 }

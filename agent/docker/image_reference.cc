@@ -71,9 +71,9 @@ StatusOr<ImageReference> ParseImageReference(const std::string& text) {
   if (colon != std::string::npos && (slash == std::string::npos || colon > slash)) {
     result.tag = rest.substr(colon + 1);
     rest.resize(colon);
-    if (!IsTag(result.tag)) return bad("its tag is empty or has a character that no tag has");
+    if (!IsTag(result.tag)) return bad("its tag is empty or contains an invalid character");
   }
-  if (!std::regex_match(rest, NamePattern())) return bad("its name is not one");
+  if (!std::regex_match(rest, NamePattern())) return bad("its repository name is invalid");
   result.name = rest;
   const std::string repository = NormalizeRepository(rest);
   const size_t first = repository.find('/');

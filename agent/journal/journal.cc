@@ -19,14 +19,14 @@ Status FromSqlite(const SQLite::Exception& error, const std::string& path) {
   const std::string what = "journal " + path + ": " + error.what();
   switch (error.getErrorCode()) {
     case SQLITE_FULL:
-      return MakeStatus(StatusCode::kResourceExhausted, what + ": make room on this disk");
+      return MakeStatus(StatusCode::kResourceExhausted, what + ": free space on this disk");
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
       return DataLoss(
           what +
-          ": the file is damaged. Stop the agent, move this file and those beside it that end in "
-          "-wal and -shm away, look at the host's containers for what the last operation did, and "
-          "start the agent again: it begins a new journal and stays enrolled");
+          ": the file is damaged. Stop the agent, move this file and its -wal and -shm files "
+          "elsewhere, check what the last operation did to the host's containers, and start the "
+          "agent again. It creates a new journal and stays enrolled");
     case SQLITE_CANTOPEN:
     case SQLITE_READONLY:
     case SQLITE_PERM:
@@ -68,9 +68,9 @@ Status CheckFile(SQLite::Database& database, const JournalOptions& options) {
   const int version = records::SchemaVersion(database);
   if (version > records::kSchemaVersion) {
     return FailedPrecondition("journal " + options.path + " has format " + std::to_string(version) +
-                              ", this agent knows up to " +
+                              ", but this agent supports only up to " +
                               std::to_string(records::kSchemaVersion) +
-                              ": install the newer agent again");
+                              ": reinstall the newer agent");
   }
   if (version < records::kSchemaVersion && !options.read_only) {
     records::BringUpToDate(database, version);
@@ -174,7 +174,7 @@ Status Journal::Begin(const v1::StartOperation& order, Time now) {
     SQLite::Transaction transaction(*database_);
     const auto row = records::FindOperation(*database_, id);
     if (row && row->state != v1::OPERATION_STATE_ACCEPTED) {
-      return FailedPrecondition("operation " + id + " has begun before");
+      return FailedPrecondition("operation " + id + " has already started");
     }
     if (!row) {
       records::InsertOperation(*database_, order, kAccepted, now);
@@ -207,7 +207,7 @@ Status Journal::End(const v1::StartOperation& order, const v1::OperationEnd& end
     SQLite::Transaction transaction(*database_);
     const auto row = records::FindOperation(*database_, id);
     if (row && HasEnded(row->state)) {
-      return FailedPrecondition("operation " + id + " has ended before");
+      return FailedPrecondition("operation " + id + " has already finished");
     }
     if (!row) records::InsertOperation(*database_, order, 0, now);
     v1::OperationEvent event;

@@ -137,10 +137,11 @@ Status SystemError(const std::string& what, int error) {
 
 Status OpenPipe(Fd* reading, Fd* writing) {
   int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) return SystemError("Could not make a pipe", errno);
+  if (pipe2(ends, O_CLOEXEC) != 0) return SystemError("Could not create a pipe", errno);
   reading->Reset(ends[0]);
   writing->Reset(ends[1]);
-  if (fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0) return SystemError("Could not set a pipe", errno);
+  if (fcntl(ends[0], F_SETFL, O_NONBLOCK) != 0)
+    return SystemError("Could not configure a pipe", errno);
   return OkStatus();
 }
 

@@ -26,7 +26,7 @@ Status Terminate(int64_t pid, const std::function<bool()>& is_still_it) {
   if (fd < 0) return FromErrno(pid, errno);
   Status result = OkStatus();
   if (!is_still_it()) {
-    result = NotFound("process " + std::to_string(pid) + " is another one by now");
+    result = NotFound("process ID " + std::to_string(pid) + " now belongs to another process");
   } else if (syscall(SYS_pidfd_send_signal, fd, SIGTERM, nullptr, 0) != 0) {
     result = FromErrno(pid, errno);
   }

@@ -51,13 +51,13 @@ bool IsVolumeName(const std::string& name) {
 
 Status CheckRoom(const std::string& folder, uint64_t bytes, const std::string& what) {
   struct statvfs space {};
-  if (::statvfs(folder.c_str(), &space) != 0) return FileFailure(folder, "looked at");
+  if (::statvfs(folder.c_str(), &space) != 0) return FileFailure(folder, "inspected");
   const uint64_t free = uint64_t{space.f_bavail} * space.f_frsize;
   const uint64_t needed = bytes + kSpare;
   if (free >= needed) return OkStatus();
   return MakeStatus(StatusCode::kResourceExhausted,
                     what + " needs " + std::to_string(needed >> 20) + " MiB and " + folder +
-                        " has " + std::to_string(free >> 20) + " MiB free; make room there");
+                        " has " + std::to_string(free >> 20) + " MiB free; free disk space there");
 }
 
 std::string ColdCopies::PathOf(const VolumePlace& place) const {
@@ -67,19 +67,19 @@ std::string ColdCopies::PathOf(const VolumePlace& place) const {
 StatusOr<ColdCopies::Copy> ColdCopies::Read(const std::string& path) const {
   const StatusOr<std::string> text = ReadFile(path + "/copy.json");
   if (text.status().code() == StatusCode::kNotFound) {
-    return NotFound("There is no whole cold copy " + path);
+    return NotFound("There is no complete volume backup " + path);
   }
   // Whether it is whole is not known: what passes must not look like a copy that is none.
   if (!text.ok()) {
-    return Internal("Whether there is a cold copy " + path + " cannot be told now: " +
-                    Message(text.status()) + "; see to that, then try again");
+    return Internal("Cannot check whether the volume backup " + path +
+                    " exists: " + Message(text.status()) + "; fix that, then try again");
   }
   try {
     const json about = json::parse(*text);
     return Copy{
         about.at("source"), path, {about.at("bytes"), about.at("files"), about.at("sha256")}};
   } catch (const json::exception&) {
-    return DataLoss(path + "/copy.json is damaged; look at it, and move the copy away");
+    return DataLoss(path + "/copy.json is damaged; inspect the backup and move it elsewhere");
   }
 }
 
@@ -93,7 +93,8 @@ StatusOr<ColdCopies::Copy> ColdCopies::FindOrClear(const VolumePlace& place) con
   if (copy.status().code() != StatusCode::kNotFound) return copy;
   std::error_code error;
   fs::remove_all(path, error);
-  if (error) return Internal(path + " is half a copy and cannot be removed: " + error.message());
+  if (error)
+    return Internal(path + " is an incomplete backup and cannot be removed: " + error.message());
   return copy;
 }
 
@@ -103,10 +104,10 @@ Status ColdCopies::Fill(const std::string& path, const std::string& source,
   // A node's data is never without a file: this is a mount point without its mount.
   if (look.files == 0) {
     return FailedPrecondition(source +
-                              " holds no file and was not copied: the data of an OpenSearch node "
-                              "is never empty; look whether its disk is mounted there");
+                              " is empty and was not backed up: an OpenSearch data directory is "
+                              "never empty, so check that its disk is mounted");
   }
-  DROVER_RETURN_IF_ERROR(CheckRoom(path, look.bytes, "The cold copy of " + source));
+  DROVER_RETURN_IF_ERROR(CheckRoom(path, look.bytes, "The volume backup of " + source));
   DROVER_ASSIGN_OR_RETURN(const Descriptor folder, OpenFolder(path));
   DROVER_RETURN_IF_ERROR(MakeFolderIn(folder, "data", path + "/data").status());
   DROVER_ASSIGN_OR_RETURN(*sum, CopyTree(source, path + "/data", options));
@@ -120,7 +121,7 @@ StatusOr<ColdCopies::Copy> ColdCopies::Make(const VolumePlace& place, const std:
   const std::string path = PathOf(place);
   std::error_code error;
   fs::create_directories(path, error);
-  if (error) return Internal(path + " cannot be made: " + error.message());
+  if (error) return Internal(path + " cannot be created: " + error.message());
   fs::permissions(folder_, fs::perms::owner_all, error);
   TreeSum sum;
   Status filled = Fill(path, source, options, &sum);

@@ -23,12 +23,12 @@ Status FileFailure(const std::string& path, const std::string& what) {
                                              : StatusCode::kInternal;
   return MakeStatus(code, path + " cannot be " + what + ": " +
                               std::generic_category().message(number) +
-                              (full ? "; make room there" : ""));
+                              (full ? "; free disk space there" : ""));
 }
 
 StatusOr<Descriptor> OpenFolder(const std::string& path) {
   Descriptor folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!folder.open()) return FileFailure(path, "opened as a folder");
+  if (!folder.open()) return FileFailure(path, "opened as a directory");
   return folder;
 }
 
@@ -36,14 +36,14 @@ StatusOr<Descriptor> OpenFolderIn(const Descriptor& folder, const std::string& n
                                   const std::string& path) {
   Descriptor inner(
       ::openat(folder.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-  if (!inner.open()) return FileFailure(path, "opened as a folder");
+  if (!inner.open()) return FileFailure(path, "opened as a directory");
   return inner;
 }
 
 StatusOr<Descriptor> MakeFolderIn(const Descriptor& folder, const std::string& name,
                                   const std::string& path) {
   if (::mkdirat(folder.get(), name.c_str(), 0700) != 0 && errno != EEXIST) {
-    return FileFailure(path, "made");
+    return FileFailure(path, "created");
   }
   return OpenFolderIn(folder, name, path);
 }
@@ -72,7 +72,7 @@ StatusOr<std::vector<std::string>> NamesIn(const Descriptor& folder, const std::
 }
 
 Status SyncDisk(const Descriptor& folder, const std::string& path) {
-  return ::syncfs(folder.get()) == 0 ? OkStatus() : FileFailure(path, "written to its disk");
+  return ::syncfs(folder.get()) == 0 ? OkStatus() : FileFailure(path, "synced to disk");
 }
 
 }  // namespace drover::agent

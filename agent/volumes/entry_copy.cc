@@ -56,7 +56,7 @@ Status ReadPiece(const Descriptor& from, off_t at, size_t size, const std::strin
     const ssize_t n = ::pread(from.get(), buffer.get() + done, PieceBuffer::InBlocks(size) - done,
                               at + static_cast<off_t>(done));
     if (n == 0)
-      return DataLoss(path + " became shorter while it was copied; does something write?");
+      return DataLoss(path + " shrank during the copy; check whether a process is writing to it");
     if (n > 0) {
       done += static_cast<size_t>(n);
     } else if (errno != EINVAL || (::fcntl(from.get(), F_GETFL) & O_DIRECT) == 0 ||

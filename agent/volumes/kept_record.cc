@@ -38,7 +38,7 @@ Status KeptRecords::Save(const VolumePlace& place, const KeptRecord& record) con
   const std::string path = PathOf(place);
   std::error_code error;
   fs::create_directories(fs::path(path).parent_path(), error);
-  if (error) return Internal(path + " cannot be made: " + error.message());
+  if (error) return Internal(path + " cannot be created: " + error.message());
   const json about = {{"source", record.source},
                       {"restored", record.restored},
                       {"bytes", record.bytes},
@@ -56,8 +56,8 @@ StatusOr<std::optional<KeptRecord>> KeptRecords::Load(const VolumePlace& place) 
   try {
     return std::optional<KeptRecord>(Parse(*text));
   } catch (const std::exception&) {
-    return DataLoss(path + " is damaged; look what is in " + kKeptFolder +
-                    " of the volume, and move that file away");
+    return DataLoss(path + " is damaged; inspect " + kKeptFolder +
+                    " in the volume, and move the damaged file elsewhere");
   }
 }
 

@@ -68,16 +68,16 @@ Status CheckMovable(const Opened& opened) {
   DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           Contents(opened.volume, opened.path));
   struct stat top {};
-  if (::fstat(opened.volume.get(), &top) != 0) return FileFailure(opened.path, "looked at");
+  if (::fstat(opened.volume.get(), &top) != 0) return FileFailure(opened.path, "inspected");
   for (const std::string& name : names) {
     struct stat info {};
     if (::fstatat(opened.volume.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
-      return FileFailure(opened.path + "/" + name, "looked at");
+      return FileFailure(opened.path + "/" + name, "inspected");
     }
     if (info.st_dev == top.st_dev) continue;
     return FailedPrecondition(opened.path + "/" + name +
-                              " is a file system of its own and cannot be set aside with " +
-                              opened.path + "; unmount it first");
+                              " is a separate file system and cannot be moved with " + opened.path +
+                              "; unmount it first");
   }
   return OkStatus();
 }
@@ -92,9 +92,9 @@ Status CheckEmpty(const std::string& source) {
   DROVER_ASSIGN_OR_RETURN(const Descriptor volume, OpenFolder(source));
   DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> names, Contents(volume, source));
   if (names.empty()) return OkStatus();
-  return FailedPrecondition("What was in " + source +
-                            " is set aside already, and something else is there now (" +
-                            names.front() + "); nothing was moved: take another name");
+  return FailedPrecondition("The data in " + source +
+                            " was already retained, and the directory has new contents (" +
+                            names.front() + "); nothing was moved: use another name");
 }
 
 KeptVolumes::Kept Told(const KeptRecord& record, const VolumePlace& place) {
@@ -115,15 +115,15 @@ StatusOr<std::optional<KeptRecord>> KeptVolumes::LoadMoved(const VolumePlace& pl
 Status KeptVolumes::CheckBefore(const KeptRecord& record, const VolumePlace& place,
                                 const std::string& source, const std::string& restored) const {
   if (record.source != source) {
-    return FailedPrecondition(
-        place.name + " of " + place.service + " names what was set aside in " + record.source +
-        ", and the container has its path at " + source + " now; nothing was moved");
+    return FailedPrecondition(place.name + " of " + place.service + " refers to data retained in " +
+                              record.source + ", but the container now uses " + source +
+                              "; nothing was moved");
   }
   if (record.restored == restored) return OkStatus();
   if (record.restored.empty()) return OkStatus();
   return FailedPrecondition(place.name + " of " + place.service +
-                            " names what was set aside for the cold copy " + record.restored +
-                            "; nothing was moved: take another name");
+                            " refers to data retained when restoring the volume backup " +
+                            record.restored + "; nothing was moved: use another name");
 }
 
 Status KeptVolumes::Begin(const std::string& source, const VolumePlace& place,
@@ -131,8 +131,8 @@ Status KeptVolumes::Begin(const std::string& source, const VolumePlace& place,
   DROVER_ASSIGN_OR_RETURN(const Opened opened, Open(source));
   if (HasName(opened.kept, place.name)) {
     return FailedPrecondition(opened.KeptPath() + "/" + place.name +
-                              " is there already and this agent knows nothing of it; nothing was "
-                              "moved: look what it is, and move it away");
+                              " already exists, but this agent has no record of it; nothing was "
+                              "moved: inspect it and move it elsewhere");
   }
   DROVER_RETURN_IF_ERROR(CheckMovable(opened));
   const std::string staging = kStaging + place.name;
@@ -151,7 +151,7 @@ Status KeptVolumes::MoveAside(const VolumePlace& place, KeptRecord* record,
   const std::string staging = ReplacementName(opened, place, *record);
   if (!record->restored.empty() && !HasName(opened.kept, staging)) {
     return FailedPrecondition(opened.KeptPath() + "/" + staging +
-                              " is gone, which was to take the place of what is in " + opened.path +
+                              " is missing, so it cannot replace the data in " + opened.path +
                               "; restore the snapshot instead");
   }
   DROVER_RETURN_IF_ERROR(still_stopped());
@@ -217,9 +217,9 @@ Status KeptVolumes::Stage(const VolumePlace& place, const std::string& source,
   DROVER_RETURN_IF_ERROR(MakeFolderIn(opened.kept, name, path).status());
   StatusOr<TreeSum> sum = CopyTree(copy.data(), path, options);
   if (sum.ok() && sum->sha256 != copy.sum.sha256) {
-    sum = DataLoss("The cold copy " + copy.path +
-                   " is not what it was when it was made; nothing was moved: restore the snapshot "
-                   "instead");
+    sum = DataLoss(
+        "The volume backup " + copy.path +
+        " has changed since it was created; nothing was moved: restore the snapshot instead");
   }
   Status staged = sum.ok() ? SyncDisk(opened.kept, path) : sum.status();
   if (staged.ok()) staged = still_stopped();
@@ -289,8 +289,8 @@ StatusOr<KeptVolumes::Kept> KeptVolumes::Restore(
 StatusOr<KeptVolumes::Kept> KeptVolumes::Find(const VolumePlace& place) const {
   DROVER_ASSIGN_OR_RETURN(const std::optional<KeptRecord> record, records_.Load(place));
   if (record && record->state == KeptState::kKept) return Told(*record, place);
-  return NotFound("Nothing of " + place.project + "/" + place.service + " is set aside as " +
-                  place.name);
+  return NotFound("Service " + place.project + "/" + place.service +
+                  " has no retained data named " + place.name);
 }
 
 std::vector<KeptVolumes::Listed> KeptVolumes::List() const {
@@ -311,7 +311,7 @@ Status KeptVolumes::Remove(const VolumePlace& place) {
   if (!record) return Find(place).status();
   if (record->state == KeptState::kMoving || record->state == KeptState::kPlacing) {
     return FailedPrecondition(place.name + " of " + place.project + "/" + place.service +
-                              " is half set aside: finish its rollback first");
+                              " is only partly moved: finish its rollback first");
   }
   std::error_code error;
   if (fs::exists(record->source + "/" + kKeptFolder, error)) {

@@ -71,8 +71,8 @@ Status ComparePiece(const Piece& piece, const PieceBuffer& read_back) {
     return OkStatus();
   }
   return DataLoss("The copy of " + copy->source +
-                  ": what was written is not what is read back; does something write there, or is "
-                  "the disk or the memory of this host damaged?");
+                  " failed checksum verification; check for other writers, and for disk or memory "
+                  "errors on this host");
 }
 
 }  // namespace
@@ -97,7 +97,7 @@ PieceLine::PieceLine() : free_(kBuffers) {
 PieceLine::~PieceLine() {
   {
     const std::lock_guard lock(mutex_);
-    if (failed_.ok()) failed_ = MakeStatus(StatusCode::kCancelled, "The copy was given up");
+    if (failed_.ok()) failed_ = MakeStatus(StatusCode::kCancelled, "The copy was aborted");
   }
   End();
 }

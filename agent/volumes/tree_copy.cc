@@ -18,7 +18,8 @@ namespace drover::agent {
 namespace {
 
 Status Changed(const std::string& source) {
-  return DataLoss(source + " changed while it was copied; does something still write there?");
+  return DataLoss(source +
+                  " changed during the copy; check whether a process is still writing to it");
 }
 
 // The same folder in both trees.
@@ -52,7 +53,7 @@ class Copier {
       DROVER_RETURN_IF_ERROR(line_.Add({.text = folder->inside + name + '\0'}));
       struct stat info {};
       if (::fstatat(folder->from.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
-        return FileFailure(entry.path, "looked at");
+        return FileFailure(entry.path, "inspected");
       }
       if (S_ISREG(info.st_mode)) {
         DROVER_ASSIGN_OR_RETURN(const auto copy, CopyFile(entry, info, folder->inside + name));
@@ -106,7 +107,7 @@ class Copier {
     } else if (S_ISLNK(info.st_mode)) {
       DROVER_RETURN_IF_ERROR(CopyLink(entry));
     } else if (::mknodat(entry.to.get(), entry.name.c_str(), info.st_mode, info.st_rdev) != 0) {
-      return FileFailure("The copy of " + entry.path, "made");
+      return FileFailure("The copy of " + entry.path, "created");
     }
     return CopyAttributes(entry, info);
   }
@@ -118,7 +119,7 @@ class Copier {
     if (size < 0) return FileFailure(entry.path, "read");
     leads_to.resize(static_cast<size_t>(size));
     if (::symlinkat(leads_to.c_str(), entry.to.get(), entry.name.c_str()) != 0) {
-      return FileFailure("The copy of " + entry.path, "made");
+      return FileFailure("The copy of " + entry.path, "created");
     }
     return line_.Add({.text = leads_to + '\0'});
   }
@@ -137,7 +138,7 @@ class Copier {
     if (!is_new) {
       if (::linkat(target_.get(), first->second.c_str(), entry.to.get(), entry.name.c_str(), 0) !=
           0) {
-        return FileFailure("The copy of " + entry.path, "made");
+        return FileFailure("The copy of " + entry.path, "created");
       }
       DROVER_RETURN_IF_ERROR(CopyContents(from, info, entry.path, nullptr, &sink_));
       return std::shared_ptr<CopiedFile>();
@@ -147,7 +148,7 @@ class Copier {
     to->source = entry.path;
     to->file = Descriptor(::openat(entry.to.get(), entry.name.c_str(),
                                    O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
-    if (!to->file.open()) return FileFailure("The copy of " + entry.path, "made");
+    if (!to->file.open()) return FileFailure("The copy of " + entry.path, "created");
     DROVER_RETURN_IF_ERROR(CopyContents(from, info, entry.path, to, &sink_));
     return to;
   }
@@ -177,7 +178,7 @@ StatusOr<TreeSum> CopyTree(const std::string& source, const std::string& target,
   if (copied.code() == StatusCode::kNotFound) return Changed(source);
   DROVER_RETURN_IF_ERROR(copied);
   struct stat info {};
-  if (::fstat(top->from.get(), &info) != 0) return FileFailure(source, "looked at");
+  if (::fstat(top->from.get(), &info) != 0) return FileFailure(source, "inspected");
   DROVER_RETURN_IF_ERROR(CopyAttributes({top->from, top->to, ".", source}, info));
   DROVER_ASSIGN_OR_RETURN(const TreeSum sum, copier.Finish());
   DROVER_ASSIGN_OR_RETURN(const TreeLook after, LookAtTree(source));

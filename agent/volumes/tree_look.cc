@@ -20,7 +20,7 @@ class Looker {
       const std::string at = path + "/" + name;
       struct stat info {};
       if (::fstatat(folder.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
-        return FileFailure(at, "looked at");
+        return FileFailure(at, "inspected");
       }
       Add(name, info);
       if (!S_ISDIR(info.st_mode)) continue;

@@ -7,6 +7,7 @@
 
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/completion.h"
+#include "controller/cli/examples.h"
 #include "controller/cli/session.h"
 #include "controller/cli/suggest.h"
 
@@ -23,23 +24,22 @@ struct LocalArgs {
 };
 
 void AddGlobals(CLI::App& app, GlobalOptions& options) {
-  app.add_option("--context", options.context, "Controller by its name in contexts.yaml")
+  app.add_option("--context", options.context, "Use this controller from contexts.yaml")
       ->type_name("CONTEXT");
-  app.add_option("--address", options.address,
-                 "Controller by its address: unix:///path or host:port")
+  app.add_option("--address", options.address, "Controller address: unix:///path or host:port")
       ->type_name("ADDRESS");
   app.add_option("--ca", options.ca, "CA certificate (PEM), for host:port")->type_name("FILE");
-  app.add_option("--certificate", options.certificate, "Own certificate (PEM), for host:port")
+  app.add_option("--certificate", options.certificate, "Client certificate (PEM), for host:port")
       ->type_name("FILE");
-  app.add_option("--key", options.key, "Own key (PEM), for host:port")->type_name("FILE");
+  app.add_option("--key", options.key, "Client key (PEM), for host:port")->type_name("FILE");
   app.add_option_function<std::string>(
          "-o,--output",
          [&options](const std::string& name) {
            const auto found = kFormats.find(name);
            if (found == kFormats.end()) {
-             throw CLI::ValidationError("--output", "`" + name +
-                                                        "` is no format; there is table, json, "
-                                                        "yaml and ndjson");
+             throw CLI::ValidationError(
+                 "--output",
+                 "`" + name + "` is not an output format; expected table, json, yaml or ndjson");
            }
            options.format = found->second;
          },
@@ -51,13 +51,13 @@ void AddGlobals(CLI::App& app, GlobalOptions& options) {
            options.timeout = ParseDuration(text);
            if (!options.timeout || options.timeout->count() == 0) {
              throw CLI::ValidationError(
-                 "--timeout", "`" + text + "` is no duration; for example 30s, 15m, 1h30m");
+                 "--timeout", "`" + text + "` is not a duration; for example 30s, 15m, 1h30m");
            }
          },
-         "How long a call or a watch may take")
+         "Time limit for a request or a watch")
       ->type_name("DURATION");
-  app.add_flag("--no-color", options.no_color, "No colours");
-  app.add_flag("-v,--verbose", options.verbose, "More: passed checks, gRPC's own words");
+  app.add_flag("--no-color", options.no_color, "Disable colors");
+  app.add_flag("-v,--verbose", options.verbose, "Also show passed checks and gRPC error details");
 }
 
 Exit PrintVersion(Session& session, const LocalArgs&) {
@@ -97,7 +97,7 @@ void AddCommands(CLI::App& app, Command& selected) {
   AddEvents(app, selected);
   AddLogs(app, selected);
   auto args = std::make_shared<LocalArgs>();
-  CLI::App* sub = app.add_subcommand("completion", "Print the completion script of a shell");
+  CLI::App* sub = app.add_subcommand("completion", "Print a shell completion script");
   AddName(sub, "shell", args->shell, "SHELL", "bash, zsh or fish");
   OnRunLocally(sub, selected, args, &PrintCompletion);
   OnRunLocally(app.add_subcommand("version", "Print the version"), selected, args, &PrintVersion);
@@ -109,6 +109,13 @@ void AcceptYesEverywhere(CLI::App& app) {
   for (CLI::App* command : commands) AcceptYesEverywhere(*command);
   if (commands.empty() && app.get_option_no_throw("--yes") == nullptr) {
     app.add_flag("-y,--yes")->group("");
+  }
+}
+
+void AddExamples(CLI::App& app, const std::string& command) {
+  app.footer(ExampleFooter(command));
+  for (CLI::App* sub : app.get_subcommands([](CLI::App*) { return true; })) {
+    AddExamples(*sub, command + " " + sub->get_name());
   }
 }
 
@@ -130,7 +137,7 @@ std::string UnknownOption(const CLI::App& app, const CLI::App& at) {
     if (word.size() < 2 || word[0] != '-') continue;
     const std::string option = word.substr(0, word.find('='));
     const std::string nearest = Nearest(option, known);
-    return "no option `" + option + "`" +
+    return "unknown option `" + option + "`" +
            (nearest.empty() ? "" : "; did you mean `" + nearest + "`?");
   }
   return "";
@@ -145,10 +152,11 @@ std::string Suggestion(CLI::App& app) {
   if (known.empty()) return UnknownOption(app, *at);
   for (const std::string& word : app.remaining(true)) {
     if (word.empty() || word[0] == '-') continue;
-    std::string text = "no command `" + word + "`";
+    std::string text = "unknown command `" + word + "`";
     const std::string nearest = Nearest(word, known);
     if (!nearest.empty()) return text + "; did you mean `" + nearest + "`?";
-    for (size_t i = 0; i < known.size(); ++i) text += (i == 0 ? "; there is " : ", ") + known[i];
+    for (size_t i = 0; i < known.size(); ++i)
+      text += (i == 0 ? "; expected one of " : ", ") + known[i];
     return text;
   }
   return UnknownOption(app, *at);
@@ -180,8 +188,7 @@ Exit ExplainParseError(CLI::App& app, const CLI::ParseError& error, Environment&
 std::unique_ptr<CLI::App> MakeApp(GlobalOptions& options, Command& selected,
                                   const std::string& version) {
   auto app = std::make_unique<CLI::App>(
-      "Upgrades and restarts OpenSearch clusters that run as Docker Compose projects on many hosts",
-      "drover");
+      "Upgrade and restart OpenSearch clusters that run on Docker Compose", "drover");
   // Global options may stand anywhere on the line.
   app->fallthrough();
   app->require_subcommand(1);
@@ -189,6 +196,7 @@ std::unique_ptr<CLI::App> MakeApp(GlobalOptions& options, Command& selected,
   AddGlobals(*app, options);
   AddCommands(*app, selected);
   AcceptYesEverywhere(*app);
+  AddExamples(*app, "drover");
   return app;
 }
 

@@ -217,7 +217,7 @@ StatusOr<std::string> CompletionScript(const std::string& shell) {
   if (shell == "bash") return std::string(kBash);
   if (shell == "zsh") return std::string(kZsh);
   if (shell == "fish") return std::string(kFish);
-  return InvalidArgument("no completion for `" + shell + "`; there is bash, zsh and fish");
+  return InvalidArgument("no completion for `" + shell + "`; expected bash, zsh or fish");
 }
 
 std::vector<std::string> Complete(CLI::App& app, const std::vector<std::string>& words,

@@ -54,22 +54,22 @@ Connection::Connection(Target target, std::shared_ptr<grpc::Channel> channel)
 std::string Connection::WhatToCheck() const {
   if (!target_.is_unix()) {
     // A refused handshake looks like any lost connection, so TLS is always a suspect.
-    return "Does drover-controller run there and listen on that port, is the port open in the "
-           "firewall, and is the certificate (" +
-           target_.certificate + ") of this controller's fleet and not ended?";
+    return "Check that drover-controller is listening on that port, that the firewall allows it, "
+           "and that the certificate (" +
+           target_.certificate + ") was issued by this controller and has not expired.";
   }
   const std::string path = target_.socket_path();
   if (access(path.c_str(), R_OK | W_OK) == 0) {
-    return "The socket is there but nothing answers on it. Does the service run? Look with: "
-           "systemctl status drover-controller";
+    return "The socket exists, but nothing is listening on it. Check the service with: systemctl "
+           "status drover-controller";
   }
   if (errno == EACCES) {
-    return "You may not open this socket: it is for root and the group drover. Join with: sudo "
-           "usermod -aG drover $USER, then log in again.";
+    return "Permission denied: only root and the group drover can open this socket. Join the group "
+           "with: sudo usermod -aG drover $USER, then log in again.";
   }
-  return "There is no such socket. Does the service run on this machine (systemctl status "
-         "drover-controller)? Is this the path of its socket? Another controller is chosen with "
-         "--address, --context or DROVER_ADDRESS.";
+  return "There is no such socket. Check the path, and that the controller is running on this "
+         "machine (systemctl status drover-controller). To use another controller, set --address, "
+         "--context or DROVER_ADDRESS.";
 }
 
 }  // namespace drover::cli

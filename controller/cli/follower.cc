@@ -4,7 +4,7 @@ namespace drover::cli {
 
 std::string RetryNotice(int attempt, const FollowerLimits& limits) {
   std::string text =
-      "connection to the controller lost; connecting again, try " + std::to_string(attempt);
+      "connection to the controller lost; reconnecting, attempt " + std::to_string(attempt);
   if (limits.tries == kTries) text += " of " + std::to_string(limits.tries);
   return text + " (" + FormatDuration(RetrySpan(attempt, limits)) + ")";
 }

@@ -34,7 +34,7 @@ Lines DetailLines(const v1::ErrorDetail& detail, const View& view) {
     AppendWrapped(
         out,
         "hosts not reachable: " + Join({detail.hosts().begin(), detail.hosts().end()}, ", ") +
-            "; look with: drover host ls",
+            "; check them with: drover host ls",
         0, Tone::kPlain, view);
   }
   return out;
@@ -86,7 +86,7 @@ Exit Session::Show(const google::protobuf::Message& message, const Lines& lines)
 Status Session::CanShow() const {
   if (options_.format != Format::kNdjson) return OkStatus();
   return InvalidArgument(
-      "-o ndjson is for events and for watching a rollout; here: -o table, json or yaml");
+      "-o ndjson applies only to events and watches; use -o table, json or yaml");
 }
 
 Exit Session::ShowAll(const Named& messages) {
@@ -122,7 +122,7 @@ void Session::FailUnreachable(const grpc::Status& status) {
   Say("error: the controller at " + connection_->target().address + " can't be reached.",
       Tone::kBad);
   Say(connection_->WhatToCheck());
-  if (options_.verbose) Say("gRPC says: " + status.error_message());
+  if (options_.verbose) Say("gRPC error: " + status.error_message());
 }
 
 Exit Session::Fail(const grpc::Status& status) {
@@ -132,8 +132,8 @@ Exit Session::Fail(const grpc::Status& status) {
     return Exit::kError;
   }
   if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
-    Say("error: the controller gave no answer in time (" + status.error_message() +
-            "); --timeout gives it longer",
+    Say("error: the request to the controller timed out (" + status.error_message() +
+            "); use --timeout to wait longer",
         Tone::kBad);
     return Exit::kError;
   }
@@ -158,7 +158,7 @@ Exit Session::Fail(const std::string& message) {
 bool Session::Confirm(const std::string& question, bool yes) {
   if (yes) return true;
   if (!env_.CanAsk()) {
-    Fail("this command asks before it acts, and there is no terminal to ask on: give --yes");
+    Fail("this command needs confirmation, but there is no terminal: add --yes");
     return false;
   }
   *env_.err << Sanitize(question) << " [y/N] " << std::flush;

@@ -85,8 +85,7 @@ StatusOr<std::string> FromUtf16(const std::string& bytes, bool big, const std::s
     if (code == 0 || (code >= kFirstSurrogate && code < kAfterSurrogates)) {
       return InvalidArgument(
           PlaceOf(text, text.size(), file_name) +
-          "what stands here is no character of UTF-16, as which the file begins; "
-          "save it as UTF-8");
+          "the file starts as UTF-16 but has an invalid character here; save it as UTF-8");
     }
     AppendUtf8(code, &text);
   }
@@ -105,7 +104,7 @@ StatusOr<std::string> ToUtf8(const std::string& bytes, const std::string& file_n
       char hex[8];
       std::snprintf(hex, sizeof(hex), "0x%02X", Byte(text, at));
       return InvalidArgument(PlaceOf(text, at, file_name) + "the byte " + hex +
-                             " is no text in UTF-8; save the file as UTF-8");
+                             " is not valid UTF-8; save the file as UTF-8");
     }
     at += length;
   }

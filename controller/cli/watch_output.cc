@@ -58,10 +58,10 @@ Exit WatchOutput::Leave(FollowEnd end, const grpc::Status& status, const std::st
     if (as_of_ == Time{}) return exit;  // there may be none
   } else {
     const bool by_time = end == FollowEnd::kTimeout;
-    session_.Say(std::string(by_time ? "the time of this watch is over" : "detached") +
-                 ": nothing stops");
+    session_.Say(std::string(by_time ? "the watch timed out" : "detached") +
+                 ": nothing was stopped");
   }
-  session_.Say("the " + what + " goes on; look again with: drover rollout watch " + id +
+  session_.Say("the " + what + " continues; follow it with: drover rollout watch " + id +
                (screen_ ? "" : " --since " + std::to_string(since_)));
   return exit;
 }

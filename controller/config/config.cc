@@ -55,15 +55,16 @@ Status SetKey(const std::string& file_name, const std::string& key, const YAML::
   } else if (key == "health_interval") {
     const auto interval = value.IsScalar() ? ParseDuration(value.Scalar()) : std::nullopt;
     if (!interval || *interval < std::chrono::seconds(1) || *interval > std::chrono::hours(1)) {
-      return Wrong(file_name, value, key, "a duration between 1s and 1h");
+      return yaml::WrongValue(file_name, value, key, "a duration between 1s and 1h");
     }
     config->health_interval = *interval;
   } else if (key == "renewable_certificates") {
-    if (!value.IsSequence()) return Wrong(file_name, value, key, "a list of names, such as [web]");
+    if (!value.IsSequence())
+      return yaml::WrongValue(file_name, value, key, "a list of names, such as [web]");
     config->renewable_certificates.clear();
     for (const YAML::Node& name : value) {
       if (!name.IsScalar())
-        return Wrong(file_name, name, key, "the name of an operator certificate");
+        return yaml::WrongValue(file_name, name, key, "the name of an operator certificate");
       config->renewable_certificates.push_back(name.Scalar());
     }
   } else if (key == "reflection") {

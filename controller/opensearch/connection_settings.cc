@@ -15,7 +15,8 @@ StatusOr<std::string> Load(const rollout::ClusterSpec& spec, const std::string& 
   StatusOr<std::string> bytes = ReadFile(path, kFileLimit);
   if (!bytes.ok()) return Annotate(bytes.status(), where);
   if (bytes->empty()) {
-    return InvalidArgument(where + ": " + path + " is empty; write what belongs into it");
+    return InvalidArgument(where + ": " + path +
+                           " is empty; check the path and the file's contents");
   }
   return bytes;
 }
@@ -52,7 +53,7 @@ StatusOr<ConnectionSettings> LoadConnectionSettings(const rollout::ClusterSpec& 
   if (!spec.auth.password_file.empty() && settings.password.empty()) {
     return InvalidArgument("cluster " + spec.name +
                            ", auth.password_file: " + spec.auth.password_file +
-                           " holds no password; write it as its one line");
+                           " contains no password; write the password on a single line");
   }
   return settings;
 }

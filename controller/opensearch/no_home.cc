@@ -181,7 +181,7 @@ void ReadExplanation(const json& answer, const ClusterObservation& cluster, Shar
     if (words.empty()) words = refusal.words;
   }
   if (!any) return;
-  if (words.empty()) words = "every node that could take it holds a copy already";
+  if (words.empty()) words = "every eligible node already holds a copy";
   if (words.size() > kMostWords) words = words.substr(0, kMostWords) + " …";
   copy.no_home = words;
   copy.home_after_upgrade = until_upgrade;

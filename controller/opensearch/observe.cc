@@ -180,8 +180,8 @@ StatusOr<nlohmann::json> SuccessJson(const RestRequest& request, const RestAnswe
   if (json.is_structured()) return json;
   return FailedPrecondition(answer.endpoint + " answered " + request.method + " " +
                             request.path.substr(0, request.path.find('?')) +
-                            " with what is not JSON (\"" + FailureReason(answer) +
-                            "\"): is this OpenSearch? Correct the address under endpoints");
+                            " with a response that is not JSON (\"" + FailureReason(answer) +
+                            "\"): check that the address under endpoints is an OpenSearch node");
 }
 
 StatusOr<rollout::ClusterObservation> ObserveCluster(RestClient& client, bool gates) {

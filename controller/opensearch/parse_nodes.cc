@@ -56,8 +56,7 @@ rollout::EndpointView ParseIdentity(const nlohmann::json& answer) {
   view.cluster_name = Text(At(answer, {"cluster_name"}));
   view.cluster_uuid = Text(At(answer, {"cluster_uuid"}));
   if (view.node_name.empty() || view.cluster_uuid.empty()) {
-    view.error =
-        "what answers there is not an OpenSearch node: correct the address under endpoints";
+    view.error = "the server is not an OpenSearch node: correct the address under endpoints";
   }
   return view;
 }

@@ -12,8 +12,8 @@ Status DeleteAll(ClusterApi& api, const std::vector<std::string>& names) {
     const Status status = api.DeleteIndex(name);
     if (status.ok() || status.code() == StatusCode::kNotFound) continue;
     return Annotate(status, "index " + name +
-                                " was made by the new cluster itself and could not be deleted, so "
-                                "the snapshot's cannot take its place; delete it, then resume");
+                                " was created in the new cluster and could not be deleted, so it "
+                                "cannot be restored from the snapshot; delete it, then resume");
   }
   return OkStatus();
 }
@@ -31,8 +31,8 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
   DROVER_ASSIGN_OR_RETURN(const rollout::SnapshotView snapshot,
                           api.GetSnapshot(order.repository, order.snapshot));
   if (snapshot.state.empty()) {
-    return FailedPrecondition("snapshot " + order.snapshot + " is gone from repository " +
-                              order.repository + ": put back what belongs to it, then resume");
+    return FailedPrecondition("snapshot " + order.snapshot + " is missing from repository " +
+                              order.repository + ": restore its files, then resume");
   }
   DROVER_ASSIGN_OR_RETURN(rollout::ClusterObservation cluster, api.Observe());
   rollout::RestoreRequest request;
@@ -53,9 +53,10 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
   DROVER_RETURN_IF_ERROR(DeleteAll(api, refill.replaced));
   const Status status = api.BeginRestore(plan, false);
   if (status.ok() || refill.replaced.empty()) return status;
-  return Annotate(status, "the new cluster had made " + refill.replaced.front() +
+  return Annotate(status, "Drover deleted " + refill.replaced.front() +
                               (refill.replaced.size() > 1 ? " and others" : "") +
-                              " by itself, which was deleted; keep clients and Dashboards away");
+                              ", which had been created in the new cluster; stop clients and "
+                              "Dashboards until the restore finishes");
 }
 
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,

@@ -32,11 +32,11 @@ std::string Between(const std::string& text, const std::string& before, const st
 
 std::string RemedyOfBlock(const std::string& reason) {
   constexpr char kWho[] =
-      "this is no matter of roles: find out who set the block, then lift it: PUT ";
+      "this is a block, not a missing permission: find out who set it, then remove it: PUT ";
   for (const Block& block : kClusterBlocks) {
     if (reason.find(block.mark) == std::string::npos) continue;
     return kWho + std::string("_cluster/settings {\"persistent\": {\"") + block.setting +
-           "\": null}} (\"transient\" where it is set there)";
+           "\": null}} (use \"transient\" if it is set there)";
   }
   const std::string index = Between(reason, "index [", "]");
   for (const Block& block : kIndexBlocks) {
@@ -44,12 +44,12 @@ std::string RemedyOfBlock(const std::string& reason) {
     return kWho + index + "/_settings {\"" + block.setting + "\": null}";
   }
   if (reason.find("flood-stage watermark") != std::string::npos) {
-    return "free disk space on its nodes: the cluster then lifts the block by itself";
+    return "free disk space on its nodes: the cluster then removes the block automatically";
   }
   if (!index.empty() && reason.find("/4/index closed") != std::string::npos) {
     return "the index is closed: POST " + index + "/_open";
   }
-  return "this is no matter of roles: a block of the cluster or of an index has to go first";
+  return "this is a block, not a missing permission: remove the cluster or index block first";
 }
 
 }  // namespace
@@ -62,15 +62,16 @@ std::string RemedyOfRefusal(const std::string& reason, const std::string& user) 
   }
   if (reason.starts_with("security_exception")) {
     if (reason.find("no permissions for []") != std::string::npos) {
-      return "no role may do this to a protected index: name the admin certificate in the cluster "
+      return "no role allows this on a protected index: set the admin certificate in the cluster "
              "file (tls: client_certificate, client_key)";
     }
     const std::string permission = Between(reason, "no permissions for [", "]");
-    if (permission.empty()) return "give it a role that may do this";
-    return "give it a role that has " + permission;
+    if (permission.empty()) return "give the user a role with this permission";
+    return "give the user a role with the permission " + permission;
   }
-  return std::string("no word of a role or a block: see what answers there, a proxy for example") +
-         (user.empty() ? "" : ", and what it lets user " + user + " do");
+  return std::string(
+             "the response mentions no permission or block: check whether a proxy sent it") +
+         (user.empty() ? "" : ", and what it allows user " + user + " to do");
 }
 
 }  // namespace drover::opensearch

@@ -87,8 +87,8 @@ class RestReindexApi final : public ReindexApi {
     const json& metadata = At(state, {"metadata", "indices", index.c_str()});
     DROVER_ASSIGN_OR_RETURN(const rollout::Version version, client_.Version());
     if (!source.is_object()) {
-      return FailedPrecondition("cluster " + client_.cluster() + " does not show index " + index +
-                                ": look whether it still exists");
+      return FailedPrecondition("cluster " + client_.cluster() + " does not list index " + index +
+                                ": check whether it still exists");
     }
     const rollout::ReindexSide side = ReadSide(metadata, {});
     rollout::ReindexRecord record{index, side.uuid, !side.open, side.write_block, {}, ""};

@@ -52,7 +52,7 @@ std::string FailureOf(const json& answer) {
     return (id.empty() ? "" : "document " + id + ": ") + Text(At(failure, {"cause", "type"})) +
            ": " + Text(At(failure, {"cause", "reason"}));
   }
-  if (!At(answer, {"response", "canceled"}).is_null()) return "somebody cancelled it";
+  if (!At(answer, {"response", "canceled"}).is_null()) return "the task was canceled";
   return "";
 }
 

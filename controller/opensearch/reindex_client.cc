@@ -74,7 +74,7 @@ StatusOr<rollout::Version> ReindexClient::Version() {
     if (version && (!lowest || *version < *lowest)) lowest = version;
   }
   if (lowest) return *lowest;
-  return FailedPrecondition("cluster " + cluster() + " does not say which version its nodes run");
+  return FailedPrecondition("cluster " + cluster() + " did not report its nodes' version");
 }
 
 StatusOr<json> ReindexClient::State(const std::string& index) {

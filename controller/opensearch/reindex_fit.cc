@@ -40,39 +40,37 @@ struct Obstacle {
 
 constexpr Obstacle kObstacles[] = {
     {"index.blocks.read_only", "true",
-     "it is read-only, and so is its name. Block its writes alone for the time: PUT "
+     "it is read-only, including its metadata. Temporarily block only writes: PUT "
      "/INDEX/_block/write, then set index.blocks.read_only to null; set it again afterwards"},
     {"index.blocks.read_only_allow_delete", "true",
-     "the disks below it are too full, and its copy needs the same room once more: free room "
-     "first"},
+     "its disks are too full, and the copy needs as much space again: free disk space first"},
     {"index.blocks.read", "true",
-     "it may not be read. Set index.blocks.read to null for the time, and again afterwards"},
+     "it has a read block. Set index.blocks.read to null, and restore it afterwards"},
     {"index.blocks.metadata", "true",
-     "its settings may not be read. Set index.blocks.metadata to null for the time, and again "
-     "afterwards"},
+     "it has a metadata block. Set index.blocks.metadata to null, and restore it afterwards"},
     {"index.blocks.search_only", "true",
-     "it has search replicas alone. Give it its writers back with _scale first"},
+     "it is search-only. Disable search-only mode with _scale first"},
     {"index.store.type", "remote_snapshot",
      "it is a searchable snapshot. Restore that snapshot as an ordinary index of another name, and "
      "reindex that one"},
     {"index.plugins.replication.follower.leader_index", nullptr,
-     "it follows an index of another cluster, which alone may write to it. Reindex that one, then "
-     "have it followed anew"},
+     "it is a follower index, which only replication can write to. Reindex the leader index, then "
+     "restart replication"},
     {"index.append_only.enabled", "true",
-     "it takes no documents that have an id already. Fill a new index from where its documents "
-     "come from"},
+     "it is append-only and rejects documents with existing IDs. Load a new index from the "
+     "original data source"},
     {"index.derived_source.enabled", "true",
-     "its documents are put together from their fields, not kept as they were sent. Fill a new "
-     "index from where they come from"},
+     "it uses derived source, so the original documents are not stored. Load a new index from the "
+     "original data source"},
     {"index.plugins.rollup_index", "true",
-     "it holds rolled-up numbers, which cannot be read one by one. Have a rollup job fill a new "
-     "one"},
+     "it is a rollup index, whose documents cannot be read individually. Run a rollup job into a "
+     "new index"},
     {"index.opendistro.rollup_index", "true",
-     "it holds rolled-up numbers, which cannot be read one by one. Have a rollup job fill a new "
-     "one"}};
+     "it is a rollup index, whose documents cannot be read individually. Run a rollup job into a "
+     "new index"}};
 
 constexpr char kFillAnew[] =
-    "Fill a new index from where the documents come from, and keep this one until that is complete";
+    "Load a new index from the original data source, and keep this one until that is complete";
 
 Flat SettingsOf(const json& metadata) {
   Flat flat;
@@ -91,7 +89,7 @@ std::string Below(const std::string& field, const std::string& name) {
 }
 
 std::string KeptOut(const std::string& of, const std::string& key, const std::string& names) {
-  return of + " keeps fields out of _source (" + key + ": " + names +
+  return of + " excludes fields from _source (" + key + ": " + names +
          "): they can be searched, but not copied. " + kFillAnew;
 }
 
@@ -101,8 +99,7 @@ void LookAtMapping(const json& mapping, const std::string& field, std::vector<st
   const std::string of = field.empty() ? "its mapping" : "the mapping of its field " + field;
   const json& enabled = At(source, {"enabled"});
   if (!enabled.is_null() && !Truth(enabled)) {
-    why->push_back(of +
-                   " keeps no _source (enabled: false), and copies are made from that alone. " +
+    why->push_back(of + " disables _source (enabled: false), which reindexing requires. " +
                    kFillAnew);
   }
   for (const char* key : {"excludes", "includes"}) {
@@ -110,7 +107,7 @@ void LookAtMapping(const json& mapping, const std::string& field, std::vector<st
     if (!names.empty()) why->push_back(KeptOut(of, key, names));
   }
   if (Text(At(mapping, {"type"})) == "semantic") {
-    why->push_back(of + " is semantic: a model would write it anew. " + kFillAnew);
+    why->push_back(of + " is semantic: a model would regenerate its contents. " + kFillAnew);
   }
   for (const auto& [name, child] : At(mapping, {"properties"}).items()) {
     LookAtMapping(child, Below(field, name), why);
@@ -155,8 +152,8 @@ std::vector<std::string> WhyNotCopied(const std::string& index, const json& meta
   }
   if (const std::string source = ValueIn(settings, "index.ingestion_source.type");
       !source.empty() && source != "none") {
-    why.push_back("it reads its documents from " + source +
-                  " itself, and takes none from anybody else. " + kFillAnew);
+    why.push_back("it pulls its documents from " + source + " and accepts no other writes. " +
+                  kFillAnew);
   }
   LookAtMapping(MappingOf(metadata), "", &why);
   return why;

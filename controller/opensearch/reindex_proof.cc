@@ -132,7 +132,8 @@ StatusOr<std::vector<std::string>> ContentCheck::Find(const std::string& index, 
     const json& total = At(one, {"hits", "total", "value"});
     found.push_back(total.is_null() ? Text(At(one, {"error", "type"})) : Text(total));
   }
-  if (found.size() != end - begin) return Unavailable("a search of " + index + " was not answered");
+  if (found.size() != end - begin)
+    return Unavailable("a search of " + index + " returned no response");
   return found;
 }
 
@@ -144,11 +145,10 @@ StatusOr<bool> ContentCheck::CompareFields() {
   DROVER_ASSIGN_OR_RETURN(const auto after, Find(subject_.copy, next_field_, end));
   for (size_t i = 0; i < before.size(); ++i) {
     if (!FindsLess(before[i], after[i])) continue;
-    difference_ =
-        "the field " + subject_.fields[next_field_ + i].name + " finds " + before[i] +
-        " documents in " + subject_.index + " and " + after[i] + " in " + subject_.copy +
-        ", as the mapping has changed since they were written. Fill a new index from where "
-        "the documents come from";
+    difference_ = "the field " + subject_.fields[next_field_ + i].name + " matches " + before[i] +
+                  " documents in " + subject_.index + " and " + after[i] + " in " + subject_.copy +
+                  ", because the mapping has changed since they were indexed. Load a new index "
+                  "from the original data source";
     return true;
   }
   next_field_ = end;
@@ -167,7 +167,7 @@ StatusOr<rollout::ContentProof> ContentCheck::Advance(Millis time) {
       break;
     }
     if (side_ == 2 && !(sums_[0] == sums_[1])) {
-      difference_ = "ids, routing, versions or contents of their documents are not the same (" +
+      difference_ = "their documents differ in IDs, routing, versions or contents (" +
                     std::to_string(sums_[0].documents()) + " and " +
                     std::to_string(sums_[1].documents()) + " were read)";
     }

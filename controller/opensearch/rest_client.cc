@@ -168,7 +168,7 @@ StatusOr<RestClient::Survey> RestClient::AskAll(const std::vector<RestRequest>& 
   std::vector<size_t> unknown;
   for (size_t i = 0; i < endpoints_.size(); ++i) {
     const std::optional<std::string> reason = endpoints_.LatelyTimedOut(i);
-    survey.identities.push_back(Unavailable(reason.value_or("was not asked")));
+    survey.identities.push_back(Unavailable(reason.value_or("was not contacted")));
     if (!reason) unknown.push_back(i);
   }
   const auto give_up = GiveUpAt(requests.front());
@@ -188,7 +188,7 @@ StatusOr<RestClient::Survey> RestClient::AskAll(const std::vector<RestRequest>& 
     }
     reasons.push_back(Message(judgement.result.status()));
   }
-  return NoneAnswered("what it was asked", reasons);
+  return NoneAnswered("the request", reasons);
 }
 
 StatusOr<std::vector<StatusOr<RestAnswer>>> RestClient::AskEachWhoItIs() {
@@ -311,8 +311,8 @@ RestClient::Judgement RestClient::JudgeFailure(const RestRequest& request, size_
     return {Verdict::kAskNext, Unavailable(url + ": " + reason), reason, costly};
   }
   return {Verdict::kGiveUp,
-          Unavailable(url + ": " + reason + "; whether " + Name(request) +
-                      " was done is not known: look before it is sent again"),
+          Unavailable(url + ": " + reason + "; it is not known whether " + Name(request) +
+                      " took effect: check before you retry"),
           reason, costly};
 }
 
@@ -325,9 +325,10 @@ RestClient::Judgement RestClient::JudgeAnswer(const RestRequest& request, size_t
     return {
         Verdict::kGiveUp,
         Unauthenticated(
-            url + (user.empty() ? " asks for a user (401): set auth in the cluster file"
-                                : " refused user " + user + " (401): compare auth.username and " +
-                                      spec_.auth.password_file + " with the cluster's own"))};
+            url + (user.empty() ? " requires authentication (401): set auth in the cluster file"
+                                : " refused user " + user +
+                                      " (401): check auth.username and the password in " +
+                                      spec_.auth.password_file + " against the cluster's users"))};
   }
   if (answer.status == 403) {
     const std::string reason = FailureReason(answer);

@@ -373,12 +373,12 @@ class RestClusterApi final : public ClusterApi {
 
 StatusOr<std::shared_ptr<ClusterApi>> MakeRestClusterApi(const rollout::ClusterSpec& spec) {
   if (spec.endpoints.empty()) {
-    return InvalidArgument("cluster " + spec.name + ": endpoints is empty; name at least one");
+    return InvalidArgument("cluster " + spec.name + ": endpoints is empty; add at least one");
   }
   for (const std::string& endpoint : spec.endpoints) {
     if (endpoint.find('@') != std::string::npos) {
       return InvalidArgument("cluster " + spec.name +
-                             ": an endpoint holds a user or a password; put them into auth");
+                             ": an endpoint contains a user or password; move them to auth");
     }
   }
   DROVER_RETURN_IF_ERROR(LoadConnectionSettings(spec).status());

@@ -34,15 +34,16 @@ std::string DescribeUpgradeCheck(const RestAnswer& answer) {
   if (answer.status == 400 || answer.status == 404 || answer.status == 405) return "";
   const std::string ask = std::string("GET ") + kPath;
   if (answer.status >= 400) {
-    return ask + " was answered " + std::to_string(answer.status) +
-           ": ask it with a user who may administer security";
+    return ask + " returned " + std::to_string(answer.status) +
+           ": send it as a user with security admin permissions";
   }
   const nlohmann::json json = ParseJson(answer.body);
   if (!json.is_object()) return "";
-  if (!Truth(At(json, {"upgradeAvailable"}))) return "its configuration is that of the new version";
-  return "the new version has changes to its default configuration (" +
+  if (!Truth(At(json, {"upgradeAvailable"})))
+    return "its configuration is up to date for the new version";
+  return "the new version changes its default configuration (" +
          DescribeActions(At(json, {"upgradeActions"})) +
-         "): take them with POST /_plugins/_security/api/_upgrade_perform";
+         "): apply the changes with POST /_plugins/_security/api/_upgrade_perform";
 }
 
 StatusOr<std::string> CheckSecurityUpgrade(RestClient& client) {

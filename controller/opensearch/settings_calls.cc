@@ -25,8 +25,8 @@ std::string Difference(const std::string& kind, const SettingChanges& changes,
     const bool present =
         found != now.end() && (!wildcard || found->first.compare(0, prefix.size(), prefix) == 0);
     if (present != value.has_value() || (present && found->second != *value)) {
-      return kind + " setting " + (present ? found->first : key) + " was put as " +
-             (value ? "\"" + *value + "\"" : "its default") + " and reads back as " +
+      return kind + " setting " + (present ? found->first : key) + " was set to " +
+             (value ? "\"" + *value + "\"" : "its default") + " but reads back as " +
              (present ? "\"" + found->second + "\"" : "its default");
     }
   }
@@ -41,9 +41,9 @@ std::string Override(const SettingChanges& persistent, const SettingChanges& tra
     if (!value || found == transient_now.end() || found->second == *value) continue;
     if (transient.count(key) > 0) continue;
     return "persistent setting " + key + " = \"" + *value +
-           "\" has no effect: the transient one is \"" + found->second +
-           "\" and comes first; remove it with PUT _cluster/settings " + "{\"transient\":{\"" +
-           key + "\":null}}";
+           "\" has no effect: the transient value \"" + found->second +
+           "\" overrides it; remove it with PUT _cluster/settings " + "{\"transient\":{\"" + key +
+           "\":null}}";
   }
   return "";
 }

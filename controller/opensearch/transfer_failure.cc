@@ -15,8 +15,8 @@ bool Contains(const std::string& text, const char* part) {
 bool IsTls(const Transfer& transfer) { return transfer.url.rfind("https://", 0) == 0; }
 
 std::string Authority(const rollout::ClusterSpec& spec) {
-  if (spec.tls.ca.empty()) return "set tls.ca to the authority's certificate";
-  return "put that authority's certificate into tls.ca (" + spec.tls.ca + ")";
+  if (spec.tls.ca.empty()) return "set tls.ca to the CA certificate";
+  return "add that CA certificate to tls.ca (" + spec.tls.ca + ")";
 }
 
 std::string DescribeCertificate(const Transfer& transfer, const rollout::ClusterSpec& spec) {
@@ -39,11 +39,12 @@ std::string DescribeCertificate(const Transfer& transfer, const rollout::Cluster
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-      return "its certificate was signed by an authority that is not trusted: " + Authority(spec);
+      return "its certificate was signed by an untrusted certificate authority (CA): " +
+             Authority(spec);
     default:
       return "its certificate was not accepted (" +
              std::string(X509_verify_cert_error_string(transfer.verify_result)) +
-             "): look at the node's certificate and at tls.ca";
+             "): check the node's certificate and tls.ca";
   }
 }
 
@@ -57,7 +58,7 @@ std::string DescribeAlert(const Transfer& transfer, const rollout::ClusterSpec& 
     return "";
   }
   if (spec.tls.client_certificate.empty()) {
-    return "it asks for a client certificate: set tls.client_certificate and tls.client_key";
+    return "it requires a client certificate: set tls.client_certificate and tls.client_key";
   }
   return "it refused the client certificate in tls.client_certificate (" +
          spec.tls.client_certificate + "): " + transfer.curl_detail;
@@ -67,20 +68,20 @@ std::string DescribeHandshake(const Transfer& transfer, const rollout::ClusterSp
   if (Contains(transfer.curl_detail, "wrong version number") ||
       Contains(transfer.curl_detail, "packet length too long") ||
       Contains(transfer.curl_detail, "http request")) {
-    return "it does not speak TLS: write http:// in place of https:// under endpoints";
+    return "it does not use TLS: change https:// to http:// under endpoints";
   }
   const std::string alert = DescribeAlert(transfer, spec);
   if (!alert.empty()) return alert;
   return "the TLS handshake failed: " + transfer.curl_detail +
-         " (if it does not speak TLS, write http:// under endpoints)";
+         " (if it does not use TLS, write http:// under endpoints)";
 }
 
 std::string DescribeBroken(const Transfer& transfer, const rollout::ClusterSpec& spec) {
   const std::string alert = IsTls(transfer) ? DescribeAlert(transfer, spec) : "";
   if (!alert.empty()) return alert;
-  std::string text = "it closed the connection without a whole answer";
+  std::string text = "it closed the connection without a complete response";
   if (!IsTls(transfer) && transfer.curl_code == CURLE_GOT_NOTHING) {
-    text += " (if it speaks TLS, write https:// under endpoints)";
+    text += " (if it uses TLS, write https:// under endpoints)";
   }
   return text;
 }
@@ -100,7 +101,7 @@ std::string DescribeTransferFailure(const Transfer& transfer, const rollout::Clu
       return transfer.curl_detail;
     case CURLE_URL_MALFORMAT:
     case CURLE_UNSUPPORTED_PROTOCOL:
-      return "this is no http:// or https:// address: correct it under endpoints";
+      return "this is not an http:// or https:// URL: correct it under endpoints";
     case CURLE_COULDNT_RESOLVE_HOST:
       return "its name does not resolve: correct it under endpoints or in DNS";
     case CURLE_COULDNT_CONNECT:
@@ -111,14 +112,15 @@ std::string DescribeTransferFailure(const Transfer& transfer, const rollout::Clu
     case CURLE_PEER_FAILED_VERIFICATION:
       return DescribeCertificate(transfer, spec);
     case CURLE_SSL_CACERT_BADFILE:
-      return "tls.ca (" + spec.tls.ca + ") holds no certificate that can be read: give it as PEM";
+      return "tls.ca (" + spec.tls.ca + ") contains no readable certificate: use PEM format";
     case CURLE_SSL_CERTPROBLEM:
       return "tls.client_certificate (" + spec.tls.client_certificate + ") and tls.client_key (" +
              spec.tls.client_key + ") cannot be used: " + transfer.curl_detail;
     case CURLE_SSL_CONNECT_ERROR:
       return DescribeHandshake(transfer, spec);
     case CURLE_WRITE_ERROR:
-      return transfer.too_long ? "its answer was longer than the limit" : "its answer was cut off";
+      return transfer.too_long ? "its response exceeded the size limit"
+                               : "its response was truncated";
     case CURLE_GOT_NOTHING:
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR:

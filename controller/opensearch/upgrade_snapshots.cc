@@ -22,8 +22,8 @@ Status Register(ClusterApi& api, const rollout::TakeSnapshot& order) {
   }
   const auto own = rollout::OwnRepository(parent, order.name);
   if (!own) {
-    return FailedPrecondition("repository " + order.parent + " is of type " + parent.type +
-                              " now: none can be made below it; plan again");
+    return FailedPrecondition("repository " + order.parent + " is now of type " + parent.type +
+                              ", so no upgrade repository can be created under it; plan again");
   }
   return api.RegisterRepository(*own);
 }
@@ -33,12 +33,12 @@ bool IsRefusal(const Status& status) { return status.code() == StatusCode::kFail
 
 Status Verify(ClusterApi& api, const rollout::TakeSnapshot& order) {
   const std::string what =
-      "repository " + order.repository + ", made for this upgrade below " + order.parent;
+      "repository " + order.repository + ", created for this upgrade under " + order.parent;
   DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView view,
                           api.VerifyRepository(order.repository));
   if (!view.verify_error.empty()) {
     return FailedPrecondition(what + " (" + FolderOf(view) +
-                              "), does not verify: " + view.verify_error);
+                              "), failed verification: " + view.verify_error);
   }
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::NodeView> nodes, api.Nodes());
   const std::vector<std::string> missing = rollout::NotVerifiedBy(nodes, view);
@@ -100,9 +100,9 @@ Status RemoveSnapshot(ClusterApi& api, const rollout::DeleteSnapshot& order,
   const Status gone = api.DeleteRepository(order.repository);
   if (!gone.ok() && gone.code() != StatusCode::kNotFound) return gone;
   if (!deleted.ok()) {
-    left->push_back("whatever " + order.name + " has written stays in " + FolderOf(own) +
-                    ", which is not registered any more, as the cluster could not delete it (" +
-                    Message(deleted) + "): delete that folder");
+    left->push_back("the files of " + order.name + " remain in " + FolderOf(own) +
+                    ", which is no longer registered, because the cluster could not delete them (" +
+                    Message(deleted) + "): delete that directory");
   }
   return OkStatus();
 }

@@ -134,7 +134,7 @@ TEST_F(LongCopiesTest, ASearchOnlyIndexIsNamedBeforeItsSnapshotFails) {
 
   // os-3 was to be a cluster manager when the cluster began, and is a search node alone.
   const std::string exclusions = "/_cluster/voting_config_exclusions?";
-  EXPECT_THAT(refused.Text(), HasSubstr("a vote is kept for os-3"));
+  EXPECT_THAT(refused.Text(), HasSubstr("the voting configuration has a placeholder for os-3"));
   Call("POST", exclusions + "node_ids=%7Bbootstrap-placeholder%7D-os-3");
   Call("DELETE", exclusions + "wait_for_removal=false");
 

@@ -121,7 +121,7 @@ class HostFaultTest : public FaultTest {
     const int end = AwaitEnd();
     if (end != kPaused) return end;
     const std::string reason = Show()["reason"];
-    EXPECT_THAT(reason, ::testing::HasSubstr("start Docker on this host again")) << reason;
+    EXPECT_THAT(reason, ::testing::HasSubstr("restart Docker on this host")) << reason;
     std::cout << "PAUSED " << reason << "\n";
     MustLab({"host", "stop", "--engine-only", host});
     MustLab({"host", "start", host});

@@ -95,7 +95,7 @@ class LongMemberFaultTest : public MemberFaultTest {};
 TEST_F(LongMemberFaultTest, AnImageOfAnotherVersionStopsNoMember) {
   ASSERT_NO_FATAL_FAILURE(BeginWithImage("wrong", from_, ""));
   EXPECT_EQ(AwaitEnd(), kRefused);
-  EXPECT_THAT(Show()["reason"], HasSubstr("does not hold OpenSearch " + to_));
+  EXPECT_THAT(Show()["reason"], HasSubstr("does not contain OpenSearch " + to_));
   ExpectKept({{"os-1", 0}, {"os-2", 0}, {"os-3", 0}});
 }
 

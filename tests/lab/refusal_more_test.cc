@@ -24,7 +24,7 @@ TEST_F(LongRefusalMoreTest, FromOneThreeToThreeEightInOneHop) {
 
   EXPECT_THAT(outcome.Text(),
               AllOf(HasSubstr("P8"), HasSubstr("1.3.20 → 3.8.0 skips a major version"),
-                    HasSubstr("the last minor of 2.x first")));
+                    HasSubstr("the last minor release of 2.x first")));
 }
 
 // Known only once the new image is there: after the pull and the snapshot, before anything stops.
@@ -60,7 +60,7 @@ TEST_F(LongRefusalMoreTest, ASecondRolloutOfTheSameCluster) {
 
   EXPECT_EQ(second.exit_code, kRefused) << second.out << second.err;
   EXPECT_THAT(second.Text(),
-              AllOf(HasSubstr("P29"), HasSubstr("rollout " + id + " of busy has not ended")));
+              AllOf(HasSubstr("P29"), HasSubstr("rollout " + id + " of busy is still active")));
   EXPECT_EQ(planned.exit_code, kRefused) << planned.out << planned.err;
   EXPECT_THAT(planned.Text(), AllOf(HasSubstr(id), HasSubstr("has not finished")));
   const Outcome watch = Drover({"rollout", "watch", id, "--timeout", "5m"});

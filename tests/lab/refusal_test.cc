@@ -202,8 +202,8 @@ TEST_F(RefusalTest, ARepositoryOnANodesOwnVolume) {
 
   const Outcome outcome = Upgrade({"--to", "2.19.1"}, kRefused, "node-local");
 
-  EXPECT_THAT(outcome.Text(),
-              AllOf(HasSubstr("P17"), HasSubstr("own data volume"), HasSubstr("shared folder")));
+  EXPECT_THAT(outcome.Text(), AllOf(HasSubstr("P17"), HasSubstr("own data volume"),
+                                    HasSubstr("directory shared by all hosts")));
 }
 
 TEST_F(RefusalTest, AHostThatIsNotConnected) {

@@ -80,11 +80,11 @@ TEST_F(RehearseTest, FindsAnIndexOfOneThreeBeforeThreeEightDoes) {
   const Outcome found = Drover({"rehearse", "aged", "--to", "3.8.0"});
   std::cout << found.err << found.out;
   EXPECT_EQ(found.exit_code, kRefused) << found.Text();
-  EXPECT_THAT(found.Text(), AllOf(HasSubstr("index seed-01, made by 1.3.20"),
+  EXPECT_THAT(found.Text(), AllOf(HasSubstr("index seed-01, created by 1.3.20"),
                                   HasSubstr("cannot restore index [seed-01]"),
                                   HasSubstr("created with version [1.3.20]"),
                                   HasSubstr("drover index reindex aged seed-01")));
-  EXPECT_THAT(found.out, testing::ContainsRegex("fresh +2.19.4 +✔ came up +green +3 +3"));
+  EXPECT_THAT(found.out, testing::ContainsRegex("fresh +2.19.4 +✔ opened +green +3 +3"));
   EXPECT_EQ(Containers(), "");
   EXPECT_EQ(Call("GET", "/_cluster/settings?flat_settings=true"), before);
   EXPECT_EQ(Call("GET", "/_snapshot/backups")["backups"]["settings"].value("readonly", ""), "");
@@ -96,7 +96,7 @@ TEST_F(RehearseTest, FindsAnIndexOfOneThreeBeforeThreeEightDoes) {
   std::cout << again.err << again.out;
   EXPECT_EQ(again.exit_code, 0) << again.Text();
   EXPECT_THAT(again.Text(), AllOf(HasSubstr("snapshot anew"), HasSubstr("passed: 3.8.0"),
-                                  Not(HasSubstr("did not"))));
+                                  Not(HasSubstr("✖ failed"))));
   EXPECT_EQ(Containers(), "");
 }
 
@@ -111,8 +111,8 @@ TEST_F(LongRehearseTest, PassesAndLeavesNothingBehindInAnyEnding) {
   const Outcome passed = Drover({"rehearse", "clean", "--to", "2.19.1"});
   std::cout << passed.err << passed.out;
   EXPECT_EQ(passed.exit_code, 0) << passed.Text();
-  EXPECT_THAT(passed.out, testing::ContainsRegex("seed-01 +2.17.1 +✔ came up +green +200 +200"));
-  EXPECT_THAT(passed.out, testing::ContainsRegex(".hidden-state +2.17.1 +✔ came up +green +2 +2"));
+  EXPECT_THAT(passed.out, testing::ContainsRegex("seed-01 +2.17.1 +✔ opened +green +200 +200"));
+  EXPECT_THAT(passed.out, testing::ContainsRegex(".hidden-state +2.17.1 +✔ opened +green +2 +2"));
   EXPECT_EQ(Containers(), "");
 
   {

@@ -129,7 +129,7 @@ TEST_F(LongRollbackTest, TierThreeAfterItsEnd) {
   Call("PUT", "/seed-01/_doc/after-the-snapshot", "{\"n\": 1}");
   EXPECT_THAT(Show(), HasSubstr("tier 3, a fresh cluster of 2.17.1"));
   EXPECT_THAT(PlanOf(), AllOf(HasSubstr("by tier 3: loses what was written since"),
-                              HasSubstr("registered to be read only")));
+                              HasSubstr("registered read-only")));
   EXPECT_THAT(PlanOf({"--tier", "1"}), HasSubstr("every node has run the new image"));
   EXPECT_THAT(RollBack(), HasSubstr("ROLLED_BACK"));
   // The clients wrote before the snapshot alone: each of their documents is back.
@@ -147,7 +147,7 @@ TEST_F(LongRollbackTest, TierZeroBeforeAMemberStops) {
   EXPECT_EQ(AwaitEnd(id_), 5);
   EXPECT_THAT(Show(), HasSubstr("tier 0, the old image starts again, no loss"));
   const Outcome back = Drover({"rollout", "rollback", id_, "--yes"});
-  EXPECT_THAT(back.Text(), AllOf(HasSubstr("tier 0"), HasSubstr("Nothing is lost")));
+  EXPECT_THAT(back.Text(), AllOf(HasSubstr("tier 0"), HasSubstr("No data is lost")));
   EXPECT_EQ(back.exit_code, 7);
   ExpectBack("2.17.1", 0, true);
 }

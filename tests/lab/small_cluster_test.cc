@@ -42,7 +42,7 @@ class TwoManagersTest : public RollTest {
     const Outcome plan = Drover({"plan", name(), "--to", kTo, "-v"});
     EXPECT_EQ(plan.exit_code, 0) << plan.out << plan.err;
     EXPECT_THAT(plan.Text(),
-                AllOf(HasSubstr("the vote is moved away from its holder before it stops"),
+                AllOf(HasSubstr("the voting node is excluded from voting before it stops"),
                       HasSubstr("no shard without a started copy")));
   }
 

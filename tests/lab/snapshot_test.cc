@@ -60,13 +60,13 @@ TEST_F(SnapshotTest, ComesBackOnTheSameAndANewerVersionNeverOnAnOlder) {
 
   // A proof leaves nothing behind.
   const Outcome proof = Must({"snapshot", "prove", name(), "before", "--sample", "2"});
-  EXPECT_THAT(proof.err, HasSubstr("proven: 2 indexes of snapshot before"));
+  EXPECT_THAT(proof.err, HasSubstr("test restore passed: 2 indexes of snapshot before"));
   EXPECT_THAT(IndexNames(), Not(HasSubstr("drover-proof")));
 
   // An index that is there is not written over; one that is gone comes back.
   const Outcome there = Drover({"snapshot", "restore", name(), "before", "seed-01", "-y"});
   EXPECT_NE(there.exit_code, 0);
-  EXPECT_THAT(there.Text(), HasSubstr("it is there already"));
+  EXPECT_THAT(there.Text(), HasSubstr("it already exists"));
   Call("DELETE", "/seed-01");
   Must({"snapshot", "restore", name(), "before", "seed-01", "-y"});
   EXPECT_EQ(CountOf("seed-01"), kDocuments / kIndices);

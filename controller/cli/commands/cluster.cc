@@ -46,7 +46,7 @@ Exit List(Session& session, const ClusterArgs& args) {
   if (!status.ok()) return session.Fail(status);
   if (response.selector() != args.choice.selector) {
     return session.Fail("this controller is older than drover " + session.env().version +
-                        " and knows no selectors: upgrade it, or list all");
+                        " and does not support selectors: upgrade it, or omit --selector");
   }
   return session.Show(response, RenderClusters(response.clusters(), session.OutView()));
 }
@@ -87,7 +87,7 @@ Exit Check(Session& session, const ClusterArgs& args) {
   const Status which = CheckWhich(PlanArgsOf(args), "drover cluster check");
   if (!which.ok()) return session.Fail(which);
   if (!args.waive.reason.empty() && args.waive.checks.empty() && args.own_backup.empty()) {
-    return session.Fail("--reason belongs to --waive or to --own-backup, and neither was given");
+    return session.Fail("--reason requires --waive or --own-backup");
   }
   if (!args.choice.empty()) return CheckSeveral(session, PlanArgsOf(args), false);
   v1::CheckClusterRequest request;
@@ -129,7 +129,7 @@ Exit ApplyFile(Session& session, const std::string& file, bool whole) {
   Lines lines;
   lines.emplace_back("cluster " + name +
                      (response.created()             ? " created"
-                      : response.changes_size() == 0 ? " is as it was: nothing has changed"
+                      : response.changes_size() == 0 ? " is unchanged"
                                                      : " changed"));
   for (const std::string& change : response.changes()) lines.emplace_back("  " + Sanitize(change));
   if (whole) {
@@ -193,15 +193,15 @@ std::string NoneFound(const v1::DiscoverClustersResponse& response, const std::s
   const std::string cause = name.empty() ? "" : CauseOf(response, name);
   if (!cause.empty()) return "no cluster file for `" + name + "`: " + cause;
   if (response.clusters().empty()) {
-    return "no OpenSearch node that Drover can look after runs on the connected hosts; look with: "
-           "drover host ls";
+    return "found no OpenSearch node that Drover can manage on the connected hosts; check them "
+           "with: drover host ls";
   }
   return "no cluster `" + name + "` found; found: " + Names(response);
 }
 
 void SayLeftOut(Session& session, const v1::DiscoverClustersResponse& response) {
   for (const std::string& sentence : response.left_out()) {
-    session.Say("left out: " + sentence, Tone::kWarn);
+    session.Say("skipped: " + sentence, Tone::kWarn);
   }
 }
 
@@ -209,14 +209,15 @@ void SayLeftOut(Session& session, const v1::DiscoverClustersResponse& response) 
 Status CanWrite(const ClusterArgs& args) {
   struct stat existing {};
   if (args.file.empty() || args.force || stat(args.file.c_str(), &existing) != 0) return OkStatus();
-  return AlreadyExists(args.file + " is there already; --force replaces it, or name another file");
+  return AlreadyExists(args.file +
+                       " already exists; use --force to overwrite it, or choose another file");
 }
 
 Exit WriteFile(Session& session, const v1::DiscoveredCluster& cluster, const ClusterArgs& args) {
   const Status written = WriteFileAtomically(args.file, cluster.file());
   if (!written.ok()) return session.Fail(written);
   session.Say("cluster " + cluster.name() + " written to " + args.file +
-              "; read it, edit it, then: drover cluster apply " + args.file);
+              "; review the file, then run: drover cluster apply " + args.file);
   return Exit::kOk;
 }
 
@@ -269,11 +270,11 @@ Exit Remove(Session& session, const ClusterArgs& args) {
   }
   if (!found.cluster().active_rollout().empty()) {
     session.Fail("rollout " + found.cluster().active_rollout() + " of cluster " + args.name +
-                 " has not ended; remove the cluster after it");
+                 " is still active; remove the cluster after it finishes");
     return Exit::kRefused;
   }
-  if (!session.Confirm("Forget the cluster file of " + args.name +
-                           "? The cluster runs on; its snapshots and past rollouts stay.",
+  if (!session.Confirm("Unregister cluster " + args.name +
+                           "? It keeps running, and its snapshots and rollout history are kept.",
                        args.yes)) {
     return session.Fail("not removed: nothing was changed");
   }
@@ -285,7 +286,7 @@ Exit Remove(Session& session, const ClusterArgs& args) {
   if (!status.ok()) return session.Fail(status);
   return session.Show(response.cluster(),
                       {Line("cluster " + Sanitize(args.name) +
-                            " is forgotten; to have it back: drover cluster apply FILE")});
+                            " is unregistered; to register it again: drover cluster apply FILE")});
 }
 
 // As `upgrade` has them, so that the checks are those of the plan.
@@ -295,11 +296,11 @@ void AddHow(CLI::App* sub, ClusterArgs& args) {
       ->check(CLI::IsMember({"rolling", "full"}))
       ->type_name("STRATEGY");
   sub->add_flag("--accept-downtime", args.accept_downtime,
-                "The cluster may be down while its only cluster manager restarts");
+                "Allow downtime while the only cluster manager restarts");
   CLI::Option* const reason = sub->get_option("--reason");
   reason->remove_needs(sub->get_option("--waive"));
   sub->add_option("--own-backup", args.own_backup,
-                  "A backup that you have elsewhere, by its name; no snapshot is taken then")
+                  "Name of an external backup to rely on instead of a snapshot")
       ->type_name("NAME")
       ->needs(reason);
 }
@@ -314,35 +315,35 @@ grpc::Status FindCluster(Session& session, const std::string& name) {
 }
 
 void AddClusters(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("cluster", "The clusters that Drover knows");
+  CLI::App* group = app.add_subcommand("cluster", "Register, inspect and check clusters");
   group->require_subcommand(1);
   auto args = std::make_shared<ClusterArgs>();
   CLI::App* sub =
-      group->add_subcommand("discover", "Write a cluster file from what runs on the hosts");
+      group->add_subcommand("discover", "Generate a cluster file from the running containers");
   sub->add_option("name", args->name, "Only this cluster");
-  sub->add_option("-o,--out", args->file, "Write the cluster file here")->type_name("FILE");
-  sub->add_flag("--force", args->force, "Replace the file where it exists");
+  sub->add_option("-o,--out", args->file, "Write the cluster file to this path")->type_name("FILE");
+  sub->add_flag("--force", args->force, "Overwrite the file if it exists");
   OnRun(sub, selected, args, &Discover);
-  sub = group->add_subcommand("apply", "Make cluster files known to the controller");
-  sub->add_option("file", args->files, "The cluster files")->type_name("FILE")->required();
+  sub = group->add_subcommand("apply", "Register or update clusters from cluster files");
+  sub->add_option("file", args->files, "Cluster files")->type_name("FILE")->required();
   OnRun(sub, selected, args, &Apply);
-  sub = group->add_subcommand("ls", "All clusters, or those with some labels");
+  sub = group->add_subcommand("ls", "List clusters");
   AddSelector(sub, args->choice.selector);
   OnRun(sub, selected, args, &List);
-  sub = group->add_subcommand("show", "One cluster with its members");
-  AddName(sub, "name", args->name, "CLUSTER", "The cluster");
+  sub = group->add_subcommand("show", "Show a cluster and its nodes");
+  AddName(sub, "name", args->name, "CLUSTER", "Cluster name");
   OnRun(sub, selected, args, &ShowOne);
-  sub = group->add_subcommand("check", "Preflight alone: verdict, evidence, remedy");
-  AddName(sub, "name", args->name, "CLUSTER", "The cluster")->required(false);
+  sub = group->add_subcommand("check", "Run the preflight checks without starting a rollout");
+  AddName(sub, "name", args->name, "CLUSTER", "Cluster name")->required(false);
   AddChoice(sub, args->choice);
-  sub->add_option("--to", args->to, "The version to go to")->type_name("VERSION");
-  sub->add_option("--image", args->image, "The image to go to")->type_name("REF");
-  sub->add_flag("--list", args->list, "Show all checks that there are, of no cluster");
+  sub->add_option("--to", args->to, "Target version")->type_name("VERSION");
+  sub->add_option("--image", args->image, "Target image")->type_name("REF");
+  sub->add_flag("--list", args->list, "List the available checks instead of running them");
   AddHow(sub, *args);
   OnRun(sub, selected, args, &Check);
-  sub = group->add_subcommand("remove", "Forget a cluster's file; the cluster runs on");
-  AddName(sub, "name", args->name, "CLUSTER", "The cluster");
-  sub->add_flag("-y,--yes", args->yes, "Do not ask");
+  sub = group->add_subcommand("remove", "Unregister a cluster without stopping it");
+  AddName(sub, "name", args->name, "CLUSTER", "Cluster name");
+  sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Remove);
   AddAdopt(*group, selected);
 }

@@ -20,7 +20,7 @@ class EventPrinter {
     const Format format = session_.options().format;
     const bool lines = format == Format::kTable || format == Format::kNdjson;
     if (args_.follow && !lines) {
-      return session_.Fail("--follow has no end: use -o ndjson, or leave -o out");
+      return session_.Fail("--follow prints a stream: use -o ndjson, or omit -o");
     }
     v1::ListEventsResponse all;
     cursor_ = args_.since;
@@ -69,7 +69,7 @@ class EventPrinter {
     });
     const Exit exit =
         end == FollowEnd::kFailed ? session_.Fail(stream.status()) : Exit::kWatchEnded;
-    session_.Say("go on without a gap with: drover events --follow --since " +
+    session_.Say("to continue from here: drover events --follow --since " +
                  std::to_string(cursor_) +
                  (args_.rollout.empty() ? "" : " --rollout " + args_.rollout));
     return exit;
@@ -88,10 +88,10 @@ Exit RunEvents(Session& session, const EventArgs& args) {
 
 void AddEvents(CLI::App& app, Command& selected) {
   auto args = std::make_shared<EventArgs>();
-  CLI::App* sub = app.add_subcommand("events", "What happened, oldest first");
-  sub->add_option("--rollout", args->rollout, "Only those of this rollout")->type_name("ROLLOUT");
-  sub->add_option("--since", args->since, "Only those after this sequence number")->type_name("N");
-  sub->add_flag("-f,--follow", args->follow, "Go on as they happen");
+  CLI::App* sub = app.add_subcommand("events", "List events, oldest first");
+  sub->add_option("--rollout", args->rollout, "Only events of this rollout")->type_name("ROLLOUT");
+  sub->add_option("--since", args->since, "Only events after this sequence number")->type_name("N");
+  sub->add_flag("-f,--follow", args->follow, "Keep printing new events");
   OnRun(sub, selected, args, &RunEvents);
 }
 

@@ -50,13 +50,13 @@ Exit Change(Session& session, const std::string& host,
 }
 
 Exit Cordon(Session& session, const HostArgs& args) {
-  return Change(
-      session, args.host, &Fleet::CordonHost,
-      " is cordoned: it takes no new operation until: drover host uncordon " + Sanitize(args.host));
+  return Change(session, args.host, &Fleet::CordonHost,
+                " is cordoned and accepts no new operations; to undo this: drover host uncordon " +
+                    Sanitize(args.host));
 }
 
 Exit Uncordon(Session& session, const HostArgs& args) {
-  return Change(session, args.host, &Fleet::UncordonHost, " takes operations again");
+  return Change(session, args.host, &Fleet::UncordonHost, " accepts operations again");
 }
 
 Exit Revoke(Session& session, const HostArgs& args) {
@@ -67,22 +67,22 @@ Exit Revoke(Session& session, const HostArgs& args) {
   const grpc::Status status =
       session.Call(session.connection().fleet(), &Fleet::GetHost, request, found);
   if (!status.ok()) return session.Fail(status);
-  if (!session.Confirm("Revoke host " + found.host().name() +
-                           "? Its certificate is refused from now on; it can join again only "
-                           "with a new token.",
-                       args.yes)) {
+  if (!session.Confirm(
+          "Revoke host " + found.host().name() +
+              "? Its certificate will be rejected, and it will need a new token to join again.",
+          args.yes)) {
     return session.Fail("not revoked: nothing was changed");
   }
   return Change(session, args.host, &Fleet::RevokeHost,
-                " is revoked: its connection has ended and its certificate is refused");
+                " is revoked: it was disconnected and its certificate is no longer accepted");
 }
 
 CLI::App* AddOne(CLI::App* group, Command& selected, const std::string& name,
                  const std::string& what, Exit (*run)(Session&, const HostArgs&), bool asks) {
   auto args = std::make_shared<HostArgs>();
   CLI::App* sub = group->add_subcommand(name, what);
-  AddName(sub, "host", args->host, "HOST", "Name or id of the host");
-  if (asks) sub->add_flag("-y,--yes", args->yes, "Do not ask");
+  AddName(sub, "host", args->host, "HOST", "Host name or ID");
+  if (asks) sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, run);
   return sub;
 }
@@ -90,13 +90,14 @@ CLI::App* AddOne(CLI::App* group, Command& selected, const std::string& name,
 }  // namespace
 
 void AddHosts(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("host", "The hosts of the fleet");
+  CLI::App* group = app.add_subcommand("host", "Manage enrolled hosts");
   group->require_subcommand(1);
-  OnRun(group->add_subcommand("ls", "All hosts"), selected, std::make_shared<HostArgs>(), &List);
-  AddOne(group, selected, "show", "One host with its projects", &ShowOne, false);
-  AddOne(group, selected, "revoke", "Refuse a host's certificate from now on", &Revoke, true);
-  AddOne(group, selected, "cordon", "Give a host no new operation", &Cordon, false);
-  AddOne(group, selected, "uncordon", "Give a host operations again", &Uncordon, false);
+  OnRun(group->add_subcommand("ls", "List hosts"), selected, std::make_shared<HostArgs>(), &List);
+  AddOne(group, selected, "show", "Show a host and its Compose projects", &ShowOne, false);
+  AddOne(group, selected, "revoke", "Revoke a host's certificate", &Revoke, true);
+  AddOne(group, selected, "cordon", "Block new operations on a host", &Cordon, false);
+  AddOne(group, selected, "uncordon", "Allow operations on a cordoned host again", &Uncordon,
+         false);
 }
 
 }  // namespace drover::cli

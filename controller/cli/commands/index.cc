@@ -65,8 +65,8 @@ Exit Follow(Session& session, const IndexArgs& args) {
   const Exit exit = left ? Exit::kWatchEnded : session.Fail(status);
   if (begun) {
     session.Say(
-        "nothing is lost: the index is as it was before, or made anew. Where that is not done yet, "
-        "the controller does it by itself, and drover events says when. To try again: drover index "
+        "no data is lost: the index ends up either unchanged or fully reindexed. The controller "
+        "finishes any remaining cleanup and reports it in drover events. To retry: drover index "
         "reindex " +
         args.cluster + Words(args.names) + (args.keep_old ? " --keep-old" : ""));
   }
@@ -77,13 +77,12 @@ Exit Reindex(Session& session, const IndexArgs& args) {
   const grpc::Status known = FindCluster(session, args.cluster);
   if (!known.ok()) return session.Fail(known);
   session.Say(
-      "Each index is copied to a temporary one, compared with it, and made again under its name. "
-      "Until then writes to it are refused; searches go on, but for a moment while its name "
-      "changes "
-      "hands. A policy of index management begins anew: ages count from now.");
+      "Each index is copied to a temporary index, verified, and recreated under its original name. "
+      "Writes to it are rejected until then. Searches keep working, except briefly while the name "
+      "is switched. Its ISM policy restarts, so index ages count from now.");
   if (!session.Confirm("\nreindex" + Words(args.names) + " of " + args.cluster + " now?",
                        args.yes)) {
-    session.Say("not begun: nothing was changed");
+    session.Say("not started: nothing was changed");
     return Exit::kError;
   }
   return Follow(session, args);
@@ -92,21 +91,22 @@ Exit Reindex(Session& session, const IndexArgs& args) {
 }  // namespace
 
 void AddIndexes(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("index", "Indexes of a cluster, and making them anew");
+  CLI::App* group = app.add_subcommand("index", "List and reindex a cluster's indexes");
   group->require_subcommand(1);
   auto args = std::make_shared<IndexArgs>();
-  CLI::App* sub = group->add_subcommand("ls", "The indexes and the version that made each");
-  AddName(sub, "cluster", args->cluster, "CLUSTER", "The cluster");
-  sub->add_option("--too-old-for", args->too_old_for, "Only those that this version refuses")
+  CLI::App* sub = group->add_subcommand("ls", "List indexes and the version that created each");
+  AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
+  sub->add_option("--too-old-for", args->too_old_for, "Only indexes that this version cannot open")
       ->type_name("VERSION");
   OnRun(sub, selected, args, &List);
 
   args = std::make_shared<IndexArgs>();
-  sub = group->add_subcommand("reindex", "Make indexes anew, for the next major version");
-  AddName(sub, "cluster", args->cluster, "CLUSTER", "The cluster");
-  sub->add_option("indexes", args->names, "The indexes")->type_name("INDEX")->required();
+  sub = group->add_subcommand("reindex",
+                              "Reindex indexes so that the next major version can open them");
+  AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
+  sub->add_option("indexes", args->names, "Index names")->type_name("INDEX")->required();
   sub->add_flag("--keep-old", args->keep_old, "Keep each old index as drover-old-NAME");
-  sub->add_flag("-y,--yes", args->yes, "Do not ask");
+  sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Reindex);
 }
 

@@ -49,7 +49,7 @@ Exit List(Session& session, const LeftoverArgs& args) {
   const grpc::Status status = Ask(session, args.cluster, response);
   if (!status.ok()) return session.Fail(status);
   for (const v1::LeftoversUnseen& unseen : response.unseen()) {
-    session.Say("not looked at: " + Sanitize(unseen.what()) + ": " + Sanitize(unseen.reason()),
+    session.Say("not inspected: " + Sanitize(unseen.what()) + ": " + Sanitize(unseen.reason()),
                 Tone::kBad);
   }
   return session.Show(response, RenderLeftovers(response.leftovers(), session.OutView()));
@@ -68,18 +68,18 @@ std::string NotThere(const v1::ListLeftoversResponse& listed, const Place& place
   for (const v1::LeftoversUnseen& unseen : listed.unseen()) {
     if (unseen.what() == "host " + place.host) {
       return "nothing was removed: host " + place.host +
-             " could not be looked at: " + Sanitize(unseen.reason());
+             " could not be inspected: " + Sanitize(unseen.reason());
     }
   }
-  return "host " + place.host + " keeps no " + args.name + " of " + place.project + "/" +
-         place.service + "; drover leftovers shows what there is";
+  return "host " + place.host + " has no retained data named " + args.name + " for " +
+         place.project + "/" + place.service + "; list it with: drover leftovers";
 }
 
 Exit Remove(Session& session, const LeftoverArgs& args) {
   const std::optional<Place> place = ParsePlace(args.place);
   if (!place) {
     return session.Fail("`" + args.place +
-                        "` is not HOST/PROJECT/SERVICE; a snapshot is deleted with drover snapshot "
+                        "` is not HOST/PROJECT/SERVICE; to delete a snapshot: drover snapshot "
                         "delete CLUSTER SNAPSHOT");
   }
   v1::ListLeftoversResponse listed;
@@ -92,11 +92,12 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
   if (meant.empty()) return session.Fail(NotThere(listed, *place, args));
   session.SayLines(RenderLeftovers(meant, session.ErrView()));
   if (meant.size() > 1) {
-    return session.Fail("there are two of that name: say which with --kind copy or --kind volume");
+    return session.Fail(
+        "a volume backup and retained data both have that name: add --kind copy or --kind volume");
   }
   const v1::Leftover& one = meant[0];
-  if (!session.Confirm("\nremove " + FormatBytes(one.bytes()) + " in " + Sanitize(one.path()) +
-                           " of host " + place->host + " for good?",
+  if (!session.Confirm("\npermanently remove " + FormatBytes(one.bytes()) + " in " +
+                           Sanitize(one.path()) + " on host " + place->host + "?",
                        args.yes)) {
     session.Say("nothing was removed");
     return Exit::kError;
@@ -117,10 +118,10 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
 }  // namespace
 
 void AddLeftovers(CLI::App& app, Command& selected) {
-  CLI::App* group =
-      app.add_subcommand("leftovers", "Cold copies, kept volumes and snapshots of rollouts");
+  CLI::App* group = app.add_subcommand(
+      "leftovers", "List the volume backups, data and snapshots that rollouts retained");
   auto args = std::make_shared<LeftoverArgs>();
-  group->add_option("cluster", args->cluster, "Only of this cluster")->type_name("CLUSTER");
+  group->add_option("cluster", args->cluster, "Only this cluster")->type_name("CLUSTER");
   // Called after the subcommand's own callback where one was typed.
   group->callback([&selected, group, args] {
     if (!group->get_subcommands().empty()) return;
@@ -128,13 +129,14 @@ void AddLeftovers(CLI::App& app, Command& selected) {
   });
   args = std::make_shared<LeftoverArgs>();
   CLI::App* sub =
-      group->add_subcommand("remove", "Remove a cold copy or a kept volume from its host");
-  AddName(sub, "place", args->place, "HOST/PROJECT/SERVICE", "Whose it is");
-  AddName(sub, "name", args->name, "NAME", "Its name");
-  sub->add_option("--kind", args->kind, "copy or volume, where both have that name")
+      group->add_subcommand("remove", "Remove a volume backup or retained data from a host");
+  AddName(sub, "place", args->place, "HOST/PROJECT/SERVICE", "Service that the data belongs to");
+  AddName(sub, "name", args->name, "NAME", "Name shown by drover leftovers");
+  sub->add_option("--kind", args->kind,
+                  "copy (volume backup) or volume (retained data), if both have that name")
       ->check(CLI::IsMember({"copy", "volume"}))
       ->type_name("KIND");
-  sub->add_flag("-y,--yes", args->yes, "Do not ask");
+  sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Remove);
 }
 

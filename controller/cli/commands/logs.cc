@@ -45,7 +45,7 @@ Exit RunLogs(Session& session, const LogArgs& args) {
   const bool terminal = session.env().out_is_terminal;
   v1::TailLogResponse response;
   while (reader->Read(&response)) {
-    if (response.gap()) session.Say("(lines were left out here)", Tone::kWarn);
+    if (response.gap()) session.Say("(lines omitted)", Tone::kWarn);
     for (const std::string& line : response.lines()) {
       // A pipe gets the bytes as they are; a terminal must not be driven by a container.
       *session.env().out << (terminal ? Sanitize(line) : line) << "\n";
@@ -64,12 +64,13 @@ Exit RunLogs(Session& session, const LogArgs& args) {
 
 void AddLogs(CLI::App& app, Command& selected) {
   auto args = std::make_shared<LogArgs>();
-  CLI::App* sub = app.add_subcommand("logs", "The log of a service's container");
+  CLI::App* sub = app.add_subcommand("logs", "Print a service's container log");
   AddName(sub, "service", args->service, "SERVICE", "HOST/PROJECT/SERVICE");
-  sub->add_option("-n,--tail", args->tail, "Begin with so many last lines (default 100)")
+  sub->add_option("-n,--tail", args->tail,
+                  "Number of lines to show from the end of the log (default 100)")
       ->check(CLI::Range(1, 1000))
       ->type_name("N");
-  sub->add_flag("-f,--follow", args->follow, "Go on as lines are written");
+  sub->add_flag("-f,--follow", args->follow, "Keep printing new lines");
   OnRun(sub, selected, args, &RunLogs);
 }
 

@@ -23,7 +23,7 @@ Exit PrintMetrics(Session& session, const MetricsArgs&) {
 
 void AddMetrics(CLI::App& app, Command& selected) {
   CLI::App* sub =
-      app.add_subcommand("metrics", "The controller's numbers, as Prometheus reads them");
+      app.add_subcommand("metrics", "Print the controller's metrics in Prometheus format");
   OnRun(sub, selected, std::make_shared<MetricsArgs>(), &PrintMetrics);
 }
 

@@ -57,7 +57,8 @@ StatusOr<v1::CreateOperatorRequest> ReadRequest(const OperatorArgs& args) {
   request.set_role(*role);
   if (args.life.empty()) return request;
   const std::optional<Millis> life = ParseLife(args.life);
-  if (!life) return InvalidArgument("--for `" + args.life + "` is no time; for example 90d, 12h");
+  if (!life)
+    return InvalidArgument("--for `" + args.life + "` is not a duration; for example 90d, 12h");
   request.mutable_ttl()->set_seconds(life->count() / 1000);
   return request;
 }
@@ -67,7 +68,7 @@ StatusOr<v1::CreateOperatorRequest> ReadRequest(const OperatorArgs& args) {
 StatusOr<std::string> PutKey(const std::string& path) {
   struct stat info {};
   if (::lstat(path.c_str(), &info) == 0) {
-    return AlreadyExists(path + " is there already: choose another file with --out");
+    return AlreadyExists(path + " already exists: choose another file with --out");
   }
   DROVER_ASSIGN_OR_RETURN(const std::string key, crypto::GenerateKey());
   DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, key, 0600));
@@ -97,7 +98,7 @@ Exit Create(Session& session, const OperatorArgs& args) {
   const Status written = WriteFileAtomically(
       path,
       rpc::FormatIdentityFile(file, "Drover: " + args.name + ", " + args.role + ", until " + until +
-                                        ". Whoever has this file is " + args.name + "."));
+                                        ". Anyone with this file can act as " + args.name + "."));
   if (!written.ok()) return session.Fail(written);
   session.SayLines(RenderNewOperator(made.operator_(), path, session.ErrView()));
   return session.Show(made.operator_(), {Line(path)});
@@ -113,8 +114,8 @@ Exit List(Session& session, const NoArgs&) {
 
 Exit Revoke(Session& session, const OperatorArgs& args) {
   if (const Status can = session.CanShow(); !can.ok()) return session.Fail(can);
-  if (!session.Confirm("Revoke " + args.name + "? The certificate is refused from now on, and " +
-                           args.name + " is signed out of the page.",
+  if (!session.Confirm("Revoke " + args.name + "? The certificate will be rejected, and " +
+                           args.name + " will be signed out of the web UI.",
                        args.yes)) {
     return session.Fail("not revoked: nothing was changed");
   }
@@ -148,8 +149,8 @@ Exit Login(Session& session, const LoginArgs& args) {
       session.Call(*AccessOf(session), &Access::CreateSignIn, request, response);
   if (!status.ok()) return session.Fail(status);
   if (session.is_table()) {
-    session.Say("Signs in " + Sanitize(response.name()) + " as " + RoleWord(response.role()) +
-                ", once, within five minutes:");
+    session.Say("This single-use link signs in " + Sanitize(response.name()) + " as " +
+                RoleWord(response.role()) + " and expires in five minutes:");
   }
   return session.Show(response, {Line(Sanitize(response.url()))});
 }
@@ -157,34 +158,38 @@ Exit Login(Session& session, const LoginArgs& args) {
 }  // namespace
 
 void AddOperators(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("operator", "Who may steer the fleet from afar");
+  CLI::App* group = app.add_subcommand("operator", "Manage client certificates for remote access");
   group->require_subcommand(1);
   auto args = std::make_shared<OperatorArgs>();
-  CLI::App* create = group->add_subcommand("create", "Make a key and a certificate, in one file");
-  AddName(create, "name", args->name, "NAME", "Who gets it");
+  CLI::App* create =
+      group->add_subcommand("create", "Create a key and a client certificate in one file");
+  AddName(create, "name", args->name, "NAME", "User name");
   create->add_option("--role", args->role, "viewer, operator or admin")
       ->type_name("ROLE")
       ->required();
-  create->add_option("--for", args->life, "How long it is good, 1h to 365d (default 90d)")
+  create->add_option("--for", args->life, "Validity period, 1h to 365d (default 90d)")
       ->type_name("DURATION");
-  create->add_option("--out", args->out, "Where it is written (default NAME.pem)")
-      ->type_name("FILE");
+  create->add_option("--out", args->out, "Output file (default NAME.pem)")->type_name("FILE");
   OnRun(create, selected, args, &Create);
-  OnRun(group->add_subcommand("ls", "All who ever got one"), selected, std::make_shared<NoArgs>(),
-        &List);
-  CLI::App* revoke = group->add_subcommand("revoke", "Refuse somebody's certificate from now on");
+  OnRun(group->add_subcommand("ls", "List certificates, including expired and revoked ones"),
+        selected, std::make_shared<NoArgs>(), &List);
+  CLI::App* revoke = group->add_subcommand("revoke", "Revoke a user's certificate");
   AddName(revoke, "name", args->name, "OPERATOR", "Whose");
-  revoke->add_flag("-y,--yes", args->yes, "Do not ask");
+  revoke->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(revoke, selected, args, &Revoke);
 }
 
 void AddWeb(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("web", "The fleet's page");
+  CLI::App* group = app.add_subcommand("web", "Access the web UI");
   group->require_subcommand(1);
   auto args = std::make_shared<LoginArgs>();
-  CLI::App* login = group->add_subcommand("login", "Print a link that signs in at the page, once");
-  login->add_option("--as", args->name, "Who is signed in (default: you)")->type_name("NAME");
-  login->add_option("--role", args->role, "At most your own and the page's (default: that)")
+  CLI::App* login =
+      group->add_subcommand("login", "Print a single-use sign-in link for the web UI");
+  login->add_option("--as", args->name, "User to sign in (default: you)")->type_name("NAME");
+  login
+      ->add_option(
+          "--role", args->role,
+          "Role of the session (default and maximum: the lower of your role and drover-web's)")
       ->type_name("ROLE");
   OnRun(login, selected, args, &Login);
 }

@@ -32,7 +32,7 @@ Exit MakePlan(Session& session, const PlanArgs& args) {
   if (!which.ok()) return session.Fail(which);
   if (!args.choice.empty()) {
     if (args.out.empty()) return CheckSeveral(session, args, true);
-    return session.Fail("-o writes the plan of one cluster; of several, none is kept");
+    return session.Fail("-o can save the plan of only one cluster; omit it when you plan several");
   }
   v1::Plan plan;
   const grpc::Status status = CreatePlan(session, args, plan);
@@ -47,8 +47,8 @@ Exit MakePlan(Session& session, const PlanArgs& args) {
   session.Say("nothing was changed; start it with: drover apply " +
               (args.out.empty() ? plan.id() : args.out));
   if (plan.hops_size() > 1) {
-    session.Say("that is the first of " + std::to_string(plan.hops_size()) +
-                " hops; all of them, one after the other: " + UpgradeCommand(args));
+    session.Say("this plan is the first of " + std::to_string(plan.hops_size()) +
+                " hops; to run all of them in order: " + UpgradeCommand(args));
   }
   return Exit::kOk;
 }
@@ -58,7 +58,7 @@ Exit Follow(Session& session, const PlanArgs& args, const v1::Rollout& rollout) 
   if (args.detach) {
     const Exit exit =
         session.Show(rollout, {Line("rollout " + Sanitize(rollout.id()) + " started")});
-    session.Say("look with: drover rollout watch " + rollout.id());
+    session.Say("follow it with: drover rollout watch " + rollout.id());
     return exit;
   }
   WatchOptions options;
@@ -76,7 +76,7 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
   // Of a plan from before, the controller knows better.
   if (const auto* closed = args.plan.empty() ? ClosedWindow(plan) : nullptr) {
     session.Say("error: refused: " + closed->evidence() + "; nothing was changed", Tone::kBad);
-    session.Say(closed->remedy() + "; this plan, then: drover apply " + plan.id());
+    session.Say(closed->remedy() + "; to start this plan later: drover apply " + plan.id());
     return Exit::kRefused;
   }
   const bool is_way = !plan.final_version().empty();
@@ -86,7 +86,7 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
   if (!session.Confirm("\n" + KindWord(plan.kind()) + " " + plan.cluster() +
                            (versions.empty() ? "" : " " + versions) + hops + " now?",
                        args.yes)) {
-    session.Say("not started: nothing was changed; later with: " +
+    session.Say("not started: nothing was changed; to start it later: " +
                 (is_way ? UpgradeCommand(args) : "drover apply " + plan.id()));
     return Exit::kError;
   }
@@ -109,7 +109,8 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   const Exit exit = session.Fail(status);
   if (status.error_code() == grpc::StatusCode::UNAVAILABLE ||
       status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
-    session.Say("it may have begun all the same; look with: drover rollout show " + plan.id());
+    session.Say("the rollout may have started anyway; check with: drover rollout show " +
+                plan.id());
   }
   return exit;
 }
@@ -118,7 +119,7 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
 Status CanRun(const Session& session, const PlanArgs& args) {
   DROVER_RETURN_IF_ERROR(CheckCommand(args));
   if (session.options().format == Format::kNdjson && args.detach) {
-    return InvalidArgument("-o ndjson prints events, and --detach waits for none");
+    return InvalidArgument("-o ndjson cannot be combined with --detach, which prints no events");
   }
   return OkStatus();
 }
@@ -136,7 +137,7 @@ Exit Upgrade(Session& session, const PlanArgs& args) {
   session.Explain({Line()});
   const Exit exit = StartWay(session, args);
   if (exit != Exit::kOk && exit != Exit::kPaused && exit != Exit::kWatchEnded) {
-    session.Say("what is left of the way, once nothing runs: " + UpgradeCommand(args));
+    session.Say("to run the remaining hops once no rollout is active: " + UpgradeCommand(args));
   }
   return exit;
 }
@@ -150,16 +151,15 @@ Exit Roll(Session& session, const SeveralArgs& args) {
   if (!args.choice.empty()) return StartCampaign(session, args);
   if (args.wave.empty()) return Upgrade(session, args);
   return session.Fail(
-      "waves and their limits are for several clusters: --selector env=prod, or "
-      "--all, in the place of " +
+      "wave options apply to several clusters: use --selector env=prod or --all instead of " +
       args.cluster);
 }
 
 // Tier 0: nothing has to be undone but the rollout itself.
 Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout& rollout) {
   session.Say("rollback of " + rollout.id() + ": tier 0, the new image has opened no volume. " +
-              "The rollout is aborted, and members that it stopped start again with the old image. "
-              "Nothing is lost.");
+              "Drover aborts the rollout and starts the nodes that it stopped with the old image. "
+              "No data is lost.");
   if (args.plan_only) return Exit::kOk;
   if (!session.Confirm("\nabort rollout " + rollout.id() + " now?", args.yes)) return Exit::kError;
   v1::AbortRolloutRequest request;
@@ -184,13 +184,13 @@ StatusOr<std::string> PlanId(const std::string& argument) {
   if (stat(argument.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) {
     if (LooksLikePlanId(argument)) return argument;
     return InvalidArgument("`" + argument +
-                           "` is neither a file nor the id of a plan (8 digits 0-9, a-f); write "
-                           "one with: drover plan NAME --to VERSION -o FILE");
+                           "` is neither a file nor a plan ID (8 hexadecimal digits); create a "
+                           "plan with: drover plan NAME --to VERSION -o FILE");
   }
   DROVER_ASSIGN_OR_RETURN(const std::string json, ReadFile(argument));
   v1::Plan plan;
   DROVER_RETURN_IF_ERROR(FromJson(json, argument, plan));
-  if (plan.id().empty()) return InvalidArgument(argument + " holds no plan: it has no id");
+  if (plan.id().empty()) return InvalidArgument(argument + " is not a plan file: it has no id");
   return plan.id();
 }
 
@@ -244,17 +244,17 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
 
 void AddPlans(CLI::App& app, Command& selected) {
   auto args = std::make_shared<PlanArgs>();
-  CLI::App* sub = app.add_subcommand("plan", "Work out an upgrade; changes nothing");
+  CLI::App* sub = app.add_subcommand("plan", "Plan an upgrade without changing anything (dry run)");
   AddTarget(sub, *args);
   AddOutsideWindow(sub, *args);
   sub->get_option("name")->required(false);
   AddChoice(sub, args->choice);
-  sub->add_option("-o,--out", args->out, "Write the plan here")->type_name("FILE");
+  sub->add_option("-o,--out", args->out, "Write the plan to this file")->type_name("FILE");
   OnRun(sub, selected, args, &MakePlan);
 
   args = std::make_shared<PlanArgs>();
   sub = app.add_subcommand("apply", "Start a plan and watch it");
-  AddName(sub, "plan", args->plan, "PLAN", "A file written by `plan -o`, or a plan's id");
+  AddName(sub, "plan", args->plan, "PLAN", "Plan ID, or a file written by `plan -o`");
   AddStart(sub, *args);
   OnRun(sub, selected, args, &Apply);
 
@@ -270,9 +270,9 @@ void AddPlans(CLI::App& app, Command& selected) {
   several = std::make_shared<SeveralArgs>();
   several->kind = v1::ROLLOUT_KIND_RESTART;
   sub = app.add_subcommand("restart", "Plan, confirm, start and watch a rolling restart");
-  AddName(sub, "name", several->cluster, "CLUSTER", "The cluster")->required(false);
+  AddName(sub, "name", several->cluster, "CLUSTER", "Cluster name")->required(false);
   AddSeveral(sub, *several);
-  sub->add_option("--members", several->members, "Only these, by the names of their nodes")
+  sub->add_option("--members", several->members, "Restart only the nodes with these names")
       ->delimiter(',')
       ->type_name("A,B");
   // Taken as before, and not offered: there is only one.
@@ -288,11 +288,13 @@ void AddAdopt(CLI::App& clusters, Command& selected) {
   auto args = std::make_shared<PlanArgs>();
   args->adopt = true;
   CLI::App* sub =
-      clusters.add_subcommand("adopt", "Go on with an upgrade whose controller is gone for good");
-  AddName(sub, "name", args->cluster, "CLUSTER", "The cluster");
-  sub->add_option("--to", args->to, "The version it goes to; default: what its snapshot says")
+      clusters.add_subcommand("adopt", "Continue an upgrade whose controller is permanently lost");
+  AddName(sub, "name", args->cluster, "CLUSTER", "Cluster name");
+  sub->add_option("--to", args->to,
+                  "Target version (default: the one recorded in the upgrade's snapshot)")
       ->type_name("VERSION");
-  sub->add_option("--image", args->image, "Full image reference instead of the tag's replacement")
+  sub->add_option("--image", args->image,
+                  "Full target image reference (default: the current image with a new tag)")
       ->type_name("REF");
   AddDowntime(sub, *args);
   AddWaive(sub, args->waive);

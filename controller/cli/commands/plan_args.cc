@@ -26,10 +26,10 @@ bool IsVersion(const std::string& text) {
 // After AddWaive.
 void AddOwnBackup(CLI::App* sub, PlanArgs& args) {
   sub->add_option(kOwnBackup, args.own_backup,
-                  "Take no snapshot: you have this backup elsewhere, and restore it by hand")
+                  "Rely on this external backup instead of a snapshot; Drover cannot restore it")
       ->type_name("NAME")
       ->check([](const std::string& name) {
-        return name.empty() ? "by which name do you find the backup again?" : std::string();
+        return name.empty() ? "the backup name must not be empty" : std::string();
       })
       ->needs(sub->get_option("--reason"));
 }
@@ -68,9 +68,7 @@ Status CheckCommand(const PlanArgs& args) {
                            "' is not a version: expected three numbers such as 2.19.1");
   }
   if (args.kind == v1::ROLLOUT_KIND_RESTART && args.strategy == "full") {
-    return InvalidArgument(
-        "a restart goes member by member: --strategy full is for upgrades, whose cold copies it "
-        "makes");
+    return InvalidArgument("a restart is always rolling: --strategy full applies only to upgrades");
   }
   return OkStatus();
 }
@@ -78,16 +76,16 @@ Status CheckCommand(const PlanArgs& args) {
 Status CheckWhich(const PlanArgs& args, const std::string& command) {
   const Choice& choice = args.choice;
   if (!choice.selector.empty() && choice.all) {
-    return InvalidArgument("--selector and --all were both given: keep the one that is meant");
+    return InvalidArgument("--selector and --all cannot be combined: use one of them");
   }
   if (args.cluster.empty() && choice.empty()) {
-    return InvalidArgument("which cluster? " + command +
-                           " CLUSTER; for several: --selector env=prod, or --all");
+    return InvalidArgument("a cluster name is required: " + command +
+                           " CLUSTER; for several clusters, use --selector env=prod or --all");
   }
   if (args.cluster.empty() || choice.empty()) return OkStatus();
   const std::string option = choice.all ? "--all" : "--selector";
   return InvalidArgument("cluster " + args.cluster + " and " + option +
-                         " were both given: keep the one that is meant");
+                         " cannot be combined: use one of them");
 }
 
 std::string UpgradeCommand(const PlanArgs& args) {
@@ -107,15 +105,14 @@ std::string UpgradeCommand(const PlanArgs& args) {
 
 void AddDowntime(CLI::App* sub, PlanArgs& args) {
   sub->add_flag("--accept-downtime", args.accept_downtime,
-                "The cluster may be down while its only cluster manager restarts");
+                "Allow downtime while the only cluster manager restarts");
 }
 
 CLI::Option* AddStrategy(CLI::App* sub, PlanArgs& args) {
   return sub
-      ->add_option(
-          "--strategy", args.strategy,
-          "rolling (default), or full: every member down at once, with a cold copy of each "
-          "volume")
+      ->add_option("--strategy", args.strategy,
+                   "rolling (default), or full: a full-cluster restart with an offline backup of "
+                   "each volume")
       ->check(CLI::IsMember({"rolling", "full"}))
       ->type_name("STRATEGY");
 }
@@ -127,7 +124,7 @@ void AddExceptions(CLI::App* sub, PlanArgs& args) {
 
 void AddOutsideWindow(CLI::App* sub, PlanArgs& args) {
   sub->add_flag(kOutsideWindow, args.outside_window,
-                "Begin although no maintenance window of the cluster is open for as long")
+                "Start even if the rollout does not fit into an open maintenance window")
       ->needs(sub->get_option("--reason"));
 }
 
@@ -140,33 +137,33 @@ const v1::CheckResult* ClosedWindow(const v1::Plan& plan) {
 
 void AddSelector(CLI::App* sub, std::string& selector) {
   sub->add_option("--selector", selector,
-                  "The clusters with these labels: env=prod,region!=us; also: ring in (a,b), ring "
-                  "notin (a), ring, !ring")
+                  "Select clusters by label: env=prod,region!=us; also: ring in (a,b), ring notin "
+                  "(a), ring, !ring")
       ->type_name("SELECTOR")
       ->check([](const std::string& text) {
-        return text.empty() ? "it is empty, and that does not mean every cluster" : std::string();
+        return text.empty() ? "the selector must not be empty" : std::string();
       });
 }
 
 void AddChoice(CLI::App* sub, Choice& choice) {
   AddSelector(sub, choice.selector);
-  sub->add_flag("--all", choice.all, "Every cluster");
+  sub->add_flag("--all", choice.all, "Select all clusters");
 }
 
 void AddTarget(CLI::App* sub, PlanArgs& args) {
-  AddName(sub, "name", args.cluster, "CLUSTER", "The cluster");
-  sub->add_option("--to", args.to, "The version to go to")->type_name("VERSION")->required();
-  sub->add_option("--via", args.via, "A version to stop over at; may be given several times")
+  AddName(sub, "name", args.cluster, "CLUSTER", "Cluster name");
+  sub->add_option("--to", args.to, "Target version")->type_name("VERSION")->required();
+  sub->add_option("--via", args.via, "Intermediate version to upgrade to first; can be repeated")
       ->type_name("VERSION")
       ->expected(1)
       ->allow_extra_args(false)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   sub->add_flag("--accept-no-return", args.accept_no_return,
-                "Do not pause before the last member of the old major version stops");
-  sub->add_flag("--one-hop", args.one_hop, "Refuse a way that needs more than one hop");
+                "Do not pause before the last node of the old major version stops");
+  sub->add_flag("--one-hop", args.one_hop, "Refuse an upgrade that needs an intermediate version");
   sub->add_option("--image", args.image,
-                  "Full image reference instead of the tag's replacement; {version} in it stands "
-                  "for the version")
+                  "Full target image reference, in which {version} is replaced (default: the "
+                  "current image with a new tag)")
       ->type_name("REF");
   AddStrategy(sub, args);
   AddExceptions(sub, args);
@@ -174,18 +171,17 @@ void AddTarget(CLI::App* sub, PlanArgs& args) {
 }
 
 void AddStart(CLI::App* sub, PlanArgs& args) {
-  sub->add_flag("-y,--yes", args.yes, "Do not ask");
-  sub->add_flag("--detach", args.detach, "Start it and do not watch");
+  sub->add_flag("-y,--yes", args.yes, "Do not ask for confirmation");
+  sub->add_flag("--detach", args.detach, "Start the rollout without watching it");
 }
 
 void AddWaive(CLI::App* sub, WaiveArgs& args) {
   CLI::Option* const waive =
-      sub->add_option("--waive", args.checks, "Go on although this check blocks; may be repeated")
+      sub->add_option("--waive", args.checks, "Continue even if this check blocks; can be repeated")
           ->type_name("CHECK")
           ->allow_extra_args(false);
   CLI::Option* const reason =
-      sub->add_option("--reason", args.reason, "Why that is right; kept in the record")
-          ->type_name("TEXT");
+      sub->add_option("--reason", args.reason, "Justification to record")->type_name("TEXT");
   waive->needs(reason);
   sub->parse_complete_callback([sub, waive, reason] {
     const CLI::Option* const own = sub->get_option_no_throw(kOwnBackup);

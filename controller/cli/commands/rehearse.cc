@@ -35,7 +35,7 @@ void SayPlace(Session& session, const v1::RehearsalPlace& place) {
               ", snapshot " + Sanitize(place.snapshot()) + " of " +
               Sanitize(place.snapshot_version()) + ", container " + Sanitize(place.container()));
   for (const v1::LeftIndex& left : place.left_alone()) {
-    session.Say("  - " + Sanitize(left.name()) + " is left alone: " + Sanitize(left.reason()),
+    session.Say("  - " + Sanitize(left.name()) + " is skipped: " + Sanitize(left.reason()),
                 Tone::kDim);
   }
 }
@@ -56,14 +56,14 @@ Exit Finish(Session& session, const RehearseArgs& args, const v1::RehearseRespon
   const Exit shown = session.Show(all, RenderRehearsal(all, session.OutView()));
   if (shown != Exit::kOk) return shown;
   if (args.keep) {
-    session.Say("kept until the agent of " + Sanitize(all.place().host()) +
-                " starts next or another rehearsal begins there; to remove it now, there: docker "
-                "rm -f -v " +
+    session.Say("the container is kept until the agent on " + Sanitize(all.place().host()) +
+                " restarts or another rehearsal starts there; to remove it now, run on that host: "
+                "docker rm -f -v " +
                 Sanitize(all.place().container()));
   }
   const bool passed = all.verdict() == v1::REHEARSAL_VERDICT_PASSED;
-  session.Say(passed ? "passed: " + args.to + " opens all that was rehearsed of " + args.cluster
-                     : "failed: " + args.to + " does not open all that was rehearsed of " +
+  session.Say(passed ? "passed: " + args.to + " opened all rehearsed indexes of " + args.cluster
+                     : "failed: " + args.to + " could not open all rehearsed indexes of " +
                            args.cluster + "; nothing in the cluster was changed",
               passed ? Tone::kGood : Tone::kBad);
   return passed ? Exit::kOk : Exit::kRefused;
@@ -81,7 +81,7 @@ Exit Rehearse(Session& session, const RehearseArgs& args) {
   }
   const grpc::Status status = reader->Finish();
   if (status.error_code() == grpc::StatusCode::CANCELLED) {
-    session.Say("ended: the controller removes the rehearsal's node");
+    session.Say("interrupted: the controller will remove the rehearsal node");
     return Exit::kAborted;
   }
   if (!status.ok()) return session.Fail(status);
@@ -93,27 +93,32 @@ Exit Rehearse(Session& session, const RehearseArgs& args) {
 void AddRehearsals(CLI::App& app, Command& selected) {
   auto args = std::make_shared<RehearseArgs>();
   CLI::App* sub = app.add_subcommand(
-      "rehearse", "Open a snapshot in a throw-away node of another version, beside the cluster");
-  AddName(sub, "cluster", args->cluster, "CLUSTER", "The cluster");
-  sub->add_option("--to", args->to, "The version")->type_name("VERSION")->required();
-  sub->add_option("--image", args->image, "Its image (default: the members' with another tag)")
+      "rehearse",
+      "Test an upgrade by restoring a snapshot into a temporary node of the target version");
+  AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
+  sub->add_option("--to", args->to, "Target version")->type_name("VERSION")->required();
+  sub->add_option("--image", args->image,
+                  "Target image (default: the current image with a new tag)")
       ->type_name("REF");
-  sub->add_option("--host", args->host, "Of a member (default: the one with the most room)")
+  sub->add_option("--host", args->host,
+                  "Cluster host to run on (default: the one with the most free resources)")
       ->type_name("HOST");
-  sub->add_option("--snapshot", args->snapshot, "The snapshot (default: the newest whole one)")
+  sub->add_option("--snapshot", args->snapshot,
+                  "Snapshot name (default: the latest successful one)")
       ->type_name("SNAPSHOT");
   auto* const indices =
-      sub->add_option("--indices", args->indices, "These indexes, with commas between them")
+      sub->add_option("--indices", args->indices, "Comma-separated indexes to restore")
           ->type_name("INDEX")
           ->delimiter(',');
   auto* const sample =
-      sub->add_option("--sample", args->sample, "How many of each kind, the smallest (2)")
+      sub->add_option("--sample", args->sample,
+                      "Number of indexes of each kind to restore, smallest first (default 2)")
           ->check(CLI::Range(1, 1000));
-  auto* const all = sub->add_flag("--all-indices", args->all, "All of them");
+  auto* const all = sub->add_flag("--all-indices", args->all, "Restore all indexes");
   indices->excludes(sample);
   indices->excludes(all);
   sample->excludes(all);
-  sub->add_flag("--keep", args->keep, "Leave the node there, to be looked at");
+  sub->add_flag("--keep", args->keep, "Keep the temporary node for inspection");
   OnRun(sub, selected, args, &Rehearse);
 }
 

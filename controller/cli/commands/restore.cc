@@ -83,7 +83,7 @@ Lines Describe(const v1::PlanRestoreResponse& plan, const RestoreArgs& args) {
   }
   for (const v1::LeftIndex& left : plan.left_alone()) {
     lines.push_back(Line("  - ", Tone::kDim)
-                        .Add(Sanitize(left.name()) + " is left alone: " + Sanitize(left.reason())));
+                        .Add(Sanitize(left.name()) + " is skipped: " + Sanitize(left.reason())));
   }
   if (plan.global_state()) {
     lines.push_back(
@@ -104,7 +104,7 @@ Exit Restore(Session& session, const RestoreArgs& args) {
   if (!session.Confirm(
           "\nrestore " + CountedIndexes(plan.indices_size()) + " into " + args.cluster + " now?",
           args.yes)) {
-    session.Say("not begun: nothing was changed");
+    session.Say("not started: nothing was changed");
     return Exit::kError;
   }
   auto request = RestoreRequestOf<v1::RestoreSnapshotRequest>(args);
@@ -118,8 +118,8 @@ Exit Restore(Session& session, const RestoreArgs& args) {
   v1::RestoreProgress all;
   const grpc::Status status = Follow(session, *reader, &all);
   if (status.error_code() == grpc::StatusCode::CANCELLED) {
-    session.Say("left: the restore goes on in the cluster; drover index ls " + args.cluster +
-                " shows what is there");
+    session.Say("detached: the restore is still running; check its progress with drover index ls " +
+                args.cluster + " later");
     return Exit::kWatchEnded;
   }
   if (!status.ok()) return session.Fail(status);
@@ -138,14 +138,14 @@ Exit Prove(Session& session, const RestoreArgs& args) {
   v1::RestoreProgress all;
   const grpc::Status status = Follow(session, *reader, &all);
   if (status.error_code() == grpc::StatusCode::CANCELLED) {
-    session.Say("left: what was restored for the proof is being deleted");
+    session.Say("interrupted: the indexes of the test restore are being deleted");
     return Exit::kWatchEnded;
   }
   if (!status.ok()) return session.Fail(status);
   const Exit exit = session.Show(all, RenderCounted(all.counted(), session.OutView()));
   if (exit == Exit::kOk) {
-    session.Say("proven: " + CountedIndexes(all.counted_size()) + " of snapshot " + args.name +
-                    " came back whole",
+    session.Say("test restore passed: " + CountedIndexes(all.counted_size()) + " of snapshot " +
+                    args.name + " restored completely",
                 Tone::kGood);
   }
   return exit;
@@ -153,7 +153,7 @@ Exit Prove(Session& session, const RestoreArgs& args) {
 
 Exit DeleteNamed(Session& session, const DeleteArgs& args, const std::vector<std::string>& names) {
   if (!session.Confirm(
-          "\ndelete " + Count(names.size(), "snapshot") + " of " + args.cluster + " for good?",
+          "\npermanently delete " + Count(names.size(), "snapshot") + " of " + args.cluster + "?",
           args.yes)) {
     session.Say("nothing was deleted");
     return Exit::kError;
@@ -191,7 +191,8 @@ Exit Prune(Session& session, const DeleteArgs& args) {
   if (!args.age.empty()) {
     const std::optional<Millis> age = ParseDuration(args.age);
     if (!age) {
-      return session.Fail("--older-than `" + args.age + "` is no duration; for example 12h, 720h");
+      return session.Fail("--older-than `" + args.age +
+                          "` is not a duration; for example 12h, 720h");
     }
     request.mutable_age()->set_seconds(age->count() / 1000);
   }
@@ -203,8 +204,8 @@ Exit Prune(Session& session, const DeleteArgs& args) {
     session.Say(Sanitize(problem), Tone::kWarn);
   }
   if (response.snapshots().empty()) {
-    session.Say("nothing to delete: of the snapshots that Drover took the newest " +
-                Count(args.keep, "whole one") + (args.keep == 1 ? " stays" : " stay"));
+    session.Say("nothing to delete: Drover keeps its latest " +
+                Count(args.keep, "successful snapshot"));
     return Exit::kOk;
   }
   session.SayLines(RenderSnapshots(response.snapshots(), session.ErrView()));
@@ -217,8 +218,8 @@ CLI::App* AddRestore(CLI::App& group, Command& selected, const std::string& name
                      const std::string& what, Exit (*run)(Session&, const RestoreArgs&),
                      const std::shared_ptr<RestoreArgs>& args) {
   CLI::App* sub = group.add_subcommand(name, what);
-  AddName(sub, "cluster", args->cluster, "CLUSTER", "The cluster");
-  AddName(sub, "snapshot", args->name, "SNAPSHOT", "The snapshot");
+  AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
+  AddName(sub, "snapshot", args->name, "SNAPSHOT", "Snapshot name");
   OnRun(sub, selected, args, run);
   return sub;
 }
@@ -227,36 +228,42 @@ CLI::App* AddRestore(CLI::App& group, Command& selected, const std::string& name
 
 void AddRestores(CLI::App& group, Command& selected) {
   auto restore = std::make_shared<RestoreArgs>();
-  CLI::App* sub = AddRestore(group, selected, "restore", "Bring indexes back", &Restore, restore);
-  sub->add_option("indices", restore->indices, "Indexes (default all that the cluster lacks)")
+  CLI::App* sub =
+      AddRestore(group, selected, "restore", "Restore indexes from a snapshot", &Restore, restore);
+  sub->add_option("indices", restore->indices,
+                  "Index names (default: all that are missing from the cluster)")
       ->type_name("INDEX");
   sub->add_option("--prefix", restore->prefix,
-                  "Put before each name: restores beside what is there")
+                  "Add this prefix to restored names, to restore alongside existing indexes")
       ->type_name("TEXT");
   sub->add_flag("--global-state", restore->global_state,
-                "Settings and templates of the cluster too");
-  sub->add_flag("-y,--yes", restore->yes, "Do not ask");
+                "Also restore cluster settings and templates");
+  sub->add_flag("-y,--yes", restore->yes, "Do not ask for confirmation");
 
   restore = std::make_shared<RestoreArgs>();
-  sub = AddRestore(group, selected, "prove", "Restore a sample beside, count it, delete it", &Prove,
-                   restore);
-  sub->add_option("--sample", restore->sample, "How many indexes (3)")->check(CLI::Range(1, 100));
+  sub = AddRestore(group, selected, "prove",
+                   "Test a snapshot: restore sample indexes under temporary names, count their "
+                   "documents and delete them",
+                   &Prove, restore);
+  sub->add_option("--sample", restore->sample, "Number of indexes to restore (default 3)")
+      ->check(CLI::Range(1, 100));
 
   auto removal = std::make_shared<DeleteArgs>();
   sub = group.add_subcommand("delete", "Delete snapshots");
-  AddName(sub, "cluster", removal->cluster, "CLUSTER", "The cluster");
-  sub->add_option("snapshots", removal->names, "The snapshots")->type_name("SNAPSHOT")->required();
-  sub->add_flag("-y,--yes", removal->yes, "Do not ask");
+  AddName(sub, "cluster", removal->cluster, "CLUSTER", "Cluster name");
+  sub->add_option("snapshots", removal->names, "Snapshot names")->type_name("SNAPSHOT")->required();
+  sub->add_flag("-y,--yes", removal->yes, "Do not ask for confirmation");
   OnRun(sub, selected, removal, &Delete);
 
   removal = std::make_shared<DeleteArgs>();
   sub = group.add_subcommand("prune", "Delete old snapshots that Drover took");
-  AddName(sub, "cluster", removal->cluster, "CLUSTER", "The cluster");
-  sub->add_option("--keep", removal->keep, "Whole ones that stay, the newest (5)")
+  AddName(sub, "cluster", removal->cluster, "CLUSTER", "Cluster name");
+  sub->add_option("--keep", removal->keep,
+                  "Number of most recent successful snapshots to keep (default 5)")
       ->check(CLI::Range(1, 10'000));
-  sub->add_option("--older-than", removal->age, "Only those older than this")
+  sub->add_option("--older-than", removal->age, "Only delete snapshots older than this")
       ->type_name("DURATION");
-  sub->add_flag("-y,--yes", removal->yes, "Do not ask");
+  sub->add_flag("-y,--yes", removal->yes, "Do not ask for confirmation");
   OnRun(sub, selected, removal, &Prune);
 }
 

@@ -170,7 +170,7 @@ CLI::App* AddOne(CLI::App* group, Command& selected, std::shared_ptr<RolloutArgs
                  const std::string& name, const std::string& what,
                  Exit (*run)(Session&, const RolloutArgs&)) {
   CLI::App* sub = group->add_subcommand(name, what);
-  AddName(sub, "id", args->id, "ROLLOUT", "Id of the rollout, its beginning, or its cluster");
+  AddName(sub, "id", args->id, "ROLLOUT", "Rollout ID, ID prefix or cluster name");
   OnRun(sub, selected, args, run);
   return sub;
 }
@@ -178,9 +178,9 @@ CLI::App* AddOne(CLI::App* group, Command& selected, std::shared_ptr<RolloutArgs
 void AddRollBackOptions(CLI::App* sub, Command& selected,
                         const std::shared_ptr<RollBackArgs>& back) {
   AddWaive(sub, back->waive);
-  sub->add_flag("--plan", back->plan_only, "Only say what it would do; start it with drover apply");
-  sub->add_flag("-y,--yes", back->yes, "Do not ask");
-  sub->add_flag("--detach", back->detach, "Start it and do not watch");
+  sub->add_flag("--plan", back->plan_only, "Only print the plan; start it later with drover apply");
+  sub->add_flag("-y,--yes", back->yes, "Do not ask for confirmation");
+  sub->add_flag("--detach", back->detach, "Start the rollout without watching it");
   OnRun(sub, selected, back, &RollBack);
 }
 
@@ -189,67 +189,73 @@ void AddRevert(CLI::App* group, Command& selected) {
   args->revert = true;
   CLI::App* sub =
       group->add_subcommand("revert", "Return to the data and version from before a rollback");
-  AddName(sub, "id", args->id, "ROLLOUT", "Id of the rollback, its beginning, or its cluster");
+  AddName(sub, "id", args->id, "ROLLOUT", "Rollback ID, ID prefix or cluster name");
   AddRollBackOptions(sub, selected, args);
 }
 
 void AddNow(CLI::App* sub, RolloutArgs& args) {
   sub->add_flag(
       "--now", args.now,
-      "Of a campaign: clusters that have stopped a member pause too, at their next batch");
+      "For a campaign: also pause clusters that have already stopped a node, at their next batch");
 }
 
 }  // namespace
 
 void AddRollouts(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("rollout", "Rollouts: look at them and steer them");
+  CLI::App* group = app.add_subcommand("rollout", "Inspect and manage rollouts and campaigns");
   group->require_subcommand(1);
   auto args = std::make_shared<RolloutArgs>();
   AddRolloutList(group, selected);
-  AddOne(group, selected, args, "show", "How a rollout stands", &ShowOne);
-  CLI::App* sub = AddOne(group, selected, args, "watch", "Follow a rollout to its end", &WatchOne);
+  AddOne(group, selected, args, "show", "Show a rollout's progress", &ShowOne);
+  CLI::App* sub =
+      AddOne(group, selected, args, "watch", "Follow a rollout until it finishes", &WatchOne);
   sub->add_option("--since", args->since, "Only events after this sequence number")->type_name("N");
   sub->add_flag("--through-pauses", args->through_pauses,
-                "Go on while it is paused, instead of ending with exit code 5");
-  sub = AddOne(group, selected, args, "pause", "Stop before the next member", &Pause);
+                "Keep watching during a pause instead of exiting with code 5");
+  sub = AddOne(group, selected, args, "pause", "Pause a rollout before it stops the next node",
+               &Pause);
   AddNow(sub, *args);
-  sub = AddOne(group, selected, args, "resume",
-               "Go on after a pause; a failed member is tried again", &Resume);
+  sub = AddOne(group, selected, args, "resume", "Resume a paused rollout and retry any failed node",
+               &Resume);
   sub->add_option("--skip", args->skip,
-                  "Go on without this member, of a campaign this cluster; it is left as it is")
-      ->type_name("MEMBER");
+                  "Skip this node (for a campaign, this cluster) and leave it as it is")
+      ->type_name("NODE");
   sub->add_flag("--retry", args->retry,
-                "Of a campaign: try once more what failed, did not answer or was blocked");
+                "For a campaign: retry failed, unreachable and blocked clusters");
   CLI::Option* const outside =
       sub->add_flag("--outside-window", args->outside_window,
-                    "Let the first member stop although no maintenance window is open");
-  CLI::Option* const reason = sub->add_option("--reason", args->reason, "Why that is right");
+                    "Stop the first node even if no maintenance window is open");
+  CLI::Option* const reason = sub->add_option("--reason", args->reason, "Justification to record");
   outside->needs(reason->type_name("TEXT"));
   reason->needs(outside);
-  sub->add_flag("-w,--watch", args->watch, "Then watch it");
-  sub = AddOne(group, selected, args, "abort", "End it and put settings back", &Abort);
-  sub->add_option("--reason", args->reason, "For the record");
+  sub->add_flag("-w,--watch", args->watch, "Watch the rollout afterwards");
+  sub = AddOne(group, selected, args, "abort",
+               "Abort a rollout: restore cluster settings and start stopped nodes. Upgraded nodes "
+               "are not rolled back",
+               &Abort);
+  sub->add_option("--reason", args->reason, "Reason to record");
   AddNow(sub, *args);
-  sub->add_flag("-w,--watch", args->watch, "Then watch it");
-  sub = AddOne(group, selected, args, "close",
-               "End a rollout that cannot finish, and print what is left to do by hand", &CloseOne);
-  sub->add_option("--reason", args->reason, "For the record");
-  sub->add_flag("-y,--yes", args->yes, "Do not ask");
-  sub = AddOne(group, selected, args, "approve", "Let it go on where it waits for you", &Approve);
+  sub->add_flag("-w,--watch", args->watch, "Watch the rollout afterwards");
+  sub =
+      AddOne(group, selected, args, "close",
+             "Close a rollout that cannot finish, and print the remaining manual steps", &CloseOne);
+  sub->add_option("--reason", args->reason, "Reason to record");
+  sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
+  sub = AddOne(group, selected, args, "approve", "Approve a rollout that is waiting for approval",
+               &Approve);
   sub->add_option("--by", args->by,
-                  "Who or what gave the approval, for the record; then it goes on from no failure")
+                  "Approver or ticket ID to record. With this option, a rollout paused by a "
+                  "failure is not resumed")
       ->type_name("TEXT");
-  sub->add_flag("-w,--watch", args->watch, "Then watch it");
+  sub->add_flag("-w,--watch", args->watch, "Watch the rollout afterwards");
   auto back = std::make_shared<RollBackArgs>();
-  sub = group->add_subcommand("rollback",
-                              "Go back to the version before: says how and what it "
-                              "costs, asks, does it");
+  sub = group->add_subcommand(
+      "rollback", "Roll back to the previous version, after showing the method and any data loss");
   AddName(sub, "id", back->id, "ROLLOUT",
-          "Id of the rollout to undo, its beginning, or its cluster");
-  sub->add_option(
-         "--tier", back->tier,
-         "1 rebuild members from their replicas, 2 put cold copies back, 3 a fresh cluster "
-         "from the snapshot; default: the best that is open")
+          "ID, ID prefix or cluster name of the rollout to roll back");
+  sub->add_option("--tier", back->tier,
+                  "1: rebuild nodes from replicas; 2: restore volume backups; 3: restore the "
+                  "snapshot into a new cluster (default: the best available)")
       ->type_name("N");
   AddRollBackOptions(sub, selected, back);
   AddRevert(group, selected);

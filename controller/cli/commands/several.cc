@@ -36,7 +36,7 @@ grpc::Status Read(Session& session, const v1::CheckClustersRequest& request,
   v1::CheckClustersResponse part;
   while (reader->Read(&part)) {
     all.MergeFrom(part);
-    if (screen) screen->Draw("looked at " + CountOf(all) + "\n");
+    if (screen) screen->Draw("checked " + CountOf(all) + "\n");
   }
   if (screen) screen->Draw("");
   return reader->Finish();
@@ -44,12 +44,12 @@ grpc::Status Read(Session& session, const v1::CheckClustersRequest& request,
 
 Exit Fail(Session& session, const grpc::Status& status, const v1::CheckClustersResponse& all) {
   if (status.error_code() == grpc::StatusCode::CANCELLED) {
-    session.Say("left after " + CountOf(all) + "; nothing was changed");
+    session.Say("interrupted after " + CountOf(all) + "; nothing was changed");
     return Exit::kWatchEnded;
   }
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
     return session.Fail("this controller is older than drover " + session.env().version +
-                        " and looks at one cluster at a time: drover cluster check CLUSTER");
+                        " and checks only one cluster at a time: drover cluster check CLUSTER");
   }
   return session.Fail(status);
 }
@@ -57,7 +57,7 @@ Exit Fail(Session& session, const grpc::Status& status, const v1::CheckClustersR
 }  // namespace
 
 Exit CheckSeveral(Session& session, const PlanArgs& args, bool plans) {
-  if (args.to.empty()) return session.Fail("to which version? Add --to VERSION");
+  if (args.to.empty()) return session.Fail("the target version is missing: add --to VERSION");
   for (const Status& can : {CheckCommand(args), session.CanShow()}) {
     if (!can.ok()) return session.Fail(can);
   }
@@ -67,7 +67,7 @@ Exit CheckSeveral(Session& session, const PlanArgs& args, bool plans) {
   SortOutlooks(all);
   const Exit shown = session.Show(all, RenderOutlooks(all, {args.to, plans}, session.OutView()));
   if (shown != Exit::kOk) return shown;
-  session.Say("nothing was changed; one of them in full: drover " +
+  session.Say("nothing was changed; for details of one cluster: drover " +
               std::string(plans ? "plan" : "cluster check") + " CLUSTER --to " + args.to);
   return ExitOf(all);
 }

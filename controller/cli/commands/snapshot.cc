@@ -22,13 +22,13 @@ struct SnapshotArgs {
 Exit Left(Session& session, const SnapshotArgs& args, const v1::Snapshot& last) {
   if (last.name().empty()) {
     session.Say(
-        "left before the snapshot was seen: if it was begun it goes on in the cluster; "
-        "drover snapshot ls " +
-        args.cluster + " shows it");
+        "detached before the snapshot was confirmed: if it started, it keeps running and drover "
+        "snapshot ls " +
+        args.cluster + " lists it");
   } else {
     const std::string name = Sanitize(last.name());
-    session.Say("left: snapshot " + name + " goes on in the cluster; drover snapshot show " +
-                args.cluster + " " + name + " shows how it stands");
+    session.Say("detached: snapshot " + name + " is still running; drover snapshot show " +
+                args.cluster + " " + name + " shows its progress");
   }
   return Exit::kWatchEnded;
 }
@@ -134,31 +134,31 @@ Exit SetUp(Session& session, const SnapshotArgs& args) {
 }  // namespace
 
 void AddSnapshots(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("snapshot", "Snapshots of a cluster");
+  CLI::App* group = app.add_subcommand("snapshot", "Manage a cluster's snapshots");
   group->require_subcommand(1);
   auto args = std::make_shared<SnapshotArgs>();
   const auto add = [&](const std::string& name, const std::string& what,
                        Exit (*run)(Session&, const SnapshotArgs&)) {
     CLI::App* sub = group->add_subcommand(name, what);
-    AddName(sub, "cluster", args->cluster, "CLUSTER", "The cluster");
+    AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
     OnRun(sub, selected, args, run);
     return sub;
   };
   add("create", "Take a snapshot of the whole cluster", &Create)
-      ->add_option("--name", args->name, "Its name (default drover-<time>)");
-  add("ls", "The snapshots in its repository", &List);
-  CLI::App* show = add("show", "One snapshot", &ShowOne);
-  AddName(show, "snapshot", args->name, "SNAPSHOT", "The snapshot");
-  add("verify", "Register the repository where it is missing; every node writes to it and reads",
+      ->add_option("--name", args->name, "Snapshot name (default drover-<time>)");
+  add("ls", "List the snapshots in the cluster's repository", &List);
+  CLI::App* show = add("show", "Show a snapshot", &ShowOne);
+  AddName(show, "snapshot", args->name, "SNAPSHOT", "Snapshot name");
+  add("verify", "Register the repository if needed, and verify that every node can access it",
       &Verify);
   CLI::App* setup = add(
-      "setup", "What to add to which file until every node can write to one repository", &SetUp);
+      "setup", "Print the configuration changes needed to set up a snapshot repository", &SetUp);
   setup
       ->add_option("--type", args->type,
-                   "fs: a folder that all hosts share; s3: a bucket. Default: what fits")
+                   "fs (shared directory) or s3 (bucket); detected by default")
       ->check(CLI::IsMember({"fs", "s3"}))
       ->type_name("TYPE");
-  setup->add_option("--place", args->place, "That folder on the hosts, or the bucket's name")
+  setup->add_option("--place", args->place, "Directory on the hosts, or bucket name")
       ->type_name("PLACE");
   AddRestores(*group, selected);
 }

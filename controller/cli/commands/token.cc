@@ -53,7 +53,7 @@ Exit CreateToken(Session& session, const TokenArgs& args) {
   if (!args.ttl.empty()) {
     const std::optional<Millis> ttl = ParseDuration(args.ttl);
     if (!ttl)
-      return session.Fail("--ttl `" + args.ttl + "` is no duration; for example 90s, 15m, 1h");
+      return session.Fail("--ttl `" + args.ttl + "` is not a duration; for example 90s, 15m, 1h");
     request.mutable_ttl()->set_seconds(ttl->count() / 1000);
   }
   v1::CreateJoinTokenResponse response;
@@ -65,12 +65,12 @@ Exit CreateToken(Session& session, const TokenArgs& args) {
   if (response.uses() != args.uses) return session.Fail(std::string(kSingleUseOnly));
   if (session.is_table()) {
     const Time now = session.env().clock->Now();
-    session.Say((args.uses == 1 ? "One host can join with this, once,"
+    session.Say((args.uses == 1 ? "One host can join with this command"
                                 : std::to_string(args.uses) + " hosts can join with token " +
                                       Sanitize(response.id())) +
                 " until " + Moment(response.expires_at(), now) + " (in " +
                 FormatDuration(Span(now, ToTime(response.expires_at()))) +
-                "). Run it there as root:");
+                "). Run it on the host as root:");
   }
   return session.Show(response, {Line("drover-agent join --token " + Sanitize(response.token()) +
                                       " " + Sanitize(response.agent_address()))});
@@ -121,11 +121,12 @@ Exit RevokeToken(Session& session, const TokenArgs& args) {
 }  // namespace
 
 void AddToken(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("token", "Tokens that hosts join with");
+  CLI::App* group = app.add_subcommand("token", "Manage join tokens for hosts");
   group->require_subcommand(1);
   auto args = std::make_shared<TokenArgs>();
-  CLI::App* create = group->add_subcommand("create", "Print the join command to paste on a host");
-  create->add_option("--ttl", args->ttl, "How long it is valid, 1m to 168h (default 1h)")
+  CLI::App* create =
+      group->add_subcommand("create", "Create a token and print the join command to run on a host");
+  create->add_option("--ttl", args->ttl, "Validity period, 1m to 168h (default 1h)")
       ->type_name("DURATION");
   create->add_option("--uses", args->uses, "How many hosts can join, 1 to 10000 (default 1)")
       ->type_name("N");

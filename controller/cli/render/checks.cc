@@ -97,7 +97,7 @@ Lines RenderDefinitions(const google::protobuf::RepeatedPtrField<v1::CheckDefini
     Line head(Sanitize(check.id()), Tone::kBold);
     head.To(5).Add(Sanitize(check.title()));
     out.push_back(head);
-    if (view.verbose) AppendWrapped(out, "asks: " + check.asks(), 5, Tone::kDim, view);
+    if (view.verbose) AppendWrapped(out, "reads: " + check.asks(), 5, Tone::kDim, view);
     AppendWrapped(out,
                   check.waivable() ? "can be waived" : "cannot be waived: " + check.not_waivable(),
                   5, Tone::kDim, view);

@@ -132,11 +132,38 @@ std::string StrategyWord(v1::Strategy strategy) {
 }
 
 std::string StateWord(v1::RolloutState state) {
+  // "RESTORING" would suggest a snapshot restore.
+  if (state == v1::ROLLOUT_STATE_RESTORING) return "CLEANING UP";
   return Word(v1::RolloutState_Name(state), "ROLLOUT_STATE_");
 }
 
 std::string StepWord(v1::MemberState state) {
-  return Word(v1::MemberState_Name(state), "MEMBER_STATE_");
+  switch (state) {
+    case v1::MEMBER_STATE_PENDING:
+      return "waiting to stop";
+    case v1::MEMBER_STATE_FREEZE:
+      return "disabling replica allocation";
+    case v1::MEMBER_STATE_FLUSH:
+      return "flushing";
+    case v1::MEMBER_STATE_STOP:
+      return "stopping";
+    case v1::MEMBER_STATE_LEFT:
+      return "leaving the cluster";
+    case v1::MEMBER_STATE_COPY:
+      return "backing up or restoring its data";
+    case v1::MEMBER_STATE_SET_IMAGE:
+      return "setting its image";
+    case v1::MEMBER_STATE_UP:
+      return "starting";
+    case v1::MEMBER_STATE_JOINED:
+      return "waiting to join";
+    case v1::MEMBER_STATE_THAW:
+      return "re-enabling replica allocation";
+    case v1::MEMBER_STATE_RECOVERED:
+      return "recovering shards";
+    default:
+      return "in state " + Word(v1::MemberState_Name(state), "MEMBER_STATE_");
+  }
 }
 
 std::string ColumnWord(v1::Column column) { return Word(v1::Column_Name(column), "COLUMN_"); }

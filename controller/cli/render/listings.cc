@@ -66,7 +66,7 @@ Line MemberStateLine(const v1::ClusterMember& member) {
 }  // namespace
 
 Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, const View& view) {
-  if (hosts.empty()) return {Line("no host has joined yet; begin with: drover token create")};
+  if (hosts.empty()) return {Line("no host has joined yet; start with: drover token create")};
   Table table({"HOST", "STATE", "LAST SEEN", "AGENT", "ENGINE", "COMPOSE", "DISK", "PROJECTS"});
   for (const v1::Host& host : hosts) {
     table.Add({Line(Sanitize(host.name()), Tone::kBold), HostState(host),
@@ -120,11 +120,12 @@ Lines RenderHost(const v1::Host& host, const View& view) {
 Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clusters,
                      const View& view) {
   if (clusters.empty()) {
-    return {Line("no cluster is known yet; begin with: drover cluster discover -o cluster.yaml")};
+    return {
+        Line("no cluster is registered yet; start with: drover cluster discover -o cluster.yaml")};
   }
   const bool labelled = std::any_of(clusters.begin(), clusters.end(),
                                     [](const auto& cluster) { return !cluster.labels().empty(); });
-  std::vector<std::string> headers = {"CLUSTER",    "VERSION", "HEALTH", "MEMBERS",
+  std::vector<std::string> headers = {"CLUSTER",    "VERSION", "HEALTH", "NODES",
                                       "REPOSITORY", "ROLLOUT", "PROBLEM"};
   if (labelled) headers.insert(headers.end() - 1, "LABELS");
   Table table(headers);
@@ -142,7 +143,7 @@ Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clus
     if (labelled) row.insert(row.end() - 1, Line(LabelWords(cluster.labels())));
     table.Add(std::move(row));
   }
-  return table.Fit(view, {"REPOSITORY", "MEMBERS", "LABELS"});
+  return table.Fit(view, {"REPOSITORY", "NODES", "LABELS"});
 }
 
 Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
@@ -153,7 +154,7 @@ Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
   AppendField(out, "endpoints",
               Join({cluster.endpoints().begin(), cluster.endpoints().end()}, ", "));
   AppendField(out, "labels", LabelWords(cluster.labels()));
-  AppendField(out, "stays at", cluster.stay());
+  AppendField(out, "pinned to", cluster.stay());
   AppendField(out, "windows", Join({cluster.windows().begin(), cluster.windows().end()}, "; "));
   AppendField(out, "repository", cluster.repository());
   AppendField(out, "applied", Ago(cluster.applied_at(), view.now));
@@ -161,7 +162,7 @@ Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
   if (!cluster.problem().empty()) {
     out.push_back(Line("problem     ", Tone::kDim).Add(Sanitize(cluster.problem()), Tone::kBad));
   }
-  Table table({"MEMBER", "ROLES", "HOST", "PROJECT/SERVICE", "VERSION", "IMAGE", ""});
+  Table table({"NODE", "ROLES", "HOST", "PROJECT/SERVICE", "VERSION", "IMAGE", ""});
   for (const v1::ClusterMember& member : cluster.members()) {
     const v1::MemberRef& ref = member.member();
     table.Add({Line(MemberName(ref), Tone::kBold), Line(RoleWords(member.roles())),
@@ -192,7 +193,7 @@ Lines RenderIndexes(const google::protobuf::RepeatedPtrField<v1::Index>& indexes
 Lines RenderRollouts(const google::protobuf::RepeatedPtrField<v1::Rollout>& rollouts,
                      const View& view) {
   if (rollouts.empty()) {
-    return {Line("no rollout yet; begin with: drover plan NAME --to VERSION")};
+    return {Line("no rollout yet; start with: drover plan NAME --to VERSION")};
   }
   Table table({"ROLLOUT", "KIND", "CLUSTER", "VERSIONS", "STATE", "BEGAN", "TOOK", "BY", "REASON"});
   for (const v1::Rollout& rollout : rollouts) {
@@ -248,8 +249,8 @@ std::string LeftoverWord(v1::LeftoverKind kind) {
 
 Lines RenderLeftovers(const google::protobuf::RepeatedPtrField<v1::Leftover>& leftovers,
                       const View& view) {
-  if (leftovers.empty()) return {Line("rollouts have left nothing behind")};
-  Table table({"KIND", "CLUSTER", "WHERE", "NAME", "SIZE", "MADE", "ROLLOUT"});
+  if (leftovers.empty()) return {Line("no retained backups or data")};
+  Table table({"KIND", "CLUSTER", "WHERE", "NAME", "SIZE", "CREATED", "ROLLOUT"});
   for (const v1::Leftover& leftover : leftovers) {
     const std::string where =
         leftover.kind() == v1::LEFTOVER_KIND_SNAPSHOT

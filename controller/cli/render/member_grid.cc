@@ -175,7 +175,7 @@ Layout MakeLayout(const std::vector<Row>& rows, bool with_host, bool with_image,
 }
 
 Line Header(const Layout& layout) {
-  Line line(" MEMBER", Tone::kDim);
+  Line line(" NODE", Tone::kDim);
   if (layout.host >= 0) line.To(layout.host).Add("HOST", Tone::kDim);
   if (layout.image >= 0) line.To(layout.image).Add("IMAGE", Tone::kDim);
   for (size_t i = layout.first; i < kPhases; ++i) {
@@ -296,10 +296,10 @@ Lines RenderMemberGrid(const v1::Rollout& rollout, int limit, const View& view) 
   }
   Lines out = GridLines(rows, choice, view);
   if (choice.done > 0) {
-    out.push_back(Line(" ✔ " + Count(choice.done, "more member") + " done", Tone::kGood));
+    out.push_back(Line(" ✔ " + Count(choice.done, "more node") + " done", Tone::kGood));
   }
   if (choice.waiting > 0) {
-    out.push_back(Line(" … " + Count(choice.waiting, "more member") + " to come", Tone::kDim));
+    out.push_back(Line(" … " + Count(choice.waiting, "more node") + " to come", Tone::kDim));
   }
   return out;
 }

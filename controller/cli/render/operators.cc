@@ -18,7 +18,7 @@ constexpr std::array<std::pair<v1::Role, const char*>, 3> kRoles{{
 
 Line StateOf(const v1::Operator& one, const View& view) {
   if (one.has_revoked_at()) return Line("✖ revoked", Tone::kBad);
-  if (ToTime(one.certificate_ends()) <= view.now) return Line("✖ ended", Tone::kBad);
+  if (ToTime(one.certificate_ends()) <= view.now) return Line("✖ expired", Tone::kBad);
   return Line("✔ good", Tone::kGood);
 }
 
@@ -45,11 +45,9 @@ std::optional<v1::Role> ParseRole(const std::string& word) {
 Lines RenderOperators(const google::protobuf::RepeatedPtrField<v1::Operator>& operators,
                       const View& view) {
   if (operators.empty()) {
-    return {
-        Line("nobody has a certificate yet; begin with: drover operator create NAME --role "
-             "operator")};
+    return {Line("no certificates yet; start with: drover operator create NAME --role operator")};
   }
-  Table table({"NAME", "ROLE", "CERTIFICATE", "UNTIL", "MADE", "BY"});
+  Table table({"NAME", "ROLE", "CERTIFICATE", "UNTIL", "CREATED", "BY"});
   for (const v1::Operator& one : operators) {
     table.Add({Line(Sanitize(one.name()), Tone::kBold), Line(RoleWord(one.role())),
                StateOf(one, view), Line(Day(one.certificate_ends())), Line(Day(one.created_at())),
@@ -62,9 +60,10 @@ Lines RenderNewOperator(const v1::Operator& made, const std::string& path, const
   Lines out;
   const std::string name = Sanitize(made.name());
   AppendWrapped(out,
-                name + " is " + RoleWord(made.role()) + " until " + Day(made.certificate_ends()) +
-                    ", and so is whoever has this file: it holds the key, the certificate and the "
-                    "controller's address. On another machine:",
+                name + " has the role " + RoleWord(made.role()) + " until " +
+                    Day(made.certificate_ends()) +
+                    ". Keep this file secret: it contains the private key, the certificate and the "
+                    "controller's address. To use it on another machine:",
                 0, Tone::kPlain, view);
   out.emplace_back("  DROVER_CERTIFICATE=" + path + " drover status");
   return out;

@@ -52,7 +52,7 @@ void AppendPreparation(Lines& out, const v1::Plan& plan, const View& view) {
     if (plan.tier() == 3) {
       AppendWrapped(out,
                     "snapshot " + plan.snapshot() + " in repository " + plan.repository() +
-                        ", which is registered to be read only",
+                        ", registered read-only",
                     0, Tone::kPlain, view);
     }
   } else if (plan.snapshot().empty() && !plan.backup().empty()) {
@@ -61,7 +61,7 @@ void AppendPreparation(Lines& out, const v1::Plan& plan, const View& view) {
     std::string text = "snapshot ";
     if (!plan.snapshot().empty()) text += plan.snapshot() + " in ";
     const bool own = !plan.own_repository().empty();
-    text += own ? "its own repository " + plan.own_repository() + ", below " : "repository ";
+    text += own ? "its own repository " + plan.own_repository() + ", under " : "repository ";
     text += plan.repository();
     if (!plan.repository_type().empty()) text += " (" + plan.repository_type() + ")";
     text += plan.repository_verified_nodes() == 0
@@ -70,8 +70,7 @@ void AppendPreparation(Lines& out, const v1::Plan& plan, const View& view) {
     AppendWrapped(out, text, 0, Tone::kPlain, view);
   }
   for (const std::string& image : plan.prefetch_images()) {
-    std::string text = "prefetch " + image + ", " + Count(HostCount(plan), "host");
-    if (HostCount(plan) > 1) text += " at once";
+    const std::string text = "pull " + image + " on " + Count(HostCount(plan), "host");
     AppendWrapped(out, text, 0, Tone::kPlain, view);
   }
 }
@@ -93,7 +92,7 @@ std::vector<PlanRow> RowsOf(const std::vector<const v1::PlannedMember*>& members
   std::vector<PlanRow> rows;
   if (!each && members.size() > kMostRows) {
     Line line = label;
-    line.To(column).Add(Count(members.size(), "member"), Tone::kBold);
+    line.To(column).Add(Count(members.size(), "node"), Tone::kBold);
     line.Add(" " + MemberName(members.front()->member()) + " … " +
              MemberName(members.back()->member()));
     return {{line, WhyHere(*members.front())}};
@@ -142,14 +141,14 @@ void AppendCompanions(Lines& out, const v1::Plan& plan, const View& view) {
     text += (i == 0 ? "" : ", ") + MemberName(companion.member()) + " to " +
             Sanitize(companion.to_image());
   }
-  text += ": pulled with the members' images";
+  text += ": pulled with the nodes' images";
   if (plan.companions_size() > 1) text += "; all stop, one starts, then the others";
   AppendWrapped(out, text, 0, Tone::kPlain, view);
 }
 
 void AppendWaysBack(Lines& out, const v1::Plan& plan, const View& view) {
   if (plan.ways_back().empty()) return;
-  out.emplace_back("way back");
+  out.emplace_back("rollback options");
   for (const std::string& way : plan.ways_back()) {
     AppendWrapped(out, way, 2, Tone::kPlain, view);
   }
@@ -165,8 +164,8 @@ void AppendEnd(Lines& out, const v1::Plan& plan, const View& view) {
   }
   if (plan.promises().empty() && plan.max_unavailable() > 0) {
     parts.push_back(plan.max_unavailable() == 1
-                        ? "one member down at a time"
-                        : "at most " + Count(plan.max_unavailable(), "member") + " down at a time");
+                        ? "one node down at a time"
+                        : "at most " + Count(plan.max_unavailable(), "node") + " down at a time");
   }
   parts.insert(parts.end(), plan.promises().begin(), plan.promises().end());
   if (!parts.empty()) AppendWrapped(out, Join(parts, " · "), 0, Tone::kPlain, view);
@@ -175,7 +174,7 @@ void AppendEnd(Lines& out, const v1::Plan& plan, const View& view) {
   if (IsBlocked(plan)) {
     last.Add(" · can't be started: a check blocks", Tone::kBad);
   } else {
-    last.Add(" · valid while hosts, files, images and cluster stay as they are");
+    last.Add(" · valid until the hosts, files, images or cluster change");
   }
   out.push_back(last);
 }
@@ -189,12 +188,12 @@ Lines RenderPlan(const v1::Plan& plan, const View& view) {
   const std::string versions = Versions(plan.from_version(), plan.to_version());
   if (!versions.empty()) head.Add(" ").Add(versions, Tone::kBold);
   head.Add(", " + StrategyWord(plan.strategy()) + ", ");
-  head.Add(Count(static_cast<size_t>(plan.members_size()), "member") + " on " +
+  head.Add(Count(static_cast<size_t>(plan.members_size()), "node") + " on " +
            Count(HostCount(plan), "host"));
   Lines out{head, Line()};
   if (!plan.undoes().empty()) {
     AppendWrapped(out,
-                  (plan.reverts().empty() ? "undoes rollout " + plan.undoes() + " by tier " +
+                  (plan.reverts().empty() ? "rolls back rollout " + plan.undoes() + " by tier " +
                                                 std::to_string(plan.tier())
                                           : "reverts rollback " + plan.reverts()) +
                       ": " + plan.loss(),

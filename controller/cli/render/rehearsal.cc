@@ -9,8 +9,8 @@ namespace drover::cli {
 namespace {
 
 Line Verdict(const v1::RehearsedIndex& index) {
-  return index.verdict() == v1::REHEARSAL_VERDICT_PASSED ? Line("✔ came up", Tone::kGood)
-                                                         : Line("✖ did not", Tone::kBad);
+  return index.verdict() == v1::REHEARSAL_VERDICT_PASSED ? Line("✔ opened", Tone::kGood)
+                                                         : Line("✖ failed", Tone::kBad);
 }
 
 // Of a node's log several lines.
@@ -28,8 +28,8 @@ void AppendRemedy(Lines& out, const std::string& remedy, const View& view) {
 }  // namespace
 
 Lines RenderRehearsal(const v1::RehearseResponse& all, const View& view) {
-  Table table(
-      {"INDEX", "MADE BY", "IN " + Sanitize(all.place().version()), "HEALTH", "DOCUMENTS", "LIVE"});
+  Table table({"INDEX", "CREATED BY", "IN " + Sanitize(all.place().version()), "HEALTH",
+               "DOCUMENTS", "LIVE"});
   for (const v1::RehearsedIndex& index : all.indexes()) {
     const bool passed = index.verdict() == v1::REHEARSAL_VERDICT_PASSED;
     table.Add({Line(Sanitize(index.name()), Tone::kBold), Line(Sanitize(index.created_version())),
@@ -43,7 +43,7 @@ Lines RenderRehearsal(const v1::RehearseResponse& all, const View& view) {
     out.push_back(Line("✖ index " + Sanitize(index.name()), Tone::kBad)
                       .Add(index.created_version().empty()
                                ? ""
-                               : ", made by " + Sanitize(index.created_version())));
+                               : ", created by " + Sanitize(index.created_version())));
     AppendText(out, index.text(), view);
     AppendRemedy(out, index.remedy(), view);
   }

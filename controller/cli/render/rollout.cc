@@ -115,8 +115,8 @@ void AppendWait(Lines& out, const std::string& who, const v1::Wait& wait, const 
   }
   if (wait.has_until()) {
     const Millis left = ToTime(wait.until()) - view.now;
-    text += left > Millis(0) ? " · gives up in " + Brief(Millis(left.count() / 1000 * 1000))
-                             : " · its time is over";
+    text += left > Millis(0) ? " · times out in " + Brief(Millis(left.count() / 1000 * 1000))
+                             : " · timed out";
   } else {
     text += " · no limit";
   }
@@ -170,15 +170,15 @@ void AppendWaits(Lines& out, const v1::Rollout& rollout, const View& view) {
 void AppendFailure(Lines& out, const v1::MemberProgress& member, const View& view) {
   const v1::MemberFailure& failure = member.failure();
   const v1::MemberRef& ref = member.member();
-  AppendWrapped(
-      out,
-      "✖ " + MemberName(ref) + " failed at " + StepWord(failure.step()) + ": " + failure.reason(),
-      0, Tone::kBad, view);
+  AppendWrapped(out,
+                "✖ " + MemberName(ref) + " failed while " + StepWord(failure.step()) + ": " +
+                    failure.reason(),
+                0, Tone::kBad, view);
   if (!failure.evidence().empty()) {
     AppendWrapped(out, "evidence: " + failure.evidence(), 2, Tone::kPlain, view);
   }
   if (member.unclean_stop()) {
-    AppendWrapped(out, "it did not stop cleanly before", 2, Tone::kWarn, view);
+    AppendWrapped(out, "its previous shutdown was not clean", 2, Tone::kWarn, view);
   }
   if (failure.log_lines().empty()) return;
   AppendWrapped(

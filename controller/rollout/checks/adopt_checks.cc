@@ -7,7 +7,7 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kRemedy[] = "this is what the upgrade left; adopting it puts it right";
+constexpr char kRemedy[] = "the interrupted upgrade caused this, and adopting it fixes it";
 
 Finding Explained(const Finding& finding) { return Warn(finding.evidence, kRemedy); }
 
@@ -97,12 +97,12 @@ CheckResult DescribeAdopted(const SnapshotView& snapshot) {
   const SnapshotOrigin& origin = *snapshot.origin;
   CheckResult result;
   result.id = "A1";
-  result.title = "an upgrade under way is adopted";
+  result.title = "Interrupted upgrade";
   result.verdict = Verdict::kWarn;
   result.evidence = "snapshot " + snapshot.name + " (SUCCESS, " + FormatTime(snapshot.ended_at) +
                     ") of rollout " + origin.rollout + ": " + origin.from_version + " → " +
                     origin.to_version + "; settings before: " + Shown(origin.settings);
-  result.remedy = "no new snapshot is taken; at the end the settings are put back to these";
+  result.remedy = "no new snapshot is taken; these settings are restored at the end";
   return result;
 }
 

@@ -58,8 +58,8 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
     if (adopts) finding = Soften(input, check.id, std::move(finding));
     if (world.other_works && !finding.remedy.empty() && std::string_view(check.id) != "P29") {
       // Whoever put back what it has changed would work against it.
-      finding.remedy = "change nothing now; look again once rollout " + world.other_rollout +
-                       " has ended: this may be its work";
+      finding.remedy = "change nothing now; rollout " + world.other_rollout +
+                       " may have caused this, so check again after it finishes";
     }
     // One cause blocks once: P1 for the cluster and P23 for a host, and neither can be waived.
     Check judged = check;

@@ -12,24 +12,25 @@ Problem NotRunning(const CheckInput& in, const Match& match) {
   const std::string where = Place(*match.spec);
   if (in.spec.service) {
     return {where + ": its container " +
-                (service.container ? "is " + service.container->state : "is not there"),
-            "bring it up first: docker compose up -d " + service.name + " in " +
+                (service.container ? "is " + service.container->state : "does not exist"),
+            "start it first: docker compose up -d " + service.name + " in " +
                 match.project->working_dir + " on " + match.spec->host};
   }
   if (!service.container) {
-    return {where + ": its container is not there",
-            "name under members the service whose container runs the node (drover cluster discover "
-            "lists them). Start nothing for this one: where the node runs elsewhere, as in a Swarm "
-            "stack, which Drover does not upgrade, a second one would open its data"};
+    return {
+        where + ": its container does not exist",
+        "under members, list the service whose container runs the node (drover cluster discover "
+        "finds it). Do not start this service: if the node runs elsewhere, for example in a Swarm "
+        "stack (which Drover does not support), a second node would open its data"};
   }
   const ContainerView& container = *service.container;
   const std::string what = where + ": its container is " + container.state;
   if (match.node != nullptr) {
     return {what + ", and its node runs elsewhere",
-            "name under members the service whose container runs " + match.node->name};
+            "under members, list the service whose container runs " + match.node->name};
   }
-  return {what, "see why in docker logs " + container.name + " on " + match.spec->host +
-                    ", and bring its node back into the cluster first"};
+  return {what, "find the cause with docker logs " + container.name + " on " + match.spec->host +
+                    ", and get the node to rejoin the cluster first"};
 }
 
 // A tag that was floating is the version that runs now: a new container is the same again.
@@ -48,11 +49,11 @@ Problem OtherImage(const CheckInput& in, const Match& match) {
   const std::string where = Place(*match.spec);
   const ImageEdit* back = match.project->Edit(service.name, runs);
   if (back != nullptr && !back->error.empty()) return {where + ": " + back->error, kAsTold};
-  std::string remedy = "let the file name " + runs +
-                       " again; a variable that only a shell had belongs into " +
+  std::string remedy = "change the image in the file back to " + runs +
+                       "; if a variable was set only in a shell, add it to " +
                        match.project->working_dir + "/.env. ";
   remedy += in.request.kind == Kind::kRestart
-                ? "A restart of the file as it stands would be an upgrade"
+                ? "Restarting with the current file would upgrade the node"
                 : "The upgrade itself writes the new image";
   return {where + ": the file says " + service.image + ", the container runs " + runs, remedy};
 }

@@ -26,10 +26,10 @@ Problem ContainerProblem(const CheckInput& in, const Match& match);
 Problem CompanionProblem(const CheckInput& in, const CompanionSpec& companion);
 
 // Where the host has said it all.
-inline constexpr char kAsTold[] = "do what it says, then check again";
+inline constexpr char kAsTold[] = "fix that, then check again";
 
 inline std::string JoinAgent(const std::string& host) {
-  return "start drover-agent on " + host + ", or join it with the command of drover token create";
+  return "start drover-agent on " + host + ", or enroll it with drover token create";
 }
 
 }  // namespace drover::rollout

@@ -19,14 +19,14 @@ std::string DigestOf(const Match& match, const std::string& image) {
 std::string PinnedRemedy(const CheckInput& in, const Match& match, const std::string& present) {
   const std::string repository = ParseImage(present).repository;
   if (KindOfTag(present, match.node->version) == TagKind::kOther) {
-    return "name the new image with its digest: --image " + repository + ":TAG@sha256:…" +
+    return "specify the new image with its digest: --image " + repository + ":TAG@sha256:…" +
            kWhatToIs;
   }
   const std::string image = WithTag(present, in.request.to_version);
   const std::string digest = DigestOf(match, image);
   if (!digest.empty()) return "--image " + image + "@" + digest;
   return "--image " + image + "@sha256:… with the digest that docker buildx imagetools inspect " +
-         image + " names";
+         image + " prints";
 }
 
 Problem StrangerProblem(const CheckInput& in, const ServicePlace& place, const ImageEdit& edit,
@@ -34,16 +34,16 @@ Problem StrangerProblem(const CheckInput& in, const ServicePlace& place, const I
   std::vector<std::string> others, lines;
   for (const auto& [name, image] : sharers.strangers) {
     const ServiceView* service = in.world.Service(place.host, place.project, name);
-    const std::string now = service == nullptr   ? "the present image"
+    const std::string now = service == nullptr   ? "the current image"
                             : service->container ? service->container->image
                                                  : service->image;
     others.push_back(ServicePlace{place.host, place.project, name}.Text() + ", which would get " +
                      image);
     lines.push_back(now + " in full for " + name);
   }
-  return {"the tag of " + place.Text() + " is also that of " + Join(others, 20) +
-              "; it is set in " + EditedLine(edit),
-          "give it a tag of its own: let the Compose file name " + Join(lines, 20) +
+  return {"the tag of " + place.Text() + " is shared with " + Join(others, 20) + "; it is set in " +
+              EditedLine(edit),
+          "use separate tags: in the Compose file, write " + Join(lines, 20) +
               ", or write the image of " + place.service + " in full"};
 }
 
@@ -58,9 +58,9 @@ Problem TagProblem(const CheckInput& in, const Match& match) {
     return {where + " is pinned by its digest", PinnedRemedy(in, match, present)};
   }
   if (KindOfTag(present, match.node->version) != TagKind::kOther) return {};
-  return {
-      where + " is not tagged with the version that runs (" + match.node->version + ")",
-      "name the new image in full: --image " + ParseImage(present).repository + ":TAG" + kWhatToIs};
+  return {where + " is not tagged with the running version (" + match.node->version + ")",
+          "specify the full image reference: --image " + ParseImage(present).repository + ":TAG" +
+              kWhatToIs};
 }
 
 Problem EditProblem(const CheckInput& in, const ServicePlace& place, const std::string& wanted) {
@@ -77,7 +77,8 @@ Problem DenialProblem(const ProjectView& project, const std::string& where) {
   if (project.denials.empty()) return {};
   const std::string& denial = project.denials.front();
   const bool of_policy = denial.find("does not allow") != std::string::npos;
-  return {where + ": " + denial, of_policy ? "the host's owner allows it in that file" : kAsTold};
+  return {where + ": " + denial,
+          of_policy ? "ask the host's administrator to allow it in that file" : kAsTold};
 }
 
 }  // namespace drover::rollout

@@ -42,7 +42,8 @@ std::string SeveralFolders(const std::string& name, const std::vector<std::strin
   if (paths.size() < 2) return "";
   std::string list;
   for (const std::string& path : paths) list += (list.empty() ? "" : ", ") + path;
-  return name + " keeps its data in " + std::to_string(paths.size()) + " folders (" + list + ")";
+  return name + " keeps its data in " + std::to_string(paths.size()) + " directories (" + list +
+         ")";
 }
 
 bool IsCopied(const PlanRequest& request, const std::string& from_version, const NodeView& node) {

@@ -24,10 +24,10 @@ class Search {
       if (rule == nullptr) continue;
       Add("Compose environment of " + Place(*match.spec), name, *rule,
           *rule->successor == '\0'
-              ? "take " + name + " out of" + of + ": the upgrade makes the container without it"
-              : "write " + std::string(rule->successor) + " in place of " + name + " in" + of +
-                    ", and leave the restart to the upgrade: " + from_.ToString() +
-                    " may not know the new name");
+              ? "remove " + name + " from" + of + ": the upgrade recreates the container without it"
+              : "use " + std::string(rule->successor) + " instead of " + name + " in" + of +
+                    ", and do not restart before the upgrade: " + from_.ToString() +
+                    " may not support the new name");
     }
   }
 
@@ -43,9 +43,9 @@ class Search {
       if (rule == nullptr || IsOfContainer(node, name)) continue;
       const std::string successor = rule->successor;
       Add("opensearch.yml of " + node.name, name, *rule,
-          "take " + name + " out of opensearch.yml of " + node.name +
-              " (or out of its service's environment) and have drover restart " + in_.spec.name +
-              " bring that in: " + to_.ToString() + " does not start with it" +
+          "remove " + name + " from opensearch.yml of " + node.name +
+              " (or from its service's environment), then run drover restart " + in_.spec.name +
+              " to apply the change: " + to_.ToString() + " does not start with this setting" +
               (successor.empty() ? "" : "; after the upgrade it is called " + successor));
     }
   }
@@ -81,16 +81,16 @@ class Search {
   Finding Result() const {
     if (!problems_.empty()) return BlockOf(problems_);
     return Pass(
-        "no cluster, index, template or node setting, and no variable in Compose, that " +
-        to_.ToString() + " does not know" +
-        (notes_ ? "; what index management notes there itself is taken away on the way" : ""));
+        "found no cluster, index, template, node or Compose setting that " + to_.ToString() +
+        " no longer supports" +
+        (notes_ ? "; the upgrade removes the obsolete settings that ISM itself wrote" : ""));
   }
 
  private:
   // Names without values: those of a node can be anything.
   void Add(const std::string& where, const std::string& name, const RemovedSetting& rule,
            std::string remedy) {
-    problems_.push_back({where + ": " + name + " (gone since " + rule.removed_in.ToString() + ", " +
+    problems_.push_back({where + ": " + name + " (removed in " + rule.removed_in.ToString() + ", " +
                              rule.source + ")",
                          std::move(remedy)});
   }
@@ -114,7 +114,8 @@ Finding RunP10(const CheckInput& in) {
   const std::optional<Version> from = LowestVersion(in.world.cluster);
   const std::optional<Version> to = ParseVersion(in.request.to_version);
   if (!from || !to) {
-    return Block("the nodes' version cannot be read (GET _nodes)", "check that the nodes answer");
+    return Block("the nodes' version cannot be read (GET _nodes)",
+                 "check that the nodes are reachable");
   }
   Search search(in, *from, *to);
   for (const Match& match : in.matches) {
@@ -126,11 +127,11 @@ Finding RunP10(const CheckInput& in) {
   for (const IndexView& index : in.world.cluster.indices) {
     search.In(
         "index " + index.name, index.settings,
-        "make the index anew without it: drover index reindex " + in.spec.name + " " + index.name);
+        "reindex to remove the setting: drover index reindex " + in.spec.name + " " + index.name);
   }
   for (const TemplateView& view : in.world.cluster.templates) {
     search.In("template " + view.name, view.settings,
-              "put template " + view.name + " again without it");
+              "update template " + view.name + " to remove the setting");
   }
   return search.Result();
 }
@@ -139,7 +140,7 @@ Finding RunP10(const CheckInput& in) {
 
 Check P10() {
   return {.id = "P10",
-          .title = "no setting that the target has lost",
+          .title = "Removed settings",
           .asks =
               "GET _cluster/settings, the settings of all indexes and templates, GET "
               "_nodes/settings, the environment in Compose",

@@ -20,7 +20,7 @@ std::string Value(const IndexView& index, const std::string& name) {
 
 // Of those that only a cluster of two versions cannot serve: a full stop has none.
 std::string AllAtOnce(const CheckInput& in) {
-  return "have all members stop, so that no two versions run together: drover upgrade " +
+  return "use a full-cluster restart, so that the versions never run together: drover upgrade " +
          in.spec.name + " --to " + in.request.to_version + " --strategy full";
 }
 
@@ -30,8 +30,8 @@ Problem ProblemOf(const CheckInput& in, const IndexView& index, const Upgrade& u
   const bool mixes = in.request.strategy != Strategy::kFull;
   if (to_three && Value(index, "index.remote_store.enabled") == "true") {
     return {index.name +
-                " is in a remote store: replicas of 2.x cannot read what 3.x writes there "
-                "(OpenSearch#19236), and no copy of the volumes brings it back",
+                " uses remote-backed storage: 2.x replicas cannot read what 3.x writes there "
+                "(OpenSearch#19236), and volume backups cannot restore it",
             "restore it into a new cluster of the target version"};
   }
   if (to_three && mixes && Value(index, "index.replication.type") == "SEGMENT") {
@@ -42,8 +42,8 @@ Problem ProblemOf(const CheckInput& in, const IndexView& index, const Upgrade& u
   }
   if (to_three && mixes && Value(index, "index.store.type") == "remote_snapshot") {
     return {index.name +
-                " is a searchable snapshot: 2.x has it on nodes with the role search, 3.x on those "
-                "with the role warm, and while both run it has no node",
+                " is a searchable snapshot: it needs the search role in 2.x and the warm role in "
+                "3.x, so it cannot be allocated in a mixed cluster",
             AllAtOnce(in)};
   }
   // Versions between did not know the codec by the name that those before had given it
@@ -51,9 +51,9 @@ Problem ProblemOf(const CheckInput& in, const IndexView& index, const Upgrade& u
   if (upgrade.from < Version{2, 12, 0} && upgrade.to >= Version{2, 12, 0} &&
       upgrade.to < Version{2, 16, 0} && index.name == ".opensearch-sap-correlation-metadata") {
     return {index.name +
-                " has the codec CorrelationCodec, which 2.12 to 2.15 do not find: it turns red "
+                " uses CorrelationCodec, which 2.12 to 2.15 cannot load: the index would turn red "
                 "(OpenSearch#14773)",
-            "go to 2.16 or later in one step: drover upgrade " + in.spec.name + " --to 2.19.4"};
+            "upgrade directly to 2.16 or later: drover upgrade " + in.spec.name + " --to 2.19.4"};
   }
   return {};
 }
@@ -64,23 +64,23 @@ Problem ConcernOf(const CheckInput& in, const IndexView& index, const Upgrade& u
     const auto& nmslib = in.world.inspection.nmslib_indices;
     if (!nmslib) {
       return {index.name +
-                  " is a k-NN index whose mapping was not read: 3.x makes no new index with the "
-                  "engine nmslib",
+                  " is a k-NN index whose mapping was not read: 3.x cannot create indexes with the "
+                  "nmslib engine",
               "look for nmslib in GET " + index.name + "/_mapping"};
     }
     if (nmslib->count(index.name) > 0) {
       return {index.name +
-                  " has k-NN fields of the engine nmslib: 3.x reads them and makes no new index "
-                  "with it",
-              "name another engine, such as faiss, wherever such an index is made anew"};
+                  " has k-NN fields that use the nmslib engine: 3.x can read them, but cannot "
+                  "create indexes with it",
+              "use another engine, such as faiss, for new indexes"};
     }
   }
   if (upgrade.from >= Version{3, 0, 0} && upgrade.Crosses({3, 3, 0})) {
     const std::string codec = Value(index, "index.codec");
     if (!codec.empty() && codec != "default" && codec != "best_compression") {
-      return {index.name + " has the codec " + codec +
-                  ", and 3.3 has missed a codec of data from before it (OpenSearch#20133)",
-              "see whether it opens: drover rehearse " + in.spec.name + " --to " +
+      return {index.name + " uses the codec " + codec +
+                  ", and 3.3 has failed to load a codec for older data (OpenSearch#20133)",
+              "test whether it opens: drover rehearse " + in.spec.name + " --to " +
                   in.request.to_version + " --indices " + index.name};
     }
   }
@@ -91,15 +91,16 @@ Finding RunP11(const CheckInput& in) {
   const std::optional<Version> from = LowestVersion(in.world.cluster);
   const std::optional<Version> to = ParseVersion(in.request.to_version);
   if (!from || !to) {
-    return Block("the nodes' version cannot be read (GET _nodes)", "check that the nodes answer");
+    return Block("the nodes' version cannot be read (GET _nodes)",
+                 "check that the nodes are reachable");
   }
   const Upgrade upgrade{*from, *to};
   std::vector<Problem> problems, concerns;
   if (upgrade.Crosses({3, 3, 0}) && *to == Version{3, 3, 0}) {
     problems.push_back(
-        {"in 3.3.0 an index from before it with a field @timestamp takes no more documents, and "
-         "its replicas do not come back (OpenSearch#19646)",
-         "go to 3.3.1 or later"});
+        {"in 3.3.0, older indexes with a @timestamp field reject new documents, and their replicas "
+         "do not recover (OpenSearch#19646)",
+         "upgrade to 3.3.1 or later"});
   }
   for (const IndexView& index : in.world.cluster.indices) {
     if (Problem problem = ProblemOf(in, index, upgrade); !problem.empty()) {
@@ -110,14 +111,16 @@ Finding RunP11(const CheckInput& in) {
   }
   if (!problems.empty()) return BlockOf(problems);
   if (!concerns.empty()) return WarnOf(concerns);
-  return Pass("codecs, engines, stores and replication of all indexes go on in " + to->ToString());
+  return Pass(
+      "the codecs, engines, stores and replication types of all indexes are compatible with " +
+      to->ToString());
 }
 
 }  // namespace
 
 Check P11() {
   return {.id = "P11",
-          .title = "codecs, engines and stores go on",
+          .title = "Codec, engine and store compatibility",
           .asks =
               "GET _cluster/state/metadata: codec, store, replication, remote_store and knn of "
               "every index; GET INDEX/_mapping of k-NN indexes",

@@ -35,7 +35,7 @@ void LookAtPlugins(const CheckInput& in, const Match& match, Findings* out) {
   const ImageView* image = NewImage(in, match, &reference);
   const std::string host = match.spec->host;
   if (image == nullptr) {
-    out->unknown.push_back("what is in the image on " + host + " is not known");
+    out->unknown.push_back("the contents of the image on " + host + " are not known");
   } else if (!image->error.empty()) {
     out->unknown.push_back(host + ": " + reference + ": " + image->error);
   } else if (!image->present) {
@@ -55,12 +55,13 @@ Finding RunP12(const CheckInput& in) {
   for (const Match& match : in.matches) LookAtPlugins(in, match, &seen);
   if (!seen.missing.empty()) {
     return Block(Join(seen.missing),
-                 "build an image of the target version with the same plugins (a plugin is for one "
-                 "exact version) and name it with --image");
+                 "build an image of the target version with the same plugins (plugin versions must "
+                 "match exactly) and pass it with --image");
   }
   if (!seen.unknown.empty()) {
     return NotChecked(
-        Join(seen.unknown) + "; looked at again after the prefetch, before anything stops",
+        Join(seen.unknown) +
+            "; this is checked again after the image is pulled, before any node stops",
         "nothing to do now");
   }
   return Pass("every plugin that a node runs is in " + PluginFolder() + " of the new image");
@@ -70,10 +71,10 @@ Finding RunP12(const CheckInput& in) {
 
 Check P12() {
   return {.id = "P12",
-          .title = "the new image has every plugin",
+          .title = "Plugins in the new image",
           .asks =
-              "GET _nodes/plugins; the names in the plugin folder of the new image on each host, "
-              "once it is there",
+              "GET _nodes/plugins; the plugin directory of the new image on each host, once it is "
+              "pulled",
           .needs_target = true,
           .of_image = true,
           .relies_on = {.containers = true, .nodes = true},

@@ -28,19 +28,20 @@ Finding Judged(const Version& from, const Version& to) {
   const std::string both = from.ToString() + " → " + to.ToString();
   if (from < Version{1, 3, 7} && to.major >= 2) {
     return Block(both +
-                     ": nodes of both versions do not read each other's users; sign-in and "
-                     "search fail while they are mixed (security#2168, #2228)",
+                     ": these versions serialize users differently, so authentication and searches "
+                     "fail in a mixed cluster (security#2168, #2228)",
                  "upgrade to 1.3.7 or a later 1.3 first, such as 1.3.20");
   }
-  if (IsOdd(from) == IsOdd(to)) return Pass(both + ": both sides read each other's users");
+  if (IsOdd(from) == IsOdd(to)) return Pass(both + ": both versions serialize users compatibly");
   const std::string mixed = both +
                             ": mixed with 2.11 to 2.13, replica writes fail with \"is not a "
                             "valid id\" (security#4494, #4521)";
   if (IsOdd(from) && to >= Version{2, 18, 0}) {
-    return Warn(mixed + "; versions since 2.18 are believed to have the mend (security#4741)",
+    return Warn(mixed + "; 2.18 and later are believed to contain the fix (security#4741)",
                 "keep the upgrade short, and try it on a copy of the cluster first");
   }
-  return Block(mixed, IsOdd(from) ? "go to 2.19 in one step" : "go to 2.14 or later in one step");
+  return Block(mixed,
+               IsOdd(from) ? "upgrade directly to 2.19" : "upgrade directly to 2.14 or later");
 }
 
 Finding RunP13(const CheckInput& in) {
@@ -50,15 +51,16 @@ Finding RunP13(const CheckInput& in) {
   const std::optional<Version> from = LowestVersion(in.world.cluster);
   const std::optional<Version> to = ParseVersion(in.request.to_version);
   if (!from || !to) {
-    return Block("the nodes' version cannot be read (GET _nodes)", "check that the nodes answer");
+    return Block("the nodes' version cannot be read (GET _nodes)",
+                 "check that the nodes are reachable");
   }
   if (in.request.strategy == Strategy::kFull) {
-    return Pass("every member stops: no nodes of both versions run together");
+    return Pass("in a full-cluster restart, the two versions never run together");
   }
   const Finding finding = Judged(*from, *to);
   if (secured || finding.verdict == Verdict::kPass) return finding;
   return NotChecked(
-      "whether the nodes run the security plugin is not known; with it: " + finding.evidence,
+      "it is not known whether the nodes run the security plugin; if they do: " + finding.evidence,
       finding.remedy);
 }
 
@@ -66,7 +68,7 @@ Finding RunP13(const CheckInput& in) {
 
 Check P13() {
   return {.id = "P13",
-          .title = "secured nodes of both versions understand each other",
+          .title = "Security plugin compatibility",
           .asks = "GET _nodes/plugins: the security plugin; the two versions",
           .needs_target = true,
           .run = &RunP13};

@@ -17,7 +17,7 @@ bool NamesDashboards(const std::string& image) {
 // not above that of any node.
 std::string PairProblem(const std::string& where, const std::string& tag, const Version& to) {
   const std::optional<Version> version = ParseVersion(tag);
-  if (!version) return where + " has the tag " + tag + ", which names no version";
+  if (!version) return where + " has the tag " + tag + ", which is not a version";
   if (version->major == to.major && version->minor <= to.minor) return "";
   return where + " is at " + version->ToString() + ", which does not work with " + to.ToString();
 }
@@ -34,7 +34,7 @@ bool IsCompanion(const ClusterSpec& spec, const std::string& host, const std::st
 
 Finding RunP14(const CheckInput& in) {
   const std::optional<Version> to = ParseVersion(in.request.to_version);
-  if (!to) return Block("the target is no version", "give one such as 2.19.1");
+  if (!to) return Block("the target is not a valid version", "specify a version such as 2.19.1");
   std::vector<std::string> wrong, unnamed;
   for (const CompanionSpec& companion : in.spec.companions) {
     if (!NamesDashboards(companion.image)) continue;
@@ -58,22 +58,25 @@ Finding RunP14(const CheckInput& in) {
     return Block(Join(wrong), "write the image of the companion with {version} in its tag");
   }
   if (!unnamed.empty()) {
-    return Warn(
-        "Dashboards beside the members that do not fit " + to->ToString() + ": " + Join(unnamed),
-        "name it under companions in the cluster file, or upgrade it after the last member");
+    return Warn("Dashboards services in the nodes' projects are incompatible with " +
+                    to->ToString() + ": " + Join(unnamed),
+                "list it under companions in the cluster file, or upgrade it after the last node");
   }
-  return Pass("Dashboards fits " + to->ToString() + ", or there is none");
+  return Pass("no Dashboards service is incompatible with " + to->ToString() +
+              " after the upgrade");
 }
 
 }  // namespace
 
 Check P14() {
-  return {.id = "P14",
-          .title = "Dashboards fits the target",
-          .asks = "companions of the cluster file, the images of the services beside the members",
-          .needs_target = true,
-          .relies_on = {.containers = true},
-          .run = &RunP14};
+  return {
+      .id = "P14",
+      .title = "Dashboards compatibility",
+      .asks =
+          "companions in the cluster file; the images of the other services in the nodes' projects",
+      .needs_target = true,
+      .relies_on = {.containers = true},
+      .run = &RunP14};
 }
 
 }  // namespace drover::rollout

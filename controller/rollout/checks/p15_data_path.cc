@@ -22,7 +22,8 @@ void LookAtDataPaths(const Match& match, DataMounts* seen) {
     if (mount == nullptr) {
       const std::string copy = match.project->working_dir + "/" + match.service->name + "-data";
       seen->lost.push_back(
-          {what + " is in the container's own layer: recreating the container deletes its data",
+          {what +
+               " is in the container's writable layer: recreating the container deletes its data",
            "before any docker compose up on " + match.spec->host + ": docker stop " +
                container.name + " && docker cp -a " + container.name + ":" + path + " " + copy +
                ", give the copy to the container's user (chown -R 1000), and add \"" + copy + ":" +
@@ -60,19 +61,18 @@ Finding OfSeveralFolders(const CheckInput& in) {
   }
   if (!copied.empty()) {
     return Block(Join(copied) +
-                     "; Drover copies one: the cold copy that this upgrade makes would not be all "
-                     "of the node's data",
-                 "move the node's data into one folder (path.data), or add a node with one and "
-                 "take this one out of the cluster");
+                     "; Drover backs up only one, so the offline volume backup would be incomplete",
+                 "move the node's data into one directory (path.data), or replace the node with "
+                 "one that has a single data path");
   }
   if (others.empty() || in.request.kind == Kind::kRestart) {
     return Pass("every data path is on a named volume or a bind mount");
   }
   return Warn(Join(others) +
-                  "; Drover sets aside one: a rollback by tier 1 or 3 will not be possible once "
-                  "the new image has run there",
-              "take a way back of your own care (a copy of the volumes while the node is down), or "
-              "move the data into one folder (path.data)");
+                  "; Drover can replace only one, so a tier 1 or tier 3 rollback is impossible "
+                  "once the new image has run there",
+              "back up the volumes yourself while the node is stopped, or move the data into one "
+              "directory (path.data)");
 }
 
 Finding RunP15(const CheckInput& in) {
@@ -93,11 +93,11 @@ Finding RunP15(const CheckInput& in) {
 
 Check P15() {
   return {.id = "P15",
-          .title = "data lives on volumes",
+          .title = "Data volumes",
           .asks = "GET _nodes/settings: path.data; the mounts of each container",
           .not_waivable =
-              "a new container would start empty, and its shards would be gone; or "
-              "the cold copy would lack shards",
+              "the new container would start without its shards, or the volume backup would be "
+              "incomplete",
           .needs_cluster = false,
           .relies_on = {.containers = true, .nodes = true},
           .run = &RunP15};

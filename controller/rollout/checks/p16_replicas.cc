@@ -43,9 +43,9 @@ std::string Evidence(const Gaps& gaps) {
   if (!gaps.bare.empty()) text = Names(gaps.bare) + " has no replica";
   if (!gaps.alone.empty()) {
     text += (text.empty() ? "" : "; ") + Names(gaps.alone) +
-            " has one copy, as no node could take its replica";
+            " has only one copy, because its replica cannot be allocated";
   }
-  return text + ": unavailable while its member restarts";
+  return text + ": unavailable while its node restarts";
 }
 
 Finding RunP16(const CheckInput& in) {
@@ -53,35 +53,34 @@ Finding RunP16(const CheckInput& in) {
   const bool any = !gaps.bare.empty() || !gaps.alone.empty();
   if (!any && gaps.search.empty()) return Pass("every open index has a replica");
   if (in.request.strategy == Strategy::kFull) {
-    return Pass("every member stops: no index is served meanwhile, with a replica or without");
+    return Pass("in a full-cluster restart, all indexes are unavailable regardless of replicas");
   }
   if (!any) {
     return Warn(Names(gaps.search) +
-                    " is search-only with one search replica: not searched while its member "
+                    " is search-only with one search replica: it cannot be searched while its node "
                     "restarts",
-                "choose the time; nothing is lost, its data is in the remote store");
+                "choose a quiet time; its data is safe in the remote store");
   }
   const std::string evidence = Evidence(gaps);
   // A replica would have no node to be on: what is down is the cluster, and P5 asks for that.
   if (in.world.cluster.nodes.size() == 1) {
     if (in.request.accept_downtime) return Warn(evidence, "accepted: --accept-downtime");
     return Block(evidence,
-                 "it is the cluster's only node; accept that it is down: drover " +
+                 "this is a single-node cluster; accept the downtime: drover " +
                      std::string(in.request.kind == Kind::kRestart ? "restart " : "upgrade ") +
                      in.spec.name + " … --accept-downtime");
   }
-  const std::string gap = "accept the gap: --waive P16 --reason TEXT";
+  const std::string gap = "accept the downtime: --waive P16 --reason TEXT";
   if (gaps.bare.empty()) return Block(evidence, gap);
-  return Block(
-      evidence,
-      "give it a replica (PUT INDEX/_settings {\"index.number_of_replicas\": 1}), or " + gap);
+  return Block(evidence,
+               "add a replica (PUT INDEX/_settings {\"index.number_of_replicas\": 1}), or " + gap);
 }
 
 }  // namespace
 
 Check P16() {
   return {.id = "P16",
-          .title = "every index has a replica",
+          .title = "Index replicas",
           .asks =
               "GET _cluster/state: number_of_replicas of every open index, and where its copies "
               "are",

@@ -21,10 +21,11 @@ Finding RunP18(const CheckInput& in) {
                     std::to_string(index.replicas + 1) + " copies)");
     if (names.size() < kMostIndexes) names.push_back(index.name);
   }
-  if (found.empty()) return Pass("no index waits for more copies than are left with a member down");
+  if (found.empty())
+    return Pass("no index requires more active shard copies than remain with a node down");
   return Block("index.write.wait_for_active_shards: " + Join(found) +
-                   ": writes wait, then fail, while a member is down",
-               "have them wait for one copy until the end: " +
+                   ": writes time out while a node is down",
+               "require only one copy during the rollout: " +
                    PutIndexSettings(names, {{"index.write.wait_for_active_shards", "1"}}));
 }
 
@@ -33,7 +34,7 @@ Finding RunP18(const CheckInput& in) {
 Check P18() {
   return {
       .id = "P18",
-      .title = "writes go on with one copy less",
+      .title = "Active shards required for writes",
       .asks =
           "GET _cluster/state/metadata: index.write.wait_for_active_shards and number_of_replicas",
       .run = &RunP18};

@@ -98,14 +98,16 @@ Finding RunP19(const CheckInput& in) {
       full.push_back(node.name + " " + shown(node));
     }
   }
-  const std::string seen = fullest == nullptr ? "no disk seen" : "fullest disk " + shown(*fullest);
+  const std::string seen =
+      fullest == nullptr ? "no disk usage reported" : "fullest disk " + shown(*fullest);
   if (const std::string why = NotLookedAt(in.world.cluster); !why.empty()) {
-    return Pass(why + ", so that no watermark keeps a replica away; " + seen);
+    return Pass(why + ", so disk watermarks do not block replica allocation; " + seen);
   }
   const std::string limit = by_bytes ? text + " free" : Percent(watermark.used_percent);
   if (!full.empty()) {
-    return Block("disk use at or above the low watermark (" + limit + "): " + Join(full),
-                 "free space first: replicas cannot return to a node above the watermark");
+    return Block(
+        "disk use at or above the low watermark (" + limit + "): " + Join(full),
+        "free disk space first: replicas cannot be allocated to a node above the watermark");
   }
   if (!unknown.empty()) return NotChecked("no disk usage from " + Join(unknown), kAskForDisks);
   return Pass(seen + ", low watermark " + limit);
@@ -115,7 +117,7 @@ Finding RunP19(const CheckInput& in) {
 
 Check P19() {
   return {.id = "P19",
-          .title = "disks are below the low watermark",
+          .title = "Disk watermarks",
           .asks =
               "GET _nodes/stats/fs; cluster.routing.allocation.disk.watermark.low and "
               "threshold_enabled",

@@ -9,8 +9,9 @@ namespace {
 
 Finding RunP1(const CheckInput& in) {
   if (!in.world.cluster_error.empty()) {
-    return Block(in.world.cluster_error,
-                 "check the endpoints, tls and auth of the cluster file, and that the nodes run");
+    return Block(
+        in.world.cluster_error,
+        "check endpoints, tls and auth in the cluster file, and that the nodes are running");
   }
   std::map<std::string, std::vector<std::string>> by_uuid;
   std::vector<std::string> dead;
@@ -25,7 +26,7 @@ Finding RunP1(const CheckInput& in) {
     std::string evidence = "GET / shows several clusters:";
     for (const auto& [uuid, urls] : by_uuid) evidence += " " + uuid + " at " + Join(urls) + ";";
     evidence.pop_back();
-    return Block(evidence, "take the endpoints that are not of this cluster out of its file");
+    return Block(evidence, "remove the endpoints of other clusters from the cluster file");
   }
   const std::string uuid = by_uuid.empty() ? "" : by_uuid.begin()->first;
   if (uuid.empty() || uuid == "_na_") {
@@ -34,7 +35,7 @@ Finding RunP1(const CheckInput& in) {
   }
   if (!dead.empty()) {
     return Warn("no answer from " + Join(dead),
-                "see why its node does not answer, or correct the endpoint");
+                "check why the node is unreachable, or correct the endpoint");
   }
   return Pass(std::to_string(in.world.cluster.endpoints.size()) + " endpoints, cluster uuid " +
               uuid);
@@ -44,9 +45,9 @@ Finding RunP1(const CheckInput& in) {
 
 Check P1() {
   return {.id = "P1",
-          .title = "every endpoint belongs to one cluster",
+          .title = "Cluster endpoints",
           .asks = "GET / of every endpoint: cluster_uuid",
-          .not_waivable = "what is not known to be one cluster cannot be upgraded as one",
+          .not_waivable = "Drover must know that all endpoints reach the same cluster",
           .needs_cluster = false,
           .run = &RunP1};
 }

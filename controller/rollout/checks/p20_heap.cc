@@ -20,19 +20,19 @@ Finding RunP20(const CheckInput& in) {
                       std::to_string(static_cast<int>(*node.heap_used_percent)) + "% of its heap");
     }
     if (*node.breaker_trips > 0) {
-      found.push_back(node.name + " has tripped a breaker " + std::to_string(*node.breaker_trips) +
-                      " times since it started");
+      found.push_back(node.name + " has tripped a circuit breaker " +
+                      std::to_string(*node.breaker_trips) + " times since it started");
     }
   }
   // A warning: between two collections the heap of a healthy node passes the limit as well.
   if (!found.empty()) {
     return Warn("GET _nodes/stats: " + Join(found) +
-                    "; while a member is down the others have its load too",
-                "look at the heap over some minutes; upgrade at a quiet time, or add memory");
+                    "; while a node is down, the others take over its load",
+                "monitor heap usage for a few minutes; upgrade at a quiet time, or add memory");
   }
   if (!unknown.empty()) {
     return NotChecked("heap and breakers of " + Join(unknown) + " are not known (GET _nodes/stats)",
-                      "check that these nodes answer");
+                      "check that these nodes are reachable");
   }
   return Pass("every node uses less than 75% of its heap, no breaker has tripped");
 }
@@ -41,7 +41,7 @@ Finding RunP20(const CheckInput& in) {
 
 Check P20() {
   return {.id = "P20",
-          .title = "nodes have heap to spare",
+          .title = "Heap usage",
           .asks = "GET _nodes/stats/jvm,breaker: heap_used_percent, tripped",
           .run = &RunP20};
 }

@@ -60,13 +60,15 @@ Finding JudgeLocal(const Pool& pool) {
                                std::to_string(pool.Most(0)) + " on " + std::to_string(pool.nodes) +
                                " data nodes";
   if (pool.shards >= pool.Most(0)) {
-    return Block(evidence + ": no index can be made, and new versions make some when they start",
-                 "delete or shrink indexes, or raise " + pool.setting);
+    return Block(
+        evidence + ": no index can be created, and new versions create system indexes at startup",
+        "delete or shrink indexes, or raise " + pool.setting);
   }
   if (pool.nodes > 1 && pool.shards >= pool.Most(1)) {
-    return Warn(evidence + ", " + std::to_string(pool.Most(1)) +
-                    " while a member is down: then no index can be made (a daily one, a rollover)",
-                "delete indexes, raise " + pool.setting + ", or choose the time");
+    return Warn(
+        evidence + ", but " + std::to_string(pool.Most(1)) +
+            " while a node is down: index creation and rollovers would fail during that time",
+        "delete indexes, raise " + pool.setting + ", or choose a time when no index is created");
   }
   return Pass(evidence);
 }
@@ -78,25 +80,27 @@ bool IsFull(const Pool& remote) {
 
 Finding RunP21(const CheckInput& in) {
   if (!in.world.cluster.max_shards_per_node) {
-    return NotChecked("cluster.max_shards_per_node is not known (GET _cluster/settings)",
-                      "check that the user may read the cluster's settings with their defaults");
+    return NotChecked(
+        "cluster.max_shards_per_node is not known (GET _cluster/settings)",
+        "check that Drover's user has permission to read cluster settings, including defaults");
   }
   const Pools pools = PoolsOf(in.world.cluster);
   Finding local = JudgeLocal(pools.local);
   const Pool& remote = pools.remote;
   if (local.verdict != Verdict::kPass || !IsFull(remote)) return local;
-  return Warn(std::to_string(remote.shards) + " shards of searchable snapshots; " + remote.setting +
-                  " " + std::to_string(remote.per_node) + " allows " +
-                  std::to_string(remote.Most(0)) + " on " + std::to_string(remote.nodes) +
-                  " warm nodes: while a member is down no snapshot can be mounted",
-              "raise " + remote.setting + ", or choose the time");
+  return Warn(
+      std::to_string(remote.shards) + " shards of searchable snapshots; " + remote.setting + " " +
+          std::to_string(remote.per_node) + " allows " + std::to_string(remote.Most(0)) + " on " +
+          std::to_string(remote.nodes) +
+          " warm nodes: no snapshot can be mounted while a node is down",
+      "raise " + remote.setting + ", or choose a time when no snapshot needs to be mounted");
 }
 
 }  // namespace
 
 Check P21() {
   return {.id = "P21",
-          .title = "shards stay below the limit",
+          .title = "Shard limit",
           .asks =
               "the shards of all open indexes, cluster.max_shards_per_node, data nodes; of "
               "searchable snapshots cluster.max_remote_capable_shards_per_node, warm nodes",

@@ -18,14 +18,13 @@ Finding RunP22(const CheckInput& in) {
   for (const IndexView& index : in.world.cluster.indices) followers += IsFollower(index) ? 1 : 0;
   const int leaders = in.world.cluster.replicated_indices.value_or(0);
   if (followers > 0 && leaders > 0) {
-    return Warn("the cluster follows others (" + std::to_string(followers) +
-                    " indexes) and is followed (" + std::to_string(leaders) + ")",
-                "stop one direction of the replication first, then upgrade the cluster that only "
-                "follows");
+    return Warn("the cluster is both a replication follower (" + std::to_string(followers) +
+                    " indexes) and a leader (" + std::to_string(leaders) + ")",
+                "stop replication in one direction, then upgrade the follower cluster first");
   }
   if (leaders > 0) {
-    return Warn(std::to_string(leaders) + " indexes are followed by another cluster",
-                "upgrade the clusters that follow first, this one after them");
+    return Warn(std::to_string(leaders) + " indexes are replicated to a follower cluster",
+                "upgrade the follower clusters before this one");
   }
   const bool may_lead = std::ranges::any_of(in.world.cluster.nodes, [](const NodeView& node) {
     return !node.plugins || node.plugins->contains("opensearch-cross-cluster-replication");
@@ -35,8 +34,8 @@ Finding RunP22(const CheckInput& in) {
                       "if other clusters follow this one, upgrade them first");
   }
   if (followers > 0) {
-    return Pass("the cluster follows others (" + std::to_string(followers) +
-                " indexes): it is upgraded before them");
+    return Pass("the cluster is a replication follower (" + std::to_string(followers) +
+                " indexes), so it can be upgraded before its leaders");
   }
   return Pass("no cross-cluster replication seen");
 }
@@ -46,7 +45,7 @@ Finding RunP22(const CheckInput& in) {
 Check P22() {
   return {
       .id = "P22",
-      .title = "followers before leaders",
+      .title = "Cross-cluster replication",
       .asks = "index.plugins.replication of every index, GET _plugins/_replication/leader_stats",
       .run = &RunP22};
 }

@@ -17,7 +17,7 @@ Problem NotSeen(const Match& match) {
                                " lists its projects"};
   }
   if (!match.project->error.empty()) {
-    return {match.problem, "Drover leaves that project alone until it is mended on " + host};
+    return {match.problem, "Drover cannot manage that project until you fix it on " + host};
   }
   return {match.problem, "correct members in the cluster file, or the Compose file"};
 }
@@ -73,7 +73,8 @@ Finding RunP23(const CheckInput& in) {
         "upgrade drover-agent on " + match.host->name);
   }
   return Pass(std::to_string(in.matches.size()) +
-              " members: agent connected, Compose file and container agree" + FloatingTags(in));
+              " nodes: agents are connected, and containers match their Compose files" +
+              FloatingTags(in));
 }
 
 }  // namespace
@@ -81,13 +82,13 @@ Finding RunP23(const CheckInput& in) {
 Check P23() {
   return {
       .id = "P23",
-      .title = "agents, Compose files and images are as expected",
+      .title = "Agents, Compose files and images",
       .asks =
           "the agent of each host: its Engine, Compose, policy, resolved configuration, what an "
           "edit of its files would change, and containers",
       .not_waivable =
-          "a member is stopped and started by its agent from its file: what they disagree on "
-          "would be changed too",
+          "the agent recreates each node from its Compose file, which would also apply any "
+          "unintended difference",
       .needs_cluster = false,
       .of_services = true,
       .run = &RunP23};

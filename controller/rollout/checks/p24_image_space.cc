@@ -80,12 +80,14 @@ bool Compare(const Need& need, std::vector<std::string>* full) {
   };
   if (shared && need.image > 0) {
     lacks(disks.front(), need.image + need.copies,
-          "twice the present image and the cold copies of its members' volumes are ");
+          "but the new image (estimated at twice the current one) and the volume backups need ");
     return true;
   }
-  if (need.image > 0) lacks(disks.front(), need.image, "twice the present image is ");
+  if (need.image > 0)
+    lacks(disks.front(), need.image,
+          "but the new image (estimated at twice the current one) needs ");
   if (need.copies > 0) {
-    lacks(*copies, need.copies, "the cold copies of its members' volumes are ");
+    lacks(*copies, need.copies, "but the volume backups need ");
   }
   return true;
 }
@@ -96,29 +98,28 @@ Finding RunP24(const CheckInput& in) {
     if (!Compare(need, &full)) unknown.push_back(host);
   }
   if (!full.empty()) {
-    return Block(Join(full), "free space on the host (docker image prune; drover leftovers " +
-                                 in.spec.name +
-                                 " lists old cold copies), or give it a larger disk");
+    return Block(Join(full), "free disk space on the host (docker image prune; drover leftovers " +
+                                 in.spec.name + " lists old volume backups), or enlarge the disk");
   }
   if (!unknown.empty()) {
     return NotChecked(
-        "free space, size of the image or of the data on " + Join(unknown) + " is not known",
-        "upgrade the agent there, or look with df and docker system df");
+        "the free space, image size or data size on " + Join(unknown) + " is not known",
+        "upgrade the agent there, or check with df and docker system df");
   }
   return Pass(MakesCopies(in)
-                  ? "every host has the new image, or room for twice the present one, and "
-                    "room for the cold copies"
-                  : "every host has the new image, or room for twice the present one");
+                  ? "every host has the new image or free space for twice the current one, and "
+                    "free space for the volume backups"
+                  : "every host has the new image, or free space for twice the current one");
 }
 
 }  // namespace
 
 Check P24() {
   return {.id = "P24",
-          .title = "hosts have room for the new image",
+          .title = "Host disk space",
           .asks =
-              "the agent of each host: free space of the Engine and where cold copies go, size of "
-              "the present image; to another major version also GET _nodes/stats/indices/store",
+              "the agent of each host: free space for images and volume backups, size of the "
+              "current image; for a major upgrade, also GET _nodes/stats/indices/store",
           .needs_cluster = false,
           .needs_target = true,
           .of_services = true,

@@ -58,9 +58,9 @@ void LookAtLimits(const CheckInput& in, const Match& match, SeenLimits* seen) {
   }
   const std::optional<int64_t>& files = match.node->max_file_descriptors;
   if (!files) {
-    seen->unknown.push_back("open files of " + match.Name());
+    seen->unknown.push_back("the open file limit of " + match.Name());
   } else if (*files < kOpenFiles) {
-    low.push_back({match.Name() + " may open " + std::to_string(*files) + " files",
+    low.push_back({match.Name() + " is limited to " + std::to_string(*files) + " open files",
                    "raise nofile under ulimits of the service to 65535 or more"});
   }
 }
@@ -70,18 +70,18 @@ Finding RunP25(const CheckInput& in) {
   for (const Match& match : in.matches) LookAtLimits(in, match, &seen);
   if (!seen.refused.empty()) {
     Finding finding = BlockOf(seen.refused);
-    finding.evidence += ": the bootstrap checks of a node that starts refuse it";
+    finding.evidence += ": the node would fail its bootstrap checks";
     return finding;
   }
   if (!seen.warned.empty()) {
     Finding finding = WarnOf(seen.warned);
-    finding.evidence += ": a node that is alone starts all the same, and may run out of them later";
+    finding.evidence += ": a standalone node still starts, but may reach the limit later";
     return finding;
   }
   if (!seen.unknown.empty()) {
-    return NotChecked("not known: " + Join(seen.unknown),
-                      "upgrade the agents; compare by hand: "
-                      "vm.max_map_count 262144, open files 65535");
+    return NotChecked(
+        "not known: " + Join(seen.unknown),
+        "upgrade the agents, or check manually: vm.max_map_count 262144, open files 65535");
   }
   return Pass("vm.max_map_count is at least 262144, open files at least 65535");
 }
@@ -90,7 +90,7 @@ Finding RunP25(const CheckInput& in) {
 
 Check P25() {
   return {.id = "P25",
-          .title = "kernel limits are high enough",
+          .title = "Kernel limits",
           .asks =
               "the agent of each host: vm.max_map_count; GET _nodes/stats/process: "
               "max_file_descriptors; discovery.type and the addresses that each node is bound to",

@@ -20,7 +20,7 @@ void AddCertificate(const std::string& whose, const std::optional<Time>& ends, T
                     SeenTimes* seen) {
   if (!ends) return;
   const Millis left = *ends - now;
-  const std::string text = whose + " ends " + FormatTime(*ends);
+  const std::string text = whose + " expires " + FormatTime(*ends);
   if (left < kDay) {
     seen->ended.push_back(text);
   } else if (left < kSoon) {
@@ -37,7 +37,8 @@ Finding RunP26(const CheckInput& in) {
     AddCertificate("the certificate of " + endpoint.url, endpoint.certificate_ends, in.world.at,
                    &seen);
     if (!endpoint.certificate_ends) {
-      seen.unknown.push_back("when the certificate of " + endpoint.url + " ends is not known");
+      seen.unknown.push_back("the expiry date of the certificate of " + endpoint.url +
+                             " is not known");
     }
   }
   const auto& certificates = in.world.inspection.certificates;
@@ -62,21 +63,23 @@ Finding RunP26(const CheckInput& in) {
                  "replace the certificate first: a node that restarts with it cannot join");
   }
   if (!seen.soon.empty()) {
-    return Warn(Join(seen.soon), "set the clock by NTP; replace certificates that end soon");
+    return Warn(Join(seen.soon),
+                "synchronize clocks with NTP; replace certificates that expire soon");
   }
   if (!seen.unknown.empty())
     return NotChecked(Join(seen.unknown), "check it with openssl s_client");
-  if (certificates) return Pass("clocks agree, all certificates of the nodes are good for 30 days");
-  return Pass(secured ? "clocks agree, certificates of the endpoints are good for 30 days; those "
-                        "between the nodes (transport) show with the admin certificate only"
-                      : "clocks agree; the endpoints show no certificate");
+  if (certificates)
+    return Pass("clocks are in sync, and all node certificates are valid for at least 30 days");
+  return Pass(secured ? "clocks are in sync, and endpoint certificates are valid for at least 30 "
+                        "days; checking transport certificates requires the admin certificate"
+                      : "clocks are in sync; the endpoints present no certificate");
 }
 
 }  // namespace
 
 Check P26() {
   return {.id = "P26",
-          .title = "clocks agree, certificates last",
+          .title = "Clocks and certificate expiry",
           .asks =
               "the clock of each host, the certificates that the endpoints show, the client "
               "certificate; with an admin certificate GET _plugins/_security/api/certificates",

@@ -50,20 +50,21 @@ Finding RunP27(const CheckInput& in) {
     const auto server = std::find_if(processes.begin(), processes.end(),
                                      [](const Process& p) { return p.program == "java"; });
     if (server == processes.end()) {
-      unknown.push_back(match.Name() + (IsOldImage(*match.node) ? " (an image of that kind)" : ""));
+      unknown.push_back(match.Name() + (IsOldImage(*match.node) ? " (image 2.14 or older)" : ""));
     } else if (const Process* shell = ShellAbove(processes, *server)) {
-      behind.push_back(match.Name() + " (" + shell->program + " above java)");
+      behind.push_back(match.Name() + " (java runs under " + shell->program + ")");
     }
   }
   if (!behind.empty()) {
-    return Warn("processes of the container: " + Join(behind) +
-                    ": the shell does not pass SIGTERM on, as in images up to 2.14",
-                "nothing to do: the agent signals the server itself; a member that had to be "
-                "killed all the same is recorded as unclean");
+    return Warn("container processes: " + Join(behind) +
+                    ": the shell does not forward SIGTERM, as in images up to 2.14",
+                "nothing to do: the agent signals OpenSearch directly; if a node still has to be "
+                "killed, its stop is recorded as unclean");
   }
   if (!unknown.empty()) {
-    return NotChecked("what runs in the container of " + Join(unknown) + " is not known",
-                      "upgrade the agent there; an image up to 2.14 is stopped by force");
+    return NotChecked(
+        "the processes in the container of " + Join(unknown) + " are not known",
+        "upgrade the agent there; otherwise containers of images up to 2.14 are killed");
   }
   return Pass("SIGTERM reaches the server in every container");
 }
@@ -72,7 +73,7 @@ Finding RunP27(const CheckInput& in) {
 
 Check P27() {
   return {.id = "P27",
-          .title = "the old image stops when it is asked to",
+          .title = "Graceful shutdown",
           .asks = "the process list of each container (GET /containers/ID/top)",
           .relies_on = {.containers = true, .nodes = true},
           .run = &RunP27};

@@ -41,9 +41,9 @@ bool AreKeptApart(const ClusterObservation& cluster, const Members& members) {
 }
 
 std::string SpreadRemedy(const CheckInput& in, size_t hosts) {
-  if (hosts < 2) return "run members on more than one host";
-  return "to keep copies apart: node.attr.host=HOST with its own host's name in the environment of "
-         "every service, drover restart " +
+  if (hosts < 2) return "run nodes on more than one host";
+  return "to spread shard copies across hosts, set node.attr.host=HOST in each service's "
+         "environment, run drover restart " +
          in.spec.name + ", then " + PutClusterSettings("persistent", {{kAwareness, "host"}});
 }
 
@@ -58,7 +58,7 @@ void AddPolicies(const CheckInput& in, std::vector<Problem>* notes) {
   if (!without.empty()) {
     notes->push_back(
         {"no restart policy: " + Join(without) + " stays down when its host or Engine restarts",
-         "restart: unless-stopped in the Compose file"});
+         "set restart: unless-stopped in the Compose file"});
   }
   if (!unknown.empty()) {
     notes->push_back(
@@ -70,32 +70,33 @@ Finding RunP28(const CheckInput& in) {
   std::vector<Problem> notes;
   AddPolicies(in, &notes);
   if (in.spec.service) {
-    return notes.empty() ? Pass("each member has a restart policy") : WarnOf(notes);
+    return notes.empty() ? Pass("each node has a restart policy") : WarnOf(notes);
   }
   std::map<std::string, Members> by_host;
   for (const Match& match : in.matches) by_host[match.spec->host].push_back(&match);
   for (const auto& [host, members] : by_host) {
     if (members.size() < 2 || AreKeptApart(in.world.cluster, members)) continue;
     notes.push_back({Join(NamesOf(members)) + " share host " + host +
-                         ": they fail together, and copies of one shard may lie on both",
+                         ": they can fail together, and may hold copies of the same shard",
                      SpreadRemedy(in, by_host.size())});
   }
   if (!notes.empty()) return WarnOf(notes);
-  return Pass("each member has a restart policy, and no two on a host have all copies of a shard");
+  return Pass(
+      "each node has a restart policy, and no nodes that share a host hold all copies of a shard");
 }
 
 }  // namespace
 
 Check P28() {
-  return {.id = "P28",
-          .title = "members restart, and share no host",
-          .asks =
-              "the restart policy of each container, the hosts of the members, the attributes that "
-              "the cluster spreads copies over",
-          .needs_cluster = false,
-          .of_services = true,
-          .relies_on = {.containers = true},
-          .run = &RunP28};
+  return {
+      .id = "P28",
+      .title = "Restart policies and shared hosts",
+      .asks =
+          "the restart policy and host of each container; shard allocation awareness attributes",
+      .needs_cluster = false,
+      .of_services = true,
+      .relies_on = {.containers = true},
+      .run = &RunP28};
 }
 
 }  // namespace drover::rollout

@@ -15,8 +15,8 @@ std::string RemedyFor(const ClusterObservation& cluster) {
     return "find out why with GET _cluster/allocation/explain and make the cluster green";
   }
   const NodeView* node = cluster.NodeWithId(copy->node_id);
-  return "wait until they have recovered; GET _cat/recovery?active_only=true&v shows how far they "
-         "are. One that no longer moves begins anew with " +
+  return "wait until they have recovered; GET _cat/recovery?active_only=true&v shows their "
+         "progress. Retry a stuck recovery with " +
          CancelCopy(copy->index, copy->shard, node == nullptr ? copy->node_id : node->name);
 }
 
@@ -28,22 +28,22 @@ Finding RunP2(const CheckInput& in) {
   // What no node could take is no better off afterwards, and holds no member up.
   const GateVerdict whole = HasRecovered(in.world.cluster);
   if (whole.holds && !whole.explained.empty()) {
-    return Warn(evidence + ", and no node could take them: " + Join(whole.explained),
-                "lower the number of replicas of those indexes, or leave it: they are no better "
-                "off afterwards");
+    return Warn(evidence + ", and they cannot be allocated to any node: " + Join(whole.explained),
+                "lower the number of replicas of those indexes, or accept that they stay "
+                "unassigned after the rollout");
   }
   return Block(evidence + ", " + std::to_string(h.initializing) + " initializing",
                RemedyFor(in.world.cluster),
-               h.status == "yellow" ? "" : "a shard without any copy may have its data nowhere");
+               h.status == "yellow" ? "" : "a shard with no active copy may have lost its data");
 }
 
 }  // namespace
 
 Check P2() {
   return {.id = "P2",
-          .title = "cluster health is green",
+          .title = "Cluster health",
           .asks =
-              "GET _cluster/health?wait_for_events=languid; where it is yellow, "
+              "GET _cluster/health?wait_for_events=languid; if it is yellow, "
               "_cluster/allocation/explain",
           .run = &RunP2};
 }

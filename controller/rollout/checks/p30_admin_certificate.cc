@@ -9,7 +9,7 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kNameIt[] = "name it in the cluster file: tls: {client_certificate, client_key}";
+constexpr char kNameIt[] = "set it in the cluster file: tls: {client_certificate, client_key}";
 
 // What only the way back from the snapshot needs it for is no reason to refuse an upgrade.
 Finding OfTheWayBack(const CheckInput& in) {
@@ -19,18 +19,17 @@ Finding OfTheWayBack(const CheckInput& in) {
   if (in.spec.auth.username.empty() || !restores || there) {
     return Pass("no index needs the admin certificate");
   }
-  return Warn(
-      (certificate.empty() ? "the cluster file names no admin certificate"
-                           : certificate + " is not the admin's") +
-          ": without it no restore brings back what the security plugin keeps for itself "
-          "(.opendistro_security, plugins.security.system_indices), and a fresh cluster cannot be "
-          "filled from the snapshot (tier 3)",
-      kNameIt);
+  return Warn((certificate.empty() ? "the cluster file has no admin certificate"
+                                   : certificate + " is not an admin certificate") +
+                  ": without one, protected indexes (.opendistro_security, "
+                  "plugins.security.system_indices) cannot be restored, so a rollback from the "
+                  "snapshot (tier 3) is impossible",
+              kNameIt);
 }
 
 Finding RunP30(const CheckInput& in) {
   const std::optional<Version> to = ParseVersion(in.request.to_version);
-  if (!to) return Block("the target is no version", "give one such as 2.19.1");
+  if (!to) return Block("the target is not a valid version", "specify a version such as 2.19.1");
   std::vector<std::string> guarded;
   for (const IndexView& index : in.world.cluster.indices) {
     const std::optional<Version> created = ParseVersion(index.created_version);
@@ -41,19 +40,21 @@ Finding RunP30(const CheckInput& in) {
   if (guarded.empty()) return OfTheWayBack(in);
   const std::string& certificate = in.spec.tls.client_certificate;
   if (certificate.empty()) {
-    return Block(Join(guarded) + " must be made anew, which only the admin certificate may",
+    return Block(Join(guarded) + " must be reindexed, which requires the admin certificate",
                  kNameIt);
   }
   const std::optional<bool>& admin = in.world.inspection.admin;
   if (!admin) {
-    return Warn("the cluster did not say whether " + certificate + " is the admin's, which " +
-                    Join(guarded) + " needs (GET _plugins/_security/whoami)",
+    return Warn("the cluster did not confirm that " + certificate +
+                    " is an admin certificate, which " + Join(guarded) +
+                    " needs (GET _plugins/_security/whoami)",
                 "its subject has to be in plugins.security.authcz.admin_dn of every node");
   }
-  if (*admin) return Pass(certificate + " is the admin's, which " + Join(guarded) + " needs");
-  return Block(certificate + " is not the admin's, and " + Join(guarded) +
-                   " must be made anew, which only the admin certificate may",
-               "name another one, or put its subject into plugins.security.authcz.admin_dn of "
+  if (*admin)
+    return Pass(certificate + " is an admin certificate, which " + Join(guarded) + " needs");
+  return Block(certificate + " is not an admin certificate, and " + Join(guarded) +
+                   " must be reindexed, which requires one",
+               "use another certificate, or add its subject to plugins.security.authcz.admin_dn on "
                "every node");
 }
 
@@ -61,7 +62,7 @@ Finding RunP30(const CheckInput& in) {
 
 Check P30() {
   return {.id = "P30",
-          .title = "the admin certificate is there where it is needed",
+          .title = "Admin certificate",
           .asks =
               "the security index in the cluster state, tls in the cluster file, GET "
               "_plugins/_security/whoami",

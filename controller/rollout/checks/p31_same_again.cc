@@ -21,13 +21,13 @@ std::string UncoverRemedy(const Match& match, const std::string& at, bool progra
   const MountView* mount =
       data == paths.end() ? nullptr : MountOf(*match.service->container, *data);
   if (mount == nullptr || mount->destination != at) {
-    return "take the mount at " + at + " out of the file: the new image has " +
+    return "remove the mount at " + at + " from the Compose file: the new image contains " +
            (program ? "the program" : "the plugins");
   }
-  return "the node's data is on that mount too (" + *data +
-         "): give it a volume of its own at that path, filled with a copy that was made while the "
-         "node was down, and only then take the mount at " +
-         at + " out of the file";
+  return "that mount also holds the node's data (" + *data +
+         "): stop the node, copy the data to a separate volume mounted at that path, and only then "
+         "remove the mount at " +
+         at + " from the Compose file";
 }
 
 // A mount over what the new image brings: program or plugins would stay those of the old one.
@@ -37,8 +37,8 @@ Problem HiddenProgram(const CheckInput& in, const Match& match) {
     const std::string& at = mount.destination;
     const bool program = HidesProgram(at);
     if (!program && at != PluginFolder()) continue;
-    return {(mount.type == "volume" ? "the volume " + mount.name : mount.source) + " lies over " +
-                at + ", so that the old " + (program ? "program" : "plugins") +
+    return {(mount.type == "volume" ? "the volume " + mount.name : mount.source) +
+                " is mounted over " + at + ", so the old " + (program ? "program" : "plugins") +
                 " would run with the new image",
             UncoverRemedy(match, at, program)};
   }
@@ -48,12 +48,12 @@ Problem HiddenProgram(const CheckInput& in, const Match& match) {
 Problem SeveralContainers(const Match& match) {
   if (match.service->containers <= 1) return {};
   return {"it has " + std::to_string(match.service->containers) +
-              " containers, and one would be made of them",
-          "give each node a service of its own, with its data folder, in the Compose file"};
+              " containers, which would be replaced by one",
+          "define a separate service and data directory for each node in the Compose file"};
 }
 
 constexpr char kFinalHarm[] =
-    "the node would come back without its data or its network, or as another version than planned";
+    "the node would restart without its data or its network, or with an unplanned version";
 constexpr size_t kMostDifferences = 30;
 
 // `data` is empty for a container that is not an OpenSearch node.
@@ -121,7 +121,7 @@ Finding RunP31(const CheckInput& in) {
 
 Check P31() {
   return {.id = "P31",
-          .title = "Compose configuration matches the running container",
+          .title = "Container configuration drift",
           .asks =
               "each container's whole configuration, networks, mounted directories and writable "
               "layer, against a dry run of Compose with the edited files",

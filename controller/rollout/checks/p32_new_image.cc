@@ -48,15 +48,15 @@ void LookAt(const CheckInput& in, const std::string& host, const ImageView& imag
   if (!image.present && !image.not_found.empty()) {
     if (!seen->said.insert(image.reference).second) return;
     seen->problems.push_back(
-        {image.reference + " is not on " + host + ", and its registry has none: " + image.not_found,
-         of_member ? "name an image that there is: --image " + repository +
-                         ":TAG, where --to is the OpenSearch version in it; or load it on the hosts"
-                   : "name an image that there is under companions in the cluster file"});
+        {image.reference + " is neither on " + host + " nor in its registry: " + image.not_found,
+         of_member ? "specify an existing image with --image " + repository +
+                         ":TAG and its OpenSearch version with --to, or load the image on the hosts"
+                   : "specify an existing image under companions in the cluster file"});
   } else if (of_member && image.present && HoldsAnother(image, version)) {
     if (!seen->said.insert(image.reference).second) return;
-    seen->problems.push_back({image.reference + " does not hold OpenSearch " + version,
-                              "--to is the OpenSearch version that is in the image: name that one, "
-                              "or another image with --image"});
+    seen->problems.push_back(
+        {image.reference + " does not contain OpenSearch " + version,
+         "set --to to the OpenSearch version in the image, or choose another image with --image"});
   }
 }
 
@@ -80,7 +80,7 @@ Finding RunP32(const CheckInput& in) {
         "nothing to do now: the image is pulled before anything stops");
   }
   return Pass(std::string("every new image is on its host or in its registry; ") +
-              (seen.versions > 0 ? "the pulled ones hold the target version"
+              (seen.versions > 0 ? "the pulled images contain the target version"
                                  : "the version inside has not been read"));
 }
 
@@ -88,10 +88,10 @@ Finding RunP32(const CheckInput& in) {
 
 Check P32() {
   return {.id = "P32",
-          .title = "the new image can be had, and holds the target",
+          .title = "New image availability and version",
           .asks =
-              "each host for the new image, and where it lacks it the image's registry; once it is "
-              "there, which OpenSearch library is in it",
+              "each host for the new image, or its registry if it is not pulled; the OpenSearch "
+              "library in a pulled image",
           .needs_cluster = false,
           .needs_target = true,
           .of_image = true,

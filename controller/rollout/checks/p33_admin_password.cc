@@ -68,28 +68,27 @@ Finding RunP33(const CheckInput& in) {
                              ". If the cluster has its own "
                              "certificates, set DISABLE_INSTALL_DEMO_CONFIG=true instead";
   const std::string why = std::string(kAdminPassword) +
-                          " is not set, and since 2.12 the image ends at its start without it: ";
+                          " is not set, and images since 2.12 exit at startup without it: ";
   if (!missing.empty()) return Block(why + Join(missing), remedy);
   if (!unknown.empty()) {
-    return NotChecked(std::string("whether ") + kAdminPassword + " is set is not known of " +
-                          Join(unknown) + ", and since 2.12 the image ends at its start without it",
+    return NotChecked(std::string("whether ") + kAdminPassword + " is set is unknown for " +
+                          Join(unknown) + ", and images since 2.12 exit at startup without it",
                       "upgrade the agent there; or " + remedy);
   }
-  return Pass("no new container would miss " + std::string(kAdminPassword));
+  return Pass("no new container would lack " + std::string(kAdminPassword));
 }
 
 }  // namespace
 
 Check P33() {
-  return {
-      .id = "P33",
-      .title = "the new image starts without asking for a password",
-      .asks =
-          "the resolved configuration of each member: whether OPENSEARCH_INITIAL_ADMIN_PASSWORD "
-          "is set (never its value), and its mounts",
-      .needs_target = true,
-      .relies_on = {.containers = true, .nodes = true},
-      .run = &RunP33};
+  return {.id = "P33",
+          .title = "Initial admin password",
+          .asks =
+              "the resolved configuration of each node: whether OPENSEARCH_INITIAL_ADMIN_PASSWORD "
+              "is set (never its value), and its mounts",
+          .needs_target = true,
+          .relies_on = {.containers = true, .nodes = true},
+          .run = &RunP33};
 }
 
 }  // namespace drover::rollout

@@ -108,23 +108,23 @@ Finding RunP34(const CheckInput& in) {
     if (match.node == nullptr || match.service == nullptr) continue;
     const NodeView* other = AnotherManager(in, *match.node);
     if (other == nullptr || !FindsNobody(in, match)) continue;
-    problems.push_back({match.Name() + " would look for no other node: " + kSeedHosts +
-                            " names only itself (" + NextSetting(in, match, kSeedHosts) + ")",
-                        "let " + std::string(kSeedHosts) + " of " + match.Name() +
-                            " name the other cluster managers too, " + other->name +
-                            " for example"});
+    problems.push_back(
+        {match.Name() + " would not discover other nodes: " + kSeedHosts +
+             " lists only the node itself (" + NextSetting(in, match, kSeedHosts) + ")",
+         "in " + std::string(kSeedHosts) + " of " + match.Name() +
+             ", also list the other cluster managers, " + other->name + " for example"});
   }
   if (!problems.empty()) return BlockOf(problems);
-  return Pass("every member that restarts finds the others");
+  return Pass("every node can discover the others after a restart");
 }
 
 }  // namespace
 
 Check P34() {
   return {.id = "P34",
-          .title = "a member that restarts finds the cluster",
+          .title = "Discovery seed hosts",
           .asks =
-              "discovery.seed_hosts in the resolved configuration of each member, else in GET "
+              "discovery.seed_hosts in the resolved configuration of each node, or in GET "
               "_nodes/settings",
           .relies_on = {.containers = true, .nodes = true, .settings = true},
           .run = &RunP34};

@@ -30,17 +30,17 @@ Finding RunP35(const CheckInput& in) {
   const std::vector<std::string> names = SearchOnlyIndices(in.world.cluster);
   if (names.empty()) return Pass("no index is search-only");
   const std::string evidence =
-      "index " + Join(names) + " is search-only, and no snapshot can hold it";
+      "index " + Join(names) + " is search-only and cannot be included in a snapshot";
   if (in.request.adopt || ChooseBackup(in) != Backup::kSnapshot) {
     return Pass(evidence + ": none is taken");
   }
-  std::string remedy = "count on a backup that you have elsewhere: --own-backup NAME --reason TEXT";
+  std::string remedy = "rely on an external backup: --own-backup NAME --reason TEXT";
   const auto scales = std::find_if(names.begin(), names.end(), [&](const std::string& name) {
     return CanBeScaled(in.world.cluster, name);
   });
   if (scales != names.end()) {
-    remedy = "make it an ordinary index for the upgrade (POST /" + *scales +
-             "/_scale {\"search_only\":false}), and search-only again afterwards; or " + remedy;
+    remedy = "disable search-only mode for the upgrade (POST /" + *scales +
+             "/_scale {\"search_only\":false}) and enable it again afterwards; or " + remedy;
   }
   return Block(evidence, remedy);
 }
@@ -49,9 +49,9 @@ Finding RunP35(const CheckInput& in) {
 
 Check P35() {
   return {.id = "P35",
-          .title = "a snapshot can hold every index",
+          .title = "Search-only indexes",
           .asks = "GET _cluster/state/metadata: index.blocks.search_only",
-          .not_waivable = "the snapshot that the upgrade rests on would fail",
+          .not_waivable = "the pre-upgrade snapshot would fail",
           .run = &RunP35};
 }
 

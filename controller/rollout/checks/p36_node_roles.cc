@@ -69,8 +69,8 @@ Problem ProblemOf(const CheckInput& in, const Match& match, const Version& from,
   const std::string where = " in the environment of " + Place(*match.spec);
   if (to < kWarmSince) {
     if (!Has(roles, kSearch) || Has(next, kSearch) || !Has(next, kWarm)) return {};
-    return {match.Name() + " would start with the role warm, which " + to.ToString() +
-                " does not know, and without search",
+    return {match.Name() + " would start with the warm role, which " + to.ToString() +
+                " does not support, and without the search role",
             "write " + Exchanged(next, kWarm, kSearch) + where + " until the upgrade to 3.x"};
   }
   if (from >= kWarmSince) return {};
@@ -79,15 +79,15 @@ Problem ProblemOf(const CheckInput& in, const Match& match, const Version& from,
       Has(roles, kSearch) && !Has(next, kWarm) && HasSearchableSnapshots(in.world.cluster);
   if (!mixed && !loses_cache) return {};
   const std::string remedy = "write " + Exchanged(roles, kSearch, kWarm) + where +
-                             ", and leave the restart to the upgrade: " + from.ToString() +
-                             " does not know the role warm";
+                             ", and do not restart before the upgrade: " + from.ToString() +
+                             " does not support the warm role";
   if (mixed) {
-    return {match.Name() + " has the role search beside others (" + Listed(next) +
-                "): " + to.ToString() + " does not start with that",
+    return {match.Name() + " combines the search role with other roles (" + Listed(next) +
+                "): " + to.ToString() + " does not start with that combination",
             remedy};
   }
-  return {match.Name() + " serves searchable snapshots with the role search: " + to.ToString() +
-              " does so with warm, and does not start where it finds their cache without it",
+  return {match.Name() + " serves searchable snapshots with the search role: " + to.ToString() +
+              " needs the warm role, and does not start if it finds their cache without that role",
           remedy};
 }
 
@@ -96,7 +96,8 @@ Finding RunP36(const CheckInput& in) {
   const std::optional<Version> to =
       in.request.to_version.empty() ? from : ParseVersion(in.request.to_version);
   if (!from || !to) {
-    return Block("the nodes' version cannot be read (GET _nodes)", "check that the nodes answer");
+    return Block("the nodes' version cannot be read (GET _nodes)",
+                 "check that the nodes are reachable");
   }
   std::vector<Problem> problems;
   for (const Match& match : in.matches) {
@@ -105,14 +106,14 @@ Finding RunP36(const CheckInput& in) {
     if (!problem.empty()) problems.push_back(std::move(problem));
   }
   if (!problems.empty()) return BlockOf(problems);
-  return Pass("every member starts with roles that " + to->ToString() + " takes");
+  return Pass("every node starts with roles that " + to->ToString() + " supports");
 }
 
 }  // namespace
 
 Check P36() {
   return {.id = "P36",
-          .title = "members start with their roles",
+          .title = "Node roles",
           .asks = "GET _nodes: the roles of each node; node.roles in the environment in Compose",
           .relies_on = {.containers = true, .nodes = true},
           .run = &RunP36};

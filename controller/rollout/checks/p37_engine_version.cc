@@ -43,7 +43,7 @@ bool Crosses(const Match& match, const Version& to) {
 
 Finding RunP37(const CheckInput& in) {
   const std::optional<Version> to = ParseVersion(in.request.to_version);
-  if (!to) return Block("the target is no version", "give one such as 2.19.1");
+  if (!to) return Block("the target is not a valid version", "specify a version such as 2.19.1");
   std::vector<Problem> problems;
   for (const Match& match : in.matches) {
     if (match.host == nullptr || match.service == nullptr || !Crosses(match, *to)) continue;
@@ -51,10 +51,11 @@ Finding RunP37(const CheckInput& in) {
     const std::string image = WantedImage(in.request, match.service->image);
     problems.push_back(
         {"the Docker Engine of " + match.host->name + " is " + match.host->engine_version +
-             ": images since 2.10 end at their start below 20.10.10 (pthread_create failed, EPERM)",
+             ": images since 2.10 exit at startup on Engines older than 20.10.10 (pthread_create "
+             "failed, EPERM)",
          "upgrade the Engine on " + match.host->name +
-             ". Some distributions have mended older ones: where docker run --rm " + image +
-             " java -version prints a version there, --waive P37 --reason TEXT"});
+             ". Some distributions have backported the fix: if docker run --rm " + image +
+             " java -version prints a version there, use --waive P37 --reason TEXT"});
   }
   if (!problems.empty()) return BlockOf(problems);
   for (const Match& match : in.matches) {
@@ -69,7 +70,7 @@ Finding RunP37(const CheckInput& in) {
 
 Check P37() {
   return {.id = "P37",
-          .title = "the Docker Engine can run the new image",
+          .title = "Docker Engine version",
           .asks = "the agent of each host: the version of its Engine",
           .needs_target = true,
           .relies_on = {.containers = true, .nodes = true},

@@ -43,36 +43,37 @@ Finding RunP38(const CheckInput& in) {
   const std::optional<Version> from = LowestVersion(in.world.cluster);
   const std::optional<Version> to = ParseVersion(in.request.to_version);
   if (!from || !to) {
-    return Block("the nodes' version cannot be read (GET _nodes)", "check that the nodes answer");
+    return Block("the nodes' version cannot be read (GET _nodes)",
+                 "check that the nodes are reachable");
   }
   const RepositoryView& there = in.world.repository;
   const bool registered = there.exists && !there.settings.empty();
   const std::string& type = registered ? there.type : in.spec.snapshot.type;
   const RepositorySettings& settings = registered ? there.settings : in.spec.snapshot.settings;
   const std::string& name = in.spec.snapshot.repository;
-  if (type != "s3") return Pass("no repository in an S3 store");
+  if (type != "s3") return Pass("no S3 repository is used");
   const std::string endpoint = EndpointOf(in, settings);
   const bool begins = *from < kAsks && *to >= kAsks && *to < kAsksNoMore;
   if (!begins || settings.contains(kEncryption) || IsAmazon(endpoint)) {
-    return Pass("repository " + name + " takes snapshots from " + to->ToString() + " as before");
+    return Pass("repository " + name + " accepts snapshots from " + to->ToString() + " as before");
   }
   const std::string what = "repository " + name + " is at " + endpoint + ": " + to->ToString() +
-                           " asks it to encrypt with AES256, which many S3-compatible stores "
-                           "refuse, and then every snapshot fails";
+                           " requests AES256 encryption, which many S3-compatible stores reject, "
+                           "so every snapshot could fail";
   if (!registered) {
     return Warn(what, std::string("add ") + kEncryption + ": " + kOfBucket +
                           " to snapshot in the cluster file, and apply it");
   }
   SettingValues wanted(settings.begin(), settings.end());
   wanted[kEncryption] = kOfBucket;
-  return Warn(what, "leave that to the bucket: " + PutRepository(name, type, wanted));
+  return Warn(what, "use the bucket's default encryption: " + PutRepository(name, type, wanted));
 }
 
 }  // namespace
 
 Check P38() {
   return {.id = "P38",
-          .title = "snapshots go on in an S3 store",
+          .title = "S3 repository encryption",
           .asks = "GET _snapshot/NAME: its settings; s3.client.* in GET _nodes/settings",
           .needs_target = true,
           .relies_on = {.settings = true},

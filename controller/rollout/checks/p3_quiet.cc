@@ -21,8 +21,8 @@ Finding RunP3(const CheckInput& in) {
 
 Check P3() {
   return {.id = "P3",
-          .title = "no shard moves, nothing is queued",
-          .asks = "GET _cluster/health: shards that move, fetches, pending tasks",
+          .title = "Shard movement and pending tasks",
+          .asks = "GET _cluster/health: initializing and relocating shards, fetches, pending tasks",
           .run = &RunP3};
 }
 

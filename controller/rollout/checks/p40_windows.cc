@@ -6,7 +6,7 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kThen[] = "begin it then, or now with --outside-window --reason TEXT";
+constexpr char kThen[] = "start it then, or now with --outside-window --reason TEXT";
 
 std::string Takes(const CheckInput& in) {
   return "the rollout is expected to take " + FormatDuration(in.expected);
@@ -14,19 +14,20 @@ std::string Takes(const CheckInput& in) {
 
 Finding RunP40(const CheckInput& in) {
   if (in.spec.windows.empty()) return Pass("the cluster file has no maintenance windows");
-  if (in.request.kind == Kind::kRollback) return Pass("a way back waits for no window");
-  if (in.request.adopt) return Pass("an upgrade that is under way goes to its end");
+  if (in.request.kind == Kind::kRollback)
+    return Pass("maintenance windows do not apply to rollbacks");
+  if (in.request.adopt) return Pass("an upgrade that is already in progress may finish");
   const OpenTimes& open = in.world.open;
   if (!open.error.empty()) {
-    return Block("when the maintenance windows open is not known: " + open.error,
-                 "mend that, or begin now with --outside-window --reason TEXT");
+    return Block("the maintenance windows cannot be evaluated: " + open.error,
+                 "fix that, or start now with --outside-window --reason TEXT");
   }
   const Time now = in.world.at;
   const OpenTime* const next = NextOpening(open, now, in.expected);
   if (next == nullptr) {
     return Block(Takes(in) + ", and no maintenance window is that long",
-                 "give the cluster file a longer one, then: drover cluster apply FILE; or begin it "
-                 "with --outside-window --reason TEXT");
+                 "add a longer window to the cluster file and run drover cluster apply FILE, or "
+                 "start with --outside-window --reason TEXT");
   }
   if (next->from <= now) return Pass("open until " + next->closes);
   const OpenTime& first = open.times.front();
@@ -34,7 +35,7 @@ Finding RunP40(const CheckInput& in) {
     return Block("no maintenance window is open; the next one opens " + next->opens, kThen);
   }
   return Block(Takes(in) + ", and the maintenance window closes " + first.closes +
-                   "; the next one in which it fits opens " + next->opens,
+                   "; the next one that is long enough opens " + next->opens,
                kThen);
 }
 
@@ -42,7 +43,7 @@ Finding RunP40(const CheckInput& in) {
 
 Check P40() {
   return {.id = kWindowCheck,
-          .title = "a maintenance window is open",
+          .title = "Maintenance window",
           .asks = "windows in the cluster file; the controller's clock",
           .needs_cluster = false,
           .of_services = true,

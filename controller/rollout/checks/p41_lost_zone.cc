@@ -44,36 +44,37 @@ std::string UpTo(uint64_t bytes) {
 
 Finding RunP41(const CheckInput& in) {
   if (MostMembers(in.spec.rules, in.spec.members.size()) < 2) {
-    return Pass("one member restarts after the other");
+    return Pass("nodes restart one at a time");
   }
   const ClusterObservation& cluster = in.world.cluster;
   const std::vector<std::string> attributes = AwarenessAttributes(cluster);
-  if (attributes.empty()) return Pass("copies are not spread over zones");
+  if (attributes.empty()) return Pass("shard allocation awareness is not configured");
   const std::string& attribute = attributes.front();
-  if (IsForced(cluster, attribute)) return Pass("the copies of a " + attribute + " stay its own");
+  if (IsForced(cluster, attribute))
+    return Pass("forced awareness is configured for the " + attribute + " attribute");
   const auto bytes = BytesByZone(cluster, attribute);
-  if (bytes.size() < 2) return Pass("there is one " + attribute);
+  if (bytes.size() < 2) return Pass("there is only one " + attribute);
   uint64_t most = 0;
   std::string values;
   for (const auto& [zone, size] : bytes) {
     most = std::max(most, size);
     values += (values.empty() ? "" : ",") + zone;
   }
-  return Warn("if a whole " + attribute + " failed to come back, all its copies" + UpTo(most) +
-                  " would be made anew in the others",
+  return Warn("if a whole " + attribute + " failed to restart, all its shard copies" + UpTo(most) +
+                  " would be rebuilt in the others",
               PutClusterSettings("persistent", {{ForcedValuesSetting(attribute), values}}) +
-                  " keeps room for them instead");
+                  " leaves them unassigned instead");
 }
 
 }  // namespace
 
 Check P41() {
-  return {.id = "P41",
-          .title = "a zone that is away is not copied",
-          .asks =
-              "rules.max_unavailable; the attribute that the cluster spreads copies over, and "
-              "whether its values are forced",
-          .run = &RunP41};
+  return {
+      .id = "P41",
+      .title = "Forced zone awareness",
+      .asks =
+          "rules.max_unavailable; the shard allocation awareness attribute and its forced values",
+      .run = &RunP41};
 }
 
 }  // namespace drover::rollout

@@ -34,7 +34,7 @@ Finding RunP42(const CheckInput& in) {
 
 Check P42() {
   return {.id = "P42",
-          .title = "no long task would be interrupted",
+          .title = "Long-running tasks",
           .asks = "GET _tasks: reindex, update by query and delete by query on all nodes",
           .protects_data = true,
           .run = &RunP42};

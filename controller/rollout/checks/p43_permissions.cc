@@ -43,7 +43,7 @@ Finding RunP43(const CheckInput& in) {
 
 Check P43() {
   return {.id = "P43",
-          .title = "the user has the permissions for the rollout",
+          .title = "OpenSearch permissions",
           .asks = "for each permission, a request that cannot take effect",
           .run = &RunP43};
 }

@@ -33,7 +33,7 @@ Finding RunP44(const CheckInput& in) {
 
 Check P44() {
   return {.id = "P44",
-          .title = "Compose does not run in the foreground",
+          .title = "Foreground Compose processes",
           .asks = "the process list of each host",
           .needs_cluster = false,
           .of_services = true,

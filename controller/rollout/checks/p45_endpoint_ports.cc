@@ -56,7 +56,7 @@ Finding RunP45(const CheckInput& in) {
 
 Check P45() {
   return {.id = "P45",
-          .title = "endpoints keep their ports",
+          .title = "Endpoint ports",
           .asks =
               "the endpoints of the cluster file; the published ports of each container and of its "
               "replacement",

@@ -35,7 +35,7 @@ Finding RunP46(const CheckInput& in) {
 
 Check P46() {
   return {.id = "P46",
-          .title = "agents can reach the data directories",
+          .title = "Agent access to data directories",
           .asks = "the agent of each host: access to the directory behind each node's data path",
           .not_waivable = "the offline volume backup would fail after the node has stopped",
           .needs_target = true,

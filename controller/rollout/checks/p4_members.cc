@@ -52,17 +52,17 @@ Finding RunP4(const CheckInput& in) {
   }
   // A node whose host is away cannot be matched: that is said already.
   for (const std::string& name : any_away ? std::vector<std::string>() : UnmatchedNodes(in)) {
-    problems.push_back("node " + name + " of the cluster is no member in the file");
+    problems.push_back("node " + name + " is not listed under members in the cluster file");
   }
   if (!problems.empty()) {
-    return Block(Join(problems),
-                 "correct members (node: NAME says which node one is) and "
-                 "apply the cluster file again");
+    return Block(
+        Join(problems),
+        "correct members (node: NAME maps a service to its node) and apply the cluster file again");
   }
   std::set<std::string> versions;
   for (const NodeView& node : in.world.cluster.nodes) versions.insert(node.version);
   if (versions.size() > 1) return JudgeMixedVersions(in, {versions.begin(), versions.end()});
-  return Pass(std::to_string(in.matches.size()) + " members, all at " +
+  return Pass(std::to_string(in.matches.size()) + " nodes, all at " +
               (versions.empty() ? "?" : *versions.begin()));
 }
 
@@ -70,11 +70,11 @@ Finding RunP4(const CheckInput& in) {
 
 Check P4() {
   return {.id = "P4",
-          .title = "every member is matched to a node, one version",
-          .asks = "the cluster file, the Compose configuration of each member, GET _nodes",
+          .title = "Node membership and versions",
+          .asks = "the cluster file, the Compose configuration of each node, GET _nodes",
           .not_waivable =
-              "a node whose container is not known cannot be stopped safely, and one more version "
-              "is no upgrade",
+              "a node cannot be stopped safely unless its container is known, and a cluster must "
+              "not run three versions",
           .run = &RunP4};
 }
 

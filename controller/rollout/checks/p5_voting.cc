@@ -13,24 +13,24 @@ constexpr char kPlaceholder[] = "{bootstrap-placeholder}-";
 Finding CheckSoleManager(const CheckInput& in, const std::string& name) {
   const std::vector<std::string>& asked = in.request.members;
   if (!asked.empty() && std::find(asked.begin(), asked.end(), name) == asked.end()) {
-    return Pass(name + " is the only cluster-manager node, and is left alone");
+    return Pass(name + " is the only cluster-manager node, and is not restarted");
   }
   const std::string evidence =
-      name + " is the only cluster-manager node: while it restarts the cluster does not serve";
+      name + " is the only cluster-manager node: the cluster is unavailable while it restarts";
   if (in.request.accept_downtime) return Warn(evidence, "accepted: --accept-downtime");
   return Block(evidence,
-               "accept that: drover " +
+               "accept the downtime: drover " +
                    std::string(in.request.kind == Kind::kRestart ? "restart " : "upgrade ") +
-                   in.spec.name + " … --accept-downtime; or have three cluster-manager nodes");
+                   in.spec.name + " … --accept-downtime; or run three cluster-manager nodes");
 }
 
 // Of a node that was to vote from the cluster's first start on, and never did: the vote stays kept
 // for it, and is missed whenever another voter is away.
 Finding NeverCame(const std::string& name) {
-  return Block("a vote is kept for " + name +
-                   ", which cluster.initial_cluster_manager_nodes named at the first start and "
-                   "which has never been a cluster manager",
-               "start it as one; if it is to be none: POST "
+  return Block("the voting configuration has a placeholder for " + name +
+                   ", which was listed in cluster.initial_cluster_manager_nodes but never joined "
+                   "as a cluster manager",
+               "start it as a cluster manager, or remove the placeholder: POST "
                "_cluster/voting_config_exclusions?node_ids=%7Bbootstrap-placeholder%7D-" +
                    name + ", then DELETE _cluster/voting_config_exclusions?wait_for_removal=false");
 }
@@ -55,18 +55,18 @@ Finding RunP5(const CheckInput& in) {
     }
   }
   if (in.request.strategy == Strategy::kFull) {
-    return Pass("every member stops: the voters come back together");
+    return Pass("in a full-cluster restart, all voting nodes restart together");
   }
   if (const NodeView* sole = c.SoleManager()) return CheckSoleManager(in, sole->name);
   const auto managers = std::count_if(c.nodes.begin(), c.nodes.end(),
                                       [](const NodeView& node) { return node.ManagerEligible(); });
   if (managers == 2) {
-    return Pass("2 cluster-manager nodes: the vote is moved away from its holder before it stops");
+    return Pass("2 cluster-manager nodes: the voting node is excluded from voting before it stops");
   }
   const size_t voters = c.last_committed_config.size();
   if (voters < 3) {
     return Block(std::to_string(voters) + " voters of " + std::to_string(managers) +
-                     " cluster-manager nodes: stopping one ends the quorum",
+                     " cluster-manager nodes: stopping one would lose the quorum",
                  "wait until the voting configuration has grown");
   }
   return Pass(std::to_string(voters) + " voters, all present");
@@ -75,12 +75,12 @@ Finding RunP5(const CheckInput& in) {
 }  // namespace
 
 Check P5() {
-  return {.id = "P5",
-          .title = "voting configuration is settled, no exclusions",
-          .asks = "GET _cluster/state/metadata: cluster_coordination",
-          .not_waivable =
-              "without a quorum the cluster stops, and starts only when the voters are back",
-          .run = &RunP5};
+  return {
+      .id = "P5",
+      .title = "Voting configuration",
+      .asks = "GET _cluster/state/metadata: cluster_coordination",
+      .not_waivable = "without a quorum, the cluster is unavailable until the voting nodes return",
+      .run = &RunP5};
 }
 
 }  // namespace drover::rollout

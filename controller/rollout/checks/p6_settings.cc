@@ -20,10 +20,10 @@ struct Leftover {
 std::string FinalBecause(const std::vector<Leftover>& found) {
   for (const Leftover& left : found) {
     if (left.name.starts_with(kArchived)) {
-      return "with an archived setting the cluster refuses every change of its settings (400)";
+      return "the cluster rejects all settings updates (400) while it has an archived setting";
     }
     if (left.kind == "transient" && left.name.starts_with("cluster.routing.")) {
-      return "a transient value beats the one that the rollout puts";
+      return "a transient value overrides the one that the rollout sets";
     }
   }
   return "";
@@ -89,7 +89,7 @@ Finding JudgeTransient(const CheckInput& in) {
   const bool all_stop = in.request.strategy == Strategy::kFull ||
                         std::ranges::count_if(cluster.nodes, &NodeView::ManagerEligible) == 1;
   if (!all_stop || cluster.transient_settings.empty())
-    return Pass("GET _cluster/settings: nothing that would hold up a rollout");
+    return Pass("GET _cluster/settings: no setting would block a rollout");
   std::vector<std::string> names;
   for (const auto& [name, value] : cluster.transient_settings) names.push_back(name);
   return Warn("transient settings are lost when all cluster managers stop: " + Join(names),
@@ -104,14 +104,14 @@ Finding RunP6(const CheckInput& in) {
     shown.push_back(left.kind + " " + left.name + "=" + left.value);
   }
   return Block("GET _cluster/settings: " + Join(shown),
-               "find out who set it; put it back with " + Calls(found), FinalBecause(found));
+               "find out who set it; reset it with " + Calls(found), FinalBecause(found));
 }
 
 }  // namespace
 
 Check P6() {
   return {.id = "P6",
-          .title = "no leftover cluster settings",
+          .title = "Cluster settings",
           .asks = "GET _cluster/settings?flat_settings=true: persistent and transient",
           .run = &RunP6};
 }

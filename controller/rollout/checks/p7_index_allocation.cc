@@ -64,7 +64,7 @@ class Copies {
   std::string LostWithout(const NodeView& node, bool all_stop) const {
     const bool may_return = std::find(allowed_.begin(), allowed_.end(), &node) != allowed_.end();
     if (may_return && allowed_.size() == 1 && nodes_ > 1 && !all_stop) {
-      return "no node but " + node.name + " may have a copy";
+      return "only " + node.name + " may hold a shard copy";
     }
     const auto held = on_node_.find(node.id);
     if (held == on_node_.end()) return "";
@@ -72,7 +72,7 @@ class Copies {
     if (may_return && !too_many) return "";
     for (const int shard : held->second) {
       if (!HasRoomFor(shard, node)) {
-        return "its copies on " + node.name + " could not come back after a restart";
+        return "its shard copies on " + node.name + " could not be allocated again after a restart";
       }
     }
     return "";
@@ -127,8 +127,9 @@ Problem OfIndex(const CheckInput& in, const IndexView& index) {
   const auto enable = index.settings.find(kEnable);
   if (enable != index.settings.end() && !enable->second.empty() && enable->second != "all") {
     const AllocationSettings one = {*enable};
-    return {index.name + " (" + Shown(one) + "): no copy comes back to a node that has restarted",
-            Lifted(index.name, one)};
+    return {
+        index.name + " (" + Shown(one) + "): shard copies cannot be allocated to a restarted node",
+        Lifted(index.name, one)};
   }
   const AllocationSettings restrictions = Restrictions(index);
   if (restrictions.empty()) return {};
@@ -140,8 +141,8 @@ Problem OfIndex(const CheckInput& in, const IndexView& index) {
     if (lost.empty()) continue;
     return {index.name + " (" + Shown(restrictions) + "): " + lost,
             Lifted(index.name, restrictions) +
-                ", wait until no shard moves, and set it again after the rollout; or have it "
-                "allow more nodes"};
+                ", wait until relocation finishes, and set it again after the rollout; or allow "
+                "more nodes"};
   }
   return {};
 }
@@ -153,14 +154,14 @@ Finding RunP7(const CheckInput& in) {
     if (!problem.empty()) problems.push_back(std::move(problem));
   }
   if (!problems.empty()) return BlockOf(problems);
-  return Pass("every copy of an index has a node while a member is away, and afterwards");
+  return Pass("index settings allow every shard copy to be allocated during and after a restart");
 }
 
 }  // namespace
 
 Check P7() {
   return {.id = "P7",
-          .title = "allocation settings leave each copy a node",
+          .title = "Index shard allocation settings",
           .asks =
               "GET _cluster/state/metadata: index.routing.allocation.* of every index; names, "
               "addresses and attributes of the nodes",

@@ -11,9 +11,10 @@ namespace {
 Finding RunForService(const CheckInput& in) {
   const std::optional<Version> from = LowestVersion(in.world.cluster);
   const std::optional<Version> to = ParseVersion(in.request.to_version);
-  if (!from || !to || *from < *to) return Pass("its versions are its own affair");
+  if (!from || !to || *from < *to)
+    return Pass("OpenSearch version rules do not apply to this service");
   if (*from == *to) {
-    return Block("every member runs " + in.request.to_version + " already",
+    return Block("every container runs " + in.request.to_version + " already",
                  "choose another version, or: drover restart " + in.spec.name);
   }
   for (const Match& match : in.matches) {
@@ -22,11 +23,10 @@ Finding RunForService(const CheckInput& in) {
     if (paths.empty()) continue;
     return Block(match.Name() + " runs " + from->ToString() + " and can write to " + paths.front() +
                      ": an older image may not be able to read that",
-                 "choose a newer version; or say data: none in the cluster file where nothing is "
-                 "kept there that " +
-                     in.request.to_version + " cannot read");
+                 "choose a newer version; or set data: none in the cluster file if " +
+                     in.request.to_version + " can read everything stored there");
   }
-  return Pass("no member keeps data that an older image would have to read");
+  return Pass("no container stores data that an older image would have to read");
 }
 
 Finding RunP8(const CheckInput& in) {
@@ -34,7 +34,8 @@ Finding RunP8(const CheckInput& in) {
   const std::optional<Version> from = LowestVersion(in.world.cluster);
   const std::optional<Version> to = ParseVersion(in.request.to_version);
   if (!from || !to) {
-    return Block("the nodes' version cannot be read (GET _nodes)", "check that the nodes answer");
+    return Block("the nodes' version cannot be read (GET _nodes)",
+                 "check that the nodes are reachable");
   }
   const PathVerdict path = CheckPath(*from, *to, IsSecured(in.spec));
   if (path.allowed) return Pass(path.reason);
@@ -44,15 +45,15 @@ Finding RunP8(const CheckInput& in) {
 }  // namespace
 
 Check P8() {
-  return {.id = "P8",
-          .title = "the version path is allowed",
-          .asks = "GET _nodes: the version of every node, against the paths that OpenSearch allows",
-          .not_waivable =
-              "a node never opens data of a newer version, and nodes of versions too far apart do "
-              "not talk",
-          .needs_target = true,
-          .of_services = true,
-          .run = &RunP8};
+  return {
+      .id = "P8",
+      .title = "Upgrade path",
+      .asks = "GET _nodes: the version of every node, against the paths that OpenSearch allows",
+      .not_waivable =
+          "a node cannot open data from a newer version, or join nodes of an incompatible version",
+      .needs_target = true,
+      .of_services = true,
+      .run = &RunP8};
 }
 
 }  // namespace drover::rollout

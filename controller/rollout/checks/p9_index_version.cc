@@ -41,15 +41,15 @@ std::string WhyNotReadable(const IndexView& index, const Version& to) {
   if (Reads(oldest, index.created_version)) return "";
   return index.name + " (" + (index.open ? "" : "closed, ") + (index.hidden ? "hidden, " : "") +
          "created by " +
-         (index.created_version.empty() ? "a version that is not known" : index.created_version) +
-         ")";
+         (index.created_version.empty() ? "an unknown version" : index.created_version) + ")";
 }
 
 Finding RunP9(const CheckInput& in) {
   const std::optional<Version> from = LowestVersion(in.world.cluster);
   const std::optional<Version> to = ParseVersion(in.request.to_version);
   if (!from || !to) {
-    return Block("the nodes' version cannot be read (GET _nodes)", "check that the nodes answer");
+    return Block("the nodes' version cannot be read (GET _nodes)",
+                 "check that the nodes are reachable");
   }
   if (from->major == to->major) {
     return Pass("within one major version every index stays readable");
@@ -64,27 +64,27 @@ Finding RunP9(const CheckInput& in) {
   }
   if (found.empty()) {
     return Pass(std::to_string(in.world.cluster.indices.size()) +
-                " indexes, hidden and closed ones too: all created by a version that " +
-                to->ToString() + " reads");
+                " indexes, including hidden and closed ones: all created by a version that " +
+                to->ToString() + " can read");
   }
   return Block("index.version.created in the cluster state: " + Join(found) + ": too old for " +
                    to->ToString(),
-               "drover index reindex " + in.spec.name + names + " makes " +
+               "drover index reindex " + in.spec.name + names + " reindexes " +
                    (found.size() == 1 ? "it" : "them") +
-                   " anew; or delete what is no longer needed");
+                   "; or delete indexes that you no longer need");
 }
 
 }  // namespace
 
 Check P9() {
   return {.id = "P9",
-          .title = "the target reads every index",
+          .title = "Index version compatibility",
           .asks =
-              "GET _cluster/state/metadata: index.version.created of all indexes, hidden, closed "
-              "and system ones too",
+              "GET _cluster/state/metadata: index.version.created of all indexes, including "
+              "hidden, closed and system indexes",
           .not_waivable =
-              "a node that meets an index it cannot read does not start, and has changed its data "
-              "by then",
+              "a node with an unreadable index fails to start, after it has already modified its "
+              "data directory",
           .needs_target = true,
           .run = &RunP9};
 }

@@ -50,11 +50,11 @@ class DifferenceJudge {
       case DifferenceKind::kImage:
         return Image(difference);
       case DifferenceKind::kVolumeOptions:
-        return Add(&found_.harms,
-                   "the volume " + name + " was made with other options" + BothSides(difference),
-                   "put the options of " + name +
-                       " in the file back to what the volume was made with (" + difference.now +
-                       "); leave the volume itself alone, the data is in it");
+        return Add(
+            &found_.harms,
+            "the volume " + name + " was created with different options" + BothSides(difference),
+            "revert the options of " + name + " in the Compose file to the original ones (" +
+                difference.now + "); do not remove the volume, which holds the data");
       case DifferenceKind::kNetworkOptions:
         return Add(&found_.harms,
                    "the definition of network " + name +
@@ -89,9 +89,9 @@ class DifferenceJudge {
   void Image(const Difference& difference) {
     if (in_.request.kind != Kind::kRestart) return;  // the rollout names another image anyway
     Add(&found_.harms,
-        "a restart would be an upgrade, as " + difference.name + " is another image on its host" +
-            BothSides(difference),
-        "give the tag back to what runs: docker tag " +
+        "a restart would be an upgrade, because " + difference.name +
+            " now refers to a different image on its host" + BothSides(difference),
+        "tag the running image again: docker tag " +
             (container_.image_id.empty() ? "IMAGE-ID" : container_.image_id) + " " +
             match_.service->image + " on " + match_.spec->host + "; or upgrade: drover upgrade " +
             in_.spec.name + " --to VERSION");

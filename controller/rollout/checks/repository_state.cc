@@ -46,17 +46,17 @@ std::optional<Finding> Unfit(const CheckInput& in, const std::string& name,
                              const std::string& type) {
   const auto& settings = SettingsOf(in.spec.snapshot, in.world.repository);
   const std::string another =
-      "name one in the cluster file to which this cluster alone writes: " + Setup(in) +
-      " says what it takes";
+      "in the cluster file, set a repository that only this cluster writes to: " + Setup(in) +
+      " prints the steps";
   if (type == "url" || IsSet(settings, "readonly")) {
     return Block("repository " + name + " is " +
-                     (type == "url" ? "of type url: it can only be read" : "registered read-only"),
+                     (type == "url" ? "of type url, which is read-only" : "registered read-only"),
                  another);
   }
   for (const char* shallow : {"remote_store_index_shallow_copy", "shallow_snapshot_v2"}) {
     if (!IsSet(settings, shallow)) continue;
     return Block("repository " + name + " takes shallow snapshots (" + shallow +
-                     "): they hold no data of their own and are lost with the remote store",
+                     "): they only reference the remote store, and are lost with it",
                  another);
   }
   return std::nullopt;
@@ -66,7 +66,7 @@ std::optional<Finding> Unfit(const CheckInput& in, const std::string& name,
 std::string PlaceProblem(const Match& match, const std::string& location) {
   const MountView* mount = MountOf(*match.service->container, location);
   if (mount == nullptr) {
-    return match.Name() + ": " + location + " is in the container's own layer";
+    return match.Name() + ": " + location + " is in the container's writable layer";
   }
   if (mount->anonymous || mount->type == "tmpfs") {
     return match.Name() + ": " + location + " is lost with the container";
@@ -120,8 +120,7 @@ LocationGaps FindGaps(const CheckInput& in, const std::string& location) {
 std::string SharedFolder(const CheckInput& in) {
   std::set<std::string> hosts;
   for (const MemberSpec& member : in.spec.members) hosts.insert(member.host);
-  return hosts.size() == 1 ? "a folder of the host"
-                           : "one shared folder (NFS or the like) of all hosts";
+  return hosts.size() == 1 ? "a host directory" : "a directory shared by all hosts (such as NFS)";
 }
 
 RepositoryState JudgeFolder(const CheckInput& in, const std::string& name) {
@@ -129,42 +128,43 @@ RepositoryState JudgeFolder(const CheckInput& in, const std::string& name) {
       FolderInContainers(in.spec.snapshot, in.world.repository, in.world.cluster.nodes);
   const std::string wanted = location.empty() ? kUsualLocation : location;
   if (const auto own = OnOwnData(in, wanted); !own.empty()) {
-    return {Block(Join(own) + ": " + wanted + " lies on the node's own data volume",
-                  "give repository " + name + " another location, " + SharedFolder(in) + ": " +
-                      Setup(in) + " prints the lines for each file")};
+    return {Block(Join(own) + ": " + wanted + " is on the node's own data volume",
+                  "move repository " + name + " to " + SharedFolder(in) + ": " + Setup(in) +
+                      " prints the lines for each file")};
   }
   const LocationGaps gaps = FindGaps(in, wanted);
   const std::string mount =
-      gaps.places.empty() ? "" : " and, below volumes, " + SharedFolder(in) + " at " + wanted;
+      gaps.places.empty() ? "" : " and, under volumes, " + SharedFolder(in) + " at " + wanted;
   const std::string then = ". " + Setup(in) + " prints the lines for each file; drover restart " +
-                           in.spec.name + " brings them in";
+                           in.spec.name + " applies them";
   if (!gaps.unset.empty()) {
     return {Block("path.repo is not set on " + Join(gaps.unset) +
-                      ": without it OpenSearch writes snapshots to no folder",
-                  "add to their services in the Compose files, below environment, path.repo=" +
+                      ": OpenSearch requires it for a file system repository",
+                  "add to their services in the Compose files, under environment, path.repo=" +
                       wanted + mount + then)};
   }
   if (!gaps.elsewhere.empty()) {
-    return {Block("path.repo of " + Join(gaps.elsewhere) + " does not hold " + wanted +
+    return {Block("path.repo of " + Join(gaps.elsewhere) + " does not include " + wanted +
                       ", the location of repository " + name,
                   "add " + wanted + " to path.repo of their services in the Compose files" + mount +
-                      ", or give the repository a location that it holds" + then)};
+                      ", or move the repository into path.repo" + then)};
   }
   if (!gaps.places.empty()) {
     return {Block(Join(gaps.places),
                   "mount " + SharedFolder(in) + " at " + wanted + " on every node" + then)};
   }
   if (!gaps.in_the_files.empty()) {
-    return {Block("the Compose files of " + Join(gaps.in_the_files) + " have what repository " +
-                      name + " needs, and their containers do not have it yet",
-                  "first drover restart " + in.spec.name +
-                      ": it brings that in and has every node verify the repository"),
+    return {Block("the Compose files of " + Join(gaps.in_the_files) +
+                      " are configured for repository " + name +
+                      ", but their containers have not been recreated yet",
+                  "first run drover restart " + in.spec.name +
+                      ": it applies the change and verifies the repository on every node"),
             true};
   }
   if (!SettingsOf(in.spec.snapshot, in.world.repository).contains("location")) {
-    return {Block("the cluster file gives repository " + name + " no location",
+    return {Block("repository " + name + " has no location in the cluster file",
                   "add location: " + wanted + " to snapshot in the cluster file, and apply it. " +
-                      Setup(in) + " says what else it takes")};
+                      Setup(in) + " prints the remaining steps")};
   }
   return {};
 }
@@ -181,8 +181,8 @@ std::optional<Finding> LacksPlugin(const CheckInput& in, const std::string& type
   }
   if (without.empty()) return std::nullopt;
   return Block("the plugin " + plugin + " is not installed on " + Join(without),
-               "run an image that has it, or keep snapshots in a folder: " + Setup(in) +
-                   " --type fs says what that takes");
+               "use an image with the plugin, or a file system repository: " + Setup(in) +
+                   " --type fs prints the steps");
 }
 
 Finding JudgeVerified(const CheckInput& in, const std::string& name, const std::string& type) {
@@ -190,9 +190,8 @@ Finding JudgeVerified(const CheckInput& in, const std::string& name, const std::
   if (!repository.exists) {
     if (in.spec.snapshot.type.empty()) {
       return Block("GET _snapshot/" + name + ": there is no such repository",
-                   "have the cluster file say how to register it (type and settings under "
-                   "snapshot): " +
-                       Setup(in) + " prints the lines");
+                   "add its type and settings under snapshot in the cluster file: " + Setup(in) +
+                       " prints the lines");
     }
     return Pass("repository " + name + " (" + type +
                 ") is registered and verified when the rollout starts");
@@ -266,8 +265,8 @@ std::string NextMount(const ServiceView& service, const std::string& location) {
 RepositoryState JudgeRepository(const CheckInput& in) {
   const std::string& name = in.spec.snapshot.repository;
   if (name.empty()) {
-    return {Block("the cluster file names no snapshot repository",
-                  Setup(in) + " says what to add to which file")};
+    return {Block("the cluster file has no snapshot repository",
+                  Setup(in) + " prints the steps to set one up")};
   }
   const std::string type = TypeOf(in);
   if (std::optional<Finding> unfit = Unfit(in, name, type)) return {std::move(*unfit)};

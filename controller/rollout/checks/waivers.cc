@@ -23,14 +23,14 @@ Status CheckWaiver(const Waiver& waiver) {
   const Check* check = CheckNamed(waiver.check);
   if (check == nullptr) {
     return InvalidArgument("there is no check " + waiver.check +
-                           " to waive; drover cluster check --list names all");
+                           " to waive; list the checks with: drover cluster check --list");
   }
   if (*check->not_waivable != '\0' && !check->protects_data) {
     return InvalidArgument(waiver.check + " (" + check->title +
                            ") cannot be waived: " + check->not_waivable);
   }
   if (waiver.reason.empty()) {
-    return InvalidArgument("why is " + waiver.check + " waived? Say it for the record: --reason");
+    return InvalidArgument("waiving " + waiver.check + " requires a reason: add --reason TEXT");
   }
   return OkStatus();
 }
@@ -67,9 +67,9 @@ CheckResult Judge(const Check& check, const Finding& finding, const PlanRequest&
   if (result.verdict != Verdict::kBlock) {
     result.verdict = Verdict::kWarn;
     result.evidence += "; it was waived by " + waiver->by + " and does not block";
-    result.remedy = "leave --waive " + result.id + " away";
+    result.remedy = "remove --waive " + result.id + " from the command";
   } else if (!final_because.empty()) {
-    result.remedy += "; --waive does not help here: " + final_because;
+    result.remedy += "; this cannot be waived: " + final_because;
   } else {
     result.verdict = Verdict::kWaived;
     result.waived_by = waiver->by;

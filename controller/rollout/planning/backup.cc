@@ -28,7 +28,7 @@ std::string PlacesOfCopies(const Plan& plan) {
 
 std::string Describe(const Plan& plan) {
   const std::string copies =
-      plan.StopsAll() ? "cold copies of every volume, in " + PlacesOfCopies(plan) : "";
+      plan.StopsAll() ? "offline backups of every volume, in " + PlacesOfCopies(plan) : "";
   const std::string with_copies = copies.empty() ? "" : "; and " + copies;
   switch (plan.backup) {
     case Backup::kSnapshot:
@@ -40,7 +40,8 @@ std::string Describe(const Plan& plan) {
       return OwnBackupOf(plan) + " (" + plan.request.own_backup->reason +
              "), which Drover cannot restore; no snapshot is taken" + with_copies;
     case Backup::kNone:
-      return "none is needed, as image and data stay; " + WhyNoSnapshot(plan.checks);
+      return "none is needed, because the image and data do not change; " +
+             WhyNoSnapshot(plan.checks);
   }
   return "";
 }
@@ -72,7 +73,7 @@ std::string Name(Backup backup) {
     case Backup::kSnapshot:
       return "snapshot";
     case Backup::kColdCopies:
-      return "cold copies";
+      return "volume backups";
     case Backup::kElsewhere:
       return "elsewhere";
     case Backup::kNone:
@@ -84,10 +85,9 @@ std::string Name(Backup backup) {
 std::string DescribeBackup(const Plan& plan) {
   if (plan.undo || plan.OfService()) return "";
   const bool older = plan.backup == Backup::kElsewhere && plan.hops.size() > 1;
-  return Describe(plan) + (older
-                               ? ". Every hop of the way rests on it: it is from before the first "
-                                 "one, and its restore leads back there"
-                               : "");
+  return Describe(plan) + (older ? ". All hops rely on this backup: restoring it returns to the "
+                                   "state before the first hop"
+                                 : "");
 }
 
 std::string OwnBackupOf(const Plan& plan) {
@@ -98,14 +98,14 @@ std::string OwnBackupOf(const Plan& plan) {
 Status CheckOwnBackup(const PlanRequest& request) {
   if (!request.own_backup) return OkStatus();
   if (request.own_backup->name.empty()) {
-    return InvalidArgument("--own-backup needs the name by which you find the backup again");
+    return InvalidArgument("--own-backup requires the name of the backup");
   }
   if (request.own_backup->reason.empty()) {
-    return InvalidArgument("why is the backup '" + request.own_backup->name +
-                           "' enough? Say it for the record: --reason TEXT");
+    return InvalidArgument("relying on the backup '" + request.own_backup->name +
+                           "' requires a reason: add --reason TEXT");
   }
   if (!request.adopt) return OkStatus();
-  return InvalidArgument("what is adopted has its snapshot: leave --own-backup away");
+  return InvalidArgument("an adopted upgrade already has a snapshot: omit --own-backup");
 }
 
 }  // namespace drover::rollout

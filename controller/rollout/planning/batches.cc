@@ -221,7 +221,7 @@ int AssignSeveral(const ClusterObservation& cluster, const Rules& rules, Kind ki
     }
   }
   if (batches.size() > 1 && batches[0].size() == 1 && batches[1].size() > 1) {
-    AddNote("first alone: shows whether it comes back", &sorted.front());
+    AddNote("canary: restarts first, on its own", &sorted.front());
   }
   *members = std::move(sorted);
   return static_cast<int>(batches.size());
@@ -264,7 +264,7 @@ int AssignAdoptedBatches(const ClusterObservation& cluster, const Rules& rules,
   int first = 0;
   for (PlannedMember& member : away) {
     member.batch = first;
-    AddNote("not in the cluster: comes back first", &member);
+    AddNote("not in the cluster, so it starts first", &member);
   }
   first += away.empty() ? 0 : 1;
   for (PlannedMember& member : done) {
@@ -312,8 +312,8 @@ std::string WhatSlows(const ClusterObservation& cluster, const Rules& rules,
     return member.kept_out.rule == "R1";
   });
   if (by_copies * 2 < static_cast<int64_t>(members.size())) return "";
-  return "copies lie anywhere, as cluster.routing.allocation.awareness.attributes is not set: with "
-         "zones there would be fewer batches";
+  return "cluster.routing.allocation.awareness.attributes is not set; zone awareness would allow "
+         "fewer batches";
 }
 
 }  // namespace drover::rollout

@@ -26,8 +26,8 @@ std::string SeveralReason(const ShardCopies& shard, const std::set<std::string>&
   const int left = shard.StartedWithout(stopping);
   const int stops = shard.StartedWithout({}) - left;
   if (stops > 1 && stops > MayBeAway(shard, wanted)) {
-    return shard.Name() + " would keep " + std::to_string(left) + " of the " +
-           std::to_string(wanted) + " started copies that are wanted";
+    return shard.Name() + " would keep only " + std::to_string(left) + " of the " +
+           std::to_string(wanted) + " required started copies";
   }
   return "";
 }
@@ -142,7 +142,7 @@ std::string OverloadReason(const std::string& role, double load, int left) {
   constexpr double kMost = 85;
   if (left == 0 || load / left <= kMost) return "";
   return "the other nodes with the role " + role + " would need " +
-         std::to_string(static_cast<int>(load / left)) + " % of their processors";
+         std::to_string(static_cast<int>(load / left)) + " % of their CPU";
 }
 
 int MostVotersAway(const ClusterObservation& cluster, const std::vector<NodeView>& missing) {

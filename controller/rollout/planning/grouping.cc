@@ -160,7 +160,7 @@ KeptOut Grouping::WhyNotByKind(const Batch& batch, const Neighbours::Member& mem
   const Neighbours::Member& first = Of(batch.members.front());
   const auto others = static_cast<int>(batch.members.size());
   if (member.elected || first.elected) {
-    return {"R3", "", "the elected cluster manager goes alone and last"};
+    return {"R3", "", "the elected cluster manager restarts last, on its own"};
   }
   // Nodes without shards often have no zone.
   const bool anywhere = member.zone.empty() && !member.holds_shards;
@@ -169,10 +169,10 @@ KeptOut Grouping::WhyNotByKind(const Batch& batch, const Neighbours::Member& mem
   }
   if (others >= all_.most_members()) {
     return {"max_unavailable", "",
-            "not more than " + std::to_string(all_.most_members()) + " may be down at once"};
+            "at most " + std::to_string(all_.most_members()) + " may be down at once"};
   }
   if (member.votes && batch.voters >= all_.most_voters()) {
-    return {"R3", "", "cluster managers go one by one"};
+    return {"R3", "", "cluster managers restart one at a time"};
   }
   for (const int number : member.roles) {
     const Neighbours::Role& role = all_.roles()[static_cast<size_t>(number)];
@@ -197,7 +197,7 @@ KeptOut Grouping::WhyNotByHost(int host) const {
     const int most = all_.map().MayBeAway(held.shard);
     if (held.copies <= most) continue;
     const std::string shard = all_.map().Name(held.shard);
-    if (most == 0) return {"R2", "", shard + " can miss no copy more than one node takes"};
+    if (most == 0) return {"R2", "", shard + " cannot lose copies on more than one node"};
     return {"R8", "", "one host has " + std::to_string(held.copies) + " copies of " + shard};
   }
   return {};
@@ -210,13 +210,15 @@ KeptOut Grouping::WhyNotByCopies(int number, const Neighbours::Member& member) c
     const int used = Used(number, held.shard);
     if (used == 0 || used + held.copies <= all_.map().MayBeAway(held.shard)) continue;
     const std::string other = HolderIn(number, held.shard);
-    return {"R1", other,
-            "with " + other + " it has too many copies of " + all_.map().Name(held.shard)};
+    return {
+        "R1", other,
+        "together with " + other + ", it holds too many copies of " + all_.map().Name(held.shard)};
   }
   int copies = At(number).copies;
   for (const Held& held : all_held) copies += held.copies;
   if (copies > kMostCopies) {
-    return {"R7", "", "more than " + std::to_string(kMostCopies) + " copies would return at once"};
+    return {"R7", "",
+            "more than " + std::to_string(kMostCopies) + " shard copies would recover at once"};
   }
   return {};
 }

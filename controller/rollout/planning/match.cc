@@ -96,7 +96,7 @@ Match MatchOne(const MemberSpec& spec, const World& world) {
   }
   std::string seen;
   match.node = FindNode(spec, *match.service, world.cluster, &seen, &match.expected_name);
-  if (match.node == nullptr) match.problem = "no node of the cluster fits: seen was " + seen;
+  if (match.node == nullptr) match.problem = "no node of the cluster matches " + seen;
   return match;
 }
 
@@ -138,7 +138,7 @@ std::vector<Match> MatchMembers(const ClusterSpec& spec, const World& world) {
       }
     }
     if (spec.service && match.service != nullptr && match.node == nullptr) {
-      match.problem = "its container does not run";
+      match.problem = "its container is not running";
     }
     matches.push_back(std::move(match));
   }

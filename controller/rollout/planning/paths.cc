@@ -68,16 +68,17 @@ PathVerdict CheckMajor(const Version& from, const Version& to, bool secured,
                        const std::string& both) {
   const MajorPath* path = PathInto(to.major);
   if (path == nullptr) {
-    return Refuse(PathKind::kUnknownMajor, both + ": this version of Drover does not know " +
-                                               std::to_string(to.major) + ".x; a newer Drover may");
+    return Refuse(PathKind::kUnknownMajor, both + ": this version of Drover does not support " +
+                                               std::to_string(to.major) +
+                                               ".x; check for a newer release");
   }
   const Version& at_least = secured ? path->at_least_secured : path->at_least;
   if (from < at_least) {
-    return Refuse(
-        PathKind::kNeedsHop,
-        both + " needs " + at_least.ToString() + " or a later " + std::to_string(from.major) +
-            ".x first" +
-            (secured && from >= path->at_least ? ", as the security plugin runs here" : ""));
+    return Refuse(PathKind::kNeedsHop, both + " needs " + at_least.ToString() + " or a later " +
+                                           std::to_string(from.major) + ".x first" +
+                                           (secured && from >= path->at_least
+                                                ? ", because the cluster runs the security plugin"
+                                                : ""));
   }
   return {PathKind::kMajor, true, both + " to the next major version"};
 }
@@ -129,10 +130,10 @@ void AddSettings(const ClusterObservation& cluster, const Version& to, Hop* out)
     }
   }
   if (names.empty()) return;
-  out->needs.push_back({HopNeedKind::kSettings,
-                        "settings that " + std::to_string(to.major) +
-                            ".x does not know any more: " + Names(names, ", "),
-                        names});
+  out->needs.push_back(
+      {HopNeedKind::kSettings,
+       "settings that " + std::to_string(to.major) + ".x no longer supports: " + Names(names, ", "),
+       names});
 }
 
 }  // namespace
@@ -145,18 +146,19 @@ PathVerdict CheckPath(const Version& from, const Version& to, bool secured) {
   const std::string both = from.ToString() + " → " + to.ToString();
   if (to == from) {
     return Refuse(PathKind::kSame, "the cluster runs " + to.ToString() +
-                                       " already; drover restart rolls it without a new version");
+                                       " already; use drover restart for a rolling restart");
   }
   if (to < from) {
     return Refuse(PathKind::kDowngrade,
                   both +
-                      " is a downgrade; OpenSearch nodes cannot be downgraded. The way back is a "
-                      "snapshot restored into a cluster of the old version");
+                      " is a downgrade; OpenSearch nodes cannot be downgraded. Restore a snapshot "
+                      "into a cluster of the old version instead");
   }
   if (to.major == from.major) return {PathKind::kMinor, true, both + " within one major version"};
   if (to.major > from.major + 1) {
-    return Refuse(PathKind::kSkipsMajor, both + " skips a major version; go to the last minor of " +
-                                             std::to_string(from.major + 1) + ".x first");
+    return Refuse(PathKind::kSkipsMajor,
+                  both + " skips a major version; upgrade to the last minor release of " +
+                      std::to_string(from.major + 1) + ".x first");
   }
   return CheckMajor(from, to, secured, both);
 }
@@ -166,8 +168,8 @@ StatusOr<std::vector<Hop>> PlanHops(const Version& from, const Version& to, bool
   std::sort(via.begin(), via.end());
   std::erase_if(via, [&](const Version& stop) { return stop <= from || stop == to; });
   if (!via.empty() && via.back() > to) {
-    return InvalidArgument("--via " + via.back().ToString() + " is beyond " + to.ToString() +
-                           ", the version to go to");
+    return InvalidArgument("--via " + via.back().ToString() + " is newer than " + to.ToString() +
+                           ", the target version");
   }
   via.push_back(to);
   std::vector<Hop> hops;
@@ -197,10 +199,10 @@ void AddNeeds(const std::string& cluster_name, const ClusterObservation& cluster
     AddSettings(cluster, *to, &hop);
     const std::string old = std::to_string(from->major) + ".x";
     hop.needs.push_back({HopNeedKind::kNoReturn,
-                         "point of no return: the stop of the last member that runs " + old +
-                             "; from then on no node of " + old +
-                             " may join, and the only way back is a backup restored into a "
-                             "new cluster",
+                         "point of no return: when the last node that runs " + old + " stops, no " +
+                             old +
+                             " node can join again, and the only rollback option is to restore a "
+                             "backup into a new cluster",
                          {}});
   }
 }

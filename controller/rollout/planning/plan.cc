@@ -25,16 +25,17 @@ constexpr Millis kGuessPrefetch{10'000};
 constexpr Millis kGuessMember{15'000};
 // What an adoption would do.
 constexpr char kByHand[] =
-    "By hand: start every stopped member with the image in its Compose file, put "
-    "cluster.routing.allocation.enable and cluster.routing.rebalance.enable back (null is the "
-    "default), start the snapshot policies again, and finish with drover upgrade --to the version "
-    "of the newest nodes";
+    "To recover manually, start every stopped node with the image in its Compose file, restore "
+    "cluster.routing.allocation.enable and cluster.routing.rebalance.enable (the default is null), "
+    "restart the snapshot policies, and run drover upgrade --to with the version of the newest "
+    "nodes";
 // In an image reference: the version of the hop.
 
 Status CheckRestart(const PlanRequest& request) {
   if (!request.to_version.empty() || !request.image.empty()) {
-    return InvalidArgument("a restart keeps version and image; to change them: drover upgrade " +
-                           request.cluster + " --to VERSION");
+    return InvalidArgument(
+        "a restart does not change the version or image; to change them: drover upgrade " +
+        request.cluster + " --to VERSION");
   }
   // A restart needs no way back, and a snapshot that hangs may be what it is to mend.
   std::vector<Waiver> waivers = request.waivers;
@@ -48,16 +49,14 @@ Status CheckRequest(const PlanRequest& request) {
   }
   const bool full = request.strategy == Strategy::kFull;
   if (full && (request.kind == Kind::kRestart || request.adopt)) {
-    return InvalidArgument(
-        std::string("--strategy full is for upgrades: it is what copies of every volume are made "
-                    "for. ") +
-        (request.adopt ? "What is adopted goes on member by member"
-                       : "A restart goes member by member"));
+    return InvalidArgument(std::string("--strategy full applies only to new upgrades. ") +
+                           (request.adopt ? "An adopted upgrade continues as a rolling upgrade"
+                                          : "A restart is always rolling"));
   }
   DROVER_RETURN_IF_ERROR(CheckOwnBackup(request));
   if (request.kind == Kind::kRestart) return CheckRestart(request);
   if (!request.members.empty()) {
-    return InvalidArgument("an upgrade is of every member: only a restart takes --members");
+    return InvalidArgument("an upgrade covers every node: --members applies only to restarts");
   }
   if (request.to_version.empty()) {
     return InvalidArgument("the target version is missing: --to VERSION");
@@ -75,19 +74,17 @@ StatusOr<PlanRequest> CompleteRequest(const PlanRequest& wanted, const ClusterSp
   if (!wanted.adopt) return wanted;
   if (spec.snapshot.repository.empty()) {
     return FailedPrecondition(
-        "nothing to adopt: what goes on is read from the rollout's snapshot, and the file of "
-        "cluster " +
-        spec.name + " names no repository. " + kByHand);
+        "nothing to adopt: Drover reads the upgrade from its snapshot, but the cluster file of " +
+        spec.name + " has no repository. " + kByHand);
   }
   if (!world.cluster_error.empty()) return Unavailable(world.cluster_error);
   if (!world.adoptable_error.empty()) {
-    return FailedPrecondition(
-        "it cannot be told which snapshot is the newest one: " + world.adoptable_error +
-        "; make it readable, or unregister it if it is lost");
+    return FailedPrecondition("cannot determine the latest snapshot: " + world.adoptable_error +
+                              "; make the repository readable, or unregister it if it is lost");
   }
   if (!world.adoptable || !world.adoptable->origin) {
     return FailedPrecondition("nothing to adopt: repository " + spec.snapshot.repository +
-                              " holds no finished snapshot that a rollout of this cluster took. " +
+                              " has no finished snapshot from a rollout of this cluster. " +
                               kByHand);
   }
   PlanRequest request = wanted;
@@ -98,8 +95,8 @@ StatusOr<PlanRequest> CompleteRequest(const PlanRequest& wanted, const ClusterSp
   }
   if (request.to_version.empty()) request.to_version = target;
   if (request.to_version == target) return request;
-  return InvalidArgument("the upgrade under way goes to " + target + " and not to " +
-                         request.to_version + ": end it first, then plan the next one");
+  return InvalidArgument("the upgrade in progress targets " + target + ", not " +
+                         request.to_version + ": finish it first, then plan the next one");
 }
 
 bool IsPartlyAt(const std::string& version, const ClusterObservation& cluster) {
@@ -190,7 +187,7 @@ Status AddHops(const World& world, Plan* plan) {
     if (need.kind != HopNeedKind::kNoReturn) continue;
     need.text += request.accept_no_return
                      ? ". Accepted: the rollout does not pause before it"
-                     : ". The rollout pauses before it; drover rollout approve ID goes on";
+                     : ". The rollout pauses before it; continue with drover rollout approve ID";
   }
   return OkStatus();
 }
@@ -206,8 +203,8 @@ void Expect(const History& history, Plan* plan) {
                                                  : kGuessPrefetch;
   const Millis member = known ? history.member : kGuessMember;
   plan->expected = std::max(snapshot, prefetch) + member * plan->batches;
-  plan->expected_from =
-      known ? "earlier rollouts of this cluster" : "no rollout of this cluster yet: a guess";
+  plan->expected_from = known ? "earlier rollouts of this cluster"
+                              : "rough estimate: this cluster has no earlier rollout";
 }
 
 }  // namespace
@@ -282,11 +279,11 @@ StatusOr<PlanRequest> FirstHop(const PlanRequest& wanted, const ClusterSpec& spe
     request.image_pattern = wanted.image;
     request.image.replace(version, sizeof(kVersionMark) - 1, request.to_version);
   } else if (hops.size() > 1 && !request.image.empty()) {
-    return InvalidArgument("--image " + wanted.image + " names one image, and the way to " +
-                           wanted.to_version + " has " + std::to_string(hops.size()) +
-                           " hops: write {version} where the version stands in it, or ask for one "
-                           "hop at a time with --to " +
-                           hops.front().to);
+    return InvalidArgument(
+        "--image " + wanted.image + " is a single image, but the upgrade to " + wanted.to_version +
+        " has " + std::to_string(hops.size()) +
+        " hops: use {version} in the reference, or upgrade one hop at a time with --to " +
+        hops.front().to);
   }
   return request;
 }

@@ -107,7 +107,7 @@ Status SelectMembers(const std::vector<std::string>& names, Plan* plan) {
     const bool found = std::any_of(plan->members.begin(), plan->members.end(),
                                    [&](const PlannedMember& m) { return m.name == name; });
     if (found) continue;
-    return InvalidArgument("the cluster has no member '" + name + "'; there are: " + known);
+    return InvalidArgument("the cluster has no node '" + name + "'; its nodes are: " + known);
   }
   const auto left_out = std::stable_partition(
       plan->members.begin(), plan->members.end(), [&](const PlannedMember& member) {

@@ -38,22 +38,23 @@ std::string MiB(uint64_t bytes) { return std::to_string(bytes / kMiB) + " MiB"; 
 
 Status CheckSnapshot(const SnapshotView& snapshot, const Version& to) {
   if (snapshot.state != "SUCCESS" || snapshot.shards_failed != 0) {
-    return FailedPrecondition("snapshot " + snapshot.name + " is " + snapshot.state + " with " +
-                              std::to_string(snapshot.shards_failed) +
-                              " failed shards: that is no backup. Take one that is SUCCESS");
+    return FailedPrecondition(
+        "snapshot " + snapshot.name + " is " + snapshot.state + " with " +
+        std::to_string(snapshot.shards_failed) +
+        " failed shards, so it is not a complete backup. Use a snapshot in state SUCCESS");
   }
   const std::optional<Version> taken = ParseVersion(snapshot.version);
   if (!taken)
     return FailedPrecondition("the version of snapshot " + snapshot.name + " is not known");
   if (*taken > to) {
     return FailedPrecondition("snapshot " + snapshot.name + " was taken by " + taken->ToString() +
-                              ": a node of " + to.ToString() +
-                              " restores no snapshot of a newer version");
+                              ": " + to.ToString() +
+                              " cannot restore snapshots from a newer version");
   }
   if (taken->major + 1 < to.major) {
     return FailedPrecondition(
-        "snapshot " + snapshot.name + " was taken by " + taken->ToString() + ": a node of " +
-        to.ToString() + " restores none of before " + std::to_string(to.major - 1) +
+        "snapshot " + snapshot.name + " was taken by " + taken->ToString() + ": " + to.ToString() +
+        " cannot restore snapshots from before " + std::to_string(to.major - 1) +
         ".0.0. Rehearse the next hop first: --to " + std::to_string(taken->major + 1) + ".…");
   }
   return OkStatus();
@@ -138,10 +139,10 @@ Status CheckRepository(const RepositoryView& repository, const Match& match) {
            LiesBelow(mount.destination, location);
   });
   if (mounted) return OkStatus();
-  return FailedPrecondition("repository " + repository.name + " is at " + location + ", which " +
-                            match.Name() +
-                            " has in its container alone: nothing is mounted there, "
-                            "so another container on its host cannot read it");
+  return FailedPrecondition(
+      "repository " + repository.name + " is at " + location +
+      ", which exists only inside the container of " + match.Name() +
+      ": nothing is mounted there, so the rehearsal container cannot read it");
 }
 
 uint64_t DiskNeeded(const RehearsalPlan& plan) {
@@ -198,14 +199,14 @@ StatusOr<Match> ChooseMember(const RehearsalRequest& request, const ClusterSpec&
   }
   if (!named) {
     return InvalidArgument("--host " + request.host + ": cluster " + spec.name +
-                           " has no member there; a rehearsal's node is made after a member's");
+                           " has no node there to use as a template for the rehearsal node");
   }
   if (good.empty() && obstacles.empty()) {
-    return Unavailable("no agent of a host that could hold the rehearsal is connected (" +
-                       JoinedWords(away) + "): look at systemctl status drover-agent there");
+    return Unavailable("no host that could run the rehearsal is connected (" + JoinedWords(away) +
+                       "): check systemctl status drover-agent there");
   }
   if (good.empty())
-    return FailedPrecondition("no host can hold the rehearsal: " + JoinedWords(obstacles));
+    return FailedPrecondition("no host can run the rehearsal: " + JoinedWords(obstacles));
   return *std::max_element(good.begin(), good.end(), [](const Match& a, const Match& b) {
     const auto key = [](const Match& match) {
       const auto& disks = match.host->disks;
@@ -272,7 +273,7 @@ StatusOr<RehearsalPlan> PlanRehearsal(const std::string& id, const RehearsalRequ
     if (KindOfTag(match.service->image, match.node->version) == TagKind::kOther) {
       return InvalidArgument("the image of " + match.Name() + " is " + match.service->image +
                              ", whose tag is not its version (" + match.node->version +
-                             "): name the image of " + plan.version + " with --image");
+                             "): specify the image for " + plan.version + " with --image");
     }
     plan.image = WithTag(match.service->image, plan.version);
   }
@@ -297,11 +298,10 @@ std::string RehearsedName(const std::string& index) {
 std::string RehearsalRemedy(const RehearsalPlan& plan, const RehearsedIndex& index) {
   const std::optional<Version> to = ParseVersion(plan.version);
   if (to && IndexIsTooOld(index.created_version, *to)) {
-    return "make it anew before the upgrade: drover index reindex " + plan.cluster + " " +
-           index.name;
+    return "reindex it before the upgrade: drover index reindex " + plan.cluster + " " + index.name;
   }
-  return "put right in the cluster what the node says, or delete the index there, take a new "
-         "snapshot and rehearse again";
+  return "fix the reported problem in the cluster or delete the index, then take a new snapshot "
+         "and rehearse again";
 }
 
 }  // namespace drover::rollout

@@ -28,10 +28,11 @@ std::string Joined(const std::vector<std::string>& sentences) {
 }
 
 ReindexDecision Begin(const ReindexView& view, const ReindexMemory& memory) {
-  if (view.name_is_alias) return Refuse(view.name + " is an alias: name the index behind it");
+  if (view.name_is_alias)
+    return Refuse(view.name + " is an alias: specify the index that it points to");
   if (!view.index.exists) return Refuse("there is no index " + view.name);
   if (IsPresent(view)) {
-    return {ReindexStep::kDone, view.name + " is left alone: it was created by " +
+    return {ReindexStep::kDone, view.name + " is skipped: it was created by " +
                                     view.index.created_version + ", and the cluster runs " +
                                     view.version};
   }
@@ -40,15 +41,15 @@ ReindexDecision Begin(const ReindexView& view, const ReindexMemory& memory) {
                   " cannot be copied exactly, so nothing was changed: " + Joined(view.obstacles));
   }
   if (memory.keep_old && view.old_is_kept) {
-    return Refuse("there is an index " + KeptIndex(view.name) +
-                  " already, of an earlier reindex: see whether it is still needed; delete it, or "
-                  "do not keep the old one this time");
+    return Refuse("index " + KeptIndex(view.name) +
+                  " already exists from an earlier reindex: delete it if you no longer need it, or "
+                  "omit --keep-old");
   }
   std::string text =
-      "makes " + view.temporary_name + " with the settings and mappings of " + view.name;
+      "creating " + view.temporary_name + " with the settings and mappings of " + view.name;
   if (!view.policy.empty()) {
-    text += "; its policy " + view.policy +
-            " is attached to the new index at the end, where it begins anew: ages count from now";
+    text += "; its ISM policy " + view.policy +
+            " will restart on the new index, so index ages count from now";
   }
   return {ReindexStep::kCreateTemporary, text};
 }
@@ -58,15 +59,15 @@ std::string WrongNumbers(const ReindexView& view) {
   const ReindexSide& index = view.index;
   const ReindexSide& copy = view.temporary;
   if (!index.documents || index.documents != copy.documents) {
-    return view.temporary_name + " has " + Documents(copy) + " documents and " + view.name + " " +
-           Documents(index) + " although the copy ended";
+    return view.temporary_name + " has " + Documents(copy) + " documents, but " + view.name +
+           " has " + Documents(index) + " after the copy finished";
   }
   if (index.rows && copy.rows && index.rows != copy.rows) {
-    return view.name + " holds " + std::to_string(*index.rows) +
-           " documents, nested ones too, and " + view.temporary_name + " " +
+    return view.name + " has " + std::to_string(*index.rows) +
+           " documents, including nested ones, but " + view.temporary_name + " has " +
            std::to_string(*copy.rows) +
-           ": the user that Drover logs in with may not see all of them; give it a role without "
-           "document-level security";
+           ": Drover's user may not see all of them; give it a role without document-level "
+           "security";
   }
   return "";
 }
@@ -77,29 +78,28 @@ ReindexDecision Prove(const ReindexView& view, const ReindexMemory& memory) {
   const std::string& temporary = view.temporary_name;
   if (memory.writes && view.index.writes != memory.writes) {
     return Refuse(name +
-                  " was written to while it was being copied: somebody took its write "
-                  "block away. See who does that, then run this again");
+                  " was written to during the copy because its write block was removed. Find out "
+                  "what removed it, then run this again");
   }
   if (const std::string wrong = WrongNumbers(view); !wrong.empty()) return Refuse(wrong);
   if (!memory.proof || !memory.proof->ended) {
-    return {ReindexStep::kCompare, "compares the documents of " + name + " and " + temporary};
+    return {ReindexStep::kCompare, "comparing the documents of " + name + " and " + temporary};
   }
   if (!memory.proof->difference.empty()) {
-    return Refuse(temporary + " is not the same as " + name + ": " + memory.proof->difference);
+    return Refuse(temporary + " differs from " + name + ": " + memory.proof->difference);
   }
   if (!view.temporary.blocked || !view.is_proved) {
-    return {ReindexStep::kBlockTemporary, "has the same " + Documents(view.index) +
-                                              " documents in " + temporary +
-                                              "; blocks writes to it"};
+    return {ReindexStep::kBlockTemporary, "verified " + Documents(view.index) + " documents in " +
+                                              temporary + "; blocking writes to it"};
   }
   if (view.temporary.copies < view.index.copies) {
-    return {ReindexStep::kWait, "waits for the replicas of " + temporary};
+    return {ReindexStep::kWait, "waiting for the replicas of " + temporary};
   }
   if (memory.keep_old && !view.old_is_kept) {
-    return {ReindexStep::kKeepOld, "keeps the old index as " + KeptIndex(name)};
+    return {ReindexStep::kKeepOld, "keeping the old index as " + KeptIndex(name)};
   }
   return {ReindexStep::kHandOver,
-          "deletes the old " + name + "; its name and aliases lead to " + temporary};
+          "deleting the old " + name + "; its name and aliases now point to " + temporary};
 }
 
 // From the old index to the temporary one.
@@ -107,30 +107,30 @@ ReindexDecision Copy(const ReindexView& view, const ReindexMemory& memory) {
   const std::string& name = view.name;
   const std::string& temporary = view.temporary_name;
   if (!view.differences.empty()) {
-    return Refuse("the new " + name + " would not be as the old one: " + Joined(view.differences));
+    return Refuse("the new " + name +
+                  " would differ from the old one: " + Joined(view.differences));
   }
-  if (!view.index.open) return {ReindexStep::kOpen, "opens " + name + ", which is closed"};
+  if (!view.index.open) return {ReindexStep::kOpen, "opening " + name + ", which is closed"};
   if (!view.index.ready || !view.temporary.ready) {
-    return {ReindexStep::kWait, "waits for the shards of " + name + " and " + temporary};
+    return {ReindexStep::kWait, "waiting for the shards of " + name + " and " + temporary};
   }
   if (!memory.blocked) {
     return {ReindexStep::kBlock,
-            "blocks writes to " + name + " and waits for those that are under way"};
+            "blocking writes to " + name + " and waiting for in-flight writes"};
   }
   if (!view.index.blocked) {
     return Refuse("the write block of " + name +
-                  " was taken away while it was being copied. See "
-                  "who does that, then run this again");
+                  " was removed during the copy. Find out what removed it, then run this again");
   }
   if (view.task && !view.task->ended) {
-    return {ReindexStep::kWait, "copies " + name + " to " + temporary};
+    return {ReindexStep::kWait, "copying " + name + " to " + temporary};
   }
   if (view.task && !view.task->failure.empty()) {
     return Refuse("copying " + name + " to " + temporary + " failed: " + view.task->failure +
-                  ". Put right what is said, then run this again");
+                  ". Fix the cause, then run this again");
   }
   if (!view.task && (!view.index.documents || view.index.documents != view.temporary.documents)) {
-    return {ReindexStep::kCopy, "copies " + name + " to " + temporary};
+    return {ReindexStep::kCopy, "copying " + name + " to " + temporary};
   }
   return Prove(view, memory);
 }
@@ -141,19 +141,17 @@ ReindexDecision CopyBack(const ReindexView& view) {
   const std::string& name = view.name;
   const std::string& temporary = view.temporary_name;
   if (!view.temporary.blocked) {
-    return Refuse("index " + name + " is gone, and " + temporary +
-                  " is no complete copy of it: somebody else deleted it. Restore it from a "
-                  "snapshot, and delete " +
+    return Refuse("index " + name + " was deleted outside Drover, and " + temporary +
+                  " is not a complete copy of it. Restore it from a snapshot, and delete " +
                   temporary + " only then");
   }
-  if (view.name_is_alias) return {ReindexStep::kFreeName, "frees the name " + name};
-  if (!view.index.exists) return {ReindexStep::kClone, "makes " + name + " anew from " + temporary};
+  if (view.name_is_alias) return {ReindexStep::kFreeName, "releasing the name " + name};
+  if (!view.index.exists) return {ReindexStep::kClone, "recreating " + name + " from " + temporary};
   if (view.index.cloned_from != view.temporary.uuid) {
-    return Refuse("somebody made an index " + name + " while its name was free. " + temporary +
-                  " holds all documents of the old one, the new " + name +
-                  " what was written since: stop the writers, copy the new " + name +
-                  " to an index of another name with _reindex, and only once that is complete "
-                  "delete the new " +
+    return Refuse("another client created an index " + name + " while its name was free. " +
+                  temporary + " has all the old documents, and the new " + name +
+                  " has those written since. Stop the writers and copy the new " + name +
+                  " to another index with _reindex. Only when that is complete, delete the new " +
                   name + " and run this again");
   }
   return {ReindexStep::kDone, ""};
@@ -163,21 +161,22 @@ ReindexDecision CopyBack(const ReindexView& view) {
 ReindexDecision Complete(const ReindexView& view, const ReindexMemory& memory) {
   const std::string& name = view.name;
   const std::string& temporary = view.temporary_name;
-  if (!view.index.ready) return {ReindexStep::kWait, "waits for the shards of the new " + name};
+  if (!view.index.ready) return {ReindexStep::kWait, "waiting for the shards of the new " + name};
   if (!view.index.documents || view.index.documents != view.temporary.documents) {
-    return Refuse("the new " + name + " has " + Documents(view.index) + " documents and " +
-                  temporary + " " + Documents(view.temporary) + ": " + temporary +
-                  " is complete, keep it. Delete the new " + name + " and run this again");
+    return Refuse("the new " + name + " has " + Documents(view.index) + " documents, but " +
+                  temporary + " has " + Documents(view.temporary) + ". Keep " + temporary +
+                  ", which is complete. Delete the new " + name + " and run this again");
   }
   if (!view.differences.empty() && !memory.settings_put) {
-    return {ReindexStep::kPutSettings, "puts the settings of " + name + " back"};
+    return {ReindexStep::kPutSettings,
+            "restoring the settings of " + name + " to their original values"};
   }
   if (!view.temporary.aliases.empty()) {
-    return {ReindexStep::kMoveAliases, "moves the aliases to the new " + name};
+    return {ReindexStep::kMoveAliases, "moving the aliases to the new " + name};
   }
-  return {ReindexStep::kForgetRecord, "has the same " + Documents(view.index) +
+  return {ReindexStep::kForgetRecord, "verified " + Documents(view.index) +
                                           " documents in the new " + name +
-                                          "; puts its mapping's _meta back"};
+                                          "; restoring its mapping's _meta"};
 }
 
 // What is left once the new index is complete.
@@ -186,18 +185,20 @@ ReindexDecision Finish(const ReindexView& view, const ReindexMemory& memory) {
   const ReindexRecord& record = *view.record;
   if (view.index.has_record) return Complete(view, memory);
   if (view.index.open && view.index.write_block != record.write_block) {
-    return {ReindexStep::kRestoreBlock, "puts the write block of " + name + " back as it was"};
+    return {ReindexStep::kRestoreBlock,
+            "restoring the write block of " + name + " to its original value"};
   }
   if (!record.policy.empty() && view.policy.empty() && !memory.policy_put) {
-    return {ReindexStep::kAttachPolicy, "attaches the policy " + record.policy + " to " + name};
+    return {ReindexStep::kAttachPolicy, "attaching the policy " + record.policy + " to " + name};
   }
   if (view.index.open && view.index.copies < view.temporary.copies) {
-    return {ReindexStep::kWait, "waits for the replicas of " + name + ", which takes writes again"};
+    return {ReindexStep::kWait,
+            "waiting for the replicas of " + name + ", which accepts writes again"};
   }
   if (record.closed && view.index.open) {
-    return {ReindexStep::kClose, "closes " + name + " again"};
+    return {ReindexStep::kClose, "closing " + name + " again"};
   }
-  return {ReindexStep::kDeleteTemporary, "deletes " + view.temporary_name};
+  return {ReindexStep::kDeleteTemporary, "deleting " + view.temporary_name};
 }
 
 // The old index is there, and is to be as it was.
@@ -206,17 +207,18 @@ ReindexDecision PutBack(const ReindexView& view) {
   const ReindexRecord& record = *view.record;
   // First of all, so that nobody takes it for complete once the index is written to again.
   if (view.temporary.blocked || view.is_proved) {
-    return {ReindexStep::kUnblockTemporary, "gives " + view.temporary_name + " up"};
+    return {ReindexStep::kUnblockTemporary, "discarding " + view.temporary_name};
   }
   const bool blocked = view.index.write_block != record.write_block || view.index.read_only;
   if (view.index.open && blocked) {
-    return {ReindexStep::kRestoreBlock, "puts the write block of " + name + " back as it was"};
+    return {ReindexStep::kRestoreBlock,
+            "restoring the write block of " + name + " to its original value"};
   }
   if (view.task && !view.task->ended) {
-    return {ReindexStep::kCancelCopy, "ends the copy to " + view.temporary_name};
+    return {ReindexStep::kCancelCopy, "canceling the copy to " + view.temporary_name};
   }
-  if (record.closed && view.index.open) return {ReindexStep::kClose, "closes " + name + " again"};
-  return {ReindexStep::kDeleteTemporary, "deletes " + view.temporary_name};
+  if (record.closed && view.index.open) return {ReindexStep::kClose, "closing " + name + " again"};
+  return {ReindexStep::kDeleteTemporary, "deleting " + view.temporary_name};
 }
 
 ReindexDecision AfterHandOver(const ReindexView& view, const ReindexMemory& memory) {
@@ -239,9 +241,9 @@ std::string WhyNotReindexed(const std::string& index) {
   constexpr size_t kLongestName = 255;  // bytes, OpenSearch's own limit
   if (index == ".opendistro_security" || index == ".opensearch_security") {
     return index +
-           " belongs to the security plugin, and nobody may read it without the admin "
-           "certificate: back it up with securityadmin.sh -backup, delete it with the admin "
-           "certificate, make it again with securityadmin.sh -cd; in between nobody can log in";
+           " belongs to the security plugin and can be read only with the admin certificate: back "
+           "it up with securityadmin.sh -backup, delete it with the admin certificate, and "
+           "recreate it with securityadmin.sh -cd; nobody can log in until it is recreated";
   }
   if (index.starts_with(".ds-")) {
     return index +
@@ -250,11 +252,11 @@ std::string WhyNotReindexed(const std::string& index) {
   }
   for (const std::string prefix : {kTemporary, kKept}) {
     if (!index.starts_with(prefix)) continue;
-    return index + " was made by Drover: to go on with a reindex that was interrupted, name " +
+    return index + " was created by Drover: to continue an interrupted reindex, specify " +
            index.substr(prefix.size());
   }
   if (index.empty() || index.find_first_of("*?,/\\ \"<>|#") != std::string::npos) {
-    return "'" + index + "' is no name of one index";
+    return "'" + index + "' is not the name of a single index";
   }
   if (TemporaryIndex(index).size() > kLongestName) {
     return index + ": the name is too long for the temporary index " + TemporaryIndex(index);
@@ -266,9 +268,9 @@ ReindexDecision DecideReindex(const ReindexView& view, const ReindexMemory& memo
   if (const std::string why = WhyNotReindexed(view.name); !why.empty()) return Refuse(why);
   if (!view.temporary.exists) return Begin(view, memory);
   if (!IsOurs(view)) {
-    return Refuse("there is an index " + view.temporary_name +
-                  " that is not Drover's: look what it is for, and give it another name with "
-                  "_clone before you delete it");
+    return Refuse("index " + view.temporary_name +
+                  " already exists and was not created by Drover: check what uses it, and _clone "
+                  "it to another name before you delete it");
   }
   return OldIsThere(view) ? Copy(view, memory) : AfterHandOver(view, memory);
 }
@@ -276,7 +278,7 @@ ReindexDecision DecideReindex(const ReindexView& view, const ReindexMemory& memo
 ReindexDecision DecideWayOut(const ReindexView& view, const ReindexMemory& memory) {
   if (!view.temporary.exists) {
     if (!view.name_is_kept) return {};
-    return {ReindexStep::kGiveName, "lets others make an index " + view.name + " again"};
+    return {ReindexStep::kGiveName, "allowing other clients to create " + view.name + " again"};
   }
   if (!IsOurs(view)) return {};
   return OldIsThere(view) ? PutBack(view) : AfterHandOver(view, memory);

@@ -18,10 +18,10 @@ constexpr char kUsualName[] = "backups";
 constexpr char kUsualFolder[] = "/snap";
 constexpr char kPlugin[] = "repository-s3";
 constexpr char kLetIn[] =
-    "let the nodes in: by a role of their machines, or by s3.client.default.access_key and "
-    "s3.client.default.secret_key in a keystore that is mounted into each container (one made "
-    "inside is lost with the container); a store that is not Amazon's needs "
-    "s3.client.default.endpoint in environment too";
+    "give the nodes access to the bucket: use an instance role, or set "
+    "s3.client.default.access_key and s3.client.default.secret_key in a keystore that is mounted "
+    "into each container (a keystore created inside a container is lost with it); for a store "
+    "other than Amazon S3, also set s3.client.default.endpoint under environment";
 
 std::vector<std::string> HostsOf(const ClusterSpec& spec) {
   std::set<std::string> hosts;
@@ -103,7 +103,7 @@ FileLines SnapshotLine(const ClusterSpec& spec, const std::string& suffix,
   const std::string& now = spec.snapshot.repository;
   return {"",
           "",
-          "in place of its line snapshot:, if it has one",
+          "replacing any existing snapshot: line",
           {"snapshot: {repository: " + (now.empty() ? kUsualName : now) + suffix + ", " + settings +
            (spec.snapshot.shared_folder ? ", upgrade_folder: shared}" : "}")}};
 }
@@ -205,28 +205,28 @@ class FolderSetup {
     auto& say = out_.findings;
     if (!unset_.empty()) say.push_back("path.repo is not set on " + Join(unset_));
     if (!replaced_.empty()) {
-      say.push_back("path.repo of " + Join(replaced_) + " does not hold " + location_);
+      say.push_back("path.repo of " + Join(replaced_) + " does not include " + location_);
     }
     if (!unmounted_.empty()) {
-      say.push_back("no folder for snapshots is mounted in " + Join(unmounted_));
+      say.push_back("no snapshot directory is mounted in " + Join(unmounted_));
     }
     if (!coming_.empty()) {
       say.push_back("the Compose files of " + Join(coming_) +
-                    " have what their containers do not have yet");
+                    " have changes that are not applied to their containers yet");
     }
     if (!file_edits && coming_.empty()) {
-      say.push_back("every container has path.repo and a folder at " + location_);
+      say.push_back("every container has path.repo and a directory at " + location_);
     }
     if (hosts_.size() == 1) {
-      say.push_back("all members are on " + hosts_.front() + ": its own folder " + folder_ +
-                    " is enough for an upgrade, and is lost with the host. Copy it elsewhere for "
-                    "the days between");
+      say.push_back("all nodes are on " + hosts_.front() + ": the local directory " + folder_ +
+                    " is enough for an upgrade, but would be lost with the host. Copy it elsewhere "
+                    "for disaster recovery");
     } else if (found_) {
-      say.push_back(folder_ + " is taken for one folder that " + Join(hosts_) +
-                    " share; whether it is one, every node proves in the end");
+      say.push_back(folder_ + " is assumed to be a directory that " + Join(hosts_) +
+                    " share; repository verification will test this");
     } else {
-      say.push_back(folder_ + " has to be one folder that " + Join(hosts_) +
-                    " share (NFS or the like), not one of each host");
+      say.push_back(folder_ + " must be one directory that " + Join(hosts_) +
+                    " share (such as NFS), not a local directory on each host");
     }
   }
 
@@ -240,31 +240,31 @@ class FolderSetup {
     auto& next = out_.next;
     if (!unmounted_.empty()) {
       if (hosts_.size() > 1) {
-        next.push_back("mount the shared folder at " + folder_ + " on " + Join(hosts_));
+        next.push_back("mount the shared directory at " + folder_ + " on " + Join(hosts_));
       } else {
         next.push_back("mkdir -p " + folder_ + "   # on " + hosts_.front());
       }
       next.push_back(
           "chown 1000:1000 " + folder_ +
-          "   # OpenSearch runs as uid 1000 and has to write there; not where others use "
-          "that folder");
+          "   # OpenSearch writes there as uid 1000; skip this if others use the directory");
     }
     if (file_edits) {
       next.push_back(
-          "add the lines above to the Compose files, and start nothing by hand; where environment "
-          "is written as NAME: VALUE, the line is path.repo: " +
+          "add the lines above to the Compose files, but do not restart anything yet; if "
+          "environment uses the NAME: VALUE form, write path.repo: " +
           location_);
     }
     if (!replaced_.empty()) {
-      next.push_back("take out the path.repo that " + Join(replaced_) +
-                     " had: the new line has its folders too");
+      next.push_back("remove the old path.repo of " + Join(replaced_) +
+                     ": the new line includes its directories");
     }
     if (cluster_file) next.emplace_back("drover cluster apply FILE   # with the line above in it");
     const bool restart = file_edits || !coming_.empty();
-    next.push_back(restart ? "drover restart " + spec_.name +
-                                 "   # brings it in, member by member, and has every node verify it"
-                           : "drover snapshot verify " + spec_.name +
-                                 "   # registers it and has every node write to it");
+    next.push_back(restart
+                       ? "drover restart " + spec_.name +
+                             "   # applies the changes node by node, then verifies the repository"
+                       : "drover snapshot verify " + spec_.name +
+                             "   # registers the repository and verifies it on every node");
   }
 
   const ClusterSpec& spec_;
@@ -282,11 +282,12 @@ void SayWithoutPlugin(const ClusterSpec& spec, const std::vector<std::string>& w
                       RepositorySetup* out) {
   out->findings.push_back("the plugin " + std::string(kPlugin) + " is not installed on " +
                           Join(without) + "; the official image does not have it");
-  out->next = {"drover snapshot setup " + spec.name + " --type fs   # a folder needs no plugin",
-               "or build an image that has it (RUN bin/opensearch-plugin install --batch " +
+  out->next = {"drover snapshot setup " + spec.name +
+                   " --type fs   # a file system repository needs no plugin",
+               "or build an image with the plugin (RUN bin/opensearch-plugin install --batch " +
                    std::string(kPlugin) +
-                   ") and let the next upgrade bring it in: --image REF, with --strategy full or "
-                   "--own-backup NAME --reason TEXT, as there is no repository before"};
+                   ") and use it in the next upgrade: --image REF, with --strategy full or "
+                   "--own-backup NAME --reason TEXT, because there is no repository until then"};
 }
 
 void SetUpBucket(const SetupRequest& request, const ClusterSpec& spec, const World& world,
@@ -297,18 +298,18 @@ void SetUpBucket(const SetupRequest& request, const ClusterSpec& spec, const Wor
     if (writes && node.plugins && !node.plugins->contains(kPlugin)) without.push_back(node.name);
   }
   if (!without.empty()) return SayWithoutPlugin(spec, without, out);
-  out->findings = {"every node has the plugin " + std::string(kPlugin),
-                   "whether the nodes may write to the bucket cannot be seen from here; every node "
-                   "proves it in the end"};
+  out->findings = {
+      "every node has the plugin " + std::string(kPlugin),
+      "write access to the bucket has not been checked; repository verification will test it"};
   const std::string bucket = request.place.empty() ? spec.name + "-snapshots" : request.place;
   const std::string other = IsRegistered(world.repository) ? "-s3" : "";
   out->files.push_back(
       SnapshotLine(spec, other, "type: s3, bucket: " + bucket + ", base_path: " + spec.name));
-  out->next = {
-      "make the bucket " + bucket + ", unless it is there", kLetIn,
-      "drover cluster apply FILE   # with the line above in it",
-      "drover restart " + spec.name + "   # where you changed Compose files or keystores",
-      "drover snapshot verify " + spec.name + "   # registers it and has every node write to it"};
+  out->next = {"create the bucket " + bucket + " if it does not exist", kLetIn,
+               "drover cluster apply FILE   # with the line above in it",
+               "drover restart " + spec.name + "   # if you changed Compose files or keystores",
+               "drover snapshot verify " + spec.name +
+                   "   # registers the repository and verifies it on every node"};
 }
 
 std::string Verified(const RepositoryView& repository, const std::vector<NodeView>& nodes) {
@@ -334,10 +335,10 @@ bool UseAnother(const ClusterSpec& spec, const World& world, const std::vector<M
     seen.repository = other;
     if (!JudgeRepository({{}, with, seen, matches}).Usable()) continue;
     out->findings.push_back(Verified(other, world.cluster.nodes) +
-                            "; the cluster file does not name it");
+                            "; it is not set in the cluster file");
     out->files.push_back({"",
                           "",
-                          "in place of its line snapshot:, if it has one",
+                          "replacing any existing snapshot: line",
                           {"snapshot: {repository: " + other.name + "}"}});
     out->next = {"drover cluster apply FILE   # with the line above in it",
                  "drover cluster check " + spec.name + " --to VERSION"};
@@ -360,7 +361,7 @@ Status CheckSetup(const SetupRequest& request) {
   return InvalidArgument("--place '" + place + "': expected " +
                          (request.type == "s3"
                               ? "the name of a bucket (lower case letters, digits, '.' and '-')"
-                              : "a folder on the hosts, such as /mnt/snapshots"));
+                              : "a directory on the hosts, such as /mnt/snapshots"));
 }
 
 }  // namespace

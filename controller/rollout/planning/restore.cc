@@ -12,7 +12,7 @@ namespace {
 
 // Of OpenSearch, in bytes.
 constexpr size_t kLongestName = 255;
-constexpr char kIsThere[] = "it is there already";
+constexpr char kIsThere[] = "it already exists";
 
 // RestoreService.validateSnapshotRestorable: even a patch above the node's is refused.
 Status CheckVersions(const SnapshotView& snapshot, const ClusterObservation& cluster) {
@@ -25,17 +25,16 @@ Status CheckVersions(const SnapshotView& snapshot, const ClusterObservation& clu
   if (*taken > *runs) {
     return FailedPrecondition("snapshot " + snapshot.name + " was taken by " + taken->ToString() +
                               ", and the cluster runs " + runs->ToString() +
-                              ": OpenSearch restores no snapshot of a newer version. Restore it "
-                              "into a cluster of " +
+                              ": OpenSearch cannot restore snapshots from a newer version. Restore "
+                              "it into a cluster of " +
                               taken->ToString() + " or newer");
   }
   if (taken->major + 1 < runs->major) {
     return FailedPrecondition("snapshot " + snapshot.name + " was taken by " + taken->ToString() +
                               ", and the cluster runs " + runs->ToString() +
-                              ", which reads indexes of the major version before its own at most. "
+                              ", which cannot read indexes older than the previous major version. "
                               "Restore it into a cluster of " +
-                              std::to_string(taken->major + 1) +
-                              ".x and make its indexes anew there");
+                              std::to_string(taken->major + 1) + ".x and reindex there");
   }
   return OkStatus();
 }
@@ -50,7 +49,7 @@ Status CheckPrefix(const std::string& prefix) {
     }
   }
   if (!prefix.empty() && (prefix[0] == '-' || prefix[0] == '_' || prefix[0] == '.')) {
-    return InvalidArgument("--prefix '" + prefix + "': expected a letter or a digit at first");
+    return InvalidArgument("--prefix '" + prefix + "': it must start with a letter or a digit");
   }
   return OkStatus();
 }
@@ -69,14 +68,15 @@ std::string Obstacle(const RestoreRequest& request, const std::string& name,
            "cluster file)";
   }
   if (request.kept_for_admin.contains(name) && !request.is_admin) {
-    return "the security plugin keeps it for the admin certificate: name that in the cluster file "
-           "(tls: client_certificate, client_key) to have it back";
+    return "the security plugin protects it: to restore it, set the admin certificate in the "
+           "cluster file (tls: client_certificate, client_key)";
   }
   if (target.size() > kLongestName) return "its name would be longer than 255 bytes";
   if (present.count(target) > 0) {
     return request.prefix.empty()
-               ? std::string(kIsThere) + ": delete it first, or restore it beside with --prefix"
-               : target + " is there already: delete it first, or choose another --prefix";
+               ? std::string(kIsThere) +
+                     ": delete it first, or restore it under another name with --prefix"
+               : target + " already exists: delete it first, or choose another --prefix";
   }
   return "";
 }
@@ -128,8 +128,8 @@ Status NothingToRestore(const RestorePlan& plan, const SnapshotView& snapshot) {
   std::string text = "nothing of snapshot " + snapshot.name + " would be restored: ";
   if (there > 0) {
     text += std::to_string(there) + " of its " + std::to_string(snapshot.indices.size()) +
-            " indexes are there already; delete those that are to come back, or restore them "
-            "beside with --prefix" +
+            " indexes already exist; delete those that you want to restore, or restore them under "
+            "other names with --prefix" +
             (other.empty() ? "" : "; ");
   }
   return FailedPrecondition(text + other);
@@ -252,17 +252,18 @@ StatusOr<Refill> PlanRefill(const RestoreSnapshot& order, const SnapshotView& sn
   return FailedPrecondition(
       (in_the_way.empty() ? "" : "index " + Names(in_the_way)) + both +
       (streams.empty() ? "" : "data stream " + Names(streams)) +
-      " was made in the new cluster, where snapshot " + snapshot.name +
-      " has one of that name: keep clients away, delete it there, then resume");
+      " was created in the new cluster, but snapshot " + snapshot.name +
+      " has one of the same name: stop the clients, delete it from the cluster, then resume");
 }
 
 StatusOr<RestorePlan> PlanRestore(const RestoreRequest& request, const SnapshotView& snapshot,
                                   const ClusterObservation& cluster) {
   DROVER_RETURN_IF_ERROR(CheckPrefix(request.prefix));
   if (!IsWhole(snapshot)) {
-    return FailedPrecondition("snapshot " + snapshot.name + " is " + snapshot.state + " with " +
-                              std::to_string(snapshot.shards_failed) +
-                              " failed shards: that is no backup. Take one that is SUCCESS");
+    return FailedPrecondition(
+        "snapshot " + snapshot.name + " is " + snapshot.state + " with " +
+        std::to_string(snapshot.shards_failed) +
+        " failed shards, so it is not a complete backup. Use a snapshot in state SUCCESS");
   }
   DROVER_RETURN_IF_ERROR(CheckVersions(snapshot, cluster));
   std::set<std::string> present;

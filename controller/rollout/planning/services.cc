@@ -104,15 +104,15 @@ Status CheckServiceRequest(const PlanRequest& request, const ClusterSpec& spec) 
     return InvalidArgument(spec.name + " is a service, not an OpenSearch cluster: " + what);
   };
   if (request.adopt) {
-    return refuse("there is nothing to adopt. Plan anew: drover upgrade " + spec.name +
+    return refuse("there is nothing to adopt. Start a new upgrade: drover upgrade " + spec.name +
                   " --to VERSION");
   }
   if (request.strategy == Strategy::kFull) {
     return refuse(
-        "its members go in batches; rules.max_unavailable: 100% lets all but the first "
-        "go at once");
+        "its containers restart in batches; with rules.max_unavailable: 100%, all but the first "
+        "restart at once");
   }
-  if (request.own_backup) return refuse("no backup is asked for. Leave --own-backup away");
+  if (request.own_backup) return refuse("it needs no backup. Omit --own-backup");
   return OkStatus();
 }
 
@@ -144,7 +144,7 @@ int AssignServiceBatches(const Rules& rules, std::vector<PlannedMember>* members
     ++in_batch;
   }
   if (most > 1 && batch > 0) {
-    AddNote("first alone: shows whether it serves", &members->front());
+    AddNote("canary: restarts first, on its own", &members->front());
   }
   return members->empty() ? 0 : batch + 1;
 }
@@ -152,11 +152,12 @@ int AssignServiceBatches(const Rules& rules, std::vector<PlannedMember>* members
 std::string WayBackOfService(const Plan& plan) {
   for (const PlannedMember& member : plan.members) {
     if (!KeepsData(plan, member)) continue;
-    return "until a member starts " + plan.Target() + ": abort. Then none by itself, as " +
-           member.name + " can write to " + member.data_path +
-           "; data: none in the cluster file says that the old image can read it";
+    return "until a container starts " + plan.Target() +
+           ": abort. After that there is no automatic rollback, because " + member.name +
+           " can write to " + member.data_path +
+           "; set data: none in the cluster file if the old image can read that data";
   }
-  return "a batch that fails gets its old image again by itself";
+  return "a failed batch is rolled back to its old image automatically";
 }
 
 bool KeepsData(const Plan& plan, const PlannedMember& member) {

@@ -144,14 +144,15 @@ int SearchMayBeAway(const ShardCopies& shard) {
 NoHome WhyNoHome(const Places& places, const ShardCopies& shard) {
   const int missing = CountUnassigned(shard.data);
   if (missing == 0) return {};
-  if (HadNoHome(places, shard, missing)) return {"it had no home before either", true};
+  if (HadNoHome(places, shard, missing))
+    return {"it could not be allocated before the rollout either", true};
   const auto others = NodesWithout(places.cluster, shard);
   if (others && !others->empty() && AreOlder(*others, places.cluster, shard)) {
-    return {"no node of its version could take it", false};
+    return {"no node of a compatible version can hold it", false};
   }
   if (AnyAway(places)) return {};
   // No node takes a second copy: this is known where the cluster could not be asked, too.
-  if (others && others->empty()) return {"every node that could take it holds one already", true};
+  if (others && others->empty()) return {"every eligible node already holds a copy", true};
   return Said(shard.data);
 }
 

@@ -21,8 +21,8 @@ bool IsMinorVersion(const std::string& text) {
 std::string KeptFrom(const ClusterSpec& spec, const std::string& version) {
   const std::optional<Version> wanted = ParseVersion(version);
   if (spec.stay.empty() || !wanted || MinorOf(*wanted) == spec.stay) return "";
-  return "the cluster file says stay: \"" + spec.stay + "\", and " + version + " is no patch of " +
-         spec.stay;
+  return "the cluster file says stay: \"" + spec.stay + "\", and " + version +
+         " is not a patch release of " + spec.stay;
 }
 
 }  // namespace drover::rollout

@@ -74,7 +74,8 @@ TEST_F(SettingsInTheFileTest, AndByTheirPlaceWhereTheAgentDoesNotTellAddresses) 
 TEST_F(ProjectsTest, AFolderThatIsNotOnTheHostIsTheCause) {
   rollout::ProjectView project;
   project.name = "port";
-  project.error = "The project port runs here, but its folder /data/compose/7 is not on this host";
+  project.error =
+      "The project port runs here, but its directory /data/compose/7 is not on this host";
   world_.Host("h1").projects.push_back(project);
   world_.processes.running["h1"]->push_back({"port-os-1", "port", "os", ""});
   const jobs::Proposals found = world_.Discover();
@@ -175,7 +176,8 @@ TEST_F(ProjectsTest, BesideDataPrepper) {
        {.name = "dashboards",
         .image = "opensearchproject/opensearch-dashboards:2",
         .node = false}});
-  world_.Refuse("https://10.0.0.1:9200", " asks for a user (401): set auth in the cluster file");
+  world_.Refuse("https://10.0.0.1:9200",
+                " requires authentication (401): set auth in the cluster file");
   const jobs::Proposals found = world_.Discover();
   EXPECT_THAT(Members(found.clusters[0]), ElementsAre("h1/trace/opensearch"));
   EXPECT_THAT(found.clusters[0].spec.companions, IsEmpty());

@@ -190,7 +190,7 @@ TEST(ReindexTest, OneOfThePresentVersionIsLeftAlone) {
   const auto end = RunToEnd(api);
   ASSERT_TRUE(end.ok());
   EXPECT_EQ(end->what, jobs::ReindexProgress::What::kLeftAlone);
-  EXPECT_THAT(end->text, HasSubstr("left alone: it was created by 2.0.1"));
+  EXPECT_THAT(end->text, HasSubstr("skipped: it was created by 2.0.1"));
   EXPECT_THAT(api.calls, IsEmpty());
 }
 
@@ -208,7 +208,7 @@ TEST(ReindexTest, ACopyThatFailsOrIsNotTheSameIsGivenUp) {
   lossy.documents_lost = 1;
   other.content_difference = "the field body finds less";
   const std::map<FakeReindexApi*, std::string> said = {{&failing, "document 7"},
-                                                       {&lossy, "999 documents and logs 1000"},
+                                                       {&lossy, "999 documents, but logs has 1000"},
                                                        {&other, "the field body finds less"}};
   for (const auto& [api, text] : said) {
     const std::string message = Message(RunToEnd(*api).status());
@@ -224,7 +224,7 @@ TEST(ReindexTest, WhatSomebodyElseDidIsNotPapered) {
   FakeIndex foreign;
   foreign.uuid = "foreign";
   api.indices["logs"] = foreign;
-  EXPECT_THAT(Message(RunToEnd(api).status()), HasSubstr("somebody made an index logs"));
+  EXPECT_THAT(Message(RunToEnd(api).status()), HasSubstr("another client created an index logs"));
   EXPECT_EQ(api.indices.at(kTemporary).documents, FakeReindexApi::kDocuments);
 }
 
@@ -232,7 +232,7 @@ TEST(ReindexTest, AnOldIndexThatIsGoneIsNotReplacedByHalfACopy) {
   FakeReindexApi api;
   ASSERT_NO_FATAL_FAILURE(RunUntil(api, "BeginCopy"));
   api.indices.erase("logs");
-  EXPECT_THAT(Message(RunToEnd(api).status()), HasSubstr("no complete copy"));
+  EXPECT_THAT(Message(RunToEnd(api).status()), HasSubstr("not a complete copy"));
   EXPECT_THAT(api.calls, Not(Contains("Clone")));
 }
 
@@ -308,7 +308,7 @@ TEST_F(ReindexServiceTest, WhereTheCallerLeavesTheIndexIsPutBack) {
   request.add_indexes("logs");
   const auto reader = indexes->ReindexIndexes(&context, request);
   pb::ReindexIndexesResponse message;
-  while (reader->Read(&message) && !message.text().starts_with("copies ")) {
+  while (reader->Read(&message) && !message.text().starts_with("copying ")) {
   }
   context.TryCancel();
   EXPECT_EQ(reader->Finish().error_code(), grpc::StatusCode::CANCELLED);

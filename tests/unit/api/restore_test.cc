@@ -98,7 +98,7 @@ TEST_F(RestoreTest, ARefusedOneBeginsNothing) {
   std::vector<pb::RestoreSnapshotResponse> seen;
   const grpc::Status status = Restore(&seen, "logs");
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(status.error_message(), HasSubstr("it is there already"));
+  EXPECT_THAT(status.error_message(), HasSubstr("it already exists"));
   EXPECT_EQ(ReasonOf(status), pb::ERROR_REASON_REFUSED_BY_CHECK);
   EXPECT_THAT(served_.cluster_api->begun_restores, IsEmpty());
 }

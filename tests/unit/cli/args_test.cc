@@ -19,19 +19,19 @@ TEST_F(ArgsTest, UnknownCommandsGetASuggestion) {
   const Result result = Run({"upgarde", "search-prod"});
   EXPECT_EQ(result.exit, Exit::kError);
   EXPECT_EQ(result.out, "");
-  EXPECT_TRUE(Has(result.err, "no command `upgarde`; did you mean `upgrade`?")) << result.err;
+  EXPECT_TRUE(Has(result.err, "unknown command `upgarde`; did you mean `upgrade`?")) << result.err;
 }
 
 TEST_F(ArgsTest, UnknownSubcommandsAreComparedWithTheirSiblings) {
   EXPECT_TRUE(Has(Run({"rollout", "wacth", "7f3c"}).err, "did you mean `watch`?"));
-  EXPECT_TRUE(Has(Run({"host", "frobnicate"}).err, "there is ls, show, revoke"));
+  EXPECT_TRUE(Has(Run({"host", "frobnicate"}).err, "expected one of ls, show, revoke"));
 }
 
 TEST_F(ArgsTest, UnknownOptionsAreNamedAndComparedToo) {
   EXPECT_TRUE(Has(Run({"events", "--rolout", "7f3c"}).err,
-                  "error: no option `--rolout`; did you mean `--rollout`?"));
+                  "error: unknown option `--rolout`; did you mean `--rollout`?"));
   EXPECT_TRUE(Has(Run({"events", "--adress=x:1"}).err, "did you mean `--address`?"));
-  EXPECT_TRUE(Has(Run({"cluster", "--frobnicate"}).err, "error: no option `--frobnicate`\n"));
+  EXPECT_TRUE(Has(Run({"cluster", "--frobnicate"}).err, "error: unknown option `--frobnicate`\n"));
 }
 
 TEST_F(ArgsTest, AGroupOfCommandsAloneShowsThem) {
@@ -39,7 +39,7 @@ TEST_F(ArgsTest, AGroupOfCommandsAloneShowsThem) {
   const Result result = Run({"host"});
   EXPECT_TRUE(Has(result.err, "uncordon")) << result.err;
   EXPECT_FALSE(Has(result.err, "error")) << result.err;
-  EXPECT_TRUE(Has(Run({"--timeout", "soon"}).err, "`soon` is no duration"));
+  EXPECT_TRUE(Has(Run({"--timeout", "soon"}).err, "`soon` is not a duration"));
 }
 
 TEST_F(ArgsTest, WrongUseIsExitOneWithAHint) {
@@ -126,7 +126,7 @@ TEST_F(ArgsTest, ClustersThatComeInPartsAreOneAnswer) {
   fleet_.cluster_parts.emplace_back().add_left_out("h9/other: the image of a node, no container");
   const Result found = Run({"cluster", "discover"});
   EXPECT_EQ(found.out, "name: logs\n---\nname: search\n") << found.err;
-  EXPECT_TRUE(Has(found.err, "left out: h9/other")) << found.err;
+  EXPECT_TRUE(Has(found.err, "skipped: h9/other")) << found.err;
 }
 
 TEST_F(ArgsTest, StatusAsJsonHasAllParts) {
@@ -160,7 +160,7 @@ TEST_F(ArgsTest, RevokeAsks) {
   fleet_.hosts.add_hosts()->set_name("h1");
   const Result refused = Run({"host", "revoke", "h1"});
   EXPECT_EQ(refused.exit, Exit::kError);
-  EXPECT_TRUE(Has(refused.err, "give --yes"));
+  EXPECT_TRUE(Has(refused.err, "add --yes"));
   EXPECT_EQ(fleet_.revoked, 0);
   EXPECT_EQ(Run({"host", "revoke", "h1", "--yes"}).exit, Exit::kOk);
   EXPECT_EQ(fleet_.revoked, 1);
@@ -189,7 +189,7 @@ TEST_F(ArgsTest, WhatIsWrongIsSaidBeforeAnyQuestion) {
 TEST_F(ArgsTest, ARemovedClusterIsAskedForAndForgotten) {
   v1::Cluster& cluster = *clusters_.clusters.add_clusters();
   cluster.set_name("logs");
-  EXPECT_TRUE(Has(Run({"cluster", "remove", "logs"}).err, "give --yes"));
+  EXPECT_TRUE(Has(Run({"cluster", "remove", "logs"}).err, "add --yes"));
   cluster.set_active_rollout("7f3c9a1e");
   const Result busy = Run({"cluster", "remove", "logs", "--yes"});
   EXPECT_EQ(busy.exit, Exit::kRefused);
@@ -207,7 +207,7 @@ TEST_F(ArgsTest, TokenPrintsTheJoinCommandAlone) {
   const Result result = Run({"token", "create", "--ttl", "15m"});
   EXPECT_EQ(result.exit, Exit::kOk);
   EXPECT_EQ(result.out, "drover-agent join --token DROVER-1-abc-def 10.0.0.1:7441\n");
-  EXPECT_TRUE(Has(result.err, "once"));
+  EXPECT_TRUE(Has(result.err, "One host can join"));
   EXPECT_EQ(fleet_.token_ttl, 900);
   EXPECT_EQ(Run({"token", "create", "--ttl", "long"}).exit, Exit::kError);
 }
@@ -237,7 +237,7 @@ TEST_F(ArgsTest, LogsPrintLinesAndSayWhatIsMissing) {
   const Result piped = Run({"logs", "h1/search/opensearch", "--tail", "2"});
   EXPECT_EQ(piped.exit, Exit::kOk) << piped.err;
   EXPECT_EQ(piped.out, "one\n\x1b[31mtwo\none\n\x1b[31mtwo\n");
-  EXPECT_TRUE(Has(piped.err, "left out"));
+  EXPECT_TRUE(Has(piped.err, "lines omitted"));
   EXPECT_EQ(fleet_.log_request.host(), "h1");
   EXPECT_EQ(fleet_.log_request.lines(), 2U);
   env_.out_is_terminal = true;
@@ -293,8 +293,8 @@ TEST_F(ArgsTest, DiscoverNamesWhatItLeavesOutAndAnswersForItByName) {
   clusters_.discovered.add_left_out("host h2 is not connected");
   const Result all = Run({"cluster", "discover"});
   EXPECT_EQ(all.exit, Exit::kOk);
-  EXPECT_TRUE(Has(all.err, "left out: h1/port")) << all.err;
-  EXPECT_TRUE(Has(all.err, "left out: host h2")) << all.err;
+  EXPECT_TRUE(Has(all.err, "skipped: h1/port")) << all.err;
+  EXPECT_TRUE(Has(all.err, "skipped: host h2")) << all.err;
   const Result one = Run({"cluster", "discover", "port"});
   EXPECT_EQ(one.exit, Exit::kError);
   EXPECT_TRUE(Has(one.err, "its folder is not on this host")) << one.err;
@@ -341,11 +341,11 @@ TEST_F(ArgsTest, BlockingCheckIsExitTwo) {
 TEST_F(ArgsTest, AllChecksAreListedWithoutACluster) {
   v1::CheckDefinition& check = *clusters_.definitions.add_checks();
   check.set_id("P9");
-  check.set_title("the target reads every index");
+  check.set_title("index version compatibility");
   check.set_not_waivable("a node would not start");
   const Result result = Run({"cluster", "check", "--list"});
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
-  EXPECT_TRUE(Has(result.out, "P9   the target reads every index")) << result.out;
+  EXPECT_TRUE(Has(result.out, "P9   index version compatibility")) << result.out;
   EXPECT_TRUE(Has(result.out, "cannot be waived: a node would not start")) << result.out;
   EXPECT_EQ(Run({"cluster", "check"}).exit, Exit::kError);
 }

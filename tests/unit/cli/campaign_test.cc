@@ -138,7 +138,7 @@ TEST_F(CampaignCliTest, ALostStreamIsSaidAndGoesOn) {
   campaigns_.one_by_one = true;
   const Result result = Run({"rollout", "watch", "5e21"});
   EXPECT_EQ(result.exit, Exit::kOk);
-  EXPECT_THAT(result.err, HasSubstr("connection to the controller lost; connecting again"));
+  EXPECT_THAT(result.err, HasSubstr("connection to the controller lost; reconnecting"));
   EXPECT_THAT(result.err, HasSubstr("connected again\n"));
 }
 

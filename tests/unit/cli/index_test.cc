@@ -62,7 +62,7 @@ TEST_F(IndexTest, ReindexTellsHowFarItIs) {
 }
 
 TEST_F(IndexTest, ItAsksAndTakesNoForAnAnswer) {
-  EXPECT_TRUE(Has(Run({"index", "reindex", "search-prod", "logs"}).err, "give --yes"));
+  EXPECT_TRUE(Has(Run({"index", "reindex", "search-prod", "logs"}).err, "add --yes"));
   EXPECT_TRUE(Has(Run({"index", "reindex", "search-prd", "logs"}).err, "no cluster search-prd"));
   env_.in_is_terminal = env_.err_is_terminal = true;
   in_.str("n\n");

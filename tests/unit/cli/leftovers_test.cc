@@ -44,7 +44,7 @@ TEST_F(LeftoversTest, AreATableAndWhatWasNotSeenIsNamed) {
   EXPECT_EQ(fleet_.leftovers_request.cluster(), "logs");
   EXPECT_THAT(result.out, AllOf(HasSubstr("h1/search/os"), HasSubstr("2.5 GB"),
                                 HasSubstr("repository backups"), HasSubstr("volume")));
-  EXPECT_THAT(result.err, HasSubstr("not looked at: host h3: its agent is not connected"));
+  EXPECT_THAT(result.err, HasSubstr("not inspected: host h3: its agent is not connected"));
   EXPECT_THAT(Run({"leftovers", "-o", "json"}).out, HasSubstr("\"LEFTOVER_KIND_COLD_COPY\""));
 }
 
@@ -59,13 +59,12 @@ TEST_F(LeftoversTest, OneIsRemovedByItsName) {
 }
 
 TEST_F(LeftoversTest, AsksAndTakesNoForAnAnswer) {
-  EXPECT_THAT(Run({"leftovers", "remove", "h1/search/os", "drover-1"}).err,
-              HasSubstr("give --yes"));
+  EXPECT_THAT(Run({"leftovers", "remove", "h1/search/os", "drover-1"}).err, HasSubstr("add --yes"));
   env_.in_is_terminal = env_.err_is_terminal = true;
   in_.str("n\n");
   const Result result = Run({"leftovers", "remove", "h1/search/os", "drover-1"});
   EXPECT_EQ(result.exit, Exit::kError);
-  EXPECT_THAT(result.err, AllOf(HasSubstr("remove 2.5 GB in /kept/drover-1 of host h1"),
+  EXPECT_THAT(result.err, AllOf(HasSubstr("remove 2.5 GB in /kept/drover-1 on host h1"),
                                 HasSubstr("nothing was removed")));
   EXPECT_EQ(fleet_.removal.host(), "");
 }
@@ -81,16 +80,16 @@ TEST_F(LeftoversTest, WhereTwoHaveTheNameTheKindDecides) {
 
 TEST_F(LeftoversTest, WhatIsNotThereIsSaid) {
   EXPECT_THAT(Run({"leftovers", "remove", "h1/search/os", "drover-9", "-y"}).err,
-              HasSubstr("host h1 keeps no drover-9 of search/os"));
+              HasSubstr("host h1 has no retained data named drover-9 for search/os"));
   EXPECT_THAT(Run({"leftovers", "remove", "h3/search/os", "drover-1", "-y"}).err,
-              HasSubstr("host h3 could not be looked at: its agent is not connected"));
+              HasSubstr("host h3 could not be inspected: its agent is not connected"));
   EXPECT_EQ(fleet_.removal.host(), "");
 }
 
 TEST_F(LeftoversTest, ASnapshotIsDeletedElsewhere) {
   for (const char* place : {"logs", "logs/os", "a/b/c/d", "//", "h1/search/"}) {
     EXPECT_THAT(Run({"leftovers", "remove", place, "drover-1", "-y"}).err,
-                HasSubstr("a snapshot is deleted with drover snapshot delete"));
+                HasSubstr("to delete a snapshot: drover snapshot delete"));
   }
 }
 

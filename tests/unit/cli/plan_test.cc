@@ -148,7 +148,8 @@ TEST_F(HopsTest, AllAreAskedForAtOnce) {
   EXPECT_EQ(result.exit, Exit::kError);
   EXPECT_TRUE(campaigns_.started.empty());
   EXPECT_TRUE(Has(result.err, "search-prod 1.3.20 → 3.8.0, in 2 hops, now? [y/N]")) << result.err;
-  EXPECT_TRUE(Has(result.err, "later with: drover upgrade search-prod --to 3.8.0")) << result.err;
+  EXPECT_TRUE(Has(result.err, "to start it later: drover upgrade search-prod --to 3.8.0"))
+      << result.err;
 }
 
 TEST_F(HopsTest, OneThatPausesLeavesTheWayOpen) {
@@ -188,13 +189,13 @@ TEST_F(PlanTest, WithoutATerminalAndYesNothingIsStarted) {
   for (const std::vector<std::string>& arguments : commands) {
     const Result result = Run(arguments);
     EXPECT_EQ(result.exit, Exit::kError);
-    EXPECT_TRUE(Has(result.err, "give --yes")) << result.err;
+    EXPECT_TRUE(Has(result.err, "add --yes")) << result.err;
   }
   Block();
   for (const std::vector<std::string>& arguments : commands) {
     const Result result = Run(arguments);
     EXPECT_EQ(result.exit, Exit::kRefused);
-    EXPECT_FALSE(Has(result.err, "give --yes")) << result.err;
+    EXPECT_FALSE(Has(result.err, "add --yes")) << result.err;
   }
   EXPECT_EQ(started_, "");
 }
@@ -311,7 +312,7 @@ TEST_F(PlanTest, ARestartOffersNoStrategyAndTakesTheOneThereIs) {
 TEST_F(PlanTest, AWaivedCheckIsShownWithWhoAndWhy) {
   v1::CheckResult& check = *plan_.add_checks();
   check.set_id("P16");
-  check.set_title("every index has a replica");
+  check.set_title("index replicas");
   check.set_verdict(v1::VERDICT_WAIVED);
   check.set_evidence("index logs has no replica");
   check.set_waived_by("alice");
@@ -387,7 +388,7 @@ TEST_F(PlanTest, WhatIsNoPlanIsRefusedBeforeAnyCall) {
   EXPECT_TRUE(Has(Run({"apply", file, "--yes"}).err, "it has no id"));
   ASSERT_TRUE(WriteFileAtomically(file, "not json").ok());
   EXPECT_TRUE(Has(Run({"apply", file, "--yes"}).err, "is not a Plan as JSON"));
-  EXPECT_TRUE(Has(Run({"apply", "none.json", "--yes"}).err, "neither a file nor the id"));
+  EXPECT_TRUE(Has(Run({"apply", "none.json", "--yes"}).err, "neither a file nor a plan ID"));
   EXPECT_EQ(rollouts_.calls, 0);
 }
 

@@ -45,7 +45,7 @@ TEST_F(RehearseTest, APassIsSaidWithEachIndex) {
                                 HasSubstr("1713"), HasSubstr("1800")));
   EXPECT_THAT(result.err,
               AllOf(HasSubstr("drover-rehearsal-ab12"),
-                    HasSubstr(".opendistro_security is left alone"), HasSubstr("passed: 3.8.0")));
+                    HasSubstr(".opendistro_security is skipped"), HasSubstr("passed: 3.8.0")));
   EXPECT_EQ(rehearsals_.asked.cluster(), "search");
   EXPECT_EQ(rehearsals_.asked.sample(), 2U);
 }
@@ -68,7 +68,7 @@ TEST_F(RehearseTest, WhatDoesNotComeUpIsSaidWithItsWordsAndRemedy) {
   EXPECT_EQ(result.exit, Exit::kRefused);
   EXPECT_THAT(
       result.out,
-      AllOf(HasSubstr("index old, made by 1.3.20"), HasSubstr("cannot restore index [old]"),
+      AllOf(HasSubstr("index old, created by 1.3.20"), HasSubstr("cannot restore index [old]"),
             HasSubstr("remedy: drover index reindex search old"), HasSubstr("! setting odd")));
   EXPECT_THAT(result.err, HasSubstr("failed: 3.8.0"));
 }
@@ -99,7 +99,7 @@ TEST_F(RehearseTest, EachRefusalHasItsExitCode) {
   rehearsals_.status = grpc::Status(grpc::StatusCode::CANCELLED, "");
   const Result left = Run({"rehearse", "search", "--to", "3.8.0"});
   EXPECT_EQ(left.exit, Exit::kAborted);
-  EXPECT_THAT(left.err, HasSubstr("the controller removes"));
+  EXPECT_THAT(left.err, HasSubstr("the controller will remove"));
 }
 
 }  // namespace

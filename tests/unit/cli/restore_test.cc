@@ -19,7 +19,7 @@ class RestoreTest : public CliTest {
     index->set_target("old-logs");
     v1::LeftIndex* left = snapshots_.restore_plan.add_left_alone();
     left->set_name("metrics");
-    left->set_reason("it is there already");
+    left->set_reason("it already exists");
     snapshots_.restore_plan.mutable_snapshot()->set_name("nightly");
     snapshots_.restore_plan.mutable_snapshot()->set_version("2.17.1");
     v1::RestoreProgress running;
@@ -43,7 +43,7 @@ class RestoreTest : public CliTest {
 TEST_F(RestoreTest, SaysWhatComesBackThenHowFarItIs) {
   const Result result = Run({"snapshot", "restore", "search", "nightly", "--prefix", "old-", "-y"});
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
-  EXPECT_THAT(result.err, AllOf(HasSubstr("logs as old-logs"), HasSubstr("metrics is left alone"),
+  EXPECT_THAT(result.err, AllOf(HasSubstr("logs as old-logs"), HasSubstr("metrics is skipped"),
                                 HasSubstr("1 of 4 shards")));
   EXPECT_THAT(result.out, AllOf(HasSubstr("old-logs"), HasSubstr("1713"), HasSubstr("1800")));
   ASSERT_TRUE(snapshots_.restored.has_value());
@@ -68,7 +68,7 @@ TEST_F(RestoreTest, ProgressIsALineNowAndThen) {
 }
 
 TEST_F(RestoreTest, AsksAndTakesNoForAnAnswer) {
-  EXPECT_THAT(Run({"snapshot", "restore", "search", "nightly"}).err, HasSubstr("give --yes"));
+  EXPECT_THAT(Run({"snapshot", "restore", "search", "nightly"}).err, HasSubstr("add --yes"));
   env_.in_is_terminal = env_.err_is_terminal = true;
   in_.str("n\n");
   const Result result = Run({"snapshot", "restore", "search", "nightly"});
@@ -90,12 +90,12 @@ TEST_F(RestoreTest, WhatIsRefusedIsNotBegun) {
 TEST_F(RestoreTest, AProofSaysWhatItProved) {
   const Result result = Run({"snapshot", "prove", "search", "nightly"});
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
-  EXPECT_THAT(result.err, HasSubstr("proven: 1 index of snapshot nightly"));
+  EXPECT_THAT(result.err, HasSubstr("test restore passed: 1 index of snapshot nightly"));
   snapshots_.restore_status =
       grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "this snapshot is no way back");
   const Result failed = Run({"snapshot", "prove", "search", "nightly"});
   EXPECT_NE(failed.exit, Exit::kOk);
-  EXPECT_THAT(failed.err, AllOf(HasSubstr("no way back"), Not(HasSubstr("proven"))));
+  EXPECT_THAT(failed.err, AllOf(HasSubstr("no way back"), Not(HasSubstr("test restore passed"))));
 }
 
 TEST_F(RestoreTest, DeletesWhatWasNamed) {
@@ -122,7 +122,7 @@ TEST_F(RestoreTest, NothingToPruneIsSaid) {
   EXPECT_THAT(result.err, HasSubstr("nothing to delete"));
   EXPECT_EQ(snapshots_.deleted.names_size(), 0);
   EXPECT_THAT(Run({"snapshot", "prune", "search", "--older-than", "soon", "-y"}).err,
-              HasSubstr("is no duration"));
+              HasSubstr("is not a duration"));
 }
 
 }  // namespace

@@ -132,11 +132,11 @@ TEST_F(SeveralTest, JsonHasAllOfThemInThatOrder) {
 
 TEST_F(SeveralTest, ProgressIsForTerminalsAndGoes) {
   Add("calm", v1::OUTLOOK_READY);
-  EXPECT_FALSE(Has(Run({"plan", "--all", "--to", "2.19.1"}).err, "looked at"));
+  EXPECT_FALSE(Has(Run({"plan", "--all", "--to", "2.19.1"}).err, "checked "));
   env_.err_is_terminal = true;
   const Result result = Run({"plan", "--all", "--to", "2.19.1"});
-  EXPECT_TRUE(Has(result.err, "looked at 0 of 1 clusters"));
-  EXPECT_TRUE(Has(result.err, "looked at 1 of 1 clusters\x1b[K\n\x1b[J\x1b[1A\r\x1b[J\x1b[?25h"));
+  EXPECT_TRUE(Has(result.err, "checked 0 of 1 clusters"));
+  EXPECT_TRUE(Has(result.err, "checked 1 of 1 clusters\x1b[K\n\x1b[J\x1b[1A\r\x1b[J\x1b[?25h"));
 }
 
 TEST_F(SeveralTest, CtrlCLeavesIt) {
@@ -180,7 +180,7 @@ TEST_F(ListClustersTest, AControllerThatKnowsNoSelectorsIsNotBelieved) {
   const Result all = Run({"cluster", "ls", "--selector", "env=prod"});
   EXPECT_EQ(all.exit, Exit::kError);
   EXPECT_EQ(all.out, "");
-  EXPECT_TRUE(Has(all.err, "knows no selectors")) << all.err;
+  EXPECT_TRUE(Has(all.err, "does not support selectors")) << all.err;
   clusters_.clusters.set_selector("env=prod");
   EXPECT_EQ(Run({"cluster", "ls", "--selector", "env=prod"}).exit, Exit::kOk);
   EXPECT_EQ(clusters_.listed.selector(), "env=prod");

@@ -77,7 +77,7 @@ TEST_F(SnapshotTest, CtrlCLeavesItAndSaysHowToLook) {
     EXPECT_TRUE(interrupts_.Trigger());
   };
   EXPECT_EQ(cli::Run({"snapshot", "create", "search"}, env_), Exit::kWatchEnded);
-  EXPECT_THAT(told.str(), AllOf(HasSubstr("left: snapshot s1 goes on in the cluster"),
+  EXPECT_THAT(told.str(), AllOf(HasSubstr("detached: snapshot s1 is still running"),
                                 HasSubstr("drover snapshot show search s1")));
   EXPECT_FALSE(interrupts_.Trigger());
 }
@@ -86,7 +86,7 @@ TEST_F(SnapshotTest, SoDoesATimeout) {
   snapshots_.then_hang = [] {};
   const Result result = Run({"snapshot", "create", "search", "--timeout", "300ms"});
   EXPECT_EQ(result.exit, Exit::kWatchEnded);
-  EXPECT_THAT(result.err, HasSubstr("goes on in the cluster"));
+  EXPECT_THAT(result.err, HasSubstr("is still running"));
 }
 
 // Nobody has seen it begin.
@@ -95,16 +95,17 @@ TEST_F(SnapshotTest, LeftBeforeTheFirstAnswerItMayNotHaveBegun) {
   InterruptAtTheEnd();
   const Result result = Run({"snapshot", "create", "search"});
   EXPECT_EQ(result.exit, Exit::kWatchEnded);
-  EXPECT_THAT(result.err, HasSubstr("if it was begun it goes on in the cluster; drover snapshot "
-                                    "ls search shows it"));
+  EXPECT_THAT(result.err,
+              HasSubstr("if it started, it keeps running and drover snapshot ls search lists it"));
 }
 
 TEST_F(SnapshotTest, AProofThatIsLeftDoesNotSayWhatItDoesNotKnow) {
   InterruptAtTheEnd();
   const Result result = Run({"snapshot", "prove", "search", "nightly"});
   EXPECT_EQ(result.exit, Exit::kWatchEnded);
-  EXPECT_THAT(result.err, AllOf(HasSubstr("left: what was restored for the proof is being deleted"),
-                                Not(HasSubstr("is deleted"))));
+  EXPECT_THAT(result.err,
+              AllOf(HasSubstr("interrupted: the indexes of the test restore are being deleted"),
+                    Not(HasSubstr("is deleted"))));
 }
 
 TEST_F(SnapshotTest, SetupPrintsTheLinesAndAsksNothing) {

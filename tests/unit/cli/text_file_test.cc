@@ -38,7 +38,7 @@ TEST(ToUtf8Test, ReadsUtf16OfBothOrders) {
 
 TEST(ToUtf8Test, NamesThePlaceOfAByteThatIsNoUtf8) {
   EXPECT_EQ(Refusal("name: a\n# é s\xF8k\n"),
-            "c.yaml:2:6: the byte 0xF8 is no text in UTF-8; save the file as UTF-8");
+            "c.yaml:2:6: the byte 0xF8 is not valid UTF-8; save the file as UTF-8");
   for (const char* bytes :
        {"\xC0\x80", "\xE0\x80\x80", "\xED\xA0\x80", "\xF4\x90\x80\x80", "\xE2\x82"}) {
     EXPECT_EQ(Refusal(bytes).substr(0, 12), "c.yaml:1:1: ") << Refusal(bytes);

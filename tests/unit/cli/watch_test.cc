@@ -121,7 +121,7 @@ TEST_F(WatchTest, TimeoutEndsTheWatchNotTheRollout) {
   SendAndHang([] {});
   const Result result = Run({"rollout", "watch", "7f3c", "--timeout", "100ms"});
   EXPECT_EQ(result.exit, Exit::kWatchEnded);
-  EXPECT_TRUE(Has(result.err, "the rollout goes on")) << result.err;
+  EXPECT_TRUE(Has(result.err, "the rollout continues")) << result.err;
 }
 
 TEST_F(WatchTest, ALostStreamGoesOnWithoutAGap) {
@@ -140,7 +140,7 @@ TEST_F(WatchTest, ALostStreamGoesOnWithoutAGap) {
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
   EXPECT_EQ(since, (std::vector<uint64_t>{0, 2}));
   EXPECT_EQ(std::count(result.out.begin(), result.out.end(), '\n'), 3) << result.out;
-  EXPECT_TRUE(Has(result.err, "connection to the controller lost; connecting again, try 1 of 10"))
+  EXPECT_TRUE(Has(result.err, "connection to the controller lost; reconnecting, attempt 1 of 10"))
       << result.err;
   EXPECT_TRUE(Has(result.err, "connected again"));
 }
@@ -165,9 +165,9 @@ TEST_F(WatchTest, AControllerThatStaysAwayIsGivenUp) {
   };
   const Result result = Run({"rollout", "watch", "7f3c"});
   EXPECT_EQ(result.exit, Exit::kError);
-  EXPECT_TRUE(Has(result.err, "try 10 of 10")) << result.err;
-  EXPECT_TRUE(Has(result.err, "try 1 of 10")) << result.err;
-  EXPECT_FALSE(Has(result.err, "try 2 of 10")) << "a wait that lasts is said once";
+  EXPECT_TRUE(Has(result.err, "attempt 10 of 10")) << result.err;
+  EXPECT_TRUE(Has(result.err, "attempt 1 of 10")) << result.err;
+  EXPECT_FALSE(Has(result.err, "attempt 2 of 10")) << "a wait that lasts is said once";
   EXPECT_GT(calls, 1);
 }
 

@@ -25,28 +25,31 @@ TEST_F(WrongCommandTest, AReasonAndWhatItIsForBelongTogether) {
 
 TEST_F(WrongCommandTest, WhatIsWrongIsSaidBeforeYesIsAskedFor) {
   const std::vector<std::pair<std::vector<std::string>, std::string>> wrong = {
-      {{"apply", "none.json"}, "neither a file nor the id"},
+      {{"apply", "none.json"}, "neither a file nor a plan ID"},
       {{"upgrade", "search-prod", "--to", "2.19"}, "expected three numbers"},
       {{"upgrade", "search-prod", "--to", "3.8.0", "--via", "next"}, "'next' is not a version"},
-      {{"restart", "search-prod", "--strategy", "full"}, "--strategy full is for upgrades"},
-      {{"plan", "--to", "2.19.1"}, "which cluster? drover plan CLUSTER"},
-      {{"cluster", "check", "--to", "2.19.1"}, "which cluster? drover cluster check CLUSTER"},
+      {{"restart", "search-prod", "--strategy", "full"},
+       "--strategy full applies only to upgrades"},
+      {{"plan", "--to", "2.19.1"}, "a cluster name is required: drover plan CLUSTER"},
+      {{"cluster", "check", "--to", "2.19.1"},
+       "a cluster name is required: drover cluster check CLUSTER"},
       {{"plan", "search-prod", "--selector", "env=prod", "--to", "2.19.1"},
-       "cluster search-prod and --selector were both given"},
+       "cluster search-prod and --selector cannot be combined"},
       {{"cluster", "check", "search-prod", "--all", "--to", "2.19.1"},
-       "cluster search-prod and --all were both given"},
+       "cluster search-prod and --all cannot be combined"},
       {{"plan", "--all", "--selector", "env=prod", "--to", "2.19.1"}, "--selector and --all"},
-      {{"plan", "--selector", "", "--to", "2.19.1"}, "does not mean every cluster"},
-      {{"cluster", "ls", "--selector", ""}, "does not mean every cluster"},
+      {{"plan", "--selector", "", "--to", "2.19.1"}, "the selector must not be empty"},
+      {{"cluster", "ls", "--selector", ""}, "the selector must not be empty"},
       {{"plan", "--all", "--to", "2.19"}, "expected three numbers"},
-      {{"plan", "--all", "--to", "2.19.1", "-o", "plan.json"}, "-o writes the plan of one cluster"},
-      {{"cluster", "check", "--all"}, "to which version? Add --to VERSION"},
+      {{"plan", "--all", "--to", "2.19.1", "-o", "plan.json"},
+       "-o can save the plan of only one cluster"},
+      {{"cluster", "check", "--all"}, "the target version is missing: add --to VERSION"},
       {{"rollout", "rollback", "7f3c", "--tier", "4"}, "expected 1, 2 or 3"}};
   for (const auto& [arguments, text] : wrong) {
     const Result result = Run(arguments);
     EXPECT_EQ(result.exit, Exit::kError);
     EXPECT_TRUE(Has(result.err, text)) << result.err;
-    EXPECT_FALSE(Has(result.err, "give --yes")) << result.err;
+    EXPECT_FALSE(Has(result.err, "add --yes")) << result.err;
   }
   EXPECT_EQ(rollouts_.calls, 0);
 }

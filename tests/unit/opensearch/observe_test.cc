@@ -201,7 +201,7 @@ TEST(ObserveErrors, SaysThatAnAnswerIsNoJson) {
   EXPECT_EQ(cluster.status().code(), StatusCode::kFailedPrecondition);
   EXPECT_THAT(
       Message(cluster.status()),
-      HasSubstr("with what is not JSON (\"<html> It works!</html>\"): is this OpenSearch?"));
+      HasSubstr("with a response that is not JSON (\"<html> It works!</html>\"): check that"));
 }
 
 TEST(ObserveErrors, AreUnavailableWithoutAManager) {

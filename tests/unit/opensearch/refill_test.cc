@@ -82,7 +82,7 @@ TEST_F(RefillCluster, WhatCannotBeDeletedIsNamed) {
   Add(".kibana_1", kAfter);
   cluster.deletion = PermissionDenied("no permissions for [] and User [name=drover]");
   EXPECT_THAT(Message(RefillFromSnapshot(cluster, order)),
-              AllOf(HasSubstr("index .kibana_1 was made by the new cluster itself"),
+              AllOf(HasSubstr("index .kibana_1 was created in the new cluster"),
                     HasSubstr("no permissions")));
   EXPECT_THAT(cluster.done, ElementsAre("delete .kibana_1"));
 }
@@ -90,8 +90,7 @@ TEST_F(RefillCluster, WhatCannotBeDeletedIsNamed) {
 TEST_F(RefillCluster, WhatIsThereAgainIsNamed) {
   Add(".kibana_1", kAfter);
   cluster.restoring = FailedPrecondition("cannot restore index [.kibana_1]");
-  EXPECT_THAT(Message(RefillFromSnapshot(cluster, order)),
-              HasSubstr("the new cluster had made .kibana_1"));
+  EXPECT_THAT(Message(RefillFromSnapshot(cluster, order)), HasSubstr("Drover deleted .kibana_1"));
 }
 
 TEST_F(RefillCluster, NothingIsDeletedForASnapshotThatCannotBeRestored) {
@@ -100,7 +99,7 @@ TEST_F(RefillCluster, NothingIsDeletedForASnapshotThatCannotBeRestored) {
   EXPECT_FALSE(RefillFromSnapshot(cluster, order).ok());
   cluster.snapshot = {};
   EXPECT_THAT(Message(RefillFromSnapshot(cluster, order)),
-              HasSubstr("snapshot drover-1 is gone from repository backups"));
+              HasSubstr("snapshot drover-1 is missing from repository backups"));
   EXPECT_THAT(cluster.done, IsEmpty());
 }
 

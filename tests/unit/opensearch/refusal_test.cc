@@ -13,7 +13,7 @@ TEST(Refusal, AMissingPermissionIsNamed) {
   EXPECT_THAT(RemedyOfRefusal("security_exception: no permissions for [indices:monitor/stats] and "
                               "User [name=drover, backend_roles=[], requestedTenant=null]",
                               "drover"),
-              HasSubstr("give it a role that has indices:monitor/stats"));
+              HasSubstr("give the user a role with the permission indices:monitor/stats"));
   EXPECT_THAT(
       RemedyOfRefusal("security_exception: no permissions for [] and User [name=drover]", "drover"),
       HasSubstr("admin certificate"));
@@ -41,7 +41,7 @@ TEST(Refusal, ABlockIsLiftedAndNoRoleHelps) {
             "free disk space"},
            {"index [logs] blocked by: [FORBIDDEN/4/index closed];", "POST logs/_open"}}) {
     EXPECT_THAT(blocked(block), HasSubstr(call));
-    EXPECT_THAT(blocked(block), Not(HasSubstr("give it a role")));
+    EXPECT_THAT(blocked(block), Not(HasSubstr("give the user a role")));
   }
 }
 

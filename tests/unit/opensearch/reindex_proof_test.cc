@@ -31,7 +31,7 @@ TEST(ReindexFitTest, FieldsThatAreNotInSourceAreNoCopy) {
   EXPECT_THAT(Why(R"({"_source":{"includes":["subject"]}})"),
               ElementsAre(HasSubstr("includes: subject")));
   EXPECT_THAT(Why(R"({"properties":{"user":{"type":"nested","_source":{"excludes":["key"]}}}})"),
-              ElementsAre(HasSubstr("field user keeps fields out of _source")));
+              ElementsAre(HasSubstr("field user excludes fields from _source")));
 }
 
 TEST(ReindexFitTest, IndexesThatCannotBeReplacedAreNamedWithWhatToDo) {
@@ -41,7 +41,7 @@ TEST(ReindexFitTest, IndexesThatCannotBeReplacedAreNamedWithWhatToDo) {
   EXPECT_THAT(Why("{}", R"({"store":{"type":"remote_snapshot"}})"),
               ElementsAre(HasSubstr("searchable snapshot")));
   EXPECT_THAT(Why("{}", R"({"plugins":{"replication":{"follower":{"leader_index":"a"}}}})"),
-              ElementsAre(HasSubstr("follows an index of another cluster")));
+              ElementsAre(HasSubstr("is a follower index")));
   EXPECT_THAT(Why("{}", "{}", R"({"data_stream":"metrics"})"),
               ElementsAre(HasSubstr("data stream metrics")));
 }
@@ -161,7 +161,7 @@ TEST_F(ContentCheckTest, ReadsBothByPages) {
   EXPECT_EQ(same->done, 500U);
   EXPECT_LE(largest_seen_, 20U);
   copy_[7]["_source"]["v"] = 0;
-  EXPECT_THAT(Run()->difference, HasSubstr("are not the same"));
+  EXPECT_THAT(Run()->difference, HasSubstr("their documents differ"));
 }
 
 TEST_F(ContentCheckTest, AFieldThatFindsLessIsADifference) {

@@ -100,7 +100,7 @@ TEST_F(RestClientTest, NeverSendsAnUnrepeatableRequestTwice) {
   const auto answer = client.Call(kOnce);
   ASSERT_EQ(answer.status().code(), StatusCode::kUnavailable);
   EXPECT_THAT(Message(answer.status()),
-              HasSubstr("whether PUT /_snapshot/r/s was done is not known"));
+              HasSubstr("it is not known whether PUT /_snapshot/r/s took effect"));
   EXPECT_EQ(first.Count("PUT /_snapshot/r/s"), 1);
   EXPECT_EQ(second.requests().size(), 0U);
 }
@@ -147,7 +147,7 @@ TEST_F(RestClientTest, SaysWhereAWrongPasswordComesFromAndNeverWhichItIs) {
 TEST_F(RestClientTest, AsksForAuthWhereNoneIsSet) {
   HttpServer server([](const SeenRequest&) { return Reply{401, ""}; });
   EXPECT_THAT(Message(Client({server.url()}).Call(kRead).status()),
-              HasSubstr("asks for a user (401): set auth in the cluster file"));
+              HasSubstr("requires authentication (401): set auth in the cluster file"));
 }
 
 TEST_F(RestClientTest, SaysWhatIsNotAllowed) {
@@ -158,7 +158,7 @@ TEST_F(RestClientTest, SaysWhatIsNotAllowed) {
   EXPECT_EQ(answer.status().code(), StatusCode::kPermissionDenied);
   EXPECT_THAT(Message(answer.status()),
               HasSubstr("does not allow GET /_cluster/health (403): security_exception: no "
-                        "permissions; give it a role"));
+                        "permissions; give the user a role"));
 }
 
 TEST_F(RestClientTest, DoesNotFollowARedirect) {
@@ -177,7 +177,7 @@ TEST_F(RestClientTest, NamesThePasswordFileThatCannotBeUsed) {
               HasSubstr("auth.password_file: cannot read /nowhere/password"));
   spec.auth.password_file = WriteTemporary("empty", "\n");
   EXPECT_EQ(MakeRestClusterApi(spec).status().code(), StatusCode::kInvalidArgument);
-  EXPECT_THAT(Message(MakeRestClusterApi(spec).status()), HasSubstr("holds no password"));
+  EXPECT_THAT(Message(MakeRestClusterApi(spec).status()), HasSubstr("contains no password"));
 }
 
 TEST_F(RestClientTest, RefusesCredentialsInAnAddressWithoutRepeatingThem) {

@@ -29,7 +29,7 @@ TEST(SecurityCheck, SaysWhatTheNewVersionWouldAdd) {
 
 TEST(SecurityCheck, SaysThatNothingIsToBeDone) {
   EXPECT_EQ(DescribeUpgradeCheck(Answer(200, R"({"status":"OK","upgradeAvailable":false})")),
-            "its configuration is that of the new version");
+            "its configuration is up to date for the new version");
 }
 
 TEST(SecurityCheck, IsSilentWithoutThePlugin) {
@@ -39,7 +39,7 @@ TEST(SecurityCheck, IsSilentWithoutThePlugin) {
 
 TEST(SecurityCheck, SaysThatTheUserMayNotAsk) {
   EXPECT_THAT(DescribeUpgradeCheck(Answer(403, R"({"status":"FORBIDDEN"})")),
-              AllOf(HasSubstr("403"), HasSubstr("administer security")));
+              AllOf(HasSubstr("403"), HasSubstr("security admin permissions")));
 }
 
 TEST(SecurityCheck, IsAskedOfTheCluster) {
@@ -49,7 +49,7 @@ TEST(SecurityCheck, IsAskedOfTheCluster) {
   });
   const auto said = ApiOf(SpecOf({server.url()}))->CheckSecurityUpgrade();
   ASSERT_TRUE(said.ok()) << said.status();
-  EXPECT_EQ(*said, "its configuration is that of the new version");
+  EXPECT_EQ(*said, "its configuration is up to date for the new version");
   EXPECT_EQ(server.requests().back().target, "/_plugins/_security/api/_upgrade_check");
 }
 

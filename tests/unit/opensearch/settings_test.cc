@@ -64,16 +64,15 @@ TEST_F(SettingsTest, FailsWhereAValueDoesNotReadBack) {
   const Status status = Put(R"({"persistent":{},"transient":{}})", {{kAllocation, "primaries"}});
   EXPECT_EQ(status.code(), StatusCode::kFailedPrecondition);
   EXPECT_THAT(Message(status), HasSubstr("persistent setting cluster.routing.allocation.enable was "
-                                         "put as \"primaries\" and reads back as its default"));
+                                         "set to \"primaries\" but reads back as its default"));
 }
 
 TEST_F(SettingsTest, FailsWhereAResetDoesNotReadBack) {
   const Status status =
       Put(R"({"persistent":{},"transient":{"cluster.routing.allocation.enable":"none"}})", {},
           {{kAllocation, std::nullopt}});
-  EXPECT_THAT(Message(status),
-              HasSubstr("transient setting cluster.routing.allocation.enable was put "
-                        "as its default and reads back as \"none\""));
+  EXPECT_THAT(Message(status), HasSubstr("transient setting cluster.routing.allocation.enable was "
+                                         "set to its default but reads back as \"none\""));
 }
 
 TEST_F(SettingsTest, FailsWhereATransientSettingComesFirst) {
@@ -82,7 +81,7 @@ TEST_F(SettingsTest, FailsWhereATransientSettingComesFirst) {
           "transient":{"cluster.routing.allocation.enable":"primaries"}})";
   const Status status = Put(settings, {{kAllocation, "all"}});
   EXPECT_EQ(status.code(), StatusCode::kFailedPrecondition);
-  EXPECT_THAT(Message(status), HasSubstr("has no effect: the transient one is \"primaries\""));
+  EXPECT_THAT(Message(status), HasSubstr("has no effect: the transient value \"primaries\""));
   EXPECT_TRUE(Put(settings, {{kAllocation, "all"}}, {{kAllocation, "primaries"}}).ok());
 }
 
@@ -90,7 +89,7 @@ TEST_F(SettingsTest, TakesAWildcardResetForAllKeysThatItMatches) {
   EXPECT_TRUE(Put(R"({"persistent":{"b":"1"}})", {{"archived.*", std::nullopt}}).ok());
   const Status status =
       Put(R"({"persistent":{"archived.plugins.x":"1"}})", {{"archived.*", std::nullopt}});
-  EXPECT_THAT(Message(status), HasSubstr("persistent setting archived.plugins.x was put as"));
+  EXPECT_THAT(Message(status), HasSubstr("persistent setting archived.plugins.x was set to"));
 }
 
 TEST(PutSettings, PassesTheClustersRefusalOn) {

@@ -80,7 +80,7 @@ TEST_F(SnapshotDeletion, IsNotSentTwice) {
   wire_->down = DeadlineExceeded("no answer in time");
   const Status status = Delete();
   EXPECT_EQ(status.code(), StatusCode::kUnavailable);
-  EXPECT_THAT(Message(status), HasSubstr("look before it is sent again"));
+  EXPECT_THAT(Message(status), HasSubstr("check before you retry"));
   EXPECT_THAT(wire_->sent, SizeIs(1));
 }
 

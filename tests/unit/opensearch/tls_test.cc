@@ -102,15 +102,14 @@ TEST_F(TlsTest, KnowsWhenTheCertificateEnds) {
 TEST_F(TlsTest, RefusesAnotherAuthority) {
   Listen(MakeLeaf(MakeAuthority("other CA")));
   ExpectRefused(
-      "signed by an authority that is not trusted: put that authority's certificate into "
-      "tls.ca (" +
+      "signed by an untrusted certificate authority (CA): add that CA certificate to tls.ca (" +
       spec_.tls.ca + ")");
 }
 
 TEST_F(TlsTest, AsksForTheSettingWhereTheSystemsAuthoritiesAreUsed) {
   Listen(MakeLeaf(authority_));
   spec_.tls.ca.clear();
-  ExpectRefused("not trusted: set tls.ca to the authority's certificate");
+  ExpectRefused("(CA): set tls.ca to the CA certificate");
 }
 
 TEST_F(TlsTest, RefusesAnotherAddress) {
@@ -134,13 +133,13 @@ TEST_F(TlsTest, SaysThatAServerDoesNotSpeakTls) {
   Listen(MakeLeaf(authority_));
   HttpServer plain(&Fine);
   spec_.endpoints = {"https" + plain.url().substr(4)};
-  ExpectRefused("it does not speak TLS: write http:// in place of https:// under endpoints");
+  ExpectRefused("it does not use TLS: change https:// to http:// under endpoints");
 }
 
 TEST_F(TlsTest, SaysThatAServerSpeaksTlsAlone) {
   Listen(MakeLeaf(authority_));
   spec_.endpoints = {"http" + server_->url().substr(5)};
-  ExpectRefused("if it speaks TLS, write https:// under endpoints");
+  ExpectRefused("if it uses TLS, write https:// under endpoints");
 }
 
 TEST_F(TlsTest, ShowsTheClientsCertificate) {
@@ -151,7 +150,7 @@ TEST_F(TlsTest, ShowsTheClientsCertificate) {
 
 TEST_F(TlsTest, AsksForAClientCertificate) {
   Listen(MakeLeaf(authority_), authority_.certificate);
-  ExpectRefused("it asks for a client certificate: set tls.client_certificate and tls.client_key");
+  ExpectRefused("it requires a client certificate: set tls.client_certificate and tls.client_key");
 }
 
 TEST_F(TlsTest, SaysThatTheClientCertificateIsRefused) {
@@ -164,7 +163,7 @@ TEST_F(TlsTest, SaysThatTheClientCertificateIsRefused) {
 TEST_F(TlsTest, NamesAFileThatIsNoCertificate) {
   Listen(MakeLeaf(authority_));
   WriteTemporary("ca.pem", "nothing of use\n");
-  ExpectRefused("tls.ca (" + spec_.tls.ca + ") holds no certificate that can be read");
+  ExpectRefused("tls.ca (" + spec_.tls.ca + ") contains no readable certificate");
 }
 
 TEST_F(TlsTest, NamesAKeyThatIsOfNoUse) {
@@ -196,7 +195,7 @@ TEST_F(TlsTest, Issue32ServerNameIsVerifiedInPlaceOfTheAddress) {
 TEST_F(TlsTest, ServerNameDoesNotReplaceTheCertificateAuthority) {
   Listen(MakeLeaf(MakeAuthority("another CA")));
   spec_.tls.server_name = "node-0.invalid";
-  ExpectRefused("not trusted");
+  ExpectRefused("untrusted");
 }
 
 }  // namespace

@@ -152,7 +152,7 @@ TEST_F(UpgradeSnapshots, WhatCannotBeDeletedIsSaidAndUnregistered) {
   std::vector<std::string> left;
   EXPECT_TRUE(RemoveSnapshot(*api_, kDelete, &left).ok());
   EXPECT_FALSE(repositories_.contains(kOwn));
-  EXPECT_THAT(left, ElementsAre(::testing::AllOf(HasSubstr("stays in /snap/drover-1"),
+  EXPECT_THAT(left, ElementsAre(::testing::AllOf(HasSubstr("remain in /snap/drover-1"),
                                                  HasSubstr("No space left on device"))));
 }
 
@@ -166,7 +166,7 @@ TEST_F(UpgradeSnapshots, WhatAnUnfinishedOneWroteIsCleanedUp) {
   repositories_[kOwn] = own;
   cleanup_error_ = "No space left on device";
   EXPECT_TRUE(RemoveSnapshot(*api_, kDelete, &left).ok());
-  EXPECT_THAT(left, ElementsAre(HasSubstr("delete that folder")));
+  EXPECT_THAT(left, ElementsAre(HasSubstr("delete that directory")));
 }
 
 TEST_F(UpgradeSnapshots, AreFoundWhereverTheyAre) {

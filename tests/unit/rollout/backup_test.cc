@@ -81,8 +81,9 @@ TEST(BackupTest, ARestartGoesOnWithoutARepository) {
   const Plan plan = Planned(Restart());
   EXPECT_EQ(plan.backup, Backup::kNone);
   EXPECT_EQ(plan.snapshot, "");
-  EXPECT_THAT(DescribeBackup(plan), AllOf(HasSubstr("none is needed, as image and data stay"),
-                                          HasSubstr("names no snapshot repository")));
+  EXPECT_THAT(DescribeBackup(plan),
+              AllOf(HasSubstr("none is needed, because the image and data do not change"),
+                    HasSubstr("has no snapshot repository")));
   Harness h(plan);
   RunWithoutSnapshot(h);
 }
@@ -137,7 +138,7 @@ TEST(BackupTest, AFullStopWithARepositoryHasBoth) {
   const Plan plan = Planned(FullStop(), HealthySpec());
   EXPECT_EQ(plan.backup, Backup::kSnapshot);
   EXPECT_THAT(DescribeBackup(plan), AllOf(HasSubstr("snapshot drover-7f3c9a1e"),
-                                          HasSubstr("cold copies of every volume")));
+                                          HasSubstr("offline backups of every volume")));
 }
 
 TEST(BackupTest, ABackupElsewhereIsOnRecord) {
@@ -185,7 +186,7 @@ TEST(BackupTest, HopsAfterTheFirstRestOnAnOlderOne) {
   Plan plan = Planned(WithOwnBackup());
   EXPECT_THAT(DescribeBackup(plan), Not(HasSubstr("hop")));
   plan.hops.push_back(plan.hops.front());
-  EXPECT_THAT(DescribeBackup(plan), HasSubstr("it is from before the first one"));
+  EXPECT_THAT(DescribeBackup(plan), HasSubstr("the state before the first hop"));
 }
 
 TEST(BackupTest, NoTimeIsExpectedForASnapshotThatIsNotTaken) {
@@ -226,7 +227,7 @@ TEST(BackupTest, WithoutARepositoryThereIsNothingToAdopt) {
   request.adopt = true;
   const auto plan = MakePlan(PlanId("x"), request, WithoutRepository(), HealthyWorld(), {});
   EXPECT_THAT(Message(plan.status()),
-              AllOf(HasSubstr("names no repository"), HasSubstr("By hand")));
+              AllOf(HasSubstr("has no repository"), HasSubstr("To recover manually")));
 }
 
 class RepositoryLookTest : public ::testing::Test {

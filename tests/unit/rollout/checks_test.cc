@@ -40,6 +40,14 @@ TEST(ChecksTest, EachSaysWhatItIs) {
   }
 }
 
+// A title is printed with every verdict, so it must not assert the passing one.
+TEST(ChecksTest, TitlesNameASubjectWithoutMakingAClaim) {
+  for (const CheckDefinition& check : CheckDefinitions()) {
+    EXPECT_THAT(" " + check.title + " ", ::testing::Not(::testing::ContainsRegex(
+                                             " (is|are|has|have|can|does|[Nn]o|not|[Ee]very) ")));
+  }
+}
+
 TEST(ChecksTest, AHealthyWorldPassesAll) {
   const auto results = RunChecks(UpgradeRequest(), HealthySpec(), HealthyWorld());
   EXPECT_EQ(results.size(), AllChecks().size());
@@ -158,7 +166,7 @@ TEST(WaiverTest, AFindingThatIsFinalStaysABlock) {
   world.cluster.health.status = "red";
   const CheckResult red = RunOne("P2", world, HealthySpec(), Waiving("P2"));
   ExpectBlocks(red, "red");
-  EXPECT_THAT(red.remedy, HasSubstr("--waive does not help here"));
+  EXPECT_THAT(red.remedy, HasSubstr("this cannot be waived"));
   world.cluster.health.status = "yellow";
   EXPECT_EQ(RunOne("P2", world, HealthySpec(), Waiving("P2")).verdict, Verdict::kWaived);
 }

@@ -32,9 +32,9 @@ class FinishingTest : public ::testing::Test {
 };
 
 TEST_F(FinishingTest, SaysWhatTheSecurityPluginWants) {
-  Upgrade("its configuration is that of the new version");
+  Upgrade("its configuration is up to date for the new version");
   EXPECT_THAT(h.rollout().outcome,
-              Contains("security: its configuration is that of the new version"));
+              Contains("security: its configuration is up to date for the new version"));
 }
 
 TEST_F(FinishingTest, SaysNothingOfAPluginThatIsNotThere) {

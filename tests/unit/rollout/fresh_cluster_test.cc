@@ -215,7 +215,7 @@ TEST_F(FreshClusterTest, ARefusalThatLastsIsSaidOnceAndNotAtEachTry) {
     if (!std::holds_alternative<RestoreSnapshot>(o.action)) return std::nullopt;
     ++refusals;
     h.Advance(kRetryDelay);
-    return CallEnded{o.id, "index logs was made in the new cluster"};
+    return CallEnded{o.id, "index logs was created in the new cluster"};
   };
   h.Ask(Request::kStart);
   h.Run();
@@ -233,12 +233,12 @@ TEST_F(FreshClusterTest, ARefusedRestorePausesAndGoesOnAfterAResume) {
   h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
     if (!refused || !std::holds_alternative<RestoreSnapshot>(o.action)) return std::nullopt;
     h.Advance(Millis(60'000));
-    return CallEnded{o.id, "index logs was made in the new cluster"};
+    return CallEnded{o.id, "index logs was created in the new cluster"};
   };
   h.Ask(Request::kStart);
   h.Run();
   ASSERT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("index logs was made in the new cluster"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("index logs was created in the new cluster"));
   EXPECT_THAT(h.restored, IsEmpty());
   refused = false;
   h.Ask(Request::kResume);

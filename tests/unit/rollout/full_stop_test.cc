@@ -282,7 +282,7 @@ TEST(FullStopTest, IsForUpgradesOnly) {
   const auto plan =
       MakePlan(PlanId("1"), request, testing::HealthySpec(), testing::HealthyWorld(), {});
   EXPECT_EQ(plan.status().code(), StatusCode::kInvalidArgument);
-  EXPECT_THAT(Message(plan.status()), HasSubstr("--strategy full is for upgrades"));
+  EXPECT_THAT(Message(plan.status()), HasSubstr("--strategy full applies only to new upgrades"));
 }
 
 // Its only cluster manager has ended before the gate, and nobody answers: it is not taken the whole

@@ -112,8 +112,7 @@ TEST(MayStopTest, AReplicaThatNoNodeCouldTakeHoldsNobodyUp) {
 
 TEST(HasRecoveredTest, YellowForWantOfAnotherDataNodeHas) {
   const World world = WithAHomelessReplica();
-  EXPECT_THAT(HasRecovered(world.cluster).explained,
-              ElementsAre(HasSubstr("every node that could take it")));
+  EXPECT_THAT(HasRecovered(world.cluster).explained, ElementsAre(HasSubstr("every eligible node")));
   NodeView away;
   away.roles = {"data"};
   EXPECT_FALSE(HasRecovered(world.cluster, {}, {away}).holds);

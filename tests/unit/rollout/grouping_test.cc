@@ -121,7 +121,8 @@ TEST(BatchRulesTest, TwoThatHoldBothCopiesAreNeverTogether) {
   const KeptOut& kept = cluster.Member("a2").kept_out;
   EXPECT_EQ(kept.rule, "R1");
   EXPECT_EQ(kept.other, "a1");
-  EXPECT_THAT(kept.reason, HasSubstr("with a1 it has too many copies of shard 0 of carts"));
+  EXPECT_THAT(kept.reason,
+              HasSubstr("together with a1, it holds too many copies of shard 0 of carts"));
 }
 
 TEST(BatchRulesTest, WritesThatWaitForTwoCopiesKeepThem) {
@@ -203,7 +204,7 @@ TEST(BatchRulesTest, OfManyOneGoesFirst) {
   ASSERT_THAT(batches, SizeIs(7));
   EXPECT_THAT(batches[0], SizeIs(1));
   EXPECT_THAT(batches[1], SizeIs(32));
-  EXPECT_THAT(cluster.members.front().note, HasSubstr("first alone"));
+  EXPECT_THAT(cluster.members.front().note, HasSubstr("canary"));
 }
 
 TEST(BatchRulesTest, WithoutZonesThePlanSaysWhatMakesItSlow) {

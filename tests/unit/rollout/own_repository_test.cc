@@ -98,7 +98,7 @@ TEST(OwnRepositoryTest, OneThatDoesNotVerifyEndsTheUpgradeAndGoesAway) {
   h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
     if (const auto* order = std::get_if<DeleteSnapshot>(&action.action)) {
       deleted.push_back(*order);
-      return CallEnded{action.id, "", {"whatever it has written stays in /snap/drover-7f3c9a1e"}};
+      return CallEnded{action.id, "", {"the files of it remain in /snap/drover-7f3c9a1e"}};
     }
     if (!std::holds_alternative<TakeSnapshot>(action.action)) return std::nullopt;
     return SnapshotSeen{action.id, {}, "repository does not verify: os-2 cannot write"};

@@ -89,7 +89,8 @@ TEST(HopsTest, TheOperatorNamesThePatch) {
               ElementsAre("1.3.20 2.11.1", "2.11.1 2.19.4", "2.19.4 3.8.0"));
   // What is behind already is passed over: the same command goes on with a way.
   EXPECT_THAT(Way("2.19.1", "3.8.0", false, {"2.19.1"}), ElementsAre("2.19.1 3.8.0"));
-  EXPECT_THAT(Way("1.3.20", "2.19.4", false, {"3.8.0"}), ElementsAre(HasSubstr("beyond 2.19.4")));
+  EXPECT_THAT(Way("1.3.20", "2.19.4", false, {"3.8.0"}),
+              ElementsAre(HasSubstr("newer than 2.19.4")));
 }
 
 TEST(HopsTest, WhereNoWayLeadsItIsTheOneThatWasAskedFor) {
@@ -149,7 +150,7 @@ TEST(NeedsTest, EachHopSaysWhatItNeeds) {
   ASSERT_EQ(hops.size(), 2U);
   ASSERT_EQ(hops[0].needs.size(), 1U);
   EXPECT_EQ(hops[0].needs[0].kind, HopNeedKind::kNoReturn);
-  EXPECT_THAT(hops[0].needs[0].text, HasSubstr("the last member that runs 1.x"));
+  EXPECT_THAT(hops[0].needs[0].text, HasSubstr("the last node that runs 1.x"));
   ASSERT_EQ(hops[1].needs.size(), 3U);
   EXPECT_THAT(hops[1].needs[0].names, ElementsAre("logs", ".hidden", "archive"));
   EXPECT_THAT(hops[1].needs[0].text,

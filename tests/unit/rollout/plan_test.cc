@@ -102,7 +102,7 @@ TEST(PlanTest, BadRequestsAreErrorsNotChecks) {
 
 TEST(PlanTest, ExpectedTimeRestsOnHistoryAndSaysSo) {
   const Plan guess = HealthyPlan();
-  EXPECT_THAT(guess.expected_from, HasSubstr("guess"));
+  EXPECT_THAT(guess.expected_from, HasSubstr("rough estimate"));
   History history{1, Millis(1000), Millis(4000), Millis(9000)};
   const StatusOr<Plan> known =
       MakePlan(PlanId("x"), UpgradeRequest(), HealthySpec(), HealthyWorld(), history);

@@ -79,8 +79,8 @@ TEST_F(RefillTest, APluginsOwnIndexGivesWay) {
 
 TEST_F(RefillTest, WhatSomebodyElseMadeIsNamed) {
   Add("logs", kYounger);
-  EXPECT_THAT(Refused(), AllOf(HasSubstr("index logs was made in the new cluster"),
-                               HasSubstr("delete it there, then resume")));
+  EXPECT_THAT(Refused(), AllOf(HasSubstr("index logs was created in the new cluster"),
+                               HasSubstr("delete it from the cluster, then resume")));
 }
 
 // Deleted, it would be there again before the restore.
@@ -110,9 +110,9 @@ TEST_F(RefillTest, ADataStreamThatAClientHasMadeIsNamed) {
   snapshot.data_streams = {"web"};
   order.rest = true;
   Add(".ds-web-000001", kYounger);
-  EXPECT_THAT(Refused(), HasSubstr("data stream web was made in the new cluster"));
+  EXPECT_THAT(Refused(), HasSubstr("data stream web was created in the new cluster"));
   cluster.indices.front().name = ".ds-web-000004";
-  EXPECT_THAT(Refused(), HasSubstr("data stream web was made in the new cluster"));
+  EXPECT_THAT(Refused(), HasSubstr("data stream web was created in the new cluster"));
 }
 
 TEST_F(RefillTest, Issue32TheGlobalStateBringsEveryDataStream) {

@@ -114,7 +114,7 @@ TEST_F(RehearsalTest, AHostWithTheMostMemory) {
   request_.host = "h3";
   EXPECT_EQ(Good().host, "h3");
   request_.host = "h9";
-  ExpectRefused(StatusCode::kInvalidArgument, "has no member there");
+  ExpectRefused(StatusCode::kInvalidArgument, "has no node there");
 }
 
 TEST_F(RehearsalTest, HostsWithoutRoomAreRefusedWithWhatTheyHave) {
@@ -142,13 +142,13 @@ TEST_F(RehearsalTest, ARepositoryInTheContainerAloneIsNotShared) {
 
 TEST_F(RehearsalTest, OnlyAWholeSnapshotThatTheVersionReads) {
   snapshot_.version = "3.0.0";
-  ExpectRefused(StatusCode::kFailedPrecondition, "no snapshot of a newer version");
+  ExpectRefused(StatusCode::kFailedPrecondition, "cannot restore snapshots from a newer version");
   snapshot_.version = "1.3.20";
   request_.to_version = "3.8.0";
   ExpectRefused(StatusCode::kFailedPrecondition, "Rehearse the next hop first");
   snapshot_.version = testing::kOld;
   snapshot_.state = "PARTIAL";
-  ExpectRefused(StatusCode::kFailedPrecondition, "that is no backup");
+  ExpectRefused(StatusCode::kFailedPrecondition, "is not a complete backup");
   request_.to_version = "three";
   ExpectRefused(StatusCode::kInvalidArgument, "is not a version");
 }

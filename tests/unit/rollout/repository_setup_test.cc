@@ -60,7 +60,7 @@ TEST(RepositorySetupTest, EachHostGetsItsLinesAndTheClusterFileOne) {
   EXPECT_EQ(setup.files[6].host, "");
   EXPECT_THAT(setup.files[6].lines,
               ElementsAre("snapshot: {repository: backups, type: fs, location: /snap}"));
-  EXPECT_THAT(setup.findings, Contains(HasSubstr("one folder that h1, h2 and h3 share")));
+  EXPECT_THAT(setup.findings, Contains(HasSubstr("one directory that h1, h2 and h3 share")));
   EXPECT_THAT(setup.next, Contains(HasSubstr("uid 1000")));
   EXPECT_THAT(setup.next, Contains(HasSubstr("drover cluster apply FILE")));
   EXPECT_THAT(setup.next.back(), HasSubstr("drover restart search-prod"));
@@ -97,7 +97,7 @@ TEST(RepositorySetupTest, OneHostNeedsNoSharedFolderAndHearsWhatThatMeans) {
       setup.files[3],
       (FileLines{"h1", kFile, "services: os2: volumes:", {"- /srv/search-prod-snapshots:/snap"}}));
   EXPECT_THAT(setup.findings,
-              Contains(AllOf(HasSubstr("all members are on h1"), HasSubstr("lost with the host"))));
+              Contains(AllOf(HasSubstr("all nodes are on h1"), HasSubstr("lost with the host"))));
   EXPECT_THAT(setup.next, Contains(HasSubstr("mkdir -p /srv/search-prod-snapshots   # on h1")));
 }
 
@@ -113,7 +113,7 @@ TEST(RepositorySetupTest, AFolderThatAllContainersHaveIsTaken) {
   ASSERT_THAT(setup.files, SizeIs(4));
   EXPECT_THAT(setup.files[0].lines, ElementsAre("- path.repo=/backup"));
   EXPECT_THAT(setup.files[3].lines, ElementsAre(HasSubstr("location: /backup")));
-  EXPECT_THAT(setup.findings, Contains(HasSubstr("/nfs/backup is taken for one folder")));
+  EXPECT_THAT(setup.findings, Contains(HasSubstr("/nfs/backup is assumed to be a directory")));
 }
 
 // It has the same name on every host, and is not the same.
@@ -147,7 +147,7 @@ TEST(RepositorySetupTest, APathRepoThatIsThereKeepsItsFolders) {
   const RepositorySetup setup = Prepared(world, HealthySpec());
   ASSERT_FALSE(setup.files.empty());
   EXPECT_THAT(setup.files[0].lines, ElementsAre("- path.repo=/old,/snap"));
-  EXPECT_THAT(setup.next, Contains(HasSubstr("take out the path.repo")));
+  EXPECT_THAT(setup.next, Contains(HasSubstr("remove the old path.repo")));
 }
 
 TEST(RepositorySetupTest, WhatTheFilesHaveAlreadyComesByARestart) {
@@ -160,7 +160,7 @@ TEST(RepositorySetupTest, WhatTheFilesHaveAlreadyComesByARestart) {
   }
   const RepositorySetup setup = Prepared(world, HealthySpec());
   EXPECT_THAT(setup.files, IsEmpty());
-  EXPECT_THAT(setup.findings, Contains(HasSubstr("/srv/snap is taken for one folder")));
+  EXPECT_THAT(setup.findings, Contains(HasSubstr("/srv/snap is assumed to be a directory")));
   EXPECT_THAT(setup.next, ElementsAre(HasSubstr("drover restart search-prod")));
 }
 

@@ -91,7 +91,7 @@ TEST(RestoreTest, TheGlobalStateAlone) {
 
 TEST(RestoreTest, NeverOverAnIndexThatIsThere) {
   ExpectRefused({.indices = {"logs"}}, Whole(), StatusCode::kFailedPrecondition,
-                "it is there already");
+                "it already exists");
   SnapshotView snapshot = Whole();
   snapshot.indices = {"logs"};
   ExpectRefused({}, snapshot, StatusCode::kFailedPrecondition, "nothing of snapshot nightly");
@@ -100,7 +100,7 @@ TEST(RestoreTest, NeverOverAnIndexThatIsThere) {
 TEST(RestoreTest, OnlyOfAWholeSnapshot) {
   SnapshotView partial = Whole();
   partial.state = "PARTIAL";
-  ExpectRefused({}, partial, StatusCode::kFailedPrecondition, "that is no backup");
+  ExpectRefused({}, partial, StatusCode::kFailedPrecondition, "is not a complete backup");
   SnapshotView failed = Whole();
   failed.shards_failed = 1;
   ExpectRefused({}, failed, StatusCode::kFailedPrecondition, "1 failed shards");
@@ -155,7 +155,7 @@ TEST(RestoreTest, WhatTheSecurityPluginKeepsIsLeftOutAndNamed) {
   snapshot.indices = {".plugins-flow-config"};
   const Status nothing = PlanRestore(request, snapshot, Cluster()).status();
   EXPECT_THAT(Message(nothing), HasSubstr("admin certificate"));
-  EXPECT_THAT(Message(nothing), ::testing::Not(HasSubstr("there already")));
+  EXPECT_THAT(Message(nothing), ::testing::Not(HasSubstr("already exist")));
 }
 
 TEST(RestoreTest, ASampleIsOfSmallIndexesWithDocuments) {

@@ -375,7 +375,7 @@ TEST(RollbackTest, AMemberWithSeveralDataFoldersIsNotChanged) {
   undone.world.cluster.nodes = world.cluster.nodes;
   const auto back = UndoOf(undone, 3);
   EXPECT_EQ(back.status().code(), StatusCode::kFailedPrecondition);
-  EXPECT_THAT(Message(back.status()), HasSubstr("os-2 keeps its data in 2 folders (/d1, /d2)"));
+  EXPECT_THAT(Message(back.status()), HasSubstr("os-2 keeps its data in 2 directories (/d1, /d2)"));
 }
 
 TEST(RollbackTest, ThePlanKnowsTheFoldersOfAMemberThatIsDown) {
@@ -389,7 +389,7 @@ TEST(RollbackTest, ThePlanKnowsTheFoldersOfAMemberThatIsDown) {
   undone.Run();
   undone.members["os-2"].running = false;
   const auto back = UndoOf(undone, 3);
-  EXPECT_THAT(Message(back.status()), HasSubstr("os-2 keeps its data in 2 folders (/d1, /d2)"));
+  EXPECT_THAT(Message(back.status()), HasSubstr("os-2 keeps its data in 2 directories (/d1, /d2)"));
 }
 
 TEST(WrittenSinceTest, CountsWhatIsNewGoneAndMore) {

@@ -56,7 +56,8 @@ TEST(Services, OneMemberGoesFirstThenAsManyAsTheRulesAllow) {
   EXPECT_EQ(plan.members[0].name, "prepper@h1");
   EXPECT_EQ(plan.members[0].to_image, std::string(kImage) + ":" + kNew);
   EXPECT_THAT(plan.snapshot, IsEmpty());
-  EXPECT_THAT(WaysBackAhead(plan), ElementsAre(HasSubstr("gets its old image again by itself")));
+  EXPECT_THAT(WaysBackAhead(plan),
+              ElementsAre(HasSubstr("rolled back to its old image automatically")));
 }
 
 TEST(Services, OfManyHostsSomePullAtATime) {
@@ -250,7 +251,7 @@ TEST(Services, AnOlderVersionIsRefusedWhereDataIsKept) {
   const PlanRequest older = ServiceRequest("2.16.0");
   testing::ExpectBlocks(testing::RunOne("P8", world, spec, older), "can write to /data/queue");
   spec.service->no_data = true;
-  testing::ExpectPasses(testing::RunOne("P8", world, spec, older), "no member keeps data");
+  testing::ExpectPasses(testing::RunOne("P8", world, spec, older), "no container stores data");
 }
 
 TEST(Services, WhatOnlyAClusterHasIsRefused) {

@@ -95,8 +95,8 @@ TEST(SharedVersion, AnotherProductIsNamedAndRefusedRunningOrNot) {
   World world = SharedWorld();
   AddSharer(world, "logstash", "registry.test:5000/logstash:2.17.1");
   const CheckResult result = RunOne("P23", world, SharedSpec());
-  testing::ExpectBlocks(result, "is also that of h1/search/logstash");
-  EXPECT_THAT(result.remedy, HasSubstr("a tag of its own"));
+  testing::ExpectBlocks(result, "is shared with h1/search/logstash");
+  EXPECT_THAT(result.remedy, HasSubstr("use separate tags"));
   EXPECT_THAT(result.remedy, HasSubstr("registry.test:5000/logstash:2.17.1"));
   testing::Project(world, "h1").services.back().container.reset();
   testing::ExpectBlocks(RunOne("P23", world, SharedSpec()), "it is set in /srv/search/");
@@ -109,7 +109,7 @@ TEST(SharedVersion, AJobThatHasEndedIsNotInTheWay) {
   job.container->state = "exited";
   EXPECT_THAT(PlanOf(world).members[0].along, Contains("setup"));
   job.container->exit_code = 1;
-  testing::ExpectBlocks(RunOne("P23", world, SharedSpec()), "is also that of h1/search/setup");
+  testing::ExpectBlocks(RunOne("P23", world, SharedSpec()), "is shared with h1/search/setup");
 }
 
 // The new container of the second member cannot be made; the first one runs the new image already.

@@ -219,7 +219,8 @@ TEST(OneNode, IsYellowBeforeAndAfterAndThatIsSaid) {
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
   EXPECT_THAT(h.KindsSaid(), Contains("recovery.yellow"));
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("had no home before either")));
+  EXPECT_THAT(h.rollout().outcome,
+              Contains(HasSubstr("could not be allocated before the rollout either")));
 }
 
 // A daily index is born at midnight: no other node could ever take its replica.

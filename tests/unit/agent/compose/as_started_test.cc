@@ -77,9 +77,10 @@ TEST_F(AsStarted, NothingTakesThePlaceOfAFileThatIsGone) {
   folder_.Write("srv/lab/.env", "DATA=/tmp/scratch\n");
   engine_.containers[0].labels[kEnvironmentFileLabel] = folder_.At("srv/lab/production.env");
   EXPECT_EQ(Refused(UpOrder()), v1::OPERATION_ERROR_CODE_INVALID_PROJECT);
-  EXPECT_THAT(said_, AllOf(HasSubstr("lab-os1-1 was started with the env file " +
-                                     folder_.At("srv/lab/production.env") + ", which is gone"),
-                           HasSubstr("put it back")));
+  EXPECT_THAT(said_,
+              AllOf(HasSubstr("lab-os1-1 was started with the env file " +
+                              folder_.At("srv/lab/production.env") + ", which no longer exists"),
+                    HasSubstr("restore the file")));
   EXPECT_THAT(verbs_->Report().projects(0).error(), HasSubstr("production.env"));
   engine_.containers[0].labels.erase(kEnvironmentFileLabel);
   Started(&engine_.containers[0], "compose.yaml,production.yaml");
@@ -87,7 +88,7 @@ TEST_F(AsStarted, NothingTakesThePlaceOfAFileThatIsGone) {
   EXPECT_THAT(said_, HasSubstr("the Compose file " + folder_.At("srv/lab/production.yaml")));
   engine_.containers[0].labels.erase(kConfigFilesLabel);
   EXPECT_EQ(Refused(StopOrder()), v1::OPERATION_ERROR_CODE_INVALID_PROJECT);
-  EXPECT_THAT(said_, HasSubstr("from a pipe"));
+  EXPECT_THAT(said_, HasSubstr("from standard input"));
 }
 
 TEST_F(AsStarted, ANeighbourWhoseFilesAreGoneStopsNobodyElse) {
@@ -195,9 +196,9 @@ TEST_F(AsStarted, SaysOfWhatRunsElsewhereOnlyWhere) {
   const v1::HostReport report = verbs_->Report();
   ASSERT_EQ(report.projects_size(), 3);
   EXPECT_EQ(report.projects(0).name(), "lab");
-  EXPECT_THAT(report.projects(1).error(),
-              HasSubstr("project port runs here, but its folder /data/compose/7 is not on this "
-                        "host"));
+  EXPECT_THAT(
+      report.projects(1).error(),
+      HasSubstr("project port runs here, but its directory /data/compose/7 is not on this host"));
   EXPECT_EQ(report.projects(1).services_size(), 0);
   EXPECT_THAT(report.projects(2).error(), HasSubstr("stk runs as a Swarm stack"));
   v1::StartOperation order = StopOrder();

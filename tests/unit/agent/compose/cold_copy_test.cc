@@ -67,7 +67,7 @@ TEST_F(CopyVolume, WhatLiesInNoVolumeIsNamed) {
   order.mutable_verb()->mutable_copy_volume()->set_path("/database");
   const v1::OperationEnd end = Run(order);
   EXPECT_EQ(end.error().code(), v1::OPERATION_ERROR_CODE_INVALID_PROJECT);
-  EXPECT_THAT(end.error().message(), HasSubstr("/database in no volume"));
+  EXPECT_THAT(end.error().message(), HasSubstr("no volume at /database"));
 }
 
 // The Engine mounts such a volume only while a container runs on it: until then its own folder is
@@ -102,7 +102,7 @@ TEST_F(CopyVolume, WhatDockerAloneReachesIsRefused) {
        "is mounted from " + folder_.At("volume")},
       {{"lab_data", "local", {{"type", "none"}, {"o", "bind"}, {"device", "volume"}}},
        "is mounted from volume"},
-      {{"lab_data", "rexray/ebs", {}}, "is of the volume driver rexray/ebs"}};
+      {{"lab_data", "rexray/ebs", {}}, "is managed by the volume driver rexray/ebs"}};
   for (const auto& [volume, words] : volumes) {
     engine_.volumes["lab_data"] = volume;
     const v1::OperationEnd end = Run(CopyOrder());
@@ -122,7 +122,7 @@ TEST_F(CopyVolume, AVolumeWithoutAPlaceIsNotTakenForTheMountAroundIt) {
   order.mutable_verb()->mutable_copy_volume()->set_path("/srv/data");
   EXPECT_THAT(Run(order).error().message(), HasSubstr("rexray/ebs"));
   engine_.containers[0].mounts[1] = {"tmpfs", "", "", "/srv/data"};
-  EXPECT_THAT(Run(order).error().message(), HasSubstr("/srv/data in no volume"));
+  EXPECT_THAT(Run(order).error().message(), HasSubstr("no volume at /srv/data"));
   EXPECT_FALSE(fs::exists(Place()));
 }
 
@@ -131,7 +131,7 @@ TEST_F(CopyVolume, APartOfAVolumeIsRefused) {
   engine_.containers[0].mounts[1].subpath = "os1";
   const v1::OperationEnd end = Run(CopyOrder());
   EXPECT_EQ(end.error().code(), v1::OPERATION_ERROR_CODE_INVALID_PROJECT);
-  EXPECT_THAT(end.error().message(), HasSubstr("only the folder os1 of the volume lab_data"));
+  EXPECT_THAT(end.error().message(), HasSubstr("only the subdirectory os1 of the volume lab_data"));
   EXPECT_FALSE(fs::exists(Place()));
 }
 
@@ -140,7 +140,7 @@ TEST_F(CopyVolume, AVolumeWithoutAnyFileIsRefused) {
   fs::create_directories(folder_.At("volume/nodes"));
   const v1::OperationEnd end = Run(CopyOrder());
   EXPECT_EQ(end.error().code(), v1::OPERATION_ERROR_CODE_INVALID_PROJECT);
-  EXPECT_THAT(end.error().message(), HasSubstr("holds no file and was not copied"));
+  EXPECT_THAT(end.error().message(), HasSubstr("is empty and was not backed up"));
   EXPECT_FALSE(fs::exists(Place()));
 }
 

@@ -119,7 +119,8 @@ TEST(ComposeCli, APluginThatIsGoneIsSaidAndLookedForAgain) {
 
   const auto gone = compose.Config(Place(), {}, {});
 
-  EXPECT_THAT(Message(gone.status()), testing::HasSubstr("`docker compose` is gone"));
+  EXPECT_THAT(Message(gone.status()),
+              testing::HasSubstr("`docker compose` plugin is no longer installed"));
   there = true;
   EXPECT_TRUE(compose.Config(Place(), {}, {}).ok());
 }

@@ -173,8 +173,8 @@ TEST_F(Discovery, SaysWhichRunningProjectIsNotBelowTheRoots) {
   EXPECT_EQ(places[0].name, "z");
   EXPECT_FALSE(places[1].ours);
   EXPECT_THAT(places[1].error,
-              HasSubstr("project p runs here, but its folder " + folder_.At("elsewhere/p") +
-                        " is not below project_roots: "));
+              HasSubstr("project p runs here, but its directory " + folder_.At("elsewhere/p") +
+                        " is not under project_roots: "));
 }
 
 TEST(ProjectName, IsNormalizedAsComposeDoes) {

@@ -83,11 +83,11 @@ TEST_F(Edits, AVariableOfTheShellBelongsIntoTheEnvFile) {
   for (const char* image : {"r:5000/os:${OS_VERSION:-latest}", "r:5000/os:$OS_VERSION"}) {
     folder_.Write("srv/lab/compose.yaml",
                   std::string("services: {os1: {image: '") + image + "'}}\n");
-    EXPECT_THAT(Edit().error(),
-                AllOf(HasSubstr("OS_VERSION is not set where the agent runs Compose; write it "
-                                "into " +
-                                At(".env")),
-                      Not(HasSubstr(" up"))));
+    EXPECT_THAT(
+        Edit().error(),
+        AllOf(HasSubstr("OS_VERSION is not set in the agent's Compose environment; add it to " +
+                        At(".env")),
+              Not(HasSubstr(" up"))));
   }
   // It is not the variable that makes them differ.
   folder_.Write("srv/lab/compose.yaml", "services: {os1: {image: '${P}r:5000/os:2.18.0'}}\n");

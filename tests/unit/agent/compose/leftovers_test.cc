@@ -94,7 +94,7 @@ TEST_F(LeftoversTest, NothingIsRemovedWhileAVolumeIsCopied) {
       },
       stop_);
   ASSERT_EQ(end.state(), v1::OPERATION_STATE_SUCCEEDED) << end.error().message();
-  EXPECT_THAT(meanwhile.error().message(), HasSubstr("is being copied or restored"));
+  EXPECT_THAT(meanwhile.error().message(), HasSubstr("is being backed up or restored"));
   EXPECT_EQ(List().leftovers_size(), 3);
 }
 

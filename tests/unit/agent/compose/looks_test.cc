@@ -83,7 +83,7 @@ TEST_F(Looks, AServiceWhoseFilesAreGoneIsNamedAndTheOthersAreAnswered) {
   const v1::Project project = Ask();
   EXPECT_EQ(project.error(), "");
   ASSERT_EQ(project.services_size(), 2);
-  EXPECT_THAT(project.services(0).error(), HasSubstr("gone.yaml, which is gone"));
+  EXPECT_THAT(project.services(0).error(), HasSubstr("gone.yaml, which no longer exists"));
   EXPECT_EQ(project.services(0).container().id(), "d1");
   EXPECT_EQ(project.services(1).error(), "");
   EXPECT_EQ(project.services(1).image(), "r:5000/os:2.17.1");

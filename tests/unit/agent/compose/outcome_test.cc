@@ -102,7 +102,7 @@ TEST(Outcome, ClassifiesCommands) {
   EXPECT_TRUE(CommandFailure("up", Printed("")).ok());
   const auto failed = ToOperationError(CommandFailure("up", Printed("", 3, "boom\n")));
   EXPECT_EQ(failed.code(), v1::OPERATION_ERROR_CODE_COMPOSE_FAILED);
-  EXPECT_EQ(failed.message(), "up ended with status 3: boom");
+  EXPECT_EQ(failed.message(), "up exited with status 3: boom");
   ASSERT_EQ(failed.output_size(), 1);
   CommandResult late = Printed("", 143);
   late.timed_out = true;

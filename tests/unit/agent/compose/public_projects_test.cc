@@ -48,7 +48,8 @@ const std::string kDigest = "@sha256:" + std::string(64, 'e');
 const std::map<std::string, Said>& SaidInWords() {
   const std::string image = "opensearchproject/opensearch:2.19.4";
   static const std::map<std::string, Said> said = {
-      {"010-bare-dollar-variable", {{}, image, "OS_VERSION is not set where the agent runs"}},
+      {"010-bare-dollar-variable",
+       {{}, image, "OS_VERSION is not set in the agent's Compose environment"}},
       {"019-malcolm",
        {{{"docker-compose.yml", 5, "malcolm/opensearch:26.01.0", "malcolm/opensearch:26.02.0"}},
         "",
@@ -62,15 +63,16 @@ const std::map<std::string, Said>& SaidInWords() {
           "3.8.0" + kDigest}},
         "",
         ""}},
-      {"022-jaeger-v2-digest", {{}, image, "give the new one with its digest too"}},
+      {"022-jaeger-v2-digest", {{}, image, "specify the new image with a digest too"}},
       {"027-opencast-inline-dockerfile",
        {{}, "opencast/opensearch:2", "the image is built here ("}},
       {"028-openrag-build-default",
        {{{"docker-compose.yml", 3, "VERSION:-latest}", "VERSION:-0.2.0}"}}, "", ""}},
       {"029-magento-suffix-tag", {{{"compose.yaml", 77, ":2.12-0", ":2.19-0"}}, "", ""}},
-      {"053-nuxeo-whole-image-variable", {{}, image, "OPENSEARCH_IMAGE is not set where"}},
+      {"053-nuxeo-whole-image-variable", {{}, image, "OPENSEARCH_IMAGE is not set in"}},
       {"055-build-only", {{}, image, "the image is built here ("}},
-      {"065-docs-extends-shell-variable", {{}, image, "OS_VERSION is not set where the agent"}},
+      {"065-docs-extends-shell-variable",
+       {{}, image, "OS_VERSION is not set in the agent's Compose environment"}},
   };
   return said;
 }

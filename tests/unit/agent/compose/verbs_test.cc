@@ -50,7 +50,7 @@ TEST_F(Verbs, ChecksThePolicy) {
   EXPECT_THAT(said_, HasSubstr("StopService"));
   folder_.Write("policy.yaml", "project_roots: [/nowhere]\nverbs: all\n");
   EXPECT_EQ(Refused(StopOrder()), v1::OPERATION_ERROR_CODE_INVALID_PROJECT);
-  EXPECT_THAT(said_, HasSubstr("not below project_roots"));
+  EXPECT_THAT(said_, HasSubstr("not under project_roots"));
 }
 
 TEST_F(Verbs, ReadsFilesFromOutsideAndWritesNone) {
@@ -246,7 +246,7 @@ TEST_F(Verbs, APortThatIsTakenSaysByWhomItMayBe) {
   };
   const v1::OperationEnd end = Run(UpOrder());
   EXPECT_EQ(end.error().code(), v1::OPERATION_ERROR_CODE_COMPOSE_FAILED);
-  EXPECT_THAT(end.error().message(), HasSubstr("start Docker on this host again"));
+  EXPECT_THAT(end.error().message(), HasSubstr("restart Docker on this host"));
   EXPECT_THAT(end.error().message(), HasSubstr("10.77.0.11:9310"));
 }
 

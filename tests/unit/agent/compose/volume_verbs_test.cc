@@ -96,7 +96,7 @@ TEST_F(VolumeVerbs, WhatTheContainerMayOnlyReadIsNotMoved) {
   engine_.containers[0].mounts[0].writable = false;
   const v1::OperationEnd end = Run(SetAsideOrder());
   EXPECT_EQ(end.error().code(), v1::OPERATION_ERROR_CODE_INVALID_PROJECT);
-  EXPECT_THAT(end.error().message(), HasSubstr("may only read " + folder_.At("volume")));
+  EXPECT_THAT(end.error().message(), HasSubstr(folder_.At("volume") + " read-only"));
   EXPECT_EQ(folder_.Read("volume/nodes/0/segment"), "newer");
 }
 
@@ -121,7 +121,7 @@ TEST_F(VolumeVerbs, AContainerThatHasAnotherVolumeMeanwhileIsLeftAlone) {
   engine_.inspected = [this] { engine_.containers[0].mounts[0].source = folder_.At("other"); };
   const v1::OperationEnd end = Run(SetAsideOrder());
   engine_.inspected = nullptr;
-  EXPECT_THAT(end.error().message(), HasSubstr("has /data at " + folder_.At("other") + " now"));
+  EXPECT_THAT(end.error().message(), HasSubstr("now mounts /data from " + folder_.At("other")));
   EXPECT_EQ(folder_.Read("volume/nodes/0/segment"), "newer");
 }
 
@@ -166,7 +166,7 @@ TEST_F(VolumeVerbs, NoPathLeadsOutOfTheVolume) {
   fs::create_directory_symlink(folder_.At("elsewhere"), folder_.At("volume/out"));
   v1::StartOperation order = SetAsideOrder();
   order.mutable_verb()->mutable_set_aside_volume()->set_path("/data/out");
-  EXPECT_THAT(Run(order).error().message(), HasSubstr("leads out of the volume"));
+  EXPECT_THAT(Run(order).error().message(), HasSubstr("points outside the volume"));
   for (const char* path : {"", "data", "/data/../../etc", "/data/.", "/data/", "/data//x"}) {
     order.mutable_verb()->mutable_set_aside_volume()->set_path(path);
     EXPECT_EQ(Refused(order), v1::OPERATION_ERROR_CODE_POLICY_DENIED) << path;

@@ -166,7 +166,7 @@ TEST(EngineProcess, AnEngineThatWasStoppedIsNotConnectedTo) {
   EXPECT_TRUE(process.MayConnect().ok());
   // It ends its streams first and its process last; another one is not that one.
   process.BrokeOff();
-  EXPECT_THAT(Message(process.MayConnect()), HasSubstr("about to end"));
+  EXPECT_THAT(Message(process.MayConnect()), HasSubstr("shutting down"));
   folder.Write("docker.pid", "42");
   folder.Write("proc/42/comm", "dockerd\n");
   EXPECT_TRUE(process.MayConnect().ok());

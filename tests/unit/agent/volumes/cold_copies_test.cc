@@ -100,14 +100,14 @@ TEST_F(ColdCopiesTest, AFolderWithoutAnyFileIsNotCopied) {
   folder_.Write("empty/.drover-kept/rollback-2/segment", "set aside");
   const Status status = copies_.Make(place_, folder_.At("empty"), {}).status();
   EXPECT_EQ(status.code(), StatusCode::kFailedPrecondition) << status;
-  EXPECT_THAT(Message(status), testing::HasSubstr(folder_.At("empty") + " holds no file"));
+  EXPECT_THAT(Message(status), testing::HasSubstr(folder_.At("empty") + " is empty"));
   EXPECT_FALSE(fs::exists(copies_.PathOf(place_)));
 }
 
 TEST_F(ColdCopiesTest, WithoutRoomNothingIsBegun) {
-  const Status room = CheckRoom(folder_.path(), uint64_t{1} << 60, "The cold copy of /v");
+  const Status room = CheckRoom(folder_.path(), uint64_t{1} << 60, "The volume backup of /v");
   EXPECT_EQ(room.code(), StatusCode::kResourceExhausted);
-  EXPECT_THAT(Message(room), testing::HasSubstr("The cold copy of /v needs 1099511627840 MiB"));
+  EXPECT_THAT(Message(room), testing::HasSubstr("The volume backup of /v needs 1099511627840 MiB"));
 }
 
 }  // namespace

@@ -178,7 +178,7 @@ TEST_F(TreeCopyTest, EndsEarlyWithTheReason) {
 TEST_F(TreeCopyTest, ALinkInPlaceOfAFolderLeadsNowhere) {
   EXPECT_FALSE(CopyTree(folder_.At("missing"), folder_.At("to"), {}).ok());
   const auto not_a_folder = LookAtTree(folder_.At("from/z"));
-  EXPECT_THAT(Message(not_a_folder.status()), HasSubstr("from/z cannot be opened as a folder"));
+  EXPECT_THAT(Message(not_a_folder.status()), HasSubstr("from/z cannot be opened as a directory"));
 }
 
 }  // namespace

@@ -78,7 +78,8 @@ TEST(P10Test, WhatThePluginNotesByItselfIsNobodysToTakeAway) {
   World world = At("2.19.1");
   world.cluster.persistent_settings["plugins.index_state_management.template_migration.control"] =
       "-1";
-  ExpectPasses(RunOne("P10", world, HealthySpec(), To("3.8.0")), "taken away on the way");
+  ExpectPasses(RunOne("P10", world, HealthySpec(), To("3.8.0")),
+               "the upgrade removes the obsolete settings");
   Node(world, "os-1").settings["plugins.index_state_management.template_migration.control"] = "-1";
   ExpectFound(world, "opensearch.yml of os-1");
 }
@@ -104,7 +105,7 @@ TEST(P10Test, AVariableIsMendedInItsFileAlone) {
   const CheckResult found = RunOne("P10", world, HealthySpec(), To("3.8.0"));
   ExpectBlocks(found, "Compose environment of h3/search/opensearch: wlm.query_group.mode");
   EXPECT_EQ(found.evidence.find("opensearch.yml"), std::string::npos);
-  EXPECT_NE(found.remedy.find("write wlm.workload_group.mode in place of wlm.query_group.mode"),
+  EXPECT_NE(found.remedy.find("use wlm.workload_group.mode instead of wlm.query_group.mode"),
             std::string::npos);
   service.environment.erase("wlm.query_group.mode");
   service.environment["wlm.workload_group.mode"] = "disabled";

@@ -38,7 +38,7 @@ TEST(P11Test, SegmentReplicationAndRemoteStoreBeforeThree) {
   ExpectPasses(RunOne("P11", segments, HealthySpec(), To("2.19.4")), "2.19.4");
   ExpectBlocks(RunOne("P11", WithSetting("2.19.1", "index.remote_store.enabled", "true"),
                       HealthySpec(), To("3.8.0")),
-               "remote store");
+               "remote-backed storage");
 }
 
 // What only nodes of two versions cannot share goes on where none run together.
@@ -56,7 +56,7 @@ TEST(P11Test, AFullStopHasNoTwoVersions) {
   }
   ExpectBlocks(RunOne("P11", WithSetting("2.19.1", "index.remote_store.enabled", "true"),
                       HealthySpec(), full),
-               "remote store");
+               "remote-backed storage");
 }
 
 TEST(P11Test, TheCorrelationIndexFrom212To215) {
@@ -78,7 +78,7 @@ TEST(P11Test, TheEngineOfAKnnIndex) {
   world.inspection.nmslib_indices.emplace();
   EXPECT_EQ(RunOne("P11", world, HealthySpec(), To("3.8.0")).verdict, Verdict::kPass);
   world.inspection.nmslib_indices->insert("logs");
-  ExpectWarns(RunOne("P11", world, HealthySpec(), To("3.8.0")), "of the engine nmslib");
+  ExpectWarns(RunOne("P11", world, HealthySpec(), To("3.8.0")), "use the nmslib engine");
 }
 
 TEST(P11Test, WhatCannotBeSeenIsAWarning) {

@@ -30,7 +30,7 @@ TEST(P12Test, AnImageThatIsNotThereYetIsLookedAtLater) {
   image.entries.reset();
   const CheckResult result = RunOne("P12", world);
   ExpectNotChecked(result, "is not on h2 yet");
-  EXPECT_NE(result.evidence.find("after the prefetch"), std::string::npos);
+  EXPECT_NE(result.evidence.find("after the image is pulled"), std::string::npos);
   EXPECT_EQ(result.remedy, "nothing to do now");
 }
 
@@ -41,7 +41,7 @@ TEST(P12Test, WhatCannotBeReadIsNoPass) {
                    "h2: registry.test:5000/opensearch:2.19.1: Could not find");
   world = HealthyWorld();
   Project(world, "h2").images.clear();
-  ExpectNotChecked(RunOne("P12", world), "on h2 is not known");
+  ExpectNotChecked(RunOne("P12", world), "on h2 are not known");
   world = HealthyWorld();
   Node(world, "os-1").plugins.reset();
   ExpectNotChecked(RunOne("P12", world), "plugins of os-1 are not known");

@@ -40,20 +40,20 @@ CheckResult Hop(const World& world, const std::string& to) {
 
 TEST(P13Test, From13ToTwoNeeds137) {
   ExpectBlocks(Hop(Secured("1.3.6"), "2.19.1"), "users");
-  ExpectPasses(Hop(Secured("1.3.7"), "2.10.0"), "both sides");
+  ExpectPasses(Hop(Secured("1.3.7"), "2.10.0"), "both versions");
 }
 
 TEST(P13Test, InAFullStopNoTwoVersionsMeet) {
   PlanRequest full = To("2.19.1");
   full.strategy = Strategy::kFull;
-  ExpectPasses(RunOne("P13", Secured("1.3.6"), HealthySpec(), full), "every member stops");
+  ExpectPasses(RunOne("P13", Secured("1.3.6"), HealthySpec(), full), "full-cluster restart");
 }
 
 TEST(P13Test, TheOddVersions) {
   ExpectBlocks(Hop(Secured("2.10.0"), "2.13.0"), "security#4494");
   ExpectBlocks(Hop(Secured("2.13.0"), "2.14.0"), "security#4494");
-  ExpectPasses(Hop(Secured("2.11.0"), "2.13.0"), "both sides");
-  ExpectPasses(Hop(Secured("2.10.0"), "2.14.0"), "both sides");
+  ExpectPasses(Hop(Secured("2.11.0"), "2.13.0"), "both versions");
+  ExpectPasses(Hop(Secured("2.10.0"), "2.14.0"), "both versions");
   ExpectWarns(Hop(Secured("2.13.0"), "2.19.1"), "security#4741");
 }
 

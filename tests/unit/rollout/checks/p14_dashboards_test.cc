@@ -42,7 +42,7 @@ TEST(P14Test, SameMajorAndNoNewerMinor) {
   ExpectPasses(Pair("registry/opensearch-dashboards:2.18.0", "2.19.1"), "fits");
   ExpectBlocks(Pair("registry/opensearch-dashboards:2.19.1", "2.18.0"), "h1/search/dashboards");
   ExpectBlocks(Pair("registry/opensearch-dashboards:2.19.1", "3.0.0"), "does not work with 3.0.0");
-  ExpectBlocks(Pair("registry/opensearch-dashboards:latest", "2.19.1"), "names no version");
+  ExpectBlocks(Pair("registry/opensearch-dashboards:latest", "2.19.1"), "is not a version");
 }
 
 TEST(P14Test, OneThatNobodyNamedIsAWarning) {

@@ -21,7 +21,7 @@ TEST(P15Test, DataInTheContainer) {
   world.hosts[1].capabilities.clear();
   ExpectBlocks(RunOne("P15", world), "os-2: /usr/share/opensearch/data is on an anonymous volume");
   mounts.erase(mounts.begin());
-  ExpectBlocks(RunOne("P15", world), "in the container's own layer");
+  ExpectBlocks(RunOne("P15", world), "in the container's writable layer");
   world.cluster = {};
   world.cluster_error = "connection refused";
   ExpectBlocks(RunOne("P15", world), "recreating the container deletes its data");
@@ -41,7 +41,7 @@ World TwoFolders(World world) {
 }
 
 constexpr char kFolders[] =
-    "os-2 keeps its data in 2 folders (/usr/share/opensearch/data/d1, "
+    "os-2 keeps its data in 2 directories (/usr/share/opensearch/data/d1, "
     "/usr/share/opensearch/data/d2)";
 
 TEST(P15Test, AFullStopCannotCopySeveralFolders) {
@@ -49,7 +49,7 @@ TEST(P15Test, AFullStopCannotCopySeveralFolders) {
   request.strategy = Strategy::kFull;
   const World world = TwoFolders(HealthyWorld());
   ExpectBlocks(RunOne("P15", world, testing::HealthySpec(), request),
-               std::string(kFolders) + "; Drover copies one");
+               std::string(kFolders) + "; Drover backs up only one");
 }
 
 TEST(P15Test, NorCanANewMajorVersionOfAClusterManager) {
@@ -65,7 +65,7 @@ TEST(P15Test, AMinorUpgradeClosesWaysBackAndARestartHasNone) {
   const World world = TwoFolders(HealthyWorld());
   const CheckResult result = RunOne("P15", world);
   ExpectWarns(result, kFolders);
-  ExpectWarns(result, "a rollback by tier 1 or 3 will not be possible");
+  ExpectWarns(result, "a tier 1 or tier 3 rollback is impossible");
   PlanRequest restart;
   restart.cluster = "search-prod";
   restart.kind = Kind::kRestart;

@@ -42,7 +42,7 @@ TEST(P16Test, WhereEveryMemberStopsAReplicaChangesNothing) {
   world.cluster.indices[0].replicas = 0;
   PlanRequest request = testing::UpgradeRequest();
   request.strategy = Strategy::kFull;
-  ExpectPasses(RunOne("P16", world, testing::HealthySpec(), request), "every member stops");
+  ExpectPasses(RunOne("P16", world, testing::HealthySpec(), request), "full-cluster restart");
 }
 
 // As an index of searchable snapshots on the only warm node.
@@ -52,7 +52,7 @@ TEST(P16Test, AReplicaThatNoNodeCouldTakeIsNone) {
   ExpectPasses(RunOne("P16", world), "");
   world.cluster.shards.back().no_home = "routing pools are incompatible";
   const CheckResult result = RunOne("P16", world);
-  ExpectBlocks(result, "index logs has one copy, as no node could take its replica");
+  ExpectBlocks(result, "index logs has only one copy, because its replica cannot be allocated");
   EXPECT_EQ(result.remedy.find("number_of_replicas"), std::string::npos) << result.remedy;
 }
 

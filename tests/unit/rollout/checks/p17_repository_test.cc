@@ -32,7 +32,7 @@ TEST(P17Test, Repository) {
 
   world = HealthyWorld();
   world.repository.type = "url";
-  ExpectBlocks(RunOne("P17", world), "can only be read");
+  ExpectBlocks(RunOne("P17", world), "which is read-only");
 
   ClusterSpec spec = HealthySpec();
   spec.snapshot.repository.clear();
@@ -67,7 +67,7 @@ TEST(P17Test, ANodeLocalPlace) {
   World world = HealthyWorld();
   std::vector<MountView>& mounts = Project(world, "h2").services[0].container->mounts;
   mounts.pop_back();
-  ExpectBlocks(RunOne("P17", world), "/snap is in the container's own layer");
+  ExpectBlocks(RunOne("P17", world), "/snap is in the container's writable layer");
 
   world = HealthyWorld();
   world.repository.settings["location"] = "/usr/share/opensearch/data/snap";
@@ -106,9 +106,10 @@ PlanRequest RestartRequest() {
 TEST(P17Test, PathRepoThatIsNotSetIsNamedWithTheLineToAdd) {
   const CheckResult result = RunOne("P17", WithoutPathRepo());
   ExpectBlocks(result, "path.repo is not set on os-1, os-2 and os-3");
-  EXPECT_THAT(result.remedy, AllOf(HasSubstr("path.repo=/snap"), HasSubstr("shared folder"),
-                                   HasSubstr("drover snapshot setup search-prod"),
-                                   HasSubstr("--strategy full"), HasSubstr("--own-backup")));
+  EXPECT_THAT(result.remedy,
+              AllOf(HasSubstr("path.repo=/snap"), HasSubstr("directory shared by all hosts"),
+                    HasSubstr("drover snapshot setup search-prod"), HasSubstr("--strategy full"),
+                    HasSubstr("--own-backup")));
 }
 
 TEST(P17Test, OfAFolderThatIsMountedOnlyPathRepoIsAsked) {
@@ -120,7 +121,7 @@ TEST(P17Test, OfAFolderThatIsMountedOnlyPathRepoIsAsked) {
   world.repository = {"backups", "fs", true, {}, false, {}, "location [/snap] doesn't match"};
   const CheckResult result = RunOne("P17", world);
   ExpectBlocks(result, "path.repo is not set on os-1, os-2 and os-3");
-  EXPECT_THAT(result.remedy, AllOf(HasSubstr("path.repo=/snap"), Not(HasSubstr("below volumes"))));
+  EXPECT_THAT(result.remedy, AllOf(HasSubstr("path.repo=/snap"), Not(HasSubstr("under volumes"))));
   EXPECT_THAT(result.evidence + result.remedy, Not(HasSubstr("  ")));
 }
 
@@ -128,8 +129,8 @@ TEST(P17Test, WhatTheFilesHaveAndTheContainersNotYetComesByARestart) {
   World world = WithoutPathRepo();
   WriteIntoTheFiles(world);
   const CheckResult result = RunOne("P17", world);
-  ExpectBlocks(result, "their containers do not have it yet");
-  EXPECT_THAT(result.remedy, HasSubstr("first drover restart search-prod"));
+  ExpectBlocks(result, "their containers have not been recreated yet");
+  EXPECT_THAT(result.remedy, HasSubstr("first run drover restart search-prod"));
 }
 
 TEST(P17Test, OneMemberWhoseFileWasForgottenIsNamedAlone) {
@@ -144,7 +145,8 @@ TEST(P17Test, OneMemberWhoseFileWasForgottenIsNamedAlone) {
 TEST(P17Test, ARestartIsNeverHeldUpByTheRepository) {
   World brings = WithoutPathRepo();
   WriteIntoTheFiles(brings);
-  ExpectPasses(RunOne("P17", brings, HealthySpec(), RestartRequest()), "this restart brings it in");
+  ExpectPasses(RunOne("P17", brings, HealthySpec(), RestartRequest()),
+               "this restart applies the change");
 
   ExpectPasses(RunOne("P17", WithoutPathRepo(), HealthySpec(), RestartRequest()),
                "no snapshot is taken: path.repo is not set");
@@ -155,7 +157,7 @@ TEST(P17Test, ARestartIsNeverHeldUpByTheRepository) {
 
   ClusterSpec none = HealthySpec();
   none.snapshot = {};
-  ExpectPasses(RunOne("P17", HealthyWorld(), none, RestartRequest()), "names no snapshot");
+  ExpectPasses(RunOne("P17", HealthyWorld(), none, RestartRequest()), "has no snapshot repository");
 }
 
 // It would lose shards of a member that stops, whatever stops it.
@@ -176,7 +178,7 @@ TEST(P17Test, AFileThatNamesNoRepositoryLeadsOn) {
   ClusterSpec spec = HealthySpec();
   spec.snapshot = {};
   const CheckResult result = RunOne("P17", HealthyWorld(), spec);
-  ExpectBlocks(result, "the cluster file names no snapshot repository");
+  ExpectBlocks(result, "the cluster file has no snapshot repository");
   EXPECT_THAT(result.remedy,
               AllOf(HasSubstr("drover snapshot setup search-prod"), HasSubstr("--strategy full"),
                     HasSubstr("--own-backup NAME --reason TEXT")));
@@ -186,7 +188,7 @@ TEST(P17Test, ALocationOutsideOfPathRepo) {
   World world = HealthyWorld();
   world.repository = {};
   for (NodeView& node : world.cluster.nodes) node.repo_paths = {"/mnt/a,/mnt/b/"};
-  ExpectBlocks(RunOne("P17", world), "path.repo of os-1, os-2 and os-3 does not hold /snap");
+  ExpectBlocks(RunOne("P17", world), "path.repo of os-1, os-2 and os-3 does not include /snap");
   for (NodeView& node : world.cluster.nodes) node.repo_paths = {"/mnt/a, /snap/"};
   ExpectPasses(RunOne("P17", world), "is registered and verified when the rollout starts");
 }
@@ -205,7 +207,7 @@ TEST(P17Test, ABackupElsewhereTakesThePlaceOfTheSnapshot) {
   PlanRequest request = testing::UpgradeRequest();
   request.own_backup = OwnBackup{"restic 2026-12-17 on nas1", "restored last week", "alice"};
   ExpectWarns(RunOne("P17", WithoutPathRepo(), HealthySpec(), request),
-              "alice counts on the backup 'restic 2026-12-17 on nas1'");
+              "alice relies on the external backup 'restic 2026-12-17 on nas1'");
   ExpectWarns(RunOne("P17", HealthyWorld(), HealthySpec(), request), "no snapshot is taken");
 }
 
@@ -218,7 +220,7 @@ TEST(P17Test, AFullStopRestsOnItsColdCopiesWhereNoRepositoryIsThere) {
   broken.repository.verify_error = "not accessible on the node [os-2]";
   const CheckResult result = RunOne("P17", broken, HealthySpec(), request);
   ExpectBlocks(result, "not accessible");
-  EXPECT_THAT(result.remedy, HasSubstr("take snapshot out of the cluster file"));
+  EXPECT_THAT(result.remedy, HasSubstr("remove snapshot from the cluster file"));
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ TEST(P20Test, HeapAndBreakersWarn) {
   ExpectWarns(RunOne("P20", world), "os-2 uses 82% of its heap");
   world = HealthyWorld();
   Node(world, "os-3").breaker_trips = 4;
-  ExpectWarns(RunOne("P20", world), "os-3 has tripped a breaker 4 times");
+  ExpectWarns(RunOne("P20", world), "os-3 has tripped a circuit breaker 4 times");
 }
 
 TEST(P20Test, WhatIsNotKnownIsNoPass) {

@@ -22,7 +22,7 @@ CheckResult With(int shards, int limit) {
 
 TEST(P21Test, TheLimitNowAndWithAMemberDown) {
   ExpectPasses(With(199, 100), "199 shards");
-  ExpectWarns(With(200, 100), "200 while a member is down");
+  ExpectWarns(With(200, 100), "200 while a node is down");
   ExpectBlocks(With(300, 100), "allows 300 on 3 data nodes");
 }
 

@@ -13,11 +13,11 @@ using testing::RunOne;
 TEST(P22Test, LeadersAfterFollowers) {
   World world = HealthyWorld();
   world.cluster.replicated_indices = 3;
-  ExpectWarns(RunOne("P22", world), "3 indexes are followed");
+  ExpectWarns(RunOne("P22", world), "3 indexes are replicated to a follower");
   world.cluster.indices[0].settings["index.plugins.replication.follower.leader_index"] = "logs";
-  ExpectWarns(RunOne("P22", world), "follows others (1 indexes) and is followed");
+  ExpectWarns(RunOne("P22", world), "follower (1 indexes) and a leader");
   world.cluster.replicated_indices = 0;
-  ExpectPasses(RunOne("P22", world), "upgraded before them");
+  ExpectPasses(RunOne("P22", world), "upgraded before its leaders");
 }
 
 }  // namespace

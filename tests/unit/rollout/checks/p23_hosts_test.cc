@@ -91,8 +91,8 @@ TEST(P23Test, AVendorsTagNeedsTheWholeImage) {
        {"wazuh/wazuh-indexer:5.0.1", "ghcr.io/x/malcolm/opensearch:26.01.0",
         "y/magento-opensearch:2.12-0", "registry.test:5000/a/b:v7"}) {
     const CheckResult result = RunOne("P23", WithImage(image));
-    ExpectBlocks(result, "is not tagged with the version that runs (2.17.1)");
-    EXPECT_EQ(result.remedy, "name the new image in full: --image " +
+    ExpectBlocks(result, "is not tagged with the running version (2.17.1)");
+    EXPECT_EQ(result.remedy, "specify the full image reference: --image " +
                                  image.substr(0, image.rfind(':')) +
                                  ":TAG; --to is the OpenSearch version in it");
     const std::string named = image.substr(0, image.rfind(':')) + ":next";
@@ -117,7 +117,8 @@ TEST(P23Test, ADigestIsNamedAsItsRegistryHasIt) {
 
 TEST(P23Test, WhatKeepsAFileFromBeingEditedIsSaidInItsHostsWords) {
   World world = HealthyWorld();
-  const std::string why = "OS_VERSION is not set where the agent runs Compose; write it into .env";
+  const std::string why =
+      "OS_VERSION is not set in the agent's Compose environment; add it to .env";
   Project(world, "h2").edits = {{"opensearch", std::string(kImage) + ":2.19.1", "", {}, why}};
   const CheckResult result = RunOne("P23", world);
   ExpectBlocks(result, why);
@@ -137,8 +138,10 @@ TEST(P23Test, AFileThatNamesAnotherImageIsPutBackAndNotRun) {
   for (const PlanRequest& request : {UpgradeRequest(), Restart()}) {
     const CheckResult result = RunOne("P23", world, HealthySpec(), request);
     ExpectBlocks(result, "the container runs registry.test:5000/opensearch:2.17.1");
-    EXPECT_NE(result.remedy.find("let the file name registry.test:5000/opensearch:2.17.1 again"),
-              std::string::npos);
+    EXPECT_NE(
+        result.remedy.find(
+            "change the image in the file back to registry.test:5000/opensearch:2.17.1 again"),
+        std::string::npos);
     EXPECT_NE(result.remedy.find("/srv/search/.env"), std::string::npos);
     ExpectHarmless(result);
   }
@@ -163,7 +166,7 @@ TEST(P23Test, NothingIsToBeStartedBesideANodeThatRuns) {
   World world = HealthyWorld();
   Project(world, "h2").services[0].container.reset();
   CheckResult result = RunOne("P23", world);
-  ExpectBlocks(result, "its container is not there");
+  ExpectBlocks(result, "its container does not exist");
   EXPECT_NE(result.remedy.find("Swarm"), std::string::npos);
   ExpectHarmless(result);
   world = HealthyWorld();
@@ -178,7 +181,8 @@ TEST(P23Test, EachProblemHasItsOwnRemedy) {
   Project(world, "h1").denials = {"The host's policy does not allow the image x; add it in y"};
   world.hosts[1].cordoned = true;
   const CheckResult result = RunOne("P23", world);
-  EXPECT_EQ(result.remedy, "the host's owner allows it in that file; drover host uncordon h2");
+  EXPECT_EQ(result.remedy,
+            "ask the host's administrator to allow it in that file; drover host uncordon h2");
 }
 
 }  // namespace

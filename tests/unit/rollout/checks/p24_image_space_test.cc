@@ -49,14 +49,14 @@ CheckResult ToTheNextMajor(const World& world) {
 
 TEST(P24Test, NoRoomForTheColdCopies) {
   World world = OldMajorWorld();
-  ExpectPasses(ToTheNextMajor(world), "room for the cold copies");
+  ExpectPasses(ToTheNextMajor(world), "free space for the volume backups");
   world.inspection.stored_bytes["id-2"] = 900 * kGiga;
   ExpectBlocks(ToTheNextMajor(world), "h2 has");
   // Nothing is copied on the way to a minor version.
   EXPECT_EQ(RunOne("P24", world).verdict, Verdict::kPass);
   world.hosts[1].disks.push_back({"/srv/copies", 2000 * kGiga, 1000 * kGiga, true});
   world.hosts[1].disks[0].holds_copies = false;
-  ExpectPasses(ToTheNextMajor(world), "room for the cold copies");
+  ExpectPasses(ToTheNextMajor(world), "free space for the volume backups");
   world.hosts[1].disks[1].free_bytes = 1;
   ExpectBlocks(ToTheNextMajor(world), "h2 has 0 MB at /srv/copies");
 }

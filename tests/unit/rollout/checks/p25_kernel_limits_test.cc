@@ -55,7 +55,7 @@ TEST(P25Test, EachLimitHasItsRemedy) {
 TEST(P25Test, FewOpenFiles) {
   World world = HealthyWorld();
   Node(world, "os-3").max_file_descriptors = 1024;
-  ExpectBlocks(RunOne("P25", world), "os-3 may open 1024 files");
+  ExpectBlocks(RunOne("P25", world), "os-3 is limited to 1024 open files");
 }
 
 TEST(P25Test, WhatIsNotKnownIsNoPass) {
@@ -64,7 +64,7 @@ TEST(P25Test, WhatIsNotKnownIsNoPass) {
   ExpectNotChecked(RunOne("P25", world), "vm.max_map_count of h1");
   world = HealthyWorld();
   Node(world, "os-1").max_file_descriptors.reset();
-  ExpectNotChecked(RunOne("P25", world), "open files of os-1");
+  ExpectNotChecked(RunOne("P25", world), "the open file limit of os-1");
 }
 
 }  // namespace

@@ -37,11 +37,11 @@ TEST(P26Test, CertificatesOfTheNodes) {
 
 TEST(P26Test, CertificatesBetweenTheNodes) {
   World world = Https();
-  ExpectPasses(RunOne("P26", world), "with the admin certificate only");
+  ExpectPasses(RunOne("P26", world), "requires the admin certificate");
   auto& certificates = world.inspection.certificates.emplace();
   certificates = {{"os-1", "http", world.at + 24 * 365 * kHour},
                   {"os-2", "transport", world.at + 24 * 365 * kHour}};
-  ExpectPasses(RunOne("P26", world), "all certificates of the nodes");
+  ExpectPasses(RunOne("P26", world), "all node certificates");
   certificates[1].ends = world.at + 3 * kHour;
   ExpectBlocks(RunOne("P26", world), "the transport certificate of os-2 ends");
 }
@@ -59,7 +59,7 @@ TEST(P26Test, ClocksThatDiffer) {
   world.hosts[2].clock_offset = Millis(-9'000);
   ExpectWarns(RunOne("P26", world), "the clock of h3");
   world.hosts[2].clock_offset = Millis(4'000);
-  ExpectPasses(RunOne("P26", world), "clocks agree");
+  ExpectPasses(RunOne("P26", world), "clocks are in sync");
 }
 
 }  // namespace

@@ -21,9 +21,9 @@ TEST(P27Test, AServerBelowAShell) {
   World world = HealthyWorld();
   // The name of a script's process is that of the script, cut to 15 characters.
   Container(world, "h2").processes = {{10, 0, "opensearch-dock"}, {20, 10, "java"}};
-  ExpectWarns(RunOne("P27", world), "os-2 (opensearch-dock above java)");
+  ExpectWarns(RunOne("P27", world), "os-2 (java runs under opensearch-dock)");
   Container(world, "h2").processes = {{10, 0, "tini"}, {15, 10, "bash"}, {20, 15, "java"}};
-  ExpectWarns(RunOne("P27", world), "os-2 (bash above java)");
+  ExpectWarns(RunOne("P27", world), "os-2 (java runs under bash)");
 }
 
 TEST(P27Test, AnInitPassesItOn) {
@@ -36,7 +36,7 @@ TEST(P27Test, WhatIsNotKnownIsNoPass) {
   World world = HealthyWorld();
   Container(world, "h3").processes.clear();
   Node(world, "os-3").version = "2.14.0";
-  ExpectNotChecked(RunOne("P27", world), "os-3 (an image of that kind) is not known");
+  ExpectNotChecked(RunOne("P27", world), "os-3 (image 2.14 or older) are not known");
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ TEST(P29Test, ASecondRolloutOfTheCluster) {
   World world = HealthyWorld();
   world.other_rollout = "1b2c3d4e";
   const CheckResult result = RunOne("P29", world);
-  ExpectBlocks(result, "rollout 1b2c3d4e of search-prod has not ended");
+  ExpectBlocks(result, "rollout 1b2c3d4e of search-prod is still active");
   EXPECT_NE(result.remedy.find("drover rollout watch 1b2c3d4e"), std::string::npos);
 }
 
@@ -27,7 +27,7 @@ TEST(P29Test, NobodyIsToldToUndoWhatItDoes) {
   const CheckResult result = RunOne("P6", world);
   ExpectBlocks(result, "cluster.routing.allocation.enable");
   EXPECT_EQ(result.remedy.find("PUT _cluster/settings"), std::string::npos) << result.remedy;
-  EXPECT_NE(result.remedy.find("once rollout 1b2c3d4e has ended"), std::string::npos);
+  EXPECT_NE(result.remedy.find("rollout 1b2c3d4e may have caused this"), std::string::npos);
 }
 
 }  // namespace

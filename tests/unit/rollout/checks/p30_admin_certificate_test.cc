@@ -35,11 +35,13 @@ TEST(P30Test, TheSecurityIndexOfAnOldVersion) {
   ExpectBlocks(RunOne("P30", world, HealthySpec(), To("3.8.0")), ".opendistro_security");
   ClusterSpec spec = HealthySpec();
   spec.tls.client_certificate = "/etc/drover/admin.pem";
-  ExpectWarns(RunOne("P30", world, spec, To("3.8.0")), "did not say whether");
+  ExpectWarns(RunOne("P30", world, spec, To("3.8.0")), "did not confirm that");
   world.inspection.admin = true;
-  ExpectPasses(RunOne("P30", world, spec, To("3.8.0")), "/etc/drover/admin.pem is the admin's");
+  ExpectPasses(RunOne("P30", world, spec, To("3.8.0")),
+               "/etc/drover/admin.pem is an admin certificate");
   world.inspection.admin = false;
-  ExpectBlocks(RunOne("P30", world, spec, To("3.8.0")), "/etc/drover/admin.pem is not the admin's");
+  ExpectBlocks(RunOne("P30", world, spec, To("3.8.0")),
+               "/etc/drover/admin.pem is not an admin certificate");
   ExpectPasses(RunOne("P30", world, HealthySpec(), To("2.19.4")), "no index needs");
 }
 
@@ -52,7 +54,7 @@ TEST(P30Test, TheWayBackFromTheSnapshotNeedsIt) {
   spec.tls.client_certificate = "/etc/drover/some.pem";
   ExpectPasses(RunOne("P30", world, spec, To("2.19.4")), "no index needs");
   world.inspection.admin = false;
-  ExpectWarns(RunOne("P30", world, spec, To("2.19.4")), "some.pem is not the admin's");
+  ExpectWarns(RunOne("P30", world, spec, To("2.19.4")), "some.pem is not an admin certificate");
   PlanRequest elsewhere = To("2.19.4");
   elsewhere.own_backup = OwnBackup{"restic", "of today", "alice"};
   ExpectPasses(RunOne("P30", world, spec, elsewhere), "no index needs");

@@ -55,10 +55,9 @@ TEST(P31Test, OtherOptionsOfAVolumeBlock) {
   const World world = WithDifference(
       {DifferenceKind::kVolumeOptions, "ops_data", "driver local", "driver local, o: bind"});
   const CheckResult result = RunOne("P31", world);
-  ExpectBlocks(result, "the volume ops_data was made with other options");
-  EXPECT_NE(result.remedy.find("back to what the volume was made with (driver local)"),
-            std::string::npos);
-  EXPECT_NE(result.remedy.find("leave the volume itself alone"), std::string::npos);
+  ExpectBlocks(result, "the volume ops_data was created with different options");
+  EXPECT_NE(result.remedy.find("to the original ones (driver local)"), std::string::npos);
+  EXPECT_NE(result.remedy.find("do not remove the volume"), std::string::npos);
 }
 
 TEST(P31Test, WhatARestartIsMeantToBringInIsListed) {
@@ -81,11 +80,12 @@ TEST(P31Test, AVolumeOverTheProgramOrItsPluginsBlocksAnUpgrade) {
   World world = HealthyWorld();
   std::vector<MountView>& mounts = Project(world, "h2").services[0].container->mounts;
   mounts.push_back({"volume", "plugins", "", "/usr/share/opensearch/plugins", false});
-  ExpectBlocks(RunOne("P31", world), "the volume plugins lies over /usr/share/opensearch/plugins");
+  ExpectBlocks(RunOne("P31", world),
+               "the volume plugins is mounted over /usr/share/opensearch/plugins");
   ExpectPasses(RunOne("P31", world, HealthySpec(), Restart()), "");
   mounts.back().destination = "/usr/share/opensearch";
   ExpectBlocks(RunOne("P31", world), "the old program would run");
-  EXPECT_NE(RunOne("P31", world).remedy.find("take the mount at /usr/share/opensearch out"),
+  EXPECT_NE(RunOne("P31", world).remedy.find("remove the mount at /usr/share/opensearch out"),
             std::string::npos);
 }
 
@@ -95,8 +95,8 @@ TEST(P31Test, AVolumeOverProgramAndDataIsNotSimplyTakenAway) {
   Project(world, "h2").services[0].container->mounts = {
       {"volume", "prog", "", "/usr/share/opensearch", false}};
   const CheckResult result = RunOne("P31", world);
-  ExpectBlocks(result, "the volume prog lies over /usr/share/opensearch");
-  EXPECT_EQ(result.remedy.find("the node's data is on that mount too"), 0u) << result.remedy;
+  ExpectBlocks(result, "the volume prog is mounted over /usr/share/opensearch");
+  EXPECT_EQ(result.remedy.find("that mount also holds the node's data"), 0u) << result.remedy;
 }
 
 Verdict Waived(const World& world) {

@@ -27,8 +27,8 @@ TEST(P32Test, AnImageThatNoRegistryHasBlocks) {
   NewImageOn(world, "h2").not_found = "manifest unknown";
   const CheckResult result = RunOne("P32", world);
   ExpectBlocks(result,
-               "registry.test:5000/opensearch:2.19.1 is not on h2, and its registry has "
-               "none: manifest unknown");
+               "registry.test:5000/opensearch:2.19.1 is neither on h2 nor in its registry: "
+               "manifest unknown");
   EXPECT_NE(result.remedy.find("--image registry.test:5000/opensearch:TAG"), std::string::npos);
 }
 
@@ -44,7 +44,7 @@ TEST(P32Test, AnImageOfAnotherVersionBlocks) {
     World world = HealthyWorld();
     NewImageOn(world, "h2").paths = {home + "/lib"};
     ExpectBlocks(RunOne("P32", world),
-                 "registry.test:5000/opensearch:2.19.1 does not hold OpenSearch 2.19.1");
+                 "registry.test:5000/opensearch:2.19.1 does not contain OpenSearch 2.19.1");
     NewImageOn(world, "h2").paths.push_back(home + "/lib/opensearch-2.19.1.jar");
     ExpectPasses(RunOne("P32", world), "");
   }
@@ -61,7 +61,7 @@ TEST(P32Test, ACompanionsImageIsLookedForAndNotLookedInto) {
   Project(world, "h1").images.back().present = false;
   Project(world, "h1").images.back().not_found = "manifest unknown";
   const CheckResult result = RunOne("P32", world);
-  ExpectBlocks(result, "dashboards:2.19.1 is not on h1");
+  ExpectBlocks(result, "dashboards:2.19.1 is neither on h1");
   EXPECT_NE(result.remedy.find("companions"), std::string::npos);
 }
 

@@ -30,7 +30,7 @@ World Before(const std::string& version = "2.11.1") {
 
 TEST(P33Test, AMissingPasswordBlocksAndSaysWhereItGoes) {
   const CheckResult result = RunOne("P33", Before());
-  ExpectBlocks(result, "ends at its start without it: os-2");
+  ExpectBlocks(result, "exit at startup without it: os-2");
   EXPECT_NE(result.remedy.find("/srv/search/docker-compose.yml"), std::string::npos);
   EXPECT_NE(result.remedy.find("/srv/search/.env"), std::string::npos);
   ExpectBlocks(RunOne("P33", Before("1.3.20")), "os-2");
@@ -69,7 +69,7 @@ TEST(P33Test, PassesWhereTheImageDoesNotAsk) {
 TEST(P33Test, AnAgentOfBeforeDoesNotSayIt) {
   World world = Before();
   for (auto& [place, project] : world.projects) project.edits.clear();
-  ExpectNotChecked(RunOne("P33", world), "is not known of os-2");
+  ExpectNotChecked(RunOne("P33", world), "is unknown for os-2");
 }
 
 TEST(P33Test, TheRemedyNamesEveryService) {

@@ -32,8 +32,9 @@ TEST(P34Test, SeedsThatNameOnlyTheMemberItselfBlock) {
        {"os-2", "192.0.2.2:9300", "192.0.2.2", "opensearch", "opensearch-h2:9300", "c0ffee",
         "172.18.0.5:9300", "os-2, 192.0.2.2:9300", R"(["os-2","opensearch"])", "localhost", "h2"}) {
     const CheckResult result = RunOne("P34", WithSeeds(seeds));
-    ExpectBlocks(result,
-                 "os-2 would look for no other node: discovery.seed_hosts names only itself");
+    ExpectBlocks(
+        result,
+        "os-2 would not discover other nodes: discovery.seed_hosts lists only the node itself");
     EXPECT_NE(result.remedy.find("os-1"), std::string::npos);
   }
   PlanRequest restart;

@@ -24,7 +24,7 @@ World WithSearchOnly() {
 TEST(P35Test, ASnapshotThatCannotBeIsNamedBeforehandWithTheWayOut) {
   ExpectPasses(RunOne("P35", HealthyWorld()), "no index is search-only");
   const CheckResult result = RunOne("P35", WithSearchOnly());
-  ExpectBlocks(result, "index logs is search-only, and no snapshot can hold it");
+  ExpectBlocks(result, "index logs is search-only and cannot be included in a snapshot");
   EXPECT_THAT(result.remedy, HasSubstr(R"(POST /logs/_scale {"search_only":false})"));
   EXPECT_THAT(result.remedy, HasSubstr("--own-backup"));
 }
@@ -49,7 +49,7 @@ TEST(P35Test, WhereNoSnapshotIsTakenItBlocksNobody) {
   restart.kind = Kind::kRestart;
   ExpectPasses(RunOne("P35", WithSearchOnly(), HealthySpec(), restart), "none is taken");
   ExpectPasses(RunOne("P17", WithSearchOnly(), HealthySpec(), restart),
-               "none can hold index logs, which is search-only");
+               "none can hold index logs is search-only and cannot be included in one");
   const auto plan = MakePlan(PlanId("p"), restart, HealthySpec(), WithSearchOnly(), {});
   ASSERT_TRUE(plan.ok());
   EXPECT_EQ(plan->backup, Backup::kNone);

@@ -34,9 +34,9 @@ std::string& RolesInFile(World& world) {
 TEST(P36Test, SearchBesideOthersDoesNotStartInThree) {
   const World world = WithSearch({"cluster_manager", "data", "search"});
   const CheckResult result = To(kNewMajor, world);
-  ExpectBlocks(result, "os-1 has the role search beside others");
+  ExpectBlocks(result, "os-1 combines the search role with other roles");
   EXPECT_NE(result.remedy.find("write node.roles=cluster_manager,data,warm in the environment of "
-                               "h1/search/opensearch, and leave the restart to the upgrade"),
+                               "h1/search/opensearch, and do not restart before the upgrade"),
             std::string::npos)
       << result.remedy;
   ExpectPasses(To("2.19.4", world), "");
@@ -57,7 +57,7 @@ TEST(P36Test, WarmIsTooEarlyInTwo) {
   PlanRequest restart;
   restart.kind = Kind::kRestart;
   const CheckResult result = RunOne("P36", world, HealthySpec(), restart);
-  ExpectBlocks(result, "which 2.19.1 does not know");
+  ExpectBlocks(result, "which 2.19.1 does not support");
   EXPECT_NE(result.remedy.find("node.roles=data,search"), std::string::npos);
 }
 

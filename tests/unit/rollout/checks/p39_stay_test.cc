@@ -33,7 +33,7 @@ TEST(P39Test, PatchesOfTheMinorVersionAlone) {
 
 TEST(P39Test, AWayOfSeveralHopsIsJudgedByItsEnd) {
   EXPECT_EQ(Ask("2.19", "1.3.20", "2.19.4").verdict, Verdict::kPass);
-  ExpectBlocks(Ask("2.19", "2.19.4", "3.8.0"), "3.8.0 is no patch of 2.19");
+  ExpectBlocks(Ask("2.19", "2.19.4", "3.8.0"), "3.8.0 is not a patch release of 2.19");
 }
 
 TEST(P39Test, AnUpgradeThatIsUnderWayGoesToItsEnd) {

@@ -39,7 +39,7 @@ TEST(P40Test, ARolloutBeginsWhereItsExpectedTimeStillFits) {
   ExpectPasses(Begin(HalfOpen(), 2 * kHour), "open until Fri 02:00");
   ExpectBlocks(Begin(HalfOpen(), 3 * kHour),
                "expected to take 3 h 0 min, and the maintenance window closes Fri 02:00; the next "
-               "one in which it fits opens Sat 22:00");
+               "one that is long enough opens Sat 22:00");
   const CheckResult never = Begin(HalfOpen(), 7 * kHour);
   ExpectBlocks(never, "expected to take 7 h 0 min, and no maintenance window is that long");
   EXPECT_NE(never.remedy.find("--outside-window --reason TEXT"), std::string::npos);
@@ -67,17 +67,17 @@ TEST(P40Test, NeverKeepsAWayBackOrAnAdoptionWaiting) {
   World closed = HealthyWorld();
   PlanRequest request = UpgradeRequest();
   request.adopt = true;
-  ExpectPasses(Begin(closed, kHour, request), "goes to its end");
+  ExpectPasses(Begin(closed, kHour, request), "may finish");
   request = UpgradeRequest();
   request.kind = Kind::kRollback;
-  ExpectPasses(Begin(closed, kHour, request), "a way back");
+  ExpectPasses(Begin(closed, kHour, request), "rollbacks");
   ExpectPasses(RunOne("P40", closed), "no maintenance windows");
 }
 
 TEST(P40Test, AMachineWithoutTimeZonesIsNoOpenWindow) {
   World world = HealthyWorld();
   world.open.error = "install tzdata";
-  ExpectBlocks(Begin(world, kHour), "is not known: install tzdata");
+  ExpectBlocks(Begin(world, kHour), "cannot be evaluated: install tzdata");
 }
 
 TEST(P40Test, APlanWarnsWithItsExpectedTime) {

@@ -33,7 +33,7 @@ TEST(P5Test, AVoteKeptForANodeThatNeverCame) {
   world.cluster.last_committed_config.back() = "{bootstrap-placeholder}-os-9";
   world.cluster.last_accepted_config = world.cluster.last_committed_config;
   const CheckResult result = RunOne("P5", world);
-  ExpectBlocks(result, "a vote is kept for os-9");
+  ExpectBlocks(result, "the voting configuration has a placeholder for os-9");
   EXPECT_NE(result.remedy.find("node_ids=%7Bbootstrap-placeholder%7D-os-9, then DELETE"),
             std::string::npos);
 }

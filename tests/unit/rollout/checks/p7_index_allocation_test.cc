@@ -51,7 +51,7 @@ TEST(P7Test, AttributesThatLeaveAnotherNode) {
   world.cluster.shards.back().node_id = "id-1";
   ExpectPasses(RunOne("P7", world), "");
   Node(world, "os-1").attributes["box"] = "warm";
-  ExpectBlocks(RunOne("P7", world), "could not come back");
+  ExpectBlocks(RunOne("P7", world), "could not be allocated again");
 }
 
 TEST(P7Test, FiltersMeanNodesAsOpenSearchReadsThem) {
@@ -88,7 +88,7 @@ TEST(P7Test, TheClustersOwnFiltersCountToo) {
 TEST(P7Test, MoreCopiesOnANodeThanItMayTakeBack) {
   ExpectPasses(RunOne("P7", With("total_shards_per_node", "2")), "");
   // os-2 has two; with one each on the others there is no room for the second.
-  ExpectBlocks(RunOne("P7", With("total_shards_per_node", "1")), "its copies on os-2");
+  ExpectBlocks(RunOne("P7", With("total_shards_per_node", "1")), "its shard copies on os-2");
   ExpectPasses(RunOne("P7", With("total_shards_per_node", "-1")), "");
 }
 
@@ -108,7 +108,7 @@ TEST(P7Test, OnlyMembersThatGoAwayAreLookedAt) {
   restart.members = {"os-2"};
   ExpectPasses(RunOne("P7", world, HealthySpec(), restart), "");
   restart.members = {"os-1"};
-  ExpectBlocks(RunOne("P7", world, HealthySpec(), restart), "no node but os-1");
+  ExpectBlocks(RunOne("P7", world, HealthySpec(), restart), "only os-1 may hold");
   PlanRequest full = UpgradeRequest();
   full.strategy = Strategy::kFull;
   ExpectPasses(RunOne("P7", world, HealthySpec(), full), "");

@@ -64,7 +64,7 @@ TEST(P9Test, WhatElasticsearchWrote) {
 }
 
 TEST(P9Test, AVersionThatIsNotKnownBlocks) {
-  ExpectBlocks(RunOne("P9", WithIndex(""), HealthySpec(), To("3.8.0")), "not known");
+  ExpectBlocks(RunOne("P9", WithIndex(""), HealthySpec(), To("3.8.0")), "an unknown version");
 }
 
 TEST(P9Test, WithinAMajorItDoesNotMatter) {

@@ -1,0 +1,53 @@
+#include <iomanip>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "tests/unit/cli/fake_control.h"
+
+namespace drover::cli {
+namespace {
+
+// The lines of a help screen from `heading` to the next empty line.
+std::vector<std::string> HelpSection(const std::string& help, const std::string& heading) {
+  std::vector<std::string> section;
+  const size_t at = help.find("\n" + heading + "\n");
+  if (at == std::string::npos) return section;
+  std::istringstream lines(help.substr(at + heading.size() + 2));
+  for (std::string line; std::getline(lines, line) && !line.empty();) section.push_back(line);
+  return section;
+}
+
+std::vector<std::string> ShellWords(const std::string& line) {
+  std::istringstream stream(line);
+  std::vector<std::string> words;
+  for (std::string word; stream >> std::quoted(word);) words.push_back(word);
+  return words;
+}
+
+class ExamplesTest : public CliTest {};
+
+TEST_F(ExamplesTest, EveryCommandHasAnExampleThatParses) {
+  std::vector<std::string> commands = {""};
+  for (size_t i = 0; i < commands.size(); ++i) {
+    const std::string command = commands[i];
+    SCOPED_TRACE("drover" + command);
+    const std::string help = Run(ShellWords(command + " --help")).out;
+    for (const std::string& line : HelpSection(help, "Subcommands:")) {
+      commands.push_back(command + " " + ShellWords(line).front());
+    }
+    const std::vector<std::string> examples = HelpSection(help, "Example:");
+    ASSERT_FALSE(examples.empty()) << "add one to controller/cli/examples.cc";
+    ASSERT_TRUE(examples.front().starts_with("  drover" + command));
+    // An unknown context ends the command after parsing, before it has any effect.
+    std::vector<std::string> arguments = ShellWords(examples.front());
+    arguments.front() = "--context=unknown";
+    const Result result = Run(arguments);
+    EXPECT_TRUE(result.exit == Exit::kOk || result.err.starts_with("error: no context `unknown`"))
+        << result.err;
+  }
+  EXPECT_GT(commands.size(), 60U);
+}
+
+}  // namespace
+}  // namespace drover::cli
