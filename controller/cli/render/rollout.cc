@@ -16,7 +16,7 @@ namespace {
 constexpr size_t kWaitsShown = 4;
 constexpr int kLogLinesShown = 10;
 
-std::string Clock(const v1::Rollout& rollout, const View& view) {
+std::string ElapsedText(const v1::Rollout& rollout, const View& view) {
   if (!rollout.has_started_at()) return "";
   const Time end = rollout.has_ended_at() ? ToTime(rollout.ended_at()) : view.now;
   std::string text = FormatClock(Span(ToTime(rollout.started_at()), end));
@@ -35,7 +35,7 @@ void AppendHeader(Lines& out, const v1::Rollout& rollout, const View& view) {
     progress.push_back("batch " + std::to_string(rollout.batch()) + " of " +
                        std::to_string(rollout.batches()));
   }
-  const std::string clock = Clock(rollout, view);
+  const std::string clock = ElapsedText(rollout, view);
   if (!clock.empty()) progress.push_back(clock);
   const std::string tail = progress.empty() ? "" : " · " + Join(progress, " · ");
   const Line badge = StateBadge(rollout.state());

@@ -148,10 +148,12 @@ const std::vector<Refusal> kRefusals = {
     {"SettingNoText", "base_path: p/q", "base_path: [a]",
      "5:65: snapshot.base_path is a list; expected the setting's value"},
     {"MemberTwice", "host: h2", "host: h1",
-     "8:5: members[2] is service opensearch of project search on host h1, as members[1] is;"},
+     "8:5: members[2] is service opensearch of project search on host h1, which duplicates "
+     "members[1];"},
     {"CompanionIsMember", "project: dash, service: dashboards",
      "project: search, service: opensearch",
-     "10:5: companions[1] is service opensearch of project search on host h1, as members[1] is;"},
+     "10:5: companions[1] is service opensearch of project search on host h1, which duplicates "
+     "members[1];"},
     {"CompanionImage", ":{version}", ":2.19.1",
      "10:59: companions[1].image is \"opensearchproject/opensearch-dashboards:2.19.1\"; expected "
      "{version} in it"},
