@@ -166,7 +166,8 @@ TEST_F(ContentCheckTest, ReadsBothByPages) {
 
 TEST_F(ContentCheckTest, AFieldThatFindsLessIsADifference) {
   found_in_copy_ = 4;
-  EXPECT_THAT(Run()->difference, HasSubstr("field body finds 5 documents in index and 4 in copy"));
+  EXPECT_THAT(Run()->difference,
+              HasSubstr("field body matches 5 documents in index and 4 in copy"));
   found_in_copy_ = 6;
   EXPECT_EQ(Run()->difference, "");
 }

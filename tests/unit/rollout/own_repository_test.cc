@@ -109,7 +109,7 @@ TEST(OwnRepositoryTest, OneThatDoesNotVerifyEndsTheUpgradeAndGoesAway) {
   EXPECT_THAT(h.rollout().reason, HasSubstr("os-2 cannot write"));
   EXPECT_THAT(h.rollout().reason, HasSubstr("Nothing was stopped: fix the cause"));
   EXPECT_THAT(deleted, ElementsAre(DeleteSnapshot{kOwn, "drover-7f3c9a1e", true}));
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("stays in /snap/drover-7f3c9a1e")));
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("remain in /snap/drover-7f3c9a1e")));
   for (const std::string& verb : h.verbs()) EXPECT_THAT(verb, HasSubstr("PullImage"));
 }
 

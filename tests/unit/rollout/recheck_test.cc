@@ -83,7 +83,7 @@ TEST(RecheckTest, ATransientValueSetDuringAPauseBlocks) {
 TEST(TransientSettingsTest, ThePlanWarnsIfAllClusterManagersStop) {
   World world = HealthyWorld();
   world.cluster.transient_settings["search.max_buckets"] = "7";
-  ExpectPasses(RunOne("P6", world), "nothing");
+  ExpectPasses(RunOne("P6", world), "no setting");
   world.cluster.nodes.resize(1);
   ExpectWarns(RunOne("P6", world), "search.max_buckets");
 }

@@ -142,7 +142,7 @@ TEST(Restart, AFileThatNamesAnotherImageThanRunsIsRefused) {
   testing::Project(world, "h2").services.front().image = std::string(kImage) + ":2.19.1";
   const CheckResult check = RunOne("P23", world, HealthySpec(), RestartRequest());
   EXPECT_EQ(check.verdict, Verdict::kBlock);
-  EXPECT_THAT(check.remedy, HasSubstr("would be an upgrade"));
+  EXPECT_THAT(check.remedy, HasSubstr("would upgrade the node"));
 }
 
 // A tag without a version is none of a restart's business: the image stays.

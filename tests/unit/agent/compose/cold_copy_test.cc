@@ -58,7 +58,7 @@ TEST_F(CopyVolume, IsRefusedWhileTheContainerRuns) {
   engine_.containers[0].state = "running";
   const v1::OperationEnd end = Run(CopyOrder());
   EXPECT_EQ(end.state(), v1::OPERATION_STATE_FAILED);
-  EXPECT_THAT(end.error().message(), HasSubstr("is copied only while it is stopped"));
+  EXPECT_THAT(end.error().message(), HasSubstr("can be backed up only while it is stopped"));
   EXPECT_FALSE(fs::exists(Place()));
 }
 

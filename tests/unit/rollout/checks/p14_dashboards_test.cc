@@ -38,8 +38,10 @@ CheckResult Pair(const std::string& image, const std::string& to) {
 }
 
 TEST(P14Test, SameMajorAndNoNewerMinor) {
-  ExpectPasses(Pair("registry/opensearch-dashboards:{version}", "2.19.1"), "fits");
-  ExpectPasses(Pair("registry/opensearch-dashboards:2.18.0", "2.19.1"), "fits");
+  ExpectPasses(Pair("registry/opensearch-dashboards:{version}", "2.19.1"),
+               "no Dashboards service is incompatible");
+  ExpectPasses(Pair("registry/opensearch-dashboards:2.18.0", "2.19.1"),
+               "no Dashboards service is incompatible");
   ExpectBlocks(Pair("registry/opensearch-dashboards:2.19.1", "2.18.0"), "h1/search/dashboards");
   ExpectBlocks(Pair("registry/opensearch-dashboards:2.19.1", "3.0.0"), "does not work with 3.0.0");
   ExpectBlocks(Pair("registry/opensearch-dashboards:latest", "2.19.1"), "is not a version");

@@ -138,10 +138,9 @@ TEST(P23Test, AFileThatNamesAnotherImageIsPutBackAndNotRun) {
   for (const PlanRequest& request : {UpgradeRequest(), Restart()}) {
     const CheckResult result = RunOne("P23", world, HealthySpec(), request);
     ExpectBlocks(result, "the container runs registry.test:5000/opensearch:2.17.1");
-    EXPECT_NE(
-        result.remedy.find(
-            "change the image in the file back to registry.test:5000/opensearch:2.17.1 again"),
-        std::string::npos);
+    EXPECT_NE(result.remedy.find(
+                  "change the image in the file back to registry.test:5000/opensearch:2.17.1;"),
+              std::string::npos);
     EXPECT_NE(result.remedy.find("/srv/search/.env"), std::string::npos);
     ExpectHarmless(result);
   }

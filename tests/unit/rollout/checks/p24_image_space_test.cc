@@ -25,11 +25,11 @@ World Unpulled() {
 
 TEST(P24Test, NoRoomForTheImage) {
   World world = Unpulled();
-  ExpectPasses(RunOne("P24", world), "room");
+  ExpectPasses(RunOne("P24", world), "free space");
   world.hosts[1].disks[0].free_bytes = 1'500'000'000;
   ExpectBlocks(RunOne("P24", world), "h2 has 1430 MB at /var/lib/docker");
   Project(world, "h2").images[0].present = true;
-  ExpectPasses(RunOne("P24", world), "room");
+  ExpectPasses(RunOne("P24", world), "free space");
 }
 
 TEST(P24Test, WhatIsNotKnownIsNoPass) {

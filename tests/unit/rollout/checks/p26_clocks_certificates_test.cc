@@ -28,9 +28,9 @@ TEST(P26Test, CertificatesOfTheNodes) {
   World world = Https();
   ExpectPasses(RunOne("P26", world), "30 days");
   world.cluster.endpoints[1].certificate_ends = world.at + 24 * 10 * kHour;
-  ExpectWarns(RunOne("P26", world), "https://192.0.2.2:9200 ends");
+  ExpectWarns(RunOne("P26", world), "https://192.0.2.2:9200 expires");
   world.cluster.endpoints[1].certificate_ends = world.at + 3 * kHour;
-  ExpectBlocks(RunOne("P26", world), "https://192.0.2.2:9200 ends");
+  ExpectBlocks(RunOne("P26", world), "https://192.0.2.2:9200 expires");
   world.cluster.endpoints[1].certificate_ends.reset();
   ExpectNotChecked(RunOne("P26", world), "is not known");
 }
@@ -43,7 +43,7 @@ TEST(P26Test, CertificatesBetweenTheNodes) {
                   {"os-2", "transport", world.at + 24 * 365 * kHour}};
   ExpectPasses(RunOne("P26", world), "all node certificates");
   certificates[1].ends = world.at + 3 * kHour;
-  ExpectBlocks(RunOne("P26", world), "the transport certificate of os-2 ends");
+  ExpectBlocks(RunOne("P26", world), "the transport certificate of os-2 expires");
 }
 
 TEST(P26Test, TheClientCertificate) {
@@ -51,7 +51,7 @@ TEST(P26Test, TheClientCertificate) {
   ClusterSpec spec = HealthySpec();
   spec.tls.client_certificate = "/etc/drover/admin.pem";
   world.client_certificate_ends = world.at - kHour;
-  ExpectBlocks(RunOne("P26", world, spec), "/etc/drover/admin.pem ends");
+  ExpectBlocks(RunOne("P26", world, spec), "/etc/drover/admin.pem expires");
 }
 
 TEST(P26Test, ClocksThatDiffer) {

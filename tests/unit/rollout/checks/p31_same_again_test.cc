@@ -85,7 +85,7 @@ TEST(P31Test, AVolumeOverTheProgramOrItsPluginsBlocksAnUpgrade) {
   ExpectPasses(RunOne("P31", world, HealthySpec(), Restart()), "");
   mounts.back().destination = "/usr/share/opensearch";
   ExpectBlocks(RunOne("P31", world), "the old program would run");
-  EXPECT_NE(RunOne("P31", world).remedy.find("remove the mount at /usr/share/opensearch out"),
+  EXPECT_NE(RunOne("P31", world).remedy.find("remove the mount at /usr/share/opensearch from"),
             std::string::npos);
 }
 

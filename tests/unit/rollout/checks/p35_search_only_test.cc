@@ -49,7 +49,7 @@ TEST(P35Test, WhereNoSnapshotIsTakenItBlocksNobody) {
   restart.kind = Kind::kRestart;
   ExpectPasses(RunOne("P35", WithSearchOnly(), HealthySpec(), restart), "none is taken");
   ExpectPasses(RunOne("P17", WithSearchOnly(), HealthySpec(), restart),
-               "none can hold index logs is search-only and cannot be included in one");
+               "index logs is search-only and cannot be included in one");
   const auto plan = MakePlan(PlanId("p"), restart, HealthySpec(), WithSearchOnly(), {});
   ASSERT_TRUE(plan.ok());
   EXPECT_EQ(plan->backup, Backup::kNone);

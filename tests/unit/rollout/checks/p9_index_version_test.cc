@@ -44,15 +44,15 @@ TEST(P9Test, OpenClosedAndHiddenIndexesOf13BeforeThree) {
   const CheckResult hidden =
       RunOne("P9", WithIndex("1.3.20", true, true), HealthySpec(), To("3.8.0"));
   ExpectBlocks(hidden, "old (hidden, created by 1.3.20)");
-  EXPECT_EQ(hidden.remedy.substr(0, 38), "drover index reindex search-prod old m");
+  EXPECT_EQ(hidden.remedy.substr(0, 38), "drover index reindex search-prod old r");
 }
 
 TEST(P9Test, WhatTheTargetReadsPasses) {
-  ExpectPasses(RunOne("P9", WithIndex("2.0.0"), HealthySpec(), To("3.8.0")), "reads");
+  ExpectPasses(RunOne("P9", WithIndex("2.0.0"), HealthySpec(), To("3.8.0")), "can read");
   World world = WithIndex("1.0.0");
   for (NodeView& node : world.cluster.nodes) node.version = "1.3.20";
   world.cluster.indices.back().created_version = "elasticsearch-7.10.2";
-  ExpectPasses(RunOne("P9", world, HealthySpec(), To("2.19.1")), "reads");
+  ExpectPasses(RunOne("P9", world, HealthySpec(), To("2.19.1")), "can read");
 }
 
 TEST(P9Test, WhatElasticsearchWrote) {
