@@ -273,7 +273,18 @@ void RestClient::Run(const ConnectionSettings& settings, std::vector<Transfer>& 
     }
   }
   if (!lane) lane = std::make_unique<CurlLane>();
+  const std::vector<Transfer> unsent = transfers;
   lane->Run(settings, options_.answer_limit, transfers);
+  // One broken connection does not mean that the node is down, and it may be the only endpoint.
+  for (size_t i = 0; i < transfers.size(); ++i) {
+    if (unsent[i].method != "GET" || unsent[i].fresh_connection || !WasCutOff(transfers[i]))
+      continue;
+    std::vector<Transfer> again = {unsent[i]};
+    again[0].fresh_connection = true;
+    lane->Run(settings, options_.answer_limit, again);
+    if (again[0].curl_code != 0) break;
+    transfers[i] = std::move(again[0]);
+  }
   const std::lock_guard<std::mutex> lock(mutex_);
   for (const Transfer& transfer : transfers) {
     if (transfer.certificate_ends) {

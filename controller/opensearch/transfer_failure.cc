@@ -95,6 +95,12 @@ std::string DescribeConnect(const Transfer& transfer) {
 
 bool TimedOut(const Transfer& transfer) { return transfer.curl_code == CURLE_OPERATION_TIMEDOUT; }
 
+bool WasCutOff(const Transfer& transfer) {
+  const int code = transfer.curl_code;
+  return code == CURLE_GOT_NOTHING || code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR ||
+         code == CURLE_PARTIAL_FILE;
+}
+
 std::string DescribeTransferFailure(const Transfer& transfer, const rollout::ClusterSpec& spec) {
   switch (transfer.curl_code) {
     case kNotByCurl:
@@ -121,12 +127,8 @@ std::string DescribeTransferFailure(const Transfer& transfer, const rollout::Clu
     case CURLE_WRITE_ERROR:
       return transfer.too_long ? "its response exceeded the size limit"
                                : "its response was truncated";
-    case CURLE_GOT_NOTHING:
-    case CURLE_RECV_ERROR:
-    case CURLE_SEND_ERROR:
-    case CURLE_PARTIAL_FILE:
-      return DescribeBroken(transfer, spec);
     default:
+      if (WasCutOff(transfer)) return DescribeBroken(transfer, spec);
       return std::string(curl_easy_strerror(static_cast<CURLcode>(transfer.curl_code))) +
              (transfer.curl_detail.empty() ? "" : " (" + transfer.curl_detail + ")");
   }

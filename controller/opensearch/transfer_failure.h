@@ -14,6 +14,8 @@ std::string DescribeTransferFailure(const Transfer& transfer, const rollout::Clu
 
 // True where the time was over before the answer.
 bool TimedOut(const Transfer& transfer);
+// The connection was closed or reset before the response was complete.
+bool WasCutOff(const Transfer& transfer);
 
 }  // namespace drover::opensearch
 

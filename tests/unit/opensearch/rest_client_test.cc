@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include <atomic>
 #include <chrono>
 #include <future>
 
@@ -184,6 +185,14 @@ TEST_F(RestClientTest, RefusesCredentialsInAnAddressWithoutRepeatingThem) {
   const auto api = MakeRestClusterApi(SpecOf({"https://drover:hunter2@h:9200"}));
   EXPECT_EQ(api.status().code(), StatusCode::kInvalidArgument);
   EXPECT_THAT(Message(api.status()), Not(HasSubstr("hunter2")));
+}
+
+TEST_F(RestClientTest, RepeatsAReadOnceIfItsConnectionBreaks) {
+  std::atomic<int> asked = 0;
+  HttpServer server([&asked](const SeenRequest&) { return Reply{200, "{}", ++asked != 2}; });
+  EXPECT_TRUE(Client({server.url()}).Call(kRead).ok());
+  EXPECT_FALSE(Client({server.url()}).Call(kRead).ok());
+  EXPECT_EQ(asked, 4);
 }
 
 TEST_F(RestClientTest, GivesUpAnAnswerThatIsTooLong) {
