@@ -1,9 +1,47 @@
 drover_room(drover_compose
   SOURCES
-    accounts.cc answer.cc cli_credentials.cc compose_cli.cc compose_config.cc compose_verbs.cc container_place.cc
-    compare.cc field_differences.cc host_processes.cc writable_layer.cc
-    discovery.cc edits.cc examine.cc find_processes.cc foresee.cc image_editor.cc kept_files.cc leftovers.cc look.cc
-    make_host_verbs.cc mount_identity.cc next_container.cc operator_environment.cc outcome.cc project_catalog.cc project_files.cc
-    rehearsals.cc report.cc settle.cc shared_place.cc shell_variables.cc signal_relay.cc stopped_folder.cc traced_image.cc variables.cc
-    verb_copy.cc verb_pull.cc verb_service.cc verb_set_image.cc verb_up.cc verb_volume.cc watch.cc yaml_lookup.cc
+    editing/foresee.cc
+    editing/image_editor.cc
+    editing/kept_files.cc
+    editing/shared_place.cc
+    editing/traced_image.cc
+    make_host_verbs.cc
+    operations/answer.cc
+    operations/compare.cc
+    operations/compose_verbs.cc
+    operations/edits.cc
+    operations/examine.cc
+    operations/field_differences.cc
+    operations/find_processes.cc
+    operations/host_processes.cc
+    operations/leftovers.cc
+    operations/look.cc
+    operations/mount_identity.cc
+    operations/next_container.cc
+    operations/rehearsals.cc
+    operations/report.cc
+    operations/settle.cc
+    operations/signal_relay.cc
+    operations/stopped_folder.cc
+    operations/verb_copy.cc
+    operations/verb_pull.cc
+    operations/verb_service.cc
+    operations/verb_set_image.cc
+    operations/verb_up.cc
+    operations/verb_volume.cc
+    operations/watch.cc
+    operations/writable_layer.cc
+    project/accounts.cc
+    project/cli_credentials.cc
+    project/compose_cli.cc
+    project/compose_config.cc
+    project/container_place.cc
+    project/discovery.cc
+    project/operator_environment.cc
+    project/outcome.cc
+    project/project_catalog.cc
+    project/project_files.cc
+    project/shell_variables.cc
+    project/variables.cc
+    project/yaml_lookup.cc
   DEPENDS drover_base drover_crypto drover_process drover_docker drover_volumes drover_policy drover_agent_proto)

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <system_error>
 
-#include "agent/compose/compose_cli.h"
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/project/compose_cli.h"
 
 namespace drover::agent {
 namespace {

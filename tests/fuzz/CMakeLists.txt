@@ -20,12 +20,12 @@ endfunction()
 
 drover_fuzz_target(engine_guard drover_docker agent/docker/engine_guard.cc)
 drover_fuzz_target(image_editor drover_compose
-  agent/compose/accounts.cc agent/compose/image_editor.cc agent/compose/operator_environment.cc
-  agent/compose/project_files.cc agent/compose/traced_image.cc agent/compose/variables.cc agent/compose/yaml_lookup.cc
+  agent/compose/project/accounts.cc agent/compose/editing/image_editor.cc agent/compose/project/operator_environment.cc
+  agent/compose/project/project_files.cc agent/compose/editing/traced_image.cc agent/compose/project/variables.cc agent/compose/project/yaml_lookup.cc
   agent/docker/engine_client.cc agent/docker/image_reference.cc agent/policy/policy.cc
   common/base/files.cc common/base/status.cc common/crypto/hash.cc)
 drover_fuzz_target(selector drover_base common/base/selector.cc common/base/status.cc)
-drover_fuzz_target(variables drover_compose agent/compose/variables.cc common/base/status.cc)
+drover_fuzz_target(variables drover_compose agent/compose/project/variables.cc common/base/status.cc)
 drover_fuzz_target(windows drover_cluster_file
   common/base/files.cc common/base/secret_names.cc common/base/status.cc common/base/time_zone.cc controller/clusterfile/keys.cc
   controller/clusterfile/windows.cc controller/clusterfile/yaml_reader.cc controller/rollout/planning/windows.cc)

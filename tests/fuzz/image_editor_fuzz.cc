@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "agent/compose/image_editor.h"
+#include "agent/compose/editing/image_editor.h"
 #include "agent/docker/image_reference.h"
 #include "tests/fuzz/fuzz.h"
 

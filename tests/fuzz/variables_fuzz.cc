@@ -2,7 +2,7 @@
 #include <string>
 
 #include "absl/strings/str_replace.h"
-#include "agent/compose/variables.h"
+#include "agent/compose/project/variables.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace drover::fuzz {

@@ -37,6 +37,12 @@ const std::vector<Room> kRooms = {
     {"agent/policy",
      {"common/base/", "common/yaml/", "agent/docker/image_reference.h", "drover/agent/",
       "yaml-cpp/"}},
+    {"agent/compose/project",
+     {"common/", "agent/process/", "agent/docker/", "agent/policy/", "drover/agent/", "google/",
+      "absl/strings/cord.h", "nlohmann/", "yaml-cpp/"}},
+    {"agent/compose/editing",
+     {"common/", "agent/compose/project/", "agent/docker/", "drover/agent/", "nlohmann/",
+      "yaml-cpp/"}},
     // The operations' arguments and answers are the messages of the agent's protocol.
     {"agent/compose",
      {"common/", "agent/process/", "agent/docker/", "agent/volumes/", "agent/policy/",

@@ -1,6 +1,6 @@
 // Compose is run as whoever started a service ran it: same folder, files, env files, environment.
-#include "agent/compose/accounts.h"
-#include "agent/compose/operator_environment.h"
+#include "agent/compose/project/accounts.h"
+#include "agent/compose/project/operator_environment.h"
 #include "tests/unit/agent/compose/host_fixture.h"
 
 namespace drover::agent {

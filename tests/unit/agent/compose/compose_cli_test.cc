@@ -1,9 +1,9 @@
-#include "agent/compose/compose_cli.h"
+#include "agent/compose/project/compose_cli.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "agent/compose/accounts.h"
+#include "agent/compose/project/accounts.h"
 #include "tests/unit/agent/compose/fake_command_runner.h"
 #include "tests/unit/agent/compose/fake_engine.h"
 

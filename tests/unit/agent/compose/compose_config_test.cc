@@ -1,4 +1,4 @@
-#include "agent/compose/compose_config.h"
+#include "agent/compose/project/compose_config.h"
 
 #include <gtest/gtest.h>
 

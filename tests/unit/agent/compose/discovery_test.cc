@@ -1,4 +1,4 @@
-#include "agent/compose/discovery.h"
+#include "agent/compose/project/discovery.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/compose/discovery.h"
+#include "agent/compose/project/discovery.h"
 #include "agent/docker/engine.h"
 #include "agent/docker/image_reference.h"
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "agent/compose/image_editor.h"
+#include "agent/compose/editing/image_editor.h"
 #include "tests/unit/agent/compose/temp_folder.h"
 
 namespace drover::agent {

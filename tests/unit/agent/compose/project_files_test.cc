@@ -1,4 +1,4 @@
-#include "agent/compose/project_files.h"
+#include "agent/compose/project/project_files.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

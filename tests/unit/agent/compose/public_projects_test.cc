@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <regex>
 
-#include "agent/compose/compose_cli.h"
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/project/compose_cli.h"
 #include "tests/unit/agent/compose/fake_command_runner.h"
 #include "tests/unit/agent/compose/fake_engine.h"
 #include "tests/unit/agent/compose/temp_folder.h"

@@ -1,5 +1,5 @@
 // A rehearsal's container on its host: made, asked, removed in every ending.
-#include "agent/compose/rehearsals.h"
+#include "agent/compose/operations/rehearsals.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <atomic>
 #include <thread>
 
-#include "agent/compose/outcome.h"
+#include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 #include "tests/unit/agent/compose/fake_engine.h"
 #include "tests/unit/agent/compose/temp_folder.h"

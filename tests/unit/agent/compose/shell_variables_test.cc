@@ -1,4 +1,4 @@
-#include "agent/compose/shell_variables.h"
+#include "agent/compose/project/shell_variables.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "agent/compose/signal_relay.h"
+#include "agent/compose/operations/signal_relay.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "agent/compose/variables.h"
+#include "agent/compose/project/variables.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,158 @@
+// Compares a service's whole container with the one that Compose would create after Drover's edit.
+#include <unistd.h>
+#include <algorithm>
+#include <iterator>
+#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/operations/field_differences.h"
+#include "agent/compose/operations/next_container.h"
+#include "agent/compose/operations/writable_layer.h"
+#include "agent/compose/project/discovery.h"
+#include "agent/compose/project/operator_environment.h"
+#include "agent/compose/project/outcome.h"
+#include "agent/docker/container_fields.h"
+#include "common/base/words.h"
+
+namespace drover::agent {
+namespace {
+
+void AddDifferences(std::vector<v1::Difference> differences, v1::Service* service) {
+  for (v1::Difference& difference : differences)
+    *service->add_differences() = std::move(difference);
+}
+
+// An edit of a Compose file changes only images. An edit of an env file can change anything, so
+// Compose gets the new values in its environment, which overrides the file.
+Variables::Environment VariablesAfterEdit(const v1::InspectProject& query, const ReadWay& way,
+                                          const Variables::Environment& environment) {
+  Variables::Environment changed;
+  for (const v1::WantedImage& wanted : query.wanted_images()) {
+    const std::string now = ResolveImage(*way.files, wanted.service()).value_or("");
+    const StatusOr<ImageEdit> edit = PlanImageEdit(way.place, *way.files, environment,
+                                                   {wanted.service(), wanted.image(), now, true});
+    if (edit.ok()) changed.insert(edit->variables.begin(), edit->variables.end());
+  }
+  return changed;
+}
+
+// Names the variables that make a mount differ.
+void ExplainMounts(const ProjectFiles& files, const Variables::Environment& edited,
+                   const std::set<std::string>& before_edit, v1::Service* service) {
+  std::vector<std::string> names;
+  for (const auto& [name, value] : edited) names.push_back(name);
+  for (v1::Difference& difference : *service->mutable_differences()) {
+    if (difference.kind() != v1::DIFFERENCE_KIND_MOUNT) continue;
+    const std::vector<std::string> unset = UnsetInMount(files, service->name(), difference.name());
+    if (!names.empty() && !before_edit.contains(difference.name())) {
+      difference.set_fix(
+          ValidUtf8("use " + ListInWords(names) + ", which Drover edits, only in image names"));
+    } else if (!unset.empty()) {
+      difference.set_fix(ValidUtf8("if " + ListInWords(unset) +
+                                   " was set only in a shell, add it to " + files.env_file));
+    }
+  }
+}
+
+// The Engine, not Compose, resolves volumes_from.
+void AddSharedVolumes(const ContainerDetail& container, ContainerPreview* next) {
+  const std::vector<std::string> field = {"HostConfig", "VolumesFrom"};
+  if (!next->fields.contains(field)) return;
+  for (const ContainerMount& mount : container.mounts) {
+    if (std::ranges::count(next->mounts, mount.destination, &ContainerMount::destination) == 0)
+      next->mounts.push_back(mount);
+  }
+}
+
+// Drover neither reads nor edits it, but the owner's next `compose up` may.
+void NoteUnusedOverride(const ProjectPlace& place, v1::Service* service) {
+  const std::vector<std::string> files = DefaultFiles(place.working_dir);
+  if (files.size() < 2 || place.files != std::vector{files[0]}) return;
+  v1::Difference& difference = *service->add_differences();
+  difference.set_kind(v1::DIFFERENCE_KIND_SETTING);
+  difference.set_name(ValidUtf8(files[1]));
+  difference.set_now("not applied");
+  difference.set_next("not applied or edited, but a plain docker compose up would apply it");
+}
+
+}  // namespace
+
+void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& view,
+                           const RunOptions& options, v1::Service* service) {
+  v1::Comparison& comparison = *service->mutable_comparison();
+  const ReadWay* way = WayOf(view.ways, service->name());
+  StatusOr<ContainerDetail> container = parts_.engine->InspectContainer(service->container().id());
+  if (!container.ok() || way == nullptr || !view.services.contains(service->name()))
+    return service->clear_comparison();
+  MountsInUse used = mounted_.Of(*container);
+  container->mounts = std::move(used.mounts);
+  for (const ContainerMount& mount : container->mounts) {
+    if (!mount.writable || mount.type == "tmpfs") continue;
+    const std::string at = ValidUtf8(mount.destination);
+    if (std::ranges::count(used.unverified, mount.destination) > 0)
+      comparison.add_unverified_mounts(at);
+    const StatusOr<std::string> directory = FolderOfMount(*container, mount);
+    if (directory.ok() && ::access(directory->c_str(), R_OK | W_OK) == 0) continue;
+    (*comparison.mutable_unreachable_mounts())[at] =
+        ValidUtf8(directory.ok() ? "the agent cannot read and write " + *directory
+                                 : Message(directory.status()));
+  }
+  const auto attached = ForegroundCompose(parts_.proc, way->place, *container);
+  if (attached.ok()) {
+    comparison.mutable_foreground_pids()->Add(attached->begin(), attached->end());
+  } else {
+    comparison.set_foreground_error(Message(attached.status()));
+  }
+  std::set<std::string> before_edit;
+  for (const v1::Difference& difference : service->differences())
+    before_edit.insert(difference.name());
+  const Variables::Environment edited = VariablesAfterEdit(query, *way, catalog_.environment());
+  ReadWay after = *way;
+  for (const auto& [name, value] : edited) after.place.shell[name] = value;
+  const Status compared = CompareByDryRun(query.layer_rules(), after, *container, options, service);
+  if (!compared.ok()) comparison.add_gaps(ValidUtf8(ToOperationError(compared).message()));
+  ExplainMounts(*way->files, edited, before_edit, service);
+  NoteUnusedOverride(way->place, service);
+}
+
+Status ComposeVerbs::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,
+                                     const ContainerDetail& container, const RunOptions& options,
+                                     v1::Service* service) {
+  const std::string& name = service->name();
+  DROVER_ASSIGN_OR_RETURN(const auto config, catalog_.Resolve(way.place, *way.files, options));
+  GuardRules dry;
+  dry.socket_path = NextGuardSocket();
+  dry.dry_run_image = container.image_id;
+  DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<EngineGuard> guard, parts_.engine->Guard(dry));
+  // It always fails: the guard refuses whatever follows the creation.
+  const auto result = parts_.compose->Up(way.place, {name, true, false, dry.socket_path}, options);
+  StatusOr<ContainerPreview> next = guard->preview();
+  if (!result.ok() || result->timed_out || next.status().code() == StatusCode::kNotFound) {
+    DROVER_RETURN_IF_ERROR(FailureOf("the dry run of Compose for " + name, result));
+  }
+  DROVER_RETURN_IF_ERROR(next.status());
+  if (!next->removed_network.empty()) {
+    v1::Difference& difference = *service->add_differences();
+    difference.set_kind(v1::DIFFERENCE_KIND_NETWORK_OPTIONS);
+    difference.set_name(ValidUtf8(next->removed_network));
+    return FailedPrecondition("nothing else was compared because of that network");
+  }
+  AddSharedVolumes(container, &*next);
+  service->clear_differences();
+  AddDifferences(DifferencesOf(container, name, *config, parts_.engine, &next->mounts), service);
+  AddDifferences(FieldDifferences(container, *next), service);
+  for (const ContainerPort& port : container.ports) {
+    if (!HasFixedPort(next->fields, port))
+      service->mutable_comparison()->add_lost_ports(port.host_port);
+  }
+  const auto processes = parts_.engine->ListProcesses(container.id);
+  const TimeRange startup =
+      LastStartup(parts_.proc, container, processes.value_or(std::vector<ContainerProcess>()));
+  auto files =
+      LayerDifferences({container, *next, rules, startup, config->services.at(name).configs,
+                        options.deadline.value_or(SteadyTime::max())},
+                       parts_.engine);
+  if (!files.ok()) return Annotate(files.status(), "the writable layer could not be read");
+  AddDifferences(*std::move(files), service);
+  return OkStatus();
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,64 @@
+#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/operations/volume_order.h"
+#include "agent/compose/project/outcome.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr Millis kProgressEach{1000};
+
+v1::OperationEnd Told(const ColdCopies::Copy& copy) {
+  v1::OperationEnd end = Succeeded();
+  v1::CopyVolumeResult* result = end.mutable_copy_volume();
+  result->set_source(copy.source);
+  result->set_copy(copy.path);
+  result->set_bytes(copy.sum.bytes);
+  result->set_files(copy.sum.files);
+  result->set_sha256(copy.sum.sha256);
+  return end;
+}
+
+}  // namespace
+
+CopyOptions ComposeVerbs::CopyOptionsOf(const Job& job) const {
+  CopyOptions options;
+  options.go_on = [&job] {
+    if (job.stop.canceled) return Aborted("The copy was canceled");
+    const bool late = std::chrono::steady_clock::now() > job.deadline;
+    return late ? DeadlineExceeded("The copy timed out") : OkStatus();
+  };
+  options.progress = [&job, next = SteadyTime{}](uint64_t bytes) mutable {
+    const SteadyTime now = std::chrono::steady_clock::now();
+    if (now < next) return;
+    next = now + kProgressEach;
+    v1::OperationProgress progress;
+    progress.set_text("copied " + std::to_string(bytes >> 20) + " MiB");
+    progress.set_current_bytes(static_cast<int64_t>(bytes));
+    job.progress(progress);
+  };
+  return options;
+}
+
+StatusOr<v1::OperationEnd> ComposeVerbs::Copy(const Job& job) {
+  const v1::CopyVolume& verb = job.order.verb().copy_volume();
+  DROVER_ASSIGN_OR_RETURN(
+      const std::string source,
+      StoppedFolder(job.order.project(), verb.service(), verb.path(), /*to_change=*/false));
+  const std::shared_lock lock(leftovers_mutex_);
+  const StatusOr<ColdCopies::Copy> copy =
+      copies_.Make(PlaceOf(job.order), source, CopyOptionsOf(job));
+  if (!copy.ok()) return copy.status();
+  return Told(*copy);
+}
+
+// At the agent's start, when nothing is being copied: what is half there was cut off.
+StatusOr<v1::OperationEnd> ComposeVerbs::ExamineCopy(const v1::StartOperation& order) const {
+  const StatusOr<ColdCopies::Copy> copy = copies_.FindOrClear(PlaceOf(order));
+  if (copy.ok()) return Told(*copy);
+  if (copy.status().code() != StatusCode::kNotFound) return copy.status();
+  v1::OperationEnd end;
+  end.set_state(v1::OPERATION_STATE_INTERRUPTED);
+  return end;
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,167 @@
+// A service comes up. Its container from before stays until a new one has started, and is the way
+// back until then.
+#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/operations/next_container.h"
+#include "agent/compose/operations/settle.h"
+#include "agent/compose/project/outcome.h"
+#include "common/base/files.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr Millis kNeighbourGrace{10'000};
+
+std::string WhyNotRunning(const ContainerDetail& container) {
+  std::string why = "exit code " + std::to_string(container.exit_code);
+  if (!container.error.empty()) why = ShowableLine(container.error);
+  return container.oom_killed ? why + ", out of memory" : why;
+}
+
+v1::OperationEnd CameUp(const ContainerDetail& now, const ContainerDetail* before) {
+  v1::OperationEnd end = Succeeded();
+  v1::UpServiceResult& result = *end.mutable_up_service();
+  result.set_container_id(now.id);
+  result.set_image_id(now.image_id);
+  result.set_recreated(before == nullptr || before->id != now.id);
+  return end;
+}
+
+Status KeepsDirectories(const ContainerDetail& container, const std::vector<ContainerMount>& used) {
+  for (size_t i = 0; i < used.size(); ++i) {
+    const ContainerMount& mount = container.mounts[i];
+    if (used[i].source == mount.source || !mount.writable || IsFile(mount.source)) continue;
+    return VerbError(
+        v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
+        "The container " + container.name + " was not started: it had " + used[i].source + " at " +
+            mount.destination + ", and " + mount.source +
+            " is another directory now; make that path lead to the original directory");
+  }
+  return OkStatus();
+}
+
+}  // namespace
+
+// The new container of a service is there and was not started yet.
+Status ComposeVerbs::MayStart(const v1::UpService& verb,
+                              const std::optional<ContainerDetail>& before, const std::string& id) {
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail next, parts_.engine->InspectContainer(id));
+  if (!IsServiceContainer(next.labels)) return OkStatus();
+  DROVER_RETURN_IF_ERROR(KeepsImage(verb.service(), verb.kept(), next.image_id));
+  if (!before) return OkStatus();
+  return KeepsPlaces(verb.service(), mounted_.Of(*before).mounts, next.mounts, verb.kept().paths());
+}
+
+std::string ComposeVerbs::NextGuardSocket() {
+  return parts_.state_dir + "/engine-" + std::to_string(next_guard_.fetch_add(1)) + ".sock";
+}
+
+Status ComposeVerbs::UpByCompose(const Job& job, const Prepared& prepared,
+                                 const std::optional<ContainerDetail>& before) {
+  const v1::UpService& verb = job.order.verb().up_service();
+  GuardRules rules;
+  rules.socket_path = NextGuardSocket();
+  if (before) {
+    rules.keep = before->id;
+    rules.aside = NameAside(before->name);
+  }
+  const StatusOr<std::string> image = ResolveImage(prepared.files, verb.service());
+  rules.pulls =
+      image.ok() && parts_.engine->InspectImage(*image).status().code() == StatusCode::kNotFound;
+  rules.may_start = [&](const std::string& id) { return MayStart(verb, before, id); };
+  DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<EngineGuard> guard, parts_.engine->Guard(rules));
+  RunOptions options = OptionsOf(job);
+  options.on_line = TellingLines(job.progress);
+  const StatusOr<CommandResult> result = parts_.compose->Up(
+      prepared.place, {verb.service(), verb.recreate(), rules.pulls, rules.socket_path}, options);
+  if (const Status refusal = guard->refusal(); !refusal.ok()) {
+    return refusal.code() == StatusCode::kFailedPrecondition
+               ? AsVerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, refusal)
+               : refusal;
+  }
+  return FailureOf("compose up for " + verb.service(), result);
+}
+
+// Services in the network of the container `former` have none any more: it is gone, or was stopped.
+std::string ComposeVerbs::BringNeighbours(const Job& job, const Prepared& prepared,
+                                          const std::string& former, const std::string& now) {
+  std::string done;
+  for (const ContainerSummary& container : prepared.scan.containers) {
+    if (Label(container.labels, kProjectLabel) != job.order.project()) continue;
+    const StatusOr<ContainerDetail> neighbour = parts_.engine->InspectContainer(container.id);
+    if (!neighbour.ok() || neighbour->network_mode != "container:" + former) continue;
+    if (neighbour->state != "running" && neighbour->state != "restarting") continue;
+    const std::string name = Label(container.labels, kServiceLabel);
+    const Status status =
+        former == now ? parts_.engine->RestartContainer(container.id, kNeighbourGrace)
+                      : FailureOf("compose up for " + name,
+                                  parts_.compose->Up(prepared.place, {name, true}, OptionsOf(job)));
+    done += (done.empty() ? "" : "; ") + name + ", which shares its network namespace, " +
+            (status.ok() ? "was recreated" : "could not be recreated: " + Message(status));
+  }
+  return done;
+}
+
+StatusOr<v1::OperationEnd> ComposeVerbs::StartAsItIs(const Job& job, const Prepared& prepared,
+                                                     const ContainerDetail& container) {
+  if (container.state != "running") {
+    // Docker resolves the paths again, also for an existing container.
+    DROVER_RETURN_IF_ERROR(KeepsDirectories(container, mounted_.Of(container).mounts));
+    const Status started = parts_.engine->StartContainer(container.id);
+    if (!started.ok()) {
+      return Annotate(started, "The container " + container.name + " could not be started again");
+    }
+  }
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail now, parts_.engine->InspectContainer(container.id));
+  v1::OperationEnd end = CameUp(now, &container);
+  end.mutable_up_service()->set_former(true);
+  end.mutable_up_service()->set_followed(BringNeighbours(job, prepared, now.id, now.id));
+  return end;
+}
+
+StatusOr<v1::OperationEnd> ComposeVerbs::StartFormer(const Job& job, const Prepared& prepared) {
+  const v1::StartFormer& verb = job.order.verb().start_former();
+  DROVER_ASSIGN_OR_RETURN(const std::optional<ContainerDetail> there,
+                          SettleContainers(parts_.engine, job.order.project(), verb.service()));
+  if (there && there->id == verb.container_id()) return StartAsItIs(job, prepared, *there);
+  return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
+                   "The previous container of " + verb.service() + " in " + job.order.project() +
+                       " no longer exists");
+}
+
+StatusOr<v1::OperationEnd> ComposeVerbs::Up(const Job& job, const Prepared& prepared) {
+  const v1::UpService& verb = job.order.verb().up_service();
+  const std::string& project = job.order.project();
+  DROVER_ASSIGN_OR_RETURN(const std::optional<ContainerDetail> before,
+                          SettleContainers(parts_.engine, project, verb.service()));
+  Status failure = UpByCompose(job, prepared, before);
+  const StatusOr<std::optional<ContainerDetail>> settled =
+      SettleContainers(parts_.engine, project, verb.service());
+  if (!settled.ok()) return failure.ok() ? settled.status() : failure;
+  const std::optional<ContainerDetail>& now = *settled;
+  if (failure.ok() && now && now->state == "running") {
+    v1::OperationEnd end = CameUp(*now, before ? &*before : nullptr);
+    if (before) {
+      end.mutable_up_service()->set_followed(BringNeighbours(job, prepared, before->id, now->id));
+    }
+    return end;
+  }
+  if (failure.ok()) {
+    failure = VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
+                        now ? "The container " + now->name + " of " + verb.service() +
+                                  " was started but is " + now->state + " (" + WhyNotRunning(*now) +
+                                  "); read its log"
+                            : "compose up for " + verb.service() + " created no container");
+  }
+  if (!verb.or_former() || !before || !now || now->id != before->id) return failure;
+  StatusOr<v1::OperationEnd> end = StartAsItIs(job, prepared, *now);
+  if (!end.ok()) {
+    const v1::OperationError error = ToOperationError(failure);
+    return VerbError(error.code(), error.message() + "; and " + Message(end.status()),
+                     {error.output().begin(), error.output().end()});
+  }
+  end->set_state(v1::OPERATION_STATE_FAILED);
+  *end->mutable_error() = ToOperationError(failure);
+  return end;
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,209 @@
+#include "agent/compose/project/compose_cli.h"
+
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+#include <limits>
+
+#include "agent/compose/project/accounts.h"
+#include "agent/compose/project/operator_environment.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr Millis kAskTimeout{60'000};
+// The first with API 1.45, which no longer says of an image what docker-compose 1.x reads when it
+// makes a container anew.
+constexpr int kFirstEngineWithoutV1 = 26;
+// Exit statuses: of a shell, and of `docker` where it refuses its arguments; Compose has others.
+constexpr int kNoProgram = 127, kDockerFailed = 125;
+
+// "2.26.1" in "v2.26.1\n" or "docker-compose version 1.29.2, build unknown".
+std::string FirstVersion(const std::string& text) {
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (std::isdigit(static_cast<unsigned char>(text[i])) == 0) continue;
+    size_t end = i;
+    while (end < text.size() && (std::isalnum(static_cast<unsigned char>(text[end])) != 0 ||
+                                 text[end] == '.' || text[end] == '-' || text[end] == '+')) {
+      ++end;
+    }
+    const std::string version = text.substr(i, end - i);
+    if (version.find('.') != std::string::npos) return version;
+    i = end;
+  }
+  return "";
+}
+
+std::string Joined(const std::vector<std::string>& words) {
+  std::string result;
+  for (const std::string& word : words) result += (result.empty() ? "" : " ") + word;
+  return result;
+}
+
+// `up --pull` is there from 2.8 on.
+bool UpTakesPull(const ComposeSpelling& spelling) {
+  const size_t dot = spelling.version.find('.');
+  const int minor = dot == std::string::npos ? 0 : std::atoi(spelling.version.c_str() + dot + 1);
+  return spelling.major > 2 || (spelling.major == 2 && minor >= 8);
+}
+
+}  // namespace
+
+ComposeCli::ComposeCli(CommandRunner* runner, std::string engine_socket, Engine* engine)
+    : runner_(runner), engine_socket_(std::move(engine_socket)), engine_(engine) {}
+
+std::optional<ComposeSpelling> ComposeCli::Ask(const std::vector<std::string>& argv,
+                                               bool* answered) {
+  Command command;
+  command.argv = argv;
+  command.argv.insert(command.argv.end(), {"version", "--short"});
+  command.environment.emplace_back("DOCKER_HOST", "unix://" + engine_socket_);
+  RunOptions options;
+  options.deadline = std::chrono::steady_clock::now() + kAskTimeout;
+  const StatusOr<CommandResult> result = runner_->Run(command, options);
+  // A program that is not there has answered as well; one that is too slow has not.
+  *answered = !result.ok() || !result->timed_out;
+  if (!result.ok() || !result->ok()) return std::nullopt;
+  ComposeSpelling spelling;
+  spelling.argv = argv;
+  spelling.spelling = Joined(argv);
+  spelling.version = FirstVersion(result->out);
+  spelling.major = std::atoi(spelling.version.c_str());
+  // A build without a version number, such as conda-forge's, counts as current.
+  if (result->out == "dev\n") {
+    spelling.version = "dev";
+    spelling.major = std::numeric_limits<int>::max();
+  }
+  if (spelling.major < 1) return std::nullopt;
+  return spelling;
+}
+
+std::vector<ComposeSpelling> ComposeCli::Spellings() {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (spellings_) return *spellings_;
+  std::vector<ComposeSpelling> found;
+  bool all_answered = true;
+  for (const std::vector<std::string>& argv : {std::vector<std::string>{"docker", "compose"},
+                                               std::vector<std::string>{"docker-compose"}}) {
+    bool answered = false;
+    if (std::optional<ComposeSpelling> spelling = Ask(argv, &answered)) found.push_back(*spelling);
+    all_answered = all_answered && answered;
+  }
+  // A host without Compose is asked again: it may be installed at any time.
+  if (!found.empty() && all_answered) spellings_ = found;
+  return found;
+}
+
+void ComposeCli::Forget() {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  spellings_.reset();
+}
+
+StatusOr<ComposeSpelling> ComposeCli::Choose(const ProjectPlace& project) {
+  std::vector<ComposeSpelling> spellings = Spellings();
+  if (spellings.empty()) {
+    return FailedPrecondition("This host has neither docker compose nor docker-compose for " +
+                              AgentUser() +
+                              ", the agent's user; install one of them for all users (the agent "
+                              "cannot use a plugin in another user's home directory)");
+  }
+  const StatusOr<EngineInfo> engine =
+      engine_ == nullptr ? StatusOr<EngineInfo>(EngineInfo()) : engine_->Info();
+  if (engine.ok() && std::atoi(engine->version.c_str()) >= kFirstEngineWithoutV1) {
+    const std::string v1 = spellings.back().version;
+    std::erase_if(spellings, [](const ComposeSpelling& spelling) { return spelling.is_v1(); });
+    if (spellings.empty()) {
+      return FailedPrecondition(
+          "docker-compose " + v1 + " cannot recreate containers on this host's Docker Engine " +
+          engine->version + "; install the docker compose plugin for all users");
+    }
+  }
+  const bool made_by_v1 = project.made_by.rfind("1.", 0) == 0;
+  for (const ComposeSpelling& spelling : spellings) {
+    if (spelling.is_v1() == made_by_v1) return spelling;
+  }
+  return spellings[0];
+}
+
+StatusOr<CommandResult> ComposeCli::Run(const ProjectPlace& project,
+                                        const ComposeSpelling& spelling,
+                                        const std::vector<std::string>& verb,
+                                        const RunOptions& options,
+                                        const std::string& engine_socket) {
+  Command command;
+  command.argv = spelling.argv;
+  const auto add = [&command](const std::string& name, const std::string& value) {
+    command.argv.push_back(name);
+    command.argv.push_back(value);
+  };
+  add("--project-directory", project.working_dir);
+  add("-p", project.name);
+  for (const std::string& file : project.files) add("-f", file);
+  for (const std::string& file : project.env_files) add("--env-file", file);
+  command.argv.insert(command.argv.end(), verb.begin(), verb.end());
+  command.working_dir = project.started_in.empty() ? project.working_dir : project.started_in;
+  command.environment.emplace_back(
+      "DOCKER_HOST", "unix://" + (engine_socket.empty() ? engine_socket_ : engine_socket));
+  for (const auto& variable : OperatorVariables(project)) command.environment.push_back(variable);
+  StatusOr<CommandResult> result = runner_->Run(command, options);
+  // Compose may have been replaced or removed since it was asked for its version.
+  const bool no_plugin =
+      result.ok() && result->exit_status == kDockerFailed && spelling.argv.front() == "docker";
+  if (!result.ok() || result->exit_status == kNoProgram || no_plugin) Forget();
+  if (!no_plugin) return result;
+  return FailedPrecondition(
+      "The `" + spelling.spelling +
+      "` plugin is no longer installed on this host; reinstall it for all users");
+}
+
+StatusOr<CommandResult> ComposeCli::Config(const ProjectPlace& project,
+                                           const std::vector<std::string>& profiles,
+                                           const RunOptions& options) {
+  DROVER_ASSIGN_OR_RETURN(const ComposeSpelling spelling, Choose(project));
+  std::vector<std::string> verb = {"config"};
+  if (!spelling.is_v1()) verb.insert(verb.end(), {"--format", "json"});
+  std::vector<std::string> words;
+  for (const std::string& profile : profiles) words.insert(words.end(), {"--profile", profile});
+  words.insert(words.end(), verb.begin(), verb.end());
+  return Run(project, spelling, words, options);
+}
+
+StatusOr<CommandResult> ComposeCli::Stop(const ProjectPlace& project, const std::string& service,
+                                         int64_t timeout_seconds, const RunOptions& options) {
+  DROVER_ASSIGN_OR_RETURN(const ComposeSpelling spelling, Choose(project));
+  std::vector<std::string> verb = {"stop"};
+  if (timeout_seconds >= 0) verb.insert(verb.end(), {"-t", std::to_string(timeout_seconds)});
+  verb.push_back(service);
+  return Run(project, spelling, verb, options);
+}
+
+StatusOr<CommandResult> ComposeCli::Up(const ProjectPlace& project, const UpRequest& request,
+                                       const RunOptions& options) {
+  DROVER_ASSIGN_OR_RETURN(const ComposeSpelling spelling, Choose(project));
+  std::vector<std::string> verb = {"up", "-d", "--no-deps", "--no-build"};
+  // Above all a `pull_policy` of the service: what it would bring is not what was checked.
+  if (!request.pull && UpTakesPull(spelling)) verb.insert(verb.end(), {"--pull", "never"});
+  if (request.recreate) verb.push_back("--force-recreate");
+  verb.push_back(request.service);
+  return Run(project, spelling, verb, options, request.engine_socket);
+}
+
+StatusOr<CommandResult> ComposeCli::Down(const ProjectPlace& project, int64_t timeout_seconds,
+                                         const RunOptions& options) {
+  DROVER_ASSIGN_OR_RETURN(const ComposeSpelling spelling, Choose(project));
+  std::vector<std::string> verb = {"down"};
+  if (timeout_seconds >= 0) verb.insert(verb.end(), {"-t", std::to_string(timeout_seconds)});
+  return Run(project, spelling, verb, options);
+}
+
+StatusOr<CommandResult> ComposeCli::Pull(const std::string& image, const std::string& platform,
+                                         const RunOptions& options) {
+  Command command;
+  command.argv = {"docker", "pull"};
+  if (!platform.empty()) command.argv.push_back("--platform=" + platform);
+  command.argv.push_back(image);
+  command.environment.emplace_back("DOCKER_HOST", "unix://" + engine_socket_);
+  return runner_->Run(command, options);
+}
+
+}  // namespace drover::agent
