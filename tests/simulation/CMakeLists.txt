@@ -1,6 +1,7 @@
 # The engine, the driver and the store among simulated hosts, cluster and operator.
 add_library(drover_simulation STATIC
-  campaigns/controller.cc campaigns/coordinator.cc campaigns/judge.cc campaigns/run.cc campaigns/scenario.cc campaigns/site.cc
+  campaigns/controller.cc campaigns/coordinator.cc campaigns/gates.cc campaigns/judge.cc campaigns/operator.cc
+  campaigns/run.cc campaigns/scenario.cc campaigns/site.cc
   promises.cc run_checks.cc run_faults.cc scenario.cc sim_agent.cc sim_cluster.cc sim_cluster_view.cc sim_companion.cc sim_controller.cc sim_file.cc sim_former.cc sim_host.cc
   sim_network.cc sim_reach.cc
   sim_rest.cc sim_snapshots.cc sim_volumes.cc sim_world.cc run_undo.cc simulation.cc world_faults.cc)

@@ -44,6 +44,7 @@ End RunCampaign(uint64_t seed, const Options& options, bool reports) {
   if (options.undisturbed) {
     scenario.faults.clear();
     scenario.moves.clear();
+    scenario.incidents.clear();
     scenario.no_for = Millis(0);
   }
   const CampaignOutcome outcome = SimulateCampaign(scenario, options.history);

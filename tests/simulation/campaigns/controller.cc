@@ -5,6 +5,7 @@
 
 #include "controller/driver/campaign_driver.h"
 #include "controller/driver/campaign_work.h"
+#include "controller/driver/open_times.h"
 #include "controller/driver/rollout_driver.h"
 #include "controller/rollout/control.h"
 #include "tests/simulation/campaigns/coordinator.h"
@@ -51,7 +52,7 @@ Millis LatencyOf(const campaign::Action& action, Random& random) {
 class FleetController::Port final : public SimReach {
  public:
   Port(FleetController& process, Site& site)
-      : SimReach("controller", site.around()), process_(process) {}
+      : SimReach("controller", site.around()), process_(process), site_(site) {}
 
   bool alive() const override { return process_.alive(); }
   uint64_t epoch() const override { return process_.epoch_; }
@@ -71,6 +72,7 @@ class FleetController::Port final : public SimReach {
   void Give(rollout::EventBody body, std::function<void()> then) override;
 
   FleetController& process_;
+  const Site& site_;
   rollout::Rollout rollout_;
 };
 
@@ -85,8 +87,8 @@ struct FleetController::Life {
         coordinator(
             self.rollouts_, rollouts, clock,
             [&self](const std::string& cluster) { return self.Look(cluster); },
-            [&self](const std::string& cluster) -> const rollout::ClusterSpec& {
-              return self.world_.sites[static_cast<size_t>(self.SiteOf(cluster))]->spec();
+            [&self](const std::string& cluster) -> Site& {
+              return *self.world_.sites[static_cast<size_t>(self.SiteOf(cluster))];
             }),
         work(
             coordinator, [this] { return coordinator.hosts(); },
@@ -110,6 +112,8 @@ struct FleetController::Life {
 
 void FleetController::Port::Give(rollout::EventBody body, std::function<void()> then) {
   if (!process_.alive()) return;
+  if (auto* observed = std::get_if<rollout::Observed>(&body))
+    observed->world.open = site_.open_times();
   std::string id = RolloutOf(body);
   if (id.empty()) id = rollout_.id.str();
   process_.Take(
@@ -124,7 +128,7 @@ FleetController::FleetController(const World& world, store::Store& store)
     : world_(world),
       epochs_(store),
       rollouts_(store, [this](const rollout::Rollout& rollout) { OnCommitted(rollout); }),
-      campaigns_(store, [this](const auto& campaign) { world_.judge.OnCampaign(campaign); }) {
+      campaigns_(store, [this](const auto& campaign) { OnCommitted(campaign); }) {
   for (const auto& site : world_.sites) {
     ports_.push_back(std::make_unique<Port>(*this, *site));
     for (const auto& host : site->around().hosts) {
@@ -152,6 +156,8 @@ void FleetController::Start() {
   ++lives_;
   world_.tell("the controller starts with epoch " + std::to_string(epoch_));
   life_ = std::make_unique<Life>(*this);
+  world_.judge.OnControllerStarted();
+  world_.gates.OnController(true);
   Guard([this] {
     const Time now = world_.schedule.now();
     // A disk that is full at the start: the process ends, and is started again.
@@ -160,15 +166,16 @@ void FleetController::Start() {
   });
 }
 
-void FleetController::Die() {
+void FleetController::Die(Millis downtime) {
   if (life_ == nullptr) return;
   world_.tell("the controller dies");
   life_.reset();
+  world_.gates.OnController(false);
   ++lives_;
   for (size_t i = 0; i < ports_.size(); ++i) {
     world_.sites[i]->network().OnControllerDied(ports_[i].get());
   }
-  world_.schedule.After(world_.random.Between(200, 4'000), [this] { Start(); });
+  world_.schedule.After(downtime + world_.random.Between(200, 4'000), [this] { Start(); });
 }
 
 void FleetController::SetFull(bool full) {
@@ -214,7 +221,14 @@ const rollout::Rollout& FleetController::rollout(int site) const {
   return ports_[static_cast<size_t>(site)]->rollout();
 }
 
+void FleetController::OnCommitted(const campaign::Campaign& campaign) {
+  if (on_commit_) std::exchange(on_commit_, nullptr)();
+  world_.judge.OnCampaign(campaign);
+  world_.gates.OnCampaign(campaign);
+}
+
 void FleetController::OnCommitted(const rollout::Rollout& rollout) {
+  if (on_commit_) std::exchange(on_commit_, nullptr)();
   const auto site = static_cast<size_t>(SiteOf(rollout.plan->request.cluster));
   if (ports_[site]->rollout().id != rollout.id) {
     world_.sites[site]->OnRollout(rollout.plan->ChangesImages() ? rollout.plan->Target() : "");
@@ -222,11 +236,13 @@ void FleetController::OnCommitted(const rollout::Rollout& rollout) {
   ports_[site]->SetRollout(rollout);
   world_.sites[site]->promises().OnCommitted(rollout);
   world_.judge.OnRollout(static_cast<int>(site), rollout);
+  world_.gates.OnRollout(site, rollout);
 }
 
 void FleetController::Tell(const std::vector<store::StoredRecord>& records) const {
   for (const store::StoredRecord& stored : records) {
     world_.tell(stored.rollout.str() + " " + stored.record.kind + " " + stored.record.text);
+    world_.gates.OnRecord(stored.record);
   }
 }
 
@@ -235,6 +251,7 @@ void FleetController::Perform(const rollout::Rollout& rollout, const rollout::Ou
   if (die_before_.contains(actions_)) throw ControllerDied{};
   const auto site = static_cast<size_t>(SiteOf(rollout.plan->request.cluster));
   world_.sites[site]->promises().OnAction(ports_[site]->rollout(), action);
+  world_.gates.OnAction(site, action);
   ports_[site]->Act(action);
   if (die_after_.contains(actions_)) throw ControllerDied{};
 }
@@ -283,6 +300,10 @@ void FleetController::Work(const campaign::Campaign& campaign, const campaign::A
     });
   }
   Guard([&] {
+    if (const auto* look = std::get_if<campaign::LookAtCluster>(&action))
+      world_.gates.OnSample(look->cluster);
+    if (std::holds_alternative<campaign::AskCheck>(action))
+      world_.gates.OnCheck(world_.check().empty());
     const auto answer = life_->work.Do(action, campaign);
     world_.schedule.After(answer.after + world_.random.Between(1, 100),
                           [this, life = lives_, id = campaign.id, body = answer.event] {
@@ -302,13 +323,16 @@ void FleetController::Report(const std::string& id, const campaign::EventBody& b
 rollout::World FleetController::Look(const std::string& cluster) {
   const auto site = static_cast<size_t>(SiteOf(cluster));
   SimReach& port = *ports_[site];
-  return world_.sites[site]->Answers() ? port.Observe(true)
-                                       : port.ObserveDown(true, "connection refused");
+  rollout::World world = world_.sites[site]->Answers()
+                             ? port.Observe(true)
+                             : port.ObserveDown(true, "connection refused");
+  world.open = world_.sites[site]->open_times();
+  return world;
 }
 
 void FleetController::Begin(const campaign::Campaign& campaign) {
   if (life_ == nullptr) return;
-  Guard([&] { life_->campaigns.Start(campaign, "operator", world_.schedule.now()).IgnoreError(); });
+  Guard([&] { life_->campaigns.Start(campaign, kStarter, world_.schedule.now()).IgnoreError(); });
 }
 
 void FleetController::Ask(const campaign::Asked& asked) {
@@ -316,20 +340,46 @@ void FleetController::Ask(const campaign::Asked& asked) {
   const auto active = life_->campaigns.active().find(this->campaign().id);
   if (active == life_->campaigns.active().end()) return;
   if (!campaign::CanAsk(active->second, asked).ok()) return;
-  Guard([&] {
+  on_commit_ = [&] {
     world_.judge.OnAsked(asked);
+    world_.gates.OnAsked(asked);
+  };
+  Guard([&] {
     life_->campaigns.Handle(active->first, {world_.schedule.now(), asked}).IgnoreError();
   });
+  on_commit_ = nullptr;
 }
 
-void FleetController::AskRollout(int site, rollout::Request request) {
+void FleetController::AskRollout(int site, rollout::Request request, bool only_answers) {
   if (life_ == nullptr || rollout(site).id.str().empty()) return;
+  // As the control API does.
+  const bool resumes =
+      request == rollout::Request::kResume || request == rollout::Request::kApprove;
+  if (resumes && !driver::MayResume(rollout(site), world_.schedule.now()).ok()) return;
+  rollout::Asked asked{request, "operator", ""};
+  asked.only_answers = only_answers;
+  on_commit_ = [&] {
+    // A paused rollout keeps its place in the campaign, unless it has failed or was left behind.
+    const auto i = static_cast<size_t>(site);
+    const bool has_place =
+        !campaign().id.empty() && campaign::IsActive(campaign().clusters[i].standing);
+    if (!has_place || HasHold(rollout(site), rollout::PauseCause::kFailure))
+      world_.judge.OnHand(site);
+    world_.gates.OnAsked(i, asked);
+  };
+  const std::string id = rollout(site).id.str();
+  Guard([&] { life_->coordinator.Ask(id, asked).IgnoreError(); });
+  on_commit_ = nullptr;
+}
+
+void FleetController::StartOther(int site, rollout::PlanRequest request) {
+  request.cluster = SiteName(site);
+  request.accept_downtime = request.accept_no_return = true;
+  if (life_ == nullptr || !life_->coordinator.CheckIdle(request.cluster).ok()) return;
   Guard([&] {
-    const rollout::Asked asked{request, "operator", ""};
-    const bool before = world_.judge.OnHand(site, true);
-    if (!life_->coordinator.Ask(rollout(site).id.str(), asked).ok()) {
-      world_.judge.OnHand(site, before);
-    }
+    const auto plan = life_->coordinator.CreatePlan(request, "operator");
+    driver::Refusal refusal;
+    if (plan.ok()) life_->coordinator.Start((*plan)->id.str(), "operator", &refusal).IgnoreError();
   });
 }
 

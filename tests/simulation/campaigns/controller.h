@@ -14,12 +14,11 @@
 #include "controller/driver/effects.h"
 #include "controller/store/store.h"
 #include "tests/simulation/campaigns/campaign_store.h"
+#include "tests/simulation/campaigns/gates.h"
 #include "tests/simulation/campaigns/judge.h"
 #include "tests/simulation/campaigns/site.h"
 
 namespace drover::simulation {
-
-using Sites = std::vector<std::unique_ptr<Site>>;
 
 class FleetController final : public driver::Effects {
  public:
@@ -28,6 +27,7 @@ class FleetController final : public driver::Effects {
     Random& random;
     Sites& sites;
     CampaignJudge& judge;
+    GateChecker& gates;
     Site::Tell tell;
     // Why the address that is asked during a soak does not say yes; empty: it does.
     std::function<std::string()> check;
@@ -38,7 +38,8 @@ class FleetController final : public driver::Effects {
 
   // Begins a process; it recovers what the store holds.
   void Start();
-  void Die();
+  // It starts again a few seconds after `downtime`.
+  void Die(Millis downtime = {});
   bool alive() const { return life_ != nullptr; }
   void SetFull(bool full);
   void DieBeforeAction(int n) { die_before_.insert(n); }
@@ -49,7 +50,9 @@ class FleetController final : public driver::Effects {
   // What operators ask; nothing happens where the process is dead or the request makes no sense.
   void Begin(const campaign::Campaign& campaign);
   void Ask(const campaign::Asked& asked);
-  void AskRollout(int site, rollout::Request request);
+  void AskRollout(int site, rollout::Request request, bool only_answers = false);
+  // Starts a rollout outside the campaign.
+  void StartOther(int site, rollout::PlanRequest request);
 
   // As the store has them. The id of a rollout is empty before the site had one.
   const campaign::Campaign& campaign() const { return campaigns_.committed(); }
@@ -72,6 +75,7 @@ class FleetController final : public driver::Effects {
   // another.
   void Take(Queue queue, Given given);
   void Drain(Queue queue);
+  void OnCommitted(const campaign::Campaign& campaign);
   void OnCommitted(const rollout::Rollout& rollout);
   void Notice(const std::vector<store::StoredRecord>& records);
   void Tell(const std::vector<store::StoredRecord>& records) const;
@@ -90,6 +94,8 @@ class FleetController final : public driver::Effects {
   uint64_t epoch_ = 0;
   uint64_t lives_ = 0;
   int actions_ = 0;
+  // Reports the command that is being handled to the checkers, if it is committed.
+  std::function<void()> on_commit_;
   std::set<int> die_before_, die_after_;
 };
 

@@ -9,12 +9,12 @@
 namespace drover::simulation {
 
 SimCoordinator::SimCoordinator(store::RolloutStore& store, driver::RolloutDriver& driver,
-                               Clock& clock, Look look, Specs specs)
+                               Clock& clock, Look look, FindSite site)
     : store_(store),
       driver_(driver),
       clock_(clock),
       look_(std::move(look)),
-      specs_(std::move(specs)) {}
+      site_(std::move(site)) {}
 
 StatusOr<rollout::World> SimCoordinator::Observe(const std::string& cluster) {
   rollout::World world = look_(cluster);
@@ -31,7 +31,7 @@ StatusOr<rollout::Plan> SimCoordinator::Draft(const rollout::PlanRequest& reques
   for (const RolloutId& id : driver_.Active()) {
     if (driver_.Find(id)->plan->request.cluster == request.cluster) world.other_rollout = id.str();
   }
-  const rollout::ClusterSpec& spec = specs_(request.cluster);
+  const rollout::ClusterSpec& spec = site_(request.cluster).spec();
   DROVER_ASSIGN_OR_RETURN(const rollout::PlanRequest first,
                           rollout::FirstHop(request, spec, world));
   return rollout::MakePlan(PlanId(NextRolloutId()), first, spec, world, {});
@@ -40,6 +40,9 @@ StatusOr<rollout::Plan> SimCoordinator::Draft(const rollout::PlanRequest& reques
 StatusOr<std::shared_ptr<const rollout::Plan>> SimCoordinator::CreatePlan(
     const rollout::PlanRequest& request, const std::string& by) {
   DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(request));
+  if (!CheckIdle(request.cluster).ok()) {
+    site_(request.cluster).promises().Violated("a plan is saved while the cluster is busy");
+  }
   plan.created_by = by;
   DROVER_RETURN_IF_ERROR(store_.SavePlan(plan));
   return std::make_shared<const rollout::Plan>(std::move(plan));
@@ -49,6 +52,15 @@ StatusOr<std::shared_ptr<const rollout::Plan>> SimCoordinator::GetPlan(const std
   return store_.LoadPlan(PlanId(id));
 }
 
+Status SimCoordinator::CheckIdle(const std::string& cluster) {
+  if (site_(cluster).jobs > 0) return FailedPrecondition("a reindex is running");
+  for (const RolloutId& id : driver_.Active()) {
+    if (driver_.Find(id)->plan->request.cluster != cluster) continue;
+    return FailedPrecondition("rollout " + id.str() + " is open");
+  }
+  return OkStatus();
+}
+
 // Does not wait until it is checked: whoever started it is told of what comes.
 StatusOr<rollout::Rollout> SimCoordinator::Start(const std::string& plan_id, const std::string& by,
                                                  driver::Refusal* refusal) {
@@ -56,7 +68,8 @@ StatusOr<rollout::Rollout> SimCoordinator::Start(const std::string& plan_id, con
   if (known.ok() && known->phase != rollout::Phase::kPlanned) return known;
   DROVER_ASSIGN_OR_RETURN(const std::shared_ptr<const rollout::Plan> plan, GetPlan(plan_id));
   if (!known.ok()) DROVER_RETURN_IF_ERROR(driver::MayStart(*plan, clock_.Now(), refusal));
-  const Status begun = driver_.Start(plan, by, clock_.Now());
+  Status begun = known.ok() ? OkStatus() : CheckIdle(plan->request.cluster);
+  if (begun.ok()) begun = driver_.Start(plan, by, clock_.Now());
   if (begun.code() == StatusCode::kFailedPrecondition) {
     refusal->reason = driver::RefusalReason::kClusterBusy;
   }

@@ -18,11 +18,11 @@ class SimCoordinator final : public driver::Coordinator {
  public:
   // A look at a cluster and its hosts, as the controller sees them.
   using Look = std::function<rollout::World(const std::string& cluster)>;
-  using Specs = std::function<const rollout::ClusterSpec&(const std::string& cluster)>;
+  using FindSite = std::function<Site&(const std::string& cluster)>;
 
   // All must outlive it.
   SimCoordinator(store::RolloutStore& store, driver::RolloutDriver& driver, Clock& clock, Look look,
-                 Specs specs);
+                 FindSite site);
 
   // Of the cluster that was looked at last.
   const std::vector<rollout::HostView>& hosts() const { return hosts_; }
@@ -33,6 +33,7 @@ class SimCoordinator final : public driver::Coordinator {
   StatusOr<std::shared_ptr<const rollout::Plan>> CreatePlan(const rollout::PlanRequest& request,
                                                             const std::string& by) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> GetPlan(const std::string& id) override;
+  Status CheckIdle(const std::string& cluster) override;
   StatusOr<rollout::Rollout> Start(const std::string& plan_id, const std::string& by,
                                    driver::Refusal* refusal) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
@@ -51,7 +52,7 @@ class SimCoordinator final : public driver::Coordinator {
   driver::RolloutDriver& driver_;
   Clock& clock_;
   const Look look_;
-  const Specs specs_;
+  const FindSite site_;
   std::vector<rollout::HostView> hosts_;
 };
 

@@ -45,6 +45,9 @@ int CampaignJudge::Find(const std::string& rollout) const {
 void CampaignJudge::OnEvent(const campaign::EventBody& body) {
   if (const auto* planned = std::get_if<campaign::Planned>(&body)) {
     if (!planned->plan.id.empty()) plans_[planned->plan.id] = static_cast<int>(planned->cluster);
+    if (planned->plan.verdict == campaign::PlanView::Verdict::kUnreachable && !resumed_) {
+      unreachable_.insert(static_cast<int>(planned->cluster));
+    }
   }
   const auto* seen = std::get_if<campaign::RolloutSeen>(&body);
   if (seen == nullptr) return;
@@ -62,18 +65,25 @@ void CampaignJudge::OnEvent(const campaign::EventBody& body) {
 void CampaignJudge::OnAsked(const campaign::Asked& asked) {
   if (asked.request != campaign::Request::kResume) return;
   resumed_ = true;
+  unreachable_.clear();
   if (closed_at_ || asked.retry) accepted_.merge(std::exchange(failures_, {}));
   for (size_t i = 0; i < sites_.size(); ++i) {
     if (SiteName(static_cast<int>(i)) == asked.skip) failures_.erase(static_cast<int>(i));
   }
 }
 
-bool CampaignJudge::OnHand(int site, bool by_hand) {
-  return std::exchange(sites_[static_cast<size_t>(site)].by_hand, by_hand);
+void CampaignJudge::OnHand(int site) { sites_[static_cast<size_t>(site)].by_hand = true; }
+
+void CampaignJudge::OnControllerStarted() {
+  if (closed_at_) closed_at_ = schedule_.now();
 }
 
 void CampaignJudge::OnCampaign(const campaign::Campaign& campaign) {
-  wave_ = campaign.wave;
+  // A cluster that is retried, or whose answer came too late, does not count.
+  std::erase_if(unreachable_, [&campaign](int site) {
+    return campaign.clusters[static_cast<size_t>(site)].standing !=
+           campaign::Standing::kUnreachable;
+  });
   if (!campaign::IsClosed(campaign.phase)) {
     closed_at_.reset();
   } else if (!closed_at_) {
@@ -106,13 +116,15 @@ void CampaignJudge::CheckStart(const campaign::Campaign& campaign, const std::st
   if (static_cast<int>(failures_.size()) > scenario_.limits.failed.Of(total)) {
     Violated(name + " begins after " + std::to_string(failures_.size()) + " failures");
   }
+  if (static_cast<int>(unreachable_.size()) > scenario_.limits.unreachable.Of(total)) {
+    Violated(name + " starts although too many clusters are unreachable");
+  }
   const int wave = scenario_.sites[static_cast<size_t>(site)].wave;
-  if (waves_.insert(wave).second) CheckWave(campaign, wave);
+  if (waves_.insert(wave).second) CheckWave(wave);
 }
 
 // The first cluster of a wave begins.
-void CampaignJudge::CheckWave(const campaign::Campaign& campaign, int wave) {
-  bool there = false, any = false;
+void CampaignJudge::CheckWave(int wave) {
   for (size_t i = 0; i < sites_.size(); ++i) {
     const int other = scenario_.sites[i].wave;
     const Seen& seen = sites_[i];
@@ -121,24 +133,6 @@ void CampaignJudge::CheckWave(const campaign::Campaign& campaign, int wave) {
       Violated("wave " + std::to_string(wave + 1) + " begins while " +
                SiteName(static_cast<int>(i)) + " of an earlier one rolls");
     }
-    if (other + 1 != wave) continue;
-    any = true;
-    there = there || !seen.successes.empty();
-    const Millis soak = scenario_.waves[static_cast<size_t>(other)].soak;
-    // One that the soak found wrong has ended it: an operator went on.
-    const bool soaks = campaign.clusters[i].standing == campaign::Standing::kDone && !seen.by_hand;
-    if (soaks && seen.upgraded_at && schedule_.now() < *seen.upgraded_at + soak) {
-      Violated("wave " + std::to_string(wave + 1) + " begins " +
-               FormatDuration(schedule_.now() - *seen.upgraded_at) + " after " +
-               SiteName(static_cast<int>(i)) + " was upgraded, before the soak is over");
-    }
-  }
-  if (any && !there && !resumed_) {
-    Violated("wave " + std::to_string(wave + 1) + " begins although the one before proved nothing");
-  }
-  const bool asks = scenario_.waves[static_cast<size_t>(wave)].ask;
-  if (wave > 0 && asks && campaign.approved < wave) {
-    Violated("wave " + std::to_string(wave + 1) + " begins unasked");
   }
 }
 
@@ -148,7 +142,8 @@ void CampaignJudge::OnRollout(int site, const rollout::Rollout& rollout) {
   if (seen.rollout != rollout.id.str()) {
     if (seen.works) Violated("two rollouts of " + name + " at the same time");
     seen.rollout = rollout.id.str();
-    seen.works = seen.touched = seen.by_hand = false;
+    seen.works = seen.touched = false;
+    seen.by_hand = rollout.plan->created_by != kStarter;
     seen.hosts = HostsOf(*rollout.plan);
   }
   const bool worked = std::exchange(seen.works, Works(rollout, seen.works));
@@ -160,12 +155,9 @@ void CampaignJudge::OnRollout(int site, const rollout::Rollout& rollout) {
                " after the line has stopped");
     }
   }
-  if (rollout.phase != Phase::kSucceeded || !worked) return;
+  if (rollout.phase != Phase::kSucceeded || !worked || rollout.plan->created_by != kStarter) return;
   const int times = ++seen.successes[rollout.plan->Target()];
   if (times > 1 && !resumed_) Violated(name + " was rolled " + std::to_string(times) + " times");
-  const bool there = rollout.plan->Target() == TargetOf(scenario_);
-  const bool in_its_wave = wave_ == scenario_.sites[static_cast<size_t>(site)].wave;
-  if (there && in_its_wave) seen.upgraded_at = schedule_.now();
 }
 
 // One more works now. What an operator had go on himself counts for nothing.

@@ -35,8 +35,9 @@ class CampaignJudge {
   void OnAction(const campaign::Campaign& committed, const campaign::Action& action);
   // A rollout of the cluster is committed like this.
   void OnRollout(int site, const rollout::Rollout& rollout);
-  // Whether an operator steers the rollout of that cluster himself; returns what was said before.
-  bool OnHand(int site, bool by_hand);
+  // An operator controls the rollout of that cluster, outside the campaign's limits.
+  void OnHand(int site);
+  void OnControllerStarted();
 
  private:
   struct Seen {
@@ -45,14 +46,13 @@ class CampaignJudge {
     bool touched = false;                  // it has stopped a member
     bool by_hand = false;                  // what it does is no longer the campaign's alone
     int hosts = 0;                         // of its largest batch
-    std::optional<Time> upgraded_at;       // while its own wave was on
     std::map<std::string, int> successes;  // version → rollouts that ended there
   };
 
   int Find(const std::string& rollout) const;
   void CheckLimits(int site);
   void CheckStart(const campaign::Campaign& campaign, const std::string& id);
-  void CheckWave(const campaign::Campaign& campaign, int wave);
+  void CheckWave(int wave);
 
   const Schedule& schedule_;
   const CampaignScenario& scenario_;
@@ -63,8 +63,8 @@ class CampaignJudge {
   std::set<int> waves_;               // that have begun
   std::set<int> failures_;            // that it was told of since it was last let go on
   std::set<int> accepted_;            // failures that it was let go on from
+  std::set<int> unreachable_;         // when they were last planned, until the first resume
   bool resumed_ = false;              // an operator went on after a stop or retried
-  int wave_ = 0;                      // it is at
   std::optional<Time> closed_at_;     // since when no cluster may begin
 };
 

@@ -6,6 +6,7 @@
 
 #include "controller/rollout/control.h"
 #include "tests/simulation/campaigns/controller.h"
+#include "tests/simulation/campaigns/operator.h"
 #include "tests/simulation/run.h"
 
 namespace drover::simulation {
@@ -18,9 +19,6 @@ constexpr Millis kOperatorLooks{20'000};
 constexpr Millis kLongest{24 * 3'600'000};
 constexpr Millis kAfterwards{120'000};  // what was started at the end has come up
 constexpr int kMostEvents = 1'000'000;
-constexpr int kMostResumes = 6;
-constexpr int kMostSkips = 12;
-constexpr int kMostStuckLooks = 30;
 
 class CampaignRun {
  public:
@@ -31,9 +29,11 @@ class CampaignRun {
         random_(scenario.seed),
         sites_(MakeSites()),
         judge_(schedule_, scenario),
-        controller_({schedule_, random_, sites_, judge_,
+        gates_(schedule_, scenario, sites_, judge_),
+        controller_({schedule_, random_, sites_, judge_, gates_,
                      [this](const std::string& line) { Tell(line); }, [this] { return Check(); }},
-                    StoreFor({})) {}
+                    StoreFor({})),
+        operator_(controller_, sites_, random_) {}
 
   CampaignOutcome Run();
 
@@ -45,12 +45,11 @@ class CampaignRun {
   void ScheduleFaults();
   void Arrange(const CampaignFault& fault);
   void Begin(const CampaignFault& fault);
+  void Begin(const Incident& incident);
   void End(const CampaignFault& fault);
   void Calm();
   void OperatorStarts();
   void OperatorLooks();
-  void MendCampaign();
-  void MendClusters();
   std::string Violation() const;
   void CheckHosts();
   void CheckEnd();
@@ -65,11 +64,11 @@ class CampaignRun {
   Random random_;
   Sites sites_;
   CampaignJudge judge_;
+  GateChecker gates_;
   FleetController controller_;
+  CampaignOperator operator_;
   Millis calm_at_{30'000};
   bool calm_ = false;
-  int resumes_ = 0, skips_ = 0;
-  std::map<int, int> stuck_, leaderless_;  // a site → looks in a row
   // Members that were not in their cluster before their rollout turned to them; by site.
   std::set<std::pair<int, std::string>> fallen_;
   CampaignOutcome outcome_;
@@ -105,7 +104,8 @@ campaign::Campaign CampaignRun::Wanted() const {
   if (!scenario_.restart) wanted.wanted.to_version = TargetOf(scenario_);
   wanted.wanted.follow_path = !scenario_.restart;
   if (scenario_.hops > 1) wanted.wanted.via = {kNewVersion};
-  wanted.wanted.accept_no_return = true;
+  wanted.wanted.accept_no_return = !scenario_.single;
+  if (scenario_.single) wanted.wanted.cluster = SiteName(0);
   wanted.wanted.accept_downtime = scenario_.accept_downtime;
   for (size_t i = 0; i < scenario_.sites.size(); ++i) {
     campaign::ClusterState cluster;
@@ -125,6 +125,10 @@ void CampaignRun::ScheduleFaults() {
       Tell("an operator asks");
       controller_.Ask(move.asked);
     });
+  }
+  for (const Incident& incident : scenario_.incidents) {
+    calm_at_ = std::max(calm_at_, incident.at + incident.lasts + Millis(5'000));
+    schedule_.After(incident.at, [this, incident] { Begin(incident); });
   }
   schedule_.After(calm_at_, [this] { Calm(); });
 }
@@ -176,6 +180,33 @@ void CampaignRun::Begin(const CampaignFault& fault) {
   }
 }
 
+void CampaignRun::Begin(const Incident& incident) {
+  using enum Incident::Kind;
+  Site& site = *sites_[static_cast<size_t>(incident.site)];
+  const rollout::Rollout& last = controller_.rollout(incident.site);
+  switch (incident.kind) {
+    case kJob:
+      if (!last.id.str().empty() && !rollout::HasEnded(last.phase)) return;
+      ++site.jobs;
+      return schedule_.After(incident.lasts, [&site] { --site.jobs; });
+    case kOtherRollout:
+      return controller_.StartOther(incident.site, Wanted().wanted);
+    case kRed:
+      site.Begin({FaultKind::kIndexRed});
+      return schedule_.After(incident.lasts, [&site] { site.End({FaultKind::kIndexRed}); });
+    case kControllerDown:
+      return controller_.Die(incident.lasts);
+    case kPause:
+      return controller_.AskRollout(incident.site, rollout::Request::kPause);
+    case kResume:
+      return controller_.AskRollout(incident.site, rollout::Request::kResume);
+    case kApprove:
+      return controller_.AskRollout(incident.site, rollout::Request::kApprove, true);
+    case kDeny:
+      return controller_.AskRollout(incident.site, rollout::Request::kDeny);
+  }
+}
+
 void CampaignRun::End(const CampaignFault& fault) {
   Tell("ends: " + SiteName(fault.site) + " " + Describe(fault.fault));
   if (fault.fault.kind == FaultKind::kCommitsFail) return controller_.SetFull(false);
@@ -196,52 +227,7 @@ void CampaignRun::OperatorStarts() {
 // Once the faults are over, whatever waits for a person gets one.
 void CampaignRun::OperatorLooks() {
   schedule_.After(kOperatorLooks, [this] { OperatorLooks(); });
-  if (!calm_) return;
-  MendClusters();
-  if (!Ended()) MendCampaign();
-}
-
-void CampaignRun::MendCampaign() {
-  const campaign::Campaign now = campaign();
-  campaign::Asked asked{campaign::Request::kApprove, "operator"};
-  controller_.Ask(asked);
-  if (now.phase != Phase::kStopped && now.phase != Phase::kPaused) return;
-  asked.request = campaign::Request::kResume;
-  if (resumes_++ < kMostResumes) {
-    asked.retry = random_.Chance(60);
-    return controller_.Ask(asked);
-  }
-  for (const campaign::ClusterState& cluster : now.clusters) {
-    if (cluster.standing != Standing::kFailed || skips_ >= kMostSkips) continue;
-    ++skips_;
-    asked.skip = cluster.name;
-    return controller_.Ask(asked);
-  }
-  asked.request = campaign::Request::kAbort;
-  controller_.Ask(asked);
-}
-
-// What keeps a rollout from its rest, and rollouts that somebody paused by hand.
-void CampaignRun::MendClusters() {
-  for (int i = 0; i < static_cast<int>(sites_.size()); ++i) {
-    Site& site = *sites_[static_cast<size_t>(i)];
-    leaderless_[i] = site.cluster().HasManager() ? 0 : leaderless_[i] + 1;
-    if (leaderless_[i] > kMostStuckLooks) {
-      Tell("the operator starts what is down in " + site.name());
-      site.StartByHand();
-    }
-    const rollout::Rollout& rollout = controller_.rollout(i);
-    if (rollout.id.str().empty()) continue;
-    const bool restores = rollout.phase == rollout::Phase::kRestoring;
-    stuck_[i] = restores ? stuck_[i] + 1 : 0;
-    if (stuck_[i] > kMostStuckLooks) controller_.AskRollout(i, rollout::Request::kAbort);
-    if (Ended() || rollout.phase != rollout::Phase::kPaused) continue;
-    const campaign::ClusterState& cluster = campaign().clusters[static_cast<size_t>(i)];
-    const bool by_hand = cluster.standing == Standing::kRolling && !cluster.held;
-    if (by_hand && !campaign::IsClosed(campaign().phase)) {
-      controller_.AskRollout(i, rollout::Request::kResume);
-    }
-  }
+  if (calm_) operator_.Act();
 }
 
 std::string CampaignRun::Violation() const {
@@ -287,6 +273,11 @@ void CampaignRun::CheckCluster(int i, const campaign::ClusterState& cluster) {
                     campaign().phase == Phase::kAborted;
   if (!said) judge_.Violated(is + " and nobody says why");
   const rollout::Rollout& rollout = controller_.rollout(i);
+  if (!rollout.id.str().empty() && !rollout::HasEnded(rollout.phase)) {
+    if (HasHold(rollout, rollout::PauseCause::kCampaign))
+      judge_.Violated(is + " and the finished campaign still holds its rollout");
+    if (rollout.plan->created_by != kStarter) return;
+  }
   // One that has paused may just be putting back what its cluster would not take before.
   const bool settles = rollout::IsPausing(rollout);
   const bool rests = rollout.id.str().empty() || settles ||
@@ -304,7 +295,16 @@ void CampaignRun::CheckEnd() {
   for (size_t i = 0; i < sites_.size(); ++i) {
     CheckCluster(static_cast<int>(i), ended.clusters[i]);
   }
-  if (!scenario_.faults.empty() || !scenario_.moves.empty() || scenario_.no_for > Millis(0)) return;
+  const bool complete = std::ranges::all_of(
+      sites_, [this](const auto& site) { return site->Runs(TargetOf(scenario_)); });
+  if (!complete && ended.reason.empty())
+    judge_.Violated("it reports success although a cluster is not at the target");
+  // It waits for jobs, approvals and windows, so none of these is a reason to fail.
+  const bool only_jobs = std::ranges::all_of(
+      scenario_.incidents, [](const Incident& one) { return one.kind == Incident::Kind::kJob; });
+  if (!scenario_.faults.empty() || !scenario_.moves.empty() || scenario_.no_for > Millis(0) ||
+      !only_jobs)
+    return;
   const int done = campaign::Count(ended, Standing::kDone);
   if (ended.phase == Phase::kDone && done == static_cast<int>(sites_.size())) return;
   judge_.Violated("undisturbed and " + Name(ended.phase) + " with " + std::to_string(done) +
@@ -361,6 +361,7 @@ CampaignScenario Shorten(CampaignScenario shortest) {
   };
   shorten(&CampaignScenario::moves);
   shorten(&CampaignScenario::faults);
+  shorten(&CampaignScenario::incidents);
   shorten(&CampaignScenario::moves);
   return shortest;
 }

@@ -12,9 +12,10 @@ using campaign::Request;
 
 constexpr int kClusterMs = 70'000;  // about what a cluster takes
 constexpr int kMinute = 60'000;
+constexpr int kFirstMinute = 22 * 60 + 13;  // of the day, when a run starts
 
 void ChooseSites(Random& random, CampaignScenario* scenario) {
-  const int count = 2 + random.Below(random.Chance(15) ? 5 : 3);
+  const int count = scenario->single ? 1 : 2 + random.Below(random.Chance(15) ? 5 : 3);
   const int waves = 1 + random.Below(std::min(count, 3));
   const bool pairs = random.Chance(25);
   for (int i = 0; i < count; ++i) {
@@ -22,6 +23,11 @@ void ChooseSites(Random& random, CampaignScenario* scenario) {
     site.members = random.Chance(35) ? 3 : 1;
     site.wave = i < waves ? i : random.Below(waves);
     if (pairs) site.pair = "p" + std::to_string(random.Below(2));
+    if (random.Chance(20)) site.pause_after = random.Chance(60) ? "start" : "first";
+    if (random.Chance(10)) {
+      site.closed_from = kFirstMinute + random.Below(12);
+      site.closed_for = 1 + random.Below(15);
+    }
     scenario->sites.push_back(site);
   }
   for (int i = 0; i < waves; ++i) {
@@ -80,6 +86,17 @@ Move DrawMove(const CampaignScenario& scenario, Random& random) {
   return move;
 }
 
+Incident DrawIncident(const CampaignScenario& scenario, Random& random) {
+  const int sites = static_cast<int>(scenario.sites.size());
+  Incident incident;
+  incident.kind = static_cast<Incident::Kind>(random.Below(8));
+  incident.site = random.Below(sites);
+  const bool occupies = incident.kind <= Incident::Kind::kOtherRollout;
+  incident.at = Millis(occupies && random.Chance(40) ? 450 : random.Below(sites * kClusterMs));
+  incident.lasts = random.Between(10'000, 5 * kMinute);
+  return incident;
+}
+
 std::string DescribeAsked(const campaign::Asked& asked) {
   constexpr const char* kWords[] = {"start", "pause", "resume", "approve", "abort"};
   std::string text = kWords[static_cast<int>(asked.request)];
@@ -104,10 +121,11 @@ CampaignScenario MakeCampaignScenario(uint64_t seed) {
   Random random(seed * 0x5851f42d4c957f2dULL + 19);
   CampaignScenario scenario;
   scenario.seed = seed;
+  scenario.single = random.Chance(5);
   ChooseSites(random, &scenario);
   ChooseLimits(random, &scenario.limits);
-  scenario.restart = random.Chance(15);
-  if (!scenario.restart && random.Chance(12)) scenario.hops = 2;
+  scenario.restart = !scenario.single && random.Chance(15);
+  if (scenario.single || (!scenario.restart && random.Chance(12))) scenario.hops = 2;
   scenario.shared_hosts = random.Chance(25);
   scenario.accept_downtime = random.Chance(75);
   if (random.Chance(10)) {
@@ -117,9 +135,15 @@ CampaignScenario MakeCampaignScenario(uint64_t seed) {
   int faults = random.Chance(5) ? 0 : 1 + random.Below(4);
   if (random.Chance(20)) faults += random.Below(6);
   for (int i = 0; i < faults; ++i) scenario.faults.push_back(DrawFault(scenario, random));
-  const int moves = random.Chance(50) ? 1 + random.Below(3) : 0;
+  const int moves = random.Chance(50) ? 1 + random.Below(5) : 0;
   for (int i = 0; i < moves && faults > 0; ++i) {
-    scenario.moves.push_back(DrawMove(scenario, random));
+    Move move = DrawMove(scenario, random);
+    // Commands in quick succession overtake each other's requests to rollouts.
+    if (i > 0 && random.Chance(40)) move.at = scenario.moves.back().at + random.Between(1, 2'000);
+    scenario.moves.push_back(move);
+  }
+  for (int i = faults > 0 ? random.Below(4) : 0; i > 0; --i) {
+    scenario.incidents.push_back(DrawIncident(scenario, random));
   }
   return scenario;
 }
@@ -131,6 +155,11 @@ std::string Describe(const CampaignScenario& scenario) {
     text += " " + SiteName(static_cast<int>(i)) + " (" + std::to_string(site.members) +
             " members, wave " + std::to_string(site.wave + 1) +
             (site.pair.empty() ? ")" : ", pair " + site.pair + ")");
+    if (!site.pause_after.empty()) text += " pause_after " + site.pause_after;
+    if (site.closed_for > 0) {
+      text += " closed from minute " + std::to_string(site.closed_from - kFirstMinute) + " for " +
+              std::to_string(site.closed_for);
+    }
   }
   const campaign::Limits& limits = scenario.limits;
   text += "; at once " + std::to_string(limits.clusters);
@@ -152,6 +181,12 @@ std::string Describe(const CampaignScenario& scenario) {
   for (const CampaignFault& fault : scenario.faults) {
     text += "\n  " + (fault.at_campaign ? "campaign" : SiteName(fault.site)) + " " +
             Describe(fault.fault);
+  }
+  for (const Incident& incident : scenario.incidents) {
+    constexpr const char* kKinds[] = {"job",   "other rollout", "red",     "controller down",
+                                      "pause", "resume",        "approve", "deny"};
+    text += "\n  " + SiteName(incident.site) + " " + kKinds[static_cast<int>(incident.kind)] +
+            " at " + Seconds(incident.at) + " for " + Seconds(incident.lasts);
   }
   for (const Move& move : scenario.moves) {
     text += "\n  an operator asks to " + DescribeAsked(move.asked) + " at " + Seconds(move.at);

@@ -15,6 +15,9 @@ struct SiteSetup {
   int members = 1;  // 1 or 3
   int wave = 0;
   std::string pair;  // never worked on together with another of the same; empty: with any
+  std::string pause_after = {};  // "start", "first" or empty
+  // Its maintenance window is closed for this many minutes, from this minute of the day (UTC).
+  int closed_for = 0, closed_from = 0;
 };
 
 struct CampaignFault {
@@ -30,6 +33,17 @@ struct Move {
   campaign::Asked asked;
 };
 
+// Something that happens to a cluster or the controller outside the campaign.
+struct Incident {
+  enum class Kind { kJob, kOtherRollout, kRed, kControllerDown, kPause, kResume, kApprove, kDeny };
+  Kind kind = Kind::kJob;
+  int site = 0;
+  Millis at{}, lasts{};
+};
+
+// Starts the campaign, and gives no other command.
+inline constexpr char kStarter[] = "starter";
+
 struct CampaignScenario {
   uint64_t seed = 0;
   std::vector<SiteSetup> sites;
@@ -43,6 +57,9 @@ struct CampaignScenario {
   Millis no_from{}, no_for{};
   std::vector<CampaignFault> faults;
   std::vector<Move> moves;
+  std::vector<Incident> incidents;
+  // A multi-hop upgrade of one named cluster, which waits at the point of no return.
+  bool single = false;
 };
 
 // The same seed, the same scenario.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/driver/open_times.h"
 #include "tests/simulation/run.h"
 #include "tests/simulation/world_faults.h"
 
@@ -34,6 +35,13 @@ Site::Site(Schedule& schedule, Random& random, const CampaignScenario& scenario,
   alone.members = scenario.sites[static_cast<size_t>(number)].members;
   spec_ = SpecOf(alone);
   spec_.name = name_;
+  const SiteSetup& setup = scenario.sites[static_cast<size_t>(number)];
+  if (!setup.pause_after.empty()) spec_.rules.pause_after = {setup.pause_after};
+  if (setup.closed_for > 0) {
+    spec_.windows = {
+        {{0, 1, 2, 3, 4, 5, 6}, setup.closed_from + setup.closed_for, setup.closed_from, "UTC"}};
+    open_times_ = driver::OpenTimesOf(spec_.windows, schedule.now());
+  }
   for (rollout::MemberSpec& member : spec_.members) {
     member.project = name_;
     if (!scenario.shared_hosts) member.host = name_ + "-" + member.host;

@@ -26,6 +26,7 @@ class Site {
   SimCluster& cluster() { return cluster_; }
   SimNetwork& network() { return network_; }
   Promises& promises() { return promises_; }
+  const rollout::OpenTimes& open_times() const { return open_times_; }
 
   // Of a fault that strikes at a write of an agent's journal.
   void Arm(const Fault& fault);
@@ -45,6 +46,8 @@ class Site {
   // Whether the cluster answers a call that is made now.
   bool Answers();
 
+  int jobs = 0;  // reindexes, restores and rehearsals that hold its lock
+
  private:
   void AddHost(int i, const std::string& name);
 
@@ -58,7 +61,10 @@ class Site {
   std::vector<std::unique_ptr<SimAgent>> agents_;
   Surroundings around_;
   rollout::ClusterSpec spec_;
+  rollout::OpenTimes open_times_;
 };
+
+using Sites = std::vector<std::unique_ptr<Site>>;
 
 }  // namespace drover::simulation
 
