@@ -9,7 +9,8 @@ function(drover_unity_group target)
   set_source_files_properties(${sources} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${group})
 endfunction()
 
-drover_unity_group(drover_simulation campaigns/coordinator campaigns/judge campaigns/scenario
+drover_unity_group(drover_simulation campaigns/coordinator campaigns/gates campaigns/judge campaigns/operator
+  campaigns/scenario
   campaigns/site promises run_checks run_faults run_undo sim_agent sim_cluster sim_cluster_view sim_companion)
 drover_unity_group(drover_simulation scenario sim_controller sim_file sim_network sim_reach sim_rest sim_snapshots sim_volumes
   sim_world simulation world_faults)
@@ -50,7 +51,7 @@ drover_unity_group(drover_rollout_test checks/p36_node_roles_test repository_set
 drover_unity_group(drover_rollout_test checks/p38_s3_encryption_test silence_test stale_test undo_basis_test waits_test
   wanted_image_test)
 drover_unity_group(drover_rollout_test checks/p9_index_version_test state_samples)
-drover_unity_group(drover_campaign_test asking_test campaign_world followers_test property_test step_test)
+drover_unity_group(drover_campaign_test asking_test campaign_world followers_test gates_test property_test step_test)
 drover_unity_group(cluster_file_test cluster_file_test labels_test writer_test)
 drover_unity_group(cluster_file_test service_file_test windows_test)
 drover_unity_group(drover_driver_test campaign_views_test campaigns_test event_intake_test find_rollout_test

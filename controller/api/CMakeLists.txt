@@ -20,6 +20,7 @@ drover_room(drover_api
     campaign_service.cc
     campaign_view.cc
     campaign_watch.cc
+    campaign_waves.cc
     cluster_changes.cc
     cluster_service.cc
     control_server.cc

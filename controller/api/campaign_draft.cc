@@ -1,95 +1,148 @@
 #include "controller/api/campaign_draft.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
-#include "controller/api/convert/convert.h"
+#include "controller/api/campaign_waves.h"
 #include "controller/api/plan_request.h"
+#include "controller/driver/open_times.h"
 #include "controller/jobs/selection.h"
 #include "controller/rollout/planning/version.h"
+#include "controller/rollout/planning/windows.h"
 
 namespace drover::api {
 namespace {
 
 constexpr uint32_t kMostAtOnce = 100;
-constexpr int kNoWave = -1;
 
 // The controller asks it, from where it stands in the network.
 Status CheckAddress(const Caller& caller, const std::string& url) {
   if (url.empty()) return OkStatus();
   if (!url.starts_with("http://") && !url.starts_with("https://")) {
-    return InvalidArgument("check: '" + url + "' is no address: expected http://… or https://…");
+    return InvalidArgument("check: '" + url + "' is not a URL: expected http://… or https://…");
   }
   if (caller.role >= Role::kAdmin) return OkStatus();
-  return PermissionDenied("check: the controller asks that address itself, which needs the role " +
-                          Name(Role::kAdmin) + "; " + caller.name + " has the role " +
-                          Name(caller.role));
+  return PermissionDenied(
+      "check: the controller requests that URL itself, which requires the role " +
+      Name(Role::kAdmin) + "; " + caller.name + " has the role " + Name(caller.role));
 }
 
 Status CheckRequest(const rollout::PlanRequest& wanted) {
   if (!wanted.cluster.empty()) return OkStatus();  // its plan says what is wrong with it
   if (!wanted.members.empty() || wanted.adopt) {
-    return InvalidArgument("several clusters are rolled whole: name one cluster for its members");
+    return InvalidArgument(
+        "a campaign covers whole clusters; to select nodes, name a single cluster");
   }
   if (wanted.own_backup) {
-    return InvalidArgument("a backup of your own is one cluster's: name that cluster");
+    return InvalidArgument("--own-backup applies to a single cluster; name that cluster");
   }
   if (wanted.kind == rollout::Kind::kUpgrade && !rollout::ParseVersion(wanted.to_version)) {
     return InvalidArgument("'" + wanted.to_version +
-                           "' is not a version to go to: expected three numbers such as 2.19.1");
+                           "' is not a version: expected three numbers such as 2.19.1");
   }
   return rollout::CheckWaivers(wanted.waivers);
-}
-
-std::string NameOf(const pb::WaveSpec& spec) {
-  if (!spec.selector().empty()) return spec.selector();
-  if (spec.percent() > 0) return std::to_string(spec.percent()) + "%";
-  return spec.clusters() > 0 ? std::to_string(spec.clusters()) : "the rest";
 }
 
 Labels LabelsOf(const jobs::KnownCluster& cluster) {
   return cluster.spec.ok() ? cluster.spec->labels : Labels();
 }
 
-// Gives wave `number` to those that it takes of the clusters that have none.
-Status Fill(const pb::WaveSpec& spec, int number, const std::vector<jobs::KnownCluster>& known,
-            std::vector<campaign::ClusterState>* clusters) {
-  std::optional<Selector> selector;
-  if (!spec.selector().empty()) {
-    DROVER_ASSIGN_OR_RETURN(selector, Selector::Parse(spec.selector()));
+std::vector<std::string> ApartValues(const jobs::KnownCluster& cluster,
+                                     const pb::CampaignOptions& options) {
+  std::vector<std::string> values;
+  for (const auto& [label, value] : LabelsOf(cluster)) {
+    if (std::ranges::count(options.apart(), label) > 0) values.push_back(label + "=" + value);
   }
-  const int total = static_cast<int>(clusters->size());
-  int left = total;
-  if (spec.clusters() > 0) left = static_cast<int>(std::min<uint32_t>(spec.clusters(), INT32_MAX));
-  if (spec.percent() > 0) {
-    left = campaign::Amount{static_cast<int>(std::min(spec.percent(), 100U)), true}.Of(total);
+  return values;
+}
+
+Status FindPartners(const jobs::Parts& parts, const pb::CampaignOptions& options,
+                    campaign::Campaign* c, std::vector<std::string>* warnings) {
+  if (options.apart().empty()) return OkStatus();
+  std::map<std::string, int> uses;  // "pair=a" of a selected cluster → clusters that have it
+  for (const auto& cluster : c->clusters) {
+    for (const std::string& value : cluster.apart) ++uses[value];
   }
-  for (size_t i = 0; i < clusters->size() && left > 0; ++i) {
-    campaign::ClusterState& cluster = (*clusters)[i];
-    if (cluster.wave != kNoWave) continue;
-    if (selector && !selector->Matches(LabelsOf(known[i]))) continue;
-    cluster.wave = number;
-    --left;
+  DROVER_ASSIGN_OR_RETURN(const auto all, jobs::ChooseClusters(parts, ""));
+  for (const jobs::KnownCluster& other : all) {
+    if (std::ranges::count(c->clusters, other.record.name, &campaign::ClusterState::name) > 0)
+      continue;
+    campaign::Partner partner{other.record.name, ApartValues(other, options)};
+    std::erase_if(partner.apart, [&uses](const auto& value) { return !uses.contains(value); });
+    for (const std::string& value : partner.apart) ++uses[value];
+    if (!partner.apart.empty()) c->partners.push_back(std::move(partner));
+  }
+  for (const std::string& label : options.apart()) {
+    int most = 0;
+    for (const auto& [value, count] : uses) {
+      if (value.starts_with(label + "=")) most = std::max(most, count);
+    }
+    if (most == 0)
+      return InvalidArgument("apart: no selected cluster has the label '" + label +
+                             "'; check its spelling against the cluster files");
+    if (most == 1)
+      warnings->push_back("apart has no effect for '" + label + "': no two clusters share a value");
   }
   return OkStatus();
 }
 
-// No cluster falls between two waves: whatever is left gets one of its own.
-Status Divide(const pb::CampaignOptions& options, const std::vector<jobs::KnownCluster>& known,
-              campaign::Campaign* campaign) {
-  std::vector<pb::WaveSpec> specs(options.waves().begin(), options.waves().end());
-  specs.emplace_back();
-  for (const pb::WaveSpec& spec : specs) {
-    const auto has_none = [](const auto& one) { return one.wave == kNoWave; };
-    const bool added = campaign->waves.size() == static_cast<size_t>(options.waves_size());
-    if (added && std::none_of(campaign->clusters.begin(), campaign->clusters.end(), has_none)) {
-      break;
-    }
-    DROVER_RETURN_IF_ERROR(
-        Fill(spec, static_cast<int>(campaign->waves.size()), known, &campaign->clusters));
-    campaign->waves.push_back({NameOf(spec), FromProto(spec.soak()), spec.ask()});
+bool IsUpToDate(const rollout::PlanRequest& wanted, const jobs::Look& look) {
+  // Mixed versions are a comma-separated list.
+  if (wanted.kind != rollout::Kind::kUpgrade || look.version().find(',') != std::string::npos)
+    return false;
+  const auto runs = rollout::ParseVersion(look.version());
+  const auto target = rollout::ParseVersion(wanted.to_version);
+  return runs && target && !(*runs < *target);
+}
+
+Candidate Assess(const jobs::Parts& parts, const rollout::PlanRequest& wanted,
+                 const rollout::ClusterSpec& spec, const jobs::Look& look) {
+  using enum Candidate::Readiness;
+  Candidate candidate{kReady, spec.labels};
+  const Time now = parts.clock->Now();
+  const rollout::OpenTimes open = driver::OpenTimesOf(spec.windows, now);
+  if (!open.times.empty() && !wanted.Waives(rollout::kWindowCheck) && !IsUpToDate(wanted, look)) {
+    const rollout::OpenTime& next = open.times.front();
+    candidate.readiness = next.from > now ? kWindowClosed : kWindowOpen;
+    candidate.delay = "its maintenance window " +
+                      (next.from > now ? "opens " + next.opens : "closes " + next.closes);
   }
-  return OkStatus();
+  if (const Status idle = parts.coordinator->CheckIdle(spec.name); !idle.ok()) {
+    candidate.readiness = kBusy;
+    candidate.delay = Message(idle);
+  }
+  const bool pinned = wanted.kind == rollout::Kind::kUpgrade && !spec.stay.empty();
+  if (!look.problem().empty() || look.health() == "red" || pinned) candidate.readiness = kUnhealthy;
+  return candidate;
+}
+
+// Adds the clusters to the campaign, and returns what is known about each.
+std::vector<Candidate> AddClusters(const jobs::Parts& parts,
+                                   const pb::StartCampaignRequest& request,
+                                   const std::vector<jobs::KnownCluster>& known,
+                                   const ObserveClusters& observe, campaign::Campaign* c) {
+  std::vector<jobs::ClusterToLookAt> valid;
+  for (const jobs::KnownCluster& cluster : known) {
+    if (cluster.spec.ok()) valid.push_back({cluster.record.file, *cluster.spec});
+  }
+  const std::vector<jobs::Look> looks = observe(valid);
+  auto look = looks.begin();
+  std::vector<Candidate> candidates;
+  for (const jobs::KnownCluster& cluster : known) {
+    campaign::ClusterState& state = c->clusters.emplace_back();
+    state.name = cluster.record.name;
+    state.apart = ApartValues(cluster, request.options());
+    Candidate candidate{Candidate::Readiness::kUnhealthy};
+    if (cluster.spec.ok()) {
+      state.up_to_date = IsUpToDate(c->wanted, *look);
+      candidate = Assess(parts, c->wanted, *cluster.spec, *look++);
+    }
+    if (std::ranges::count(request.canaries(), state.name) > 0)
+      candidate.readiness = Candidate::Readiness::kConfirmed;
+    candidates.push_back(std::move(candidate));
+  }
+  return candidates;
 }
 
 campaign::Amount AmountOf(const pb::ClusterAmount& amount) {
@@ -112,11 +165,13 @@ campaign::Limits LimitsOf(const pb::CampaignOptions& options) {
 }  // namespace
 
 StatusOr<campaign::Campaign> DraftCampaign(const jobs::Parts& parts, const Caller& caller,
-                                           const pb::StartCampaignRequest& request) {
+                                           const pb::StartCampaignRequest& request,
+                                           const ObserveClusters& observe,
+                                           std::vector<std::string>* warnings) {
   const std::string& one = request.plan().cluster();
   const int choices = (one.empty() ? 0 : 1) + (request.selector().empty() ? 0 : 1) + request.all();
   if (choices != 1) {
-    return InvalidArgument("which clusters? expected a selector, `all`, or one by its name");
+    return InvalidArgument("expected exactly one of a selector, `all` or a cluster name");
   }
   campaign::Campaign campaign;
   DROVER_ASSIGN_OR_RETURN(campaign.wanted, ReadPlanRequest(caller, request.plan()));
@@ -128,18 +183,18 @@ StatusOr<campaign::Campaign> DraftCampaign(const jobs::Parts& parts, const Calle
   DROVER_ASSIGN_OR_RETURN(const std::vector<jobs::KnownCluster> known,
                           one.empty() ? jobs::ChooseClusters(parts, request.selector())
                                       : jobs::FindCluster(parts, one));
-  for (const jobs::KnownCluster& cluster : known) {
-    campaign::ClusterState state;
-    state.name = cluster.record.name;
-    state.wave = kNoWave;
-    const Labels labels = LabelsOf(cluster);
-    for (const std::string& label : request.options().apart()) {
-      const auto found = labels.find(label);
-      if (found != labels.end()) state.apart.push_back(label + "=" + found->second);
-    }
-    campaign.clusters.push_back(std::move(state));
+  const std::vector<Candidate> candidates = AddClusters(parts, request, known, observe, &campaign);
+  DROVER_RETURN_IF_ERROR(FindPartners(parts, request.options(), &campaign, warnings));
+  DROVER_RETURN_IF_ERROR(AssignWaves(request.options(), candidates, &campaign, warnings));
+  if (request.options().clusters_at_once() > kMostAtOnce) {
+    warnings->push_back("at most " + std::to_string(kMostAtOnce) + " rollouts run at once");
   }
-  DROVER_RETURN_IF_ERROR(Divide(request.options(), known, &campaign));
+  if (!request.canaries().empty() &&
+      !std::ranges::is_permutation(request.canaries(), campaign::Canaries(campaign))) {
+    return FailedPrecondition(
+        "the canaries have changed since the confirmation, so nothing was started; run the command "
+        "again");
+  }
   return campaign;
 }
 

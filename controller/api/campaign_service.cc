@@ -1,5 +1,8 @@
 #include "controller/api/campaign_service.h"
 
+#include <algorithm>
+
+#include "controller/api/approver.h"
 #include "controller/api/campaign_draft.h"
 #include "controller/api/campaign_view.h"
 #include "controller/api/campaign_watch.h"
@@ -25,12 +28,27 @@ StatusOr<campaign::Asked> ReadAsked(const Caller& caller, const pb::AskCampaignR
     case pb::CAMPAIGN_REQUEST_ABORT:
       asked.request = campaign::Request::kAbort;
       break;
+    case pb::CAMPAIGN_REQUEST_SKIP:
+      asked.request = campaign::Request::kSkip;
+      break;
     default:
-      return InvalidArgument("expected pause, resume, approve or abort");
+      return InvalidArgument("expected pause, resume, approve, skip or abort");
   }
   asked.by = caller.name;
   asked.reason = request.reason();
-  asked.skip = request.skip();
+  const bool approves = asked.request == campaign::Request::kApprove;
+  const bool skips = asked.request == campaign::Request::kSkip;
+  // Ignoring either would apply the request to the whole campaign.
+  if (!request.cluster().empty() && !approves && !skips)
+    return InvalidArgument("cluster applies only to approve and skip");
+  if (request.wave() > 0 && (!approves || !request.cluster().empty()))
+    return InvalidArgument("wave applies only to approve, and cannot be combined with cluster");
+  DROVER_RETURN_IF_ERROR(CheckApprover(request.by()));
+  if (asked.request == campaign::Request::kResume) asked.skip = request.skip();
+  (skips ? asked.skip : asked.cluster) = request.cluster();
+  if (request.wave() > 0)
+    asked.wave = static_cast<int>(std::min<uint32_t>(request.wave(), INT32_MAX)) - 1;
+  if (approves) asked.approved_by = request.by();
   asked.retry = request.retry();
   asked.now = request.now();
   return asked;
@@ -40,7 +58,8 @@ StatusOr<campaign::Asked> ReadAsked(const Caller& caller, const pb::AskCampaignR
 
 void CampaignService::Show(const campaign::Campaign& campaign, pb::Campaign* out) const {
   ToProto(campaign, parts_.clock->Now(), out);
-  for (const auto& cluster : campaign.clusters) ToProto(parts_, cluster, out->add_clusters());
+  for (const auto& cluster : campaign.clusters)
+    ToProto(parts_, campaign, cluster, out->add_clusters());
 }
 
 grpc::ServerUnaryReactor* CampaignService::StartCampaign(grpc::CallbackServerContext* context,
@@ -49,7 +68,12 @@ grpc::ServerUnaryReactor* CampaignService::StartCampaign(grpc::CallbackServerCon
   return Unary<pb::StartCampaignRequest, pb::StartCampaignResponse>(
       desk_, context, request, response, "CampaignService/StartCampaign",
       [this](const Caller& caller, const auto& question, auto* answer) {
-        StatusOr<campaign::Campaign> campaign = DraftCampaign(parts_, caller, question);
+        const auto observe = [this](const std::vector<jobs::ClusterToLookAt>& clusters) {
+          return looks_.At(clusters, jobs::Depth::kHealth, Millis(5'000));
+        };
+        std::vector<std::string> warnings;
+        auto campaign = DraftCampaign(parts_, caller, question, observe, &warnings);
+        for (const std::string& warning : warnings) answer->add_warnings(warning);
         if (campaign.ok() && !question.only_draft()) {
           campaign = campaigns_.Start(*campaign, caller.name);
         }

@@ -3,6 +3,7 @@
 
 #include "controller/api/desk.h"
 #include "controller/driver/campaigns.h"
+#include "controller/jobs/cluster_looks.h"
 #include "controller/jobs/parts.h"
 #include "drover/control/v1/campaign.grpc.pb.h"
 
@@ -13,8 +14,9 @@ namespace pb = drover::control::v1;
 class CampaignService final : public pb::CampaignService::CallbackService {
  public:
   // All must outlive the service.
-  CampaignService(Desk& desk, const jobs::Parts& parts, driver::Campaigns& campaigns)
-      : desk_(desk), parts_(parts), campaigns_(campaigns) {}
+  CampaignService(Desk& desk, const jobs::Parts& parts, driver::Campaigns& campaigns,
+                  jobs::ClusterLooks& looks)
+      : desk_(desk), parts_(parts), campaigns_(campaigns), looks_(looks) {}
 
   grpc::ServerUnaryReactor* StartCampaign(grpc::CallbackServerContext* context,
                                           const pb::StartCampaignRequest* request,
@@ -37,6 +39,7 @@ class CampaignService final : public pb::CampaignService::CallbackService {
   Desk& desk_;
   const jobs::Parts& parts_;
   driver::Campaigns& campaigns_;
+  jobs::ClusterLooks& looks_;
 };
 
 }  // namespace drover::api

@@ -13,6 +13,9 @@ void ToProto(const campaign::Campaign& campaign, Time now, drover::control::v1::
 // Of one that rolls, with where its rollout is now.
 void ToProto(const jobs::Parts& parts, const campaign::ClusterState& cluster,
              drover::control::v1::CampaignCluster* out);
+// The same, with its actions.
+void ToProto(const jobs::Parts& parts, const campaign::Campaign& campaign,
+             const campaign::ClusterState& cluster, drover::control::v1::CampaignCluster* out);
 
 }  // namespace drover::api
 

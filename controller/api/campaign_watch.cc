@@ -32,7 +32,9 @@ class CampaignWatch final : public jobs::Source<pb::WatchCampaignResponse> {
     ToProto(*campaign, parts_.clock->Now(), message->mutable_campaign());
     const bool changed = AddChanged(*campaign, message->mutable_campaign());
     const bool first = !std::exchange(told_, true);
-    if (first || changed || !records->empty()) return jobs::Found::Message();
+    // Each sample moves the end of a soak.
+    const bool sampled = std::exchange(sampled_at_, campaign->sampled_at) != campaign->sampled_at;
+    if (first || changed || sampled || !records->empty()) return jobs::Found::Message();
     message->Clear();
     const bool over = campaign::HasEnded(campaign->phase) && cursor_ >= campaign->sequence;
     return over ? jobs::Found::End(grpc::Status::OK) : jobs::Found::Nothing();
@@ -44,7 +46,7 @@ class CampaignWatch final : public jobs::Source<pb::WatchCampaignResponse> {
   bool AddChanged(const campaign::Campaign& campaign, pb::Campaign* out) {
     for (const campaign::ClusterState& cluster : campaign.clusters) {
       pb::CampaignCluster row;
-      ToProto(parts_, cluster, &row);
+      ToProto(parts_, campaign, cluster, &row);
       std::string bytes = row.SerializeAsString();
       std::string& sent = sent_[cluster.name];
       if (sent == bytes) continue;
@@ -61,6 +63,7 @@ class CampaignWatch final : public jobs::Source<pb::WatchCampaignResponse> {
   const driver::SubscriptionId subscription_;
   std::map<std::string, std::string> sent_;  // cluster → its row
   bool told_ = false;
+  std::optional<Time> sampled_at_;
 };
 
 }  // namespace

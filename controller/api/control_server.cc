@@ -47,7 +47,8 @@ struct ControlServer::Rooms {
       if (list.ok()) AttachAttention(*list, response);
       return list.status();
     });
-    if (options.campaigns != nullptr) campaigns.emplace(desk, parts, *options.campaigns);
+    if (options.campaigns != nullptr)
+      campaigns.emplace(desk, parts, *options.campaigns, clusters.looks());
   }
 
   const jobs::Parts parts;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "controller/api/approver.h"
 #include "controller/api/history_page.h"
 #include "controller/api/plan_request.h"
 #include "controller/api/rollout_out.h"
@@ -91,19 +92,6 @@ Status CheckResume(const jobs::Parts& parts, const Caller& caller,
     return InvalidArgument("resuming outside the maintenance window requires --reason");
   }
   return Authorize(caller, "RolloutService/WaiveCheck");
-}
-
-// As records, screens and chats show it: one line, nothing that hides or turns text.
-Status CheckApprover(const std::string& by) {
-  constexpr size_t kLongest = 64;
-  constexpr std::string_view kSigns = " ._-@#:/";
-  const bool plain = std::all_of(by.begin(), by.end(), [kSigns](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || kSigns.find(c) != kSigns.npos;
-  });
-  if (plain && by.size() <= kLongest) return OkStatus();
-  return InvalidArgument(
-      "by says who or what gave the approval, such as CHG0042: at most 64 letters, digits, spaces "
-      "and ._-@#:/");
 }
 
 // Who is asked for by another program may hold a token for approvals alone, and who names where the

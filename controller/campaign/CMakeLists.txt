@@ -3,7 +3,9 @@ drover_room(drover_campaign
     asking.cc
     engine.cc
     expected.cc
+    holding.cc
     line.cc
     results.cc
+    soak.cc
     step.cc
   DEPENDS drover_rollout drover_base)

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -17,7 +16,7 @@ namespace drover::campaign {
 enum class Phase {
   kPlanned,
   kWave,
-  kSoaking,   // the wave has ended; its clusters are looked at until `soak_until`
+  kSoaking,   // the wave has ended; its clusters are being sampled
   kAsking,    // the next wave, or all that is left of this one, waits for an approval
   kStopped,   // the line stopped: a budget is used up, or a wave proved nothing
   kPaused,    // an operator asked for it
@@ -26,15 +25,13 @@ enum class Phase {
   kAborted
 };
 
-inline constexpr uint64_t kNotYet = UINT64_MAX;
-
 enum class Standing {
   kWaiting,  // its turn has not come
   kPlanning,
   kStarting,  // its plan is within the approval; its rollout may exist
   kRolling,
   kAsking,  // its plan needs more than was approved
-  kBusy,    // another rollout of it has not ended, or its maintenance window is closed
+  kBusy,    // see Wait
   kDone,    // it runs the target
   kFailed,
   kUnreachable,  // nothing was touched
@@ -42,8 +39,10 @@ enum class Standing {
   kLeft          // an operator left it as it is
 };
 
-// Of ClusterState::needs.
-inline constexpr char kDowntime[] = "it does not serve while its only cluster manager restarts";
+// What a busy cluster waits for.
+enum class Wait { kNone, kOtherWork, kPartner, kWindow, kSettling };
+// Why the rollout of a rolling cluster is paused. kHeld: by an operator or the campaign.
+enum class Pause { kNone, kHeld, kRule, kNoReturn };
 
 std::string Name(Phase phase);        // "SOAKING"
 std::string Name(Standing standing);  // "unreachable"
@@ -60,6 +59,8 @@ struct Wave {
   std::string name;  // as it was asked for: "10%", "ring=canary"
   Millis soak{};
   bool ask = false;  // before it begins; the first one begins with the campaign
+  Millis soaked{};   // the part of `soak` that lies between two samples
+  bool soak_passed = false;
   bool operator==(const Wave&) const = default;
 };
 
@@ -86,22 +87,36 @@ struct ClusterState {
   int hosts = 0;          // of that plan's largest batch
   // Of an attempt to plan: an answer to an older one counts for nothing.
   int attempt = 0;
-  int settling = 0;                     // plans after a hop that wait for shards that still move
-  int misses = 0;                       // looks of the soak in a row that found something wrong
-  std::set<std::string> approved = {};  // for it alone, beyond the campaign's
-  std::set<std::string> needs = {};     // kAsking: what is to be approved
-  bool touched = false;                 // its present rollout has stopped a member
-  bool open = false;                    // its rollout has paused by a failure and can go on
-  bool held = false;                    // the campaign asked its rollout to pause or to abort
-  uint64_t seen = 0;                    // the sequence of its rollout's newest state that was read
-  uint64_t held_at = 0;  // that of the first one that knows of `held`; kNotYet: none was read
+  int settling = 0;  // plans of this hop that were discarded because the cluster was changing
+  int misses = 0;    // looks of the soak in a row that found something wrong
+  bool downtime_approved = false;
+  bool touched = false;  // its present rollout has stopped a member
+  bool open = false;     // its rollout has paused by a failure and can go on
+  bool held = false;     // its rollout has, or may have, the campaign's hold
+  bool pending = false;  // a request to its rollout has not been answered
+  uint64_t seen = 0;     // the sequence of its rollout's newest state that was read
   // Of a failure: an operator went on from it, so that it uses up no budget any more.
   bool accepted = false;
   std::optional<Time> opens_at = {};  // kBusy: when its next maintenance window opens
   // Others replicate from it (check P22): it goes last in its wave, as none of them may be older.
   bool followed = false;
   std::optional<Time> began_at = {};  // its first hop
+  Wait wait = Wait::kNone;            // kept while a busy cluster is checked again
+  std::optional<Time> retry_at = {};  // kBusy
+  Pause pause = Pause::kNone;
+  std::string denied_by = {};  // who refused the approval that its rollout waits for
+  std::string asked_by = {};   // who last skipped or retried it
+  bool skipped = false;
+  bool damaged = false;     // it failed after a node was stopped, and has not succeeded since
+  bool up_to_date = false;  // it ran the target version, or a newer one, before the campaign
   bool operator==(const ClusterState&) const = default;
+};
+
+// A cluster outside the campaign that has an `apart` label.
+struct Partner {
+  std::string name;
+  std::vector<std::string> apart;
+  bool operator==(const Partner&) const = default;
 };
 
 struct Campaign {
@@ -114,22 +129,27 @@ struct Campaign {
   // Asked during a soak, {wave} being the wave's number; the line stops where it keeps saying no.
   std::string check = {};
   std::vector<ClusterState> clusters;  // fixed at the start
+  std::vector<Partner> partners;
 
   Phase phase = Phase::kPlanned;
   std::string reason;
   int wave = 0;           // waves.size(): what did not answer is tried a last time
   int approved = 0;       // waves up to this one may begin
-  int passed = -1;        // an operator let this wave pass although it proved nothing
+  int passed = -1;        // it has stopped because this wave changed nothing; a resume accepts that
   int retried = -1;       // what did not answer in this wave was tried again
   int refusals = 0;       // of the check, in a row
   bool hold_all = false;  // while the line is closed, clusters that have stopped a member wait too
-  std::optional<Time> soak_until, next_look;
+  int sample = 0;         // the number of the soak's latest sample
+  int unanswered = 0;     // clusters, and the check, that have not answered it
+  // When the latest sample was complete, and when the next is due. Unset after an interruption.
+  std::optional<Time> sampled_at, next_look;
   std::optional<Time> wake;  // when a Tick is due
 
   uint64_t sequence = 0;  // of the last record committed
   Time created_at{};
   std::optional<Time> started_at, ended_at;
   std::string started_by;
+  std::string asked_by;  // who last paused, resumed or aborted it; empty if it stopped itself
 
   // One cluster on its way over several versions: there is no line that others wait in.
   bool OfOne() const { return !wanted.cluster.empty(); }
@@ -143,6 +163,15 @@ bool HasEnded(Standing standing);
 // Its limits count it.
 bool IsActive(Standing standing);
 int Count(const Campaign& campaign, Standing standing);
+// The standing for users. A rollout that waits for approval is asking, though it keeps its slot.
+Standing ShownStanding(const ClusterState& cluster);
+// Whether this campaign brought it to the target.
+bool WasChanged(const ClusterState& cluster);
+bool WaveAwaitsApproval(const Campaign& campaign);
+// The clusters of the first wave that need the change, if a later wave has some too.
+std::vector<std::string> Canaries(const Campaign& campaign);
+// The clusters, in the campaign or not, that share an `apart` label with `cluster`.
+std::vector<std::string> PartnersOf(const Campaign& campaign, const ClusterState& cluster);
 
 }  // namespace drover::campaign
 

@@ -41,6 +41,46 @@ int Count(const Campaign& campaign, Standing standing) {
                     [standing](const auto& one) { return one.standing == standing; }));
 }
 
+Standing ShownStanding(const ClusterState& cluster) {
+  if (cluster.wait != Wait::kNone) return Standing::kBusy;
+  const bool asks = cluster.pause == Pause::kRule || cluster.pause == Pause::kNoReturn;
+  return asks && !cluster.skipped ? Standing::kAsking : cluster.standing;
+}
+
+bool WasChanged(const ClusterState& cluster) {
+  return cluster.standing == Standing::kDone && cluster.hops > 0;
+}
+
+bool WaveAwaitsApproval(const Campaign& c) {
+  const auto wave = static_cast<size_t>(c.wave);
+  return !IsClosed(c.phase) && wave < c.waves.size() && c.wave > c.approved && c.waves[wave].ask;
+}
+
+std::vector<std::string> Canaries(const Campaign& campaign) {
+  std::vector<std::string> names;
+  bool others_follow = false;
+  for (const ClusterState& cluster : campaign.clusters) {
+    if (cluster.up_to_date || (cluster.standing == Standing::kDone && !WasChanged(cluster)))
+      continue;
+    if (cluster.wave == 0) names.push_back(cluster.name);
+    others_follow = others_follow || cluster.wave > 0;
+  }
+  if (!others_follow) names.clear();
+  return names;
+}
+
+std::vector<std::string> PartnersOf(const Campaign& campaign, const ClusterState& cluster) {
+  std::vector<std::string> names;
+  if (cluster.apart.empty()) return names;
+  const auto add = [&](const auto& other) {
+    const bool shares = std::ranges::find_first_of(other.apart, cluster.apart) != other.apart.end();
+    if (shares && other.name != cluster.name) names.push_back(other.name);
+  };
+  std::ranges::for_each(campaign.clusters, add);
+  std::ranges::for_each(campaign.partners, add);
+  return names;
+}
+
 std::string Name(Phase phase) {
   switch (phase) {
     case Phase::kPlanned:
@@ -93,34 +133,41 @@ std::string Name(Standing standing) {
   return "unknown";
 }
 
-void Engine::Say(const std::string& kind, const std::string& text, const std::string& cluster,
-                 const std::string& to) {
+rollout::Record& Engine::Say(const std::string& kind, const std::string& text,
+                             const std::string& cluster, const std::string& to) {
   rollout::Record record{kind, "", "", text, {}};
   if (!cluster.empty()) record.fields["cluster"] = cluster;
   if (!to.empty()) record.fields["to"] = to;
-  transition_.records.push_back(std::move(record));
+  return transition_.records.emplace_back(std::move(record));
 }
 
 void Engine::Enter(Phase phase, const std::string& reason) {
   if (c().phase == phase && c().reason == reason) return;
   c().phase = phase;
   c().reason = reason;
+  if (phase != Phase::kSoaking) InterruptSoak(c());
   if (HasEnded(phase)) c().ended_at = now_;
   Say("campaign.state", Name(phase) + (reason.empty() ? "" : ": " + reason), "", Name(phase));
 }
 
-void Engine::Put(ClusterState& cluster, Standing standing, const std::string& reason) {
-  if (cluster.standing == standing && cluster.reason == reason) return;
-  // Turns and tries are no news; where a cluster stands is.
-  const bool told = cluster.standing != standing && standing != Standing::kPlanning &&
-                    standing != Standing::kStarting && standing != Standing::kWaiting;
+void Engine::Put(ClusterState& cluster, Standing standing, const std::string& reason, Wait wait,
+                 Pause pause) {
+  const Standing before = ShownStanding(cluster);
+  const bool same_wait = std::exchange(cluster.wait, wait) == wait;
+  const bool same_reason = std::exchange(cluster.reason, reason) == reason;
   cluster.standing = standing;
-  cluster.reason = reason;
-  cluster.since = now_;
-  if (!told) return;
-  Say("campaign.cluster",
-      cluster.name + " " + Name(standing) + (reason.empty() ? "" : ": " + reason), cluster.name,
-      Name(standing));
+  cluster.pause = pause;
+  if (pause == Pause::kNone) cluster.denied_by.clear();
+  if (standing == Standing::kFailed && cluster.touched) cluster.damaged = true;
+  if (standing == Standing::kDone || standing == Standing::kLeft) cluster.damaged = false;
+  const Standing shown = ShownStanding(cluster);
+  if (shown != before || !same_reason) cluster.since = now_;
+  // Turns and tries are no news; where a cluster stands is.
+  if (shown == Standing::kPlanning || shown == Standing::kStarting || shown == Standing::kWaiting)
+    return;
+  if (shown == before && same_wait && (same_reason || cluster.denied_by.empty())) return;
+  Say("campaign.cluster", cluster.name + " " + Name(shown) + (reason.empty() ? "" : ": " + reason),
+      cluster.name, Name(shown));
 }
 
 }  // namespace drover::campaign

@@ -21,9 +21,10 @@ class Engine {
   void Do(Action action) { transition_.actions.push_back(std::move(action)); }
   // Says it where it is a change.
   void Enter(Phase phase, const std::string& reason = "");
-  void Put(ClusterState& cluster, Standing standing, const std::string& reason = "");
-  void Say(const std::string& kind, const std::string& text, const std::string& cluster = "",
-           const std::string& to = "");
+  void Put(ClusterState& cluster, Standing standing, const std::string& reason = "",
+           Wait wait = Wait::kNone, Pause pause = Pause::kNone);
+  rollout::Record& Say(const std::string& kind, const std::string& text,
+                       const std::string& cluster = "", const std::string& to = "");
 
  private:
   const Time now_;
@@ -35,14 +36,25 @@ void Advance(Engine& e);
 // No cluster begins from now on; those that have stopped no member wait.
 void CloseLine(Engine& e, Phase phase, const std::string& reason);
 
-// Whether the rollout of `cluster` is to wait now: only where it has stopped no member, or where an
-// operator asked for it.
-bool WaitsWithTheLine(const Campaign& campaign, const ClusterState& cluster);
-// Asks the rollout of `cluster` to pause, or to abort where the campaign does and nothing has
-// stopped.
-void HoldBack(Engine& e, ClusterState& cluster);
-// Has the rollout of `cluster` do what the line does.
+// Closes the line by the campaign's own decision.
+void Stop(Engine& e, const std::string& reason);
+
+// Whether the campaign is being aborted, or `cluster` was skipped.
+bool IsLeaving(const Campaign& campaign, const ClusterState& cluster);
+// Sends the request, if any, that brings an open rollout closer to what the campaign wants of it.
 void Steer(Engine& e, ClusterState& cluster, const RolloutView& view);
+// Resumes a rollout that has paused on a failure.
+void RetryRollout(Engine& e, ClusterState& cluster);
+// Reads the running rollouts, so that each is steered from its current state.
+void ReadRollouts(Engine& e);
+
+// Takes a sample if one is due. False if the wave's soak has passed or has nothing to observe.
+bool Soaks(Engine& e);
+// Discards the sample in progress. The time until the next one does not count.
+void InterruptSoak(Campaign& campaign);
+void OnClusterSeen(Engine& e, const ClusterSeen& seen);
+void OnChecked(Engine& e, const Checked& checked);
+
 void OnAsked(Engine& e, const Asked& asked);
 void OnRecovered(Engine& e);
 void OnRolloutSeen(Engine& e, const RolloutSeen& seen);

@@ -20,6 +20,13 @@ std::optional<Millis> MeanOf(const Campaign& c) {
   return all / count;
 }
 
+// Whether it waits for a person, or for work outside the campaign.
+bool WaitsIndefinitely(const ClusterState& cluster) {
+  if (ShownStanding(cluster) == Standing::kBusy)
+    return !cluster.opens_at && cluster.wait != Wait::kSettling;
+  return cluster.standing == Standing::kAsking || cluster.pause != Pause::kNone;
+}
+
 // Of one that has not ended.
 Millis LeftOf(const ClusterState& cluster, Millis mean, Time now) {
   if (cluster.standing == Standing::kBusy && cluster.opens_at) {
@@ -39,10 +46,15 @@ Millis Together(std::vector<Millis> clusters, int at_once) {
 
 }  // namespace
 
+Time SoakEnd(const Campaign& c, Time now) {
+  const Wave& wave = c.waves.at(static_cast<size_t>(c.wave));
+  return std::max(c.sampled_at.value_or(now) + wave.soak - wave.soaked, c.next_look.value_or(now));
+}
+
 std::optional<Millis> ExpectedLeft(const Campaign& c, Time now) {
   if (c.phase != Phase::kWave && c.phase != Phase::kSoaking) return std::nullopt;
   const std::optional<Millis> mean = MeanOf(c);
-  if (!mean) return std::nullopt;
+  if (!mean || std::ranges::any_of(c.clusters, WaitsIndefinitely)) return std::nullopt;
   Millis left{};
   for (int wave = c.wave; wave < static_cast<int>(c.waves.size()); ++wave) {
     const bool present = wave == c.wave;
@@ -50,10 +62,11 @@ std::optional<Millis> ExpectedLeft(const Campaign& c, Time now) {
     for (const ClusterState& cluster : c.clusters) {
       // What was retried of earlier waves goes along with the present one.
       const bool here = cluster.wave == wave || (present && cluster.wave < wave);
-      if (here && !HasEnded(cluster.standing)) clusters.push_back(LeftOf(cluster, *mean, now));
+      if (here && !cluster.up_to_date && !HasEnded(cluster.standing))
+        clusters.push_back(LeftOf(cluster, *mean, now));
     }
-    if (present && c.phase == Phase::kSoaking && c.soak_until) {
-      left += std::max(*c.soak_until - now, Millis(0));
+    if (present && c.phase == Phase::kSoaking) {
+      left += std::max(SoakEnd(c, now) - now, Millis(0));
     } else if (!clusters.empty()) {
       left += Together(std::move(clusters), c.limits.clusters);
       left += c.waves[static_cast<size_t>(wave)].soak;

@@ -1,13 +1,11 @@
 // The line: which cluster begins next, and when a wave, its soak and the campaign end.
 #include <algorithm>
 
+#include "common/base/words.h"
 #include "controller/campaign/engine.h"
 
 namespace drover::campaign {
 namespace {
-
-constexpr Millis kLookEvery{60'000};
-constexpr Millis kBusyRetry{60'000};
 
 bool InLastRound(const Campaign& c) { return c.wave >= static_cast<int>(c.waves.size()); }
 
@@ -38,12 +36,17 @@ bool PartnerAllows(Engine& e, ClusterState& cluster) {
   if (cluster.apart.empty()) return true;
   for (const ClusterState& other : e.c().clusters) {
     if (&other == &cluster) continue;
-    const bool broken = other.standing == Standing::kFailed && (other.touched || other.open);
-    if (!broken && !other.open && !IsActive(other.standing)) continue;
+    // A damaged partner that is retried goes first, unless it has to wait for this cluster.
+    const bool first = other.damaged && !cluster.damaged && !cluster.open;
+    const bool broken = HasEnded(other.standing)
+                            ? other.damaged || other.open
+                            : first && !IsActive(other.standing) && AwaitsOthers(e.c(), other);
+    if (!broken && !first && !other.open && !IsActive(other.standing)) continue;
     const std::string label = Shared(cluster, other);
     if (label.empty()) continue;
     if (broken) {
-      e.Put(cluster, Standing::kBlocked, other.name + ", also " + label + ", has failed");
+      e.Put(cluster, Standing::kBlocked,
+            "its partner " + other.name + " (" + label + ") has failed");
     }
     return false;
   }
@@ -55,13 +58,16 @@ void Begin(Engine& e, size_t i) {
   ClusterState& cluster = e.c().clusters[i];
   if (!cluster.open) return Plan(e, i);
   e.Put(cluster, Standing::kStarting);
-  e.Do(AskRollout{cluster.plan, rollout::Request::kResume});
+  RetryRollout(e, cluster);
 }
 
 // When a cluster that is busy, or whose maintenance window is closed, is planned again.
 Time DueAt(const ClusterState& cluster) {
-  return cluster.opens_at.value_or(cluster.since + kBusyRetry);
+  return cluster.opens_at.value_or(cluster.retry_at.value_or(cluster.since));
 }
+
+// The campaign has not yet released its rollout.
+bool IsHeld(const ClusterState& cluster) { return cluster.held || cluster.pending; }
 
 void Launch(Engine& e) {
   Campaign& c = e.c();
@@ -70,7 +76,7 @@ void Launch(Engine& e) {
   for (size_t i = 0; i < c.clusters.size() && load.clusters < most; ++i) {
     ClusterState& cluster = c.clusters[i];
     const bool again = cluster.standing == Standing::kBusy && e.now() >= DueAt(cluster);
-    if (cluster.standing != Standing::kWaiting && !again) continue;
+    if ((cluster.standing != Standing::kWaiting && !again) || IsHeld(cluster)) continue;
     if (!HasItsTurn(c, cluster) || !HostsFit(c.limits, load, cluster)) continue;
     if (AwaitsOthers(c, cluster) || !PartnerAllows(e, cluster)) continue;
     Begin(e, i);
@@ -79,15 +85,15 @@ void Launch(Engine& e) {
   }
 }
 
-// "2 failed of at most 1"; empty: within the budget.
+// Empty: within the budget.
 std::string Beyond(const Campaign& c, Standing standing, const Amount& most) {
   const auto count = std::count_if(c.clusters.begin(), c.clusters.end(), [&](const auto& one) {
     return one.standing == standing && !one.accepted;
   });
   const int allowed = most.Of(static_cast<int>(c.clusters.size()));
   if (count <= allowed) return "";
-  return std::to_string(count) + " " + Name(standing) + ", at most " + std::to_string(allowed) +
-         " may be";
+  return std::to_string(count) + " " + Name(standing) + ", which exceeds --max-" + Name(standing) +
+         " " + std::to_string(allowed);
 }
 
 bool StopsAtBudget(Engine& e) {
@@ -98,7 +104,7 @@ bool StopsAtBudget(Engine& e) {
   std::string why = Beyond(e.c(), Standing::kFailed, e.c().limits.failed);
   if (why.empty()) why = Beyond(e.c(), Standing::kUnreachable, e.c().limits.unreachable);
   if (why.empty()) return false;
-  CloseLine(e, Phase::kStopped, why);
+  Stop(e, why);
   return true;
 }
 
@@ -111,52 +117,44 @@ bool RetryUnreached(Engine& e) {
   for (ClusterState& cluster : c.clusters) {
     if (cluster.standing != Standing::kUnreachable) continue;
     if (!InLastRound(c) && cluster.wave != c.wave) continue;
-    e.Put(cluster, Standing::kWaiting, "did not answer; tried again");
+    e.Put(cluster, Standing::kWaiting, "was unreachable, and will be retried");
     any = true;
   }
   return any;
 }
 
-// Ten canaries that did not answer prove nothing.
+// Whether the wave is evidence for the clusters that follow. One in which every cluster already ran
+// the target relies on an earlier wave.
 bool Proved(const Campaign& c) {
-  if (c.passed >= c.wave || c.wave + 1 >= static_cast<int>(c.waves.size())) return true;
-  return Any(
-      c, [&c](const auto& one) { return one.wave == c.wave && one.standing == Standing::kDone; });
-}
-
-std::string CheckOf(const Campaign& c) {
-  static const std::string kWave = "{wave}";
-  std::string url = c.check;
-  for (size_t at = url.find(kWave); at != std::string::npos; at = url.find(kWave, at)) {
-    url.replace(at, kWave.size(), std::to_string(c.wave + 1));
-  }
-  return url;
-}
-
-// True while it lasts. Where the wave changed nothing there is nothing to watch.
-bool Soaks(Engine& e) {
-  Campaign& c = e.c();
-  const auto changed = [&c](const auto& one) {
-    return one.wave == c.wave && one.standing == Standing::kDone && one.hops > 0;
+  const auto follows = [&c](const auto& one) {
+    return one.wave > c.wave && !one.up_to_date && !HasEnded(one.standing);
   };
-  if (InLastRound(c) || c.waves[static_cast<size_t>(c.wave)].soak == Millis(0)) return false;
-  if (!Any(c, changed)) return false;
-  if (!c.soak_until) {
-    c.soak_until = e.now() + c.waves[static_cast<size_t>(c.wave)].soak;
-    c.next_look = e.now() + kLookEvery;
+  if (c.passed >= c.wave || !Any(c, follows)) return true;
+  const bool all_done = !Any(
+      c, [&c](const auto& one) { return one.wave == c.wave && one.standing != Standing::kDone; });
+  return Any(c,
+             [&](const auto& one) { return WasChanged(one) && (one.wave == c.wave || all_done); });
+}
+
+// Empty if every cluster is at the target.
+std::string Shortfall(const Campaign& c) {
+  std::vector<std::string> parts;
+  for (const Standing standing :
+       {Standing::kFailed, Standing::kUnreachable, Standing::kBlocked, Standing::kLeft}) {
+    const int count = Count(c, standing);
+    const std::string name = standing == Standing::kLeft ? "skipped" : Name(standing);
+    if (count > 0) parts.push_back(std::to_string(count) + " " + name);
   }
-  if (e.now() >= *c.soak_until) return false;
-  e.Enter(Phase::kSoaking);
-  if (e.now() < *c.next_look) return true;
-  c.next_look = e.now() + kLookEvery;
-  if (!c.check.empty()) e.Do(AskCheck{c.wave, CheckOf(c)});
-  for (size_t i = 0; i < c.clusters.size(); ++i) {
-    if (changed(c.clusters[i])) {
-      const ClusterState& cluster = c.clusters[i];
-      e.Do(LookAtCluster{i, cluster.name, cluster.plan, e.now() - cluster.since});
-    }
+  if (parts.empty()) return "";
+  if (c.clusters.size() == 1) {
+    const ClusterState& only = c.clusters.front();
+    return only.name + " did not finish" +
+           (only.runs.empty() ? "" : " after its hop to " + only.runs) + ": " + only.reason;
   }
-  return true;
+  return std::to_string(Count(c, Standing::kDone)) + " of " + std::to_string(c.clusters.size()) +
+         (c.wanted.kind == rollout::Kind::kRestart ? " clusters were restarted: "
+                                                   : " clusters reached the target: ") +
+         Joined(parts, ", ");
 }
 
 void BeginNextWave(Engine& e) {
@@ -165,8 +163,7 @@ void BeginNextWave(Engine& e) {
   do {
     ++c.wave;
   } while (!InLastRound(c) && !Any(c, is_here));
-  c.soak_until.reset();
-  c.next_look.reset();
+  InterruptSoak(c);
   c.refusals = 0;
   if (InLastRound(c)) return;
   e.Say("campaign.wave",
@@ -176,8 +173,8 @@ void BeginNextWave(Engine& e) {
 // True where the wave, or all that is left of it, waits for an approval.
 bool Asks(Engine& e) {
   const Campaign& c = e.c();
-  if (!InLastRound(c) && c.wave > c.approved && c.waves[static_cast<size_t>(c.wave)].ask) {
-    e.Enter(Phase::kAsking, "may wave " + std::to_string(c.wave + 1) + " begin?");
+  if (WaveAwaitsApproval(c)) {
+    e.Enter(Phase::kAsking, "wave " + std::to_string(c.wave + 1) + " needs an approval");
     return true;
   }
   return false;
@@ -186,12 +183,16 @@ bool Asks(Engine& e) {
 // What is left of the wave goes on, or asks.
 void Continue(Engine& e) {
   const ClusterState* asking = nullptr;
+  const bool has_slot = LoadOf(e.c()).clusters < e.c().limits.clusters;
+  // Launch has run, so a cluster that is still waiting waits for one of these.
   for (const ClusterState& cluster : e.c().clusters) {
-    if (!HasItsTurn(e.c(), cluster) || HasEnded(cluster.standing)) continue;
-    if (cluster.standing == Standing::kWaiting && AwaitsOthers(e.c(), cluster)) continue;
-    if (cluster.standing != Standing::kAsking) return e.Enter(Phase::kWave);
-    if (asking == nullptr) asking = &cluster;
+    if (ShownStanding(cluster) == Standing::kAsking) {
+      if (asking == nullptr) asking = &cluster;
+    } else if (IsActive(cluster.standing) || (cluster.standing == Standing::kBusy && has_slot)) {
+      return e.Enter(Phase::kWave);
+    }
   }
+  if (asking == nullptr) return e.Enter(Phase::kWave);
   e.Enter(Phase::kAsking, asking->name + " needs an approval: " + asking->reason);
 }
 
@@ -199,21 +200,24 @@ void Continue(Engine& e) {
 bool Move(Engine& e) {
   Campaign& c = e.c();
   if (StopsAtBudget(e) || Asks(e)) return false;
+  // A cluster that is blocked by its partner may have kept others waiting.
+  const int blocked = Count(c, Standing::kBlocked);
   Launch(e);
+  if (Count(c, Standing::kBlocked) > blocked) return true;
   if (IsUnfinished(c)) {
-    c.soak_until.reset();  // a soak begins when the last one has ended
     Continue(e);
     return false;
   }
   if (RetryUnreached(e)) return true;
   if (InLastRound(c)) {
-    e.Enter(Phase::kDone);
+    Any(c, IsHeld) ? e.Enter(Phase::kWave) : e.Enter(Phase::kDone, Shortfall(c));
     return false;
   }
   if (!Proved(c)) {
-    CloseLine(e, Phase::kStopped,
-              "no cluster of wave " + std::to_string(c.wave + 1) +
-                  " came to the target, so it proves nothing for the others");
+    c.passed = c.wave;
+    Stop(e, "wave " + std::to_string(c.wave + 1) +
+                " changed no cluster successfully, so the change is untested; resume to start the "
+                "next wave anyway");
     return false;
   }
   if (Soaks(e)) return false;
@@ -225,7 +229,7 @@ void SetWake(Engine& e) {
   Campaign& c = e.c();
   std::optional<Time> wake;
   const auto at = [&wake](Time time) { wake = wake ? std::min(*wake, time) : time; };
-  if (c.phase == Phase::kSoaking) at(std::min(*c.soak_until, *c.next_look));
+  if (c.next_look && c.unanswered == 0) at(*c.next_look);
   for (const ClusterState& cluster : c.clusters) {
     // One that is due already waits for a free place, not for the time.
     const Time due = DueAt(cluster);
@@ -277,7 +281,7 @@ bool IsUnfinished(const Campaign& campaign) {
 void Advance(Engine& e) {
   Campaign& c = e.c();
   if (c.phase == Phase::kAborting) {
-    if (!Any(c, [](const auto& one) { return IsActive(one.standing); })) {
+    if (!Any(c, [](const auto& one) { return IsActive(one.standing) || IsHeld(one); })) {
       e.Enter(Phase::kAborted, c.reason);
     }
   } else if (c.phase != Phase::kPlanned && !IsClosed(c.phase)) {

@@ -8,13 +8,43 @@ namespace {
 
 using State = RolloutView::State;
 
+constexpr Millis kBusyRetry{60'000};
 // At one a minute.
 constexpr int kMostSettling = 10;
-// Plans whose cluster has changed by the time they start, in all.
+// Plans whose cluster has changed by the time they start.
 constexpr int kMostAttempts = 30;
 
-bool IsApproved(const Campaign& c, const ClusterState& cluster, const std::string& need) {
-  return cluster.approved.contains(need) || (need == kDowntime && c.wanted.accept_downtime);
+bool AcceptsDowntime(const Campaign& c, const ClusterState& cluster) {
+  return cluster.downtime_approved || c.wanted.accept_downtime;
+}
+
+// Whether its standing follows its rollout.
+bool FollowsRollout(const ClusterState& cluster) {
+  return cluster.standing == Standing::kStarting || cluster.standing == Standing::kRolling ||
+         (cluster.open &&
+          (cluster.standing == Standing::kFailed || cluster.standing == Standing::kWaiting));
+}
+
+void PutBusy(Engine& e, ClusterState& cluster, Wait wait, const std::string& reason) {
+  cluster.retry_at = e.now() + kBusyRetry;
+  e.Put(cluster, Standing::kBusy, reason, wait);
+}
+
+void PutDone(Engine& e, ClusterState& cluster) {
+  Campaign& c = e.c();
+  cluster.accepted = false;
+  e.Put(cluster, Standing::kDone, cluster.hops == 0 ? "already at the target version" : "");
+  if (cluster.wave != c.wave || !WasChanged(cluster)) return;
+  // The soak covers every cluster of the wave in full.
+  InterruptSoak(c);
+  c.waves[static_cast<size_t>(c.wave)].soaked = {};
+  c.passed = std::min(c.passed, c.wave - 1);
+}
+
+// Whoever resumed the only rollout meant its campaign too.
+void ContinueSingle(Engine& e) {
+  if (!e.c().OfOne() || e.c().phase != Phase::kStopped || e.c().hold_all) return;
+  e.Enter(Phase::kWave);
 }
 
 // Which clusters follow it nobody knows but they: any of a later wave may.
@@ -25,9 +55,9 @@ void WarnOfFollowers(Engine& e, const ClusterState& cluster) {
   });
   if (later == 0) return;
   e.Say("campaign.cluster",
-        "others follow " + cluster.name +
-            " (P22): one of a later wave runs an older version than " + cluster.name +
-            " until its turn, and may not read what it gets",
+        cluster.name +
+            " is a replication leader (P22): followers in later waves may be unable to replicate "
+            "from it until they are upgraded",
         cluster.name);
 }
 
@@ -35,37 +65,34 @@ void OnReady(Engine& e, ClusterState& cluster, const PlanView& plan) {
   cluster.hosts = plan.hosts;
   cluster.accepted = false;
   if (cluster.hops == 0) cluster.from = plan.from;
-  cluster.needs.clear();
-  std::string asks;
-  for (const std::string& need : plan.needs) {
-    if (IsApproved(e.c(), cluster, need)) continue;
-    cluster.needs.insert(need);
-    asks += (asks.empty() ? "" : "; ") + need;
+  if (plan.needs_downtime && !AcceptsDowntime(e.c(), cluster)) {
+    return e.Put(cluster, Standing::kAsking,
+                 "the cluster is unavailable while its only cluster manager restarts");
   }
-  if (!asks.empty()) return e.Put(cluster, Standing::kAsking, asks);
   cluster.opens_at = plan.opens_at;
-  if (plan.opens_at) return e.Put(cluster, Standing::kBusy, plan.reason);
+  if (plan.opens_at) return PutBusy(e, cluster, Wait::kWindow, plan.reason);
   cluster.followed = plan.followed;
   if (AwaitsFollowers(e.c(), cluster)) {
-    return e.Put(cluster, Standing::kWaiting, "goes last in its wave, as others follow it");
+    return e.Put(cluster, Standing::kWaiting,
+                 "goes last in its wave because it is a replication leader");
   }
   // It was planned before somebody had that one tried again.
   if (AwaitsEarlierWave(e.c(), cluster)) {
-    return e.Put(cluster, Standing::kWaiting, "waits for a cluster of an earlier wave");
+    return e.Put(cluster, Standing::kWaiting, "waiting for a cluster of an earlier wave");
   }
   if (!HostsFit(e.c().limits, LoadOf(e.c(), &cluster), cluster)) {
-    return e.Put(cluster, Standing::kWaiting, "waits for hosts");
+    return e.Put(cluster, Standing::kWaiting, "waiting until fewer hosts are in use");
   }
   if (cluster.hops == 0) cluster.began_at = e.now();
   if (cluster.hops == 0 && cluster.followed) WarnOfFollowers(e, cluster);
   cluster.plan = plan.id;
   e.Put(cluster, Standing::kStarting);
-  e.Do(StartRollout{plan.id});
+  e.Do(StartRollout{plan.id, cluster.name, PartnersOf(e.c(), cluster)});
 }
 
 void OnBlocked(Engine& e, ClusterState& cluster, const PlanView& plan) {
   if (cluster.hops > 0 && plan.calms_down && ++cluster.settling <= kMostSettling) {
-    return e.Put(cluster, Standing::kBusy, plan.reason);
+    return PutBusy(e, cluster, Wait::kSettling, plan.reason);
   }
   e.Put(cluster, Standing::kBlocked, plan.reason);
 }
@@ -74,32 +101,34 @@ void OnSucceeded(Engine& e, ClusterState& cluster, const RolloutView& view) {
   const bool moved = view.target != cluster.runs;
   ++cluster.hops;
   cluster.runs = view.target;
-  cluster.open = cluster.held = cluster.accepted = false;
+  cluster.open = cluster.damaged = cluster.accepted = false;
+  ContinueSingle(e);
   cluster.settling = 0;
-  if (view.at_last_version) return e.Put(cluster, Standing::kDone);
+  if (view.at_last_version) return PutDone(e, cluster);
   if (!moved) {
-    return e.Put(cluster, Standing::kFailed, "its last hop has not changed its version");
+    return e.Put(cluster, Standing::kFailed, "its last hop did not change its version");
   }
   const std::string between = "runs " + view.target + " after hop " + std::to_string(cluster.hops);
-  const bool over = e.c().phase == Phase::kAborting;
+  const bool over = IsLeaving(e.c(), cluster);
   if (!over) e.Say("campaign.cluster", cluster.name + " " + between, cluster.name);
   e.Put(cluster, over ? Standing::kLeft : Standing::kWaiting, between);
 }
 
 // Its start was refused, or did not happen.
 void OnNotStarted(Engine& e, ClusterState& cluster, const RolloutView& view) {
-  cluster.held = false;
-  if (e.c().phase == Phase::kAborting) return e.Put(cluster, Standing::kLeft, view.reason);
+  cluster.open = false;
+  if (IsLeaving(e.c(), cluster)) return e.Put(cluster, Standing::kLeft, view.reason);
   switch (view.state) {
     case State::kUnreachable:
       return e.Put(cluster, Standing::kUnreachable, view.reason);
     case State::kBusy:
-      return e.Put(cluster, Standing::kBusy, view.reason);
+      return PutBusy(e, cluster, view.wait, view.reason);
     case State::kNone:
       return e.Put(cluster, Standing::kWaiting);
     case State::kStale:
-      if (cluster.attempt < kMostAttempts) {
-        return e.Put(cluster, Standing::kBusy, "it changed after it was planned: " + view.reason);
+      if (++cluster.settling < kMostAttempts) {
+        return PutBusy(e, cluster, Wait::kSettling,
+                       "the cluster changed after it was planned: " + view.reason);
       }
       break;
     default:
@@ -111,55 +140,61 @@ void OnNotStarted(Engine& e, ClusterState& cluster, const RolloutView& view) {
 void OnEnded(Engine& e, ClusterState& cluster, const RolloutView& view) {
   cluster.open = false;
   // What the campaign aborted itself, untouched, is no failure.
-  const bool ours = cluster.held && !view.touched && view.state == State::kAborted;
-  e.Put(cluster, ours ? Standing::kLeft : Standing::kFailed, view.reason);
-  cluster.held = false;
+  const bool ours = IsLeaving(e.c(), cluster) && !view.touched && view.state == State::kAborted;
+  e.Put(cluster, ours || cluster.skipped ? Standing::kLeft : Standing::kFailed, view.reason);
+}
+
+// Its rollout stays paused until an operator deals with it.
+void LeaveOpen(Engine& e, ClusterState& cluster, const std::string& reason) {
+  cluster.open = !cluster.skipped;
+  if (cluster.open) return e.Put(cluster, Standing::kFailed, reason);
+  e.Put(cluster, Standing::kLeft, "skipped by " + cluster.asked_by + "; its rollout stays paused");
 }
 
 void OnGoesOn(Engine& e, ClusterState& cluster, const RolloutView& view) {
-  // A cluster that could not take its settings back takes them now; nobody had the rollout go on.
-  if (cluster.open && view.settles) return;
+  const bool broken = view.state == State::kBroken, paused = view.state == State::kPaused;
+  // A failed rollout that cleans up was not resumed, and a retry may not have reached it yet.
+  const bool retrying = cluster.standing == Standing::kWaiting ||
+                        (cluster.standing == Standing::kStarting && cluster.pending);
+  if (cluster.open && (view.settles || (broken && retrying))) return Steer(e, cluster, view);
   cluster.touched = view.touched;
-  cluster.open = view.state == State::kBroken;
-  if (cluster.open) {
-    cluster.held = false;
-    return e.Put(cluster, Standing::kFailed, view.reason);
+  if (broken) {
+    LeaveOpen(e, cluster, view.reason);
+    return Steer(e, cluster, view);
   }
-  // Whoever paused it himself may take his time: the campaign ends without it.
-  const bool stays = e.c().phase == Phase::kAborting && (e.c().hold_all || !cluster.held);
-  if (stays && cluster.touched && view.state == State::kPaused) {
-    cluster.open = true;
-    return e.Put(cluster, Standing::kFailed, "paused half way, as the campaign was aborted");
-  }
-  cluster.accepted = false;
-  // Whoever had the only rollout go on meant its campaign too.
-  if (e.c().OfOne() && e.c().phase == Phase::kStopped) e.Enter(Phase::kWave);
-  const bool ours = cluster.held && !view.touched;
-  e.Put(cluster, Standing::kRolling,
-        view.state != State::kPaused ? ""
-        : ours                       ? "has stopped nothing, and waits until the campaign goes on"
-                                     : "paused: " + view.reason);
+  const bool stays = IsLeaving(e.c(), cluster) && paused && cluster.touched;
+  if (stays && cluster.standing == Standing::kFailed) return Steer(e, cluster, view);
+  cluster.open = cluster.accepted = false;
+  ContinueSingle(e);
+  cluster.denied_by = view.denied_by;
+  const std::string denied =
+      view.denied_by.empty() ? "" : "approval denied by " + view.denied_by + "; ";
+  e.Put(cluster, Standing::kRolling, paused ? denied + view.reason : "", Wait::kNone,
+        paused ? view.pause : Pause::kNone);
   Steer(e, cluster, view);
+  if (stays && !cluster.pending)
+    LeaveOpen(e, cluster, "the campaign was aborted, and its rollout stays paused partway");
 }
 
 }  // namespace
 
 bool IsAwaited(const ClusterState& cluster) {
-  return cluster.standing == Standing::kStarting || cluster.standing == Standing::kRolling ||
-         (cluster.standing == Standing::kFailed && cluster.open);
+  return FollowsRollout(cluster) || cluster.held || cluster.pending;
 }
 
 void Plan(Engine& e, size_t cluster) {
   ClusterState& state = e.c().clusters[cluster];
   ++state.attempt;
   state.touched = state.open = state.held = false;
-  state.seen = state.held_at = 0;
+  state.seen = 0;
   state.opens_at.reset();
-  e.Put(state, Standing::kPlanning);
+  e.Put(state, Standing::kPlanning, state.wait == Wait::kNone ? "" : state.reason, state.wait);
   rollout::PlanRequest request = e.c().wanted;
   request.cluster = state.name;
-  request.accept_downtime = IsApproved(e.c(), state, kDowntime);
-  e.Do(PlanCluster{cluster, state.attempt, std::move(request)});
+  request.accept_downtime = AcceptsDowntime(e.c(), state);
+  PlanCluster action{cluster, state.attempt, std::move(request)};
+  if (!state.up_to_date || state.wait == Wait::kPartner) action.partners = PartnersOf(e.c(), state);
+  e.Do(std::move(action));
 }
 
 void OnPlanned(Engine& e, const Planned& planned) {
@@ -170,38 +205,13 @@ void OnPlanned(Engine& e, const Planned& planned) {
     case PlanView::Verdict::kReady:
       return OnReady(e, cluster, planned.plan);
     case PlanView::Verdict::kThere:
-      return e.Put(cluster, Standing::kDone, cluster.hops == 0 ? "ran it before" : "");
+      return PutDone(e, cluster);
     case PlanView::Verdict::kBlocked:
       return OnBlocked(e, cluster, planned.plan);
     case PlanView::Verdict::kUnreachable:
       return e.Put(cluster, Standing::kUnreachable, planned.plan.reason);
     case PlanView::Verdict::kBusy:
-      return e.Put(cluster, Standing::kBusy, planned.plan.reason);
-  }
-}
-
-// A cluster on two versions is the worst place to stay.
-bool WaitsWithTheLine(const Campaign& campaign, const ClusterState& cluster) {
-  return IsClosed(campaign.phase) && (!cluster.touched || campaign.hold_all);
-}
-
-void HoldBack(Engine& e, ClusterState& cluster) {
-  cluster.held = true;
-  cluster.held_at = kNotYet;
-  const bool aborts = e.c().phase == Phase::kAborting && !cluster.touched;
-  e.Do(AskRollout{cluster.plan, aborts ? rollout::Request::kAbort : rollout::Request::kPause});
-}
-
-void Steer(Engine& e, ClusterState& cluster, const RolloutView& view) {
-  const bool hold = WaitsWithTheLine(e.c(), cluster);
-  if (hold && !cluster.held && view.state == State::kRuns && !view.pausing) {
-    HoldBack(e, cluster);
-  } else if (!hold && view.awaits_approval) {
-    cluster.held = false;
-  } else if (!hold && cluster.held && view.state == State::kPaused) {
-    e.Do(AskRollout{cluster.plan, rollout::Request::kResume});
-  } else if (!hold && cluster.held && !view.pausing && view.sequence >= cluster.held_at) {
-    cluster.held = false;
+      return PutBusy(e, cluster, planned.plan.wait, planned.plan.reason);
   }
 }
 
@@ -215,10 +225,22 @@ ClusterState* WhoAwaits(Engine& e, const std::string& rollout) {
 
 void OnRolloutSeen(Engine& e, const RolloutSeen& seen) {
   ClusterState* const found = WhoAwaits(e, seen.id);
-  if (found == nullptr || seen.rollout.sequence < found->seen) return;
+  if (found == nullptr) return;
+  if (seen.answers) found->pending = false;
+  if (seen.rollout.sequence < found->seen) {
+    // The newer state was not acted on while the request was in flight.
+    if (seen.answers) e.Do(ReadRollout{seen.id});
+    return;
+  }
   found->seen = seen.rollout.sequence;
-  if (seen.answers && found->held_at == kNotYet) found->held_at = found->seen;
-  switch (seen.rollout.state) {
+  const State state = seen.rollout.state;
+  const bool open = state == State::kRuns || state == State::kPaused || state == State::kBroken;
+  if (!open) found->held = found->pending = false;
+  if (!FollowsRollout(*found)) {
+    if (open) Steer(e, *found, seen.rollout);
+    return;
+  }
+  switch (state) {
     case State::kRuns:
     case State::kPaused:
     case State::kBroken:

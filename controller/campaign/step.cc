@@ -7,43 +7,24 @@
 namespace drover::campaign {
 namespace {
 
-// A look can go wrong by itself, and a cluster can be yellow for a moment.
-constexpr int kMostMisses = 3;
-
-void OnClusterSeen(Engine& e, const ClusterSeen& seen) {
-  if (e.c().phase != Phase::kSoaking || seen.cluster >= e.c().clusters.size()) return;
-  ClusterState& cluster = e.c().clusters[seen.cluster];
-  if (cluster.standing != Standing::kDone) return;
-  cluster.misses = seen.wrong.empty() ? 0 : cluster.misses + 1;
-  if (cluster.misses >= kMostMisses) {
-    e.Put(cluster, Standing::kFailed, "after its upgrade: " + seen.wrong);
-  }
-}
-
-void OnChecked(Engine& e, const Checked& checked) {
-  Campaign& c = e.c();
-  if (c.phase != Phase::kSoaking || c.wave != checked.wave) return;
-  c.refusals = checked.wrong.empty() ? 0 : c.refusals + 1;
-  if (c.refusals < kMostMisses) return;
-  c.refusals = 0;  // who resumes has it asked anew
-  CloseLine(e, Phase::kStopped, "the check says no: " + checked.wrong);
-}
-
 // Orders again what may not have been heard, as it is right by now. Where the line is closed
 // nothing starts: then it is only read whether a rollout that was to start did.
 void OrderAgain(Engine& e, ClusterState& cluster) {
   const Campaign& c = e.c();
-  if (cluster.standing == Standing::kStarting && !IsClosed(c.phase)) {
-    if (cluster.open) {
-      e.Do(AskRollout{cluster.plan, rollout::Request::kResume});
-    } else {
-      e.Do(StartRollout{cluster.plan});
-    }
-  } else if (cluster.held && WaitsWithTheLine(c, cluster)) {
-    HoldBack(e, cluster);
-  } else {
+  if (cluster.standing != Standing::kStarting || IsClosed(c.phase) || cluster.pending) {
     e.Do(ReadRollout{cluster.plan});
+  } else if (cluster.open) {
+    RetryRollout(e, cluster);
+  } else {
+    e.Do(StartRollout{cluster.plan, cluster.name, PartnersOf(c, cluster)});
   }
+}
+
+void OnUnanswered(Engine& e, const Unanswered& unanswered) {
+  ClusterState* const cluster = WhoAwaits(e, unanswered.id);
+  if (cluster == nullptr) return;
+  if (unanswered.answers) cluster->pending = false;
+  OrderAgain(e, *cluster);
 }
 
 void Dispatch(Engine& e, const EventBody& body) {
@@ -59,7 +40,7 @@ void Dispatch(Engine& e, const EventBody& body) {
         } else if constexpr (std::is_same_v<T, RolloutNoticed>) {
           if (WhoAwaits(e, event.id) != nullptr) e.Do(ReadRollout{event.id});
         } else if constexpr (std::is_same_v<T, Unanswered>) {
-          if (ClusterState* const cluster = WhoAwaits(e, event.id)) OrderAgain(e, *cluster);
+          OnUnanswered(e, event);
         } else if constexpr (std::is_same_v<T, ClusterSeen>) {
           OnClusterSeen(e, event);
         } else if constexpr (std::is_same_v<T, Checked>) {
@@ -77,9 +58,10 @@ void Dispatch(Engine& e, const EventBody& body) {
 void OnRecovered(Engine& e) {
   Campaign& c = e.c();
   c.wake.reset();
+  InterruptSoak(c);
   for (size_t i = 0; i < c.clusters.size(); ++i) {
     ClusterState& cluster = c.clusters[i];
-    cluster.held_at = 0;  // whatever is read from now on is newer
+    cluster.pending = false;
     if (cluster.standing == Standing::kPlanning) {
       Plan(e, i);
     } else if (IsAwaited(cluster)) {

@@ -22,6 +22,10 @@ Transition Step(const Campaign& campaign, const Event& event);
 // for a cluster that is not in the campaign.
 Status CanAsk(const Campaign& campaign, const Asked& asked);
 
+// Whether `asked` approves the paused rollout of `cluster`. The driver passes such an approval on
+// at once: if it were stored and repeated, it could answer a later question.
+bool ApprovesRollout(const Campaign& campaign, const Asked& asked, const ClusterState& cluster);
+
 }  // namespace drover::campaign
 
 #endif  // DROVER_CONTROLLER_CAMPAIGN_STEP_H_

@@ -71,10 +71,11 @@ class CampaignWatch {
 
 void SayWhatNow(Session& session, const v1::Campaign& campaign) {
   if (campaign.state() == v1::CAMPAIGN_STATE_ASKING) {
-    session.Say("go on with: drover rollout approve " + campaign.id());
+    session.Say("to continue: drover rollout approve " + campaign.id() +
+                (campaign.counts().contains("asking") ? " [--cluster CLUSTER]" : ""));
   } else if (!HasEnded(campaign.state()) && !GoesOn(campaign.state())) {
-    session.Say("go on with: drover rollout resume " + campaign.id() +
-                ", with --retry to try again what failed, or --skip CLUSTER");
+    session.Say("to continue: drover rollout resume " + campaign.id() +
+                " [--retry] [--skip CLUSTER]");
   }
 }
 

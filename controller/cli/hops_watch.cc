@@ -40,6 +40,7 @@ class NextHop {
     return !rollout().empty() && rollout() != before_ &&
            cluster_.standing() != v1::CLUSTER_STANDING_PLANNING &&
            cluster_.standing() != v1::CLUSTER_STANDING_STARTING &&
+           cluster_.standing() != v1::CLUSTER_STANDING_BUSY &&
            cluster_.standing() != v1::CLUSTER_STANDING_BLOCKED;
   }
 
@@ -74,7 +75,7 @@ Exit WatchHops(Session& session, CampaignStub& stub, const WatchOptions& options
   while (true) {
     NextHop next(session, stub, options.id, before);
     if (const std::optional<Exit> end = next.Await()) {
-      if (*end == Exit::kWatchEnded) session.Say("the way goes on; look again with: " + look);
+      if (*end == Exit::kWatchEnded) session.Say("the upgrade continues; follow it with: " + look);
       return *end;
     }
     if (!before.empty()) session.Say("\nthe next hop:");
@@ -85,7 +86,7 @@ Exit WatchHops(Session& session, CampaignStub& stub, const WatchOptions& options
     const Exit exit = Watch(session, hop);
     if (exit == Exit::kOk) continue;
     if (exit == Exit::kPaused || exit == Exit::kWatchEnded) {
-      session.Say("the next hop begins by itself once this one has succeeded; all of them: " +
+      session.Say("the next hop starts automatically after this one; follow all hops with: " +
                   look);
     }
     return exit;

@@ -17,8 +17,6 @@ namespace {
 using PlanVerdict = campaign::PlanView::Verdict;
 using State = campaign::RolloutView::State;
 
-constexpr char kAcceptDowntime[] = "--accept-downtime";
-
 campaign::PlanView Make(PlanVerdict verdict, const std::string& reason) {
   campaign::PlanView view;
   view.verdict = verdict;
@@ -71,6 +69,12 @@ std::optional<campaign::PlanView> ByVersion(const rollout::Plan& plan,
   const auto runs = rollout::ParseVersion(plan.from_version);
   const auto target = rollout::ParseVersion(wanted.to_version);
   if (!plan.ChangesImages() || !runs || !target || *runs < *target) return std::nullopt;
+  if (*runs == *target && plan.observed_nodes < std::ssize(plan.spec.members)) {
+    return Make(PlanVerdict::kBlocked,
+                "only " + std::to_string(plan.observed_nodes) + " of " +
+                    std::to_string(plan.spec.members.size()) +
+                    " nodes are in the cluster, so the version of the others is unknown");
+  }
   if (*runs == *target) return Make(PlanVerdict::kThere, "");
   return Make(PlanVerdict::kBlocked,
               "it runs " + plan.from_version + ", and nodes cannot be downgraded");
@@ -150,6 +154,17 @@ const rollout::CheckResult* OtherRollout(const rollout::Plan& plan) {
   return check != nullptr && check->verdict == rollout::Verdict::kBlock ? check : nullptr;
 }
 
+bool MayNeedDowntime(const rollout::Plan& plan) {
+  const auto blocking = Blocking(plan.checks);
+  return !plan.request.accept_downtime && !blocking.empty() &&
+         All(blocking, [](const auto& check) { return check.id == "P5" || check.id == "P16"; });
+}
+
+bool ConcernsCampaign(const rollout::Record& record) {
+  return record.kind == "rollout.state" || record.kind == "member.step" ||
+         record.kind.starts_with("operator.");
+}
+
 campaign::PlanView ViewOf(const StatusOr<std::shared_ptr<const rollout::Plan>>& made,
                           const rollout::PlanRequest& wanted,
                           const std::vector<rollout::HostView>& hosts) {
@@ -169,7 +184,7 @@ campaign::PlanView ViewOf(const StatusOr<std::shared_ptr<const rollout::Plan>>& 
   }
   if (plan.observed_nodes == 0) {
     return Make(PlanVerdict::kUnreachable,
-                blocking.empty() ? "the cluster shows no nodes" : blocking.front()->evidence);
+                blocking.empty() ? "the cluster reports no nodes" : blocking.front()->evidence);
   }
   if (auto view = ByVersion(plan, wanted)) return *view;
   if (const auto away = AwayHosts(plan.spec, hosts); !away.empty()) {
@@ -177,22 +192,19 @@ campaign::PlanView ViewOf(const StatusOr<std::shared_ptr<const rollout::Plan>>& 
                 "no agent is connected on " + away.front() +
                     (away.size() == 1 ? "" : " and " + std::to_string(away.size() - 1) + " more"));
   }
-  // The remedy of a check that an approval lifts names the flag.
-  const bool asks = !blocking.empty() && All(blocking, [](const auto& check) {
-    return check.remedy.find(kAcceptDowntime) != std::string::npos;
-  });
-  if (!blocking.empty() && !asks) return OfBlocked(blocking);
+  if (!blocking.empty()) return OfBlocked(blocking);
   // One cluster alone waits there for a person.
   if (PassesNoReturn(plan) && !wanted.accept_no_return && wanted.cluster.empty()) {
-    return Make(PlanVerdict::kBlocked,
-                "there is no way back from the next major version: --accept-no-return takes it");
+    return Make(
+        PlanVerdict::kBlocked,
+        "a major version upgrade has a point of no return; to accept it, pass --accept-no-return");
   }
   campaign::PlanView view = Make(PlanVerdict::kReady, "");
   view.id = plan.id.str();
   view.from = plan.from_version;
   view.hosts = HostsOfLargestBatch(plan);
   view.followed = IsFollowed(plan);
-  if (asks || !plan.downtime_of.empty()) view.needs.insert(campaign::kDowntime);
+  view.needs_downtime = !plan.downtime_of.empty();
   return view;
 }
 
@@ -216,8 +228,17 @@ campaign::RolloutView ViewOf(const rollout::Rollout& rollout, const rollout::Pla
   view.sequence = rollout.sequence;
   view.touched = rollout::HasStopped(rollout);
   view.settles = rollout::IsPausing(rollout);
-  view.pausing = PauseAsked(rollout) || view.settles;
-  view.awaits_approval = AwaitsApproval(rollout);
+  view.ending = rollout.phase == rollout::Phase::kRestoring && !view.settles;
+  for (const rollout::Hold& hold : rollout.holds) {
+    using enum rollout::PauseCause;
+    view.held |= hold.cause == kCampaign;
+    view.operator_pause |= hold.cause == kOperator || hold.cause == kFailure;
+    view.anonymous_pause |= hold.cause == kOperator && hold.by.empty();
+    if (!hold.NeedsApproval()) continue;
+    view.pause = HasHold(rollout, kNoReturn) ? campaign::Pause::kNoReturn : campaign::Pause::kRule;
+    if (!hold.denied_by.empty()) view.denied_by = hold.denied_by;
+  }
+  if (view.state == State::kBusy) view.wait = campaign::Wait::kWindow;
   view.reason = rollout.reason;
   view.target = rollout.plan->Target();
   view.at_last_version = !rollout.plan->ChangesImages() || view.target == wanted.to_version;
@@ -231,6 +252,7 @@ campaign::RolloutView ViewOf(const Status& refused, const Refusal& refusal) {
     case RefusalReason::kCheck:
     case RefusalReason::kPolicy:
       view.state = IsOutsideWindow(refusal.checks) ? State::kBusy : State::kRefused;
+      view.wait = campaign::Wait::kWindow;
       break;
     case RefusalReason::kHostsUnreachable:
       view.state = State::kUnreachable;
@@ -252,12 +274,12 @@ std::string WrongWith(const StatusOr<rollout::World>& world, int nodes, Millis s
   if (world->cluster.health.status == "red") return "its health is red";
   const size_t left = world->cluster.nodes.size();
   if (left < static_cast<size_t>(nodes)) {
-    return std::to_string(left) + " of " + std::to_string(nodes) + " nodes are there";
+    return std::to_string(left) + " of " + std::to_string(nodes) + " nodes are in the cluster";
   }
   // By the node's own count: clocks of different machines are not compared.
   for (const rollout::NodeView& node : world->cluster.nodes) {
     if (node.uptime && *node.uptime < soaked) {
-      return node.name + " has restarted " + FormatDuration(*node.uptime) + " ago";
+      return node.name + " restarted " + FormatDuration(*node.uptime) + " ago";
     }
   }
   return "";

@@ -18,6 +18,11 @@ std::vector<std::string> AwayHosts(const rollout::ClusterSpec& spec,
 // else blocks may be that rollout's doing.
 const rollout::CheckResult* OtherRollout(const rollout::Plan& plan);
 
+// Whether every check that blocks the plan is one that --accept-downtime can satisfy.
+bool MayNeedDowntime(const rollout::Plan& plan);
+// Whether a campaign reads its rollout again after this record.
+bool ConcernsCampaign(const rollout::Record& record);
+
 // `wanted` is the campaign's request: a plan may lead only a part of the way.
 campaign::PlanView ViewOf(const StatusOr<std::shared_ptr<const rollout::Plan>>& plan,
                           const rollout::PlanRequest& wanted,

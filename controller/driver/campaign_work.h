@@ -3,6 +3,8 @@
 #define DROVER_CONTROLLER_DRIVER_CAMPAIGN_WORK_H_
 
 #include <functional>
+#include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +31,11 @@ class CampaignWork {
   // Takes as long as the coordinator does. Of `campaign` only what never changes is read.
   Answer Do(const campaign::Action& action, const campaign::Campaign& campaign);
 
+  // Passes an accepted request on to the rollouts that it approves, and gives `seen` their new
+  // states. Tries all of them, and returns the first refusal.
+  Status ApproveRollouts(const campaign::Campaign& campaign, const campaign::Asked& asked,
+                         const std::function<void(const campaign::EventBody&)>& seen);
+
  private:
   Answer Do(const campaign::PlanCluster& action, const campaign::Campaign& campaign);
   Answer Do(const campaign::StartRollout& action, const campaign::Campaign& campaign);
@@ -38,11 +45,20 @@ class CampaignWork {
   Answer Do(const campaign::AskCheck& action, const campaign::Campaign& campaign);
   static Answer Do(const campaign::SetTimer& action, const campaign::Campaign& campaign);
   Answer Read(const std::string& id, const campaign::Campaign& campaign, bool answers);
+  Status Approve(const campaign::Campaign& campaign, const campaign::Asked& asked,
+                 campaign::ClusterState cluster);
+  Answer Start(const std::string& id, const campaign::Campaign& campaign);
+  // FAILED_PRECONDITION if one has an open rollout or a job.
+  Status CheckPartners(const std::vector<std::string>& partners);
+  // Adds the cluster to `starting_`, unless a partner is busy or starting.
+  Status Reserve(const campaign::StartRollout& action);
 
   Coordinator& coordinator_;
   const HostsFunction hosts_;
   const AskFunction ask_;
   Clock& clock_;
+  std::mutex mutex_;
+  std::multiset<std::string> starting_;  // so that two campaigns do not start partners at once
 };
 
 }  // namespace drover::driver

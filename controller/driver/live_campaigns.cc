@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "controller/driver/campaign_views.h"
 #include "controller/driver/new_id.h"
 
 namespace drover::driver {
@@ -33,7 +34,7 @@ LiveCampaigns::LiveCampaigns(store::CampaignStore& store, Coordinator& coordinat
       planners_(kPlanners),
       readers_(kReaders) {
   notices_ = coordinator_.SubscribeRecords([this](const store::StoredRecord& record) {
-    if (record.record.kind == "rollout.state" || record.record.kind == "member.step") {
+    if (ConcernsCampaign(record.record)) {
       loop_.Post([this, id = record.rollout.str()] { OnNotice(id); });
     }
   });
@@ -118,6 +119,15 @@ StatusOr<campaign::Campaign> LiveCampaigns::Ask(const std::string& id,
       },
       Stopping());
   if (!done.ok()) return done;
+  // The reply shows the approved rollouts as running. If this commit fails, their notices follow.
+  DROVER_RETURN_IF_ERROR(work_.ApproveRollouts(found, asked, [&](const campaign::EventBody& seen) {
+    loop_.Call<Status>(
+             [&] {
+               return driver_.Handle(found.id, {clock_.Now(), seen});
+             },
+             Stopping())
+        .IgnoreError();
+  }));
   return store_.LoadCampaign(found.id);
 }
 

@@ -8,9 +8,6 @@
 
 namespace drover::store {
 
-v1::CampaignPhase ToProto(campaign::Phase phase);
-v1::Standing ToProto(campaign::Standing standing);
-
 // `out` must be empty (new or cleared).
 void ToProto(const campaign::Campaign& campaign, v1::CampaignState* out);
 campaign::Campaign FromProto(const v1::CampaignState& stored, DecodeErrors* errors);

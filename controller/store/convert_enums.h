@@ -6,7 +6,9 @@
 #include <string>
 
 #include "common/base/status.h"
+#include "controller/campaign/campaign.h"
 #include "controller/rollout/rollout.h"
+#include "drover/store/v1/campaign.pb.h"
 #include "drover/store/v1/plan.pb.h"
 #include "drover/store/v1/rollout.pb.h"
 
@@ -23,6 +25,10 @@ v1::MemberStep ToProto(rollout::MemberStep step);
 v1::PauseCause ToProto(rollout::PauseCause cause);
 v1::Refused ToProto(rollout::Refused refused);
 v1::Aftermath ToProto(rollout::Aftermath aftermath);
+v1::CampaignPhase ToProto(campaign::Phase phase);
+v1::Standing ToProto(campaign::Standing standing);
+v1::ClusterWait ToProto(campaign::Wait value);
+v1::ClusterPause ToProto(campaign::Pause value);
 
 // Collects what a stored message holds that this program does not know; read after a conversion.
 class DecodeErrors {

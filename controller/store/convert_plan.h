@@ -2,12 +2,6 @@
 #ifndef DROVER_CONTROLLER_STORE_CONVERT_PLAN_H_
 #define DROVER_CONTROLLER_STORE_CONVERT_PLAN_H_
 
-#include <google/protobuf/repeated_field.h>
-
-#include <map>
-#include <string>
-#include <vector>
-
 #include "controller/rollout/planning/plan.h"
 #include "controller/store/convert_enums.h"
 #include "drover/store/v1/plan.pb.h"
@@ -24,25 +18,6 @@ rollout::Plan FromProto(const v1::Plan& stored, DecodeErrors* errors);
 rollout::PlanRequest FromProto(const v1::PlanRequest& stored, DecodeErrors* errors);
 rollout::CheckResult FromProto(const v1::CheckResult& stored, DecodeErrors* errors);
 rollout::Inventory FromProto(const v1::Inventory& stored);
-
-// Helpers of both conversions.
-inline std::vector<std::string> Strings(
-    const google::protobuf::RepeatedPtrField<std::string>& stored) {
-  return {stored.begin(), stored.end()};
-}
-inline void SetStrings(const std::vector<std::string>& from,
-                       google::protobuf::RepeatedPtrField<std::string>* to) {
-  for (const std::string& s : from) to->Add()->assign(s);
-}
-template <typename Value>
-std::map<std::string, Value> StdMap(const google::protobuf::Map<std::string, Value>& stored) {
-  return {stored.begin(), stored.end()};
-}
-template <typename Value>
-void SetMap(const std::map<std::string, Value>& from,
-            google::protobuf::Map<std::string, Value>* to) {
-  for (const auto& [key, value] : from) (*to)[key] = value;
-}
 
 }  // namespace drover::store
 

@@ -11,6 +11,7 @@
 #include <boost/preprocessor/variadic/to_seq.hpp>
 #include <tuple>
 
+#include "controller/campaign/campaign.h"
 #include "controller/rollout/event.h"
 #include "controller/rollout/rollout.h"
 
@@ -139,6 +140,19 @@ DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, re
               rollback, operations, finishing, refill, copies, new_uuid, interrupted_tasks,
               next_action, sequence, created_at, started_at, ended_at, started_by, outcome, checks,
               inventory)
+
+DROVER_STORED(campaign::Amount, number, percent)
+DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)
+DROVER_STORED(campaign::Partner, name, apart)
+DROVER_STORED(campaign::Limits, clusters, hosts, failed, unreachable)
+DROVER_STORED(campaign::ClusterState, name, wave, apart, standing, reason, since, from, runs, hops,
+              plan, hosts, attempt, settling, misses, downtime_approved, touched, open, held,
+              pending, seen, accepted, opens_at, followed, began_at, wait, retry_at, pause,
+              denied_by, asked_by, skipped, damaged, up_to_date)
+DROVER_STORED(campaign::Campaign, id, wanted, selector, waves, limits, check, clusters, partners,
+              phase, reason, wave, approved, passed, retried, refusals, hold_all, sample,
+              unanswered, sampled_at, next_look, wake, sequence, created_at, started_at, ended_at,
+              started_by, asked_by)
 
 }  // namespace drover::store
 

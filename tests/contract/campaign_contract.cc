@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/contract/store_contract.h"
-#include "tests/support/campaign_fields.h"
+#include "tests/support/fields.h"
 #include "tests/support/sample_rollout.h"
 
 namespace drover::testing {

@@ -136,7 +136,7 @@ TEST_F(LongCampaignTest, SurvivesItsControllerInEachState) {
   KillControllerAt("the soak", Campaign("SOAKING"));
   KillControllerAt("the question", Campaign("ASKING"));
   const Outcome asked = Drover({"rollout", "show", id});
-  EXPECT_THAT(asked.Text(), HasSubstr("may wave 2 begin?"));
+  EXPECT_THAT(asked.Text(), HasSubstr("wave 2 needs an approval"));
   EXPECT_EQ(Drover({"rollout", "approve", id}).exit_code, 0);
   KillControllerAt("the second wave", Campaign("WAVE"));
   EXPECT_EQ(Drover({"rollout", "pause", id}).exit_code, 0);

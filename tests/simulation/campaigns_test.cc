@@ -36,6 +36,18 @@ TEST_P(CampaignSeeds, KeepTheirPromisesAndComeToAnEnd) {
 
 INSTANTIATE_TEST_SUITE_P(Thousand, CampaignSeeds, testing::Range<uint64_t>(0, 10));
 
+TEST(CampaignSimulation, NoNodeStopsIfTheWindowClosesWhileTheControllerIsDown) {
+  SetLogLevel(LogLevel::kError);
+  CampaignScenario scenario;
+  scenario.sites = {{.pair = "", .closed_for = 30, .closed_from = 22 * 60 + 25}};
+  scenario.waves.resize(1);
+  scenario.restart = scenario.accept_downtime = true;
+  for (int at = 1'000; at < 5'000; at += 20) {
+    scenario.incidents = {{Incident::Kind::kControllerDown, 0, Millis(at), Millis(900'000)}};
+    ASSERT_EQ(SimulateCampaign(scenario).violation, "") << Report(scenario);
+  }
+}
+
 TEST(CampaignSimulation, SameSeedSameHistory) {
   for (uint64_t seed : {3u, 7u, 19u, 104u}) {
     const CampaignScenario scenario = MakeCampaignScenario(seed);

@@ -36,10 +36,12 @@ StatusOr<v1::StartCampaignRequest> RequestFor(Session& session, const SeveralArg
   DROVER_RETURN_IF_ERROR(CheckCommand(args));
   DROVER_RETURN_IF_ERROR(session.CanShow());
   if (!args.members.empty()) {
-    return InvalidArgument("--members are of one cluster: name it in the place of the selector");
+    return InvalidArgument(
+        "--members applies to a single cluster; name it instead of using a selector");
   }
   if (session.options().format == Format::kNdjson && args.detach) {
-    return InvalidArgument("-o ndjson prints events, and --detach waits for none");
+    return InvalidArgument(
+        "-o ndjson cannot be combined with --detach, which does not wait for events");
   }
   v1::StartCampaignRequest request;
   request.set_selector(args.choice.selector);
@@ -57,8 +59,9 @@ std::string Question(const v1::Campaign& draft) {
 
 Exit FailStart(Session& session, const grpc::Status& status) {
   if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return session.Fail(status);
-  return session.Fail("this controller is older than drover " + session.env().version +
-                      " and rolls one cluster at a time, by one hop: drover upgrade CLUSTER");
+  return session.Fail(
+      "this controller is older than drover " + session.env().version +
+      " and has no campaigns; upgrade one cluster and one hop at a time: drover upgrade CLUSTER");
 }
 
 Exit Follow(Session& session, CampaignStub& stub, const v1::Campaign& campaign,
@@ -70,7 +73,7 @@ Exit Follow(Session& session, CampaignStub& stub, const v1::Campaign& campaign,
 Exit Begun(Session& session, CampaignStub& stub, const v1::Campaign& campaign, bool detach) {
   if (detach) {
     const Exit exit = session.Show(campaign, {Line("campaign " + campaign.id() + " started")});
-    session.Say("look with: drover rollout watch " + campaign.id());
+    session.Say("follow it with: drover rollout watch " + campaign.id());
     return exit;
   }
   WatchOptions options;
@@ -83,19 +86,19 @@ Exit Begun(Session& session, CampaignStub& stub, const v1::Campaign& campaign, b
 void AddSeveral(CLI::App* sub, SeveralArgs& args) {
   AddChoice(sub, args.choice);
   sub->add_option("--waves", args.wave.waves,
-                  "Of several clusters: how many at a time, as 1,10%,rest; or a file")
+                  "Wave sizes of a campaign, such as 1,10%,rest, or a waves file")
       ->type_name("LIST|FILE");
-  sub->add_option("--soak", args.wave.soak, "How long a wave is watched before the next one")
+  sub->add_option("--soak", args.wave.soak, "Time to monitor a wave before the next one starts")
       ->type_name("TIME");
-  sub->add_option("--at-once", args.wave.at_once, "Clusters that roll at the same time; default 5")
+  sub->add_option("--at-once", args.wave.at_once, "Number of concurrent rollouts (default 5)")
       ->type_name("N");
   sub->add_option("--max-failed", args.wave.max_failed,
-                  "Begin no further cluster once more have failed; default 0")
+                  "Stop the campaign if more clusters than this fail (default 0)")
       ->type_name("N|N%");
   sub->add_option("--max-unreachable", args.wave.max_unreachable,
-                  "The same of clusters that do not answer; default 5%")
+                  "Stop the campaign if more clusters than this are unreachable (default 5%)")
       ->type_name("N|N%");
-  sub->add_flag("--ask", args.wave.ask, "Ask before each wave");
+  sub->add_flag("--ask", args.wave.ask, "Wait for approval before each wave after the first");
 }
 
 Exit StartCampaign(Session& session, const SeveralArgs& args) {
@@ -104,11 +107,17 @@ Exit StartCampaign(Session& session, const SeveralArgs& args) {
   const std::unique_ptr<CampaignStub> stub = StubOf(session);
   v1::StartCampaignResponse draft, started;
   request->set_only_draft(true);
-  grpc::Status status = session.Call(*stub, &CampaignStub::StartCampaign, *request, draft);
+  grpc::Status status =
+      session.Call(*stub, &CampaignStub::StartCampaign, *request, draft, kObserveTimeout);
   if (!status.ok()) return FailStart(session, status);
   session.Say(WaveWords(draft.campaign()));
+  if (!args.wave.soak.empty() && request->options().waves_size() == 1) {
+    draft.add_warnings("--soak has no effect with a single wave; add --waves 1,rest");
+  }
+  for (const std::string& warning : draft.warnings())
+    session.Say("warning: " + Sanitize(warning), Tone::kWarn);
   if (!args.to.empty()) {
-    session.Say("who can go there, and what keeps the others: drover plan " +
+    session.Say("to see which clusters can be upgraded: drover plan " +
                 (args.choice.all ? "--all" : "--selector '" + args.choice.selector + "'") +
                 " --to " + args.to);
   }
@@ -117,7 +126,8 @@ Exit StartCampaign(Session& session, const SeveralArgs& args) {
     return Exit::kError;
   }
   request->set_only_draft(false);
-  status = session.Call(*stub, &CampaignStub::StartCampaign, *request, started);
+  *request->mutable_canaries() = draft.campaign().canaries();
+  status = session.Call(*stub, &CampaignStub::StartCampaign, *request, started, kObserveTimeout);
   if (!status.ok()) return session.Fail(status);
   return Begun(session, *stub, started.campaign(), args.detach);
 }
@@ -127,7 +137,8 @@ Exit StartWay(Session& session, const PlanArgs& args) {
   v1::StartCampaignRequest request;
   *request.mutable_plan() = RequestOf(args);
   v1::StartCampaignResponse started;
-  const grpc::Status status = session.Call(*stub, &CampaignStub::StartCampaign, request, started);
+  const grpc::Status status =
+      session.Call(*stub, &CampaignStub::StartCampaign, request, started, kObserveTimeout);
   if (!status.ok()) return FailStart(session, status);
   return Begun(session, *stub, started.campaign(), args.detach);
 }
@@ -157,6 +168,16 @@ std::optional<Exit> FollowCampaign(Session& session, const WatchOptions& options
 std::optional<Exit> AskCampaign(Session& session, const v1::AskCampaignRequest& request,
                                 bool watch) {
   const std::unique_ptr<CampaignStub> stub = StubOf(session);
+  if (!request.cluster().empty() || request.wave() > 0) {
+    // An older controller would ignore these fields, and approve everything.
+    v1::Campaign known;
+    const grpc::Status found = Get(session, *stub, request.id(), known);
+    if (!found.ok()) return session.Fail(found);
+    if (known.total() == 0)
+      return session.Fail(
+          "this controller is too old for requests about a single cluster or wave; upgrade it "
+          "first");
+  }
   v1::AskCampaignResponse response;
   const grpc::Status status = session.Call(*stub, &CampaignStub::AskCampaign, request, response);
   if (IsNone(status)) return std::nullopt;
@@ -169,15 +190,15 @@ std::optional<Exit> AskCampaign(Session& session, const v1::AskCampaignRequest& 
     return Follow(session, *stub, campaign, options);
   }
   Line line("campaign " + Sanitize(campaign.id()) + " ");
-  line.Add(CampaignBadge(campaign.state()));
+  line.Add(CampaignBadge(campaign));
   if (!campaign.reason().empty()) line.Add(": " + Sanitize(campaign.reason()));
   const Exit exit = session.Show(campaign, {line});
   if (request.request() == v1::CAMPAIGN_REQUEST_PAUSE && !request.now() &&
       campaign.counts().contains("rolling")) {
-    session.Say("clusters that have stopped a member go on to their end; --now pauses them, too");
+    session.Say("rollouts that have stopped a node will finish; to pause them too, add --now");
   }
   if (!HasEnded(campaign.state())) {
-    session.Say("look with: drover rollout watch " + campaign.id());
+    session.Say("follow it with: drover rollout watch " + campaign.id());
   }
   return exit;
 }

@@ -26,6 +26,7 @@ struct RolloutArgs {
   // Of campaigns.
   bool retry = false;
   bool now = false;
+  uint32_t wave = 0;
   bool outside_window = false;
 };
 
@@ -53,6 +54,9 @@ std::optional<Exit> AskOfCampaign(Session& session, const RolloutArgs& args,
   request.set_skip(args.skip);
   request.set_retry(args.retry);
   request.set_now(args.now);
+  request.set_cluster(args.cluster);
+  request.set_wave(args.wave);
+  request.set_by(args.by);
   return AskCampaign(session, request, args.watch);
 }
 
@@ -133,8 +137,15 @@ Exit Approve(Session& session, const RolloutArgs& args) {
   request.set_by(args.by);
   RolloutArgs of_campaign = args;
   if (!args.by.empty()) of_campaign.reason = "approved by " + args.by;
+  if (!args.cluster.empty() || args.wave > 0) {
+    return AskOfCampaign(session, of_campaign, v1::CAMPAIGN_REQUEST_APPROVE).value_or(Exit::kError);
+  }
   return Control(session, of_campaign, v1::CAMPAIGN_REQUEST_APPROVE, request,
                  &Rollouts::ApproveRollout);
+}
+
+Exit SkipCluster(Session& session, const RolloutArgs& args) {
+  return AskOfCampaign(session, args, v1::CAMPAIGN_REQUEST_SKIP).value_or(Exit::kError);
 }
 
 Exit Abort(Session& session, const RolloutArgs& args) {
@@ -248,6 +259,23 @@ void AddRollouts(CLI::App& app, Command& selected) {
                   "failure is not resumed")
       ->type_name("TEXT");
   sub->add_flag("-w,--watch", args->watch, "Watch the rollout afterwards");
+  // An empty name must not approve the whole campaign.
+  const auto not_empty = [](const std::string& name) -> std::string {
+    return name.empty() ? "expected a cluster name" : "";
+  };
+  CLI::Option* const cluster =
+      sub->add_option("--cluster", args->cluster, "In a campaign, approve only this cluster")
+          ->type_name("CLUSTER")
+          ->check(not_empty);
+  sub->add_option("--wave", args->wave, "In a campaign, approve only the start of this wave")
+      ->type_name("N")
+      ->check(CLI::Range(1, 10'000).description(""))
+      ->excludes(cluster);
+  sub = group->add_subcommand("skip",
+                              "Leave a cluster out of a campaign, without resuming the campaign");
+  AddName(sub, "id", args->id, "ROLLOUT", "Campaign ID or ID prefix");
+  AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster to leave out");
+  OnRun(sub, selected, args, &SkipCluster);
   auto back = std::make_shared<RollBackArgs>();
   sub = group->add_subcommand(
       "rollback", "Roll back to the previous version, after showing the method and any data loss");

@@ -33,7 +33,7 @@ std::optional<v1::ClusterAmount> ParseAmount(std::string text) {
 Status SetAmount(const std::string& name, const std::string& text, v1::ClusterAmount* out) {
   const auto amount = ParseAmount(text);
   if (!amount) {
-    return InvalidArgument(name + ": '" + text + "' is no number of clusters such as 2 or 5%");
+    return InvalidArgument(name + ": '" + text + "' is not a number of clusters such as 2 or 5%");
   }
   *out = *amount;
   return OkStatus();
@@ -41,7 +41,8 @@ Status SetAmount(const std::string& name, const std::string& text, v1::ClusterAm
 
 Status SetSoak(const std::string& name, const std::string& text, v1::WaveSpec* wave) {
   const auto soak = ParseDuration(text);
-  if (!soak) return InvalidArgument(name + ": '" + text + "' is no time such as 30m, 4h or 24h");
+  if (!soak || (*soak > Millis(0) && *soak < Millis(1'000)))
+    return InvalidArgument(name + ": '" + text + "' is not a duration such as 30m, 4h or 24h");
   wave->mutable_soak()->set_seconds(soak->count() / 1000);
   return OkStatus();
 }
@@ -85,14 +86,32 @@ Status CheckKeys(const std::string& file, const YAML::Node& map,
   return OkStatus();
 }
 
+Status CheckList(const std::string& file, const YAML::Node& map, const std::string& key) {
+  const YAML::Node list = map[key];
+  if (!list || list.IsSequence()) return OkStatus();
+  return InvalidArgument(PlaceOf(file, list) + key + ": expected a list, such as [a, b]");
+}
+
+// 0 if the key is absent.
+StatusOr<uint32_t> ReadLimit(const std::string& file, const YAML::Node& map,
+                             const std::string& key) {
+  uint32_t limit = 0;
+  if (!map[key] || YAML::convert<uint32_t>::decode(map[key], limit)) return limit;
+  return InvalidArgument(PlaceOf(file, map[key]) + key + ": expected a whole number");
+}
+
 Status ReadWave(const std::string& file, const YAML::Node& node, v1::WaveSpec* wave) {
   DROVER_RETURN_IF_ERROR(CheckKeys(file, node, {"ask", "clusters", "selector", "share", "soak"}));
   const std::string place = PlaceOf(file, node);
   if (node["selector"]) wave->set_selector(node["selector"].as<std::string>());
+  if (node["clusters"] && node["share"])
+    return InvalidArgument(place + "give either clusters or share");
   for (const char* key : {"clusters", "share"}) {
     if (!node[key]) continue;
     v1::ClusterAmount amount;
     DROVER_RETURN_IF_ERROR(SetAmount(place + key, node[key].as<std::string>(), &amount));
+    if (amount.clusters() + amount.percent() == 0)
+      return InvalidArgument(place + key + ": a wave needs at least one cluster");
     wave->set_clusters(amount.clusters());
     wave->set_percent(amount.percent());
   }
@@ -108,8 +127,11 @@ Status ReadWave(const std::string& file, const YAML::Node& node, v1::WaveSpec* w
 Status ReadLimits(const std::string& file, const YAML::Node& root, v1::CampaignOptions* options) {
   if (const YAML::Node at_once = root["at_once"]) {
     DROVER_RETURN_IF_ERROR(CheckKeys(file, at_once, {"apart", "clusters", "hosts"}));
-    options->set_clusters_at_once(at_once["clusters"].as<uint32_t>(0));
-    options->set_hosts_at_once(at_once["hosts"].as<uint32_t>(0));
+    DROVER_ASSIGN_OR_RETURN(const uint32_t clusters, ReadLimit(file, at_once, "clusters"));
+    DROVER_ASSIGN_OR_RETURN(const uint32_t hosts, ReadLimit(file, at_once, "hosts"));
+    options->set_clusters_at_once(clusters);
+    options->set_hosts_at_once(hosts);
+    DROVER_RETURN_IF_ERROR(CheckList(file, at_once, "apart"));
     for (const YAML::Node& label : at_once["apart"]) options->add_apart(label.as<std::string>());
   }
   const YAML::Node budget = root["budget"];
@@ -134,10 +156,13 @@ StatusOr<v1::CampaignOptions> ReadWaveFile(const std::string& file) {
   v1::CampaignOptions options;
   const auto read = [&](const YAML::Node& root) -> Status {
     DROVER_RETURN_IF_ERROR(CheckKeys(file, root, {"at_once", "budget", "check", "waves"}));
+    DROVER_RETURN_IF_ERROR(CheckList(file, root, "waves"));
     for (const YAML::Node& wave : root["waves"]) {
       DROVER_RETURN_IF_ERROR(ReadWave(file, wave, options.add_waves()));
     }
     DROVER_RETURN_IF_ERROR(ReadLimits(file, root, &options));
+    if (root["check"] && !root["check"].IsScalar())
+      return InvalidArgument(PlaceOf(file, root["check"]) + "check: expected one URL");
     options.set_check(root["check"].as<std::string>(""));
     return OkStatus();
   };
@@ -151,7 +176,7 @@ StatusOr<v1::CampaignOptions> ReadWaves(const WaveArgs& args) {
   v1::CampaignOptions options;
   if (args.waves.starts_with("rest,") || args.waves.find(",rest,") != std::string::npos) {
     return InvalidArgument("--waves " + args.waves +
-                           ": nothing is left for a wave after the rest; put it last");
+                           ": no cluster is left for a wave after 'rest'; put it last");
   }
   if (const auto list = ParseList(args.waves)) {
     options = *list;
@@ -159,6 +184,11 @@ StatusOr<v1::CampaignOptions> ReadWaves(const WaveArgs& args) {
     DROVER_ASSIGN_OR_RETURN(options, ReadWaveFile(args.waves));
   }
   if (options.waves_size() == 0) options.add_waves();
+  // The remaining clusters form a last wave, which --soak and --ask must hold back too.
+  const v1::WaveSpec& last = *options.waves().rbegin();
+  const bool leaves_some =
+      last.clusters() > 0 || last.percent() % 100 > 0 || !last.selector().empty();
+  if (leaves_some && (args.ask || !args.soak.empty())) options.add_waves();
   // Nothing comes after the last wave that a soak could keep back.
   for (int i = 0; i + 1 < options.waves_size() && !args.soak.empty(); ++i) {
     DROVER_RETURN_IF_ERROR(SetSoak("--soak", args.soak, options.mutable_waves(i)));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/words.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/table.h"
 #include "controller/cli/render/text.h"
@@ -31,6 +32,11 @@ uint32_t Total(const v1::Campaign& campaign) {
   return total;
 }
 
+std::string SelectionOf(const v1::Campaign& campaign) {
+  if (!campaign.cluster().empty()) return Sanitize(campaign.cluster());
+  return campaign.selector().empty() ? "all" : Sanitize(campaign.selector());
+}
+
 Line Head(const v1::Campaign& campaign, const View& view) {
   std::string rest;
   if (!campaign.to_version().empty()) rest += " → " + Sanitize(campaign.to_version());
@@ -40,13 +46,9 @@ Line Head(const v1::Campaign& campaign, const View& view) {
     const Time end = campaign.has_ended_at() ? ToTime(campaign.ended_at()) : view.now;
     rest += " · " + FormatClock(Span(ToTime(campaign.started_at()), end));
   }
-  Line badge = CampaignBadge(campaign.state());
-  // It has ended, and not every cluster is where it was to go.
-  if (campaign.state() == v1::CAMPAIGN_STATE_DONE && ExitOf(campaign) != Exit::kOk) {
-    badge = Line("! DONE", Tone::kWarn);
-  }
+  const Line badge = CampaignBadge(campaign);
   Line line(KindWord(campaign.kind()) + " " + Sanitize(campaign.id()), Tone::kBold);
-  std::string chosen = campaign.selector().empty() ? "all" : Sanitize(campaign.selector());
+  std::string chosen = SelectionOf(campaign);
   if (view.width > 0) {
     const int room = view.width - line.width() - 3 - DisplayWidth(rest) - 2 - badge.width();
     chosen = Truncate(chosen, std::max(room, kLeastSelector));
@@ -71,9 +73,9 @@ std::string Counts(const v1::Campaign& campaign) {
       "unreachable of at most " + std::to_string(campaign.most_unreachable()));
   add(CountOf(campaign, "blocked"), "blocked");
   add(CountOf(campaign, "asking"), "asking");
-  add(CountOf(campaign, "left"), "left as they are");
-  add(CountOf(campaign, "waiting") + CountOf(campaign, "planning") + CountOf(campaign, "busy"),
-      "to come");
+  add(CountOf(campaign, "left"), "skipped");
+  add(CountOf(campaign, "busy"), "busy");
+  add(CountOf(campaign, "waiting") + CountOf(campaign, "planning"), "waiting");
   return text;
 }
 
@@ -105,13 +107,16 @@ std::string NoteOf(const v1::Campaign& campaign, int i, const View& view) {
   const v1::CampaignWave& wave = campaign.waves(i);
   const std::string soak = SoakOf(wave);
   const int present = static_cast<int>(campaign.wave()) - 1;
-  if (i < present || HasEnded(campaign.state())) return soak.empty() ? "" : "soaked " + soak;
+  if (wave.soak_state() == v1::SOAK_STATE_PASSED) return "soaked " + soak;
+  if (wave.soak_state() == v1::SOAK_STATE_SKIPPED) return "soak skipped";
+  if (wave.soak_state() == v1::SOAK_STATE_INCOMPLETE) return "soak not passed";
+  if (i < present || HasEnded(campaign.state())) return "";
   if (i == present && campaign.state() == v1::CAMPAIGN_STATE_SOAKING) {
     const Millis left = Span(view.now, ToTime(campaign.soak_until()));
-    return "soaks " + soak + (left > Millis(0) ? ", " + Brief(left) + " left" : "");
+    return "soaking for " + soak + (left > Millis(0) ? ", " + Brief(left) + " left" : "");
   }
   std::string note = i > present ? "waits for wave " + std::to_string(i) : "";
-  if (i > present && wave.ask()) note += ", then asks";
+  if (i > present && wave.ask()) note += " and an approval";
   if (!soak.empty()) note += (note.empty() ? "then " : ", then ") + soak + " of soak";
   return note;
 }
@@ -121,12 +126,14 @@ Lines Waves(const v1::Campaign& campaign, const View& view) {
   for (int i = 0; i < campaign.waves_size(); ++i) {
     const v1::CampaignWave& wave = campaign.waves(i);
     const uint32_t all = std::max(wave.clusters(), 1U);
-    const int full = static_cast<int>(wave.ended() * static_cast<uint32_t>(kBar) / all);
+    // An older controller reports only how many have finished.
+    const uint32_t done = campaign.total() > 0 ? wave.at_target() : wave.ended();
+    const int full = static_cast<int>(done * static_cast<uint32_t>(kBar) / all);
     std::string bar;
     for (int cell = 0; cell < kBar; ++cell) bar += cell < full ? "█" : "░";
     table.Add({Line(std::to_string(i + 1)), Line(Truncate(Sanitize(wave.name()), 20)),
                Line(bar, Tone::kGood),
-               Line(std::to_string(wave.ended()) + "/" + std::to_string(wave.clusters())),
+               Line(std::to_string(done) + "/" + std::to_string(wave.clusters())),
                Line(NoteOf(campaign, i, view), Tone::kDim)});
   }
   Lines lines = table.Render(1);
@@ -150,6 +157,8 @@ int Rank(const v1::CampaignCluster& cluster) {
       return 5;
     case v1::CLUSTER_STANDING_BLOCKED:
       return 6;
+    case v1::CLUSTER_STANDING_LEFT:
+      return cluster.reason().empty() ? 0 : 7;
     default:
       return 0;
   }
@@ -158,6 +167,7 @@ int Rank(const v1::CampaignCluster& cluster) {
 Line SignOf(const v1::CampaignCluster& cluster) {
   const int rank = Rank(cluster);
   if (rank == 1) return Line("✖ ", Tone::kBad);
+  if (rank == 3 && cluster.paused()) return Line("‖ ", Tone::kWarn);
   if (rank == 3) return Line("◷ ", Tone::kBusy);
   return Line(rank == 4 ? "· " : "! ", Tone::kWarn);
 }
@@ -175,7 +185,9 @@ std::vector<const v1::CampaignCluster*> Shown(const v1::Campaign& campaign) {
 
 std::string NowOf(const v1::CampaignCluster& cluster) {
   std::string text = cluster.reason().empty() ? cluster.now() : cluster.reason();
-  if (Rank(cluster) > 4) text = (Rank(cluster) == 5 ? "unreachable: " : "blocked: ") + text;
+  constexpr const char* kByRank[] = {
+      "", "", "asking: ", "", "busy: ", "unreachable: ", "blocked: ", ""};
+  text = kByRank[Rank(cluster)] + text;
   text = Sanitize(text);
   std::replace(text.begin(), text.end(), '\n', ' ');
   return text;
@@ -200,7 +212,7 @@ int RoomForText(int name, const View& view) {
 bool IsToldBelow(const v1::CampaignCluster& cluster, const std::string& now, int room,
                  const View& view) {
   const int rank = Rank(cluster);
-  return view.height == 0 && room > 0 && (rank == 1 || rank > 4) && DisplayWidth(now) > room;
+  return view.height == 0 && room > 0 && rank != 3 && DisplayWidth(now) > room;
 }
 
 std::string BatchOf(const v1::CampaignCluster& cluster) {
@@ -259,6 +271,12 @@ Line CampaignBadge(v1::CampaignState state) {
   return GoesOn(state) ? Line("◷ " + word, Tone::kBusy) : Line("‖ " + word, Tone::kWarn);
 }
 
+Line CampaignBadge(const v1::Campaign& campaign) {
+  const bool incomplete =
+      campaign.state() == v1::CAMPAIGN_STATE_DONE && CountOf(campaign, "done") < Total(campaign);
+  return incomplete ? Line("! DONE", Tone::kWarn) : CampaignBadge(campaign.state());
+}
+
 Lines RenderCampaign(const v1::Campaign& campaign, const View& view) {
   Lines lines = {Head(campaign, view)};
   AppendCounts(lines, campaign, view);
@@ -292,18 +310,21 @@ std::string WaveWords(const v1::Campaign& campaign) {
     const std::string soak = SoakOf(campaign.waves(i));
     if (!soak.empty()) text += " and " + soak + " of soak";
   }
-  return text;
+  if (campaign.canaries().empty()) return text;
+  return text + (campaign.canaries_size() == 1 ? "\ncanary: " : "\ncanaries: ") +
+         Sanitize(Joined({campaign.canaries().begin(), campaign.canaries().end()}, ", "));
 }
 
 Lines RenderCampaigns(const v1::ListCampaignsResponse& response, const View& view) {
-  Table table({"CAMPAIGN", "CLUSTERS", "TO", "STATE", "STARTED", "LEFT"});
+  Table table({"CAMPAIGN", "CLUSTERS", "TO", "DONE", "STATE", "STARTED", "LEFT"});
   for (const v1::Campaign& campaign : response.campaigns()) {
-    const std::string chosen = campaign.selector().empty() ? "all" : Sanitize(campaign.selector());
-    table.Add({Line(Sanitize(campaign.id())),
-               Line(std::to_string(Total(campaign)) + " (" + chosen + ")"),
-               Line(campaign.to_version().empty() ? "restart" : Sanitize(campaign.to_version())),
-               CampaignBadge(campaign.state()), Line(Ago(campaign.started_at(), view.now)),
-               Line(LeftWords(campaign.expected_left(), view))});
+    const std::string chosen = SelectionOf(campaign);
+    table.Add(
+        {Line(Sanitize(campaign.id())), Line(chosen),
+         Line(campaign.to_version().empty() ? "restart" : Sanitize(campaign.to_version())),
+         Line(std::to_string(CountOf(campaign, "done")) + " of " + std::to_string(Total(campaign))),
+         CampaignBadge(campaign), Line(Ago(campaign.started_at(), view.now)),
+         Line(LeftWords(campaign.expected_left(), view))});
   }
   return table.Render();
 }

@@ -15,6 +15,8 @@ bool GoesOn(v1::CampaignState state);
 
 // "◷ WAVE".
 Line CampaignBadge(v1::CampaignState state);
+// The same, but "! DONE" unless every cluster reached the target.
+Line CampaignBadge(const v1::Campaign& campaign);
 
 // Rows are cut to view.height; done clusters are only counted.
 Lines RenderCampaign(const v1::Campaign& campaign, const View& view);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/driver/campaign_driver.h"
+#include "controller/driver/campaign_views.h"
 #include "controller/driver/campaign_work.h"
 #include "controller/driver/open_times.h"
 #include "controller/driver/rollout_driver.h"
@@ -156,7 +157,7 @@ void FleetController::Start() {
   ++lives_;
   world_.tell("the controller starts with epoch " + std::to_string(epoch_));
   life_ = std::make_unique<Life>(*this);
-  world_.judge.OnControllerStarted();
+  world_.judge.OnControllerReady();
   world_.gates.OnController(true);
   Guard([this] {
     const Time now = world_.schedule.now();
@@ -181,6 +182,9 @@ void FleetController::Die(Millis downtime) {
 void FleetController::SetFull(bool full) {
   rollouts_.SetFull(full);
   campaigns_.SetFull(full);
+  if (full) return;
+  world_.judge.OnControllerReady();
+  world_.gates.OnController(alive());
 }
 
 void FleetController::Take(Queue queue, Given given) {
@@ -251,7 +255,7 @@ void FleetController::Perform(const rollout::Rollout& rollout, const rollout::Ou
   if (die_before_.contains(actions_)) throw ControllerDied{};
   const auto site = static_cast<size_t>(SiteOf(rollout.plan->request.cluster));
   world_.sites[site]->promises().OnAction(ports_[site]->rollout(), action);
-  world_.gates.OnAction(site, action);
+  world_.gates.OnAction(site, *rollout.plan, action);
   ports_[site]->Act(action);
   if (die_after_.contains(actions_)) throw ControllerDied{};
 }
@@ -259,7 +263,7 @@ void FleetController::Perform(const rollout::Rollout& rollout, const rollout::Ou
 // As LiveCampaigns subscribes to it.
 void FleetController::Notice(const std::vector<store::StoredRecord>& records) {
   for (const store::StoredRecord& stored : records) {
-    if (stored.record.kind != "rollout.state" && stored.record.kind != "member.step") continue;
+    if (!driver::ConcernsCampaign(stored.record)) continue;
     world_.schedule.After(Millis(1), [this, life = lives_, id = stored.rollout.str()] {
       if (life != lives_) return;
       for (const auto& [name, campaign] : life_->campaigns.active()) {
@@ -345,7 +349,16 @@ void FleetController::Ask(const campaign::Asked& asked) {
     world_.gates.OnAsked(asked);
   };
   Guard([&] {
-    life_->campaigns.Handle(active->first, {world_.schedule.now(), asked}).IgnoreError();
+    const campaign::Campaign before = active->second;
+    if (!life_->campaigns.Handle(before.id, {world_.schedule.now(), asked}).ok()) return;
+    life_->work
+        .ApproveRollouts(
+            before, asked,
+            [&](const campaign::EventBody& seen) {
+              world_.judge.OnEvent(seen);
+              life_->campaigns.Handle(before.id, {world_.schedule.now(), seen}).IgnoreError();
+            })
+        .IgnoreError();
   });
   on_commit_ = nullptr;
 }
@@ -361,8 +374,9 @@ void FleetController::AskRollout(int site, rollout::Request request, bool only_a
   on_commit_ = [&] {
     // A paused rollout keeps its place in the campaign, unless it has failed or was left behind.
     const auto i = static_cast<size_t>(site);
-    const bool has_place =
-        !campaign().id.empty() && campaign::IsActive(campaign().clusters[i].standing);
+    const bool has_place = !campaign().id.empty() &&
+                           campaign::IsActive(campaign().clusters[i].standing) &&
+                           !campaign().clusters[i].skipped;
     if (!has_place || HasHold(rollout(site), rollout::PauseCause::kFailure))
       world_.judge.OnHand(site);
     world_.gates.OnAsked(i, asked);

@@ -1,6 +1,7 @@
 #include "tests/simulation/campaigns/gates.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "controller/rollout/control.h"
 
@@ -29,8 +30,9 @@ void GateChecker::OnAsked(const campaign::Asked& asked) {
   using enum campaign::Request;
   using enum campaign::Standing;
   const bool approves = asked.request == kApprove;
-  if (approves) approved_waves_.insert(wave_);
-  const bool releases = asked.request == kResume || (asked.request == kAbort && !asked.now);
+  if (approves && asked.cluster.empty() && asked.wave.value_or(wave_) == wave_)
+    approved_waves_.insert(wave_);
+  const bool releases = asked.request == kResume;
   if (releases) all_paused_at_.reset();
   if (asked.now && (asked.request == kPause || asked.request == kAbort) && !all_paused_at_) {
     all_paused_at_ = schedule_.now();
@@ -44,9 +46,10 @@ void GateChecker::OnAsked(const campaign::Asked& asked) {
     retries |=
         asked.retry && !cluster.skipped &&
         (cluster.shown == kFailed || cluster.shown == kBlocked || cluster.shown == kUnreachable);
-    if (!approves) continue;
+    const bool named = asked.cluster == sites_[i]->name();
+    if (!approves || asked.wave || (!named && !asked.cluster.empty())) continue;
     cluster.downtime_approved |= cluster.shown == kAsking;
-    if (rollout.own && rollout.paused && !rollout.denied) ++rollout.approvals;
+    if (rollout.own && rollout.paused && (named || !rollout.denied)) ++rollout.approvals;
   }
   if (asked.request == kResume && phase_ == campaign::Phase::kStopped && !retries)
     waived_waves_.insert(wave_);
@@ -162,11 +165,21 @@ void GateChecker::OnRecord(const rollout::Record& record) {
   }
 }
 
-void GateChecker::OnAction(size_t site, const rollout::Outstanding& action) {
+void GateChecker::OnAction(size_t site, const rollout::Plan& plan,
+                           const rollout::Outstanding& action) {
   const auto* operation = std::get_if<rollout::StartOperation>(&action.action);
   if (operation == nullptr || !std::holds_alternative<rollout::StopService>(operation->order.verb))
     return;
-  if (clusters_[site].rollout.stopped.insert(action.member).second) CheckStop(site);
+  RolloutFacts& facts = clusters_[site].rollout;
+  const bool first = !std::exchange(facts.touched, true);
+  // A node that is down is brought back out of turn.
+  if (!sites_[site]->cluster().HasNode(plan.members.at(static_cast<size_t>(action.member)).name))
+    return;
+  if (first && !WindowOpen(site, schedule_.now()) &&
+      !WindowOpen(site, schedule_.now() - kGateLatency)) {
+    judge_.Violated(sites_[site]->name() + " stops its first node outside its maintenance window");
+  }
+  if (facts.stopped.insert(action.member).second) CheckStop(site);
 }
 
 void GateChecker::CheckStop(size_t site) {
@@ -185,9 +198,6 @@ void GateChecker::CheckStop(size_t site) {
   if (rollout.own && !campaign::HasEnded(clusters_[site].shown) && all_paused_at_ &&
       now > *all_paused_at_ + kGateLatency) {
     rollout.campaign_limit = count;
-  }
-  if (count == 1 && !WindowOpen(site, now) && !WindowOpen(site, now - kGateLatency)) {
-    judge_.Violated(stops + "for the first time outside its maintenance window");
   }
 }
 

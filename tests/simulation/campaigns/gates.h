@@ -32,7 +32,7 @@ class GateChecker {
   void OnCampaign(const campaign::Campaign& campaign);
   void OnRollout(size_t site, const rollout::Rollout& rollout);
   void OnRecord(const rollout::Record& record);
-  void OnAction(size_t site, const rollout::Outstanding& action);
+  void OnAction(size_t site, const rollout::Plan& plan, const rollout::Outstanding& action);
   void OnController(bool running);
   void OnSample(size_t site);
   void OnCheck(bool passed);
@@ -51,7 +51,8 @@ class GateChecker {
     bool no_return = false;  // its last stop needs an approval
     bool denied = false;
     int approvals = 0;
-    std::set<int> stopped;
+    bool touched = false;
+    std::set<int> stopped;  // nodes that were serving when their stop was ordered
     // How many nodes it may have stopped until the pause of an operator, or `--now`, is released.
     std::optional<size_t> manual_limit, campaign_limit;
   };

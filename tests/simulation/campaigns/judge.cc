@@ -53,28 +53,33 @@ void CampaignJudge::OnEvent(const campaign::EventBody& body) {
   if (seen == nullptr) return;
   const int site = Find(seen->id);
   if (site < 0 || sites_[static_cast<size_t>(site)].rollout != seen->id) return;
+  uint64_t& newest = sites_[static_cast<size_t>(site)].sequence;
+  if (seen->rollout.sequence < newest) return;
+  newest = seen->rollout.sequence;
   const State state = seen->rollout.state;
   if (state == State::kBroken || state == State::kFailed) {
-    if (!accepted_.contains(site)) failures_.insert(site);
-  } else if (state == State::kSucceeded || (state == State::kRuns && !seen->rollout.settles)) {
+    if (!accepted_.contains(site) && !skipped_.contains(site)) failures_.insert(site);
+  } else if (state != State::kAborted && !seen->rollout.settles) {
     failures_.erase(site);
     accepted_.erase(site);
   }
 }
 
 void CampaignJudge::OnAsked(const campaign::Asked& asked) {
+  for (int i = 0; i < static_cast<int>(sites_.size()); ++i) {
+    if (SiteName(i) != asked.skip) continue;
+    failures_.erase(i);
+    skipped_.insert(i);
+  }
   if (asked.request != campaign::Request::kResume) return;
   resumed_ = true;
   unreachable_.clear();
   if (closed_at_ || asked.retry) accepted_.merge(std::exchange(failures_, {}));
-  for (size_t i = 0; i < sites_.size(); ++i) {
-    if (SiteName(static_cast<int>(i)) == asked.skip) failures_.erase(static_cast<int>(i));
-  }
 }
 
 void CampaignJudge::OnHand(int site) { sites_[static_cast<size_t>(site)].by_hand = true; }
 
-void CampaignJudge::OnControllerStarted() {
+void CampaignJudge::OnControllerReady() {
   if (closed_at_) closed_at_ = schedule_.now();
 }
 

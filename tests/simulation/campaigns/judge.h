@@ -37,7 +37,8 @@ class CampaignJudge {
   void OnRollout(int site, const rollout::Rollout& rollout);
   // An operator controls the rollout of that cluster, outside the campaign's limits.
   void OnHand(int site);
-  void OnControllerStarted();
+  // It has started, or can commit again.
+  void OnControllerReady();
 
  private:
   struct Seen {
@@ -45,6 +46,7 @@ class CampaignJudge {
     bool works = false;                    // it has neither ended nor paused
     bool touched = false;                  // it has stopped a member
     bool by_hand = false;                  // what it does is no longer the campaign's alone
+    uint64_t sequence = 0;                 // of the newest state that the campaign was told
     int hosts = 0;                         // of its largest batch
     std::map<std::string, int> successes;  // version → rollouts that ended there
   };
@@ -64,8 +66,9 @@ class CampaignJudge {
   std::set<int> failures_;            // that it was told of since it was last let go on
   std::set<int> accepted_;            // failures that it was let go on from
   std::set<int> unreachable_;         // when they were last planned, until the first resume
-  bool resumed_ = false;              // an operator went on after a stop or retried
-  std::optional<Time> closed_at_;     // since when no cluster may begin
+  std::set<int> skipped_;
+  bool resumed_ = false;           // an operator went on after a stop or retried
+  std::optional<Time> closed_at_;  // since when no cluster may begin
 };
 
 }  // namespace drover::simulation

@@ -52,7 +52,8 @@ void CampaignOperator::FixCluster(int i) {
   if (HasHold(rollout, kFailure) ||
       (own && campaign::HasEnded(campaign.clusters[static_cast<size_t>(i)].standing))) {
     // The campaign may be waiting for this rollout to finish.
-    if (paused_[i] > kPatience && campaign::Count(campaign, campaign::Standing::kBusy) > 0) {
+    const bool in_the_way = !own || campaign::Count(campaign, campaign::Standing::kBusy) > 0;
+    if (paused_[i] > kPatience && in_the_way) {
       controller_.AskRollout(i, rollout::Request::kAbort);
     }
     return;

@@ -76,10 +76,19 @@ Move DrawMove(const CampaignScenario& scenario, Random& random) {
   const int sites = static_cast<int>(scenario.sites.size());
   Move move;
   move.at = Millis(random.Below(sites * kClusterMs));
-  constexpr Request kRequests[] = {Request::kPause,  Request::kPause,   Request::kResume,
-                                   Request::kResume, Request::kApprove, Request::kAbort};
-  move.asked = {kRequests[random.Below(6)], "bob"};
+  constexpr Request kRequests[] = {Request::kPause,   Request::kPause,   Request::kResume,
+                                   Request::kResume,  Request::kApprove, Request::kAbort,
+                                   Request::kApprove, Request::kSkip};
+  move.asked = {kRequests[random.Below(8)], "bob"};
   move.asked.now = move.asked.request != Request::kResume && random.Chance(30);
+  if (move.asked.request == Request::kSkip) move.asked.skip = SiteName(random.Below(sites));
+  if (move.asked.request == Request::kApprove && random.Chance(60)) {
+    if (random.Chance(30)) {
+      move.asked.wave = random.Below(3);
+    } else {
+      move.asked.cluster = SiteName(random.Below(sites));
+    }
+  }
   if (move.asked.request != Request::kResume) return move;
   if (random.Chance(30)) move.asked.skip = SiteName(random.Below(sites));
   move.asked.retry = random.Chance(40);
@@ -98,10 +107,12 @@ Incident DrawIncident(const CampaignScenario& scenario, Random& random) {
 }
 
 std::string DescribeAsked(const campaign::Asked& asked) {
-  constexpr const char* kWords[] = {"start", "pause", "resume", "approve", "abort"};
+  constexpr const char* kWords[] = {"start", "pause", "resume", "approve", "abort", "skip"};
   std::string text = kWords[static_cast<int>(asked.request)];
   if (asked.now) text += " --now";
   if (asked.retry) text += " --retry";
+  if (!asked.cluster.empty()) text += " --cluster " + asked.cluster;
+  if (asked.wave) text += " --wave " + std::to_string(*asked.wave + 1);
   if (!asked.skip.empty()) text += " --skip " + asked.skip;
   return text;
 }

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/api/campaign_view.h"
 #include "tests/unit/api/fakes.h"
 
 namespace drover::api {
@@ -17,7 +18,13 @@ class CampaignDraftTest : public ::testing::Test {
  protected:
   CampaignDraftTest() {
     parts_.clusters = &clusters_;
-    parts_.parse_cluster_file = ParseTestFile;
+    parts_.clock = &clock_;
+    parts_.coordinator = &coordinator_;
+    parts_.parse_cluster_file = [this](const std::string& text, const std::string& file) {
+      auto spec = ParseTestFile(text, file);
+      if (spec->name == weekend_) spec->windows = {{{5, 6}, 1320, 240, "UTC"}};
+      return spec;
+    };
     for (int i = 0; i < 10; ++i) {
       const std::string name = "c" + std::to_string(i);
       const std::string ring = i == 7 ? " ring:canary" : " pair:p" + std::to_string(i / 2);
@@ -30,7 +37,13 @@ class CampaignDraftTest : public ::testing::Test {
 
   pb::WaveSpec& AddWave() { return *request_.mutable_options()->add_waves(); }
   StatusOr<campaign::Campaign> Draft(Role role = Role::kOperator) {
-    return DraftCampaign(parts_, {role, "alice"}, request_);
+    const auto observe = [this](const std::vector<jobs::ClusterToLookAt>& clusters) {
+      std::vector<jobs::Look> looks;
+      for (const auto& cluster : clusters) looks.push_back(looks_[cluster.spec.name]);
+      return looks;
+    };
+    warnings_.clear();
+    return DraftCampaign(parts_, {role, "alice"}, request_, observe, &warnings_);
   }
   // The clusters of each wave.
   std::vector<std::string> Waves() {
@@ -44,6 +57,14 @@ class CampaignDraftTest : public ::testing::Test {
   }
 
   FakeClusterStore clusters_;
+  struct : Clock {
+    Time Now() override { return FromUnixMillis(1'766'404'800'000); }  // a Monday
+  } clock_;
+  FakeRolloutStore rollouts_;
+  FakeCoordinator coordinator_{rollouts_};
+  std::string weekend_;  // the cluster that has a maintenance window
+  std::map<std::string, jobs::Look> looks_;
+  std::vector<std::string> warnings_;
   jobs::Parts parts_;
   pb::StartCampaignRequest request_;
 };
@@ -76,6 +97,77 @@ TEST_F(CampaignDraftTest, WhoIsKeptApartIsKnownByItsLabels) {
   EXPECT_EQ(campaign->limits.unreachable.Of(10), 1);
 }
 
+TEST_F(CampaignDraftTest, SizedWavesTakeClustersThatNeedTheChangeAndCanStart) {
+  looks_["c0"].set_version("2.19.1");
+  looks_["c1"].set_problem("connection refused");
+  weekend_ = "c2";
+  looks_["c3"].set_version("2.19.1, 2.9.0");
+  AddWave().set_clusters(1);
+  EXPECT_THAT(Waves(), ElementsAre("3", "012456789"));
+  request_.add_canaries("c3");
+  looks_["c1"].clear_problem();
+  EXPECT_THAT(campaign::Canaries(*Draft()), ElementsAre("c3"));
+  looks_["c3"].set_version("2.19.1");
+  EXPECT_THAT(Message(Draft().status()), HasSubstr("the canaries have changed"));
+}
+
+TEST_F(CampaignDraftTest, ProblemsOfASelectorWaveAreReported) {
+  pb::WaveSpec& wave = AddWave();
+  wave.set_selector("ring=canary");
+  wave.mutable_soak()->set_seconds(60);
+  weekend_ = "c7";
+  ASSERT_TRUE(Draft().ok());
+  EXPECT_THAT(warnings_,
+              ElementsAre(HasSubstr(
+                  "c7 (wave 1) can delay all later waves: its maintenance window opens Sat")));
+  looks_["c7"].set_version("2.19.1");
+  ASSERT_TRUE(Draft().ok());
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("its soak will be skipped; without a canary")));
+  wave.set_selector("ring=canry");
+  EXPECT_THAT(Message(Draft().status()), HasSubstr("matches none"));
+}
+
+TEST_F(CampaignDraftTest, AnEmptyWavePassesItsApprovalOn) {
+  AddWave().set_clusters(1);
+  pb::WaveSpec& empty = AddWave();
+  empty.set_selector("ring=none");
+  empty.set_ask(true);
+  EXPECT_TRUE(Draft()->waves.at(2).ask);
+}
+
+TEST_F(CampaignDraftTest, ApartCoversUnselectedPartnersAndRefusesAnUnknownLabel) {
+  request_.set_all(false);
+  request_.mutable_plan()->set_cluster("c2");
+  request_.mutable_options()->add_apart("pair");
+  const campaign::Campaign c = Draft().value();
+  EXPECT_THAT(PartnersOf(c, c.clusters[0]), ElementsAre("c3"));
+  request_.mutable_options()->add_apart("pairs");
+  EXPECT_THAT(Message(Draft().status()), HasSubstr("no selected cluster has the label 'pairs'"));
+}
+
+TEST_F(CampaignDraftTest, TheViewShowsSkippedSoaksAndActionsPerCluster) {
+  AddWave().set_clusters(1);
+  campaign::Campaign c = Draft().value();
+  c.id = "5e21c0aa";
+  c.phase = campaign::Phase::kWave;
+  c.wave = 1;
+  c.waves[0].soak = Millis(60'000);
+  c.clusters[0].standing = campaign::Standing::kDone;
+  c.clusters[1].standing = campaign::Standing::kRolling;
+  c.clusters[1].pause = campaign::Pause::kRule;
+  c.clusters[2].standing = campaign::Standing::kBlocked;
+  pb::Campaign shown;
+  ToProto(c, clock_.Now(), &shown);
+  EXPECT_EQ(shown.waves(0).soak_state(), pb::SOAK_STATE_SKIPPED);
+  EXPECT_EQ(shown.at_target(), 1U);
+  EXPECT_EQ(shown.counts().at("asking"), 1U);
+  pb::CampaignCluster row;
+  ToProto(parts_, c, c.clusters[1], &row);
+  ASSERT_EQ(row.actions_size(), 2);
+  EXPECT_EQ(row.actions(0).command(), "drover rollout approve 5e21c0aa --cluster c1");
+  EXPECT_EQ(row.actions(1).command(), "drover rollout skip 5e21c0aa c1");
+}
+
 TEST_F(CampaignDraftTest, NoSelectorIsNotEveryCluster) {
   request_.set_all(false);
   EXPECT_EQ(Draft().status().code(), StatusCode::kInvalidArgument);
@@ -84,9 +176,11 @@ TEST_F(CampaignDraftTest, NoSelectorIsNotEveryCluster) {
 TEST_F(CampaignDraftTest, OnlyAnAdminHasTheControllerAskAnAddress) {
   request_.mutable_options()->set_check("https://127.0.0.1/go");
   EXPECT_EQ(Draft().status().code(), StatusCode::kPermissionDenied);
+  EXPECT_THAT(Message(Draft(Role::kAdmin).status()), HasSubstr("only during a soak"));
+  AddWave().mutable_soak()->set_seconds(60);
   EXPECT_EQ(Draft(Role::kAdmin)->check, "https://127.0.0.1/go");
   request_.mutable_options()->set_check("/etc/passwd");
-  EXPECT_THAT(Message(Draft(Role::kAdmin).status()), HasSubstr("'/etc/passwd' is no address"));
+  EXPECT_THAT(Message(Draft(Role::kAdmin).status()), HasSubstr("'/etc/passwd' is not a URL"));
 }
 
 TEST_F(CampaignDraftTest, OneClusterIsChosenByItsName) {

@@ -50,7 +50,8 @@ TEST_F(CampaignTest, AnAbortDoesNotWaitForWhatSomebodyHasPausedHalfWay) {
   EXPECT_TRUE(std::holds_alternative<ReadRollout>(actions_[0]));
   See(0, State::kPaused, true);
   EXPECT_EQ(c_.phase, Phase::kAborted);
-  EXPECT_EQ(c_.clusters[0].reason, "paused half way, as the campaign was aborted");
+  EXPECT_EQ(c_.clusters[0].reason,
+            "the campaign was aborted, and its rollout stays paused partway");
 }
 
 TEST_F(CampaignTest, AnAbortEndsWhatHasStoppedNoMember) {
@@ -62,6 +63,7 @@ TEST_F(CampaignTest, AnAbortEndsWhatHasStoppedNoMember) {
   See(0, State::kRuns, true);
   See(1, State::kRuns, false);
   Give(Asked{Request::kAbort, "alice"});
+  See(1, State::kRuns, false);
   EXPECT_THAT(Asks(), ElementsAre(std::pair("b0", rollout::Request::kAbort)));
   See(1, State::kAborted, false);
   EXPECT_EQ(c_.phase, Phase::kAborting);
@@ -83,14 +85,15 @@ TEST_F(CampaignTest, WhatARolloutDidNotHearIsOrderedAgainAsItIsRightByThen) {
   EXPECT_TRUE(std::holds_alternative<StartRollout>(actions_[0]));
   See(0, State::kRuns, false);
   Give(Asked{campaign::Request::kPause, "alice"});
-  ASSERT_THAT(Asks(), ElementsAre(std::pair("a0", Request::kPause)));
-  Give(Unanswered{"a0"});
-  EXPECT_THAT(Asks(), ElementsAre(std::pair("a0", Request::kPause)));
-  See(0, State::kPaused, false);
-  Give(Asked{campaign::Request::kAbort, "alice"});
-  ASSERT_THAT(Asks(), ElementsAre(std::pair("a0", Request::kAbort)));
-  Give(Unanswered{"a0"});
-  EXPECT_THAT(Asks(), ElementsAre(std::pair("a0", Request::kAbort)));
+  for (const Request expected : {Request::kPause, Request::kAbort}) {
+    if (expected == Request::kAbort) Give(Asked{campaign::Request::kAbort, "alice"});
+    Show(0, {});
+    ASSERT_THAT(Asks(), ElementsAre(std::pair("a0", expected)));
+    Give(Unanswered{"a0", true});
+    EXPECT_TRUE(std::holds_alternative<ReadRollout>(actions_.at(0)));
+    Show(0, {}, false);
+    EXPECT_THAT(Asks(), ElementsAre(std::pair("a0", expected)));
+  }
   See(0, State::kAborted, false);
   EXPECT_EQ(c_.phase, Phase::kAborted);
 }
@@ -108,7 +111,7 @@ TEST_F(CampaignTest, ASkippedClusterCountsForNothing) {
   EXPECT_EQ(c_.phase, Phase::kDone);
 }
 
-TEST_F(CampaignTest, NobodyWaitsForAPartnerThatWasSkipped) {
+TEST_F(CampaignTest, ASkippedPartnerCountsOnlyWhileItsRolloutIsOpen) {
   Begin({0, 0});
   c_.clusters[0].apart = c_.clusters[1].apart = {"pair=x"};
   Start();
@@ -117,6 +120,7 @@ TEST_F(CampaignTest, NobodyWaitsForAPartnerThatWasSkipped) {
   EXPECT_EQ(c_.phase, Phase::kStopped);
   Give(Asked{Request::kResume, "alice", "", "a"});
   EXPECT_EQ(Plans(), "b");
+  EXPECT_THAT(std::get<PlanCluster>(actions_.at(0)).partners, ElementsAre("a"));
 }
 
 }  // namespace

@@ -48,8 +48,23 @@ class CampaignTest : public ::testing::Test {
     view.touched = touched;
     view.reason = "disk full";
     view.target = "2.19.4";
+    view.held = c_.clusters[i].held;
+    view.operator_pause = state == State::kPaused && !view.held;
     view.at_last_version = last;
-    Give(RolloutSeen{c_.clusters[i].plan, view});
+    Give(RolloutSeen{c_.clusters[i].plan, view, true});
+  }
+  void Show(size_t i, RolloutView view, bool answers = true) {
+    view.sequence = ++sequence_;
+    Give(RolloutSeen{c_.clusters[i].plan, view, answers});
+  }
+  // Answers the soak's next sample of cluster a.
+  void Sample(const std::string& wrong = "", const std::string& check = "") {
+    if (c_.unanswered == 0) {
+      now_ = c_.wake.value();
+      Give(Tick{});
+    }
+    Give(ClusterSeen{0, c_.sample, wrong});
+    if (!c_.check.empty()) Give(Checked{c_.sample, check});
   }
   // From its plan to its end.
   void Roll(size_t i) {
@@ -74,7 +89,7 @@ class CampaignTest : public ::testing::Test {
     std::vector<std::pair<std::string, rollout::Request>> asks;
     for (const Action& action : actions_) {
       if (const auto* ask = std::get_if<AskRollout>(&action))
-        asks.emplace_back(ask->id, ask->request);
+        asks.emplace_back(ask->id, ask->asked.request);
     }
     return asks;
   }

@@ -78,13 +78,13 @@ void CampaignWorld::Perform(const Action& action) {
   } else if (const auto* read = std::get_if<ReadRollout>(&action)) {
     Answer(RolloutSeen{read->id, ViewOf(read->id)});
   } else if (const auto* ask = std::get_if<AskRollout>(&action)) {
-    if (DiskIsFull()) return Answer(Unanswered{ask->id});
-    Ask(ask->id, ask->request);
+    if (DiskIsFull()) return Answer(Unanswered{ask->id, true});
+    Ask(ask->id, ask->asked);
     Answer(RolloutSeen{ask->id, ViewOf(ask->id), true});
   } else if (const auto* look = std::get_if<LookAtCluster>(&action)) {
-    Answer(ClusterSeen{look->cluster, ""});
+    Answer(ClusterSeen{look->cluster, look->sample, ""});
   } else if (const auto* check = std::get_if<AskCheck>(&action)) {
-    Answer(Checked{check->wave, ""});
+    Answer(Checked{check->sample, ""});
   } else if (const auto* timer = std::get_if<SetTimer>(&action)) {
     After(std::max(timer->at - now_, Millis(0)), [this, life = life_] {
       if (life == life_) Give(Tick{});
@@ -112,7 +112,7 @@ PlanView CampaignWorld::PlanOf(int cluster) {
   PlanView plan = view(PlanView::Verdict::kReady);
   plan.id = "plan-" + std::to_string(plans_.size());
   plan.hosts = fake.hosts;
-  if (fake.needs_downtime) plan.needs = {kDowntime};
+  plan.needs_downtime = fake.needs_downtime;
   plan.followed = fake.followed;
   if (fake.windows > 0) {
     --fake.windows;
@@ -167,7 +167,7 @@ void CampaignWorld::Progress(const std::string& id) {
   FakeRollout& rollout = rollouts_[id];
   FakeCluster& cluster = clusters_[static_cast<size_t>(rollout.cluster)];
   if (rollout.ended || rollout.paused || rollout.broken) return;
-  if (rollout.pause_asked) {
+  if (rollout.pause_asked || rollout.held) {
     rollout.paused = true;
     return Notice(id);
   }
@@ -186,16 +186,20 @@ void CampaignWorld::Progress(const std::string& id) {
   Notice(id);
 }
 
-void CampaignWorld::Ask(const std::string& id, rollout::Request request) {
+void CampaignWorld::Ask(const std::string& id, const rollout::Asked& asked) {
+  const rollout::Request request = asked.request;
   const auto found = rollouts_.find(id);
   if (found == rollouts_.end() || found->second.ended) return;
   FakeRollout& rollout = found->second;
   ++rollout.sequence;
-  if (request == rollout::Request::kPause && !rollout.paused) rollout.pause_asked = true;
+  if (request == rollout::Request::kPause)
+    (asked.campaign.empty() ? rollout.pause_asked : rollout.held) = true;
   if (request == rollout::Request::kAbort) rollout.ended = rollout.aborted = true;
-  if (request != rollout::Request::kResume || !(rollout.paused || rollout.broken)) return;
+  if (request != rollout::Request::kResume) return;
+  if (!asked.only_failure) rollout.held = false;
+  if (asked.only_failure ? !rollout.broken : !rollout.paused || rollout.pause_asked) return;
   const bool was_broken = rollout.broken;
-  rollout.pause_asked = rollout.paused = rollout.broken = false;
+  rollout.paused = rollout.broken = false;
   if (was_broken) JudgeStart(id, rollout.cluster);
   After(kMinute, [this, id] { Progress(id); });
 }
@@ -210,7 +214,8 @@ RolloutView CampaignWorld::ViewOf(const std::string& id) const {
   const FakeCluster& cluster = clusters_[static_cast<size_t>(rollout.cluster)];
   view.sequence = rollout.sequence;
   view.touched = rollout.touched;
-  view.pausing = rollout.pause_asked;
+  view.held = rollout.held;
+  view.operator_pause = rollout.pause_asked;
   view.target = "hop " + std::to_string(cluster.done);
   view.at_last_version = cluster.done == cluster.hops;
   view.state = rollout.succeeded ? State::kSucceeded

@@ -48,7 +48,7 @@ struct FakeCluster {
 
 struct FakeRollout {
   int cluster = 0;
-  bool touched = false, pause_asked = false, paused = false, broken = false;
+  bool touched = false, held = false, pause_asked = false, paused = false, broken = false;
   bool ended = false, succeeded = false, aborted = false;
   uint64_t sequence = 1;
 };
@@ -90,7 +90,7 @@ class CampaignWorld {
   void Start(const std::string& id);
   void Progress(const std::string& id);
   void Notice(const std::string& id);
-  void Ask(const std::string& id, rollout::Request request);
+  void Ask(const std::string& id, const rollout::Asked& asked);
   void JudgeStart(const std::string& own, int cluster);
   // Before a rollout of `cluster` starts.
   void JudgeLine(int cluster);

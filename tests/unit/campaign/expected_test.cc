@@ -66,7 +66,7 @@ TEST_F(ExpectedTest, SoaksCount) {
   EXPECT_EQ(Left(), 30 + 60 + 30);
   c_.clusters[1].standing = Standing::kBlocked;
   c_.phase = Phase::kSoaking;
-  c_.soak_until = now_ + kMinute * 15;
+  c_.waves[0].soaked = kMinute * 45;
   EXPECT_EQ(Left(), 15 + 30);
 }
 
@@ -76,6 +76,15 @@ TEST_F(ExpectedTest, AWindowIsWaitedFor) {
   ClusterState& closed = Add(1, Standing::kBusy);
   closed.opens_at = now_ + kMinute * 120;
   EXPECT_EQ(Left(), 150);
+}
+
+TEST_F(ExpectedTest, NoEstimateWhileAClusterWaitsForOtherWorkOrAPerson) {
+  AddDone(0, 30);
+  Add(0, Standing::kBusy).wait = Wait::kOtherWork;
+  EXPECT_EQ(Left(), -1);
+  c_.clusters.pop_back();
+  Add(0, Standing::kRolling).pause = Pause::kRule;
+  EXPECT_EQ(Left(), -1);
 }
 
 TEST_F(ExpectedTest, NobodyKnowsWhenAPersonAnswers) {

@@ -25,7 +25,7 @@ TEST_F(FollowersTest, WhoIsFollowedGoesLastInItsWave) {
   EXPECT_EQ(Plans(), "a");
   Plan(0, Followed());
   EXPECT_EQ(At(0), Standing::kWaiting);
-  EXPECT_THAT(c_.clusters[0].reason, HasSubstr("others follow it"));
+  EXPECT_THAT(c_.clusters[0].reason, HasSubstr("replication leader"));
   EXPECT_EQ(Plans(), "b") << "its place is another's";
   Roll(1);
   EXPECT_EQ(Plans(), "c");
@@ -53,7 +53,7 @@ TEST_F(FollowersTest, ItWaitsForAPersonWhereItsFollowersDo) {
   Start();
   Plan(0, Followed());
   PlanView asks;
-  asks.needs = {kDowntime};
+  asks.needs_downtime = true;
   Plan(1, asks);
   EXPECT_EQ(c_.phase, Phase::kAsking);
   EXPECT_THAT(c_.reason, HasSubstr("b needs an approval"));
@@ -66,8 +66,7 @@ TEST_F(FollowersTest, OneOfALaterWaveIsAWarning) {
   Start();
   Plan(0, Followed());
   EXPECT_EQ(At(0), Standing::kStarting);
-  EXPECT_THAT(Said(),
-              HasSubstr("others follow a (P22): one of a later wave runs an older version"));
+  EXPECT_THAT(Said(), HasSubstr("a is a replication leader (P22): followers in later waves"));
   Roll(0);
   Plan(1, Followed());
   EXPECT_THAT(Said(), ::testing::Not(HasSubstr("P22"))) << "no wave comes after it";

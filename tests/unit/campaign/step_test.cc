@@ -70,17 +70,21 @@ TEST_F(CampaignTest, AFailureStopsTheLine) {
   See(2, State::kRuns, true);
   See(0, State::kBroken);
   EXPECT_EQ(c_.phase, Phase::kStopped);
-  EXPECT_EQ(c_.reason, "1 failed, at most 0 may be");
+  EXPECT_EQ(c_.reason, "1 failed, which exceeds --max-failed 0");
   // b has stopped no member, c has: only b waits.
+  See(2, State::kRuns, true);
+  EXPECT_THAT(Asks(), IsEmpty());
+  See(1, State::kRuns, false);
   EXPECT_THAT(Asks(), ElementsAre(std::pair("b0", rollout::Request::kPause)));
   See(2, State::kSucceeded);
   EXPECT_THAT(Plans(), IsEmpty());
   See(1, State::kPaused, false);
-  EXPECT_EQ(c_.clusters[1].reason, "has stopped nothing, and waits until the campaign goes on");
+  EXPECT_EQ(c_.clusters[1].pause, Pause::kHeld);
 
   Give(Asked{Request::kResume, "alice"});
   EXPECT_EQ(c_.phase, Phase::kWave);
   EXPECT_EQ(Plans(), "d");
+  See(1, State::kPaused, false);
   EXPECT_THAT(Asks(), ElementsAre(std::pair("b0", rollout::Request::kResume)));
 }
 
@@ -92,7 +96,7 @@ TEST_F(CampaignTest, AFailedRolloutThatPutsItsSettingsBackIsStillAFailure) {
   See(0, State::kBroken);
   RolloutView view;
   view.sequence = ++sequence_;
-  view.touched = view.pausing = view.settles = true;
+  view.touched = view.settles = true;
   Give(RolloutSeen{c_.clusters[0].plan, view});
   EXPECT_EQ(At(0), Standing::kFailed);
   See(0, State::kBroken);
@@ -124,7 +128,7 @@ TEST_F(CampaignTest, AWaveThatProvesNothingStopsTheLine) {
   blocked.verdict = PlanView::Verdict::kBlocked;
   Plan(0, blocked);
   EXPECT_EQ(c_.phase, Phase::kStopped);
-  EXPECT_THAT(c_.reason, HasSubstr("proves nothing"));
+  EXPECT_THAT(c_.reason, HasSubstr("the change is untested"));
   Give(Asked{Request::kResume, "alice"});
   EXPECT_EQ(Plans(), "b");
 }
@@ -136,14 +140,11 @@ TEST_F(CampaignTest, ASoakLooksAtWhatTheWaveChanged) {
   Roll(0);
   EXPECT_EQ(c_.phase, Phase::kSoaking);
   for (int minute = 1; minute <= 3; ++minute) {
-    now_ += Millis(60'000);
-    Give(Tick{});
-    EXPECT_TRUE(std::holds_alternative<LookAtCluster>(actions_.at(0)));
     EXPECT_EQ(c_.phase, Phase::kSoaking);
-    Give(ClusterSeen{0, "it is red"});
+    Sample("it is red");
   }
   EXPECT_EQ(c_.phase, Phase::kStopped);
-  EXPECT_EQ(c_.clusters[0].reason, "after its upgrade: it is red");
+  EXPECT_EQ(c_.clusters[0].reason, "during the soak: it is red");
 }
 
 TEST_F(CampaignTest, TheLineStopsWhereTheCheckKeepsSayingNo) {
@@ -152,16 +153,13 @@ TEST_F(CampaignTest, TheLineStopsWhereTheCheckKeepsSayingNo) {
   c_.check = "https://127.0.0.1/go?wave={wave}";
   Start();
   Roll(0);
+  EXPECT_EQ(std::get<AskCheck>(actions_.at(0)).url, "https://127.0.0.1/go?wave=1");
   for (const char* answer : {"503", "503", "", "503", "503", "503"}) {
     EXPECT_EQ(c_.phase, Phase::kSoaking);
-    now_ += Millis(60'000);
-    Give(Tick{});
-    const auto& check = std::get<AskCheck>(actions_.at(0));
-    EXPECT_EQ(check.url, "https://127.0.0.1/go?wave=1");
-    Give(Checked{check.wave, answer});
+    Sample("", answer);
   }
   EXPECT_EQ(c_.phase, Phase::kStopped);
-  EXPECT_EQ(c_.reason, "the check says no: 503");
+  EXPECT_EQ(c_.reason, "the check failed three times in a row: 503");
   Give(Asked{Request::kResume, "alice"});
   EXPECT_EQ(c_.phase, Phase::kSoaking) << "it is asked anew for the rest of the soak";
 }
@@ -191,8 +189,7 @@ TEST_F(CampaignTest, ASoakEnds) {
   c_.waves[0].soak = Millis(3'600'000);
   Start();
   Roll(0);
-  now_ += Millis(3'600'000);
-  Give(Tick{});
+  for (int minute = 0; minute <= 60; ++minute) Sample();
   EXPECT_EQ(Plans(), "b");
 }
 
@@ -212,7 +209,7 @@ TEST_F(CampaignTest, ThePlanThatNeedsMoreAsksAlone) {
   c_.limits.clusters = 1;
   Start();
   PlanView plan;
-  plan.needs = {kDowntime};
+  plan.needs_downtime = true;
   Plan(0, plan);
   EXPECT_EQ(At(0), Standing::kAsking);
   EXPECT_EQ(Plans(), "b");
@@ -260,7 +257,7 @@ TEST_F(CampaignTest, MoreThatDoNotAnswerThanMayStopTheLine) {
   EXPECT_EQ(Plans(), "b");
   Plan(1, away);
   EXPECT_EQ(c_.phase, Phase::kStopped);
-  EXPECT_EQ(c_.reason, "2 unreachable, at most 1 may be");
+  EXPECT_EQ(c_.reason, "2 unreachable, which exceeds --max-unreachable 1");
   EXPECT_THAT(Plans(), IsEmpty());
 }
 
@@ -273,7 +270,7 @@ TEST_F(CampaignTest, TwoOfAPairAreNeverWorkedOnTogether) {
   Plan(0, {});
   See(0, State::kBroken);
   EXPECT_EQ(At(1), Standing::kBlocked);
-  EXPECT_EQ(c_.clusters[1].reason, "a, also pair=x, has failed");
+  EXPECT_EQ(c_.clusters[1].reason, "its partner a (pair=x) has failed");
 }
 
 // It waits for a person: who waits for it would do so without a word.
@@ -331,7 +328,7 @@ TEST_F(CampaignTest, AnEndSaysHowToGoOn) {
   Start();
   Roll(0);
   const Status status = CanAsk(c_, {Request::kResume, "alice", "", "", true});
-  EXPECT_THAT(Message(status), HasSubstr("give the same command once more"));
+  EXPECT_THAT(Message(status), HasSubstr("start a new campaign"));
 }
 
 TEST(AmountTest, SharesAreRoundedUp) {

@@ -42,6 +42,7 @@ v1::Campaign Sample() {
     wave.set_ended(static_cast<uint32_t>(ended));
   }
   campaign.mutable_waves(0)->mutable_soak()->set_seconds(86'400);
+  campaign.mutable_waves(0)->set_soak_state(v1::SOAK_STATE_PASSED);
   campaign.mutable_waves(1)->mutable_soak()->set_seconds(14'400);
   campaign.mutable_waves(2)->set_ask(true);
   auto& counts = *campaign.mutable_counts();
@@ -202,6 +203,35 @@ TEST_F(CampaignCliTest, WavesAreForSeveralClusters) {
   EXPECT_TRUE(campaigns_.started.empty());
 }
 
+TEST_F(CampaignCliTest, TheConfirmationNamesTheCanary) {
+  campaigns_.campaign.add_canaries("logs-eu-4");
+  const Result result = Run({"restart", "--all", "--soak", "1h", "--yes", "--detach"});
+  EXPECT_THAT(result.err, HasSubstr("\ncanary: logs-eu-4\nwarning: --soak has no effect"));
+  EXPECT_EQ(campaigns_.started.at(1).canaries_size(), 1);
+}
+
+TEST_F(CampaignCliTest, ApprovesOrSkipsOneCluster) {
+  EXPECT_THAT(Run({"rollout", "approve", "5e21", "--cluster", "a"}).err, HasSubstr("too old"));
+  campaigns_.campaign.set_total(200);
+  EXPECT_EQ(Run({"rollout", "approve", "5e21", "--cluster", "a"}).exit, Exit::kOk);
+  EXPECT_EQ(campaigns_.asked.cluster(), "a");
+  EXPECT_EQ(Run({"rollout", "skip", "5e21", "b"}).exit, Exit::kOk);
+  EXPECT_EQ(campaigns_.asked.request(), v1::CAMPAIGN_REQUEST_SKIP);
+  EXPECT_EQ(campaigns_.asked.cluster(), "b");
+}
+
+TEST(CampaignScreenTest, AListCountsOnlyClustersAtTheTarget) {
+  v1::ListCampaignsResponse list;
+  v1::Campaign& campaign = *list.add_campaigns();
+  campaign.set_cluster("logs");
+  campaign.set_to_version("3.1.0");
+  campaign.set_state(v1::CAMPAIGN_STATE_DONE);
+  (*campaign.mutable_counts())["blocked"] = 1;
+  const View view;
+  EXPECT_THAT(Print(RenderCampaigns(list, view), view),
+              HasSubstr("logs      3.1.0  0 of 1  ! DONE"));
+}
+
 TEST(CampaignScreenTest, FitsEightyColumns) {
   View view;
   view.width = 80;
@@ -210,11 +240,11 @@ TEST(CampaignScreenTest, FitsEightyColumns) {
   const std::string screen = Print(RenderCampaign(Sample(), view), view);
   EXPECT_EQ(screen,
             "upgrade 5e21c0aa · env=prod → 2.19.4 · wave 2 of 3 · 1:12:00              ◷ WAVE\n"
-            "200 clusters: 30 done · 10 rolling · 1 failed of at most 1 · 159 to come\n"
+            "200 clusters: 30 done · 10 rolling · 1 failed of at most 1 · 159 waiting\n"
             "\n"
             " 1  1         ██████████  1/1    soaked 24 h\n"
             " 2  20%       ███████░░░  30/40  then 4 h of soak\n"
-            " 3  the rest  ░░░░░░░░░░  0/159  waits for wave 2, then asks\n"
+            " 3  the rest  ░░░░░░░░░░  0/159  waits for wave 2 and an approval\n"
             "\n"
             "   CLUSTER    BATCH   NOW                                   SINCE   ROLLOUT\n"
             " ✖ logs-eu-4  3 of 9  os-7 ended at boot: no space left o…  12 min  7f3c9a1e\n"
@@ -234,10 +264,10 @@ TEST(CampaignScreenTest, SaysHowLongItStillTakes) {
   view.as_of = FromUnixMillis(1'800'004'320'000);
   view.now = view.as_of + Millis(60'000);
   EXPECT_THAT(Print(RenderCampaign(campaign, view), view),
-              HasSubstr("159 to come\nabout 3:39:00 left\n"));
+              HasSubstr("159 waiting\nabout 3:39:00 left\n"));
   view.width = 100;
   EXPECT_THAT(Print(RenderCampaign(campaign, view), view),
-              HasSubstr("159 to come · about 3:39:00 left\n"));
+              HasSubstr("159 waiting · about 3:39:00 left\n"));
   StatusData data;
   *data.campaigns.add_campaigns() = campaign;
   const std::string status = Print(RenderStatus(data, view), view);
@@ -255,7 +285,7 @@ TEST(CampaignScreenTest, WithoutAnEndItTellsReasonsInFull) {
   campaign.set_state(v1::CAMPAIGN_STATE_SOAKING);
   campaign.mutable_soak_until()->set_seconds(1'800'004'320 + 2'460);
   const std::string screen = Print(RenderCampaign(campaign, view), view);
-  EXPECT_THAT(screen, HasSubstr("30/40  soaks 4 h, 41 min left\n"));
+  EXPECT_THAT(screen, HasSubstr("30/40  soaking for 4 h, 41 min left\n"));
   EXPECT_THAT(screen, HasSubstr("\n     os-7 ended at boot: no space left on device\n"));
 }
 
@@ -291,6 +321,27 @@ TEST_F(WavesTest, AnOptionGoesBeforeTheFile) {
   EXPECT_EQ(options->check(), "https://127.0.0.1/go");
 }
 
+TEST_F(WavesTest, SoakAndAskHoldBackTheImplicitLastWave) {
+  WaveArgs args;
+  args.waves = "1";
+  args.soak = "1h";
+  args.ask = true;
+  const v1::CampaignOptions options = ReadWaves(args).value();
+  ASSERT_EQ(options.waves_size(), 2);
+  EXPECT_EQ(options.waves(0).soak().seconds(), 3600);
+  EXPECT_TRUE(options.waves(1).ask());
+}
+
+TEST_F(WavesTest, NoSettingIsIgnored) {
+  for (const char* text :
+       {"at_once: {apart: pair}", "at_once: {hosts: many}", "waves: 1,rest", "check: [a]",
+        "waves: [{clusters: 0}]", "waves: [{clusters: 1, share: 5%}]"}) {
+    WaveArgs args;
+    args.waves = File(text);
+    EXPECT_THAT(Message(ReadWaves(args).status()), HasSubstr("waves.yaml:1: ")) << text;
+  }
+}
+
 TEST_F(WavesTest, AMistakeNamesItsPlace) {
   WaveArgs args;
   args.waves = File("waves:\n  - {share: 20%}\n  - {shard: 20%}\n");
@@ -299,7 +350,7 @@ TEST_F(WavesTest, AMistakeNamesItsPlace) {
   EXPECT_THAT(Message(ReadWaves(args).status()), HasSubstr("neither a list such as 1,10%,rest"));
   args.waves = "1,rest";
   args.soak = "soon";
-  EXPECT_THAT(Message(ReadWaves(args).status()), HasSubstr("--soak: 'soon' is no time"));
+  EXPECT_THAT(Message(ReadWaves(args).status()), HasSubstr("--soak: 'soon' is not a duration"));
 }
 
 }  // namespace

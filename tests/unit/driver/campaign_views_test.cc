@@ -10,9 +10,7 @@
 namespace drover::driver {
 namespace {
 
-using ::testing::Contains;
 using ::testing::HasSubstr;
-using ::testing::IsEmpty;
 using Verdict = campaign::PlanView::Verdict;
 using State = campaign::RolloutView::State;
 
@@ -41,13 +39,15 @@ TEST_F(PlanViewTest, ReadyWithTheHostsOfItsLargestBatch) {
   EXPECT_EQ(view.verdict, Verdict::kReady);
   EXPECT_EQ(view.id, "aaaa0001");
   EXPECT_EQ(view.hosts, static_cast<int>(plan_.members.size()));
-  EXPECT_THAT(view.needs, IsEmpty());
+  EXPECT_FALSE(view.needs_downtime);
 }
 
 TEST_F(PlanViewTest, TheVersionDecidesBeforeTheChecks) {
   Block("P1");
   plan_.from_version = "2.19.1";
   EXPECT_EQ(View().verdict, Verdict::kThere);
+  plan_.spec.members.resize(4);
+  EXPECT_THAT(View().reason, HasSubstr("only 3 of 4 nodes"));
   plan_.from_version = "2.20.0";
   EXPECT_EQ(View().verdict, Verdict::kBlocked);
   EXPECT_THAT(View().reason, HasSubstr("downgraded"));
@@ -81,9 +81,12 @@ TEST_F(PlanViewTest, AnotherRolloutIsWaitedForWhateverElseBlocks) {
 }
 
 TEST_F(PlanViewTest, DowntimeIsAskedFor) {
-  Block("P5", "accept it: drover upgrade logs … --accept-downtime");
-  EXPECT_EQ(View().verdict, Verdict::kReady);
-  EXPECT_THAT(View().needs, Contains(std::string(campaign::kDowntime)));
+  plan_.downtime_of = "os-1";
+  EXPECT_TRUE(View().needs_downtime);
+  Block("P5");
+  EXPECT_TRUE(MayNeedDowntime(plan_));
+  Block("P2", "--accept-downtime");
+  EXPECT_FALSE(MayNeedDowntime(plan_));
 }
 
 TEST_F(PlanViewTest, AControllerWithoutRoomIsNoFaultOfTheCluster) {
@@ -155,9 +158,10 @@ TEST(RolloutViewTest, APauseByAPersonIsNoFailure) {
   rollout::PlanRequest wanted;
   wanted.to_version = rollout.plan->Target();
   rollout.phase = rollout::Phase::kPaused;
-  rollout.reason = "an operator asked for it";
+  rollout.holds = {{rollout::PauseCause::kOperator}};
+  EXPECT_TRUE(ViewOf(rollout, wanted).anonymous_pause);
   EXPECT_EQ(ViewOf(rollout, wanted).state, State::kPaused);
-  rollout.reason = "no space left on device";
+  rollout.holds.push_back({rollout::PauseCause::kFailure});
   EXPECT_EQ(ViewOf(rollout, wanted).state, State::kBroken);
   EXPECT_FALSE(ViewOf(rollout, wanted).touched);
   rollout.members[0].stopped = true;
@@ -183,8 +187,8 @@ TEST(SoakViewTest, WhatIsWrong) {
   world.cluster.nodes[1].name = "os-2";
   world.cluster.nodes[1].uptime = Millis(59'000);
   EXPECT_EQ(WrongWith(world, 3, Millis(59'000)), "");
-  EXPECT_EQ(WrongWith(world, 3, Millis(60'000)), "os-2 has restarted 59 s ago");
-  EXPECT_EQ(WrongWith(world, 4, Millis(0)), "3 of 4 nodes are there");
+  EXPECT_EQ(WrongWith(world, 3, Millis(60'000)), "os-2 restarted 59 s ago");
+  EXPECT_EQ(WrongWith(world, 4, Millis(0)), "3 of 4 nodes are in the cluster");
   world.cluster.health.status = "red";
   EXPECT_EQ(WrongWith(world, 3, Millis(0)), "its health is red");
 }

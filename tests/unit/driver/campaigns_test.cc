@@ -10,6 +10,7 @@
 #include "controller/driver/live_campaigns.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
+#include "controller/store/convert_campaign.h"
 #include "tests/support/memory_store.h"
 #include "tests/support/sample_rollout.h"
 
@@ -45,6 +46,8 @@ class FakeCoordinator final : public Coordinator {
   StatusOr<rollout::Rollout> Ask(const std::string& id, const rollout::Asked& asked) override {
     const std::lock_guard lock(mutex_);
     if (auto why = std::exchange(trouble_, OkStatus()); !why.ok()) return why;
+    if (asked.request == rollout::Request::kPause)
+      rollouts_.at(id).holds.push_back({rollout::PauseCause::kCampaign, asked.campaign, asked.by});
     asked_.push_back(id + " " + rollout::Name(asked.request));
     changed_.notify_all();
     return rollouts_.at(id);
@@ -54,6 +57,9 @@ class FakeCoordinator final : public Coordinator {
     const auto found = rollouts_.find(id);
     if (found == rollouts_.end()) return NotFound("no rollout " + id);
     return found->second;
+  }
+  Status CheckIdle(const std::string& cluster) override {
+    return cluster == "reindexing" ? FailedPrecondition("a reindex is running") : OkStatus();
   }
   SubscriptionId SubscribeRecords(RecordObserver observer) override {
     const std::lock_guard lock(mutex_);
@@ -266,6 +272,53 @@ TEST_F(CampaignsTest, AnIdMayBeShortened) {
   EXPECT_EQ(campaigns_->Get("zzzz").status().code(), StatusCode::kNotFound);
   const auto refused = campaigns_->Ask(id, {campaign::Request::kApprove, "alice"});
   EXPECT_EQ(refused.status().code(), StatusCode::kFailedPrecondition);
+}
+
+TEST_F(CampaignsTest, NothingIsPlannedStartedOrResumedWhileAClusterOrItsPartnerIsBusy) {
+  CampaignWork work(coordinator_, nullptr, nullptr, clock_);
+  campaign::PlanCluster plan;
+  plan.partners = {"reindexing"};
+  for (const bool own : {true, false}) {
+    plan.request.cluster = own ? "reindexing" : "logs";
+    const auto view = std::get<campaign::Planned>(work.Do(campaign::Action(plan), {}).event).plan;
+    EXPECT_EQ(view.verdict, campaign::PlanView::Verdict::kBusy);
+    EXPECT_EQ(view.wait, own ? campaign::Wait::kOtherWork : campaign::Wait::kPartner);
+  }
+  const std::string id = (*coordinator_.CreatePlan({}, ""))->id.str();
+  EXPECT_EQ(id, "plan0") << "no plan was saved before";
+  work.Do(campaign::Action(campaign::StartRollout{id, "logs", plan.partners}), {});
+  EXPECT_FALSE(coordinator_.Get(id).ok());
+  work.Do(campaign::Action(campaign::StartRollout{id, "logs"}), {});
+  ASSERT_TRUE(coordinator_.Get(id).ok());
+  work.Do(campaign::Action(
+              campaign::AskRollout{id, {rollout::Request::kResume, "bob", ""}, plan.partners}),
+          {});
+  EXPECT_TRUE(coordinator_.AwaitAsked(0).empty());
+}
+
+TEST(StoredCampaignTest, ASoakOfAnEarlierReleaseCountsUpToItsLastSample) {
+  store::v1::CampaignState stored;
+  stored.set_phase(store::v1::CAMPAIGN_PHASE_SOAKING);
+  stored.set_wave(2);
+  stored.set_next_look_ms(660'000);
+  stored.set_soak_until_ms(3'600'000);
+  for (int wave = 0; wave < 3; ++wave) {
+    stored.add_waves()->set_soak_ms(3'600'000);
+    store::v1::CampaignCluster& cluster = *stored.add_clusters();
+    cluster.set_wave(wave);
+    cluster.set_standing(store::v1::STANDING_DONE);
+    cluster.set_hops(wave);
+    cluster.add_approved("it does not serve while its only cluster manager restarts");
+  }
+  store::DecodeErrors errors;
+  const campaign::Campaign c = campaign::Step(store::FromProto(stored, &errors),
+                                              {FromUnixMillis(9'000'000), campaign::Recovered{}})
+                                   .next;
+  EXPECT_FALSE(c.waves[0].soak_passed) << "it changed no cluster";
+  EXPECT_TRUE(c.waves[1].soak_passed);
+  EXPECT_EQ(c.waves[2].soaked, Millis(600'000));
+  EXPECT_EQ(c.phase, campaign::Phase::kSoaking);
+  EXPECT_TRUE(c.clusters[0].downtime_approved);
 }
 
 }  // namespace

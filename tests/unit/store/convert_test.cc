@@ -6,7 +6,6 @@
 #include "controller/store/convert_campaign.h"
 #include "controller/store/convert_plan.h"
 #include "controller/store/convert_rollout.h"
-#include "tests/support/campaign_fields.h"
 #include "tests/support/fields.h"
 #include "tests/support/sample_rollout.h"
 
