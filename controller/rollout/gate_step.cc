@@ -318,7 +318,6 @@ bool NoTaskIsInterrupted(StopGate& gate) {
 
 void OnGate(StopGate gate) {
   static constexpr GateRule kFirstPass[] = {
-      {"maintenance window", [](StopGate& g) { return !EndsOutsideWindow(g.e, g.world); }},
       {"shared hosts", [](StopGate& g) { return !AwaitsHosts(g.e, g.batch, g.world); }},
       {"images", [](StopGate& g) { return !AwaitsImage(g.e, g.batch); }}};
   const auto passes = [&gate](const GateRule& rule) {
@@ -326,6 +325,8 @@ void OnGate(StopGate gate) {
     return rule.passes(gate);
   };
   Engine& e = gate.e;
+  // In both passes: the steps between them can outlast the window.
+  if (EndsOutsideWindow(e, gate.world)) return;
   if (gate.IsFirstPass() && !std::ranges::all_of(kFirstPass, passes)) return;
   if (!std::ranges::all_of(e.steps().gate, passes)) return;
   e.r().progress_at.reset();

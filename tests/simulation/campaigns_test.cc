@@ -36,16 +36,19 @@ TEST_P(CampaignSeeds, KeepTheirPromisesAndComeToAnEnd) {
 
 INSTANTIATE_TEST_SUITE_P(Thousand, CampaignSeeds, testing::Range<uint64_t>(0, 10));
 
-TEST(CampaignSimulation, NoNodeStopsIfTheWindowClosesWhileTheControllerIsDown) {
+TEST(CampaignSimulation, NoNodeStopsIfTheWindowClosesBetweenThePassesOfItsGate) {
   SetLogLevel(LogLevel::kError);
   CampaignScenario scenario;
   scenario.sites = {{.pair = "", .closed_for = 30, .closed_from = 22 * 60 + 25}};
   scenario.waves.resize(1);
   scenario.restart = scenario.accept_downtime = true;
-  for (int at = 1'000; at < 5'000; at += 20) {
-    scenario.incidents = {{Incident::Kind::kControllerDown, 0, Millis(at), Millis(900'000)}};
-    ASSERT_EQ(SimulateCampaign(scenario).violation, "") << Report(scenario);
+  for (const std::string& line : SimulateCampaign(scenario, true).history) {
+    if (!line.ends_with("os-1 FREEZE")) continue;
+    const Millis at(std::stoi(line) + 1);
+    scenario.faults.push_back({0, false, {FaultKind::kCommitsFail, at, 0, 0, Millis(900'000)}});
   }
+  ASSERT_EQ(scenario.faults.size(), 1U);
+  EXPECT_EQ(SimulateCampaign(scenario).violation, "") << Report(scenario);
 }
 
 TEST(CampaignSimulation, SameSeedSameHistory) {
