@@ -124,7 +124,7 @@ TEST_F(EnrolmentTest, AnAgentOfAnotherAuthorityStaysOutside) {
   const Daemon agent({Program("drover-agent"), "--state-dir", Folder() + "/stranger", "run"},
                      Folder() + "/agent.log");
 
-  agent.AwaitLog("authority");
+  agent.AwaitLog("from another CA");
   EXPECT_THAT(agent.Log(), HasSubstr(kController));
   EXPECT_EQ(Drover({"host", "ls", "-o", "json"}).Json()["hosts"].size(), hosts_);
 }

@@ -87,7 +87,7 @@ TEST_F(ReindexTest, NoUpdateIsLostWhileOthersWriteAndTheControllerDies) {
     Daemon reindex({Program("drover"), "--address", "unix://" + LabHome() + "/drover/control.sock",
                     "index", "reindex", name(), "written", "--yes"},
                    LabHome() + "/reindex.log");
-    reindex.AwaitLog("copies written");
+    reindex.AwaitLog("copying written");
     MustLab({"drover", "controller", "kill"});
   }
   MustLab({"drover", "controller", "start"});
