@@ -11,7 +11,7 @@ drover_programs_test(open_files_test)
 add_test(NAME join_tokens COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/join_tokens_test.py ${PROJECT_BINARY_DIR}/bin)
 set_tests_properties(join_tokens PROPERTIES LABELS unit TIMEOUT 300)
 
-foreach(name attention mail)
+foreach(name attention mail released_database)
   add_test(NAME ${name}_programs COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${PROJECT_BINARY_DIR}/bin)
   set_tests_properties(${name}_programs PROPERTIES LABELS unit TIMEOUT 300)
 endforeach()
