@@ -14,6 +14,12 @@ foreach(suite look steer live overview plan)
   endif()
 endforeach()
 
+# The real programs, Prometheus and a browser on the mock fleet.
+if(TARGET drover-web)
+  drover_page_test(end_to_end web end_to_end_test)
+  set_tests_properties(web_end_to_end PROPERTIES TIMEOUT 900 ENVIRONMENT "DROVER_BIN=$<TARGET_FILE_DIR:drover-web>")
+endif()
+
 # The page before the lab's fleet.
 if(TARGET drover-web)
   add_test(NAME web_lab COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lab_test.py)
