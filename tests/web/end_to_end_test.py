@@ -72,7 +72,7 @@ class EndToEndTest(unittest.TestCase):
         options = ["--waves", "1,rest", "--soak", "3s", "--at-once", "9", "--max-failed", "3", "--max-unreachable", "3"]
         self.campaign = self.site.json("upgrade", "--all", "--to", TARGET, "--yes", "--detach", *options)["id"]
         rows = dict.fromkeys(self.mocks, "done") | {UNREACHABLE: "unreachable", FAILING: "failed", BLOCKED: "blocked"}
-        rows |= {ASKING: "awaiting approval", REFUSED: "approval refused", DELAYED: "delayed"}
+        rows |= {ASKING: "awaiting approval", REFUSED: "approval denied", DELAYED: "delayed"}
         self.go(f"campaign/{self.campaign}")
         self.expect(rows, self.grid)
         self.browser.see(f"Canary: {CANARY}")

@@ -85,10 +85,10 @@ class OverviewTest(PageTest):
         waves = [self.browser.texts(f".waves li:nth-child({n}) a") for n in (1, 2, 3, 4)]
         self.assertEqual([1, 20, 80, 99], [len(wave) for wave in waves])
         self.assertIn("shop-018: failed", waves[1])
-        self.assertIn("shop-069: approval refused", waves[2])
+        self.assertIn("shop-069: approval denied", waves[2])
         self.browser.see("Canary: shop-001", ".waves li")
         self.browser.see("19 of 20 done\nsoak skipped", ".waves li:nth-child(2)")
-        self.browser.see("Refused by CHG0043", "table")
+        self.browser.see("Denied by CHG0043", "table")
         self.browser.see("Showing 30 of 200 clusters")
 
     def test_skip_and_approve_name_one_cluster_or_wave(self):
@@ -124,7 +124,7 @@ class OverviewTest(PageTest):
             {"cause": "PAUSE_CAUSE_OPERATOR", "by": "alice"},
         ]
         self.go("rollout/5e11ab90")
-        for text in ("CHG0043 refused the approval", "Held by campaign e4c10b77", "Paused by alice"):
+        for text in ("CHG0043 denied the approval", "Held by campaign e4c10b77", "Paused by alice"):
             self.browser.see(text, ".holds")
 
     def test_one_unreachable_host_is_not_a_lost_connection(self):

@@ -74,7 +74,7 @@ const counts = (campaign, standings) =>
 /** @param {Api.CampaignCluster} cluster */
 function noteOf({ reason, now, denied_by }) {
   const text = reason || now;
-  return text.includes(denied_by) ? text : [h('b', `Refused by ${denied_by}. `), text];
+  return text.includes(denied_by) ? text : [h('b', `Denied by ${denied_by}. `), text];
 }
 
 /** @param {string} id @returns {import('./page.js').Screen} */

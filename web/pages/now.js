@@ -18,7 +18,7 @@ export function summary(rollout) {
   const failed = [...rollout.members, ...rollout.companions].find((member) => member.failure);
   if (failed?.failure) return `${memberName(failed.member)} ${failureText(failed.failure)}`;
   const denied = rollout.holds.find((hold) => hold.denied_by);
-  if (denied) return `approval refused by ${denied.denied_by}`;
+  if (denied) return `approval denied by ${denied.denied_by}`;
   const [first, ...more] = waits(rollout);
   if (rollout.reason || !first) return rollout.reason || rollout.outcome[0] || '';
   const since = now() - at(first.wait.since);

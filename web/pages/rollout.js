@@ -77,7 +77,7 @@ function holdText({ cause, campaign, by, denied_by }) {
   const gate =
     cause === 'PAUSE_CAUSE_RULE' ? 'required by pause_after' : 'for the point of no return';
   return denied_by
-    ? badge('DENIED', `${denied_by} refused the approval ${gate}.`)
+    ? badge('DENIED', `${denied_by} denied the approval ${gate}.`)
     : badge('ASKING', `Awaiting the approval ${gate}.`);
 }
 

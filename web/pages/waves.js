@@ -10,7 +10,7 @@ const LABELS = {
   BUSY: 'delayed',
   LEFT: 'skipped',
   WAITING: 'not started',
-  DENIED: 'approval refused',
+  DENIED: 'approval denied',
 };
 
 /** @param {string} standing */
