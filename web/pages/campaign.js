@@ -6,7 +6,7 @@ import { call, now } from './page.js';
 import { ago, filterLine, fits, link, section, table } from './parts.js';
 import { badge, rank, signOf, stands } from './signs.js';
 import { detailsOf, standingLabel, standingOf, waveGrid } from './waves.js';
-import { at, clock, count, roughly, span, word } from './words.js';
+import { at, clock, count, roughly, span, waitReason, word } from './words.js';
 
 /** @param {Api.Campaign} campaign */
 const nameOf = (campaign) => campaign.cluster || campaign.selector || 'All clusters';
@@ -73,7 +73,7 @@ const counts = (campaign, standings) =>
 
 /** @param {Api.CampaignCluster} cluster */
 function noteOf({ reason, now, denied_by }) {
-  const text = reason || now;
+  const text = reason || (now && waitReason({ reason: now }));
   return text.includes(denied_by) ? text : [h('b', `Denied by ${denied_by}. `), text];
 }
 

@@ -229,7 +229,7 @@ export function planScreen(id) {
         section('Batches', batches(made), made.slowed_by && h('p', made.slowed_by)),
         facts([
           [
-            'estimated time',
+            'estimate',
             made.expected && [
               clock(span(made.expected)),
               made.expected_from && ` (${made.expected_from})`,

@@ -6,7 +6,7 @@ import { eventList } from './events.js';
 import { logLink } from './log.js';
 import { members } from './members.js';
 import { call, now } from './page.js';
-import { facts, link, section, waiting } from './parts.js';
+import { ago, facts, link, section, waiting } from './parts.js';
 import { badge, signOf, stands } from './signs.js';
 import { at, bytes, clock, count, memberName, span, took, versions, word } from './words.js';
 
@@ -107,7 +107,9 @@ function failure({ member, failure, unclean_stop }) {
 function standing(rollout) {
   const failed = [...rollout.members, ...rollout.companions].filter((member) => member.failure);
   const said = failed.some((member) => rollout.reason.includes(member.failure?.reason ?? ''));
-  const waited = waits(rollout);
+  // The wait of a paused rollout only repeats its reason and holds.
+  const pause = stands(stateOf(rollout)) && rollout.holds.length > 0 && rollout.wait;
+  const waited = waits(rollout).filter(({ wait }) => wait !== pause);
   const blocked = rollout.checks.filter(
     (check) => check.verdict === 'VERDICT_BLOCK' || check.verdict === 'VERDICT_WAIVED',
   );
@@ -120,6 +122,7 @@ function standing(rollout) {
       h(
         'ul.holds',
         rollout.holds.map((hold) => h('li', holdText(hold))),
+        pause && h('li.dim', 'Paused ', ago(pause.since)),
       ),
     blocked.length > 0 && checkList(blocked),
     rollout.changes.length > 0 &&

@@ -90,7 +90,7 @@ export function roleWords(roles) {
   return words.join(', ') || roles[0] || '';
 }
 
-/** "waiting for os-2 in the cluster". @param {Api.Wait} wait */
+/** "waiting for os-2 in the cluster". @param {{reason: string}} wait */
 export const waitReason = ({ reason }) =>
   reason.startsWith('wait') ? reason : `waiting for ${reason}`;
 
