@@ -151,7 +151,11 @@ void AttentionMonitor::KeepCampaign(const campaign::Campaign& campaign) {
   for (int i = 0; i < std::min(view.clusters_size(), kept.view.clusters_size()); ++i) {
     if (!view.has_ended_at()) ContinueWait(kept.view.clusters(i), view.mutable_clusters(i));
   }
+  const bool still_stopped = view.state() == pb::CAMPAIGN_STATE_STOPPED &&
+                             kept.view.state() == view.state() &&
+                             kept.view.reason() == view.reason();
   kept.view = std::move(view);
+  if (still_stopped) return;
   const auto last = parts_.rollouts->ListRecords(RolloutId(campaign.id), campaign.sequence - 1, 1);
   kept.changed_at = last.ok() && !last->empty() ? last->front().at : campaign.created_at;
 }

@@ -102,6 +102,17 @@ void AddLateWait(const pb::Rollout& rollout, Time now, Result* result) {
   }
 }
 
+// An abort retries its cleanup without a timeout, for example to start snapshot policies.
+void AddStuckCleanup(const pb::Rollout& rollout, Time now, Result* result) {
+  const Time since = ToTime(rollout.wait().since());
+  if (!rollout.has_wait() || rollout.wait().has_until() || !rollout.changed_settings().empty() ||
+      now - since < kSettingsGrace)
+    return;
+  AddItem(pb::ATTENTION_KIND_ROLLOUT_LATE, pb::SEVERITY_WARNING,
+          TextOf(rollout, " wait", "cannot finish its cleanup", rollout.wait().reason()), since,
+          result);
+}
+
 void AddChangedSettings(const State& state, const pb::Rollout& rollout, Result* result) {
   if (rollout.changed_settings().empty()) return;
   const ItemText text = TextOf(rollout, " settings", "has not restored the cluster settings",
@@ -122,6 +133,7 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
   const bool paused =
       rollout.state() == pb::ROLLOUT_STATE_PAUSED || rollout.state() == pb::ROLLOUT_STATE_RESTORING;
   if (paused) AddPause(rollout, result);
+  if (rollout.state() == pb::ROLLOUT_STATE_RESTORING) AddStuckCleanup(rollout, state.now, result);
   if (rollout.state() == pb::ROLLOUT_STATE_FAILED) AddFailure(state, cluster, rollout, result);
   if (paused || rollout.has_ended_at()) {
     AddChangedSettings(state, rollout, result);

@@ -61,6 +61,8 @@ void Skip(Engine& e, ClusterState& cluster, const std::string& by) {
 void Resume(Engine& e, const Asked& asked) {
   Campaign& c = e.c();
   if (ClusterState* const skipped = Find(c, asked.skip)) Skip(e, *skipped, asked.by);
+  // A retry does not accept an untested wave, even if there is nothing to retry.
+  if (asked.retry && c.phase == Phase::kStopped) c.passed = std::min(c.passed, c.wave - 1);
   if (IsClosed(c.phase)) {
     for (ClusterState& cluster : c.clusters) {
       if (IsHeldBack(cluster)) cluster.accepted = true;

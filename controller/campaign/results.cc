@@ -164,6 +164,9 @@ void OnGoesOn(Engine& e, ClusterState& cluster, const RolloutView& view) {
   }
   const bool stays = IsLeaving(e.c(), cluster) && paused && cluster.touched;
   if (stays && cluster.standing == Standing::kFailed) return Steer(e, cluster, view);
+  // A manual retry: if it fails again, nobody has accepted that the wave is untested.
+  if (cluster.open && cluster.wave == e.c().wave)
+    e.c().passed = std::min(e.c().passed, e.c().wave - 1);
   cluster.open = cluster.accepted = false;
   ContinueSingle(e);
   cluster.denied_by = view.denied_by;

@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "controller/cli/attention_list.h"
 #include "controller/cli/following.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/watch_output.h"
@@ -67,9 +68,26 @@ class CampaignWatch {
   Following<v1::WatchCampaignResponse> stream_;
 };
 
+// A cluster can fail after its soak, while the campaign waits for a person.
+void WarnOfFinishedClusters(Session& session, const v1::Campaign& campaign) {
+  std::optional<v1::GetAttentionResponse> list;
+  if (!FetchAttention(session, list).ok() || !list) return;
+  for (const v1::AttentionItem& item : list->items()) {
+    if (item.severity() == v1::SEVERITY_UNKNOWN || item.clusters_size() != 1 ||
+        !item.campaign_id().empty())
+      continue;
+    for (const v1::CampaignCluster& row : campaign.clusters()) {
+      if (row.standing() != v1::CLUSTER_STANDING_DONE || row.name() != item.clusters(0)) continue;
+      session.Say("warning: " + Sanitize(item.summary()) +
+                  "; see drover status before you continue");
+    }
+  }
+}
+
 }  // namespace
 
 void SayWhatNow(Session& session, const v1::Campaign& campaign) {
+  if (!HasEnded(campaign.state())) WarnOfFinishedClusters(session, campaign);
   if (campaign.state() == v1::CAMPAIGN_STATE_ASKING) {
     session.Say("to continue: drover rollout approve " + campaign.id() +
                 (campaign.counts().contains("asking") ? " [--cluster CLUSTER]" : ""));

@@ -1,5 +1,7 @@
 #include "controller/driver/retention.h"
 
+#include <tuple>
+
 #include <algorithm>
 #include <thread>
 
@@ -62,14 +64,16 @@ StatusOr<std::set<std::string>> Retention::SweepCampaigns(Time now) {
   if (!policy_.rollouts) query.open = true;
   DROVER_ASSIGN_OR_RETURN(const auto entries, rollouts_.FindEntries(query));
   std::set<std::string> needed;
-  std::set<std::string> seen_clusters;
+  // Only a newer finished campaign of the same kind supersedes an incomplete one.
+  std::set<std::tuple<std::string, rollout::Kind, campaign::Phase>> seen_clusters;
   std::vector<std::string> expired;
   for (const store::Entry& entry : entries) {
     DROVER_ASSIGN_OR_RETURN(const auto campaign, campaigns_.LoadCampaign(entry.id));
     bool keep = entry.open || !policy_.rollouts ||
                 campaign.ended_at.value_or(now) >= now - *policy_.rollouts;
     for (const auto& cluster : campaign.clusters) {
-      if (seen_clusters.insert(cluster.name).second) keep = true;
+      if (seen_clusters.emplace(cluster.name, campaign.wanted.kind, campaign.phase).second)
+        keep = true;
     }
     if (!keep) {
       expired.push_back(entry.id);

@@ -52,10 +52,11 @@ bool Releases(const Asked& asked, const Rollout& rollout, const Hold& hold) {
     return hold.campaign == asked.campaign || (hold.cause == kOperator && hold.by.empty());
   }
   if (hold.cause == kCampaign) return false;
-  // A resume counts as an approval only if nothing else is left for an operator to release.
+  // A resume counts as an approval only if there is no pause that it could be meant for.
   const bool approves = asked.request == Request::kApprove
                             ? AwaitsApproval(rollout)
-                            : !HasHold(rollout, kOperator) && !HasHold(rollout, kFailure);
+                            : !HasHold(rollout, kOperator) && !HasHold(rollout, kFailure) &&
+                                  !HasHold(rollout, kCampaign);
   return hold.NeedsApproval() == approves;
 }
 

@@ -1,6 +1,7 @@
 #include "controller/cli/render/status.h"
 #include "common/base/words.h"
 #include "controller/cli/answers.h"
+#include "controller/cli/attention_list.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/output.h"
@@ -9,32 +10,6 @@
 
 namespace drover::cli {
 namespace {
-
-std::unique_ptr<v1::AttentionService::Stub> AttentionStub(Session& session) {
-  return v1::AttentionService::NewStub(std::shared_ptr<grpc::ChannelInterface>(
-      std::shared_ptr<grpc::ChannelInterface>(), &session.connection().channel()));
-}
-
-// All pages. An older controller has no such list, which is not an error.
-grpc::Status FetchAttention(Session& session, std::optional<v1::GetAttentionResponse>& list) {
-  const auto stub = AttentionStub(session);
-  v1::GetAttentionRequest request;
-  do {
-    v1::GetAttentionResponse page;
-    const grpc::Status status =
-        session.Call(*stub, &v1::AttentionService::Stub::GetAttention, request, page);
-    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) return {};
-    if (!status.ok()) return status;
-    request.set_page_token(page.next_page_token());
-    page.clear_next_page_token();
-    if (list) {
-      list->mutable_items()->MergeFrom(page.items());
-    } else {
-      list = std::move(page);
-    }
-  } while (!request.page_token().empty());
-  return {};
-}
 
 // The newest rollouts, and all open ones.
 grpc::Status FetchRecentRollouts(Session& session, v1::ListRolloutsResponse& list) {

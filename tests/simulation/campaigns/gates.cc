@@ -37,21 +37,17 @@ void GateChecker::OnAsked(const campaign::Asked& asked) {
   if (asked.now && (asked.request == kPause || asked.request == kAbort) && !all_paused_at_) {
     all_paused_at_ = schedule_.now();
   }
-  bool retries = false;
   for (size_t i = 0; i < clusters_.size(); ++i) {
     ClusterFacts& cluster = clusters_[i];
     RolloutFacts& rollout = cluster.rollout;
     if (releases) rollout.campaign_limit.reset();
     cluster.skipped |= asked.skip == sites_[i]->name();
-    retries |=
-        asked.retry && !cluster.skipped &&
-        (cluster.shown == kFailed || cluster.shown == kBlocked || cluster.shown == kUnreachable);
     const bool named = asked.cluster == sites_[i]->name();
     if (!approves || asked.wave || (!named && !asked.cluster.empty())) continue;
     cluster.downtime_approved |= cluster.shown == kAsking;
     if (rollout.own && rollout.paused && (named || !rollout.denied)) ++rollout.approvals;
   }
-  if (asked.request == kResume && phase_ == campaign::Phase::kStopped && !retries)
+  if (asked.request == kResume && phase_ == campaign::Phase::kStopped && !asked.retry)
     waived_waves_.insert(wave_);
 }
 
@@ -63,8 +59,10 @@ void GateChecker::OnAsked(size_t site, const rollout::Asked& asked) {
     rollout.manual_limit = rollout.stopped.size() + (rollout.paused ? 0 : 1);
   if (asked.request == kDeny) rollout.denied = true;
   if (asked.request != kResume && asked.request != kApprove) return;
-  ++rollout.approvals;
-  rollout.denied = false;
+  if (asked.request == kApprove ? rollout.asks : rollout.only_asks) {
+    ++rollout.approvals;
+    rollout.denied = false;
+  }
   if (!asked.only_answers) rollout.manual_limit.reset();
   rollout.campaign_limit.reset();  // a failed batch is retried even in a paused campaign
 }
@@ -155,6 +153,8 @@ void GateChecker::OnRollout(size_t site, const rollout::Rollout& rollout) {
   }
   facts.open = !rollout::HasEnded(rollout.phase);
   facts.paused = rollout.phase == rollout::Phase::kPaused;
+  facts.asks = AwaitsApproval(rollout);
+  facts.only_asks = facts.asks && rollout.holds.size() == 1;
 }
 
 void GateChecker::OnRecord(const rollout::Record& record) {

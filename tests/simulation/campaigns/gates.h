@@ -50,6 +50,7 @@ class GateChecker {
     bool open = false, paused = false;
     bool no_return = false;  // its last stop needs an approval
     bool denied = false;
+    bool asks = false, only_asks = false;  // what an operator sees before a command
     int approvals = 0;
     bool touched = false;
     std::set<int> stopped;  // nodes that were serving when their stop was ordered

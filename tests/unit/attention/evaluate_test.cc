@@ -142,6 +142,12 @@ TEST_F(AttentionTest, EveryHoldButACampaignsNeedsAttention) {
   EXPECT_EQ(Kinds(), "rollout_paused?");
 }
 
+TEST_F(AttentionTest, AnAbortThatCannotFinishNeedsAttention) {
+  SetRollout("RESTORING", "wait {since {seconds: 1000} reason: 'the cluster: 403'}");
+  Check(days(1));
+  EXPECT_EQ(Kinds(), "rollout_late");
+}
+
 TEST_F(AttentionTest, AFailureStaysUntilTheTargetIsReachedAndDoesNotReturn) {
   SetRollout("FAILED", "ended_at {seconds: 1000}");
   Check(days(400));

@@ -79,6 +79,21 @@ TEST_F(CampaignGatesTest, ARetriedCanarySoaksAgainAndCanFailAgain) {
   EXPECT_THAT(c_.reason, HasSubstr("--max-failed"));
   Give(Asked{.request = Request::kResume, .by = "bob", .skip = "a"});
   EXPECT_THAT(c_.reason, HasSubstr("untested"));
+  Give(Asked{.request = Request::kResume, .by = "bob", .retry = true});
+  EXPECT_EQ(c_.phase, Phase::kStopped) << "nothing was retried";
+}
+
+TEST_F(CampaignGatesTest, ACanaryThatFailsAgainAfterAManualRetryStopsItAgain) {
+  Begin({0, 1});
+  c_.limits.failed.number = 1;
+  Start();
+  Plan(0, {});
+  See(0, State::kBroken);
+  ASSERT_THAT(c_.reason, HasSubstr("untested"));
+  See(0, State::kRuns);
+  Give(Asked{Request::kResume, "operator"});
+  See(0, State::kBroken);
+  EXPECT_EQ(c_.phase, Phase::kStopped);
 }
 
 TEST_F(CampaignGatesTest, AnUnchangedClusterIsNoCanary) {

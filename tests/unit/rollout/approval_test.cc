@@ -264,6 +264,7 @@ TEST(Holds, OnlyTheCampaignReleasesItsHold) {
   h.Ask(Request::kStart);
   h.Run();
   h.Give(FromCampaign(Request::kPause));
+  EXPECT_FALSE(CanAsk(h.rollout(), Request::kResume).ok()) << "it would pass the approval";
   h.Give(FromOutside());
   EXPECT_EQ(PauseCauseOf(h.rollout()), PauseCause::kCampaign);
   EXPECT_THAT(Message(CanAsk(h.rollout(), Request::kResume)), HasSubstr("resume c0ffee00"));
