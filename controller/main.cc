@@ -362,7 +362,9 @@ int RunRestore(const config::CommandLine& command) {
   if (!status.ok()) return Fail(status);
   std::cout << "restored " << folder << " from " << command.file
             << "\nGive it to the user that runs drover-controller (chown -R drover: " << folder
-            << "), make sure that the old controller is permanently stopped, and start this one.\n";
+            << "), make sure that the old controller is permanently stopped, and start this "
+               "one.\nCampaigns in the backup continue, even if they were paused or aborted since. "
+               "Check drover rollout ls before the agents reconnect.\n";
   return 0;
 }
 

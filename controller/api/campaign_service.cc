@@ -54,6 +54,32 @@ StatusOr<campaign::Asked> ReadAsked(const Caller& caller, const pb::AskCampaignR
   return asked;
 }
 
+// Repeating the command of a running campaign must not take its clusters past its gates.
+Status CheckOverlap(const campaign::Campaign& draft, store::RolloutStore& history,
+                    driver::Campaigns& campaigns, std::vector<std::string>* warnings) {
+  DROVER_ASSIGN_OR_RETURN(const auto open,
+                          history.FindEntries({.kind = store::EntryKind::kCampaign, .open = true}));
+  for (const store::Entry& entry : open) {
+    DROVER_ASSIGN_OR_RETURN(const campaign::Campaign other, campaigns.Get(entry.id));
+    const auto shared = std::ranges::find_if(other.clusters, [&draft](const auto& one) {
+      return !HasEnded(one.standing) &&
+             std::ranges::count(draft.clusters, one.name, &campaign::ClusterState::name) > 0;
+    });
+    if (shared == other.clusters.end()) continue;
+    const std::string text = "campaign " + other.id + " has not finished with " + shared->name;
+    const bool repeats = other.wanted.kind == draft.wanted.kind &&
+                         other.wanted.to_version == draft.wanted.to_version &&
+                         other.selector == draft.selector;
+    if (repeats && !draft.OfOne() && !other.OfOne() && !IsClosed(other.phase)) {
+      return FailedPrecondition(text +
+                                " and makes the same change; follow it with drover rollout watch " +
+                                other.id + ", or abort it first");
+    }
+    warnings->push_back(text + "; its soaks and approvals do not apply to this campaign");
+  }
+  return OkStatus();
+}
+
 }  // namespace
 
 void CampaignService::Show(const campaign::Campaign& campaign, pb::Campaign* out) const {
@@ -73,6 +99,10 @@ grpc::ServerUnaryReactor* CampaignService::StartCampaign(grpc::CallbackServerCon
         };
         std::vector<std::string> warnings;
         auto campaign = DraftCampaign(parts_, caller, question, observe, &warnings);
+        if (campaign.ok()) {
+          const Status alone = CheckOverlap(*campaign, *parts_.rollouts, campaigns_, &warnings);
+          if (!alone.ok()) return rpc::ToGrpc(alone);
+        }
         for (const std::string& warning : warnings) answer->add_warnings(warning);
         if (campaign.ok() && !question.only_draft()) {
           campaign = campaigns_.Start(*campaign, caller.name);

@@ -85,7 +85,9 @@ pb::SoakState SoakStateOf(const campaign::Campaign& c, int number) {
   if (number == c.wave && c.phase == campaign::Phase::kSoaking) return pb::SOAK_STATE_RUNNING;
   const bool over = number < c.wave || number == c.passed || campaign::HasEnded(c.phase);
   if (!over) return pb::SOAK_STATE_PENDING;
-  return wave.soaked > Millis(0) ? pb::SOAK_STATE_INCOMPLETE : pb::SOAK_STATE_SKIPPED;
+  const bool changed = std::ranges::any_of(
+      c.clusters, [number](const auto& one) { return one.wave == number && one.hops > 0; });
+  return changed || wave.soaked > Millis(0) ? pb::SOAK_STATE_INCOMPLETE : pb::SOAK_STATE_SKIPPED;
 }
 
 void AddWaves(const campaign::Campaign& campaign, pb::Campaign* out) {

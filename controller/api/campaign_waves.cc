@@ -82,6 +82,11 @@ Status CheckGates(const campaign::Campaign& c, std::vector<std::string>* warning
       warnings->push_back(wave + " has no soak, so the check is not requested after it");
     }
   }
+  if (c.waves.size() > 1 && ToChange(c, 0) > 1 && ToChange(c, 1) == 0) {
+    warnings->push_back(
+        "wave 1 has every cluster that needs the change, so no soak or approval protects any of "
+        "them");
+  }
   // --ask marks every wave.
   if (c.waves[0].ask && (c.waves.size() == 1 || !c.waves[1].ask)) {
     warnings->push_back("ask has no effect on wave 1, which starts with the campaign");

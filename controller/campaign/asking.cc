@@ -55,7 +55,9 @@ void Skip(Engine& e, ClusterState& cluster, const std::string& by) {
   cluster.asked_by = by;
   if (cluster.standing == Standing::kRolling) return e.Do(ReadRollout{cluster.plan});
   cluster.open = false;
-  e.Put(cluster, Standing::kLeft, "skipped by " + by);
+  const std::string failure =
+      cluster.standing == Standing::kFailed ? "; it had failed: " + cluster.reason : "";
+  e.Put(cluster, Standing::kLeft, "skipped by " + by + failure);
 }
 
 void Resume(Engine& e, const Asked& asked) {
@@ -162,6 +164,7 @@ void RecordRequest(Engine& e, const Asked& asked) {
   const std::string& cluster = asked.skip.empty() ? asked.cluster : asked.skip;
   std::string text = asked.by + " asked to " + Word(asked.request);
   if (!cluster.empty()) text += (asked.request == Request::kResume ? " without " : " ") + cluster;
+  if (asked.retry) text += " and retry";
   if (asked.wave) text += " wave " + std::to_string(*asked.wave + 1);
   if (!asked.reason.empty()) {
     text += ": " + asked.reason;

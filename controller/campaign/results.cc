@@ -30,6 +30,12 @@ void PutBusy(Engine& e, ClusterState& cluster, Wait wait, const std::string& rea
   e.Put(cluster, Standing::kBusy, reason, wait);
 }
 
+// A cluster that the campaign has broken stays failed: these states would say that nothing changed.
+void PutNotStarted(Engine& e, ClusterState& cluster, Standing standing, const std::string& reason) {
+  if (!cluster.damaged) return e.Put(cluster, standing, reason);
+  e.Put(cluster, Standing::kFailed, "still failing after a retry: " + reason);
+}
+
 void PutDone(Engine& e, ClusterState& cluster) {
   Campaign& c = e.c();
   cluster.accepted = false;
@@ -94,7 +100,7 @@ void OnBlocked(Engine& e, ClusterState& cluster, const PlanView& plan) {
   if (cluster.hops > 0 && plan.calms_down && ++cluster.settling <= kMostSettling) {
     return PutBusy(e, cluster, Wait::kSettling, plan.reason);
   }
-  e.Put(cluster, Standing::kBlocked, plan.reason);
+  PutNotStarted(e, cluster, Standing::kBlocked, plan.reason);
 }
 
 void OnSucceeded(Engine& e, ClusterState& cluster, const RolloutView& view) {
@@ -120,7 +126,7 @@ void OnNotStarted(Engine& e, ClusterState& cluster, const RolloutView& view) {
   if (IsLeaving(e.c(), cluster)) return e.Put(cluster, Standing::kLeft, view.reason);
   switch (view.state) {
     case State::kUnreachable:
-      return e.Put(cluster, Standing::kUnreachable, view.reason);
+      return PutNotStarted(e, cluster, Standing::kUnreachable, view.reason);
     case State::kBusy:
       return PutBusy(e, cluster, view.wait, view.reason);
     case State::kNone:
@@ -134,7 +140,7 @@ void OnNotStarted(Engine& e, ClusterState& cluster, const RolloutView& view) {
     default:
       break;
   }
-  e.Put(cluster, Standing::kBlocked, view.reason);
+  PutNotStarted(e, cluster, Standing::kBlocked, view.reason);
 }
 
 void OnEnded(Engine& e, ClusterState& cluster, const RolloutView& view) {
@@ -212,7 +218,7 @@ void OnPlanned(Engine& e, const Planned& planned) {
     case PlanView::Verdict::kBlocked:
       return OnBlocked(e, cluster, planned.plan);
     case PlanView::Verdict::kUnreachable:
-      return e.Put(cluster, Standing::kUnreachable, planned.plan.reason);
+      return PutNotStarted(e, cluster, Standing::kUnreachable, planned.plan.reason);
     case PlanView::Verdict::kBusy:
       return PutBusy(e, cluster, planned.plan.wait, planned.plan.reason);
   }

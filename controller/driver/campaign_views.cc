@@ -195,9 +195,9 @@ campaign::PlanView ViewOf(const StatusOr<std::shared_ptr<const rollout::Plan>>& 
   if (!blocking.empty()) return OfBlocked(blocking);
   // One cluster alone waits there for a person.
   if (PassesNoReturn(plan) && !wanted.accept_no_return && wanted.cluster.empty()) {
-    return Make(
-        PlanVerdict::kBlocked,
-        "a major version upgrade has a point of no return; to accept it, pass --accept-no-return");
+    return Make(PlanVerdict::kBlocked,
+                "a major version upgrade has a point of no return; to accept it, abort this "
+                "campaign and start it with --accept-no-return");
   }
   campaign::PlanView view = Make(PlanVerdict::kReady, "");
   view.id = plan.id.str();

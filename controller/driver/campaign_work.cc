@@ -24,6 +24,18 @@ bool IsPassing(const Status& status) {
          status.code() == StatusCode::kResourceExhausted;
 }
 
+// A healthy answer proves nothing if it comes from another cluster, or from the old version.
+std::string DiffersFromTarget(const rollout::Plan& plan,
+                              const rollout::ClusterObservation& cluster) {
+  if (!plan.OfService() && cluster.cluster_uuid != plan.ClusterUuid())
+    return "another cluster answers at its endpoints: " + cluster.cluster_uuid;
+  for (const rollout::NodeView& node : cluster.nodes) {
+    if (plan.ChangesImages() && node.version != plan.Target())
+      return node.name + " runs " + node.version + " instead of " + plan.Target();
+  }
+  return "";
+}
+
 }  // namespace
 
 CampaignWork::CampaignWork(Coordinator& coordinator, HostsFunction hosts, AskFunction ask,
@@ -182,8 +194,9 @@ CampaignWork::Answer CampaignWork::Do(const campaign::LookAtCluster& action,
   const auto plan = coordinator_.GetPlan(action.plan);
   const int nodes = plan.ok() ? (*plan)->observed_nodes : 0;
   const auto world = coordinator_.Observe(action.name);
-  return {
-      campaign::ClusterSeen{action.cluster, action.sample, WrongWith(world, nodes, action.soaked)}};
+  std::string wrong = WrongWith(world, nodes, action.soaked);
+  if (wrong.empty() && plan.ok()) wrong = DiffersFromTarget(**plan, world->cluster);
+  return {campaign::ClusterSeen{action.cluster, action.sample, wrong}};
 }
 
 CampaignWork::Answer CampaignWork::Do(const campaign::AskCheck& action, const campaign::Campaign&) {

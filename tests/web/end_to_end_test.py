@@ -78,6 +78,8 @@ class EndToEndTest(unittest.TestCase):
         self.browser.see(f"Canary: {CANARY}")
         self.browser.see("CHG0043", "table")
         self.picture("campaign")
+        with self.assertRaisesRegex(AssertionError, f"campaign {self.campaign} has not finished"):
+            self.site.drover("upgrade", "--all", "--to", TARGET, "--yes", "--detach", *options)
         # Neither approval may pass.
         self.confirm("Pause")
         self.confirm("Resume")

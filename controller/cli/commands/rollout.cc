@@ -47,6 +47,11 @@ bool IsMissing(const grpc::Status& status) {
 
 std::optional<Exit> AskOfCampaign(Session& session, const RolloutArgs& args,
                                   v1::CampaignRequest what) {
+  if (args.outside_window) {
+    return session.Fail(
+        "--outside-window applies to a paused rollout, without --retry. For a cluster that waits "
+        "in a campaign, skip it and run it alone with --outside-window");
+  }
   v1::AskCampaignRequest request;
   request.set_id(args.id);
   request.set_request(what);

@@ -96,6 +96,17 @@ TEST_F(CampaignGatesTest, ACanaryThatFailsAgainAfterAManualRetryStopsItAgain) {
   EXPECT_EQ(c_.phase, Phase::kStopped);
 }
 
+TEST_F(CampaignGatesTest, ACanaryThatDiedInItsSoakStaysFailedAfterARetry) {
+  StartSoak(2);
+  for (int i = 0; i < 3; ++i) Sample("no answer");
+  for (const auto verdict : {PlanView::Verdict::kUnreachable, PlanView::Verdict::kBlocked}) {
+    Give(Asked{.request = Request::kResume, .by = "operator", .retry = true});
+    Plan(0, {verdict});
+    EXPECT_EQ(At(0), Standing::kFailed);
+    EXPECT_THAT(c_.reason, HasSubstr("--max-failed"));
+  }
+}
+
 TEST_F(CampaignGatesTest, AnUnchangedClusterIsNoCanary) {
   Begin({0, 1});
   Start();

@@ -22,7 +22,7 @@ using ::testing::HasSubstr;
 using ::testing::UnorderedElementsAre;
 
 // Plans and starts whatever it is asked for.
-class FakeCoordinator final : public Coordinator {
+class FakeCoordinator : public Coordinator {
  public:
   StatusOr<std::shared_ptr<const rollout::Plan>> CreatePlan(const rollout::PlanRequest& request,
                                                             const std::string&) override {
@@ -319,6 +319,33 @@ TEST(StoredCampaignTest, ASoakOfAnEarlierReleaseCountsUpToItsLastSample) {
   EXPECT_EQ(c.waves[2].soaked, Millis(600'000));
   EXPECT_EQ(c.phase, campaign::Phase::kSoaking);
   EXPECT_TRUE(c.clusters[0].downtime_approved);
+}
+
+class SoakedCluster final : public FakeCoordinator {
+ public:
+  StatusOr<rollout::World> Observe(const std::string&) override { return world; }
+  StatusOr<std::shared_ptr<const rollout::Plan>> GetPlan(const std::string&) override {
+    return std::make_shared<const rollout::Plan>(plan);
+  }
+  rollout::World world;
+  rollout::Plan plan;
+};
+
+TEST(SoakSampleTest, FailsOnAnotherVersionOrCluster) {
+  SoakedCluster cluster;
+  SystemClock clock;
+  CampaignWork work(cluster, nullptr, nullptr, clock);
+  const auto sample = [&work] {
+    return std::get<campaign::ClusterSeen>(
+               work.Do(campaign::Action(campaign::LookAtCluster{}), {}).event)
+        .wrong;
+  };
+  cluster.world.cluster.nodes.emplace_back().version = cluster.plan.request.to_version = "2.19.4";
+  EXPECT_EQ(sample(), "");
+  cluster.world.cluster.nodes[0].version = "2.17.1";
+  EXPECT_THAT(sample(), ::testing::HasSubstr("runs 2.17.1 instead of 2.19.4"));
+  cluster.world.cluster.cluster_uuid = "standby";
+  EXPECT_THAT(sample(), ::testing::HasSubstr("another cluster"));
 }
 
 }  // namespace
