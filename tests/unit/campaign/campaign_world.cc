@@ -230,7 +230,9 @@ RolloutView CampaignWorld::ViewOf(const std::string& id) const {
 void CampaignWorld::Operate() {
   Asked asked{Request::kResume, "alice"};
   if (campaign_.phase == Phase::kAsking) asked.request = Request::kApprove;
-  if (campaign_.phase == Phase::kStopped && random_.Chance(50)) asked.retry = true;
+  const int retriable = Count(campaign_, Standing::kFailed) + Count(campaign_, Standing::kBlocked) +
+                        Count(campaign_, Standing::kUnreachable);
+  if (campaign_.phase == Phase::kStopped && random_.Chance(50)) asked.retry = retriable > 0;
   if (!CanAsk(campaign_, asked).ok()) return;
   if (IsClosed(campaign_.phase)) accepted_.merge(std::exchange(failures_, {}));
   Give(asked);

@@ -214,6 +214,8 @@ TEST_F(CampaignGatesTest, ARetryDoesNotStartTheHealthyHalfOfABrokenPair) {
   See(0, State::kAborted);
   Give(Asked{.request = Request::kResume, .by = "bob", .retry = true});
   Plan(0, {PlanView::Verdict::kBlocked});
+  EXPECT_EQ(c_.phase, Phase::kStopped);
+  Give(Asked{Request::kResume, "operator"});
   EXPECT_EQ(At(1), Standing::kBlocked);
 }
 
