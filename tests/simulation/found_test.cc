@@ -272,5 +272,7 @@ TEST(Found, AnotherControllerHasUpgradedNodesSinceTheirBackup) {
   ExpectKept(MakeScenario(6800218180));
 }
 
+TEST(Found, AJournalRepeatsAStopOfANodeThatRunsAgain) { ExpectKept(MakeScenario(7000087927)); }
+
 }  // namespace
 }  // namespace drover::simulation
