@@ -5,6 +5,7 @@
 #include "controller/cli/attention_list.h"
 #include "controller/cli/following.h"
 #include "controller/cli/render/campaign.h"
+#include "controller/cli/render/text.h"
 #include "controller/cli/watch_output.h"
 
 namespace drover::cli {
