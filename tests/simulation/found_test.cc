@@ -272,7 +272,10 @@ TEST(Found, AnotherControllerHasUpgradedNodesSinceTheirBackup) {
   ExpectKept(MakeScenario(6800218180));
 }
 
-TEST(Found, AJournalRepeatsAStopOfANodeThatRunsAgain) { ExpectKept(MakeScenario(7000087927)); }
+TEST(Found, AJournalRepeatsAStopOfANodeThatRunsAgain) {
+  ExpectKept(MakeScenario(7000087927));
+  ExpectKept(MakeScenario(7000180346));
+}
 
 }  // namespace
 }  // namespace drover::simulation

@@ -118,13 +118,17 @@ void OnStoppedContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!seen.connected) return AwaitAgent(e, i, "to see what has run on " + e.planned(i).name);
   // In a rollback both images ran before.
   if (!e.plan().undo) NoteNewImage(e, i, seen.container);
-  // If it was started after that stop, the others must not be backed up yet.
+  // If it was started after that stop, so may be the nodes that wait for their backup.
   MemberState& m = e.member(i);
   const bool runs_again =
       seen.container && seen.container->state == "running" &&
       seen.container->started_at > m.cells[static_cast<size_t>(Cell::kStop)].started_at;
-  const bool stops_again = runs_again && OwesCopy(e, i) && ++m.late_stops <= kMaxAttempts;
-  e.EnterStep(i, stops_again ? MemberStep::kStop : StepAfterStop(e, i));
+  if (!runs_again || !OwesCopy(e, i) || ++m.late_stops > kMaxAttempts)
+    return e.EnterStep(i, StepAfterStop(e, i));
+  for (int other : e.Batch()) {
+    if (other == i || e.member(other).step == MemberStep::kCopy)
+      e.EnterStep(other, MemberStep::kStop);
+  }
 }
 
 void AskWhetherStopped(Engine& e, int i) {
