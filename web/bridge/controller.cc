@@ -112,7 +112,12 @@ class Controller::Stream final : public grpc::ClientBidiReactor<grpc::ByteBuffer
 
 Controller::Controller(std::shared_ptr<grpc::Channel> channel) : channel_(std::move(channel)) {}
 
-Controller::~Controller() { Stop(); }
+Controller::~Controller() {
+  Stop();
+  // gRPC can abort if a callback releases the last channel (grpc#37858), so one is never released.
+  static auto* const last_channel = new std::shared_ptr<grpc::Channel>();
+  *last_channel = channel();
+}
 
 void Controller::Stop() {
   std::unique_lock lock(mutex_);
