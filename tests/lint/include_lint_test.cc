@@ -41,8 +41,8 @@ const std::vector<Room> kRooms = {
      {"common/", "agent/process/", "agent/docker/", "agent/policy/", "drover/agent/", "google/",
       "absl/strings/cord.h", "nlohmann/", "yaml-cpp/"}},
     {"agent/compose/editing",
-     {"common/", "agent/compose/project/", "agent/docker/", "drover/agent/", "nlohmann/",
-      "yaml-cpp/"}},
+     {"common/", "agent/compose/project/", "agent/volumes/descriptor.h", "agent/docker/",
+      "drover/agent/", "nlohmann/", "yaml-cpp/"}},
     // The operations' arguments and answers are the messages of the agent's protocol.
     {"agent/compose",
      {"common/", "agent/process/", "agent/docker/", "agent/volumes/", "agent/policy/",

@@ -190,6 +190,7 @@ class AttentionTest(unittest.TestCase):
         self.assertNotIn(subject, self.subjects())
 
     def test_a_hanging_health_check_does_not_delay_a_shutdown(self):
+        self.until(lambda: 'drover_clusters{health="green"} 2' in self.cli("metrics"))
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         silent.settimeout(60)
         settings = json.loads((self.home / "cluster.yaml").read_text())

@@ -132,7 +132,8 @@ TEST(CampaignActionsTest, OnlyWhatTheEngineTakes) {
   EXPECT_THAT(commands(),
               ElementsAre("drover rollout pause 5e21c0aa", "drover rollout abort 5e21c0aa"));
   campaign.phase = campaign::Phase::kAsking;
-  EXPECT_THAT(commands()[0], "drover rollout approve 5e21c0aa");
+  campaign.waves[1].ask = true;
+  EXPECT_THAT(commands()[0], "drover rollout approve 5e21c0aa --wave 2");
   campaign.phase = campaign::Phase::kStopped;
   campaign.clusters[0].standing = campaign::Standing::kFailed;
   EXPECT_THAT(commands(), ElementsAre("drover rollout resume 5e21c0aa",

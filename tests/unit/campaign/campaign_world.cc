@@ -61,7 +61,8 @@ void CampaignWorld::JudgeLine(int cluster) {
 }
 
 void CampaignWorld::Crash() {
-  ++life_;
+  // A soak needs two whole samples without a crash between them, so the crashes must end.
+  if (++life_ > 1000) crashes = 0;
   After(kMinute, [this, life = life_] {
     if (life == life_) Give(Recovered{});
   });

@@ -98,6 +98,11 @@ TEST(ConvertTest, CampaignRoundTrip) {
   ToProto(campaign, &message);
   std::vector<std::string> unset;
   Unset(message, &unset);
+  // Only earlier releases write these.
+  for (const std::string field :
+       {"Cluster.approved", "Cluster.needs", "Cluster.held_at", "State.soak_until_ms"}) {
+    std::erase(unset, "drover.store.v1.Campaign" + field);
+  }
   // Of the unreachable: a share by default, so that Fill made it none.
   EXPECT_THAT(unset, ElementsAre("drover.store.v1.Amount.percent"));
   DecodeErrors errors;
