@@ -22,7 +22,7 @@ inline grpc::Status FetchAttention(Session& session,
   v1::GetAttentionRequest request;
   do {
     v1::GetAttentionResponse page;
-    const grpc::Status status =
+    grpc::Status status =
         session.Call(*stub, &v1::AttentionService::Stub::GetAttention, request, page);
     if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) return {};
     if (!status.ok()) return status;

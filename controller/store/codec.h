@@ -183,7 +183,7 @@ void Save(const T& value, [[maybe_unused]] Proto* out) {
     Write(value.second, {out, out->GetDescriptor()->field(1)});
   }
   if constexpr (requires { &Special<T>::Saved; }) {
-    Special<T>::Saved(value, static_cast<typename Special<T>::Stored*>(out));
+    Special<T>::Saved(value, static_cast<Special<T>::Stored*>(out));
   }
 }
 
@@ -215,7 +215,7 @@ void Load(const Proto& in, [[maybe_unused]] T* value, [[maybe_unused]] DecodeErr
     LoadField({&in, in.GetDescriptor()->field(0)}, value, errors);
   }
   if constexpr (requires { &Special<T>::Loaded; }) {
-    Special<T>::Loaded(static_cast<const typename Special<T>::Stored&>(in), value);
+    Special<T>::Loaded(static_cast<const Special<T>::Stored&>(in), value);
   }
 }
 
