@@ -9,7 +9,7 @@
 namespace drover::simulation {
 namespace {
 
-constexpr uint64_t kSeedsPerCase = 1'000;
+constexpr uint64_t kSeedsPerCase = DROVER_SEEDS_PER_CASE;
 
 class Seeds : public testing::TestWithParam<uint64_t> {};
 
