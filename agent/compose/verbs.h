@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "common/base/open_file.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "drover/agent/v1/gateway.pb.h"
@@ -16,6 +17,13 @@ namespace drover::agent {
 // or DEADLINE_PASSED.
 struct StopRequest {
   std::atomic<bool> canceled{false};
+};
+
+// A connection to a port of a container.
+struct ContainerConnection {
+  OpenFile socket;  // does not block
+  // Whether the host policy still allows it. Does not block; for one thread.
+  std::function<Status()> still_allowed;
 };
 
 // Blocks; called from worker threads, one verb at a time per project, several projects at once.
@@ -52,6 +60,11 @@ class HostVerbs {
   // Streams a service's log until `stop` or until `sink` returns false.
   virtual Status FollowLog(const v1::TailLog& request, const StopRequest& stop,
                            const std::function<bool(const std::string& bytes)>& sink) = 0;
+
+  // Connects within seconds to the port of the service's running container, if the policy allows.
+  virtual StatusOr<ContainerConnection> Dial(const v1::OpenTunnel& /*request*/) {
+    return Unimplemented("this agent does not open tunnels");
+  }
 
   // Blocks up to `timeout` until a container of a known project changed state, by the Engine's
   // event stream; true where one did.

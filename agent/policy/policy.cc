@@ -42,6 +42,11 @@ bool IsPattern(const std::string& text) {
 
 bool IsAbsolute(const std::string& text) { return !text.empty() && text[0] == '/'; }
 
+bool IsPort(const std::string& text) {
+  static const std::regex pattern("[1-9][0-9]{0,4}");
+  return std::regex_match(text, pattern) && std::stoi(text) <= UINT16_MAX;
+}
+
 bool IsVerbOrAll(const std::string& text) {
   const std::vector<std::string>& known = PolicyVerbs();
   return text == "all" || std::find(known.begin(), known.end(), text) != known.end();
@@ -125,6 +130,9 @@ Status Policy::Take(const std::string& key, const Value& value) {
   } else if (key == "verbs") {
     DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> verbs, value.Verbs());
     verbs_ = {verbs.begin(), verbs.end()};
+  } else if (key == "reach") {
+    DROVER_ASSIGN_OR_RETURN(
+        reach_, value.List("container ports, such as [9200]", "a port from 1 to 65535", IsPort));
   } else {
     DROVER_ASSIGN_OR_RETURN(max_stop_time_, value.StopTime());
   }
@@ -142,9 +150,10 @@ StatusOr<Policy> Policy::Parse(const std::string& text, const std::string& path)
       const std::string key = entry.first.IsScalar() ? entry.first.Scalar() : "?";
       const std::string where = At(path, entry.first.Mark());
       if (!seen.insert(key).second) return InvalidArgument(where + ": " + key + " appears twice");
-      if (key != "project_roots" && key != "images" && key != "verbs" && key != "max_stop_time") {
+      if (key != "project_roots" && key != "images" && key != "verbs" && key != "reach" &&
+          key != "max_stop_time") {
         return InvalidArgument(where + ": unknown key \"" + key +
-                               "\"; expected project_roots, images, verbs or max_stop_time");
+                               "\"; expected project_roots, images, verbs, reach or max_stop_time");
       }
       const YAML::Node node = entry.second;
       DROVER_RETURN_IF_ERROR(yaml::RequireValue(path, entry.first, node));
@@ -175,6 +184,15 @@ Status Policy::AllowsImage(const std::string& reference) const {
   }
   return Deny("The host's policy does not allow the image " + image->name + " (" + repository +
               "); add it to images in " + path_);
+}
+
+Status Policy::AllowsTunnel(uint32_t port) const {
+  const std::string number = std::to_string(port);
+  if (std::find(reach_.begin(), reach_.end(), number) != reach_.end()) return OkStatus();
+  std::vector<std::string> wanted = reach_;
+  wanted.push_back(number);
+  return Deny("The host's policy does not allow connections to container port " + number +
+              "; set reach: [" + Join(wanted) + "] in " + path_);
 }
 
 Status Policy::AllowsStopTime(Millis timeout) const {
@@ -210,9 +228,12 @@ std::vector<std::string> Policy::Summary() const {
   const auto shown = [](const std::vector<std::string>& words) {
     return words.empty() ? std::string("none") : Join(words);
   };
-  return {"project roots: " + shown(project_roots_), "images: " + shown(images_),
-          "verbs: " + shown({verbs_.begin(), verbs_.end()}),
-          "longest stop: " + FormatDuration(max_stop_time_)};
+  std::vector<std::string> lines = {"project roots: " + shown(project_roots_),
+                                    "images: " + shown(images_),
+                                    "verbs: " + shown({verbs_.begin(), verbs_.end()}),
+                                    "longest stop: " + FormatDuration(max_stop_time_)};
+  if (!reach_.empty()) lines.push_back("reach: " + Join(reach_));
+  return lines;
 }
 
 StatusOr<std::string> ResolvePath(const std::string& path) {

@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
 #include <set>
 #include <string>
 #include <vector>
@@ -33,6 +34,8 @@ class Policy {
   Status AllowsVerb(const std::string& verb) const;
   // `reference` is an image reference; its repository must match a pattern.
   Status AllowsImage(const std::string& reference) const;
+  // `port` is a container's own port.
+  Status AllowsTunnel(uint32_t port) const;
   Status AllowsStopTime(Millis timeout) const;
   Millis LongestStop() const { return max_stop_time_; }
   // Symlinks in `path` and in the roots are resolved first; a path that does not exist is denied.
@@ -56,6 +59,7 @@ class Policy {
   std::vector<std::string> images_;             // as written
   std::vector<std::string> normalized_images_;  // in the same order
   std::set<std::string> verbs_;
+  std::vector<std::string> reach_;  // ports, without leading zeros
   Millis max_stop_time_ = kDefaultMaxStopTime;
 };
 

@@ -10,8 +10,11 @@ inline constexpr char kGuardedRecreate[] = "guarded-recreate";
 inline constexpr char kContainerComparison[] = "container-comparison";
 // RestoreVolume also moves retained data back.
 inline constexpr char kRetainedRestore[] = "retained-restore";
+// Answers OpenTunnel, and knows the policy key `reach`.
+inline constexpr char kTunnels[] = "tunnels";
 
-inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison, kRetainedRestore};
+inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison, kRetainedRestore,
+                                       kTunnels};
 
 }  // namespace drover::capability
 

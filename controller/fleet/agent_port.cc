@@ -103,12 +103,6 @@ int PortOf(int fd) {
 
 }  // namespace
 
-OpenFile::~OpenFile() {
-  if (fd_ >= 0) ::close(fd_);
-}
-
-int OpenFile::Release() { return std::exchange(fd_, -1); }
-
 AgentPort::AgentPort(std::vector<OpenFile> listeners, OpenFile stop,
                      std::unique_ptr<Acceptor> acceptor)
     : listeners_(std::move(listeners)),

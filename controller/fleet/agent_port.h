@@ -10,25 +10,10 @@
 #include <thread>
 #include <vector>
 
+#include "common/base/open_file.h"
 #include "common/base/status.h"
 
 namespace drover::fleet {
-
-// A file descriptor that is closed with its object.
-class OpenFile {
- public:
-  explicit OpenFile(int fd) : fd_(fd) {}
-  ~OpenFile();
-  OpenFile(OpenFile&& other) noexcept : fd_(other.Release()) {}
-  OpenFile(const OpenFile&) = delete;
-  OpenFile& operator=(const OpenFile&) = delete;
-
-  int get() const { return fd_; }
-  int Release();
-
- private:
-  int fd_;
-};
 
 // Each connection takes one of the files that the process may open. A port of gRPC's own (1.51) is
 // dead for good once there is none left, and so is the operators' socket. This port accepts by

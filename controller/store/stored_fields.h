@@ -47,7 +47,7 @@ DROVER_STORED(rollout::Waiver, check, reason, by)
 DROVER_STORED(rollout::MemberSpec, host, project, service, node)
 DROVER_STORED(rollout::CompanionSpec, host, project, service, image)
 DROVER_STORED(rollout::RepositorySpec, repository, type, settings, shared_folder)
-DROVER_STORED(rollout::TlsSpec, ca, client_certificate, client_key, server_name)
+DROVER_STORED(rollout::TlsSpec, ca, client_certificate, client_key, server_name, trust_agent)
 DROVER_STORED(rollout::AuthSpec, username, password_file)
 DROVER_STORED(rollout::Rules, max_unavailable, join_timeout, recover_stall, snapshot_stall,
               stop_timeout, pull_timeout, pause_after, recovery_concurrency,

@@ -21,5 +21,11 @@ images: []
 # Running a temporary container for `drover rehearse`: Rehearse.
 verbs: []
 
+# Container ports that the controller may connect to through this agent, for cluster files with
+# `endpoints: {via: agents}`. Only containers of the projects and images above are reached. If the
+# security plugin is off, this gives the controller full access to the data. `verbs: all` does not
+# include it.
+# reach: [9200]
+
 # Maximum stop timeout, after which the Engine kills a container.
 max_stop_time: 10m

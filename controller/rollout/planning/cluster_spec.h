@@ -52,7 +52,10 @@ struct TlsSpec {
   std::string ca;                              // path; empty: the system's
   std::string client_certificate, client_key;  // paths
   // The name that the nodes' certificates are verified against; empty: the endpoint's host.
+  // Through the agents it may contain {host}, {service} and {node}.
   std::string server_name = {};
+  // `trust: agent`: a node's certificate is not verified if the connection goes through its agent.
+  bool trust_agent = false;
   bool operator==(const TlsSpec&) const = default;
 };
 
@@ -93,7 +96,7 @@ struct Window {
 
 struct ClusterSpec {
   std::string name;
-  std::vector<std::string> endpoints;
+  std::vector<std::string> endpoints;  // URLs; for `via: agents`, see agent_endpoint.h
   TlsSpec tls;
   AuthSpec auth;
   RepositorySpec snapshot;
