@@ -24,6 +24,7 @@ drover_room(drover_planning
     checks/containers.cc
     checks/image_edits.cc
     checks/mounts.cc
+    checks/move_data.cc
     checks/recreate.cc
     checks/removed_settings.cc
     checks/repository_state.cc

@@ -7,6 +7,12 @@ import { count, word } from './words.js';
 /** @param {Api.CheckResult[]} checks @param {Api.Verdict} verdict */
 export const withVerdict = (checks, verdict) => checks.filter((check) => check.verdict === verdict);
 
+/** What follows an empty line is a script. @param {string} text */
+function remedy(text) {
+  const [advice, ...script] = text.split('\n\n');
+  return [h('p.remedy', `Fix: ${advice}`), script.length > 0 && h('pre.script', script.join('\n\n'))];
+}
+
 /** @param {Api.CheckResult} check */
 const item = (check) =>
   h(
@@ -14,7 +20,7 @@ const item = (check) =>
     { key: check.id },
     h('p.head', badge(word('Verdict', check.verdict)), h('b', check.id), ' ', check.title),
     check.evidence && h('p', check.evidence),
-    check.remedy && check.verdict !== 'VERDICT_PASS' && h('p.remedy', `Fix: ${check.remedy}`),
+    check.remedy && check.verdict !== 'VERDICT_PASS' && remedy(check.remedy),
     check.waived_by && h('p.remedy', `Waived by ${check.waived_by}: ${check.waived_reason}`),
   );
 

@@ -1,6 +1,7 @@
 // Compares a service's whole container with the one that Compose would create after Drover's edit.
 #include <unistd.h>
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
 #include "agent/compose/operations/compose_verbs.h"
 #include "agent/compose/operations/field_differences.h"
@@ -73,6 +74,35 @@ void NoteUnusedOverride(const ProjectPlace& place, v1::Service* service) {
   difference.set_next("not applied or edited, but a plain docker compose up would apply it");
 }
 
+// The override file that Compose reads by default if that name is free; else another free name.
+std::string NewComposeFile(const ProjectPlace& place, bool* is_default) {
+  *is_default = place.files.size() == 1 && place.files == DefaultFiles(place.working_dir);
+  if (*is_default) {
+    std::filesystem::path file = place.files[0];
+    return file.replace_extension(".override" + file.extension().string());
+  }
+  std::string file = place.working_dir + "/compose.data.yaml";
+  for (int n = 2; ::access(file.c_str(), F_OK) == 0; ++n)
+    file = place.working_dir + "/compose.data-" + std::to_string(n) + ".yaml";
+  return file;
+}
+
+void DescribeManualRecreate(ProjectPlace place, Compose* compose, v1::ManualRecreate* manual) {
+  bool is_default = false;
+  place.files.push_back(NewComposeFile(place, &is_default));
+  const StatusOr<std::vector<std::string>> command = compose->UpCommand(place);
+  if (!command.ok()) return;
+  if (!place.home.empty()) {
+    manual->add_command("env");
+    manual->add_command(ValidUtf8("HOME=" + place.home));
+  }
+  for (const std::string& word : *command) manual->add_command(ValidUtf8(word));
+  manual->set_directory(ValidUtf8(place.started_in.empty() ? place.working_dir : place.started_in));
+  manual->set_new_file(ValidUtf8(place.files.back()));
+  manual->set_new_file_is_default(is_default);
+  for (const auto& [name, value] : place.shell) manual->add_shell_variables(ValidUtf8(name));
+}
+
 }  // namespace
 
 void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& view,
@@ -111,6 +141,7 @@ void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& v
   if (!compared.ok()) comparison.add_gaps(ValidUtf8(ToOperationError(compared).message()));
   ExplainMounts(*way->files, edited, before_edit, service);
   NoteUnusedOverride(way->place, service);
+  DescribeManualRecreate(way->place, parts_.compose, comparison.mutable_manual_recreate());
 }
 
 Status ComposeVerbs::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,

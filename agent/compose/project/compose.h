@@ -52,6 +52,8 @@ class Compose {
                                        int64_t timeout_seconds, const RunOptions& options) = 0;
   virtual StatusOr<CommandResult> Up(const ProjectPlace& project, const UpRequest& request,
                                      const RunOptions& options) = 0;
+  // The command line with which a person does the same as Up, without the service. Runs nothing.
+  virtual StatusOr<std::vector<std::string>> UpCommand(const ProjectPlace& project) = 0;
   // Never with volumes.
   virtual StatusOr<CommandResult> Down(const ProjectPlace& project, int64_t timeout_seconds,
                                        const RunOptions& options) = 0;

@@ -47,6 +47,23 @@ bool UpTakesPull(const ComposeSpelling& spelling) {
   return spelling.major > 2 || (spelling.major == 2 && minor >= 8);
 }
 
+std::vector<std::string> CommandLine(const ProjectPlace& project, const ComposeSpelling& spelling,
+                                     const std::vector<std::string>& verb) {
+  std::vector<std::string> argv = spelling.argv;
+  argv.insert(argv.end(), {"--project-directory", project.working_dir, "-p", project.name});
+  for (const std::string& file : project.files) argv.insert(argv.end(), {"-f", file});
+  for (const std::string& file : project.env_files) argv.insert(argv.end(), {"--env-file", file});
+  argv.insert(argv.end(), verb.begin(), verb.end());
+  return argv;
+}
+
+std::vector<std::string> UpVerb(const ComposeSpelling& spelling, bool pull) {
+  std::vector<std::string> verb = {"up", "-d", "--no-deps", "--no-build"};
+  // Above all a `pull_policy` of the service: what it would bring is not what was checked.
+  if (!pull && UpTakesPull(spelling)) verb.insert(verb.end(), {"--pull", "never"});
+  return verb;
+}
+
 }  // namespace
 
 ComposeCli::ComposeCli(CommandRunner* runner, std::string engine_socket, Engine* engine)
@@ -131,16 +148,7 @@ StatusOr<CommandResult> ComposeCli::Run(const ProjectPlace& project,
                                         const RunOptions& options,
                                         const std::string& engine_socket) {
   Command command;
-  command.argv = spelling.argv;
-  const auto add = [&command](const std::string& name, const std::string& value) {
-    command.argv.push_back(name);
-    command.argv.push_back(value);
-  };
-  add("--project-directory", project.working_dir);
-  add("-p", project.name);
-  for (const std::string& file : project.files) add("-f", file);
-  for (const std::string& file : project.env_files) add("--env-file", file);
-  command.argv.insert(command.argv.end(), verb.begin(), verb.end());
+  command.argv = CommandLine(project, spelling, verb);
   command.working_dir = project.started_in.empty() ? project.working_dir : project.started_in;
   command.environment.emplace_back(
       "DOCKER_HOST", "unix://" + (engine_socket.empty() ? engine_socket_ : engine_socket));
@@ -180,12 +188,15 @@ StatusOr<CommandResult> ComposeCli::Stop(const ProjectPlace& project, const std:
 StatusOr<CommandResult> ComposeCli::Up(const ProjectPlace& project, const UpRequest& request,
                                        const RunOptions& options) {
   DROVER_ASSIGN_OR_RETURN(const ComposeSpelling spelling, Choose(project));
-  std::vector<std::string> verb = {"up", "-d", "--no-deps", "--no-build"};
-  // Above all a `pull_policy` of the service: what it would bring is not what was checked.
-  if (!request.pull && UpTakesPull(spelling)) verb.insert(verb.end(), {"--pull", "never"});
+  std::vector<std::string> verb = UpVerb(spelling, request.pull);
   if (request.recreate) verb.push_back("--force-recreate");
   verb.push_back(request.service);
   return Run(project, spelling, verb, options, request.engine_socket);
+}
+
+StatusOr<std::vector<std::string>> ComposeCli::UpCommand(const ProjectPlace& project) {
+  DROVER_ASSIGN_OR_RETURN(const ComposeSpelling spelling, Choose(project));
+  return CommandLine(project, spelling, UpVerb(spelling, /*pull=*/false));
 }
 
 StatusOr<CommandResult> ComposeCli::Down(const ProjectPlace& project, int64_t timeout_seconds,

@@ -1,6 +1,7 @@
 #include "controller/cli/render/checks.h"
 
 #include <algorithm>
+#include <sstream>
 #include <string>
 
 #include <set>
@@ -37,6 +38,15 @@ std::string WaivedBy(const v1::CheckResult& check) {
   return "waived by " + check.waived_by() + ": " + check.waived_reason();
 }
 
+// What follows an empty line is a script. It is neither wrapped nor cut, so that it can be pasted.
+void AppendCheckRemedy(Lines& out, const std::string& remedy, const View& view) {
+  const size_t script = remedy.find("\n\n");
+  AppendWrapped(out, "remedy: " + remedy.substr(0, script), kTextColumn + 2, Tone::kPlain, view);
+  if (script == std::string::npos) return;
+  std::istringstream lines(Sanitize(remedy.substr(script + 1)) + "\n\n");
+  for (std::string line; std::getline(lines, line);) out.push_back(Line(line).KeepWhole());
+}
+
 void AppendCheck(Lines& out, const v1::CheckResult& check, const View& view) {
   Line head("  ");
   head.Add(VerdictWord(check.verdict())).To(9).Add(Sanitize(check.id())).To(kTextColumn);
@@ -53,7 +63,7 @@ void AppendCheck(Lines& out, const v1::CheckResult& check, const View& view) {
   if (check.verdict() == v1::VERDICT_WAIVED) {
     AppendWrapped(out, WaivedBy(check), kTextColumn + 2, Tone::kWarn, view);
   } else if (!check.remedy().empty() && check.verdict() != v1::VERDICT_PASS) {
-    AppendWrapped(out, "remedy: " + check.remedy(), kTextColumn + 2, Tone::kPlain, view);
+    AppendCheckRemedy(out, check.remedy(), view);
   }
 }
 

@@ -50,6 +50,11 @@ bool Line::Right(const Line& other, int width_limit) {
   return true;
 }
 
+Line& Line::KeepWhole() {
+  whole_ = true;
+  return *this;
+}
+
 int Line::width() const {
   int total = 0;
   for (const auto& [tone, text] : parts_) total += DisplayWidth(text);
@@ -59,7 +64,7 @@ int Line::width() const {
 std::string Line::Print(int limit, bool color) const {
   std::string out;
   int left = limit;
-  const bool cut = limit > 0 && width() > limit;
+  const bool cut = !whole_ && limit > 0 && width() > limit;
   for (const auto& [tone, text] : parts_) {
     std::string shown = text;
     if (cut) {

@@ -41,6 +41,9 @@ class Line {
   // `other` at the right edge of `width` columns. False, and nothing added, where it does not fit.
   bool Right(const Line& other, int width);
 
+  // Print never cuts it, because it is meant to be copied.
+  Line& KeepWhole();
+
   bool empty() const { return parts_.empty(); }
   int width() const;
   // Of its first part.
@@ -50,6 +53,7 @@ class Line {
 
  private:
   std::vector<std::pair<Tone, std::string>> parts_;
+  bool whole_ = false;
 };
 
 using Lines = std::vector<Line>;

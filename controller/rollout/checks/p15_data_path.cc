@@ -1,16 +1,31 @@
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "common/base/capabilities.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/checks/move_data.h"
 
 namespace drover::rollout {
 namespace {
 
 struct DataMounts {
   std::vector<Problem> lost, anonymous;
+  // What commands can move, of each of the two.
+  std::vector<DataToMove> movable_lost, movable_anonymous;
 };
+
+// A mount that was probably meant for `path`: its target ends in the same name.
+std::string MisplacedMount(const ContainerView& container, const std::string& path) {
+  const std::string name = path.substr(std::min(path.rfind('/'), path.size()));
+  for (const MountView& mount : container.mounts) {
+    if (mount.read_only || !mount.destination.ends_with(name)) continue;
+    return " (" + (mount.type == "volume" ? "the volume " + mount.name : mount.source) +
+           " is mounted at " + mount.destination + ", which is not the data path)";
+  }
+  return "";
+}
 
 void LookAtDataPaths(const Match& match, DataMounts* seen) {
   if (match.service == nullptr || !match.service->container) return;
@@ -20,14 +35,13 @@ void LookAtDataPaths(const Match& match, DataMounts* seen) {
     const std::string what = match.Name() + ": " + path +
                              (match.node == nullptr ? " (assumed to be its data path)" : "");
     if (mount == nullptr) {
-      const std::string copy = match.project->working_dir + "/" + match.service->name + "-data";
-      seen->lost.push_back(
-          {what +
-               " is in the container's writable layer: recreating the container deletes its data",
-           "before any docker compose up on " + match.spec->host + ": docker stop " +
-               container.name + " && docker cp -a " + container.name + ":" + path + " " + copy +
-               ", give the copy to the container's user (chown -R 1000), and add \"" + copy + ":" +
-               path + "\" under volumes"});
+      seen->lost.push_back({what + " is in the container's writable layer" +
+                                MisplacedMount(container, path) +
+                                ": recreating the container deletes its data",
+                            "do not run docker compose up or down on " + match.spec->host +
+                                " before the data is on a volume"});
+      // An assumed path may be the wrong one, and the commands end by recreating the container.
+      if (match.node != nullptr) seen->movable_lost.push_back({&match, path});
     } else if (mount->type == "tmpfs") {
       seen->lost.push_back(
           {what + " is in memory (tmpfs)",
@@ -42,10 +56,18 @@ void LookAtDataPaths(const Match& match, DataMounts* seen) {
                    (guarded ? "the new container starts only with the same volume, but docker "
                               "compose down would detach it"
                             : "this agent is too old to verify that the new container gets it"),
-               "declare the volume in the Compose file (volumes: {data: {external: true, name: " +
-                   mount->name + "}}) and mount data:" + mount->destination});
+               "do not run docker compose down on " + match.spec->host +
+                   " before the data is on a named volume"});
+      if (match.node == nullptr) continue;
+      (guarded ? seen->movable_anonymous : seen->movable_lost)
+          .push_back({&match, mount->destination});
     }
   }
+}
+
+Finding WithCommands(Finding finding, const std::vector<DataToMove>& data) {
+  if (!data.empty()) finding.remedy += ". " + HowToMove(data);
+  return finding;
 }
 
 // Of members with several data paths: agents copy, restore and set aside one folder of a service.
@@ -81,12 +103,17 @@ Finding RunP15(const CheckInput& in) {
     // A node that the adopted upgrade stopped was checked by that upgrade.
     if (match.node != nullptr || !in.request.adopt) LookAtDataPaths(match, &seen);
   }
-  if (!seen.lost.empty()) return BlockOf(seen.lost);
+  if (!seen.lost.empty()) {
+    Finding finding = WithCommands(BlockOf(seen.lost), seen.movable_lost);
+    if (seen.movable_lost.empty() && !in.world.cluster_error.empty())
+      finding.remedy += ". Once the node reports its data path, this check says how to move it";
+    return finding;
+  }
   Finding several = OfSeveralFolders(in);
   if (seen.anonymous.empty() || several.verdict == Verdict::kBlock) return several;
   if (several.verdict == Verdict::kWarn)
     seen.anonymous.push_back({several.evidence, several.remedy});
-  return WarnOf(seen.anonymous);
+  return WithCommands(WarnOf(seen.anonymous), seen.movable_anonymous);
 }
 
 }  // namespace

@@ -19,17 +19,6 @@ bool OverlapsAny(const std::string& path, const std::vector<std::string>& direct
   });
 }
 
-// File names come from inside a container, and operators paste the commands.
-std::string ShellWord(const std::string& text) {
-  const bool plain = std::ranges::all_of(text, [](char c) {
-    return (c >= '-' && c <= ':') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_';
-  });
-  if (plain) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 class DifferenceJudge {
  public:
   DifferenceJudge(const CheckInput& in, const Match& match, const std::vector<std::string>& data,
@@ -166,6 +155,16 @@ class DifferenceJudge {
 };
 
 }  // namespace
+
+std::string ShellWord(const std::string& text) {
+  const bool plain = std::ranges::all_of(text, [](char c) {
+    return (c >= '-' && c <= ':') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_';
+  });
+  if (plain && !text.empty()) return text;
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
 
 bool HidesProgram(const std::string& destination) {
   const std::string home = PluginFolder().substr(0, PluginFolder().rfind('/'));

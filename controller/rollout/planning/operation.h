@@ -226,6 +226,15 @@ struct Difference {
   bool operator==(const Difference&) const = default;
 };
 
+// See drover.agent.v1.ManualRecreate.
+struct ManualRecreate {
+  std::string directory = {};
+  std::vector<std::string> command = {};  // empty: the agent does not say
+  std::string new_file = {};
+  bool new_file_is_default = false;
+  std::vector<std::string> shell_variables = {};
+};
+
 // See drover.agent.v1.Comparison.
 struct ContainerComparison {
   std::vector<std::string> gaps = {};
@@ -234,6 +243,7 @@ struct ContainerComparison {
   std::set<int> lost_ports = {};
   std::vector<int64_t> foreground_pids = {};
   std::string foreground_error = {};
+  ManualRecreate manual_recreate = {};
 };
 
 struct ServiceView {

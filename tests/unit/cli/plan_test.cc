@@ -415,6 +415,17 @@ TEST_F(PlanTest, JsonOfAnUpgradeIsTheRolloutAlone) {
   EXPECT_TRUE(Has(result.err, "plan 7f3c9a1e"));
 }
 
+TEST(RenderChecks, AScriptIsNeitherWrappedNorCut) {
+  const std::string script = "cd '/srv/two  spaces/" + std::string(80, 'x') + "'\n  true\n";
+  Checks checks;
+  v1::CheckResult& check = *checks.Add();
+  check.set_verdict(v1::VERDICT_BLOCK);
+  check.set_remedy("paste this\n\n" + script + "\x1b[2Jdone");
+  View view;
+  view.width = 60;
+  EXPECT_TRUE(Has(Print(RenderChecks(checks, view), view), "paste this\n\n" + script + "done\n\n"));
+}
+
 TEST(RenderChecks, CountsWhatWasNotCheckedAndGivesEachReasonOnce) {
   Checks checks;
   for (const char* id : {"P2", "P3"}) {
