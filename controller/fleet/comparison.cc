@@ -40,6 +40,7 @@ void ReadComparison(const agent::v1::Service& service, rollout::ServiceView* vie
     view->differences.push_back(
         {ToKind(one.kind()), one.name(), one.now(), one.next(), one.loss(), one.fix()});
   }
+  view->image_variable = service.image_variable();
   if (!service.has_comparison()) return;
   const agent::v1::Comparison& from = service.comparison();
   rollout::ContainerComparison& to = view->comparison.emplace();

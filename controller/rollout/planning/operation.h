@@ -259,6 +259,7 @@ struct ServiceView {
   std::set<std::string> set_variables = {};  // of those that were asked for
   // Set if `differences` covers the whole container.
   std::optional<ContainerComparison> comparison = std::nullopt;
+  std::string image_variable = {};  // no file sets it: `image` has its value from the container
 };
 
 struct ProjectView {
