@@ -99,6 +99,7 @@ grpc::ServerUnaryReactor* CampaignService::StartCampaign(grpc::CallbackServerCon
         };
         std::vector<std::string> warnings;
         auto campaign = DraftCampaign(parts_, caller, question, observe, &warnings);
+        const std::lock_guard lock(starting_);
         if (campaign.ok()) {
           const Status alone = CheckOverlap(*campaign, *parts_.rollouts, campaigns_, &warnings);
           if (!alone.ok()) return rpc::ToGrpc(alone);

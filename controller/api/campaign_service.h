@@ -1,6 +1,8 @@
 #ifndef DROVER_CONTROLLER_API_CAMPAIGN_SERVICE_H_
 #define DROVER_CONTROLLER_API_CAMPAIGN_SERVICE_H_
 
+#include <mutex>
+
 #include "controller/api/desk.h"
 #include "controller/driver/campaigns.h"
 #include "controller/jobs/cluster_looks.h"
@@ -40,6 +42,7 @@ class CampaignService final : public pb::CampaignService::CallbackService {
   const jobs::Parts& parts_;
   driver::Campaigns& campaigns_;
   jobs::ClusterLooks& looks_;
+  std::mutex starting_;  // held from the check for overlaps until the campaign is stored
 };
 
 }  // namespace drover::api

@@ -72,7 +72,12 @@ class CampaignWatch {
 // A cluster can fail after its soak, while the campaign waits for a person.
 void WarnOfFinishedClusters(Session& session, const v1::Campaign& campaign) {
   std::optional<v1::GetAttentionResponse> list;
-  if (!FetchAttention(session, list).ok() || !list) return;
+  if (!FetchAttention(session, list).ok()) {
+    return session.Say(
+        "warning: could not read the health of the finished clusters; see drover status before you "
+        "continue");
+  }
+  if (!list) return;
   for (const v1::AttentionItem& item : list->items()) {
     if (item.severity() == v1::SEVERITY_UNKNOWN || item.clusters_size() != 1 ||
         !item.campaign_id().empty())

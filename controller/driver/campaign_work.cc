@@ -192,10 +192,13 @@ Status CampaignWork::ApproveRollouts(const campaign::Campaign& campaign,
 CampaignWork::Answer CampaignWork::Do(const campaign::LookAtCluster& action,
                                       const campaign::Campaign&) {
   const auto plan = coordinator_.GetPlan(action.plan);
-  const int nodes = plan.ok() ? (*plan)->observed_nodes : 0;
+  if (!plan.ok()) {
+    return {campaign::ClusterSeen{action.cluster, action.sample,
+                                  "its plan cannot be read: " + Message(plan.status())}};
+  }
   const auto world = coordinator_.Observe(action.name);
-  std::string wrong = WrongWith(world, nodes, action.soaked);
-  if (wrong.empty() && plan.ok()) wrong = DiffersFromTarget(**plan, world->cluster);
+  std::string wrong = WrongWith(world, (*plan)->observed_nodes, action.soaked);
+  if (wrong.empty()) wrong = DiffersFromTarget(**plan, world->cluster);
   return {campaign::ClusterSeen{action.cluster, action.sample, wrong}};
 }
 

@@ -189,6 +189,13 @@ class AttentionTest(unittest.TestCase):
         self.start_controller()
         self.assertNotIn(subject, self.subjects())
 
+    def test_of_simultaneous_equal_campaigns_only_one_starts(self):
+        command = [BIN / "drover", "--address", f"unix://{self.home}/sock", "upgrade", "--all", "--to", "2.19.5", "--yes", "--detach"]
+        starts = [subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, env={}) for _ in range(6)]
+        errors = [start.communicate(timeout=60)[1] for start in starts]
+        self.assertEqual(sorted(start.returncode for start in starts), [0, 2, 2, 2, 2, 2], errors)
+        self.assertEqual(sum("makes the same change" in error for error in errors), len(starts) - 1)
+
     def test_a_hanging_health_check_does_not_delay_a_shutdown(self):
         self.until(lambda: 'drover_clusters{health="green"} 2' in self.cli("metrics"))
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))

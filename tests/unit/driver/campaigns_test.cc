@@ -325,8 +325,10 @@ class SoakedCluster final : public FakeCoordinator {
  public:
   StatusOr<rollout::World> Observe(const std::string&) override { return world; }
   StatusOr<std::shared_ptr<const rollout::Plan>> GetPlan(const std::string&) override {
+    DROVER_RETURN_IF_ERROR(readable);
     return std::make_shared<const rollout::Plan>(plan);
   }
+  Status readable;
   rollout::World world;
   rollout::Plan plan;
 };
@@ -346,6 +348,8 @@ TEST(SoakSampleTest, FailsOnAnotherVersionOrCluster) {
   EXPECT_THAT(sample(), ::testing::HasSubstr("runs 2.17.1 instead of 2.19.4"));
   cluster.world.cluster.cluster_uuid = "standby";
   EXPECT_THAT(sample(), ::testing::HasSubstr("another cluster"));
+  cluster.readable = Unavailable("the database is locked");
+  EXPECT_THAT(sample(), ::testing::HasSubstr("the database is locked"));
 }
 
 }  // namespace
