@@ -205,11 +205,15 @@ Status Controller::Build() {
   DROVER_ASSIGN_OR_RETURN(authority, fleet::Authority::Open(AuthorityOptionsOf(config), clock));
   DROVER_ASSIGN_OR_RETURN(
       operators, fleet::Operators::Make(*authority, *store, clock, config.renewable_certificates));
-  DROVER_ASSIGN_OR_RETURN(const fleet::GatewayOptions options,
+  DROVER_ASSIGN_OR_RETURN(fleet::GatewayOptions options,
                           TakeEpoch(*store, config.take_over, clock.Now()));
+  options.tunnel_directory = config.data_folder + "/tunnels";
   DROVER_ASSIGN_OR_RETURN(gateway, fleet::Gateway::Make(options, *authority, *store, clock));
   const opensearch::ClusterApiFactory cluster_api = driver::WithServices(
-      opensearch::MakeRestClusterApi, *gateway,
+      [tunnels = gateway.get()](const rollout::ClusterSpec& spec) {
+        return opensearch::MakeRestClusterApi(spec, tunnels);
+      },
+      *gateway,
       [this](const std::string& host) {
         const StatusOr<fleet::HostStatus> status = gateway->GetHost(host);
         return status.ok() ? status->address : "";
@@ -235,7 +239,9 @@ Status Controller::Build() {
   parts.clusters = store.get();
   parts.rollouts = store.get();
   parts.cluster_api = cluster_api;
-  parts.reindex_api = opensearch::MakeRestReindexApi;
+  parts.reindex_api = [tunnels = gateway.get()](const rollout::ClusterSpec& spec) {
+    return opensearch::MakeRestReindexApi(spec, tunnels);
+  };
   parts.rehearsal_node = opensearch::MakeRestRehearsalNode;
   parts.parse_cluster_file = clusterfile::ParseClusterFile;
   parts.write_cluster_file = clusterfile::WriteClusterFile;

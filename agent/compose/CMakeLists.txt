@@ -9,6 +9,8 @@ drover_room(drover_compose
     operations/answer.cc
     operations/compare.cc
     operations/compose_verbs.cc
+    operations/container_addresses.cc
+    operations/container_dialer.cc
     operations/edits.cc
     operations/examine.cc
     operations/field_differences.cc

@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/operations/container_dialer.h"
 #include "agent/compose/project/compose_cli.h"
 
 namespace drover::agent {
@@ -18,8 +19,10 @@ class OwningVerbs final : public HostVerbs {
       : policy_(options.policy_path),
         engine_(MakeEngineClient(socket)),
         compose_(&runner_, socket, engine_.get()),
-        verbs_({engine_.get(), &compose_, &policy_, &clock_, options.state_dir,
-                ProcessEnvironment()}) {}
+        verbs_(
+            {engine_.get(), &compose_, &policy_, &clock_, options.state_dir, ProcessEnvironment()}),
+        catalog_(engine_.get(), &compose_, &policy_, ProcessEnvironment()),
+        dialer_(engine_.get(), &catalog_, &policy_) {}
 
   v1::OperationError Check(const v1::StartOperation& order) override { return verbs_.Check(order); }
   v1::OperationEnd Run(const v1::StartOperation& order, const Progress& progress,
@@ -36,6 +39,9 @@ class OwningVerbs final : public HostVerbs {
                    const std::function<bool(const std::string& bytes)>& sink) override {
     return verbs_.FollowLog(request, stop, sink);
   }
+  StatusOr<ContainerConnection> Dial(const v1::OpenTunnel& request) override {
+    return dialer_.Dial(request);
+  }
   bool WaitForChange(Millis timeout) override { return verbs_.WaitForChange(timeout); }
 
  private:
@@ -45,6 +51,8 @@ class OwningVerbs final : public HostVerbs {
   std::unique_ptr<Engine> engine_;
   ComposeCli compose_;
   ComposeVerbs verbs_;
+  ProjectCatalog catalog_;
+  ContainerDialer dialer_;
 };
 
 Status MakeFolder(const std::string& folder) {

@@ -45,6 +45,10 @@ Session::Session(SessionParts parts, SessionOptions options)
       backoff_(options_.random),
       renewal_random_(options_.random()),
       queries_(parts_.verbs),
+      tunnels_(
+          {.dial = [this](const v1::OpenTunnel& request) { return parts_.verbs->Dial(request); },
+           .highest_epoch = [this] { return parts_.journal->HighestEpoch(); },
+           .uptime = options_.uptime}),
       operations_(parts_.journal, parts_.verbs, parts_.clock, this, options_.operations) {}
 
 Session::~Session() { Stop(Millis(0)); }
@@ -129,8 +133,10 @@ Status Session::ConnectOnce() {
     welcomed_ = live_ = closed_ = connect_anew_ = false;
     controller_clock_.Clear();
   }
+  tunnels_.Allow([this, identity] { return parts_.channels(identity); });
   stream->Open(hello);
   const Status status = HoldConnection(channel, identity);
+  tunnels_.CloseAll();
   stream->Close();
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return closed_; });
@@ -239,13 +245,15 @@ void Session::OnMessage(v1::ControllerMessage message) {
   const std::weak_ptr<ControlStream> stream = stream_;
   const auto channel = channel_;
   lock.unlock();
-  queries_.Answer(message.query(), channel, [stream](const v1::QueryResult& result) {
+  const auto reply = [stream](const v1::QueryResult& result) {
     const auto to = stream.lock();
     if (!to) return;
     v1::AgentMessage answer;
     *answer.mutable_query_result() = result;
     to->Send(std::move(answer));
-  });
+  };
+  if (message.query().has_open_tunnel()) return tunnels_.Open(message.query(), reply);
+  queries_.Answer(message.query(), channel, reply);
 }
 
 // Times become those of this host's clock. Where that clock cannot be trusted the order is dropped

@@ -20,6 +20,7 @@
 #include "agent/session/operations.h"
 #include "agent/session/queries.h"
 #include "agent/session/stream.h"
+#include "agent/session/tunnels.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 
@@ -39,6 +40,7 @@ struct SessionOptions {
   std::function<double()> random;
   // Told in a line, from the session's thread, when the connection comes or goes.
   std::function<void(const std::string&)> on_status;
+  std::function<Millis()> uptime = Uptime;
 };
 
 // What the session works on; all pointers stay the caller's and outlive it.
@@ -52,8 +54,8 @@ struct SessionParts {
   ChannelFactory channels;
 };
 
-// Threads: one dials and waits, one reports; Operations and Queries have their own; reactions of
-// gRPC only queue. mutex_ is never held while calling out.
+// Threads: one dials and waits, one reports; Operations, Queries and Tunnels have their own;
+// reactions of gRPC only queue. mutex_ is never held while calling out.
 class Session final : private StreamListener, private EventSink {
  public:
   Session(SessionParts parts, SessionOptions options);
@@ -131,6 +133,7 @@ class Session final : private StreamListener, private EventSink {
 
   // Last, so that their threads end before what they use.
   Queries queries_;
+  Tunnels tunnels_;
   Operations operations_;
   std::thread dialer_;
   std::thread reporter_;

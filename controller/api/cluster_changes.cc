@@ -36,6 +36,7 @@ Flat Flatten(const rollout::ClusterSpec& spec) {
   flat["endpoints"] = Joined(spec.endpoints, ", ");
   flat["tls.ca"] = spec.tls.ca;
   flat["tls.server_name"] = spec.tls.server_name;
+  flat["tls.trust"] = spec.tls.trust_agent ? "agent" : "";
   flat["tls.client_certificate"] = spec.tls.client_certificate;
   flat["tls.client_key"] = spec.tls.client_key;
   flat["auth.username"] = spec.auth.username;

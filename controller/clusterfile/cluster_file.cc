@@ -6,6 +6,7 @@
 #include <map>
 
 #include "common/yaml/yaml_file.h"
+#include "controller/clusterfile/endpoints.h"
 #include "controller/clusterfile/keys.h"
 #include "controller/clusterfile/labels.h"
 #include "controller/clusterfile/service_keys.h"
@@ -36,7 +37,7 @@ class Reader {
     ReadFields(
         root, "",
         {{"name", true, with(&Reader::ReadName)},
-         {"endpoints", true, with(&Reader::ReadEndpoints)},
+         {"endpoints", true, [this](const YAML::Node& value) { endpoints_.ReadEndpoints(value); }},
          {"tls", false, with(&Reader::ReadTls)},
          {"auth", false, with(&Reader::ReadAuth)},
          {"snapshot", false, with(&Reader::ReadSnapshot)},
@@ -51,6 +52,7 @@ class Reader {
          {"windows", false,
           [this](const YAML::Node& value) { spec_.windows = ReadWindows(value, problems_); }}},
         problems_);
+    endpoints_.Finish();
     CheckPauses();
   }
 
@@ -74,6 +76,7 @@ class Reader {
         [this](const YAML::Node& value) { spec_.windows = ReadWindows(value, problems_); });
     ReadFields(root, "", fields, problems_);
     rollout::NameMembers(&spec_);
+    endpoints_.Finish();
     CheckPauses();
   }
 
@@ -118,28 +121,6 @@ class Reader {
     if (!problem.empty()) problems_.Add(node.Mark(), "name is \"" + spec_.name + "\"; " + problem);
   }
 
-  void ReadEndpoints(const YAML::Node& node) {
-    const std::string expected = "a list such as [https://10.0.0.11:9200]";
-    for (const YAML::Node& item : ReadList(node, "endpoints", expected, problems_)) {
-      const std::string url =
-          ReadText(item, "an endpoint", "an address such as https://10.0.0.11:9200", problems_);
-      if (url.empty()) continue;
-      const std::string problem = EndpointProblem(url);
-      if (!problem.empty()) {
-        const bool has_user = url.find('@') != std::string::npos;
-        problems_.Add(item.Mark(),
-                      (has_user ? "endpoint" : "endpoint \"" + url + "\"") + ": " + problem);
-        continue;
-      }
-      const std::string plain = NormalizedEndpoint(url);
-      if (std::count(spec_.endpoints.begin(), spec_.endpoints.end(), plain) > 0) {
-        problems_.Add(item.Mark(), "endpoint \"" + url + "\" appears twice; remove one");
-        continue;
-      }
-      spec_.endpoints.push_back(plain);
-    }
-  }
-
   // The client's certificate may stand under tls or under auth.
   void AddCertificate(const std::string& what, std::vector<Field>& fields) {
     fields.push_back(Path(what, "client_certificate", spec_.tls.client_certificate));
@@ -149,13 +130,8 @@ class Reader {
   void ReadTls(const YAML::Node& node) {
     std::vector<Field> fields = {Path("tls", "ca", spec_.tls.ca)};
     AddCertificate("tls", fields);
-    fields.push_back(Text("tls", "server_name", false, "a host name", spec_.tls.server_name));
+    for (Field& field : endpoints_.TlsFields()) fields.push_back(std::move(field));
     ReadFields(node, "tls", fields, problems_);
-    if (!HasOnlyHostNameCharacters(spec_.tls.server_name)) {
-      problems_.Add(node["server_name"].Mark(),
-                    "tls.server_name: expected a host name from the nodes' certificate, without "
-                    "scheme, port or wildcard");
-    }
     CheckPair(node, "client_certificate", spec_.tls.client_certificate, "client_key",
               spec_.tls.client_key);
   }
@@ -244,6 +220,7 @@ class Reader {
           Text(what, "service", true, "a service of the project", member.service)};
       if (!spec_.service) {
         fields.push_back(Text(what, "node", false, "the name of its OpenSearch node", member.node));
+        fields.push_back(endpoints_.MemberPortField(what));
       }
       ReadFields(item, what, fields, problems_);
       CheckPlace(item, what, member.host, member.project, member.service);
@@ -349,6 +326,7 @@ class Reader {
 
   ClusterSpec& spec_;
   Problems& problems_;
+  EndpointsReader endpoints_{spec_, problems_};
   YAML::Node pauses_{YAML::NodeType::Undefined};
   std::map<std::string, std::string> seen_;  // member, companion or node → where it stands
 };

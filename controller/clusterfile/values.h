@@ -10,8 +10,8 @@ namespace drover::clusterfile {
 // most 64, a letter or digit first.
 std::string NameProblem(const std::string& name);
 
-// Why `url` cannot be an endpoint, "" where it can: http or https, a host, perhaps a port; no user,
-// path or query. Never repeats a password in it.
+// Why `url` cannot be an endpoint, "" where it can: http or https, a host, perhaps a port and a
+// path; no user or query. Never repeats a password in it.
 std::string EndpointProblem(const std::string& url);
 
 // Without a slash at the end, scheme and host in small letters.

@@ -9,6 +9,7 @@
 #include "controller/clusterfile/cluster_file.h"
 #include "controller/clusterfile/labels.h"
 #include "controller/clusterfile/windows.h"
+#include "controller/rollout/planning/agent_endpoint.h"
 #include "controller/rollout/planning/batches.h"
 
 namespace drover::clusterfile {
@@ -78,12 +79,35 @@ void WriteLabels(const ClusterSpec& spec, YAML::Emitter& out) {
   Key(out, "stay") << YAML::DoubleQuoted << spec.stay;
 }
 
+void WriteEndpoints(const ClusterSpec& spec, YAML::Emitter& out) {
+  Key(out, "endpoints");
+  const auto first =
+      spec.endpoints.empty() ? std::nullopt : rollout::AgentEndpoint::Parse(spec.endpoints.front());
+  if (!first) {
+    out << YAML::Flow << spec.endpoints;
+    return;
+  }
+  Line line(out);
+  line.Add("via", "agents");
+  line.Add("scheme", first->scheme);
+  line.Add("port", std::to_string(first->port));
+}
+
+// Empty unless the member is reached through its agent on another port than the first member.
+std::string OwnPort(const ClusterSpec& spec, size_t member) {
+  if (member >= spec.endpoints.size()) return "";
+  const auto first = rollout::AgentEndpoint::Parse(spec.endpoints.front());
+  const auto own = rollout::AgentEndpoint::Parse(spec.endpoints[member]);
+  return first && own && own->port != first->port ? std::to_string(own->port) : "";
+}
+
 void WriteAccess(const ClusterSpec& spec, YAML::Emitter& out) {
-  const bool https = !spec.endpoints.empty() && spec.endpoints.front().rfind("https", 0) == 0;
+  const bool https = !spec.endpoints.empty() && rollout::IsTlsEndpoint(spec.endpoints.front());
   const rollout::TlsSpec& tls = spec.tls;
   if (tls != rollout::TlsSpec{}) {
     Key(out, "tls");
     Line line(out);
+    if (tls.trust_agent) line.Add("trust", "agent");
     line.AddUnlessEmpty("ca", tls.ca);
     line.AddUnlessEmpty("server_name", tls.server_name);
     line.AddUnlessEmpty("client_certificate", tls.client_certificate);
@@ -129,12 +153,14 @@ void WriteService(const rollout::ServiceSpec& service, YAML::Emitter& out) {
 
 void WriteMembers(const ClusterSpec& spec, YAML::Emitter& out) {
   Key(out, "members") << YAML::BeginSeq;
-  for (const rollout::MemberSpec& member : spec.members) {
+  for (size_t i = 0; i < spec.members.size(); ++i) {
+    const rollout::MemberSpec& member = spec.members[i];
     Line line(out);
     line.Add("host", member.host);
     line.Add("project", member.project);
     line.Add("service", member.service);
     if (!spec.service) line.AddUnlessEmpty("node", member.node);
+    line.AddUnlessEmpty("port", OwnPort(spec, i));
   }
   out << YAML::EndSeq;
   if (spec.companions.empty()) return;
@@ -193,9 +219,7 @@ std::string WriteClusterFile(const ClusterSpec& spec, const std::vector<std::str
   Put(Key(out, "name"), spec.name);
   WriteLabels(spec, out);
   WriteWindows(spec.windows, out);
-  if (!spec.service) {
-    Key(out, "endpoints") << YAML::Flow << spec.endpoints;
-  }
+  if (!spec.service) WriteEndpoints(spec, out);
   WriteAccess(spec, out);
   if (spec.service) {
     WriteService(*spec.service, out);

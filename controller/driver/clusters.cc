@@ -19,6 +19,7 @@ StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(
   if (!identity.empty() && find_spec_) {
     if (const auto applied = find_spec_(spec.name); applied.ok() && !applied->service) {
       spec.endpoints = applied->endpoints;
+      spec.members = applied->members;  // for {node} in tls.server_name
       spec.tls = applied->tls;
       spec.auth = applied->auth;
     }

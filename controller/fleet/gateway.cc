@@ -1,5 +1,6 @@
 #include "controller/fleet/gateway.h"
 
+#include <functional>
 #include <utility>
 
 #include "common/rpc/limits.h"
@@ -26,6 +27,8 @@ Gateway::Gateway(const GatewayOptions& options, Authority& authority, store::Fle
       enrolments_(kBurst, kRefill),
       renewals_(kBurst, kRefill),
       queries_(callbacks_),
+      tunnels_(options.tunnel_directory, options.tunnel_idle_timeout,
+               std::bind_front(&Gateway::AskForTunnel, this)),
       service_(std::make_unique<Service>(*this)) {}
 
 Gateway::~Gateway() {
@@ -58,6 +61,8 @@ void Gateway::Shutdown() {
   }
   for (const SessionPtr& session : sessions) EndSession(session, restarting);
   queries_.FailAll(restarting);
+  const std::lock_guard order(order_mutex_);
+  connected_.notify_all();
 }
 
 void Gateway::EndSession(const SessionPtr& session, const Status& status) {

@@ -5,6 +5,8 @@
 #include <grpcpp/grpcpp.h>
 
 #include <atomic>
+#include <chrono>
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -29,6 +31,8 @@
 #include "controller/fleet/rehearsal_hosts.h"
 #include "controller/fleet/session.h"
 #include "controller/fleet/token_bucket.h"
+#include "controller/fleet/tunnel_hub.h"
+#include "controller/fleet/tunnels.h"
 #include "controller/store/fleet_store.h"
 #include "drover/agent/v1/gateway.pb.h"
 
@@ -46,6 +50,9 @@ struct GatewayOptions {
   // obeyed a controller that this one's database knows nothing of. 0: not known, or the operator
   // has said that this controller takes over.
   uint64_t previous_epoch = 0;
+  // For the tunnels' sockets. The gateway creates it, and removes whatever is in it.
+  std::string tunnel_directory = {};
+  Millis tunnel_idle_timeout{120'000};
 };
 
 // Serves drover.agent.v1.AgentGateway. Thread safe. Order of things in main:
@@ -56,6 +63,7 @@ class Gateway final : public Agents,
                       public Leftovers,
                       public RehearsalHosts,
                       public ProcessSearch,
+                      public Tunnels,
                       private Session::Owner {
  public:
   // Reads the hosts from the store. All four outlive the gateway.
@@ -92,6 +100,10 @@ class Gateway final : public Agents,
   void FindProcesses(const std::string& host, const std::string& text,
                      const std::vector<std::string>& environment_keys, Millis timeout,
                      std::function<void(StatusOr<FoundProcesses>)> done) override;
+
+  // Tunnels.
+  StatusOr<std::unique_ptr<TunnelListener>> Listen(const rollout::AgentEndpoint& endpoint,
+                                                   const std::string& name) override;
 
   // Leftovers.
   void ListLeftovers(const std::string& host, Millis timeout,
@@ -145,6 +157,11 @@ class Gateway final : public Agents,
   // gateway_rehearsal.cc
   void AskRehearsal(const std::string& host, agent::v1::Rehearse step, Looked done);
 
+  // gateway_tunnels.cc
+  void AwaitFirstConnection(const std::string& host);
+  void AskForTunnel(const rollout::AgentEndpoint& endpoint, const std::string& id,
+                    std::function<void(const Status&)> answered);
+
   // gateway_stream.cc: the control stream.
   void OnMessage(const SessionPtr& session, agent::v1::AgentMessage& message) override;
   void OnEnd(const SessionPtr& session, const std::string& reason) override;
@@ -188,6 +205,8 @@ class Gateway final : public Agents,
 
   // A change of a host's connection and its place in the callbacks' order are one step.
   std::mutex order_mutex_;
+  std::condition_variable connected_;  // with order_mutex_: an agent has connected, or Shutdown
+  const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
   std::mutex waiting_mutex_;
   // Streams that have not said Hello. Guarded by waiting_mutex_.
   std::map<const Session*, std::weak_ptr<Session>> waiting_;
@@ -206,6 +225,7 @@ class Gateway final : public Agents,
   // Runs what waits for the store.
   Executor records_;
   Queries queries_;
+  TunnelHub tunnels_;
   std::unique_ptr<Service> service_;
 };
 

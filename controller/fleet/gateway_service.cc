@@ -74,4 +74,9 @@ grpc::ServerReadReactor<agent::v1::OutputChunk>* Gateway::Service::UploadOutput(
   return OutputUpload::Make(host->id, gateway_.queries_, gateway_.callbacks_);
 }
 
+TunnelHub::Reactor* Gateway::Service::Tunnel(grpc::CallbackServerContext* context) {
+  const auto host = gateway_.AuthorizeAgent(*context->auth_context());
+  return gateway_.tunnels_.Accept(context, host.ok() ? StatusOr<HostId>(host->id) : host.status());
+}
+
 }  // namespace drover::fleet

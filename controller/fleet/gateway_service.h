@@ -24,6 +24,7 @@ class Gateway::Service final : public agent::v1::AgentGateway::CallbackService {
       grpc::CallbackServerContext* context) override;
   grpc::ServerReadReactor<agent::v1::OutputChunk>* UploadOutput(
       grpc::CallbackServerContext* context, agent::v1::UploadOutputResponse* response) override;
+  TunnelHub::Reactor* Tunnel(grpc::CallbackServerContext* context) override;
 
  private:
   Gateway& gateway_;

@@ -157,6 +157,7 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
     if (*old != nullptr) {
       const Status replaced = Aborted("host " + name + " reconnected; this connection is closed");
       EndSession(*old, replaced);
+      tunnels_.CloseHost(session->host());
       queries_.FailHost(session->host(), Unavailable("host " + name + ": its agent reconnected"));
       callbacks_.Post([this, name] {
         if (listener_ != nullptr) listener_->OnAgentLost(name, "its agent reconnected");
@@ -166,6 +167,7 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
       if (listener_ != nullptr) listener_->OnAgentConnected(name);
     });
   }
+  connected_.notify_all();
   // Shutdown looked for sessions before this one was in the table.
   if (stopping_) EndSession(session, Unavailable("the controller is restarting; connect again"));
   LogInfo("fleet", "host " + name + " connected");
@@ -220,6 +222,7 @@ void Gateway::OnEnd(const SessionPtr& session, const std::string& reason) {
     const std::lock_guard order(order_mutex_);
     if (!hosts_.Detach(*session, now) || !host.has_value()) return;
     StoreLastSeen(session->host(), now);
+    tunnels_.CloseHost(session->host());
     queries_.FailHost(session->host(), Unavailable("host " + host->record.name +
                                                    ": its agent disconnected: " + reason));
     callbacks_.Post([this, name = host->record.name, reason] {

@@ -12,7 +12,7 @@
 
 namespace drover::fleet {
 
-enum class LeftoverKind { kColdCopy, kKeptVolume, kImage };
+enum class LeftoverKind { kColdCopy, kKeptVolume };
 
 struct Leftover {
   LeftoverKind kind = LeftoverKind::kColdCopy;

@@ -1,10 +1,12 @@
 #include "controller/jobs/cluster_survey.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <set>
 #include <utility>
 
+#include "common/base/capabilities.h"
 #include "controller/jobs/gathering.h"
 #include "controller/jobs/node_endpoints.h"
 
@@ -22,7 +24,7 @@ constexpr size_t kEndpointsAsked = 3;
 
 struct Tried {
   const NodeContainer* node;
-  std::vector<std::string> places;
+  std::vector<std::array<std::string, 2>> places;  // each with HTTP and with HTTPS
   EndpointView best;
   Access access = Access::kSilent;
 };
@@ -41,9 +43,9 @@ void Keep(const EndpointView& answer, Tried* tried) {
 void AskWhoTheyAre(const Parts& parts, size_t round, const std::vector<Tried*>& some) {
   rollout::ClusterSpec spec;
   spec.name = "that is looked for";
+  spec.tls.trust_agent = true;
   for (const Tried* tried : some) {
-    spec.endpoints.push_back("http://" + tried->places[round]);
-    spec.endpoints.push_back("https://" + tried->places[round]);
+    for (const std::string& url : tried->places[round]) spec.endpoints.push_back(url);
   }
   const auto api = parts.cluster_api(spec);
   if (!api.ok()) return;
@@ -87,29 +89,95 @@ SeenCluster LookAtFound(const Parts& parts, const rollout::ClusterSpec& spec,
   return seen;
 }
 
-}  // namespace
+std::vector<Tried> TryThroughAgents(const Parts& parts, const std::vector<NodeContainer>& nodes,
+                                    const std::vector<rollout::HostView>& hosts) {
+  std::set<std::string> capable;
+  for (const rollout::HostView& host : hosts) {
+    if (host.capabilities.contains(capability::kTunnels)) capable.insert(host.name);
+  }
+  std::vector<Tried> all;
+  for (const NodeContainer& node : nodes) {
+    if (!capable.contains(node.host)) continue;
+    all.push_back({&node, {}, {}});
+    for (rollout::AgentEndpoint plain : ThroughAgent(node)) {
+      rollout::AgentEndpoint secure = plain;
+      plain.scheme = "http";
+      secure.scheme = "https";
+      all.back().places.push_back({plain.Url(), secure.Url()});
+    }
+  }
+  TryAll(parts, all);
+  return all;
+}
 
-Survey SurveyClusters(const Parts& parts, Executor& jobs, const std::vector<NodeContainer>& nodes,
-                      const std::map<std::string, std::string>& host_addresses) {
+std::vector<Tried> TryDirectly(const Parts& parts, const std::vector<NodeContainer>& nodes,
+                               const std::map<std::string, std::string>& host_addresses) {
   std::vector<Tried> all;
   for (const NodeContainer& node : nodes) {
     const auto address = host_addresses.find(node.host);
-    all.push_back(
-        {&node, PublishedAt(node, address == host_addresses.end() ? "" : address->second), {}});
+    all.push_back({&node, {}, {}});
+    for (const std::string& place :
+         PublishedAt(node, address == host_addresses.end() ? "" : address->second)) {
+      all.back().places.push_back({"http://" + place, "https://" + place});
+    }
   }
   TryAll(parts, all);
+  return all;
+}
 
+std::map<std::string, EndpointView> BestAnswers(const std::vector<Tried>& all) {
+  std::map<std::string, EndpointView> answers;
+  for (const Tried& tried : all) {
+    if (!tried.best.url.empty()) answers[tried.node->Place()] = tried.best;
+  }
+  return answers;
+}
+
+}  // namespace
+
+const EndpointView* Survey::AnswerOf(const NodeContainer& node) const {
+  const EndpointView* best = nullptr;
+  for (const auto* answers : {&endpoints, &through_agents}) {
+    const auto found = answers->find(node.Place());
+    if (found == answers->end()) continue;
+    if (best == nullptr || AccessOf(node, found->second) > AccessOf(node, *best)) {
+      best = &found->second;
+    }
+  }
+  return best;
+}
+
+bool Survey::HasTunnel(const NodeContainer& node) const {
+  const auto found = through_agents.find(node.Place());
+  if (found == through_agents.end()) return false;
+  const std::string& error = found->second.error;
+  // An agent that did not answer has not said what its policy allows.
+  return error.find(rollout::kNoTunnel) == std::string::npos &&
+         error.find(node.host + ": its agent") == std::string::npos;
+}
+
+Survey SurveyClusters(const Parts& parts, Executor& jobs, const std::vector<NodeContainer>& nodes,
+                      const FleetSearch& search) {
   Survey survey;
+  survey.through_agents = BestAnswers(TryThroughAgents(parts, nodes, search.hosts));
+  if (!std::ranges::all_of(nodes, [&](const auto& node) { return survey.HasTunnel(node); })) {
+    survey.endpoints = BestAnswers(TryDirectly(parts, nodes, search.addresses));
+  }
+
   std::map<std::string, rollout::ClusterSpec> found;  // by uuid
   std::set<std::string> uuids;
-  for (const Tried& tried : all) {
-    if (tried.best.url.empty()) continue;
-    survey.endpoints[tried.node->Place()] = tried.best;
-    if (tried.access != Access::kOpen) continue;
-    uuids.insert(tried.best.cluster_uuid);
-    rollout::ClusterSpec& spec = found[tried.best.cluster_uuid];
-    spec.name = tried.best.cluster_name;
-    if (spec.endpoints.size() < kEndpointsAsked) spec.endpoints.push_back(tried.best.url);
+  for (const NodeContainer& node : nodes) {
+    const EndpointView* const answer = survey.AnswerOf(node);
+    if (answer == nullptr || AccessOf(node, *answer) != Access::kOpen) continue;
+    uuids.insert(answer->cluster_uuid);
+    rollout::ClusterSpec& spec = found[answer->cluster_uuid];
+    spec.name = answer->cluster_name;
+    spec.tls.trust_agent = true;
+    // A client's endpoints are all of one kind.
+    const bool fits =
+        spec.endpoints.empty() ||
+        rollout::UsesAgents(spec) == rollout::AgentEndpoint::Parse(answer->url).has_value();
+    if (fits && spec.endpoints.size() < kEndpointsAsked) spec.endpoints.push_back(answer->url);
   }
   Gathering<std::string, SeenCluster> looks(uuids, [&](const std::string& uuid, auto done) {
     const bool taken = jobs.Post(

@@ -21,15 +21,23 @@ struct SeenCluster {
 };
 
 struct Survey {
-  // By NodeContainer::Place(): the best answer there was; none where the node publishes no port.
+  // By NodeContainer::Place(): the best answer at a published port. None if the node publishes no
+  // port, or if every host allows tunnels.
   std::map<std::string, rollout::EndpointView> endpoints;
   std::vector<SeenCluster> clusters;  // one for each uuid
+  // The same through the node's agent; none if the agent is too old.
+  std::map<std::string, rollout::EndpointView> through_agents = {};
+
+  // The better of the two answers; null if there is none.
+  const rollout::EndpointView* AnswerOf(const NodeContainer& node) const;
+  // Whether the node's host allows a tunnel to it. The node itself may not be listening yet.
+  bool HasTunnel(const NodeContainer& node) const;
 };
 
 // Blocks for as long as the slowest answers, within limits whatever hangs. Sends no password.
 // `jobs` runs what may hang; `parts` must outlive it.
 Survey SurveyClusters(const Parts& parts, Executor& jobs, const std::vector<NodeContainer>& nodes,
-                      const std::map<std::string, std::string>& host_addresses);
+                      const FleetSearch& search);
 
 }  // namespace drover::jobs
 

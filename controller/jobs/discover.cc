@@ -73,8 +73,11 @@ class Draft {
            " is its name in Drover");
     }
     AddMembers();
-    for (const GroupMember& member : group_.members) NoteRisks(*member.container);
-    AddEndpoints();
+    const bool via_agents = std::ranges::all_of(group_.members, [this](const GroupMember& member) {
+      return survey_.HasTunnel(*member.container);
+    });
+    for (const GroupMember& member : group_.members) NoteRisks(*member.container, via_agents);
+    via_agents ? AddAgentEndpoints() : AddEndpoints();
     if (group_.cluster == nullptr) NoteGrouping();
     AddRepository();
     AddCompanions(shared_projects);
@@ -98,8 +101,8 @@ class Draft {
          "; add node: to each, one of " + Joined(left, ", "));
   }
 
-  void NoteRisks(const NodeContainer& node) {
-    if (const int port = EphemeralHttpPort(node); port != 0) {
+  void NoteRisks(const NodeContainer& node, bool via_agents) {
+    if (const int port = EphemeralHttpPort(node); port != 0 && !via_agents) {
       Note(node.Place() + " publishes HTTP on the ephemeral port " + std::to_string(port) +
            ", which changes at each start: set a fixed host port in the Compose file");
     }
@@ -115,6 +118,66 @@ class Draft {
   std::string AddressOf(const std::string& host) const {
     const auto found = search_.addresses.find(host);
     return found == search_.addresses.end() ? "" : found->second;
+  }
+
+  void AddAgentEndpoints() {
+    std::vector<rollout::AgentEndpoint> endpoints;
+    std::vector<std::string> silent;
+    std::string scheme;
+    bool user = false;
+    bool certificate = false;
+    for (const GroupMember& member : group_.members) {
+      const NodeContainer& node = *member.container;
+      const rollout::EndpointView& answer = survey_.through_agents.at(node.Place());
+      const Access access = AccessOf(node, answer);
+      endpoints.push_back(
+          rollout::AgentEndpoint::Parse(answer.url).value_or(ThroughAgent(node).front()));
+      if (access == Access::kSilent) {
+        silent.push_back(answer.error);
+      } else {
+        scheme = endpoints.back().scheme;
+      }
+      user = user || access == Access::kUser;
+      certificate = certificate || access == Access::kCertificate;
+    }
+    if (!silent.empty()) {
+      Note(std::string(scheme.empty() ? "no member answers, so scheme and port are guesses ("
+                                      : "some members did not answer (") +
+           Some(silent) + ")");
+    }
+    if (scheme.empty()) scheme = GuessScheme(*group_.members.front().container);
+    for (rollout::AgentEndpoint& endpoint : endpoints) {
+      endpoint.scheme = scheme;
+      proposal_.spec.endpoints.push_back(endpoint.Url());
+    }
+    proposal_.spec.tls.trust_agent = scheme == "https";
+    if (proposal_.spec.tls.trust_agent) {
+      Note(
+          "trust: agent does not verify the nodes' certificates; to verify them, replace it with "
+          "ca and server_name");
+    }
+    if (certificate) Note("the nodes require tls.client_certificate and tls.client_key");
+    NoteAccess(user, false);
+  }
+
+  // For nodes that the controller cannot reach directly.
+  void NoteTunnels() {
+    std::vector<std::string> obstacles;
+    for (const GroupMember& member : group_.members) {
+      const NodeContainer& node = *member.container;
+      if (survey_.HasTunnel(node)) continue;
+      const auto answer = survey_.through_agents.find(node.Place());
+      const std::string obstacle =
+          answer == survey_.through_agents.end()
+              ? "host " + node.host + ": first upgrade the agent, then add reach: [" +
+                    std::to_string(ThroughAgent(node).front().port) + "] to its policy"
+              : answer->second.error.substr(answer->second.error.find(": ") + 2);
+      if (std::ranges::count(obstacles, obstacle) == 0) obstacles.push_back(obstacle);
+    }
+    Note(
+        "to reach every node through its agent, without a published port, fix this and run "
+        "discover again: " +
+        Some(obstacles));
   }
 
   void AddEndpoints() {
@@ -149,6 +212,7 @@ class Draft {
     } else if (!silent.empty()) {
       Note("endpoints that did not answer are left out (" + Some(silent) + ")");
     }
+    if (!silent.empty()) NoteTunnels();
   }
 
   void NoteAccess(bool user, bool certificate) {

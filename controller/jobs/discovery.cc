@@ -50,8 +50,7 @@ Discovery::Discovery(const Parts& parts, size_t most_surveys)
 Proposals Discovery::Search(const std::string& focus) {
   const FleetSearch search = SearchFleet(parts_);
   const FoundNodes found = FindNodes(search);
-  return Propose(search, found, SurveyClusters(parts_, surveys_, found.nodes, search.addresses),
-                 focus);
+  return Propose(search, found, SurveyClusters(parts_, surveys_, found.nodes, search), focus);
 }
 
 std::unique_ptr<Source<pb::StreamClustersResponse>> Discovery::Run(const std::string& focus) {

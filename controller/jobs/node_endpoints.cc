@@ -84,6 +84,28 @@ std::vector<std::string> PublishedAt(const NodeContainer& node, const std::strin
   return places;
 }
 
+std::vector<rollout::AgentEndpoint> ThroughAgent(const NodeContainer& node) {
+  std::vector<int> ports = {HttpPort(node)};
+  // http.port may be set in opensearch.yml. Its default range is 9200-9300.
+  if (node.Variable("http.port").empty() && node.service.container) {
+    for (const Port& port : node.service.container->ports) {
+      const int own = port.container_port;
+      if (own > kUsualPort && own < kUsualPort + 100 && std::ranges::count(ports, own) == 0) {
+        ports.push_back(own);
+      }
+    }
+  }
+  std::vector<rollout::AgentEndpoint> endpoints;
+  for (const int port : ports) {
+    endpoints.push_back({"", node.host, node.project, node.service.name, port});
+  }
+  return endpoints;
+}
+
+std::string GuessScheme(const NodeContainer& node) {
+  return SecurityIsOff(node) ? "http" : "https";
+}
+
 int EphemeralHttpPort(const NodeContainer& node) {
   for (const Port& port : HttpPorts(node)) {
     if (port.ephemeral) return port.host_port;
@@ -92,7 +114,7 @@ int EphemeralHttpPort(const NodeContainer& node) {
 }
 
 std::string GuessEndpoint(const NodeContainer& node, const std::string& host_address) {
-  const std::string scheme = SecurityIsOff(node) ? "http://" : "https://";
+  const std::string scheme = GuessScheme(node) + "://";
   const std::vector<Port> ports = HttpPorts(node);
   const int port = ports.empty() ? HttpPort(node) : ports.front().host_port;
   if (!ports.empty() && NamesAddress(ports.front().host_ip)) {

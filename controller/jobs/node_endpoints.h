@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controller/jobs/found_nodes.h"
+#include "controller/rollout/planning/agent_endpoint.h"
 #include "controller/rollout/planning/observation.h"
 
 namespace drover::jobs {
@@ -14,6 +15,13 @@ namespace drover::jobs {
 // nothing where it publishes none. `host_address` is where the agent connects from, where known. No
 // other address is ever tried: what a configuration names may be somebody else's.
 std::vector<std::string> PublishedAt(const NodeContainer& node, const std::string& host_address);
+
+// Endpoints through the node's agent for the container ports that may serve HTTP, the likeliest
+// first, without a scheme.
+std::vector<rollout::AgentEndpoint> ThroughAgent(const NodeContainer& node);
+
+// What the node's environment suggests: "http" or "https".
+std::string GuessScheme(const NodeContainer& node);
 
 // An address for a person to correct, where none was found to answer.
 std::string GuessEndpoint(const NodeContainer& node, const std::string& host_address);

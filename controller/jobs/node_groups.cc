@@ -64,14 +64,14 @@ class Grouper {
   // Who answers at a container's own port is its node.
   void ByEndpoint() {
     for (size_t i = 0; i < nodes_.size(); ++i) {
-      const auto found = survey_.endpoints.find(nodes_[i].Place());
-      if (found == survey_.endpoints.end()) continue;
-      if (AccessOf(nodes_[i], found->second) != Access::kOpen) continue;
+      const rollout::EndpointView* const found = survey_.AnswerOf(nodes_[i]);
+      if (found == nullptr) continue;
+      if (AccessOf(nodes_[i], *found) != Access::kOpen) continue;
       for (const SeenCluster& cluster : survey_.clusters) {
-        if (cluster.uuid != found->second.cluster_uuid) continue;
-        const NodeView* const node = NodeNamed(cluster, found->second.node_name);
+        if (cluster.uuid != found->cluster_uuid) continue;
+        const NodeView* const node = NodeNamed(cluster, found->node_name);
         if (node == nullptr || !taken_.contains(node)) {
-          Put(i, cluster, node, found->second.node_name);
+          Put(i, cluster, node, found->node_name);
         }
       }
     }
@@ -83,9 +83,9 @@ class Grouper {
     const std::string name = nodes_[i].Variable("cluster.name");
     if (!name.empty() && name != cluster.name) return false;
     // A cluster that answers without a password does so at each of its nodes.
-    const auto answer = survey_.endpoints.find(nodes_[i].Place());
-    if (answer == survey_.endpoints.end()) return true;
-    const Access access = AccessOf(nodes_[i], answer->second);
+    const rollout::EndpointView* const answer = survey_.AnswerOf(nodes_[i]);
+    if (answer == nullptr) return true;
+    const Access access = AccessOf(nodes_[i], *answer);
     return access == Access::kSilent || access == Access::kOpen;
   }
 

@@ -4,5 +4,5 @@ drover_room(drover_opensearch
     parse_indices.cc parse_nodes.cc parse_snapshots.cc refill.cc reindex_api.cc reindex_body.cc reindex_client.cc reindex_fit.cc
     parse_tasks.cc permissions.cc reindex_proof.cc refusal.cc
     rest_client.cc rest_cluster_api.cc restore_calls.cc retry_shards.cc searchable_snapshots.cc security_check.cc settled.cc
-    settings_calls.cc snapshot_calls.cc transfer_failure.cc upgrade_snapshots.cc version_id.cc rehearsal_node.cc
+    settings_calls.cc snapshot_calls.cc transfer_failure.cc tunnel_routing.cc upgrade_snapshots.cc version_id.cc rehearsal_node.cc
   DEPENDS drover_base drover_rollout CURL::libcurl)

@@ -16,6 +16,10 @@
 #include "controller/rollout/planning/observation.h"
 #include "controller/rollout/planning/restore.h"
 
+namespace drover::fleet {
+class Tunnels;
+}  // namespace drover::fleet
+
 namespace drover::opensearch {
 
 // Setting → value; no value puts the default back (null).
@@ -198,7 +202,9 @@ class ClusterApi {
 using ClusterApiFactory =
     std::function<StatusOr<std::shared_ptr<ClusterApi>>(const rollout::ClusterSpec&)>;
 
-StatusOr<std::shared_ptr<ClusterApi>> MakeRestClusterApi(const rollout::ClusterSpec& spec);
+// `tunnels` is for `via: agents`, and outlives every call of the client.
+StatusOr<std::shared_ptr<ClusterApi>> MakeRestClusterApi(const rollout::ClusterSpec& spec,
+                                                         fleet::Tunnels* tunnels = nullptr);
 
 }  // namespace drover::opensearch
 

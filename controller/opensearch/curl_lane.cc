@@ -2,6 +2,7 @@
 
 #include <curl/curl.h>
 
+#include <atomic>
 #include <memory>
 #include <string_view>
 
@@ -69,7 +70,11 @@ class Handle {
     if (easy_ == nullptr) return;
     SetRequest();
     SetConnection(settings);
-    SetServerName(settings.server_name);
+    if (transfer.unix_socket.empty()) {
+      SetServerName(settings.server_name);
+    } else {
+      SetUnixSocket();
+    }
   }
   ~Handle() {
     curl_easy_cleanup(easy_);
@@ -138,6 +143,14 @@ class Handle {
     curl_easy_setopt(easy_, CURLOPT_CURLU, url_);
   }
 
+  void SetUnixSocket() {
+    curl_easy_setopt(easy_, CURLOPT_UNIX_SOCKET_PATH, transfer_.unix_socket.c_str());
+    curl_easy_setopt(easy_, CURLOPT_TCP_KEEPALIVE, 0L);
+    if (!transfer_.trust_peer) return;
+    curl_easy_setopt(easy_, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(easy_, CURLOPT_SSL_VERIFYHOST, 0L);
+  }
+
   void SetConnection(const ConnectionSettings& settings) {
     curl_easy_setopt(easy_, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, static_cast<long>(transfer_.timeout.count()));
@@ -198,6 +211,8 @@ void TakeEnded(CURLM* multi) {
 CurlLane::CurlLane() {
   static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
   (void)initialized;
+  static std::atomic<uint64_t> lanes{0};
+  id_ = ++lanes;
   multi_ = curl_multi_init();
   curl_multi_setopt(static_cast<CURLM*>(multi_), CURLMOPT_MAXCONNECTS, kKeptConnections);
 }

@@ -3,6 +3,7 @@
 #define DROVER_CONTROLLER_OPENSEARCH_CURL_LANE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,13 +26,16 @@ struct Transfer {
   // Never over a kept connection. libcurl sends a request again by itself where a kept connection
   // turns out to be closed; this is for requests that must not be sent twice.
   bool fresh_connection = false;
+  std::string unix_socket = {};  // if set, connects there instead of to the URL's host
+  bool trust_peer = false;       // with unix_socket only: the certificate is not verified
 
-  int curl_code = 0;        // CURLcode; 0 where an answer came
-  std::string curl_detail;  // libcurl's own words
-  int os_errno = 0;         // of a failed connect
-  long verify_result = 0;   // X509_V_ERR_*; 0 where the certificate was good
-  bool sent = false;        // at least a part of the request went out
-  bool too_long = false;    // the answer passed the limit and was given up
+  int curl_code = 0;              // CURLcode; 0 where an answer came
+  std::string curl_detail;        // libcurl's own words
+  int os_errno = 0;               // of a failed connect
+  long verify_result = 0;         // X509_V_ERR_*; 0 where the certificate was good
+  bool sent = false;              // at least a part of the request went out
+  bool too_long = false;          // the answer passed the limit and was given up
+  bool tunnel_timed_out = false;  // its agent did not open the tunnel in time
   long status = 0;
   std::string answer;
   // Of the certificate that the server showed; nothing over a connection that was kept.
@@ -53,7 +57,11 @@ class CurlLane {
   void Run(const ConnectionSettings& settings, size_t answer_limit,
            std::vector<Transfer>& transfers);
 
+  // No other lane of this process has it.
+  uint64_t id() const { return id_; }
+
  private:
+  uint64_t id_;
   void* multi_;  // CURLM, owned; holds the connections
 };
 

@@ -31,7 +31,8 @@ json AliasAction(const char* action, const std::string& index, const std::string
 
 class RestReindexApi final : public ReindexApi {
  public:
-  explicit RestReindexApi(const rollout::ClusterSpec& spec) : client_(spec) {}
+  RestReindexApi(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels)
+      : client_(spec, tunnels) {}
 
   StatusOr<rollout::ReindexView> Look(const std::string& index, const std::string& task) override {
     rollout::ReindexView view;
@@ -310,10 +311,11 @@ class RestReindexApi final : public ReindexApi {
 
 }  // namespace
 
-StatusOr<std::shared_ptr<ReindexApi>> MakeRestReindexApi(const rollout::ClusterSpec& spec) {
+StatusOr<std::shared_ptr<ReindexApi>> MakeRestReindexApi(const rollout::ClusterSpec& spec,
+                                                         fleet::Tunnels* tunnels) {
   // The same things are wrong with a spec for either client.
   DROVER_RETURN_IF_ERROR(MakeRestClusterApi(spec).status());
-  return std::shared_ptr<ReindexApi>(std::make_shared<RestReindexApi>(spec));
+  return std::shared_ptr<ReindexApi>(std::make_shared<RestReindexApi>(spec, tunnels));
 }
 
 }  // namespace drover::opensearch

@@ -12,6 +12,10 @@
 #include "controller/rollout/planning/cluster_spec.h"
 #include "controller/rollout/planning/reindex.h"
 
+namespace drover::fleet {
+class Tunnels;
+}  // namespace drover::fleet
+
 namespace drover::opensearch {
 
 // `index` is always the name of the index that is made anew. Every call blocks; errors are those of
@@ -61,7 +65,8 @@ class ReindexApi {
 using ReindexApiFactory =
     std::function<StatusOr<std::shared_ptr<ReindexApi>>(const rollout::ClusterSpec&)>;
 
-StatusOr<std::shared_ptr<ReindexApi>> MakeRestReindexApi(const rollout::ClusterSpec& spec);
+StatusOr<std::shared_ptr<ReindexApi>> MakeRestReindexApi(const rollout::ClusterSpec& spec,
+                                                         fleet::Tunnels* tunnels = nullptr);
 
 }  // namespace drover::opensearch
 

@@ -31,8 +31,9 @@ json Template(const std::string& pattern, const json& content) {
       {"index_patterns", json::array({pattern})}, {"priority", kFirstOfAll}, {"template", content}};
 }
 
-RestOptions Options() {
+RestOptions Options(fleet::Tunnels* tunnels) {
   RestOptions options;
+  options.tunnels = tunnels;
   options.answer_limit = kAnswerLimit;
   options.bind_to_first_cluster = true;
   return options;
@@ -40,7 +41,8 @@ RestOptions Options() {
 
 }  // namespace
 
-ReindexClient::ReindexClient(const rollout::ClusterSpec& spec) : client_(spec, Options()) {}
+ReindexClient::ReindexClient(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels)
+    : client_(spec, Options(tunnels)) {}
 
 StatusOr<json> ReindexClient::Ask(const std::string& path) {
   const RestRequest request{.path = path, .timeout = kAskTimeout};

@@ -14,7 +14,7 @@ namespace drover::opensearch {
 
 class ReindexClient {
  public:
-  explicit ReindexClient(const rollout::ClusterSpec& spec);
+  explicit ReindexClient(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels = nullptr);
 
   const std::string& cluster() const { return client_.spec().name; }
 

@@ -9,6 +9,7 @@
 #include "controller/opensearch/parse_nodes.h"
 #include "controller/opensearch/refusal.h"
 #include "controller/opensearch/transfer_failure.h"
+#include "controller/opensearch/tunnel_routing.h"
 
 namespace drover::opensearch {
 namespace {
@@ -262,6 +263,14 @@ void RestClient::RunByTransport(std::vector<Transfer>& transfers) {
   }
 }
 
+void RestClient::RunOn(CurlLane& lane, const ConnectionSettings& settings,
+                       std::vector<Transfer>& transfers) {
+  if (options_.tunnels == nullptr || !rollout::UsesAgents(spec_)) {
+    return lane.Run(settings, options_.answer_limit, transfers);
+  }
+  RunThroughAgents(*options_.tunnels, spec_, lane, settings, options_.answer_limit, transfers);
+}
+
 void RestClient::Run(const ConnectionSettings& settings, std::vector<Transfer>& transfers) {
   if (transport_ != nullptr) return RunByTransport(transfers);
   std::unique_ptr<CurlLane> lane;
@@ -274,14 +283,14 @@ void RestClient::Run(const ConnectionSettings& settings, std::vector<Transfer>& 
   }
   if (!lane) lane = std::make_unique<CurlLane>();
   const std::vector<Transfer> unsent = transfers;
-  lane->Run(settings, options_.answer_limit, transfers);
+  RunOn(*lane, settings, transfers);
   // One broken connection does not mean that the node is down, and it may be the only endpoint.
   for (size_t i = 0; i < transfers.size(); ++i) {
     if (unsent[i].method != "GET" || unsent[i].fresh_connection || !WasCutOff(transfers[i]))
       continue;
     std::vector<Transfer> again = {unsent[i]};
     again[0].fresh_connection = true;
-    lane->Run(settings, options_.answer_limit, again);
+    RunOn(*lane, settings, again);
     if (again[0].curl_code != 0) break;
     transfers[i] = std::move(again[0]);
   }
@@ -317,7 +326,8 @@ RestClient::Judgement RestClient::JudgeFailure(const RestRequest& request, size_
                                std::to_string(options_.answer_limit) + " bytes")};
   }
   // A slow answer to another question says nothing about how fast it can say who it is.
-  const bool costly = TimedOut(transfer) && (!transfer.sent || request.path == "/");
+  const bool costly =
+      transfer.tunnel_timed_out || (TimedOut(transfer) && (!transfer.sent || request.path == "/"));
   if (request.repeatable || !transfer.sent) {
     return {Verdict::kAskNext, Unavailable(url + ": " + reason), reason, costly};
   }

@@ -11,6 +11,7 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
+#include "controller/fleet/tunnels.h"
 #include "controller/opensearch/curl_lane.h"
 #include "controller/opensearch/endpoint_pool.h"
 #include "controller/opensearch/transport.h"
@@ -43,6 +44,7 @@ struct RestOptions {
   Millis endpoint_memory{5'000};  // how long a failed endpoint stays behind the others
   size_t answer_limit = 64 * 1024 * 1024;
   bool bind_to_first_cluster = false;  // for a long job that makes no observation
+  fleet::Tunnels* tunnels = nullptr;   // for `via: agents`; outlives every call
 };
 
 // Thread safe. Every call reads the spec's files (CA, certificate, password) afresh and fails with
@@ -102,6 +104,7 @@ class RestClient {
                      size_t endpoint, const std::vector<size_t>& unknown, Survey& survey);
   Transfer MakeTransfer(const RestRequest& request, size_t endpoint) const;
   void Run(const ConnectionSettings& settings, std::vector<Transfer>& transfers);
+  void RunOn(CurlLane& lane, const ConnectionSettings& settings, std::vector<Transfer>& transfers);
   void RunByTransport(std::vector<Transfer>& transfers);
   Judgement Judge(const RestRequest& request, size_t endpoint, Transfer& transfer) const;
   Judgement JudgeAnswer(const RestRequest& request, size_t endpoint, Transfer& transfer) const;

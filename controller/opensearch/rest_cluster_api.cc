@@ -63,7 +63,8 @@ std::string HealthPath(const rollout::HealthCondition& condition, Millis timeout
 
 class RestClusterApi final : public ClusterApi {
  public:
-  explicit RestClusterApi(const rollout::ClusterSpec& spec) : client_(spec, RestOptions{}) {}
+  RestClusterApi(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels)
+      : client_(spec, RestOptions{.tunnels = tunnels}) {}
 
   void Bind(const rollout::ClusterIdentity& identity) override { client_.Bind(identity); }
 
@@ -371,7 +372,8 @@ class RestClusterApi final : public ClusterApi {
 
 }  // namespace
 
-StatusOr<std::shared_ptr<ClusterApi>> MakeRestClusterApi(const rollout::ClusterSpec& spec) {
+StatusOr<std::shared_ptr<ClusterApi>> MakeRestClusterApi(const rollout::ClusterSpec& spec,
+                                                         fleet::Tunnels* tunnels) {
   if (spec.endpoints.empty()) {
     return InvalidArgument("cluster " + spec.name + ": endpoints is empty; add at least one");
   }
@@ -382,7 +384,7 @@ StatusOr<std::shared_ptr<ClusterApi>> MakeRestClusterApi(const rollout::ClusterS
     }
   }
   DROVER_RETURN_IF_ERROR(LoadConnectionSettings(spec).status());
-  return std::shared_ptr<ClusterApi>(std::make_shared<RestClusterApi>(spec));
+  return std::shared_ptr<ClusterApi>(std::make_shared<RestClusterApi>(spec, tunnels));
 }
 
 }  // namespace drover::opensearch

@@ -5,6 +5,8 @@
 
 #include <cstring>
 
+#include "controller/rollout/planning/agent_endpoint.h"
+
 namespace drover::opensearch {
 namespace {
 
@@ -15,7 +17,10 @@ bool Contains(const std::string& text, const char* part) {
 bool IsTls(const Transfer& transfer) { return transfer.url.rfind("https://", 0) == 0; }
 
 std::string Authority(const rollout::ClusterSpec& spec) {
-  if (spec.tls.ca.empty()) return "set tls.ca to the CA certificate";
+  if (spec.tls.ca.empty()) {
+    return std::string("set tls.ca to the CA certificate") +
+           (rollout::UsesAgents(spec) ? ", or set tls: {trust: agent}" : "");
+  }
   return "add that CA certificate to tls.ca (" + spec.tls.ca + ")";
 }
 
@@ -24,7 +29,8 @@ std::string DescribeCertificate(const Transfer& transfer, const rollout::Cluster
   if (Contains(transfer.curl_detail, "subject name")) {
     return "its certificate is for another name or address (" + transfer.curl_detail +
            "); it has " + transfer.certificate_names +
-           ": set tls.server_name to one of these names, or use one under endpoints";
+           ": set tls.server_name to one of these names" +
+           (rollout::UsesAgents(spec) ? "" : ", or use one under endpoints");
   }
   switch (transfer.verify_result) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
@@ -64,16 +70,21 @@ std::string DescribeAlert(const Transfer& transfer, const rollout::ClusterSpec& 
          spec.tls.client_certificate + "): " + transfer.curl_detail;
 }
 
+std::string SchemeSetting(const rollout::ClusterSpec& spec, const std::string& scheme) {
+  return (rollout::UsesAgents(spec) ? "scheme: " + scheme : scheme + "://") + " under endpoints";
+}
+
 std::string DescribeHandshake(const Transfer& transfer, const rollout::ClusterSpec& spec) {
   if (Contains(transfer.curl_detail, "wrong version number") ||
       Contains(transfer.curl_detail, "packet length too long") ||
       Contains(transfer.curl_detail, "http request")) {
-    return "it does not use TLS: change https:// to http:// under endpoints";
+    return std::string("it does not use TLS: change ") +
+           (rollout::UsesAgents(spec) ? "" : "https:// ") + "to " + SchemeSetting(spec, "http");
   }
   const std::string alert = DescribeAlert(transfer, spec);
   if (!alert.empty()) return alert;
-  return "the TLS handshake failed: " + transfer.curl_detail +
-         " (if it does not use TLS, write http:// under endpoints)";
+  return "the TLS handshake failed: " + transfer.curl_detail + " (if it does not use TLS, write " +
+         SchemeSetting(spec, "http") + ")";
 }
 
 std::string DescribeBroken(const Transfer& transfer, const rollout::ClusterSpec& spec) {
@@ -81,7 +92,7 @@ std::string DescribeBroken(const Transfer& transfer, const rollout::ClusterSpec&
   if (!alert.empty()) return alert;
   std::string text = "it closed the connection without a complete response";
   if (!IsTls(transfer) && transfer.curl_code == CURLE_GOT_NOTHING) {
-    text += " (if it uses TLS, write https:// under endpoints)";
+    text += " (if it uses TLS, write " + SchemeSetting(spec, "https") + ")";
   }
   return text;
 }

@@ -91,6 +91,7 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
     lines.push_back("send these requests to " + plan.spec.name +
                     (uuid.empty() ? "" : ", if GET / shows cluster_uuid " + uuid) + ":");
     lines.insert(lines.end(), requests.begin(), requests.end());
+    if (const std::string how = HowToSend(plan.spec); !how.empty()) lines.push_back(how);
   }
   if (lines.empty())
     lines.emplace_back("the rollout has no setting to restore and no node to start");

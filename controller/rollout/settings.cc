@@ -6,8 +6,8 @@ namespace drover::rollout {
 namespace {
 
 // The cluster manager gives up an update that it could not begin for this long
-// (cluster_manager_timeout).
-constexpr Millis kPutLands{30'000};
+// (cluster_manager_timeout). Before that an agent may hold the request (tunnel::kMaxChunkAge).
+constexpr Millis kPutLands = Millis(30'000) + Millis(10'000);
 
 std::optional<std::string> ValueOf(const ClusterObservation& cluster, const std::string& name) {
   const auto it = cluster.persistent_settings.find(name);

@@ -30,6 +30,7 @@ const std::vector<Room> kRooms = {
     {"common/rpc",
      {"common/base/", "common/crypto/", "grpc", "google/", "absl/synchronization/", "nss.h"}},
     {"common/metrics", {"common/base/"}},
+    {"common/tunnel", {"common/base/", "boost/"}},
     {"common/yaml", {"common/base/", "yaml-cpp/"}},
     {"agent/process", {"common/base/"}},
     {"agent/docker", {"common/base/", "boost/", "nlohmann/"}},
@@ -65,7 +66,8 @@ const std::vector<Room> kRooms = {
       "boost/preprocessor/", "google/protobuf/", "SQLiteCpp/", "sqlite3.h"}},
     // x509_vfy.h: the numbers by which curl reports why a certificate was refused.
     {"controller/opensearch",
-     {"common/base/", "controller/rollout/", "curl/", "nlohmann/", "openssl/x509_vfy.h"}},
+     {"common/base/", "common/tunnel/protocol.h", "controller/fleet/tunnels.h",
+      "controller/rollout/", "curl/", "nlohmann/", "openssl/x509_vfy.h"}},
     // fleet/agents.h, leftovers.h and fleet_admin.h are interfaces of plain structs.
     {"controller/driver",
      {"common/base/", "common/crypto/", "controller/rollout/", "controller/campaign/",
@@ -124,8 +126,8 @@ const std::vector<Library> kLibraries = {
     {"xxhash.h", {"agent/volumes/tree_digest.cc"}},
     {"curl/", {"controller/opensearch/", "web/notify/curl_sender.cc"}},
     {"boost/",
-     {"agent/docker/", "controller/store/stored_fields.h", "web/server/connection.h",
-      "web/server/server.cc"}},
+     {"agent/docker/", "common/tunnel/io_loop.cc", "controller/store/stored_fields.h",
+      "web/server/connection.h", "web/server/server.cc"}},
     {"zlib.h", {"web/server/pages.cc"}},
     {"openssl/", {"common/crypto/", "controller/opensearch/"}},
     {"CLI/",

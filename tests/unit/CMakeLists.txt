@@ -1,4 +1,4 @@
-foreach(room common agent rollout campaign attention clusterfile config driver store opensearch fleet api cli web)
+foreach(room common agent rollout campaign attention clusterfile config driver store opensearch fleet tunnel api cli web)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt)
     add_subdirectory(${room})
   endif()

@@ -1,5 +1,7 @@
 #include "controller/rollout/checks/calls.h"
 
+#include "controller/rollout/planning/agent_endpoint.h"
+
 namespace drover::rollout {
 namespace {
 
@@ -42,6 +44,23 @@ std::string PutRepository(const std::string& name, const std::string& type,
 std::string CancelCopy(const std::string& index, int shard, const std::string& node) {
   return "POST _cluster/reroute {\"commands\": [{\"cancel\": {\"index\": " + Quoted(index) +
          ", \"shard\": " + std::to_string(shard) + ", \"node\": " + Quoted(node) + "}}]}";
+}
+
+std::string HowToSend(const ClusterSpec& spec) {
+  const auto at = spec.endpoints.empty() ? std::nullopt : AgentEndpoint::Parse(spec.endpoints[0]);
+  if (!at) return "";
+  return "to send a request without a published port, run in project " + at->project + " on " +
+         at->host + ": docker compose exec " + at->service + " curl " +
+         (at->scheme == "https" ? "-k " : "") + (spec.HasCredentials() ? "-u USER " : "") +
+         "-X METHOD " + at->scheme + "://localhost:" + std::to_string(at->port) +
+         "/PATH -H 'Content-Type: application/json' -d 'BODY'";
+}
+
+bool ContainsRequest(const std::string& text) {
+  for (const char* method : {"PUT ", "POST ", "DELETE "}) {
+    if (text.find(method) != std::string::npos) return true;
+  }
+  return false;
 }
 
 }  // namespace drover::rollout

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "controller/rollout/planning/cluster_spec.h"
+
 namespace drover::rollout {
 
 // Setting → its value; nothing: its default.
@@ -25,6 +27,13 @@ std::string PutRepository(const std::string& name, const std::string& type,
 
 // POST _cluster/reroute {"commands": [{"cancel": {"index": "logs", "shard": 0, "node": "os-2"}}]}
 std::string CancelCopy(const std::string& index, int shard, const std::string& node);
+
+// For a cluster that is reached through its agents, whose port may be closed to the operator: a
+// clause that says how to send a request. Empty for any other cluster.
+std::string HowToSend(const ClusterSpec& spec);
+
+// Whether `text` contains a request that changes something.
+bool ContainsRequest(const std::string& text);
 
 }  // namespace drover::rollout
 

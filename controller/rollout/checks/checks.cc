@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/windows.h"
 
@@ -60,6 +61,9 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
       // Whoever put back what it has changed would work against it.
       finding.remedy = "change nothing now; rollout " + world.other_rollout +
                        " may have caused this, so check again after it finishes";
+    }
+    if (const std::string how = HowToSend(spec); !how.empty() && ContainsRequest(finding.remedy)) {
+      finding.remedy += "; " + how;
     }
     // One cause blocks once: P1 for the cluster and P23 for a host, and neither can be waived.
     Check judged = check;

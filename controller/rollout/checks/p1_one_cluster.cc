@@ -1,17 +1,69 @@
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "common/base/capabilities.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/agent_endpoint.h"
 
 namespace drover::rollout {
 namespace {
+
+bool PublishesBeyondLoopback(const ContainerView& container) {
+  return container.host_network ||
+         std::ranges::any_of(container.ports, [](const ContainerView::Port& port) {
+           return port.host_port != 0 && !port.host_ip.starts_with("127.") && port.host_ip != "::1";
+         });
+}
+
+// For direct endpoints, if a running member publishes no port that another machine can reach.
+std::string ClosedPortRemedy(const CheckInput& in) {
+  std::vector<std::string> closed, old_agents;
+  for (const Match& match : in.matches) {
+    if (match.host != nullptr && match.host->connected &&
+        !match.host->capabilities.contains(capability::kTunnels) &&
+        std::ranges::count(old_agents, match.host->name) == 0) {
+      old_agents.push_back(match.host->name);
+    }
+    if (match.service == nullptr || !match.service->container) continue;
+    const ContainerView& container = *match.service->container;
+    if (container.state == "running" && !PublishesBeyondLoopback(container)) {
+      closed.push_back(match.Name());
+    }
+  }
+  if (closed.empty()) return "";
+  const bool tls = !in.spec.endpoints.empty() && IsTlsEndpoint(in.spec.endpoints.front());
+  return "no port of " + Join(closed) + " is published to other machines. To keep it that way, " +
+         (old_agents.empty() ? "" : "first upgrade the agent on " + Join(old_agents) + ", then ") +
+         "add reach: [9200] to each host's policy, and set endpoints: {via: agents, scheme: " +
+         (tls ? "https" : "http") + "} in the cluster file";
+}
+
+// `errors` are those of the endpoints that failed. A tunnel's error ends with its own fix.
+std::string EndpointRemedy(const CheckInput& in, const std::string& errors,
+                           const std::string& otherwise) {
+  const auto says = [&errors](const char* part) { return errors.find(part) != std::string::npos; };
+  if (says(kNoTunnel)) {
+    return "make the change that each error names on its host, or list direct endpoints in the "
+           "cluster file";
+  }
+  if (!says("no connection")) return otherwise;
+  if (UsesAgents(in.spec)) {
+    return "check that the agent is connected (drover host ls), that the node is running, and that "
+           "the port in the cluster file is its HTTP port in the container";
+  }
+  const std::string closed = ClosedPortRemedy(in);
+  return closed.empty() ? otherwise : closed;
+}
 
 Finding RunP1(const CheckInput& in) {
   if (!in.world.cluster_error.empty()) {
     return Block(
         in.world.cluster_error,
-        "check endpoints, tls and auth in the cluster file, and that the nodes are running");
+        EndpointRemedy(
+            in, in.world.cluster_error,
+            "check endpoints, tls and auth in the cluster file, and that the nodes are running"));
   }
   std::map<std::string, std::vector<std::string>> by_uuid;
   std::vector<std::string> dead;
@@ -26,19 +78,30 @@ Finding RunP1(const CheckInput& in) {
     std::string evidence = "GET / shows several clusters:";
     for (const auto& [uuid, urls] : by_uuid) evidence += " " + uuid + " at " + Join(urls) + ";";
     evidence.pop_back();
-    return Block(evidence, "remove the endpoints of other clusters from the cluster file");
+    return Block(evidence, std::string("remove the ") +
+                               (UsesAgents(in.spec) ? "members" : "endpoints") +
+                               " of other clusters from the cluster file");
   }
   const std::string uuid = by_uuid.empty() ? "" : by_uuid.begin()->first;
   if (uuid.empty() || uuid == "_na_") {
     return Block("the cluster has no uuid yet (GET /): it has not formed",
                  "wait until a cluster manager is elected");
   }
+  std::vector<Problem> warnings;
   if (!dead.empty()) {
-    return Warn("no answer from " + Join(dead),
-                "check why the node is unreachable, or correct the endpoint");
+    warnings.push_back(
+        {"no answer from " + Join(dead),
+         EndpointRemedy(in, Join(dead, dead.size()),
+                        "check why the node is unreachable, or correct the endpoint")});
   }
-  return Pass(std::to_string(in.world.cluster.endpoints.size()) + " endpoints, cluster uuid " +
-              uuid);
+  if (UsesAgents(in.spec) && in.spec.tls.trust_agent && IsTlsEndpoint(in.spec.endpoints.front())) {
+    warnings.push_back(
+        {"the nodes' certificates are not verified: each agent picks its container (tls.trust)",
+         "nothing is needed if you trust the hosts; otherwise set tls.ca and tls.server_name"});
+  }
+  if (!warnings.empty()) return WarnOf(warnings);
+  return Pass(std::to_string(in.world.cluster.endpoints.size()) + " endpoints" +
+              (UsesAgents(in.spec) ? " through the agents" : "") + ", cluster uuid " + uuid);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/agent_endpoint.h"
 
 namespace drover::rollout {
 namespace {
@@ -32,7 +33,7 @@ Finding RunP26(const CheckInput& in) {
   SeenTimes seen;
   bool secured = false;
   for (const EndpointView& endpoint : in.world.cluster.endpoints) {
-    if (!endpoint.url.starts_with("https:") || !endpoint.error.empty()) continue;
+    if (!IsTlsEndpoint(endpoint.url) || !endpoint.error.empty()) continue;
     secured = true;
     AddCertificate("the certificate of " + endpoint.url, endpoint.certificate_ends, in.world.at,
                    &seen);

@@ -1,5 +1,6 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/recreate.h"
+#include "controller/rollout/planning/agent_endpoint.h"
 
 namespace drover::rollout {
 namespace {
@@ -19,12 +20,32 @@ void LookAtEndpoint(const std::string& url, const Match& match, const ContainerV
                              : "the Compose file no longer publishes port " + number),
          "publish a fixed port for " + Place(*match.spec) + ": ports: [\"" +
              (anywhere ? "" : port.host_ip + ":") + number + ":" +
-             std::to_string(port.container_port) + "\"]"});
+             std::to_string(port.container_port) + "\"]; or use endpoints: {via: agents}"});
+  }
+}
+
+// The agent finds the container's address for each connection. It needs a published port only if it
+// has no route to the container, which the controller cannot tell.
+void CheckAgentEndpoint(const AgentEndpoint& endpoint, const Match& match,
+                        std::vector<Problem>* doubtful) {
+  const ServiceView& service = *match.service;
+  for (const ContainerView::Port& port : service.container->ports) {
+    if (port.container_port != endpoint.port || port.ephemeral ||
+        !service.comparison->lost_ports.contains(port.host_port)) {
+      continue;
+    }
+    return doubtful->push_back(
+        {"the Compose file of " + Place(*match.spec) + " no longer publishes port " +
+             std::to_string(port.host_port) +
+             "; the agent does not need it if the container is in a bridge network of a rootful "
+             "Engine",
+         "otherwise publish it on loopback: ports: [\"127.0.0.1::" + std::to_string(endpoint.port) +
+             "\"]"});
   }
 }
 
 Finding RunP45(const CheckInput& in) {
-  std::vector<Problem> lost, unknown;
+  std::vector<Problem> lost, doubtful, unknown;
   for (const Match& match : in.matches) {
     if (match.service == nullptr) continue;
     const ServiceView& service = *match.service;
@@ -37,7 +58,11 @@ Finding RunP45(const CheckInput& in) {
     }
     for (const EndpointView& endpoint : in.world.cluster.endpoints) {
       if (endpoint.node_name != match.Name()) continue;
-      LookAtEndpoint(endpoint.url, match, *service.container, *service.comparison, &lost);
+      if (const auto through_agent = AgentEndpoint::Parse(endpoint.url)) {
+        CheckAgentEndpoint(*through_agent, match, &doubtful);
+      } else {
+        LookAtEndpoint(endpoint.url, match, *service.container, *service.comparison, &lost);
+      }
       for (const Difference& difference : service.differences) {
         if (difference.name != "http.port") continue;
         lost.push_back(
@@ -49,6 +74,7 @@ Finding RunP45(const CheckInput& in) {
   }
   if (!lost.empty()) return BlockOf(lost);
   if (!unknown.empty()) return NotCheckedOf(unknown);
+  if (!doubtful.empty()) return WarnOf(doubtful);
   return Pass("no endpoint uses a published port that its new container would lack");
 }
 

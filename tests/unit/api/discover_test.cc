@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/base/capabilities.h"
 #include "tests/unit/api/discovery_world.h"
 
 namespace drover::api {
@@ -39,6 +40,57 @@ class DiscoverTest : public ::testing::Test {
 
   DiscoveryWorld world_;
 };
+
+// Two nodes that publish nothing, on hosts whose agents have tunnels.
+class DiscoverClosedPortsTest : public ::testing::Test {
+ protected:
+  DiscoverClosedPortsTest() {
+    world_.AddCluster("shop", "u1", {{"os-1", "10.0.0.1"}, {"os-2", "10.0.0.2"}});
+    for (const std::string n : {"1", "2"}) {
+      world_.AddHost("h" + n, "10.0.0." + n);
+      world_.Host("h" + n).capabilities.insert(capability::kTunnels);
+      world_.AddProject(
+          "h" + n, "shop",
+          {{.name = "os",
+            .environment = {
+                {"cluster.name", "shop"}, {"node.name", "os-" + n}, {"http.port", "920" + n}}}});
+    }
+  }
+
+  DiscoveryWorld world_;
+};
+
+TEST_F(DiscoverClosedPortsTest, FindsSchemeAndPortsThroughTheAgents) {
+  world_.Answer("agent+http://h1/shop/os:9201", "u1", "os-1");
+  world_.repositories["u1"] = {Repository("backups", "fs")};
+  const jobs::Proposal found = world_.Discover().clusters.at(0);
+  EXPECT_THAT(found.spec.endpoints,
+              ElementsAre("agent+http://h1/shop/os:9201", "agent+http://h2/shop/os:9202"));
+  EXPECT_FALSE(found.spec.tls.trust_agent);
+  EXPECT_EQ(found.spec.snapshot.repository, "backups");
+  EXPECT_THAT(Text(found.notes), HasSubstr("some members did not answer"));
+}
+
+TEST_F(DiscoverClosedPortsTest, ASecuredClusterTrustsTheAgents) {
+  world_.Refuse("agent+https://h1/shop/os:9201", "requires authentication (401)");
+  world_.Refuse("agent+https://h2/shop/os:9202", "requires authentication (401)");
+  const jobs::Proposal found = world_.Discover().clusters.at(0);
+  EXPECT_THAT(found.spec.endpoints,
+              ElementsAre("agent+https://h1/shop/os:9201", "agent+https://h2/shop/os:9202"));
+  EXPECT_TRUE(found.spec.tls.trust_agent);
+  EXPECT_THAT(Text(found.notes), AllOf(HasSubstr("fill in auth"), HasSubstr("does not verify")));
+}
+
+TEST_F(DiscoverClosedPortsTest, OneHostThatRefusesOrIsTooOldIsNamed) {
+  world_.Answer("agent+http://h1/shop/os:9201", "u1", "os-1");
+  world_.Refuse("agent+http://h2/shop/os:9202", "url: no tunnel: host h2: set reach");
+  const jobs::Proposal found = world_.Discover().clusters.at(0);
+  EXPECT_THAT(found.spec.endpoints, ::testing::Each(Not(HasSubstr("agent+"))));
+  EXPECT_THAT(Text(found.notes), HasSubstr("host h2: set reach"));
+  world_.Host("h2").capabilities.clear();
+  EXPECT_THAT(Text(world_.Discover().clusters.at(0).notes),
+              HasSubstr("host h2: first upgrade the agent, then add reach: [9202]"));
+}
 
 TEST_F(DiscoverTest, AClusterNamesItselfAndIsReachedAtEachOfItsNodes) {
   const jobs::Proposals found = world_.Discover();

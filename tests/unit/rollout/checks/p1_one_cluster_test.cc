@@ -1,5 +1,7 @@
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/base/capabilities.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -25,6 +27,55 @@ TEST(P1Test, ADeadEndpointWarns) {
   World world = HealthyWorld();
   world.cluster.endpoints[1].error = "connection refused";
   EXPECT_EQ(RunOne("P1", world).verdict, Verdict::kWarn);
+}
+
+ClusterSpec ThroughAgents() {
+  ClusterSpec spec = testing::HealthySpec();
+  spec.endpoints = {"agent+https://h1/search/os:9200"};
+  return spec;
+}
+
+TEST(P1Test, AClosedPortIsNamedWithTheWayThroughTheAgents) {
+  World world = HealthyWorld();
+  world.cluster_error = "no connection: Connection refused";
+  for (auto& [key, project] : world.projects) {
+    ContainerView& container = project.services[0].container.emplace();
+    container.state = "running";
+    container.ports = {{"127.0.0.1", 9200, 9200}};
+  }
+  for (HostView& host : world.hosts) host.capabilities = {capability::kTunnels};
+  world.hosts[1].capabilities.clear();
+  EXPECT_THAT(RunOne("P1", world).remedy,
+              ::testing::HasSubstr("first upgrade the agent on h2, then add reach: [9200]"));
+  for (auto& [key, project] : world.projects) project.services[0].container->ports[0].host_ip = "";
+  EXPECT_THAT(RunOne("P1", world).remedy, ::testing::StartsWith("check endpoints"));
+}
+
+TEST(P1Test, ARefusedTunnelWarnsUntilNoMemberIsLeft) {
+  World world = HealthyWorld();
+  world.cluster.endpoints[1].error = "no tunnel: host h2: set reach: [9200]";
+  const CheckResult some = RunOne("P1", world, ThroughAgents());
+  EXPECT_EQ(some.verdict, Verdict::kWarn);
+  EXPECT_THAT(some.remedy, ::testing::HasSubstr("on its host"));
+  world.cluster_error = world.cluster.endpoints[1].error;
+  ExpectBlocks(RunOne("P1", world, ThroughAgents()), "host h2: set reach");
+}
+
+TEST(P1Test, SaysThatCertificatesAreNotVerified) {
+  ClusterSpec spec = ThroughAgents();
+  EXPECT_EQ(RunOne("P1", HealthyWorld(), spec).verdict, Verdict::kPass);
+  spec.tls.trust_agent = true;
+  const CheckResult result = RunOne("P1", HealthyWorld(), spec);
+  EXPECT_EQ(result.verdict, Verdict::kWarn);
+  EXPECT_THAT(result.evidence, ::testing::HasSubstr("not verified"));
+}
+
+TEST(P1Test, APrintedRequestSaysHowToSendItIfThePortMayBeClosed) {
+  World world = HealthyWorld();
+  world.cluster.persistent_settings["cluster.routing.allocation.enable"] = "none";
+  const auto how = ::testing::HasSubstr("docker compose exec os curl -k");
+  EXPECT_THAT(RunOne("P6", world, ThroughAgents()).remedy, how);
+  EXPECT_THAT(RunOne("P6", world).remedy, ::testing::Not(::testing::HasSubstr("curl")));
 }
 
 }  // namespace

@@ -17,5 +17,18 @@ TEST(P45Test, OnlyALostPortOfAnEndpointBlocks) {
   ExpectBlocks(RunOne("P45", world), "changes http.port");
 }
 
+TEST(P45Test, AnAgentFollowsAnEphemeralPortButNotAnotherHttpPort) {
+  World world = HealthyWorld();
+  world.cluster.endpoints[1].url = "agent+http://h2/search/os:9200";
+  ServiceView& service = Project(world, "h2").services[0];
+  service.container.emplace().ports = {{"127.0.0.1", 9200, 9200, true}};
+  service.comparison.emplace().lost_ports = {9200};
+  ExpectPasses(RunOne("P45", world), "no endpoint");
+  service.container->ports[0].ephemeral = false;
+  EXPECT_EQ(RunOne("P45", world).verdict, Verdict::kWarn);
+  service.differences = {{DifferenceKind::kVariable, "http.port", "", "9201"}};
+  ExpectBlocks(RunOne("P45", world), "changes http.port");
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing

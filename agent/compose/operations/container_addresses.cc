@@ -1,0 +1,125 @@
+#include "agent/compose/operations/container_addresses.h"
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <netinet/in.h>
+
+#include <array>
+#include <charconv>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <set>
+#include <sstream>
+#include <string_view>
+#include <system_error>
+
+namespace drover::agent {
+namespace {
+
+bool IsInAttachedNetwork(const std::string& ip) {
+  in_addr wanted{};
+  ifaddrs* first = nullptr;
+  if (::inet_pton(AF_INET, ip.c_str(), &wanted) != 1 || ::getifaddrs(&first) != 0) return false;
+  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owned(first, ::freeifaddrs);
+  const auto bits = [](const sockaddr* address) {
+    return reinterpret_cast<const sockaddr_in*>(address)->sin_addr.s_addr;
+  };
+  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
+    if (entry->ifa_addr == nullptr || entry->ifa_addr->sa_family != AF_INET) continue;
+    if (((bits(entry->ifa_addr) ^ wanted.s_addr) & bits(entry->ifa_netmask)) == 0) return true;
+  }
+  return false;
+}
+
+// Where to connect to reach a socket that is bound to `ip`.
+std::string DialableIp(const std::string& ip) {
+  if (ip.empty() || ip == "0.0.0.0") return "127.0.0.1";
+  return ip == "::" ? "::1" : ip;
+}
+
+uint32_t HexNumber(std::string_view digits) {
+  constexpr int kBase = 16;
+  uint32_t number = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), number, kBase);
+  return number;
+}
+
+// /proc/net/tcp prints an address as one or four 32-bit words in the machine's byte order.
+std::string IpOfProcNotation(std::string_view hex) {
+  constexpr size_t kWordDigits = 8;
+  std::array<uint32_t, 4> words{};
+  for (size_t i = 0; i < words.size() && i * kWordDigits < hex.size(); ++i) {
+    words.at(i) = HexNumber(hex.substr(i * kWordDigits, kWordDigits));
+  }
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  ::inet_ntop(hex.size() == kWordDigits ? AF_INET : AF_INET6, words.data(), text.data(),
+              text.size());
+  return text.data();
+}
+
+// The targets of the processes' descriptors, such as "socket:[4711]".
+std::set<std::string> OpenedBy(const std::vector<ContainerProcess>& processes) {
+  std::set<std::string> targets;
+  for (const ContainerProcess& process : processes) {
+    std::error_code error;
+    std::filesystem::directory_iterator entry("/proc/" + std::to_string(process.pid) + "/fd",
+                                              error);
+    for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
+      std::error_code closed;
+      const std::filesystem::path target = std::filesystem::read_symlink(entry->path(), closed);
+      if (!closed) targets.insert(target.string());
+    }
+  }
+  return targets;
+}
+
+}  // namespace
+
+std::vector<SocketAddress> RoutableAddresses(const ContainerDetail& container, uint16_t port) {
+  std::vector<SocketAddress> addresses;
+  for (const ContainerNetwork& network : container.networks) {
+    if (IsInAttachedNetwork(network.address)) addresses.push_back({network.address, port});
+  }
+  for (const ContainerPort& published : container.ports) {
+    if (published.container_port != port || published.host_port == 0) continue;
+    addresses.push_back(
+        {DialableIp(published.host_ip), static_cast<uint16_t>(published.host_port), true});
+  }
+  return addresses;
+}
+
+StatusOr<std::vector<SocketAddress>> ListeningAddresses(
+    const std::vector<ContainerProcess>& processes, uint16_t port) {
+  const std::set<std::string> opened = OpenedBy(processes);
+  if (opened.empty()) {
+    return FailedPrecondition(
+        "The container uses the host's network, and the agent cannot read its processes in /proc "
+        "to confirm that port " +
+        std::to_string(port) + " is theirs; run the agent as root, or list direct endpoints");
+  }
+  enum Column : uint8_t { kLocal = 1, kState = 3, kInode = 9 };
+  std::vector<SocketAddress> addresses;
+  for (const char* table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    std::ifstream lines(table);
+    for (std::string line; std::getline(lines, line);) {
+      std::array<std::string, kInode + 1> columns;
+      std::istringstream words(line);
+      for (std::string& column : columns) words >> column;
+      if (columns[kState] == "st") continue;
+      // The kernel lists listening sockets first, and the rest can be long.
+      if (columns[kState] != "0A") break;
+      const std::string_view local = columns[kLocal];
+      const size_t colon = local.find(':');
+      if (HexNumber(local.substr(colon + 1)) != port) continue;
+      if (!opened.contains("socket:[" + columns[kInode] + "]")) continue;
+      const std::string ip = IpOfProcNotation(local.substr(0, colon));
+      addresses.push_back({DialableIp(ip), port});
+      // For a host whose loopback interface has no IPv6 address.
+      if (ip == "::") addresses.push_back({DialableIp(""), port});
+    }
+  }
+  return addresses;
+}
+
+}  // namespace drover::agent

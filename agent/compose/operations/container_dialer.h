@@ -1,0 +1,53 @@
+// Connects to a port of a service's container, for a tunnel.
+#ifndef DROVER_AGENT_COMPOSE_OPERATIONS_CONTAINER_DIALER_H_
+#define DROVER_AGENT_COMPOSE_OPERATIONS_CONTAINER_DIALER_H_
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "agent/compose/operations/container_addresses.h"
+#include "agent/compose/project/project_catalog.h"
+#include "agent/compose/verbs.h"
+#include "agent/docker/engine.h"
+#include "agent/policy/policy_file.h"
+#include "common/base/status.h"
+#include "drover/agent/v1/gateway.pb.h"
+
+namespace drover::agent {
+
+// Thread safe.
+class ContainerDialer {
+ public:
+  // All outlive this.
+  ContainerDialer(Engine* engine, ProjectCatalog* catalog, PolicyFile* policy);
+
+  // PERMISSION_DENIED: the policy does not allow the port or the image. UNAVAILABLE: the container
+  // does not run, or does not listen yet. Any other error needs a change on this host.
+  StatusOr<ContainerConnection> Dial(const v1::OpenTunnel& request);
+
+ private:
+  // A container that belongs to a project in the policy's directories.
+  struct Target {
+    std::string id, working_dir;
+    bool rootless = false;
+  };
+
+  StatusOr<Target> FindTarget(const v1::OpenTunnel& request);
+  StatusOr<std::vector<SocketAddress>> AddressesOf(const ContainerDetail& container, bool rootless,
+                                                   uint16_t port);
+
+  Engine* const engine_;
+  ProjectCatalog* const catalog_;
+  PolicyFile* const policy_;
+  std::mutex mutex_;
+  // By project and service; guarded by mutex_. Scanning the host for each connection is too slow.
+  std::map<std::pair<std::string, std::string>, Target> targets_;
+};
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_OPERATIONS_CONTAINER_DIALER_H_

@@ -1,0 +1,87 @@
+// An endpoint that is reached through a host's agent. It is written like any other endpoint, as
+// agent+https://HOST/PROJECT/SERVICE:PORT; `via: agents` in a cluster file gives one per member.
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_AGENT_ENDPOINT_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_AGENT_ENDPOINT_H_
+
+#include <charconv>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "controller/rollout/planning/cluster_spec.h"
+
+namespace drover::rollout {
+
+inline constexpr int kDefaultHttpPort = 9200;
+inline constexpr std::string_view kAgentSchemePrefix = "agent+";
+
+// Precedes the reason why a tunnel failed if that does not pass by itself: the host's policy, an
+// old agent, or a missing route.
+inline constexpr char kNoTunnel[] = "no tunnel: ";
+
+struct AgentEndpoint {
+  std::string scheme;  // "http" or "https"
+  std::string host, project, service;
+  int port = kDefaultHttpPort;  // in the container
+
+  std::string Url() const {
+    return std::string(kAgentSchemePrefix) + scheme + "://" + host + "/" + project + "/" + service +
+           ":" + std::to_string(port);
+  }
+  // Nothing for a direct endpoint.
+  static std::optional<AgentEndpoint> Parse(const std::string& url) {
+    if (!url.starts_with(kAgentSchemePrefix)) return std::nullopt;
+    AgentEndpoint endpoint;
+    std::string_view rest = std::string_view(url).substr(kAgentSchemePrefix.size());
+    const auto take = [&rest](std::string_view separator, std::string* part) {
+      const size_t end = rest.find(separator);
+      if (end == std::string_view::npos) return false;
+      *part = rest.substr(0, end);
+      rest.remove_prefix(end + separator.size());
+      return true;
+    };
+    if (!take("://", &endpoint.scheme) || !take("/", &endpoint.host) ||
+        !take("/", &endpoint.project) || !take(":", &endpoint.service)) {
+      return std::nullopt;
+    }
+    std::from_chars(rest.data(), rest.data() + rest.size(), endpoint.port);
+    if (endpoint.Url() != url) return std::nullopt;
+    return endpoint;
+  }
+};
+
+inline bool UsesAgents(const ClusterSpec& spec) {
+  return !spec.endpoints.empty() && spec.endpoints.front().starts_with(kAgentSchemePrefix);
+}
+
+// Whether an endpoint of either kind uses TLS.
+inline bool IsTlsEndpoint(const std::string& url) {
+  return url.starts_with("https:") || url.starts_with("agent+https:");
+}
+
+// tls.server_name with its placeholders replaced; "localhost" if it is not set.
+inline std::string ServerNameOf(const ClusterSpec& spec, const AgentEndpoint& endpoint) {
+  if (spec.tls.server_name.empty()) return "localhost";
+  std::string node;
+  for (const MemberSpec& member : spec.members) {
+    if (member.host == endpoint.host && member.project == endpoint.project &&
+        member.service == endpoint.service) {
+      node = member.node;
+    }
+  }
+  std::string name = spec.tls.server_name;
+  const std::pair<std::string_view, std::string> values[] = {
+      {"{host}", endpoint.host}, {"{service}", endpoint.service}, {"{node}", node}};
+  for (const auto& [placeholder, value] : values) {
+    for (size_t at = name.find(placeholder); at != std::string::npos;
+         at = name.find(placeholder, at + value.size())) {
+      name.replace(at, placeholder.size(), value);
+    }
+  }
+  return name;
+}
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_AGENT_ENDPOINT_H_
