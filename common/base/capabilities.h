@@ -12,9 +12,11 @@ inline constexpr char kContainerComparison[] = "container-comparison";
 inline constexpr char kRetainedRestore[] = "retained-restore";
 // Answers OpenTunnel, and knows the policy key `reach`.
 inline constexpr char kTunnels[] = "tunnels";
+// Reports image IDs, supports UseLocalImage, and never pulls the image of a service with `build:`.
+inline constexpr char kLocalImages[] = "local-images";
 
 inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison, kRetainedRestore,
-                                       kTunnels};
+                                       kTunnels, kLocalImages};
 
 }  // namespace drover::capability
 

@@ -18,10 +18,20 @@ void Fill(const rollout::Kept& kept, pb::Kept* out) {
   out->mutable_paths()->Add(kept.paths.begin(), kept.paths.end());
   out->set_image(kept.image);
   out->set_image_id(kept.image_id);
+  out->set_in_file(kept.in_file);
 }
 
 // One overload for each verb: a new one in the variant does not compile without its own.
 void Fill(const rollout::PullImage& verb, pb::Verb* out) {
+  // An operation of its own, so that an agent that does not know it refuses instead of pulling.
+  if (verb.local) {
+    pb::UseLocalImage* const use = out->mutable_use_local_image();
+    use->set_service(verb.service);
+    use->set_image(verb.image);
+    use->set_retain_as(verb.retain_as);
+    use->set_restore(verb.restore);
+    return;
+  }
   out->mutable_pull_image()->set_service(verb.service);
   out->mutable_pull_image()->set_image(verb.image);
 }
@@ -202,6 +212,7 @@ rollout::ImageView ToView(const pb::Image& image) {
   view.paths.assign(image.paths().begin(), image.paths().end());
   view.digest = image.digest();
   view.not_found = image.not_found();
+  view.id = image.id();
   return view;
 }
 
@@ -217,6 +228,8 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   rollout::ServiceView view;
   view.name = service.name();
   view.image = service.image();
+  view.image_id = service.image_id();
+  view.built = service.built();
   if (service.has_container()) view.container = ToView(service.container(), clock_offset);
   view.environment.insert(service.environment().begin(), service.environment().end());
   view.hostname = service.hostname();

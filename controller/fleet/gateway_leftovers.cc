@@ -12,6 +12,7 @@ namespace pb = agent::v1;
 Leftover ToLeftover(const pb::Leftover& message, Millis clock_offset) {
   Leftover leftover;
   leftover.kind = message.kind() == pb::LEFTOVER_KIND_KEPT_VOLUME ? LeftoverKind::kKeptVolume
+                  : message.kind() == pb::LEFTOVER_KIND_IMAGE     ? LeftoverKind::kImage
                                                                   : LeftoverKind::kColdCopy;
   leftover.project = message.project();
   leftover.service = message.service();
@@ -51,6 +52,7 @@ void Gateway::RemoveLeftover(const std::string& host, const Leftover& which, Mil
   pb::Query query;
   pb::RemoveLeftover* removal = query.mutable_remove_leftover();
   removal->set_kind(which.kind == LeftoverKind::kKeptVolume ? pb::LEFTOVER_KIND_KEPT_VOLUME
+                    : which.kind == LeftoverKind::kImage    ? pb::LEFTOVER_KIND_IMAGE
                                                             : pb::LEFTOVER_KIND_COLD_COPY);
   removal->set_project(which.project);
   removal->set_service(which.service);

@@ -12,7 +12,7 @@
 
 namespace drover::fleet {
 
-enum class LeftoverKind { kColdCopy, kKeptVolume };
+enum class LeftoverKind { kColdCopy, kKeptVolume, kImage };
 
 struct Leftover {
   LeftoverKind kind = LeftoverKind::kColdCopy;

@@ -89,7 +89,8 @@ struct ContainerSeen {
   ActionId id;
   bool connected = false;  // the agent is connected and answered; else `container` is from before
   std::optional<ContainerView> container;
-  std::string no_answer = {};  // why ReadContainer::url did not answer 200; empty: it did
+  std::string no_answer = {};   // why ReadContainer::url did not answer 200; empty: it did
+  std::string file_image = {};  // what its Compose files name; only if it was read fresh
 };
 struct LogSeen {
   ActionId id;

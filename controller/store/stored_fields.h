@@ -55,10 +55,10 @@ DROVER_STORED(rollout::Rules, max_unavailable, join_timeout, recover_stall, snap
 DROVER_STORED(rollout::ServiceSpec, image, url, steady, no_data)
 DROVER_STORED(rollout::Window, days, from, to, zone)
 DROVER_STORED(rollout::ClusterSpec, name, endpoints, tls, auth, snapshot, members, companions,
-              service, rules, labels, stay, windows)
+              service, rules, labels, stay, windows, external_files)
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
-              tier, own_backup, image_pattern)
+              tier, own_backup, image_pattern, from_files)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
@@ -70,7 +70,8 @@ DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_v
               policies, images, mixed_versions)
 DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, roles, from_image,
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
-              image_id, stop_grace, along, kept_out, to_version)
+              image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
+              restores_image)
 DROVER_STORED(rollout::KeptOut, rule, other, reason)
 DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
               verify_error)
@@ -95,10 +96,10 @@ DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
 DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,
               bytes_done, bytes_total, started_at, ended_at, progress_at)
-DROVER_STORED(rollout::PullImage, service, image)
+DROVER_STORED(rollout::PullImage, service, image, local, retain_as, restore)
 DROVER_STORED(rollout::SetImage, service, image, expect, along, or_leave)
 DROVER_STORED(rollout::RestoreFile, operation_id)
-DROVER_STORED(rollout::Kept, paths, image, image_id)
+DROVER_STORED(rollout::Kept, paths, image, image_id, in_file)
 DROVER_STORED(rollout::StopService, service, timeout, process, kept)
 DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former)
 DROVER_STORED(rollout::DownProject, timeout)

@@ -107,6 +107,7 @@ struct ClusterSpec {
   std::map<std::string, std::string> labels = {};  // by which selectors choose it (selector.h)
   std::string stay = {};  // "2.19": it goes to patches of that minor version alone; empty: to any
   std::vector<Window> windows = {};  // empty: a rollout may begin at any time
+  bool external_files = false;  // another tool owns the Compose files: Drover never writes them
   bool HasCredentials() const { return !auth.username.empty() || !tls.client_certificate.empty(); }
   bool operator==(const ClusterSpec&) const = default;
 };

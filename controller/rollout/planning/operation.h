@@ -17,6 +17,9 @@ namespace drover::rollout {
 
 struct PullImage {
   std::string service, image;
+  // Use the image that is on the host. See drover.agent.v1.UseLocalImage for the two names.
+  bool local = false;
+  std::string retain_as = {}, restore = {};
   bool operator==(const PullImage&) const = default;
 };
 struct SetImage {
@@ -35,6 +38,7 @@ struct RestoreFile {
 struct Kept {
   std::vector<std::string> paths;  // folders in it that hold data
   std::string image, image_id;     // the image that will be started; empty: any
+  bool in_file = false;            // the project's files must name `image`
   bool operator==(const Kept&) const = default;
 };
 // Nothing is stopped where `kept` would not be kept.
@@ -192,6 +196,7 @@ struct ImageView {
   // Of one that is not on the host: what its registry says of it.
   std::string digest = {};     // empty: not known
   std::string not_found = {};  // that there is none, in its words
+  std::string id = {};         // of one that is present; older agents do not report it
 };
 
 // What would give a service another image.
@@ -260,6 +265,9 @@ struct ServiceView {
   // Set if `differences` covers the whole container.
   std::optional<ContainerComparison> comparison = std::nullopt;
   std::string image_variable = {};  // no file sets it: `image` has its value from the container
+  std::string image_id =
+      {};              // of `image` on the host; empty if it is not there, or from an older agent
+  bool built = false;  // it has `build:`
 };
 
 struct ProjectView {

@@ -79,6 +79,11 @@ struct PlannedMember {
   KeptOut kept_out = {};
   std::string to_version =
       {};  // if it is not the plan's target: a revert can return to mixed versions
+  // Set if `to_image` is taken from its host instead of being pulled.
+  std::string to_image_id = {};
+  // The tag of the running image has moved or will move, so that image gets another one first.
+  bool retains_image = false;
+  std::string restores_image = {};  // the retained image that `to_image` is moved back to
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -129,7 +134,12 @@ struct PlanRequest {
   int tier = 0;
   std::optional<OwnBackup> own_backup = {};
   std::string image_pattern = {};  // `image` as requested, if FirstHop replaced {version} in it
+  // The target is what the Compose files name, and no file is written (from_files.h).
+  bool from_files = false;
   bool Waives(const std::string& check) const;
+  // An upgrade, or a restart with another image: its `to_version` is the one that runs.
+  bool HasTarget() const { return kind != Kind::kRollback && !to_version.empty(); }
+  bool MovesCompanions() const { return HasTarget() && (kind == Kind::kUpgrade || from_files); }
   bool operator==(const PlanRequest&) const = default;
 };
 
@@ -280,9 +290,13 @@ struct Plan {
   bool Startable() const;  // no check blocks
   // Of the cluster that was observed; in a rollback, of the one that was backed up.
   std::string ClusterUuid() const;
-  // A restart makes the containers again from the images that their hosts have: nothing is pulled,
-  // no file is edited.
-  bool ChangesImages() const { return request.kind != Kind::kRestart; }
+  bool ChangesVersion() const { return request.kind != Kind::kRestart; }
+  // A plain restart recreates the containers from the images that their hosts have: nothing is
+  // pulled, no file is edited.
+  bool ChangesImages() const { return ChangesVersion() || request.HasTarget(); }
+  bool EditsFiles() const { return ChangesImages() && !request.from_files; }
+  // The containers already are what the Compose files describe.
+  bool ChangesNothing() const { return members.empty() && companions.empty(); }
   const std::string& SnapshotRepository() const {
     return own_repository.empty() ? spec.snapshot.repository : own_repository;
   }
