@@ -269,8 +269,11 @@ grpc::ServerWriteReactor<pb::StreamClustersResponse>* FleetService::StreamCluste
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::StreamClustersResponse>>>;
   return Streaming<pb::StreamClustersRequest, pb::StreamClustersResponse>(
       desk_, context, request, "FleetService/StreamClusters",
-      [this](const Caller&, const auto& asked, const auto&) -> Made {
-        return discovery_.Run(asked.name());
+      [this](const Caller& caller, const auto& asked, const auto&) -> Made {
+        // Like a cluster file, a login makes the controller read a file and send it.
+        if (asked.has_login())
+          DROVER_RETURN_IF_ERROR(Authorize(caller, "ClusterService/ApplyCluster"));
+        return discovery_.Run(asked.name(), asked.login());
       });
 }
 

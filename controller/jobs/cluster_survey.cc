@@ -133,6 +133,30 @@ std::map<std::string, EndpointView> BestAnswers(const std::vector<Tried>& all) {
   return answers;
 }
 
+// Replaces the answers that ask for a user. Adds the URLs that got the password to `logged_in`.
+void AskWithLogin(const Parts& parts, const std::vector<NodeContainer>& nodes,
+                  const SurveyLogin& login, std::map<std::string, EndpointView>& answers,
+                  std::set<std::string>& logged_in) {
+  rollout::ClusterSpec spec;
+  spec.name = "that is looked for";
+  spec.tls.trust_agent = true;
+  spec.auth = login.auth;
+  std::vector<EndpointView*> refusals;
+  for (const NodeContainer& node : nodes) {
+    const auto answer = answers.find(node.Place());
+    if (!login.places.contains(node.Place()) || answer == answers.end()) continue;
+    if (AccessOf(node, answer->second) != Access::kUser) continue;
+    refusals.push_back(&answer->second);
+    spec.endpoints.push_back(answer->second.url);
+  }
+  if (refusals.empty()) return;
+  const auto api = parts.cluster_api(spec);
+  const std::vector<EndpointView> again =
+      api.ok() ? (*api)->Identify() : std::vector<EndpointView>();
+  for (size_t i = 0; i < again.size() && i < refusals.size(); ++i) *refusals[i] = again[i];
+  logged_in.insert(spec.endpoints.begin(), spec.endpoints.end());
+}
+
 }  // namespace
 
 const EndpointView* Survey::AnswerOf(const NodeContainer& node) const {
@@ -157,12 +181,15 @@ bool Survey::HasTunnel(const NodeContainer& node) const {
 }
 
 Survey SurveyClusters(const Parts& parts, Executor& jobs, const std::vector<NodeContainer>& nodes,
-                      const FleetSearch& search) {
+                      const FleetSearch& search, const SurveyLogin& login) {
   Survey survey;
   survey.through_agents = BestAnswers(TryThroughAgents(parts, nodes, search.hosts));
   if (!std::ranges::all_of(nodes, [&](const auto& node) { return survey.HasTunnel(node); })) {
     survey.endpoints = BestAnswers(TryDirectly(parts, nodes, search.addresses));
   }
+  std::set<std::string> logged_in;
+  AskWithLogin(parts, nodes, login, survey.through_agents, logged_in);
+  AskWithLogin(parts, nodes, login, survey.endpoints, logged_in);
 
   std::map<std::string, rollout::ClusterSpec> found;  // by uuid
   std::set<std::string> uuids;
@@ -173,10 +200,13 @@ Survey SurveyClusters(const Parts& parts, Executor& jobs, const std::vector<Node
     rollout::ClusterSpec& spec = found[answer->cluster_uuid];
     spec.name = answer->cluster_name;
     spec.tls.trust_agent = true;
+    const bool has_login = logged_in.contains(answer->url);
+    if (spec.endpoints.empty() && has_login) spec.auth = login.auth;
     // A client's endpoints are all of one kind.
     const bool fits =
         spec.endpoints.empty() ||
-        rollout::UsesAgents(spec) == rollout::AgentEndpoint::Parse(answer->url).has_value();
+        (rollout::UsesAgents(spec) == rollout::AgentEndpoint::Parse(answer->url).has_value() &&
+         spec.auth.username.empty() != has_login);
     if (fits && spec.endpoints.size() < kEndpointsAsked) spec.endpoints.push_back(answer->url);
   }
   Gathering<std::string, SeenCluster> looks(uuids, [&](const std::string& uuid, auto done) {

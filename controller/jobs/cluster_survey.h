@@ -3,6 +3,7 @@
 #define DROVER_CONTROLLER_JOBS_CLUSTER_SURVEY_H_
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,10 +35,16 @@ struct Survey {
   bool HasTunnel(const NodeContainer& node) const;
 };
 
-// Blocks for as long as the slowest answers, within limits whatever hangs. Sends no password.
+struct SurveyLogin {
+  rollout::AuthSpec auth;
+  std::set<std::string> places;  // of the only nodes that may get the password
+};
+
+// Blocks for as long as the slowest answers, within limits whatever hangs. Sends the password only
+// to an endpoint that has refused a request without it.
 // `jobs` runs what may hang; `parts` must outlive it.
 Survey SurveyClusters(const Parts& parts, Executor& jobs, const std::vector<NodeContainer>& nodes,
-                      const FleetSearch& search);
+                      const FleetSearch& search, const SurveyLogin& login = {});
 
 }  // namespace drover::jobs
 

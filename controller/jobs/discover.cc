@@ -81,11 +81,25 @@ class Draft {
     if (group_.cluster == nullptr) NoteGrouping();
     AddRepository();
     AddCompanions(shared_projects);
+    proposal_.access_error = group_.cluster == nullptr ? BestError() : group_.cluster->problem;
     return std::move(proposal_);
   }
 
  private:
   void Note(const std::string& text) { proposal_.notes.push_back(text); }
+
+  // Of the member that got closest to answering.
+  std::string BestError() const {
+    std::string error = "no node publishes a port, and its host allows no connection to it";
+    Access best = Access::kSilent;
+    for (const GroupMember& member : group_.members) {
+      const rollout::EndpointView* const answer = survey_.AnswerOf(*member.container);
+      if (answer == nullptr || AccessOf(*member.container, *answer) < best) continue;
+      best = AccessOf(*member.container, *answer);
+      error = answer->error.empty() ? answer->url + ": its cluster has not formed" : answer->error;
+    }
+    return error;
+  }
 
   void AddMembers() {
     std::vector<std::string> unknown;
@@ -391,6 +405,7 @@ Proposals Propose(const FleetSearch& search, const FoundNodes& found, const Surv
                                    [](const GroupMember& member) { return member.unknown; });
     if (!told || (focused < groups.size() && i != focused)) continue;
     for (const auto* node : groups[i].absent) {
+      proposals.clusters.back().absent_nodes.push_back(node->name);
       proposals.left_out.push_back(Absent(names[i], *node, found.complete));
     }
   }

@@ -14,6 +14,8 @@ namespace drover::jobs {
 struct Proposal {
   rollout::ClusterSpec spec;
   std::vector<std::string> notes;  // what could not be found out and has to be filled in
+  std::string access_error = {};   // why the cluster did not list its nodes; empty if it did
+  std::vector<std::string> absent_nodes = {};  // that run in none of the members
 };
 
 struct Proposals {

@@ -15,6 +15,8 @@ void Fill(const Parts& parts, const Proposal& proposal, pb::DiscoveredCluster* c
   cluster->set_name(proposal.spec.name);
   cluster->set_file(parts.write_cluster_file(proposal.spec, proposal.notes));
   for (const std::string& note : proposal.notes) cluster->add_notes(note);
+  cluster->set_access_error(proposal.access_error);
+  for (const std::string& node : proposal.absent_nodes) cluster->add_absent_nodes(node);
 }
 
 class ProposalList final : public Source<pb::StreamClustersResponse> {
@@ -47,14 +49,18 @@ class ProposalList final : public Source<pb::StreamClustersResponse> {
 Discovery::Discovery(const Parts& parts, size_t most_surveys)
     : parts_(parts), surveys_(kSurveyThreads, most_surveys) {}
 
-Proposals Discovery::Search(const std::string& focus) {
+Proposals Discovery::Search(const std::string& focus, const SurveyLogin& login) {
   const FleetSearch search = SearchFleet(parts_);
   const FoundNodes found = FindNodes(search);
-  return Propose(search, found, SurveyClusters(parts_, surveys_, found.nodes, search), focus);
+  return Propose(search, found, SurveyClusters(parts_, surveys_, found.nodes, search, login),
+                 focus);
 }
 
-std::unique_ptr<Source<pb::StreamClustersResponse>> Discovery::Run(const std::string& focus) {
-  return std::make_unique<ProposalList>(parts_, Search(focus));
+std::unique_ptr<Source<pb::StreamClustersResponse>> Discovery::Run(
+    const std::string& focus, const pb::DiscoveryLogin& login) {
+  const SurveyLogin survey_login{{login.username(), login.password_file()},
+                                 {login.containers().begin(), login.containers().end()}};
+  return std::make_unique<ProposalList>(parts_, Search(focus, survey_login));
 }
 
 void Discovery::Run(pb::DiscoverClustersResponse* all) {

@@ -23,7 +23,8 @@ class Discovery {
 
   // Blocks until the hosts and the clusters have answered, within limits whatever hangs. The source
   // must not outlive this object.
-  std::unique_ptr<Source<pb::StreamClustersResponse>> Run(const std::string& focus = "");
+  std::unique_ptr<Source<pb::StreamClustersResponse>> Run(const std::string& focus = "",
+                                                          const pb::DiscoveryLogin& login = {});
   // The same in one answer, as clients of before ask for it.
   void Run(pb::DiscoverClustersResponse* all);
 
@@ -31,7 +32,7 @@ class Discovery {
   void Shutdown() { surveys_.Shutdown(); }
 
  private:
-  Proposals Search(const std::string& focus = "");
+  Proposals Search(const std::string& focus = "", const SurveyLogin& login = {});
 
   const Parts& parts_;
   Executor surveys_;

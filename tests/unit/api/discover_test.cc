@@ -81,6 +81,24 @@ TEST_F(DiscoverClosedPortsTest, ASecuredClusterTrustsTheAgents) {
   EXPECT_THAT(Text(found.notes), AllOf(HasSubstr("fill in auth"), HasSubstr("does not verify")));
 }
 
+TEST_F(DiscoverClosedPortsTest, ALoginGoesOnlyToNamedNodesThatAskForOne) {
+  world_.Answer("agent+https://h1/shop/os:9201", "u1", "os-1");
+  world_.Answer("agent+https://h2/shop/os:9202", "u1", "os-2");
+  world_.repositories["u1"] = {Repository("backups", "fs")};
+  world_.login = {{"admin", "/password"}, {"h1/shop/os"}};
+  EXPECT_EQ(world_.Discover().clusters.at(0).access_error, "");
+  EXPECT_TRUE(world_.got_password.empty());
+
+  world_.user = "admin";
+  const jobs::Proposal found = world_.Discover().clusters.at(0);
+  EXPECT_THAT(world_.got_password, ElementsAre("agent+https://h1/shop/os:9201"));
+  EXPECT_EQ(found.spec.snapshot.repository, "backups");
+  EXPECT_THAT(found.absent_nodes, ElementsAre("os-2"));
+
+  world_.user = "owner";
+  EXPECT_THAT(world_.Discover().clusters.at(0).access_error, HasSubstr("(401)"));
+}
+
 TEST_F(DiscoverClosedPortsTest, OneHostThatRefusesOrIsTooOldIsNamed) {
   world_.Answer("agent+http://h1/shop/os:9201", "u1", "os-1");
   world_.Refuse("agent+http://h2/shop/os:9202", "url: no tunnel: host h2: set reach");

@@ -21,11 +21,17 @@ class DiscoveryWorld::Web final : public opensearch::UnusedClusterApi {
       views.back().url = url;
       if (found == world_.answers_.end()) {
         views.back().error = url + ": no connection: Connection refused";
+      } else if (!world_.user.empty() && spec_.auth.username != world_.user) {
+        views.back() = {};
+        views.back().url = url;
+        views.back().error = url + " refused user '" + spec_.auth.username + "' (401)";
       }
+      if (!spec_.auth.username.empty()) world_.got_password.insert(url);
     }
     return views;
   }
   StatusOr<std::vector<rollout::NodeView>> Nodes() override {
+    if (spec_.auth.username != world_.user) return Unauthenticated("(401)");
     return world_.clusters_.at(Uuid()).nodes;
   }
   StatusOr<std::vector<rollout::RepositoryView>> ListRepositories() override {
@@ -124,8 +130,8 @@ jobs::Proposals DiscoveryWorld::Discover(const std::string& focus) {
   const jobs::FleetSearch search = jobs::SearchFleet(parts);
   const jobs::FoundNodes found = jobs::FindNodes(search);
   Executor jobs(1, 100);
-  return jobs::Propose(search, found,
-                       jobs::SurveyClusters(parts, jobs, found.nodes, search.addresses), focus);
+  return jobs::Propose(search, found, jobs::SurveyClusters(parts, jobs, found.nodes, search, login),
+                       focus);
 }
 
 std::vector<std::string> Members(const jobs::Proposal& proposal) {
