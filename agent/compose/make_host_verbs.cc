@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <system_error>
+#include <utility>
 
 #include "agent/compose/operations/compose_verbs.h"
 #include "agent/compose/operations/container_dialer.h"
@@ -42,12 +43,18 @@ class OwningVerbs final : public HostVerbs {
   StatusOr<ContainerConnection> Dial(const v1::OpenTunnel& request) override {
     return dialer_.Dial(request);
   }
-  bool WaitForChange(Millis timeout) override { return verbs_.WaitForChange(timeout); }
+  bool WaitForChange(Millis timeout) override {
+    const bool changed = verbs_.WaitForChange(timeout);
+    // The policy decides which projects are reported.
+    const std::shared_ptr<const Policy> policy = policy_.Current();
+    return std::exchange(reported_policy_, policy) != policy || changed;
+  }
 
  private:
   SystemClock clock_;
   PosixCommandRunner runner_;
   PolicyFile policy_;
+  std::shared_ptr<const Policy> reported_policy_ = policy_.Current();
   std::unique_ptr<Engine> engine_;
   ComposeCli compose_;
   ComposeVerbs verbs_;
