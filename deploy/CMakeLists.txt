@@ -47,6 +47,7 @@ drover_install(controller FILES config/sysusers.conf DESTINATION lib/sysusers.d 
 drover_install(controller FILES config/tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME drover-controller.conf)
 drover_install(controller FILES prometheus/drover.rules.yml grafana/drover.json opensearch/drover-role.json DESTINATION share/drover)
 drover_install(web FILES config/web-sysusers.conf DESTINATION lib/sysusers.d RENAME drover-web.conf)
+install(DIRECTORY ${generated}/runtime DESTINATION lib/drover USE_SOURCE_PERMISSIONS COMPONENT archive)
 install(DIRECTORY container DESTINATION share/drover COMPONENT archive)
 
 # dpkg takes the maintainer scripts by these names.
@@ -103,6 +104,7 @@ set(CPACK_RPM_WEB_PACKAGE_REQUIRES "systemd, ca-certificates")
 set(CPACK_COMPONENT_CLI_DESCRIPTION
     "command to upgrade OpenSearch clusters on Docker Compose hosts
  Plans, starts, watches and steers the rollouts of a drover-controller.")
+set(CPACK_DEBIAN_CLI_PACKAGE_SUGGESTS "drover-agent, drover-controller") # for single-host mode
 set(CPACK_DEBIAN_AGENT_PACKAGE_SUGGESTS "docker.io | docker-ce")
 set(CPACK_COMPONENT_AGENT_DESCRIPTION
     "runs Compose operations on this Docker host for Drover

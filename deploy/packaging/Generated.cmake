@@ -27,4 +27,11 @@ add_custom_command(OUTPUT NOTICES
   COMMAND /usr/bin/python3 ${CMAKE_CURRENT_LIST_DIR}/notices.py NOTICES ${linked}
   DEPENDS drover packaging/notices.py VERBATIM)
 
+# The controller's libraries and loader, for single-host mode on a host that lacks them.
+get_filename_component(system_libraries ${CURL_LIBRARIES} DIRECTORY)
+add_custom_command(OUTPUT runtime/NOTICES
+  COMMAND /usr/bin/python3 ${CMAKE_CURRENT_LIST_DIR}/runtime.py runtime ${system_libraries} $<TARGET_FILE:drover-controller>
+  DEPENDS drover-controller packaging/runtime.py packaging/notices.py VERBATIM)
+list(APPEND outputs runtime/NOTICES)
+
 add_custom_target(drover_package_files DEPENDS ${outputs})

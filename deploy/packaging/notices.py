@@ -7,8 +7,10 @@ from pathlib import Path
 
 def main() -> None:
     target, *files = sys.argv[1:]
-    owners = subprocess.check_output(["dpkg-query", "--search", *(Path(file).resolve() for file in files)], text=True)
-    packages = sorted({line.split()[0].rstrip(":,") for line in owners.splitlines()})
+    # Debian 12 lists some files of /usr/lib under /lib.
+    patterns = ["*" + str(Path(file).resolve()).removeprefix("/usr") for file in files]
+    owners = subprocess.check_output(["dpkg-query", "--search", *patterns], text=True)
+    packages = sorted({line.split()[0].rstrip(":,") for line in owners.splitlines()} - {"diversion"})
     listing = subprocess.check_output(
         ["dpkg-query", "--show", "--showformat=${Package} ${source:Package} ${source:Version}\n", *packages], text=True)
     notices = {}

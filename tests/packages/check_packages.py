@@ -86,6 +86,27 @@ def archive(options):
     cluster.upgrade()
 
 
+def unpacked(options):
+    """Single-host mode from the archive, before anything is installed."""
+    sh("mkdir /unpacked; tar -xzf drover-*.tar.gz -C /unpacked --strip-components=1")
+    expect("! /unpacked/bin/drover-controller --version 2>&1", "libcurl")
+    cluster.write("/unpacked/state/clients.lock", "")
+    expect("DROVER_LOCAL_DIR=/unpacked/state /unpacked/bin/drover --local host ls", "localhost")
+    expect("systemctl list-units --type=scope", "Drover single-host mode")
+    # For the test's own requests; the controller that runs keeps the archive's libraries.
+    sh("DROVER_LOCAL_DIR=/unpacked/state /unpacked/bin/drover --local events --follow > /dev/null 2>&1 & apt-get install -y curl")
+    cluster.start()
+    cluster.upgrade_in_place("DROVER_LOCAL_DIR=/unpacked/state /unpacked/bin/drover")
+
+
+def packaged(options):
+    """Single-host mode next to the packages' idle controller and empty policy."""
+    sh(documented("deb"))
+    sh("apt-get install -y curl")
+    cluster.start()
+    cluster.upgrade_in_place("drover")
+
+
 def rpm(options):
     """Files and scriptlets only: Debian's rpm database cannot resolve dependencies."""
     sh("apt-get install -y rpm libcurl4; rpm --install --nodeps drover*.rpm")
@@ -143,7 +164,7 @@ def containers(options):
 
 
 CASES = {f"{case.__name__}-{release}": (case, release) for case, release in (
-    (deb, 13), (archive, 13), (rpm, 13), (containers, 13), (deb, 12), (archive, 12), (previous, 12))}
+    (deb, 13), (archive, 13), (rpm, 13), (containers, 13), (unpacked, 13), (packaged, 13), (deb, 12), (archive, 12), (previous, 12))}
 
 
 def read_options():

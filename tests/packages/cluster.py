@@ -81,3 +81,10 @@ def upgrade():
     expect(f"{CURL}/_cat/nodes?h=version", NEW)
     expect(f"{CURL}/books/_doc/1", "written before")
     expect("cat /srv/search/docker-compose.yml", NEW)
+
+
+def upgrade_in_place(drover):
+    sh(f"cd /srv/search; {drover} upgrade . --to {NEW} --yes --accept-downtime --user {secured.ADMINISTRATOR[0]} "
+       f"--password-file - <<< {secured.ADMINISTRATOR[1]}")
+    expect(f"{CURL}/_cat/nodes?h=version", NEW)
+    expect(f"{CURL}/books/_doc/1", "written before")
