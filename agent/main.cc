@@ -12,16 +12,20 @@
 #include <cstring>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <random>
 #include <string>
 
 #include "agent/compose/make_host_verbs.h"
 #include "agent/journal/journal.h"
+#include "agent/local/inspect.h"
+#include "agent/local/takeover.h"
 #include "agent/session/identity.h"
 #include "agent/session/join.h"
 #include "agent/session/session.h"
 #include "common/base/build_version.h"
 #include "common/base/files.h"
+#include "common/base/local_state.h"
 #include "common/base/log.h"
 #include "common/base/notify.h"
 #include "common/base/status.h"
@@ -40,11 +44,14 @@ constexpr int kRefused = 2;
 // Below systemd's TimeoutStopSec (deploy/): a `compose up` or a pull often ends within it; a stop
 // of a service may not, then the next start examines it.
 constexpr Millis kStopGrace{10'000};
+// For the supervisor of single-host mode to notice that the last command has ended.
+constexpr Millis kLocalPatience{3'000};
 
 struct Settings {
-  std::string state_folder = "/var/lib/drover-agent";
+  std::string state_folder = kFleetAgentDirectory;
   std::string policy_path = "/etc/drover/agent.yaml";
   std::string log_level = "info";
+  std::string controller;  // empty: the address that the host joined at
 
   std::string IdentityPath() const { return state_folder + "/identity.json"; }
   std::string JournalPath() const { return state_folder + "/journal.db"; }
@@ -88,9 +95,11 @@ Status LockStateFolder(const std::string& folder) {
                             ": stop it first, or give this one another --state-dir");
 }
 
-std::shared_ptr<grpc::Channel> DialController(const HostIdentity& identity) {
-  return rpc::MakeTlsChannel(identity.controller,
-                             {identity.ca, identity.key, identity.certificate_chain});
+std::shared_ptr<grpc::Channel> DialController(const Settings& settings,
+                                              const HostIdentity& identity) {
+  return rpc::MakeTlsChannel(
+      settings.controller.empty() ? identity.controller : settings.controller,
+      {identity.ca, identity.key, identity.certificate_chain});
 }
 
 // In all threads, before the first one is made: signals go to the one that waits for them.
@@ -149,15 +158,34 @@ int Run(const Settings& settings, const std::string& version) {
   options.on_status = [](const std::string& text) { Notify("STATUS=" + text); };
   LogInfo(kRoom, "drover-agent " + version + " for host " + identity->host_name + " (" +
                      identity->host_id + ")");
-  Session session({.journal = journal->get(),
-                   .verbs = verbs->get(),
-                   .clock = &clock,
-                   .identity = &identity_file,
-                   .channels = DialController},
-                  std::move(options));
+  Session session(
+      {.journal = journal->get(),
+       .verbs = verbs->get(),
+       .clock = &clock,
+       .identity = &identity_file,
+       .channels = [&settings](const HostIdentity& own) { return DialController(settings, own); }},
+      std::move(options));
   const Status started = session.Start();
   if (!started.ok()) return Fail(started, kError);
   return ServeUntilSignal(session, signals);
+}
+
+// The single-host state that this agent takes over. An agent with a state directory of its own
+// choice may be a temporary one, so it takes only what DROVER_LOCAL_DIR names.
+std::optional<LocalState> LocalStateToTakeOver(const Settings& settings) {
+  const char* const variable = std::getenv(kLocalDirectoryVariable);
+  const std::string chosen = variable == nullptr ? "" : variable;
+  if (chosen.empty() && settings.state_folder != kFleetAgentDirectory) return std::nullopt;
+  const LocalState state{chosen.empty() ? kLocalDirectory : chosen};
+  const bool is_own = settings.state_folder == state.AgentDirectory();
+  return !is_own && IsFile(state.ClientsLock()) ? std::optional(state) : std::nullopt;
+}
+
+int RunInspect(const std::string& path) {
+  const StatusOr<std::string> report = InspectDirectory(path);
+  if (!report.ok()) return Fail(report.status(), kError);
+  std::cout << *report;
+  return 0;
 }
 
 int RunJoin(JoinRequest request, const std::string& token_file, const Settings& settings) {
@@ -174,6 +202,13 @@ int RunJoin(JoinRequest request, const std::string& token_file, const Settings& 
   }
   request.state_folder = settings.state_folder;
   if (request.name.empty()) request.name = HostName();
+  const std::optional<LocalState> local = LocalStateToTakeOver(settings);
+  std::optional<FileLock> local_lock;
+  if (local && !IsFile(settings.IdentityPath())) {
+    StatusOr<FileLock> lock = LockIdleLocalState(*local, kLocalPatience);
+    if (!lock.ok()) return Fail(lock.status(), JoinExitCode(lock.status()));
+    local_lock = *std::move(lock);
+  }
   const auto joined = Join(request, RealJoinNetwork());
   if (!joined.ok()) return Fail(joined.status(), JoinExitCode(joined.status()));
   const HostIdentity& identity = joined->identity;
@@ -183,6 +218,8 @@ int RunJoin(JoinRequest request, const std::string& token_file, const Settings& 
     std::cerr << "warning: could not check that this host is not revoked: "
               << Message(joined->unconfirmed) << "\n";
   }
+  if (local) std::cerr << TakeOverLeftovers(*local, settings.state_folder);
+  if (local_lock) std::cout << DescribeTakeover(*local, identity.host_name) << std::flush;
   if (!joined->repeated) std::cerr << "now start the agent: systemctl enable --now drover-agent\n";
   return 0;
 }
@@ -248,6 +285,8 @@ int Main(int argc, char** argv) {
   app.require_subcommand(0, 1);
   CLI::App* run_command =
       app.add_subcommand("run", "Connect to the controller and run its operations (default)");
+  run_command->add_option("--controller", settings.controller,
+                          "HOST:PORT of the controller, if it has moved since this host joined");
   CLI::App* join_command = app.add_subcommand("join", "Enroll this host with a join token");
   join_command->add_option("--token", join.token, "DROVER-1-…, from drover token create")
       ->envname("DROVER_JOIN_TOKEN");
@@ -259,6 +298,11 @@ int Main(int argc, char** argv) {
   join_command->add_flag("--force", join.force, "Replace an existing enrollment");
   CLI::App* status_command =
       app.add_subcommand("status", "Show this host's enrollment and unfinished operations");
+  std::string project_path;
+  CLI::App* inspect_command = app.add_subcommand(
+      "inspect", "Print, as JSON, what a policy must allow for the Compose project at a path");
+  inspect_command->add_option("path", project_path, "Directory or Compose file")->required();
+  inspect_command->footer("Example:\n  drover-agent inspect /srv/search");
   app.footer("Example:\n  drover-agent --policy /etc/drover/agent.yaml");
   run_command->footer("Example:\n  drover-agent run --log-level debug");
   join_command->footer(
@@ -271,6 +315,7 @@ int Main(int argc, char** argv) {
   }
   UseLogLevel(settings.log_level);
   if (join_command->parsed()) return RunJoin(std::move(join), token_file, settings);
+  if (inspect_command->parsed()) return RunInspect(project_path);
   if (status_command->parsed()) return PrintStatus(settings);
   return Run(settings, BuildVersion());
 }

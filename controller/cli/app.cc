@@ -8,6 +8,8 @@
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/completion.h"
 #include "controller/cli/examples.h"
+#include "controller/cli/local/local.h"
+#include "controller/cli/local/supervisor.h"
 #include "controller/cli/session.h"
 #include "controller/cli/suggest.h"
 
@@ -195,6 +197,7 @@ std::unique_ptr<CLI::App> MakeApp(GlobalOptions& options, Command& selected,
   app->set_version_flag("--version", "drover " + version);
   AddGlobals(*app, options);
   AddCommands(*app, selected);
+  local::AddOptions(*app, options);
   AcceptYesEverywhere(*app);
   AddExamples(*app, "drover");
   return app;
@@ -210,6 +213,10 @@ Exit CompleteWords(std::vector<std::string> words, Environment& env) {
   for (size_t i = 0; i + 2 < words.size(); ++i) {
     if (words[i] == "--address") options.address = words[i + 1];
     if (words[i] == "--context") options.context = words[i + 1];
+  }
+  // Completion starts nothing: it finds names only while the local controller runs.
+  if (std::find(words.begin(), words.end(), "--local") != words.end()) {
+    options.address = "unix://" + local::StateOf(env).Socket();
   }
   const NameSource names = [&](const std::string& type, const std::vector<std::string>& before) {
     std::vector<std::string> found;
@@ -231,7 +238,8 @@ Status CheckOutFile(const std::vector<std::string>& arguments) {
       const auto end = arguments.begin() + static_cast<std::ptrdiff_t>(i);
       return std::find(arguments.begin(), end, word) != end;
     };
-    if ((before("plan") && arguments.front() == "plan") || before("discover")) {
+    const bool is_plan = arguments[arguments.front() == "--local" ? 1 : 0] == "plan";
+    if ((before("plan") && is_plan) || before("discover")) {
       return InvalidArgument("here -o names a file; for " + arguments[i + 1] +
                              " on stdout use --output " + arguments[i + 1]);
     }
@@ -244,6 +252,9 @@ Status CheckOutFile(const std::vector<std::string>& arguments) {
 Exit Run(const std::vector<std::string>& arguments, Environment& env) {
   if (!arguments.empty() && arguments.front() == "__complete") {
     return CompleteWords({arguments.begin() + 1, arguments.end()}, env);
+  }
+  if (!arguments.empty() && arguments.front() == local::kSuperviseCommand) {
+    return local::Supervise(env);
   }
   GlobalOptions options;
   Command selected;
@@ -258,6 +269,8 @@ Exit Run(const std::vector<std::string>& arguments, Environment& env) {
   const Status out_file = CheckOutFile(arguments);
   if (!out_file.ok()) return offline.Fail(out_file);
   if (selected.local) return selected.run(offline);
+  if (const auto exit = local::RunIfLocal(env, options, *app, arguments, selected.run))
+    return *exit;
   const StatusOr<Target> target = ChooseTarget(options, env.variable);
   if (!target.ok()) return offline.Fail(target.status());
   const StatusOr<std::unique_ptr<Connection>> connection = Connection::Open(*target);

@@ -34,6 +34,12 @@ struct Environment {
   // First wait before a lost watch is connected again; it doubles up to twelve times this.
   Millis retry_first{1000};
   std::string version;
+  // The program's name as it was typed, and its absolute path.
+  std::string program = "drover";
+  std::string executable;
+  bool is_root = false;
+  // Turns the terminal's echo off and on again, around a password.
+  std::function<void(bool)> hide_input = [](bool) {};
 
   // Questions need both: an answer to read and a place to ask.
   bool CanAsk() const { return in_is_terminal && err_is_terminal; }

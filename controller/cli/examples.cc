@@ -1,5 +1,7 @@
 #include "controller/cli/examples.h"
 
+#include <map>
+
 namespace drover::cli {
 namespace {
 
@@ -61,11 +63,25 @@ constexpr const char* kExamples[] = {
     "drover version",
 };
 
+// A second example, in single-host mode.
+std::string LocalExample(const std::string& command) {
+  static const std::map<std::string, std::string> kByCommand = {
+      {"drover", "upgrade . --to 2.19.4"},
+      {"drover upgrade", "upgrade . --to 2.19.4"},
+      {"drover plan", "plan /srv/search --to 2.19.4 --user admin --password-file admin.txt"},
+      {"drover restart", "restart . --yes --accept-downtime"},
+      {"drover cluster check", "cluster check . --to 2.19.4"},
+      {"drover rollout rollback", "--local rollout rollback 7f3c9a1e"}};
+  const auto found = kByCommand.find(command);
+  return found == kByCommand.end() ? "" : "\n  sudo drover " + found->second;
+}
+
 }  // namespace
 
 std::string ExampleFooter(const std::string& command) {
   for (const std::string example : kExamples) {
-    if ((example + " ").starts_with(command + " ")) return "Example:\n  " + example;
+    if ((example + " ").starts_with(command + " "))
+      return "Example:\n  " + example + LocalExample(command);
   }
   return "";
 }

@@ -1,11 +1,15 @@
 // `drover`: gives the command line the process it runs in.
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
 #include <string>
+#include <system_error>
 #include <thread>
 #include <vector>
 
@@ -25,6 +29,14 @@ drover::cli::TerminalSize Size() {
   return {};
 }
 
+void HideInput(bool hide) {
+  static std::atomic<bool> hidden = false;
+  termios terminal{};
+  if (hidden.exchange(hide) == hide || tcgetattr(STDIN_FILENO, &terminal) != 0) return;
+  terminal.c_lflag = hide ? terminal.c_lflag & ~tcflag_t{ECHO} : terminal.c_lflag | ECHO;
+  tcsetattr(STDIN_FILENO, TCSANOW, &terminal);
+}
+
 // One thread takes the signals that end a program, so that a watch can say goodbye. Without a
 // watch, or the second time, they do what they always do.
 void TakeSignals(sigset_t signals, drover::cli::Interrupts& interrupts) {
@@ -32,6 +44,7 @@ void TakeSignals(sigset_t signals, drover::cli::Interrupts& interrupts) {
     int number = 0;
     if (sigwait(&signals, &number) != 0) return;
     if (interrupts.Trigger()) continue;
+    HideInput(false);
     if (isatty(STDOUT_FILENO) != 0) {
       // A hidden cursor would outlive the program.
       const char kShowCursor[] = "\x1b[?25h";
@@ -73,6 +86,11 @@ int main(int argc, char** argv) {
   env.clock = &clock;
   env.interrupts = &interrupts;
   env.version = drover::BuildVersion();
+  env.program = argv[0];
+  std::error_code ignored;
+  env.executable = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  env.is_root = geteuid() == 0;
+  env.hide_input = &HideInput;
   const drover::cli::Exit exit =
       drover::cli::Run(std::vector<std::string>(argv + 1, argv + argc), env);
   std::cout.flush();

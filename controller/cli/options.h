@@ -17,6 +17,12 @@ struct GlobalOptions {
   std::string ca;
   std::string certificate;
   std::string key;
+  // Of single-host mode.
+  bool local = false;
+  std::string user;
+  std::string password_file;
+  std::string cluster;
+  std::string cluster_file;
   bool no_color = false;
   bool verbose = false;
   Format format = Format::kTable;

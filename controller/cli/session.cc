@@ -1,7 +1,10 @@
 #include "controller/cli/session.h"
 
 #include <algorithm>
+#include <memory>
+#include <vector>
 
+#include "controller/cli/local/mode.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/text.h"
 
@@ -40,12 +43,24 @@ Lines DetailLines(const v1::ErrorDetail& detail, const View& view) {
   return out;
 }
 
+// A copy of `message`, with the commands in it as this session's user has to type them.
+std::unique_ptr<google::protobuf::Message> ForOutput(const google::protobuf::Message& message,
+                                                     const local::Mode* local) {
+  std::unique_ptr<google::protobuf::Message> copy(message.New());
+  copy->CopyFrom(message);
+  if (local != nullptr) local->hints.Rewrite(*copy);
+  return copy;
+}
+
 }  // namespace
 
 View Session::MakeView(bool is_terminal) const {
   View view;
   view.now = env_.clock->Now();
   view.verbose = options_.verbose;
+  if (local_ != nullptr) {
+    view.rewrite = [this](const std::string& text) { return local_->hints.Rewrite(text); };
+  }
   if (!is_terminal) return view;
   view.width = std::max(20, env_.size().columns);
   view.color =
@@ -72,10 +87,10 @@ Exit Session::Show(const google::protobuf::Message& message, const Lines& lines)
       return Exit::kOk;
     }
     case Format::kJson:
-      *env_.out << ToJson(message) << std::flush;
+      *env_.out << ToJson(*ForOutput(message, local_)) << std::flush;
       return Exit::kOk;
     case Format::kYaml:
-      *env_.out << ToYaml(message) << std::flush;
+      *env_.out << ToYaml(*ForOutput(message, local_)) << std::flush;
       return Exit::kOk;
     case Format::kNdjson:
       break;
@@ -91,8 +106,12 @@ Status Session::CanShow() const {
 
 Exit Session::ShowAll(const Named& messages) {
   if (options_.format == Format::kNdjson) return Show(*messages.front().second, {});
-  *env_.out << (options_.format == Format::kYaml ? ToYaml(messages) : ToJson(messages))
-            << std::flush;
+  std::vector<std::unique_ptr<google::protobuf::Message>> copies;
+  Named shown;
+  for (const auto& [name, message] : messages) {
+    shown.emplace_back(name, copies.emplace_back(ForOutput(*message, local_)).get());
+  }
+  *env_.out << (options_.format == Format::kYaml ? ToYaml(shown) : ToJson(shown)) << std::flush;
   return Exit::kOk;
 }
 
@@ -121,7 +140,9 @@ void Session::SayLines(const Lines& lines) {
 void Session::FailUnreachable(const grpc::Status& status) {
   Say("error: the controller at " + connection_->target().address + " can't be reached.",
       Tone::kBad);
-  Say(connection_->WhatToCheck());
+  Say(local_ == nullptr ? connection_->WhatToCheck()
+                        : "Run the command again to start it. Its log is " +
+                              local_->state.Path("controller.log"));
   if (options_.verbose) Say("gRPC error: " + status.error_message());
 }
 

@@ -21,15 +21,22 @@ namespace drover::cli {
 inline constexpr Millis kCallTimeout{30'000};
 inline constexpr Millis kObserveTimeout{120'000};
 
+namespace local {
+struct Mode;
+}  // namespace local
+
 class Session {
  public:
-  // Borrows all three; `connection` may be null for a command that needs no controller.
-  Session(Environment& env, const GlobalOptions& options, Connection* connection)
-      : env_(env), options_(options), connection_(connection) {}
+  // Borrows all four; `connection` may be null for a command that needs no controller.
+  Session(Environment& env, const GlobalOptions& options, Connection* connection,
+          const local::Mode* local = nullptr)
+      : env_(env), options_(options), connection_(connection), local_(local) {}
 
   Environment& env() { return env_; }
   const GlobalOptions& options() const { return options_; }
   Connection& connection() { return *connection_; }
+  // Null unless the command runs in single-host mode.
+  const local::Mode* local() const { return local_; }
 
   // For text on stdout and on stderr.
   View OutView() const;
@@ -83,6 +90,7 @@ class Session {
   Environment& env_;
   const GlobalOptions& options_;
   Connection* const connection_;
+  const local::Mode* const local_;
 };
 
 }  // namespace drover::cli

@@ -48,6 +48,8 @@ const std::vector<Room> kRooms = {
     {"agent/compose",
      {"common/", "agent/process/", "agent/docker/", "agent/volumes/", "agent/policy/",
       "drover/agent/", "google/", "absl/strings/cord.h", "nlohmann/", "yaml-cpp/"}},
+    {"agent/local",
+     {"common/base/", "agent/compose/", "agent/docker/", "agent/policy/", "nlohmann/"}},
     {"agent/journal", {"common/base/", "drover/agent/", "google/", "SQLiteCpp/", "sqlite3.h"}},
     {"agent/session", {"common/", "agent/", "drover/agent/", "google/", "grpc", "nlohmann/"}},
     // Only what holds data: no file, log, thread or clock (see kNotPure). Planning does not know
@@ -116,7 +118,7 @@ struct Library {
 const std::vector<Library> kLibraries = {
     {"spdlog/", {"common/base/log.cc"}},
     {"nlohmann/",
-     {"agent/docker/", "agent/compose/", "agent/volumes/", "agent/session/",
+     {"agent/docker/", "agent/compose/", "agent/volumes/", "agent/session/", "agent/local/",
       "controller/opensearch/", "controller/cli/", "web/bridge/", "web/notify/"}},
     {"yaml-cpp/",
      {"agent/policy/", "agent/compose/", "controller/clusterfile/", "controller/config/",

@@ -8,6 +8,7 @@
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/commands/several.h"
+#include "controller/cli/local/planning.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/listings.h"
 #include "controller/cli/render/text.h"
@@ -91,13 +92,14 @@ Exit Check(Session& session, const ClusterArgs& args) {
   }
   if (!args.choice.empty()) return CheckSeveral(session, PlanArgsOf(args), false);
   v1::CheckClusterRequest request;
-  request.set_name(args.name);
+  const PlanArgs plan = local::WithDefaults(session, PlanArgsOf(args));
+  request.set_name(plan.cluster);
   request.set_to_version(args.to);
   request.set_image(args.image);
   for (const std::string& check : args.waive.checks) request.add_waive(check);
   if (!args.waive.checks.empty()) request.set_waive_reason(args.waive.reason);
-  request.set_accept_downtime(args.accept_downtime);
-  request.set_strategy(args.strategy == "full" ? v1::STRATEGY_FULL : v1::STRATEGY_ROLLING);
+  request.set_accept_downtime(plan.accept_downtime);
+  request.set_strategy(plan.strategy == "full" ? v1::STRATEGY_FULL : v1::STRATEGY_ROLLING);
   request.set_own_backup(args.own_backup);
   if (!args.own_backup.empty()) request.set_own_backup_reason(args.waive.reason);
   v1::CheckClusterResponse response;

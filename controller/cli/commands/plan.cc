@@ -7,6 +7,7 @@
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/commands/several.h"
+#include "controller/cli/local/planning.h"
 #include "controller/cli/output.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
@@ -27,7 +28,8 @@ grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan) 
   return status;
 }
 
-Exit MakePlan(Session& session, const PlanArgs& args) {
+Exit MakePlan(Session& session, const PlanArgs& given) {
+  const PlanArgs args = local::WithDefaults(session, given);
   const Status which = CheckWhich(args, "drover plan");
   if (!which.ok()) return session.Fail(which);
   if (!args.choice.empty()) {
@@ -44,6 +46,7 @@ Exit MakePlan(Session& session, const PlanArgs& args) {
   const Exit exit = session.Show(plan, RenderPlan(plan, session.OutView()));
   if (exit != Exit::kOk) return exit;
   if (IsBlocked(plan)) return Exit::kRefused;
+  local::ExplainImpact(session, plan);
   session.Say("nothing was changed; start it with: drover apply " +
               (args.out.empty() ? plan.id() : args.out));
   if (plan.hops_size() > 1) {
@@ -79,6 +82,8 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
     session.Say(closed->remedy() + "; to start this plan later: drover apply " + plan.id());
     return Exit::kRefused;
   }
+  local::ExplainImpact(session, plan);
+  if (const auto refused = local::RefuseUnacceptedDowntime(session, args, plan)) return refused;
   const bool is_way = !plan.final_version().empty();
   const std::string versions =
       Versions(plan.from_version(), is_way ? plan.final_version() : plan.to_version());
@@ -126,9 +131,11 @@ Status CanRun(const Session& session, const PlanArgs& args) {
 
 // A way over several versions is the controller's: it works out each hop from what the cluster runs
 // then.
-Exit Upgrade(Session& session, const PlanArgs& args) {
+Exit Upgrade(Session& session, const PlanArgs& given) {
+  const PlanArgs args = local::WithDefaults(session, given);
   const Status can = CanRun(session, args);
   if (!can.ok()) return session.Fail(can);
+  if (const std::optional<Exit> attached = local::Attach(session, args)) return *attached;
   v1::Plan plan;
   const grpc::Status status = CreatePlan(session, args, plan);
   if (!status.ok()) return session.Fail(status);

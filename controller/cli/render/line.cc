@@ -61,6 +61,12 @@ int Line::width() const {
   return total;
 }
 
+Line Line::Rewritten(const View& view) const {
+  Line line = *this;
+  for (auto& [tone, text] : line.parts_) text = view.rewrite ? view.rewrite(text) : text;
+  return line;
+}
+
 std::string Line::Print(int limit, bool color) const {
   std::string out;
   int left = limit;
@@ -86,14 +92,14 @@ void Append(Lines& to, const Lines& more) { to.insert(to.end(), more.begin(), mo
 
 void AppendWrapped(Lines& to, const std::string& text, int indent, Tone tone, const View& view) {
   const int room = view.width == 0 ? 0 : std::max(20, view.width - indent);
-  for (const std::string& part : Wrap(Sanitize(text), room)) {
+  for (const std::string& part : Wrap(Sanitize(view.rewrite ? view.rewrite(text) : text), room)) {
     to.push_back(Line(std::string(static_cast<size_t>(indent), ' ')).Add(part, tone));
   }
 }
 
 std::string Print(const Lines& lines, const View& view) {
   std::string out;
-  for (const Line& line : lines) out += line.Print(view.width, view.color) + "\n";
+  for (const Line& line : lines) out += line.Rewritten(view).Print(view.width, view.color) + "\n";
   return out;
 }
 

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_CLI_RENDER_LINE_H_
 #define DROVER_CONTROLLER_CLI_RENDER_LINE_H_
 
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,6 +28,8 @@ struct View {
   Time as_of{};
   // A line of the CLI itself under the screen: "connection lost, try 2 of 10".
   std::string notice;
+  // If set, it is applied to all text before that is wrapped or cut, and so possibly twice.
+  std::function<std::string(const std::string&)> rewrite;
 };
 
 class Line {
@@ -48,6 +51,7 @@ class Line {
   int width() const;
   // Of its first part.
   Tone tone() const { return parts_.empty() ? Tone::kPlain : parts_.front().first; }
+  Line Rewritten(const View& view) const;
   // At most `width` columns (0: no limit), with escape sequences where `color`.
   std::string Print(int width, bool color) const;
 

@@ -1,0 +1,140 @@
+#include "agent/local/directory_report.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <filesystem>
+#include <functional>
+#include <system_error>
+
+#include "agent/compose/project/container_place.h"
+#include "agent/compose/project/discovery.h"
+#include "agent/docker/image_reference.h"
+#include "agent/policy/policy.h"
+#include "common/base/files.h"
+#include "common/base/words.h"
+
+namespace drover::agent {
+namespace {
+
+namespace fs = std::filesystem;
+using Containers = std::vector<ContainerSummary>;
+
+constexpr std::ptrdiff_t kDeepestSubdirectory = 3;
+
+std::string RealPath(const std::string& path) { return ResolvePath(path).value_or(path); }
+
+std::ptrdiff_t Depth(const std::string& path) { return std::ranges::count(path, '/'); }
+
+// /, /srv and /home/ops hold unrelated projects.
+bool IsSystemDirectory(const std::string& path) {
+  return Depth(path) <= 1 || fs::path(path).parent_path() == "/home";
+}
+
+bool StartedFrom(const ProjectPlace& place, const std::string& path) {
+  std::vector<std::string> files = place.files;
+  files.insert(files.end(), place.env_files.begin(), place.env_files.end());
+  return RealPath(place.working_dir) == path ||
+         std::ranges::any_of(files, [&](const std::string& file) {
+           const fs::path real = RealPath(file);
+           return real == path || real.parent_path() == path ||
+                  RealPath(fs::path(file).parent_path()) == path;
+         });
+}
+
+bool StartedBelow(const ProjectPlace& place, const std::string& path) {
+  const std::string directory = RealPath(place.working_dir);
+  return LiesUnder(directory, path) && Depth(directory) - Depth(path) <= kDeepestSubdirectory;
+}
+
+// All containers of the projects of which one container matches.
+Containers ProjectsWhere(const Containers& all,
+                         const std::function<bool(const ProjectPlace&)>& matches) {
+  std::set<std::string> projects;
+  for (const ContainerSummary& container : all) {
+    const ProjectPlace place = PlaceOfContainer(container);
+    if (!place.working_dir.empty() && matches(place)) projects.insert(place.name);
+  }
+  Containers chosen = all;
+  std::erase_if(chosen, [&](const ContainerSummary& container) {
+    return !IsServiceContainer(container.labels) ||
+           !projects.contains(Label(container.labels, kProjectLabel));
+  });
+  return chosen;
+}
+
+bool HasOpenSearchImage(const ContainerSummary& container) {
+  const StatusOr<ImageReference> image = ParseImageReference(container.image);
+  return image.ok() && (image->path.ends_with("opensearch") || image->path.ends_with("indexer"));
+}
+
+bool HasComposeFile(const std::string& path) {
+  if (IsFile(path)) return ReadFile(path).value_or("").find("services:") != std::string::npos;
+  std::error_code error;
+  for (fs::directory_iterator it(path, error), end; !error && it != end; it.increment(error)) {
+    const fs::path& file = it->path();
+    const bool yaml = file.extension() == ".yml" || file.extension() == ".yaml";
+    if (yaml && IsFile(file) && HasComposeFile(file)) return true;
+  }
+  return false;
+}
+
+std::string WhyNoNode(const std::string& path, const Containers& containers) {
+  if (containers.empty()) {
+    return HasComposeFile(path)
+               ? "no container was started from the Compose files in " + path +
+                     ": start the project first, with the OpenSearch version that it last ran"
+               : "there is no Compose project in " + path +
+                     ": run this in the directory of the project's Compose file";
+  }
+  const std::string project = Label(containers.front().labels, kProjectLabel);
+  std::set<std::string> stopped;
+  for (const ContainerSummary& container : containers) {
+    if (container.state != "running") stopped.insert(Label(container.labels, kServiceLabel));
+  }
+  if (stopped.empty()) {
+    return "no container of project " + project + " in " + path +
+           " runs OpenSearch; if a node is still starting, wait and try again";
+  }
+  return "OpenSearch is not running in project " + project +
+         " (not running: " + Joined({stopped.begin(), stopped.end()}, ", ") +
+         "): start the project first, for example with: docker compose -p " + project + " start";
+}
+
+std::string WhereNodesRun(const Containers& all, const std::set<std::string>& nodes) {
+  std::set<std::string> places;
+  for (const ContainerSummary& container : all) {
+    if (!nodes.contains(container.name)) continue;
+    const std::string directory = Label(container.labels, kWorkingDirLabel);
+    const std::string stack = Label(container.labels, kStackLabel);
+    places.insert(!stack.empty()      ? "the Swarm stack " + stack + " (not supported)"
+                  : directory.empty() ? "container " + container.name + " (not created by Compose)"
+                                      : "the project in " + directory);
+  }
+  if (places.empty()) return "";
+  return "\nOn this host, OpenSearch runs in " + ListInWords({places.begin(), places.end()});
+}
+
+}  // namespace
+
+DirectoryReport ReportDirectory(const std::string& path, const Containers& containers,
+                                const std::set<std::string>& nodes) {
+  const auto is_node = [&](const ContainerSummary& one) { return nodes.contains(one.name); };
+  const auto may_be_node = [&](const auto& one) { return is_node(one) || HasOpenSearchImage(one); };
+  DirectoryReport report;
+  Containers& chosen = report.containers;
+  chosen = ProjectsWhere(containers, [&](const auto& place) { return StartedFrom(place, path); });
+  // If the directory's own project is down, another one below it was probably not meant.
+  const bool is_own =
+      chosen.empty() ? !DefaultFiles(path).empty() : std::ranges::any_of(chosen, may_be_node);
+  if (!is_own && !IsSystemDirectory(path)) {
+    Containers below =
+        ProjectsWhere(containers, [&](const auto& place) { return StartedBelow(place, path); });
+    if (std::ranges::any_of(below, may_be_node)) chosen = std::move(below);
+  }
+  if (std::ranges::none_of(chosen, is_node)) {
+    report.problem = WhyNoNode(path, chosen) + WhereNodesRun(containers, nodes);
+  }
+  return report;
+}
+
+}  // namespace drover::agent

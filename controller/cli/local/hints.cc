@@ -1,0 +1,95 @@
+#include "controller/cli/local/hints.h"
+
+#include <algorithm>
+#include <cctype>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace drover::cli::local {
+namespace {
+
+constexpr std::string_view kProgramName = "drover ";
+constexpr char kBackupsDirectory[] = "/files/copies/";
+
+bool IsWordCharacter(char c) {
+  return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+         std::string_view("-_./").find(c) != std::string_view::npos;
+}
+
+}  // namespace
+
+std::string ShellWord(const std::string& word) {
+  const auto is_safe = [](char c) {
+    return IsWordCharacter(c) || c == ':' || c == '=' || c == '@';
+  };
+  if (!word.empty() && std::ranges::all_of(word, is_safe)) return word;
+  std::string quoted = "'";
+  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+std::string ProgramWord(const Environment& env) {
+  return ShellWord(env.program.find('/') == std::string::npos ? env.program : env.executable);
+}
+
+Hints::Hints(const Environment& env, const LocalState& state, std::set<std::string> commands)
+    : backups_(state.AgentDirectory() + kBackupsDirectory), commands_(std::move(commands)) {
+  if (!env.variable("SUDO_USER").empty()) prefix_ = "sudo ";
+  if (state.directory != kLocalDirectory) {
+    prefix_ += std::string(kLocalDirectoryVariable) + "=" + ShellWord(state.directory) + " ";
+  }
+  prefix_ += ProgramWord(env) + " --local ";
+}
+
+std::string Hints::Rewrite(const std::string& text) const {
+  const std::string fleet_backups = std::string(kFleetAgentDirectory) + kBackupsDirectory;
+  std::string result;
+  for (size_t at = 0; at < text.size();) {
+    const std::string_view rest = std::string_view(text).substr(at);
+    const bool begins_word = at == 0 || !IsWordCharacter(text[at - 1]);
+    if (begins_word && rest.starts_with(fleet_backups)) {
+      result += backups_;
+      at += fleet_backups.size();
+      continue;
+    }
+    if (begins_word && rest.starts_with(kProgramName)) {
+      const std::string_view next = rest.substr(kProgramName.size());
+      const size_t length = next.find_first_not_of("abcdefghijklmnopqrstuvwxyz-");
+      if (commands_.contains(std::string(next.substr(0, length)))) {
+        result += prefix_;
+        at += kProgramName.size();
+        continue;
+      }
+    }
+    result += text[at++];
+  }
+  return result;
+}
+
+void Hints::Rewrite(google::protobuf::Message& message) const {
+  using Field = google::protobuf::FieldDescriptor;
+  static const std::set<std::string> kAdvice = {"command", "next_commands", "remedy",  "outcome",
+                                                "backup",  "ways_back",     "rollback"};
+  const google::protobuf::Reflection& access = *message.GetReflection();
+  std::vector<const Field*> fields;
+  access.ListFields(message, &fields);
+  for (const Field* field : fields) {
+    const bool nested = field->cpp_type() == Field::CPPTYPE_MESSAGE && !field->is_map();
+    const bool advice =
+        field->cpp_type() == Field::CPPTYPE_STRING && kAdvice.contains(field->name());
+    if (!field->is_repeated()) {
+      if (nested) Rewrite(*access.MutableMessage(&message, field));
+      if (advice) access.SetString(&message, field, Rewrite(access.GetString(message, field)));
+      continue;
+    }
+    for (int i = 0; i < access.FieldSize(message, field); ++i) {
+      if (nested) Rewrite(*access.MutableRepeatedMessage(&message, field, i));
+      if (!advice) continue;
+      access.SetRepeatedString(&message, field, i,
+                               Rewrite(access.GetRepeatedString(message, field, i)));
+    }
+  }
+}
+
+}  // namespace drover::cli::local

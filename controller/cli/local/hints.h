@@ -1,0 +1,41 @@
+// Makes the commands in Drover's output work when they are typed in single-host mode.
+#ifndef DROVER_CONTROLLER_CLI_LOCAL_HINTS_H_
+#define DROVER_CONTROLLER_CLI_LOCAL_HINTS_H_
+
+#include <google/protobuf/message.h>
+
+#include <set>
+#include <string>
+
+#include "common/base/local_state.h"
+#include "controller/cli/environment.h"
+
+namespace drover::cli::local {
+
+// Quotes `word` for a shell, if it needs that.
+std::string ShellWord(const std::string& word);
+
+// The way to run this program from any directory, without sudo: "drover" or its path.
+std::string ProgramWord(const Environment& env);
+
+class Hints {
+ public:
+  // `commands` are the words that can follow "drover".
+  Hints(const Environment& env, const LocalState& state, std::set<std::string> commands);
+
+  // "drover status" becomes "sudo drover --local status", and the path of a fleet agent's backups
+  // becomes that of the local agent's. Rewriting a text again does not change it.
+  std::string Rewrite(const std::string& text) const;
+
+  // Rewrites the fields that hold advice, and no text that a user wrote.
+  void Rewrite(google::protobuf::Message& message) const;
+
+ private:
+  std::string prefix_;
+  std::string backups_;
+  std::set<std::string> commands_;
+};
+
+}  // namespace drover::cli::local
+
+#endif  // DROVER_CONTROLLER_CLI_LOCAL_HINTS_H_

@@ -1,0 +1,284 @@
+#include "controller/cli/local/local.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <utility>
+
+#include "common/base/files.h"
+#include "controller/cli/commands/plan_args.h"
+#include "controller/cli/local/calls.h"
+#include "controller/cli/local/login.h"
+#include "controller/cli/local/mode.h"
+#include "controller/cli/local/programs.h"
+#include "controller/cli/local/project.h"
+#include "controller/cli/local/registry.h"
+#include "controller/cli/local/startup.h"
+#include "controller/cli/local/supervisor.h"
+#include "controller/cli/output.h"
+
+namespace drover::cli::local {
+namespace {
+
+// The parsed command, such as `cluster check`.
+class Invocation {
+ public:
+  explicit Invocation(const CLI::App& app) : command_(&app) {
+    while (!command_->get_subcommands().empty()) command_ = command_->get_subcommands().front();
+  }
+
+  const std::string& name() const { return command_->get_name(); }
+  bool Has(const std::string& option) const { return Find(option) != nullptr; }
+  std::string Value(const std::string& option) const {
+    return Has(option) ? Find(option)->results().back() : "";
+  }
+
+  // The positional argument with this type name, such as CLUSTER.
+  std::string Positional(const std::string& type) const {
+    for (const CLI::Option* option : command_->get_options()) {
+      if (option->get_positional() && option->count() > 0 && option->get_type_name() == type) {
+        return option->results().back();
+      }
+    }
+    return "";
+  }
+
+  bool TakesPath() const { return command_->get_option_no_throw("--cluster-file") != nullptr; }
+
+  // Empty unless a path stands in place of the cluster's name, which cannot look like one.
+  std::string Path() const {
+    const std::string word = Positional("CLUSTER");
+    return word.starts_with('.') || word.find('/') != std::string::npos ? word : "";
+  }
+
+ private:
+  const CLI::Option* Find(const std::string& name) const {
+    const CLI::Option* option = command_->get_option_no_throw(name);
+    return option != nullptr && option->count() > 0 ? option : nullptr;
+  }
+
+  const CLI::App* command_;
+};
+
+Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
+  const std::string path = command.Path();
+  if (!options.address.empty() || !options.context.empty()) {
+    return InvalidArgument((path.empty() ? "--local" : "the path " + path) +
+                           " selects single-host mode, which cannot be combined with --address or "
+                           "--context");
+  }
+  if (!path.empty() && !command.TakesPath()) {
+    return InvalidArgument(
+        "only upgrade, plan, restart and cluster check take a path; use --local and the cluster's "
+        "name, which drover --local cluster ls shows");
+  }
+  if (!options.password_file.empty() && options.password_file != "-" &&
+      ::access(options.password_file.c_str(), F_OK) != 0) {
+    return NotFound("the password file " + options.password_file + " does not exist");
+  }
+  PlanArgs args;
+  args.cluster = command.Positional("CLUSTER");
+  args.to = command.Value("--to");
+  args.choice = {command.Value("--selector"), command.Has("--all")};
+  if (!path.empty()) DROVER_RETURN_IF_ERROR(CheckWhich(args, ""));
+  return CheckCommand(args);
+}
+
+Status CheckRoot(const Environment& env, const std::vector<std::string>& arguments) {
+  if (env.is_root) return OkStatus();
+  std::string command = "sudo " + ProgramWord(env);
+  for (const std::string& word : arguments) command += " " + ShellWord(word);
+  return PermissionDenied("single-host mode must run as root, to back up the data volumes: " +
+                          command);
+}
+
+Status CheckNotInFleet(const Environment& env, const Invocation& command) {
+  const StatusOr<std::string> text = ReadFile(FleetIdentityPath(env));
+  if (text.status().code() == StatusCode::kNotFound) return OkStatus();
+  const nlohmann::json identity = nlohmann::json::parse(text.value_or(""), nullptr, false);
+  const auto field = [&identity](const char* key) {
+    return identity.contains(key) && identity[key].is_string() ? identity[key].get<std::string>()
+                                                               : "?";
+  };
+  std::string instead = "run the command without --local";
+  if (!command.Path().empty()) {
+    instead = std::string("run: drover ") + (command.name() == "check" ? "cluster " : "") +
+              command.name() + " CLUSTER" +
+              (command.Has("--to") ? " --to " + command.Value("--to") : "");
+  }
+  return FailedPrecondition("this host belongs to a fleet, as " + field("host_name") +
+                            " of the controller at " + field("controller") + " (" +
+                            FleetIdentityPath(env) + "). On that controller's machine, " + instead);
+}
+
+// The cluster that a command without a path will send requests to; empty if there is none.
+std::string ClusterOfCommand(Session& session, const Invocation& command) {
+  using Rollouts = v1::RolloutService::Stub;
+  if (const std::string id = command.Positional("ROLLOUT"); !id.empty()) {
+    // Other commands need no password, or concern an open rollout, which still has it.
+    const bool given = !session.options().password_file.empty() || !session.options().user.empty();
+    if (command.name() != "rollback" && command.name() != "revert" && !given) return "";
+    v1::GetRolloutRequest request;
+    request.set_id(id);
+    const auto response = Ask(session.connection().rollouts(), &Rollouts::GetRollout, request);
+    return response.ok() ? response->rollout().cluster() : "";
+  }
+  if (const std::string plan = command.Positional("PLAN"); !plan.empty()) {
+    v1::Plan saved;
+    if (FromJson(ReadFile(plan).value_or(""), plan, saved).ok()) return saved.cluster();
+    v1::GetPlanRequest request;
+    request.set_id(plan);
+    const auto response = Ask(session.connection().rollouts(), &Rollouts::GetPlan, request);
+    return response.ok() ? response->plan().cluster() : "";
+  }
+  return command.name() == "remove" ? "" : command.Positional("CLUSTER");
+}
+
+// Commands that ask every cluster. They run even without a password.
+void LogInToAll(Session& session, const std::vector<ClusterFile>& registered) {
+  for (const ClusterFile& file : registered) {
+    const Status status = EnsureLogin(session, file, false);
+    if (!status.ok()) session.Say("warning: " + Message(status), Tone::kWarn);
+  }
+}
+
+StatusOr<std::optional<ClusterFile>> PrepareNamedCluster(Session& session,
+                                                         const Invocation& command, bool asks_all) {
+  DROVER_ASSIGN_OR_RETURN(const std::vector<ClusterFile> registered, RegisteredClusters(session));
+  const std::string name = ClusterOfCommand(session, command);
+  if (name.empty() && asks_all) LogInToAll(session, registered);
+  const auto file = std::ranges::find(registered, name, &ClusterFile::name);
+  // The command itself reports an unknown name.
+  if (file == registered.end()) return std::optional<ClusterFile>();
+  DROVER_RETURN_IF_ERROR(EnsureLogin(session, *file, false));
+  return std::optional(*file);
+}
+
+StatusOr<std::optional<ClusterFile>> PrepareProject(Session& session,
+                                                    const Inspection& inspection) {
+  DROVER_ASSIGN_OR_RETURN(const ClusterFile file, RegisterProject(session, inspection));
+  for (const auto& [project, directory] : inspection.directories) {
+    if (file.HasMemberIn({project}))
+      session.Say("project " + project + " in " + directory, Tone::kDim);
+  }
+  session.Say("cluster file " + ClusterFilePath(session, file.name), Tone::kDim);
+  return std::optional(file);
+}
+
+// Everything that can be refused without creating a file or starting a process.
+StatusOr<Inspection> CheckHost(const Environment& env, const GlobalOptions& options,
+                               const LocalState& state, const ProcessVariables& variables,
+                               const std::string& path) {
+  if (path.empty()) {
+    if (IsFile(state.ClientsLock())) return Inspection();
+    return NotFound(
+        "single-host mode has not been used on this host (" + state.directory +
+        " has no state). In the project's directory, start with: drover cluster check .");
+  }
+  DROVER_ASSIGN_OR_RETURN(Inspection inspection, Inspect(env, variables, path));
+  if (!inspection.problem.empty()) {
+    // An open rollout may have stopped the nodes.
+    if (!IsFile(state.ActiveMarker()) || inspection.directories.empty()) {
+      return FailedPrecondition(inspection.problem);
+    }
+  } else if (!options.cluster_file.empty()) {
+    DROVER_RETURN_IF_ERROR(ReadOwnClusterFile(options.cluster_file, inspection).status());
+  }
+  DROVER_RETURN_IF_ERROR(ControllerCommand(env).status());
+  return inspection;
+}
+
+StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const CLI::App& app,
+                          Mode& mode, const std::function<Exit(Session&)>& run) {
+  const Invocation command(app);
+  const std::string path = command.Path();
+  DROVER_ASSIGN_OR_RETURN(const ProcessVariables variables, ChildVariables(env, mode.state));
+  DROVER_ASSIGN_OR_RETURN(const Inspection inspection,
+                          CheckHost(env, options, mode.state, variables, path));
+  DROVER_ASSIGN_OR_RETURN(const FileLock client, RegisterClient(mode.state));
+  // `drover-agent join` may have held the lock.
+  DROVER_RETURN_IF_ERROR(CheckNotInFleet(env, command));
+  DROVER_RETURN_IF_ERROR(Grant(mode.state, inspection.grants));
+  const std::optional<std::string> owners_policy = OwnersPolicy(env);
+  const bool awaits_report = !owners_policy && inspection.problem.empty();
+  DROVER_ASSIGN_OR_RETURN(
+      const std::unique_ptr<Connection> connection,
+      StartAndConnect(env, mode.state, variables,
+                      awaits_report ? inspection.Projects() : std::set<std::string>()));
+  Session session(env, options, connection.get(), &mode);
+  if (owners_policy && !path.empty()) session.Say("host policy " + *owners_policy, Tone::kDim);
+  const bool asks_all = app.got_subcommand("status") || app.got_subcommand("leftovers") ||
+                        (app.got_subcommand("cluster") && command.name() == "ls") ||
+                        command.TakesPath();
+  DROVER_ASSIGN_OR_RETURN(const std::optional<ClusterFile> file,
+                          path.empty() ? PrepareNamedCluster(session, command, asks_all)
+                                       : PrepareProject(session, inspection));
+  if (file) {
+    DROVER_RETURN_IF_ERROR(GrantCluster(session, *file, command.Value("--image")));
+    mode.cluster = file->name;
+    mode.can_snapshot = file->has_repository || file->is_service;
+  }
+  return run(session);
+}
+
+}  // namespace
+
+void AddOptions(CLI::App& app, GlobalOptions& options) {
+  app.add_flag("--local", options.local,
+               "Single-host mode: use this host's own controller, and start it if needed");
+  app.add_option("--user", options.user, "OpenSearch user, in single-host mode (default admin)")
+      ->type_name("USER");
+  app.add_option("--password-file", options.password_file,
+                 "File with that user's password; - is standard input")
+      ->type_name("FILE");
+  for (CLI::App* command :
+       {app.get_subcommand("upgrade"), app.get_subcommand("plan"), app.get_subcommand("restart"),
+        app.get_subcommand("cluster")->get_subcommand("check")}) {
+    command->get_option("name")->description(
+        "Cluster name, or the path of a Compose project on this host, such as .");
+    CLI::Option* const cluster =
+        command
+            ->add_option("--cluster", options.cluster,
+                         "With a path: the cluster or one of its services, if several run there")
+            ->type_name("NAME");
+    command
+        ->add_option("--cluster-file", options.cluster_file,
+                     "With a path: use this cluster file instead of generating one")
+        ->type_name("FILE")
+        ->excludes(cluster);
+  }
+}
+
+std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, const CLI::App& app,
+                               const std::vector<std::string>& arguments,
+                               const std::function<Exit(Session&)>& run) {
+  const Invocation command(app);
+  Session plain(env, options, nullptr);
+  if (command.Path().empty() && !(options.cluster.empty() && options.cluster_file.empty())) {
+    return plain.Fail("--cluster and --cluster-file need the path of a project, such as .");
+  }
+  if (command.Path().empty() && !options.local) {
+    if (options.user.empty() && options.password_file.empty()) return std::nullopt;
+    return plain.Fail(
+        "--user and --password-file need a path or --local; in a fleet, set auth in "
+        "the cluster file");
+  }
+  for (const Status& status :
+       {CheckUsage(options, command), CheckRoot(env, arguments), CheckNotInFleet(env, command)}) {
+    if (!status.ok()) return plain.Fail(status);
+  }
+  std::set<std::string> commands;
+  for (const CLI::App* one : app.get_subcommands([](const CLI::App*) { return true; })) {
+    commands.insert(one->get_name());
+  }
+  const LocalState state = StateOf(env);
+  Mode mode{state, Hints(env, state, std::move(commands)), command.Has("--strategy"),
+            command.Has("--accept-downtime")};
+  const StatusOr<Exit> exit = RunLocally(env, options, app, mode, run);
+  return exit.ok() ? *exit : Session(env, options, nullptr, &mode).Fail(exit.status());
+}
+
+}  // namespace drover::cli::local

@@ -1,0 +1,138 @@
+#include "controller/cli/local/login.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <istream>
+#include <system_error>
+
+#include "common/base/files.h"
+#include "controller/cli/local/mode.h"
+#include "controller/cli/render/text.h"
+
+namespace drover::cli::local {
+namespace {
+
+constexpr std::streamsize kLongestPassword = 4096;
+
+struct Login {
+  std::string user;
+  std::string password;
+  std::string source = {};  // a file that can be read again; empty if there is none
+};
+
+std::string SourceRecord(const LocalState& state, const std::string& cluster) {
+  return state.Clusters() + "/" + cluster + ".password-source";
+}
+
+std::string FirstLine(std::istream& in) {
+  std::string line(kLongestPassword, '\0');
+  in.getline(line.data(), kLongestPassword);
+  line.erase(line.find('\0'));
+  if (line.ends_with('\r')) line.pop_back();
+  return line;
+}
+
+// `path` may also be a pipe, or - for standard input.
+StatusOr<Login> LoginFromFile(Session& session, const std::string& user, const std::string& path) {
+  std::ifstream file;
+  if (path != "-") file.open(path);
+  if (path != "-" && !file) return NotFound("cannot read the password file " + path);
+  Login login{user, FirstLine(path == "-" ? *session.env().in : file)};
+  if (login.password.empty()) {
+    return InvalidArgument("the password file " + path + " has no password on its first line");
+  }
+  std::error_code ignored;
+  if (path != "-" && IsFile(path)) login.source = std::filesystem::canonical(path, ignored);
+  return login;
+}
+
+StatusOr<Login> LoginFromTerminal(Session& session, const std::string& cluster, Login login) {
+  Environment& env = session.env();
+  if (!env.CanAsk()) {
+    return Unauthenticated("cluster " + cluster +
+                           " requires a user and password, but there is no terminal to ask on: add "
+                           "--user " +
+                           login.user + " --password-file FILE");
+  }
+  if (session.options().user.empty()) {
+    *env.err << "OpenSearch user for " << Sanitize(cluster) << " [" << Sanitize(login.user)
+             << "]: " << std::flush;
+    if (const std::string typed = FirstLine(*env.in); !typed.empty()) login.user = typed;
+  }
+  env.hide_input(true);
+  *env.err << "Password of " << Sanitize(login.user) << ": " << std::flush;
+  login.password = FirstLine(*env.in);
+  env.hide_input(false);
+  *env.err << "\n";
+  if (login.password.empty()) return Unauthenticated("no password was entered");
+  return login;
+}
+
+StatusOr<std::string> StoreIfAccepted(const LocalState& state, const std::string& cluster,
+                                      const Login& login, const TryLogin& attempt) {
+  const std::string path = PasswordPath(state, cluster);
+  for (const std::string& directory : {state.Passwords(), state.Clusters()}) {
+    ::mkdir(directory.c_str(), 0700);
+  }
+  const StatusOr<std::string> before = ReadFile(path);
+  DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, login.password + "\n", 0600));
+  const StatusOr<std::string> refusal = attempt(login.user);
+  if (refusal.ok() && refusal->empty()) {
+    DROVER_RETURN_IF_ERROR(WriteFileAtomically(SourceRecord(state, cluster), login.source, 0600));
+    return login.user;
+  }
+  if (before.ok()) {
+    DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, *before, 0600));
+  } else {
+    ::unlink(path.c_str());
+  }
+  DROVER_RETURN_IF_ERROR(refusal.status());
+  if (!IsLoginError(*refusal))
+    return Unavailable("cannot examine cluster " + cluster + ": " + *refusal);
+  if (refusal->find("(401)") == std::string::npos) {
+    return PermissionDenied("user " + login.user + " lacks a permission in cluster " + cluster +
+                            ": " + *refusal);
+  }
+  return Unauthenticated("cluster " + cluster + " refused user " + login.user +
+                         " with the password " +
+                         (login.source.empty() ? "given" : "in " + login.source) +
+                         " (401): check both, and pass them with --user and --password-file");
+}
+
+}  // namespace
+
+std::string PasswordPath(const LocalState& state, const std::string& cluster) {
+  return state.Passwords() + "/" + cluster + ".password";
+}
+
+bool IsLoginError(const std::string& error) {
+  return error.find("(401)") != std::string::npos || error.find("(403)") != std::string::npos;
+}
+
+StatusOr<std::string> LogIn(Session& session, const std::string& cluster,
+                            const std::string& last_user, const TryLogin& attempt) {
+  const LocalState& state = session.local()->state;
+  const GlobalOptions& options = session.options();
+  const std::string user = !options.user.empty() ? options.user
+                           : !last_user.empty()  ? last_user
+                                                 : "admin";
+  if (!options.password_file.empty()) {
+    DROVER_ASSIGN_OR_RETURN(const Login login, LoginFromFile(session, user, options.password_file));
+    return StoreIfAccepted(state, cluster, login, attempt);
+  }
+  const std::string source = ReadFile(SourceRecord(state, cluster)).value_or("");
+  if (user == last_user && IsFile(source)) {
+    const StatusOr<Login> login = LoginFromFile(session, user, source);
+    StatusOr<std::string> stored =
+        login.ok() ? StoreIfAccepted(state, cluster, *login, attempt) : login.status();
+    if (stored.ok() || !session.env().CanAsk()) return stored;
+    session.Say(Message(stored.status()), Tone::kWarn);
+  }
+  DROVER_ASSIGN_OR_RETURN(const Login login, LoginFromTerminal(session, cluster, {user, ""}));
+  return StoreIfAccepted(state, cluster, login, attempt);
+}
+
+}  // namespace drover::cli::local

@@ -1,0 +1,102 @@
+#include "controller/cli/local/registry.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "common/base/files.h"
+#include "controller/cli/local/calls.h"
+#include "controller/cli/local/login.h"
+#include "controller/cli/local/mode.h"
+#include "controller/cli/local/policy.h"
+
+namespace drover::cli::local {
+namespace {
+
+using ClusterStub = v1::ClusterService::Stub;
+
+// Empty if the cluster accepts the credentials in its file, or does not answer at all.
+StatusOr<std::string> LoginRefusal(Session& session, const std::string& cluster) {
+  v1::GetClusterRequest request;
+  request.set_name(cluster);
+  DROVER_ASSIGN_OR_RETURN(const v1::GetClusterResponse response,
+                          Ask(session.connection().clusters(), &ClusterStub::GetCluster, request));
+  const std::string& problem = response.cluster().problem();
+  return IsLoginError(problem) ? problem : "";
+}
+
+}  // namespace
+
+StatusOr<std::vector<ClusterFile>> RegisteredClusters(Session& session) {
+  v1::ListClustersRequest request;
+  request.set_files_only(true);
+  DROVER_ASSIGN_OR_RETURN(
+      const v1::ListClustersResponse response,
+      Ask(session.connection().clusters(), &ClusterStub::ListClusters, request));
+  std::vector<ClusterFile> files;
+  for (const v1::Cluster& cluster : response.clusters()) {
+    StatusOr<ClusterFile> file = ClusterFile::Parse(cluster.file(), cluster.name());
+    if (file.ok()) files.push_back(*std::move(file));
+  }
+  return files;
+}
+
+std::string ClusterFilePath(Session& session, const std::string& cluster) {
+  return session.local()->state.Clusters() + "/" + cluster + ".yaml";
+}
+
+Status Register(Session& session, const ClusterFile& file, const std::string& file_name) {
+  v1::ApplyClusterRequest request;
+  request.set_file(file.text);
+  request.set_file_name(file_name);
+  DROVER_RETURN_IF_ERROR(
+      Ask(session.connection().clusters(), &ClusterStub::ApplyCluster, request).status());
+  // The controller has checked that the name is safe in a path.
+  ::mkdir(session.local()->state.Clusters().c_str(), 0700);
+  return WriteFileAtomically(ClusterFilePath(session, file.name), file.text, 0600);
+}
+
+Status EnsureLogin(Session& session, const ClusterFile& file, bool probe) {
+  const std::string path = PasswordPath(session.local()->state, file.name);
+  const bool given = !session.options().user.empty() || !session.options().password_file.empty();
+  const bool is_ours = file.password_file == path;
+  if (!is_ours || IsFile(path)) {
+    if (!given && !(probe && file.password_file.empty())) return OkStatus();
+    // A password that works is not replaced, because a rollout may be using it.
+    DROVER_ASSIGN_OR_RETURN(const std::string refusal, LoginRefusal(session, file.name));
+    if (refusal.empty()) return OkStatus();
+  }
+  bool applied = false;
+  const auto attempt = [&](const std::string& user) -> StatusOr<std::string> {
+    if (!is_ours || user != file.username) {
+      DROVER_ASSIGN_OR_RETURN(const ClusterFile changed, file.WithLogin(user, path));
+      DROVER_RETURN_IF_ERROR(Register(session, changed, "cluster " + file.name));
+      applied = true;
+    }
+    return LoginRefusal(session, file.name);
+  };
+  Status status = LogIn(session, file.name, file.username, attempt).status();
+  if (!status.ok() && applied) Register(session, file, "cluster " + file.name).IgnoreError();
+  return status;
+}
+
+Status GrantCluster(Session& session, const ClusterFile& file, const std::string& target_image) {
+  Grants grants;
+  grants.AddImage(target_image);
+  for (const std::string& image : file.images) grants.AddImage(image);
+  if (file.port > 0 && file.port <= UINT16_MAX) grants.reach.insert(file.port);
+  DROVER_ASSIGN_OR_RETURN(const v1::Host host, GetLocalHost(session.connection()));
+  for (const v1::HostProject& project : host.projects()) {
+    for (const v1::HostService& service : project.services()) {
+      const ServiceRef ref{kLocalHost, project.name(), service.name()};
+      if (std::ranges::count(file.members, ref) + std::ranges::count(file.companions, ref) > 0) {
+        grants.AddImage(service.image());
+      }
+    }
+  }
+  return Grant(session.local()->state, std::move(grants));
+}
+
+}  // namespace drover::cli::local

@@ -1,0 +1,137 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "agent/compose/project/discovery.h"
+#include "agent/local/directory_report.h"
+#include "agent/local/takeover.h"
+#include "common/base/files.h"
+#include "tests/support/temp_folder.h"
+
+namespace drover::agent {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+class LocalAgentTest : public ::testing::Test {
+ protected:
+  std::string Write(const std::string& name, const std::string& text = "services: {}\n") {
+    std::string path = root_.File(name);
+    fs::create_directories(fs::path(path).parent_path());
+    EXPECT_TRUE(WriteFileAtomically(path, text).ok());
+    return path;
+  }
+
+  // A running OpenSearch container, started with `file` in that file's directory.
+  ContainerSummary& AddNode(const std::string& project, const std::string& file) {
+    nodes_.insert(project + "-1");
+    return containers_.emplace_back(
+        ContainerSummary{"id",
+                         project + "-1",
+                         "opensearchproject/opensearch:2",
+                         "",
+                         "running",
+                         {{kProjectLabel, project},
+                          {kServiceLabel, "search"},
+                          {kNumberLabel, "1"},
+                          {kWorkingDirLabel, fs::path(file).parent_path()},
+                          {kConfigFilesLabel, file}}});
+  }
+
+  DirectoryReport Report(const std::string& name) {
+    return ReportDirectory(fs::canonical(root_.path() + "/" + name), containers_, nodes_);
+  }
+
+  std::vector<std::string> Chosen(const std::string& name) {
+    const DirectoryReport report = Report(name);
+    std::vector<std::string> names;
+    for (const ContainerSummary& container : report.containers) {
+      if (report.problem.empty()) names.push_back(container.name);
+    }
+    return names;
+  }
+
+  testing::TempFolder root_;
+  std::vector<ContainerSummary> containers_;
+  std::set<std::string> nodes_;
+};
+
+TEST_F(LocalAgentTest, ADirectoryOrFileMeansItsOwnProject) {
+  AddNode("shop", Write("shop/search.yml"));
+  AddNode("copy", Write("shop/copy/compose.yaml"));
+  AddNode("shop2", Write("shop2/compose.yaml"));
+  EXPECT_THAT(Chosen("shop"), ElementsAre("shop-1"));
+  EXPECT_THAT(Chosen("shop/search.yml"), ElementsAre("shop-1"));
+  EXPECT_THAT(Chosen("shop/copy"), ElementsAre("copy-1"));
+}
+
+TEST_F(LocalAgentTest, FindsAProjectThatWasStartedThroughASymlink) {
+  Write("releases/7/compose.yaml");
+  fs::create_directory_symlink("releases/7", root_.File("current"));
+  AddNode("shop", root_.File("current/compose.yaml"));
+  EXPECT_THAT(Chosen("releases/7"), ElementsAre("shop-1"));
+}
+
+TEST_F(LocalAgentTest, FindsAProjectInASubdirectoryButNotFromASystemDirectory) {
+  AddNode("shop", Write("repo/deploy/docker/compose.yaml"));
+  EXPECT_THAT(Chosen("repo"), ElementsAre("shop-1"));
+  EXPECT_THAT(ReportDirectory("/", containers_, nodes_).containers, IsEmpty());
+}
+
+TEST_F(LocalAgentTest, AStoppedProjectIsNotReplacedByOneBelowIt) {
+  const std::string file = Write("shop/compose.yaml");
+  AddNode("test", Write("shop/test/compose.yaml"));
+  EXPECT_THAT(Report("shop").problem, HasSubstr("start the project first"));
+  AddNode("shop", file).state = "exited";
+  nodes_.erase("shop-1");
+  EXPECT_THAT(Report("shop").problem,
+              AllOf(HasSubstr("not running: search"), HasSubstr("docker compose -p shop start")));
+  ASSERT_EQ(Report("shop").containers.size(), 1U);
+  EXPECT_EQ(Report("shop").containers.front().name, "shop-1");
+}
+
+TEST_F(LocalAgentTest, AWrongDirectoryNamesWhereOpenSearchRuns) {
+  Write("other/notes.txt");
+  AddNode("shop", Write("shop/compose.yaml"));
+  AddNode("plain", "").labels.clear();
+  EXPECT_THAT(Report("other").problem,
+              AllOf(HasSubstr("there is no Compose project in"),
+                    HasSubstr("the project in " + root_.File("shop")),
+                    HasSubstr("container plain-1 (not created by Compose)")));
+}
+
+TEST_F(LocalAgentTest, JoinWaitsForCommandsAndOpenRollouts) {
+  const LocalState state{root_.path()};
+  {
+    const auto command = FileLock::Acquire(state.ClientsLock(), FileLock::Mode::kShared);
+    EXPECT_EQ(LockIdleLocalState(state, Millis(0)).status().code(),
+              StatusCode::kFailedPrecondition);
+  }
+  EXPECT_TRUE(LockIdleLocalState(state, Millis(0)).ok());
+  Write("active");
+  EXPECT_EQ(LockIdleLocalState(state, Millis(0)).status().code(), StatusCode::kFailedPrecondition);
+}
+
+TEST_F(LocalAgentTest, JoinMovesBackupsNextToThoseOfTheFleetAgent) {
+  Write("local/agent/files/copies/shop/search/a/copy.json");
+  Write("local/agent/files/copies/shop/search/taken/copy.json", "local");
+  Write("local/agent/files/kept/shop/search/b.json");
+  Write("fleet/files/copies/shop/search/taken/copy.json", "fleet");
+  EXPECT_THAT(TakeOverLeftovers({root_.File("local")}, root_.File("fleet")),
+              HasSubstr("cannot move " + root_.File("local/agent/files/copies/shop/search/taken")));
+  EXPECT_TRUE(IsFile(root_.File("fleet/files/copies/shop/search/a/copy.json")));
+  EXPECT_TRUE(IsFile(root_.File("fleet/files/kept/shop/search/b.json")));
+  EXPECT_EQ(*ReadFile(root_.File("fleet/files/copies/shop/search/taken/copy.json")), "fleet");
+  EXPECT_EQ(*ReadFile(root_.File("local/agent/files/copies/shop/search/taken/copy.json")), "local");
+}
+
+}  // namespace
+}  // namespace drover::agent
