@@ -140,9 +140,9 @@ void Session::SayLines(const Lines& lines) {
 void Session::FailUnreachable(const grpc::Status& status) {
   Say("error: the controller at " + connection_->target().address + " can't be reached.",
       Tone::kBad);
-  Say(local_ == nullptr ? connection_->WhatToCheck()
-                        : "Run the command again to start it. Its log is " +
-                              local_->state.Path("controller.log"));
+  Say(local_ == nullptr
+          ? connection_->WhatToCheck()
+          : "Run the command again to start it. Its log is in " + local_->state.directory);
   if (options_.verbose) Say("gRPC error: " + status.error_message());
 }
 
