@@ -42,6 +42,10 @@ std::string FormatClock(Millis d) {
 }
 
 std::optional<Millis> ParseDuration(const std::string& text) {
+  constexpr size_t kMostDigits = 4;
+  const size_t digits = text.find_first_not_of("0123456789");
+  if (digits > 0 && digits <= kMostDigits && text.substr(digits) == "d")
+    return Millis(std::stoll(text) * 24 * 3'600'000);
   absl::Duration d;
   if (text.empty() || !absl::ParseDuration(text, &d) || d < absl::ZeroDuration() ||
       d == absl::InfiniteDuration()) {

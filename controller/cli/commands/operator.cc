@@ -37,16 +37,6 @@ std::unique_ptr<Access> AccessOf(Session& session) {
       std::shared_ptr<grpc::ChannelInterface>(), &session.connection().channel()));
 }
 
-// "90d" as well as what every other duration may be.
-std::optional<Millis> ParseLife(const std::string& text) {
-  constexpr size_t kMostDigits = 4;
-  const std::string days = text.substr(0, text.empty() ? 0 : text.size() - 1);
-  const bool in_days = text.ends_with('d') && !days.empty() && days.size() <= kMostDigits &&
-                       days.find_first_not_of("0123456789") == std::string::npos;
-  if (in_days) return Millis(std::stoll(days) * 24 * 3'600'000);
-  return ParseDuration(text);
-}
-
 StatusOr<v1::CreateOperatorRequest> ReadRequest(const OperatorArgs& args) {
   v1::CreateOperatorRequest request;
   request.set_name(args.name);
@@ -56,7 +46,7 @@ StatusOr<v1::CreateOperatorRequest> ReadRequest(const OperatorArgs& args) {
   }
   request.set_role(*role);
   if (args.life.empty()) return request;
-  const std::optional<Millis> life = ParseLife(args.life);
+  const std::optional<Millis> life = ParseDuration(args.life);
   if (!life)
     return InvalidArgument("--for `" + args.life + "` is not a duration; for example 90d, 12h");
   request.mutable_ttl()->set_seconds(life->count() / 1000);

@@ -30,11 +30,12 @@ TEST(TimeTest, ParsesDurations) {
   EXPECT_EQ(ParseDuration("15m"), Millis(900'000));
   EXPECT_EQ(ParseDuration("250ms"), Millis(250));
   EXPECT_EQ(ParseDuration("1h30m"), Millis(5'400'000));
+  EXPECT_EQ(ParseDuration("2d"), Millis(172'800'000));
   EXPECT_EQ(ParseDuration("0"), Millis(0));
 }
 
 TEST(TimeTest, RefusesWhatIsNoDuration) {
-  for (const char* text : {"", "10", "-1s", "abc", "1 h", "inf", "5d"}) {
+  for (const char* text : {"", "10", "-1s", "abc", "1 h", "inf", "d", "1.5d", "-1d", "99999d"}) {
     EXPECT_FALSE(ParseDuration(text).has_value()) << text;
   }
 }
