@@ -253,15 +253,12 @@ int PrintStatus(const Settings& settings) {
   const auto certificate = crypto::ReadCertificate(identity->certificate_chain);
   if (!certificate.ok()) return Fail(certificate.status(), kError);
   const Time end = certificate->not_after;
-  std::cout
-      << "host         " << identity->host_name << " (" << identity->host_id << ")\n"
-      << "controller   " << identity->controller << "\n"
-      << "certificate  "
-      << (end > now
-              ? "expires " + FormatTime(end)
-              : "expired " + FormatTime(end) +
-                    ": create a token (drover token create) and run drover-agent join --force")
-      << "\n";
+  std::cout << "host         " << identity->host_name << " (" << identity->host_id << ")\n"
+            << "controller   " << identity->controller << "\n"
+            << "certificate  "
+            << (end > now ? "expires " + FormatTime(end)
+                          : "expired " + FormatTime(end) + ": " + HowToReenroll(*identity))
+            << "\n";
   return PrintJournal(settings, now);
 }
 

@@ -14,7 +14,7 @@ std::string ExplainUnavailable(const std::string& text, const std::string& addre
     return where +
            " presents a certificate from another CA: it is not the controller that enrolled this "
            "host, or it was reinstalled. If it was reinstalled, create a token there (drover token "
-           "create) and run drover-agent join --force on this host";
+           "create) and run drover-agent join --force --name HOST on this host";
   }
   if (Has(text, "Connection refused")) {
     return "nothing listens at " + address + ": is drover-controller running there?";
@@ -42,7 +42,7 @@ Failure ExplainFailure(const Status& status, const std::string& address) {
       return {"the controller at " + address + " refuses this host" + said +
                   ": its certificate is revoked or is not an agent's. Check drover host ls; to "
                   "re-enroll the host, create a token (drover token create) and run drover-agent "
-                  "join --force here",
+                  "join --force --name HOST here",
               true};
     case StatusCode::kUnimplemented:
       return {"the server at " + address +

@@ -25,10 +25,18 @@ constexpr Member kMembers[] = {
 
 Status Damaged(const std::string& path, const std::string& what) {
   return DataLoss(path + " is damaged (" + what +
-                  "): create a token (drover token create) and run drover-agent join --force");
+                  "): on the controller, run drover host revoke HOST and drover token create; then "
+                  "run drover-agent join --force --name HOST here");
 }
 
 }  // namespace
+
+std::string HowToReenroll(const HostIdentity& identity) {
+  return "on the controller, run drover host revoke " + identity.host_name +
+         " and drover token create; then stop this agent and run drover-agent join --force "
+         "--name " +
+         identity.host_name + " --token TOKEN " + identity.controller;
+}
 
 StatusOr<HostIdentity> IdentityFile::Load() const {
   auto bytes = ReadFile(path_);

@@ -36,6 +36,9 @@ class IdentityFile {
   const std::string path_;
 };
 
+// The commands that give an enrolled host a new certificate under the same name.
+std::string HowToReenroll(const HostIdentity& identity);
+
 // When the certificate is to be renewed: somewhere between half and six tenths of its life, by
 // `random` from [0, 1), so that hosts that were enrolled together do not come together.
 Time RenewalTime(Time not_before, Time not_after, double random);

@@ -190,7 +190,7 @@ void Session::PlanRenewal(const HostIdentity& identity) {
   renew_at_ = RenewalTime(certificate->not_before, certificate->not_after, renewal_random_);
   if (certificate->not_after <= parts_.clock->Now()) {
     LogError(kRoom, "this host's certificate expired at " + FormatTime(certificate->not_after) +
-                        ": create a token (drover token create) and run drover-agent join --force");
+                        ": " + HowToReenroll(identity));
   }
 }
 

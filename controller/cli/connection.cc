@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "common/base/files.h"
+#include "common/base/time.h"
+#include "common/crypto/crypto.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/identity_file.h"
 
@@ -53,6 +55,13 @@ Connection::Connection(Target target, std::shared_ptr<grpc::Channel> channel)
 
 std::string Connection::WhatToCheck() const {
   if (!target_.is_unix()) {
+    const auto own =
+        crypto::ReadCertificate(ReadIdentity(target_).value_or(rpc::Identity()).certificate_chain);
+    if (own.ok() && own->not_after <= SystemClock().Now()) {
+      return "Your certificate (" + target_.certificate + ") expired at " +
+             FormatTime(own->not_after) +
+             ". Ask an admin for a new one: drover operator create NAME --role ROLE";
+    }
     // A refused handshake looks like any lost connection, so TLS is always a suspect.
     return "Check that drover-controller is listening on that port, that the firewall allows it, "
            "and that the certificate (" +

@@ -6,7 +6,10 @@
 #include <filesystem>
 
 #include "common/base/files.h"
+#include "common/base/time.h"
+#include "common/crypto/crypto.h"
 #include "common/rpc/identity_file.h"
+#include "controller/cli/connection.h"
 
 namespace drover::cli {
 namespace {
@@ -108,6 +111,21 @@ TEST_F(ContextTest, OneFileIsEnough) {
   EXPECT_NE(Message(Choose().status()).find("Address: HOST:PORT"), std::string::npos);
   std::filesystem::remove(file);
   EXPECT_EQ(Choose().status().code(), StatusCode::kNotFound);
+}
+
+TEST_F(ContextTest, AnExpiredCertificateIsNamedAsTheCause) {
+  const std::string key = *crypto::GenerateKey();
+  const Time now = SystemClock().Now();
+  const auto advice = [&](Time not_after) {
+    const std::string pem = *crypto::MakeAuthority(key, "alice", now - Millis(120'000), not_after);
+    const std::string file = variables_["DROVER_CERTIFICATE"] = folder_ + "/alice.pem";
+    EXPECT_TRUE(WriteFileAtomically(
+                    file, rpc::FormatIdentityFile({"127.0.0.1:1", {pem, key, pem}}, "alice"))
+                    .ok());
+    return (*Connection::Open(*Choose()))->WhatToCheck();
+  };
+  EXPECT_TRUE(advice(now - Millis(60'000)).starts_with("Your certificate"));
+  EXPECT_TRUE(advice(now + Millis(3'600'000)).starts_with("Check that drover-controller"));
 }
 
 TEST_F(ContextTest, RefusesWhatIsNoAddress) {
