@@ -50,10 +50,15 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
       Ask(connection.rollouts(), &v1::RolloutService::Stub::ListRollouts, open_rollouts));
   std::vector<OpenWork> work;
   for (const v1::Campaign& one : campaigns.campaigns()) {
-    work.push_back({one.id(), one.cluster(), one.kind(), one.to_version(), true});
+    work.push_back({one.id(), one.cluster(), one.kind(), one.to_version(), true, one.from_files()});
   }
   for (const v1::Rollout& one : rollouts.rollouts()) {
-    work.push_back({one.id(), one.cluster(), one.kind(), one.to_version(), false});
+    work.push_back(
+        {one.id(), one.cluster(), one.kind(), one.to_version(), false, one.has_changed()});
+    for (const v1::MemberProgress& member : one.members()) {
+      work.back().nodes.insert(member.member().name());
+      work.back().images.insert(member.to_image());
+    }
   }
   return work;
 }

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,9 @@ struct OpenWork {
   v1::RolloutKind kind = v1::ROLLOUT_KIND_UNSPECIFIED;
   std::string to_version;
   bool is_campaign = false;
+  bool from_files = false;
+  // Of a rollout: its nodes' names and target images.
+  std::set<std::string> nodes = {}, images = {};
 };
 
 // Campaigns come first.

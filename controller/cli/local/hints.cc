@@ -34,7 +34,9 @@ std::string ProgramWord(const Environment& env) {
 }
 
 Hints::Hints(const Environment& env, const LocalState& state, std::set<std::string> commands)
-    : backups_(state.AgentDirectory() + kBackupsDirectory), commands_(std::move(commands)) {
+    : commands_(std::move(commands)) {
+  Replace(std::string(kFleetAgentDirectory) + kBackupsDirectory,
+          state.AgentDirectory() + kBackupsDirectory);
   if (!env.variable("SUDO_USER").empty()) prefix_ = "sudo ";
   if (state.directory != kLocalDirectory) {
     prefix_ += std::string(kLocalDirectoryVariable) + "=" + ShellWord(state.directory) + " ";
@@ -43,14 +45,15 @@ Hints::Hints(const Environment& env, const LocalState& state, std::set<std::stri
 }
 
 std::string Hints::Rewrite(const std::string& text) const {
-  const std::string fleet_backups = std::string(kFleetAgentDirectory) + kBackupsDirectory;
   std::string result;
   for (size_t at = 0; at < text.size();) {
     const std::string_view rest = std::string_view(text).substr(at);
     const bool begins_word = at == 0 || !IsWordCharacter(text[at - 1]);
-    if (begins_word && rest.starts_with(fleet_backups)) {
-      result += backups_;
-      at += fleet_backups.size();
+    const auto phrase = std::ranges::find_if(
+        replacements_, [rest](const auto& one) { return rest.starts_with(one.first); });
+    if (begins_word && phrase != replacements_.end()) {
+      result += phrase->second;
+      at += phrase->first.size();
       continue;
     }
     if (begins_word && rest.starts_with(kProgramName)) {

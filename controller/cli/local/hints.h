@@ -4,6 +4,7 @@
 
 #include <google/protobuf/message.h>
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -23,6 +24,9 @@ class Hints {
   // `commands` are the words that can follow "drover".
   Hints(const Environment& env, const LocalState& state, std::set<std::string> commands);
 
+  // Adds a phrase for Rewrite to replace.
+  void Replace(const std::string& phrase, const std::string& by) { replacements_[phrase] = by; }
+
   // "drover status" becomes "sudo drover --local status", and the path of a fleet agent's backups
   // becomes that of the local agent's. Rewriting a text again does not change it.
   std::string Rewrite(const std::string& text) const;
@@ -32,7 +36,7 @@ class Hints {
 
  private:
   std::string prefix_;
-  std::string backups_;
+  std::map<std::string, std::string> replacements_;
   std::set<std::string> commands_;
 };
 

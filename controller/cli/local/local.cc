@@ -276,7 +276,12 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
   }
   const LocalState state = StateOf(env);
   Mode mode{state, Hints(env, state, std::move(commands)), command.Has("--strategy"),
-            command.Has("--accept-downtime")};
+            command.Has("--accept-downtime"), command.Has("--from-files")};
+  // Plans are made as if it had been given.
+  if (command.TakesPath() && !mode.downtime_accepted) {
+    mode.hints.Replace("accepted: --accept-downtime",
+                       "accept the downtime when asked, or add --accept-downtime");
+  }
   const StatusOr<Exit> exit = RunLocally(env, options, app, mode, run);
   return exit.ok() ? *exit : Session(env, options, nullptr, &mode).Fail(exit.status());
 }

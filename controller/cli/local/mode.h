@@ -14,6 +14,7 @@ struct Mode {
   Hints hints;
   bool strategy_given = false;
   bool downtime_accepted = false;
+  bool from_files = false;
   // Set once the controller runs: the registered cluster that the command is about, if any.
   std::string cluster = {};
   bool can_snapshot = false;

@@ -50,6 +50,22 @@ std::vector<std::string> OtherServices(const v1::Host& host, const v1::Plan& pla
   return names;
 }
 
+// Whether the open rollout does what the command asks for.
+bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files) {
+  // From the files, an upgrade to the running version is a restart.
+  if (open.from_files != from_files || (!from_files && open.kind != args.kind)) return false;
+  if (!args.to.empty() && !open.to_version.empty() && open.to_version != args.to) return false;
+  if (open.is_campaign) return true;
+  std::string image = args.image;
+  const std::string placeholder = "{version}";
+  if (const size_t at = image.find(placeholder); at != std::string::npos) {
+    image.replace(at, placeholder.size(), open.to_version);
+  }
+  return (image.empty() || open.images.contains(image)) &&
+         std::ranges::all_of(args.members,
+                             [&open](const auto& name) { return open.nodes.contains(name); });
+}
+
 // The user may have detached, and the rollout has finished since.
 std::optional<Exit> ReportFinishedUpgrade(Session& session, const PlanArgs& args) {
   v1::ListRolloutsRequest newest;
@@ -91,11 +107,14 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
   const StatusOr<std::vector<OpenWork>> all = ListOpenWork(session.connection());
   if (!all.ok()) return session.Fail(all.status());
   const auto open = std::ranges::find(*all, args.cluster, &OpenWork::cluster);
-  if (open == all->end())
-    return args.image.empty() ? ReportFinishedUpgrade(session, args) : std::nullopt;
+  const bool from_files = session.local()->from_files;
+  if (open == all->end()) {
+    // Another image can have the same version.
+    return args.image.empty() && !from_files ? ReportFinishedUpgrade(session, args) : std::nullopt;
+  }
   const std::string what = KindWord(open->kind) + " " + open->id + " of " + args.cluster +
                            (open->to_version.empty() ? "" : " to " + open->to_version);
-  if (open->kind != args.kind || (!args.to.empty() && open->to_version != args.to)) {
+  if (!IsSameRequest(*open, args, from_files)) {
     session.Fail("refused: " + what +
                  " has not finished, and continues unless it is paused. See it with: "
                  "drover rollout watch " +

@@ -94,7 +94,9 @@ bool Compare(const Need& need, std::vector<std::string>* full) {
 
 Finding RunP24(const CheckInput& in) {
   std::vector<std::string> full, unknown;
+  uint64_t copies = 0;
   for (const auto& [host, need] : NeedsOfHosts(in)) {
+    copies += need.copies;
     if (!Compare(need, &full)) unknown.push_back(host);
   }
   if (!full.empty()) {
@@ -108,7 +110,8 @@ Finding RunP24(const CheckInput& in) {
   }
   return Pass(MakesCopies(in)
                   ? "every host has the new image or free space for twice the current one, and "
-                    "free space for the volume backups"
+                    "free space for the volume backups (about " +
+                        InMegabytes(copies + kMega - 1) + ")"
                   : "every host has the new image, or free space for twice the current one");
 }
 

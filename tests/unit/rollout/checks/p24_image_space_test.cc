@@ -49,7 +49,7 @@ CheckResult ToTheNextMajor(const World& world) {
 
 TEST(P24Test, NoRoomForTheColdCopies) {
   World world = OldMajorWorld();
-  ExpectPasses(ToTheNextMajor(world), "free space for the volume backups");
+  ExpectPasses(ToTheNextMajor(world), "free space for the volume backups (about ");
   world.inspection.stored_bytes["id-2"] = 900 * kGiga;
   ExpectBlocks(ToTheNextMajor(world), "h2 has");
   // Nothing is copied on the way to a minor version.
