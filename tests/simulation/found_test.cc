@@ -25,6 +25,26 @@ TEST(Found, AFreezeThatLandsAfterTheThaw) {
   ExpectKept(Of(911, {At(FaultKind::kCallsLate, 17'500, 0, 19'000)}));
 }
 
+TEST(Found, ASettingsChangeThatAFrozenAgentHolds) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    Scenario scenario =
+        Of(seed, {At(FaultKind::kCallsLate, 2'000 * static_cast<int>(seed), 0, 19'000)});
+    scenario.via_agents = true;
+    ExpectKept(scenario);
+  }
+}
+
+TEST(Found, EveryEndpointIsLostWithItsAgent) {
+  for (int at = 2'000; at <= 50'000; at += 4'000) {
+    Scenario scenario = Of(1, {});
+    scenario.via_agents = true;
+    for (int host = 0; host < 3; ++host) {
+      scenario.faults.push_back(At(FaultKind::kLinkDown, at, host, 100'000));
+    }
+    ExpectKept(scenario);
+  }
+}
+
 TEST(Found, AStopThatWaitedForItsAgentWhileAnotherControllerWorked) {
   Scenario scenario = Of(2277, {At(FaultKind::kSecondController, 6'000)});
   scenario.members = 5;

@@ -40,6 +40,7 @@ class Simulation {
         around_{schedule_, random_, cluster_,  rest_,
                 network_,  hosts_,  promises_, [this](const std::string& line) { Tell(line); }},
         first_("controller", around_, StoreFor(scenario)) {
+    rest_.via_agents = scenario.via_agents;
     if (scenario.shared) {
       file_ = std::make_shared<SimFile>();
       file_->image = std::string(kRepository) + ":" + kOldVersion;

@@ -189,6 +189,7 @@ Scenario MakeScenario(uint64_t seed) {
   Random random(seed * 2 + 1);
   Scenario scenario;
   scenario.seed = seed;
+  scenario.via_agents = seed % 8 == 6;
   if (random.Chance(15)) {
     scenario.members = 5;
     scenario.max_unavailable = random.Chance(60) ? 2 : 1;
@@ -234,6 +235,7 @@ std::string Describe(const Scenario& scenario) {
                      std::to_string(scenario.max_unavailable);
   if (scenario.companions > 0) text += ", companions " + std::to_string(scenario.companions);
   if (scenario.managers != 3) text += ", managers " + std::to_string(scenario.managers);
+  if (scenario.via_agents) text += ", through the agents";
   if (scenario.restart) text += scenario.restart_one ? ", restart of os-2" : ", restart";
   if (scenario.pause_after_first) text += ", pause_after first";
   if (scenario.unreplicated_index) text += ", an index without replicas";

@@ -96,6 +96,8 @@ struct Scenario {
   bool restart_one = false;  // of the second member alone
   // To the next major version, which archives a setting that the cluster holds.
   bool major = false;
+  // Calls to the cluster go through agents, and kCallsLate holds them in a frozen one.
+  bool via_agents = false;
   bool full_stop = false;  // every member down at the same time
   // The members are services of one project, and one place in its file is the version of all.
   bool shared = false;

@@ -12,6 +12,21 @@ constexpr Millis kSnapshotPoll{500};
 
 }  // namespace
 
+void SimReach::SendRest(SimRest::Call call, SimRest::Reply reply) {
+  if (!around_.rest.via_agents) return around_.rest.Send(std::move(call), std::move(reply));
+  const auto found = std::ranges::find_if(around_.hosts, [this](const auto& host) {
+    return around_.network.IsConnected(this, host->index()) && host->Container().state == "running";
+  });
+  const auto failed = call.failed;
+  if (found == around_.hosts.end()) {
+    return around_.schedule.After(Millis(5), [failed, reply] { reply(failed("no tunnel")); });
+  }
+  around_.rest.Send(
+      std::move(call), [this, host = (*found)->index(), failed, reply](const EventBody& body) {
+        reply(around_.network.IsConnected(this, host) ? body : failed("tunnel broke"));
+      });
+}
+
 void SimReach::Answer(uint64_t life, const EventBody& body) {
   if (life != current_life()) return;
   if (const auto* seen = std::get_if<rollout::Observed>(&body)) {
@@ -66,7 +81,7 @@ void SimReach::FollowSnapshot(uint64_t life, const rollout::ActionId& id, const 
   call.failed = [id](const std::string& error) -> EventBody {
     return rollout::SnapshotSeen{id, {}, error};
   };
-  around_.rest.Send(std::move(call), [this, life, id, name](const EventBody& body) {
+  SendRest(std::move(call), [this, life, id, name](const EventBody& body) {
     if (life != current_life()) return;
     const auto& seen = std::get<rollout::SnapshotSeen>(body);
     const bool runs = seen.error.empty() && seen.snapshot.state == "IN_PROGRESS";
@@ -94,9 +109,8 @@ struct SimReach::Performer {
       reply(execute());
     };
     call.failed = std::move(failed);
-    self.around_.rest.Send(std::move(call), [&self = self, life = life](const EventBody& body) {
-      self.Answer(life, body);
-    });
+    self.SendRest(std::move(call),
+                  [&self = self, life = life](const EventBody& body) { self.Answer(life, body); });
   }
   void Change(std::function<void(SimCluster&)> change, bool puts_settings = false) {
     Send(
@@ -140,12 +154,13 @@ struct SimReach::Performer {
     call.failed = [id = id](const std::string& error) -> EventBody {
       return rollout::SnapshotSeen{id, {}, error};
     };
-    self.around_.rest.Send(std::move(call), [&self = self, life = life, id = id,
-                                             name = take.name](const EventBody& body) {
-      if (life != self.current_life()) return;
-      if (!std::get<rollout::SnapshotSeen>(body).error.empty()) return self.Give(body);
-      self.FollowSnapshot(life, id, name);
-    });
+    self.SendRest(std::move(call),
+                  [&self = self, life = life, id = id, name = take.name](const EventBody& body) {
+                    if (life != self.current_life()) return;
+                    if (!std::get<rollout::SnapshotSeen>(body).error.empty())
+                      return self.Give(body);
+                    self.FollowSnapshot(life, id, name);
+                  });
   }
   void operator()(const rollout::DeleteSnapshot& order) {
     Change([order](SimCluster& cluster) {
@@ -220,9 +235,8 @@ struct SimReach::Performer {
     call.failed = [id = id](const std::string& error) -> EventBody {
       return rollout::HealthSeen{id, {}, error};
     };
-    self.around_.rest.Send(std::move(call), [&self = self, life = life](const EventBody& body) {
-      self.Answer(life, body);
-    });
+    self.SendRest(std::move(call),
+                  [&self = self, life = life](const EventBody& body) { self.Answer(life, body); });
   }
   void operator()(const rollout::ReadNodes&) {
     Send(

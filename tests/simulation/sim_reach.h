@@ -55,6 +55,8 @@ class SimReach : public ControllerPort {
 
  private:
   struct Performer;
+  // Through the agents, a call needs a running node whose agent stays connected.
+  void SendRest(SimRest::Call call, SimRest::Reply reply);
   void Answer(uint64_t life, const rollout::EventBody& body);
   void FollowSnapshot(uint64_t life, const rollout::ActionId& id, const std::string& name);
   // The host of that name; of several members on one, the one that the action's id names.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "common/tunnel/protocol.h"
+
 namespace drover::simulation {
 namespace {
 
@@ -17,12 +19,21 @@ void SimRest::Send(Call call, Reply reply) {
   }
   if (calls_late && random_.Chance(50)) {
     schedule_.After(kClientTimeout, [call, reply] { reply(call.failed("timed out")); });
+    if (via_agents) return HoldInFrozenAgent(call);
     schedule_.After(kClientTimeout + random_.Between(1, 20'000),
                     [this, call] { Arrive(call, [](const rollout::EventBody&) {}); });
     return;
   }
   schedule_.After(
       Latency(), [this, call = std::move(call), reply = std::move(reply)] { Arrive(call, reply); });
+}
+
+// What the agent still delivers, the cluster manager may delay by up to 30 seconds.
+void SimRest::HoldInFrozenAgent(const Call& call) {
+  const Millis frozen = random_.Between(1, random_.Chance(50) ? 12'000 : 180'000);
+  if (tunnel::IsTooOld(frozen)) return;
+  schedule_.After(frozen + random_.Between(1, 30'000),
+                  [this, call] { Arrive(call, [](const rollout::EventBody&) {}); });
 }
 
 void SimRest::Arrive(const Call& call, const Reply& reply) {

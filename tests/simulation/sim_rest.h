@@ -30,11 +30,13 @@ class SimRest {
 
   bool calls_fail = false, replies_lost = false, calls_late = false, calls_slow = false;
   bool settings_refused = false;
+  bool via_agents = false;
 
  private:
   Millis Latency() {
     return random_.Between(2, 20) + (calls_slow ? random_.Between(0, 5'000) : Millis(0));
   }
+  void HoldInFrozenAgent(const Call& call);
   void Arrive(const Call& call, const Reply& reply);
 
   Schedule& schedule_;
