@@ -16,8 +16,6 @@ namespace asio = boost::asio;
 struct IoLoop::State {
   asio::io_context context{1};
   asio::executor_work_guard<asio::io_context::executor_type> work{context.get_executor()};
-  // Creates the loop's descriptors now: Asio throws if there are none left later.
-  asio::steady_timer first_user{context};
   std::mutex mutex;
   std::thread thread;  // guarded by mutex
 };
@@ -36,6 +34,8 @@ void IoLoop::Post(Task task) {
   const std::lock_guard lock(state_->mutex);
   asio::post(state_->context, std::move(task));
   if (state_->work.owns_work() && !state_->thread.joinable()) {
+    // Has Asio create its descriptors now. It would throw if there were none left later.
+    const asio::steady_timer first_user(state_->context);
     state_->thread = std::thread([this] { state_->context.run(); });
   }
 }

@@ -20,7 +20,7 @@ class IoLoop {
   IoLoop(const IoLoop&) = delete;
   IoLoop& operator=(const IoLoop&) = delete;
 
-  // Thread safe. Tasks run in order. The first call starts the thread.
+  // Thread safe. Tasks run in order. The first call starts the thread, and takes three descriptors.
   void Post(Task task);
 
  private:

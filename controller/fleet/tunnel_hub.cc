@@ -200,7 +200,9 @@ class TunnelHub::Listener final : public TunnelListener {
 };
 
 TunnelHub::TunnelHub(std::string directory, Millis idle_timeout, Ask ask)
-    : directory_(std::move(directory)), idle_timeout_(idle_timeout), ask_(std::move(ask)) {}
+    : directory_(std::move(directory)), idle_timeout_(idle_timeout), ask_(std::move(ask)) {
+  loop_.Post([] {});  // starts it before agents can use up the descriptors
+}
 
 TunnelHub::~TunnelHub() {
   loop_.Post([this] {

@@ -160,7 +160,8 @@ class LongPlainTest(ClosedPortsCase):
     def test_jobs_and_a_campaign(self):
         set_reach(True)
         self.apply(self.discover() + "labels: {suite: closed}\n")
-        self.assertIn("green", cli("status", self.name))
+        self.assertIn("green", cli("cluster", "show", self.name))
+        cli("status")
         cli("snapshot", "create", self.name, "--name", "before")
         self.call("DELETE", "/orders")
         cli("snapshot", "restore", self.name, "before", "orders", "--yes")
@@ -218,7 +219,7 @@ class LongSecuredTest(ClosedPortsCase):
         self.expect_no_password_on_the_host()
 
     def test_canary_and_tier_1(self):
-        self.apply(self.text + "rules: {pause_after: [first]}\n")
+        self.apply(self.text.replace("pause_after: []", "pause_after: [first]"))
         cli("upgrade", self.name, "--to", NEW, "--yes", code=5)
         self.assertIn(NEW, hosts.docker(HOST, "ps", "--format", "{{.Image}}"))
         cli("rollout", "rollback", self.newest_rollout(), "--tier", "1", "--yes")

@@ -1,33 +1,46 @@
 #include "agent/compose/operations/container_addresses.h"
 
 #include <arpa/inet.h>
-#include <ifaddrs.h>
+#include <net/if.h>
 #include <netinet/in.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
 
 #include <array>
 #include <charconv>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <memory>
 #include <set>
 #include <sstream>
 #include <string_view>
 #include <system_error>
 
+#include "common/base/open_file.h"
+
 namespace drover::agent {
 namespace {
 
+// Not getifaddrs: it needs a netlink socket, which the agent's systemd unit does not allow.
 bool IsInAttachedNetwork(const std::string& ip) {
   in_addr wanted{};
-  ifaddrs* first = nullptr;
-  if (::inet_pton(AF_INET, ip.c_str(), &wanted) != 1 || ::getifaddrs(&first) != 0) return false;
-  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owned(first, ::freeifaddrs);
-  const auto bits = [](const sockaddr* address) {
-    return reinterpret_cast<const sockaddr_in*>(address)->sin_addr.s_addr;
+  if (::inet_pton(AF_INET, ip.c_str(), &wanted) != 1) return false;
+  const OpenFile socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  ifconf list{};
+  if (::ioctl(socket.get(), SIOCGIFCONF, &list) != 0) return false;  // asks for the size
+  std::vector<ifreq> entries(static_cast<size_t>(list.ifc_len) / sizeof(ifreq));
+  list.ifc_req = entries.data();
+  if (::ioctl(socket.get(), SIOCGIFCONF, &list) != 0) return false;
+  entries.resize(static_cast<size_t>(list.ifc_len) / sizeof(ifreq));
+  const auto bits = [](const sockaddr& address) {
+    sockaddr_in inet{};
+    std::memcpy(&inet, &address, sizeof(inet));
+    return inet.sin_addr.s_addr;
   };
-  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
-    if (entry->ifa_addr == nullptr || entry->ifa_addr->sa_family != AF_INET) continue;
-    if (((bits(entry->ifa_addr) ^ wanted.s_addr) & bits(entry->ifa_netmask)) == 0) return true;
+  for (ifreq& entry : entries) {
+    const in_addr_t own = bits(entry.ifr_addr);
+    if (::ioctl(socket.get(), SIOCGIFNETMASK, &entry) != 0) continue;
+    if (((own ^ wanted.s_addr) & bits(entry.ifr_netmask)) == 0) return true;
   }
   return false;
 }

@@ -133,11 +133,12 @@ StatusOr<std::vector<SocketAddress>> ContainerDialer::AddressesOf(const Containe
         network,
         engine_->InspectContainer(container.network_mode.substr(sizeof(kSharedNetworkPrefix) - 1)));
   }
-  if (network.network_mode == "host" && !rootless) {
+  if (network.network_mode == "host") {
     DROVER_ASSIGN_OR_RETURN(const auto processes, engine_->ListProcesses(container.id));
     StatusOr<std::vector<SocketAddress>> listening = ListeningAddresses(processes, port);
-    if (listening.ok() && listening->empty()) return NotListening(container.name, port);
-    return listening;
+    if (listening.ok() && !listening->empty()) return listening;
+    // Rootless Docker's "host" network is a namespace of its own.
+    if (!rootless) return listening.ok() ? NotListening(container.name, port) : listening.status();
   }
   // The networks of a rootless Engine are not the host's: their addresses may be anyone's here.
   if (rootless) network.networks.clear();

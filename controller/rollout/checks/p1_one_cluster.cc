@@ -10,14 +10,20 @@
 namespace drover::rollout {
 namespace {
 
+// Not the transport port, which a cluster on several hosts publishes in any case.
 bool PublishesBeyondLoopback(const ContainerView& container) {
+  constexpr int kFirstTransportPort = 9300;
+  constexpr int kLastTransportPort = 9400;
   return container.host_network ||
          std::ranges::any_of(container.ports, [](const ContainerView::Port& port) {
-           return port.host_port != 0 && !port.host_ip.starts_with("127.") && port.host_ip != "::1";
+           const bool transport = port.container_port >= kFirstTransportPort &&
+                                  port.container_port <= kLastTransportPort;
+           return !transport && port.host_port != 0 && !port.host_ip.starts_with("127.") &&
+                  port.host_ip != "::1";
          });
 }
 
-// For direct endpoints, if a running member publishes no port that another machine can reach.
+// For direct endpoints, if a running member publishes no HTTP port that another machine can reach.
 std::string ClosedPortRemedy(const CheckInput& in) {
   std::vector<std::string> closed, old_agents;
   for (const Match& match : in.matches) {
@@ -34,7 +40,8 @@ std::string ClosedPortRemedy(const CheckInput& in) {
   }
   if (closed.empty()) return "";
   const bool tls = !in.spec.endpoints.empty() && IsTlsEndpoint(in.spec.endpoints.front());
-  return "no port of " + Join(closed) + " is published to other machines. To keep it that way, " +
+  return "no HTTP port of " + Join(closed) +
+         " is published to other machines. To keep it that way, " +
          (old_agents.empty() ? "" : "first upgrade the agent on " + Join(old_agents) + ", then ") +
          "add reach: [9200] to each host's policy, and set endpoints: {via: agents, scheme: " +
          (tls ? "https" : "http") + "} in the cluster file";

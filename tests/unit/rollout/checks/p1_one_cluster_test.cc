@@ -41,7 +41,7 @@ TEST(P1Test, AClosedPortIsNamedWithTheWayThroughTheAgents) {
   for (auto& [key, project] : world.projects) {
     ContainerView& container = project.services[0].container.emplace();
     container.state = "running";
-    container.ports = {{"127.0.0.1", 9200, 9200}};
+    container.ports = {{"127.0.0.1", 9200, 9200}, {"", 9300, 9300}};
   }
   for (HostView& host : world.hosts) host.capabilities = {capability::kTunnels};
   world.hosts[1].capabilities.clear();
