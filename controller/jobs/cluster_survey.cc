@@ -93,7 +93,12 @@ std::vector<Tried> TryThroughAgents(const Parts& parts, const std::vector<NodeCo
                                     const std::vector<rollout::HostView>& hosts) {
   std::set<std::string> capable;
   for (const rollout::HostView& host : hosts) {
-    if (host.capabilities.contains(capability::kTunnels)) capable.insert(host.name);
+    if (!host.capabilities.contains(capability::kTunnels)) continue;
+    // A report can predate an edit of the policy, so a small fleet is asked in any case.
+    const auto allows = [](const std::string& line) { return line.starts_with("reach: "); };
+    if (nodes.size() <= kNodesAtOnce || std::ranges::any_of(host.policy_summary, allows)) {
+      capable.insert(host.name);
+    }
   }
   std::vector<Tried> all;
   for (const NodeContainer& node : nodes) {

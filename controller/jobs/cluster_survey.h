@@ -26,7 +26,7 @@ struct Survey {
   // port, or if every host allows tunnels.
   std::map<std::string, rollout::EndpointView> endpoints;
   std::vector<SeenCluster> clusters;  // one for each uuid
-  // The same through the node's agent; none if the agent is too old.
+  // The same through the node's agent; none if the agent was not asked.
   std::map<std::string, rollout::EndpointView> through_agents = {};
 
   // The better of the two answers; null if there is none.

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "common/base/capabilities.h"
 #include "common/base/words.h"
 #include "controller/jobs/node_endpoints.h"
 #include "controller/jobs/node_groups.h"
@@ -174,18 +175,26 @@ class Draft {
     NoteAccess(user, false);
   }
 
+  std::string WhyNoTunnel(const NodeContainer& node) const {
+    const auto answer = survey_.through_agents.find(node.Place());
+    if (answer != survey_.through_agents.end()) {
+      const std::string& error = answer->second.error;
+      return error.substr(error.find(": ") + 2);  // after the URL
+    }
+    const auto host = std::ranges::find(search_.hosts, node.host, &rollout::HostView::name);
+    const bool old =
+        host == search_.hosts.end() || !host->capabilities.contains(capability::kTunnels);
+    return "host " + node.host + ": " + (old ? "first upgrade the agent, then " : "") +
+           "add reach: [" + std::to_string(ThroughAgent(node).front().port) + "] to its policy";
+  }
+
   // For nodes that the controller cannot reach directly.
   void NoteTunnels() {
     std::vector<std::string> obstacles;
     for (const GroupMember& member : group_.members) {
       const NodeContainer& node = *member.container;
       if (survey_.HasTunnel(node)) continue;
-      const auto answer = survey_.through_agents.find(node.Place());
-      const std::string obstacle =
-          answer == survey_.through_agents.end()
-              ? "host " + node.host + ": first upgrade the agent, then add reach: [" +
-                    std::to_string(ThroughAgent(node).front().port) + "] to its policy"
-              : answer->second.error.substr(answer->second.error.find(": ") + 2);
+      const std::string obstacle = WhyNoTunnel(node);
       if (std::ranges::count(obstacles, obstacle) == 0) obstacles.push_back(obstacle);
     }
     Note(
