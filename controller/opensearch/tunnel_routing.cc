@@ -1,5 +1,6 @@
 #include "controller/opensearch/tunnel_routing.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -69,7 +70,7 @@ void RunThroughAgents(fleet::Tunnels& tunnels, const rollout::ClusterSpec& spec,
     copy.unix_socket = route.listener->path();
     copy.trust_peer = spec.tls.trust_agent;
     // libcurl counts the TLS handshake, which waits for the tunnel, as connecting.
-    copy.connect_timeout += tunnel::kOpenTimeout;
+    copy.connect_timeout = std::min(copy.connect_timeout + tunnel::kOpenTimeout, copy.timeout);
     origins.push_back(&transfer);
   }
   lane.Run(settings, answer_limit, routed);

@@ -166,9 +166,8 @@ class LongPlainTest(ClosedPortsCase):
         self.call("DELETE", "/orders")
         cli("snapshot", "restore", self.name, "before", "orders", "--yes")
         cli("upgrade", "--selector", "suite=closed", "--to", NEW, "--accept-downtime", "--yes")
-        before = self.call("GET", "/orders/_settings")["orders"]["settings"]["index"]["uuid"]
-        cli("index", "reindex", self.name, "orders", "--yes")
-        self.assertNotEqual(self.call("GET", "/orders/_settings")["orders"]["settings"]["index"]["uuid"], before)
+        # A reindex has a client of its own, which must have seen the index to skip it.
+        self.assertIn(f"orders is skipped: it was created by {OLD}", cli("index", "reindex", self.name, "orders", "--yes"))
         self.expect_intact(NEW)
 
 
