@@ -62,11 +62,6 @@ Containers ProjectsWhere(const Containers& all,
   return chosen;
 }
 
-bool HasOpenSearchImage(const ContainerSummary& container) {
-  const StatusOr<ImageReference> image = ParseImageReference(container.image);
-  return image.ok() && (image->path.ends_with("opensearch") || image->path.ends_with("indexer"));
-}
-
 bool HasComposeFile(const std::string& path) {
   if (IsFile(path)) return ReadFile(path).value_or("").find("services:") != std::string::npos;
   std::error_code error;
@@ -115,6 +110,11 @@ std::string WhereNodesRun(const Containers& all, const std::set<std::string>& no
 }
 
 }  // namespace
+
+bool HasOpenSearchImage(const ContainerSummary& container) {
+  const StatusOr<ImageReference> image = ParseImageReference(container.image);
+  return image.ok() && (image->path.ends_with("opensearch") || image->path.ends_with("indexer"));
+}
 
 DirectoryReport ReportDirectory(const std::string& path, const Containers& containers,
                                 const std::set<std::string>& nodes) {

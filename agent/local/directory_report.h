@@ -17,6 +17,9 @@ struct DirectoryReport {
   std::string problem;
 };
 
+// A guess by name, for a container in which OpenSearch does not run.
+bool HasOpenSearchImage(const ContainerSummary& container);
+
 // `path` is a directory or a Compose file, without symlinks. It means the projects that were
 // started in it or with a file in it. If none of those has OpenSearch, it means the projects in its
 // subdirectories, unless it is a system or home directory. `nodes` names the containers in which

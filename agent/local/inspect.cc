@@ -6,6 +6,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <sstream>
 #include <vector>
 
 #include "agent/compose/editing/traced_image.h"
@@ -15,12 +16,15 @@
 #include "agent/docker/image_reference.h"
 #include "agent/local/directory_report.h"
 #include "agent/policy/policy.h"
+#include "common/base/files.h"
 
 namespace drover::agent {
 namespace {
 
 constexpr char kOpenSearchClass[] = "org.opensearch.bootstrap.OpenSearch";
 constexpr Millis kProcessSearchLimit{20'000};
+constexpr Millis kLongestStart{180'000};
+constexpr char kListening[] = "0A";  // in /proc/PID/net/tcp
 constexpr int kDefaultHttpPort = 9200;
 constexpr int kFirstTransportPort = 9300;
 constexpr char kLocalEngineOnly[] =
@@ -52,10 +56,32 @@ Status CheckEngine(Engine& engine, const std::string& socket) {
                             info->root_dir + ", which is not on this host. " + kLocalEngineOnly);
 }
 
-void AddNeeds(Engine& engine, const ContainerSummary& container, bool is_node, PolicyNeeds& needs) {
+// Whether a process in the network namespace of `pid` listens on one of `ports`, or in the default
+// HTTP range.
+bool ListensForHttp(int64_t pid, const std::set<int>& ports) {
+  for (const char* table : {"/net/tcp", "/net/tcp6"}) {
+    std::istringstream lines(ReadFile("/proc/" + std::to_string(pid) + table).value_or(""));
+    for (std::string line; std::getline(lines, line);) {
+      std::string number, local, remote, state;
+      std::istringstream(line) >> number >> local >> remote >> state;
+      const long port = std::strtol(local.c_str() + (local.find(':') + 1), nullptr, 16);
+      const bool is_http = ports.contains(static_cast<int>(port)) ||
+                           (port >= kDefaultHttpPort && port < kFirstTransportPort);
+      if (is_http && state == kListening) return true;
+    }
+  }
+  return false;
+}
+
+bool IsStarting(const ContainerDetail& detail, const std::set<int>& ports) {
+  return detail.pid > 0 && SystemClock().Now() - detail.started_at < kLongestStart &&
+         !ListensForHttp(detail.pid, ports);
+}
+
+void AddNeeds(const ContainerSummary& container, const ContainerDetail& detail, bool is_node,
+              PolicyNeeds& needs) {
   const ProjectPlace place = PlaceOfContainer(container);
   const std::string service = Label(container.labels, kServiceLabel);
-  const ContainerDetail detail = engine.InspectContainer(container.id).value_or(ContainerDetail());
   const StatusOr<ImageReference> image = ParseImageReference(detail.image);
   if (!is_node && !(image.ok() && image->path.ends_with("dashboards"))) return;
   needs.AddImage(detail.image);
@@ -102,16 +128,21 @@ StatusOr<std::string> InspectDirectory(const std::string& path) {
   const DirectoryReport report = ReportDirectory(real_path, all, nodes);
   PolicyNeeds needs;
   std::map<std::string, std::string> projects;
+  std::set<std::string> starting;
   for (const ContainerSummary& container : report.containers) {
     projects.emplace(Label(container.labels, kProjectLabel),
                      Label(container.labels, kWorkingDirLabel));
-    AddNeeds(*engine, container, nodes.contains(container.name), needs);
+    const bool is_node = nodes.contains(container.name);
+    const ContainerDetail detail =
+        engine->InspectContainer(container.id).value_or(ContainerDetail());
+    AddNeeds(container, detail, is_node, needs);
+    // The entrypoint may not have reached OpenSearch yet.
+    const bool may_be_node = is_node || (!report.problem.empty() && HasOpenSearchImage(container));
+    if (may_be_node && IsStarting(detail, needs.ports)) starting.insert(container.name);
   }
-  const nlohmann::json document = {{"projects", projects},
-                                   {"project_roots", needs.roots},
-                                   {"images", needs.images},
-                                   {"reach", needs.ports},
-                                   {"problem", report.problem}};
+  const nlohmann::json document = {{"projects", projects},   {"project_roots", needs.roots},
+                                   {"images", needs.images}, {"reach", needs.ports},
+                                   {"starting", starting},   {"problem", report.problem}};
   return document.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 

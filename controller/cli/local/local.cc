@@ -3,12 +3,15 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <thread>
 #include <utility>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/login.h"
@@ -22,6 +25,9 @@
 
 namespace drover::cli::local {
 namespace {
+
+constexpr Millis kNodeStartPatience{180'000};
+constexpr Millis kNodeStartPoll{1'000};
 
 // The parsed command, such as `cluster check`.
 class Invocation {
@@ -168,8 +174,27 @@ StatusOr<std::optional<ClusterFile>> PrepareProject(Session& session,
   return std::optional(file);
 }
 
+// Waits for nodes that are starting, as after a reboot: a rollout that has stopped no node yet
+// would fail if it continued without them. A rollout that is running waits by itself.
+StatusOr<Inspection> InspectWhenStarted(Environment& env, const GlobalOptions& options,
+                                        const LocalState& state, const ProcessVariables& variables,
+                                        const std::string& path) {
+  const auto deadline = std::chrono::steady_clock::now() + kNodeStartPatience;
+  for (bool told = false;; told = true) {
+    DROVER_ASSIGN_OR_RETURN(Inspection inspection, Inspect(env, variables, path));
+    if (inspection.starting.empty() || std::chrono::steady_clock::now() > deadline ||
+        (IsFile(state.ActiveMarker()) && ConnectIfListening(state) != nullptr)) {
+      return inspection;
+    }
+    if (!told)
+      Session(env, options, nullptr)
+          .Say("waiting for " + ListInWords(inspection.starting) + " to start");
+    std::this_thread::sleep_for(kNodeStartPoll);
+  }
+}
+
 // Everything that can be refused without creating a file or starting a process.
-StatusOr<Inspection> CheckHost(const Environment& env, const GlobalOptions& options,
+StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
                                const LocalState& state, const ProcessVariables& variables,
                                const std::string& path) {
   if (path.empty()) {
@@ -178,7 +203,8 @@ StatusOr<Inspection> CheckHost(const Environment& env, const GlobalOptions& opti
         "single-host mode has not been used on this host (" + state.directory +
         " has no state). In the project's directory, start with: drover cluster check .");
   }
-  DROVER_ASSIGN_OR_RETURN(Inspection inspection, Inspect(env, variables, path));
+  DROVER_ASSIGN_OR_RETURN(Inspection inspection,
+                          InspectWhenStarted(env, options, state, variables, path));
   if (!inspection.problem.empty()) {
     // An open rollout may have stopped the nodes.
     if (!IsFile(state.ActiveMarker()) || inspection.directories.empty()) {

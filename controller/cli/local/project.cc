@@ -23,6 +23,7 @@ using ClusterFiles = std::vector<ClusterFile>;
 
 constexpr size_t kLargestClusterFile = size_t{2} * 1024 * 1024;
 constexpr size_t kLongestNameStem = 56;
+constexpr int kLoginTries = 4;
 
 struct Found {
   ClusterFile file;  // under its local name
@@ -116,7 +117,7 @@ StatusOr<Found> DiscoverWithLogin(Session& session, const std::set<std::string>&
     if (!projects.contains(member.project)) continue;
     login.add_containers(member.host + "/" + member.project + "/" + member.service);
   }
-  const auto attempt = [&](const std::string& user) -> StatusOr<std::string> {
+  const auto ask = [&](const std::string& user) -> StatusOr<std::string> {
     login.set_username(user);
     DROVER_ASSIGN_OR_RETURN(Discovery again, DiscoverIn(session, projects, registered, &login));
     std::erase_if(again.clusters,
@@ -125,6 +126,15 @@ StatusOr<Found> DiscoverWithLogin(Session& session, const std::set<std::string>&
     DROVER_ASSIGN_OR_RETURN(
         found, ChooseFound(again, again.clusters.size() > 1 ? session.options().cluster : ""));
     return found.discovered.access_error();
+  };
+  // Discovery waits only briefly, and a busy node is slow to check a password for the first time.
+  const auto attempt = [&](const std::string& user) {
+    StatusOr<std::string> error = ask(user);
+    for (int i = 1; i < kLoginTries && error.ok() && !error->empty() && !IsLoginError(*error);
+         ++i) {
+      error = ask(user);
+    }
+    return error;
   };
   const ClusterFile* known = SameCluster(registered, first);
   DROVER_ASSIGN_OR_RETURN(
@@ -209,6 +219,7 @@ StatusOr<Inspection> Inspect(const Environment& env, const ProcessVariables& var
     document.at("project_roots").get_to(inspection.grants.project_roots);
     document.at("images").get_to(inspection.grants.images);
     document.at("reach").get_to(inspection.grants.reach);
+    document.at("starting").get_to(inspection.starting);
     document.at("problem").get_to(inspection.problem);
     return inspection;
   } catch (const nlohmann::json::exception&) {

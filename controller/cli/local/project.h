@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "common/base/status.h"
 #include "controller/cli/local/cluster_file.h"
@@ -18,7 +19,8 @@ namespace drover::cli::local {
 struct Inspection {
   std::map<std::string, std::string> directories;  // by project
   Grants grants;
-  std::string problem;  // why no OpenSearch node runs there; empty if one does
+  std::vector<std::string> starting;  // containers of nodes that do not listen yet
+  std::string problem;                // why no OpenSearch node runs there; empty if one does
 
   std::set<std::string> Projects() const;
 };
