@@ -57,7 +57,7 @@ struct WatchedSocket::State {
 WatchedSocket::WatchedSocket(IoLoop& loop, OpenFile socket)
     : state_(std::make_unique<State>(loop.state_->context)) {
   boost::system::error_code error;
-  state_->socket.assign(socket.get(), error);
+  state_->socket.assign(socket.get(), error);  // NOLINT(bugprone-unused-return-value): in `error`
   if (!error) socket.Release();
 }
 
@@ -83,7 +83,7 @@ void WatchedSocket::After(Millis delay, Task task) {
 
 void WatchedSocket::Close() {
   boost::system::error_code ignored;
-  state_->socket.close(ignored);
+  state_->socket.close(ignored);  // NOLINT(bugprone-unused-return-value): closed in any case
   state_->timer.cancel();
 }
 

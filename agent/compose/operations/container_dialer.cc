@@ -93,7 +93,7 @@ Status PolicyAllowsTunnel(const Policy& policy, uint32_t port, const std::string
 ContainerDialer::ContainerDialer(Engine* engine, ProjectCatalog* catalog, PolicyFile* policy)
     : engine_(engine), catalog_(catalog), policy_(policy) {}
 
-StatusOr<ContainerDialer::Target> ContainerDialer::FindTarget(const v1::OpenTunnel& request) {
+StatusOr<ContainerDialer::Target> ContainerDialer::ScanForTarget(const v1::OpenTunnel& request) {
   DROVER_ASSIGN_OR_RETURN(
       const std::vector<ContainerSummary> containers,
       engine_->ListContainers({std::string(kProjectLabel) + "=" + request.project(),
@@ -102,16 +102,6 @@ StatusOr<ContainerDialer::Target> ContainerDialer::FindTarget(const v1::OpenTunn
     return container.state == "running" && IsServiceContainer(container.labels);
   };
   if (std::ranges::none_of(containers, running)) return NotRunning(request);
-  const std::pair key(request.project(), request.service());
-  {
-    const std::lock_guard lock(mutex_);
-    const auto known = targets_.find(key);
-    if (known != targets_.end() && std::ranges::any_of(containers, [&](const auto& container) {
-          return running(container) && container.id == known->second.id;
-        })) {
-      return known->second;
-    }
-  }
   const HostScan scan = catalog_->Scan();
   DROVER_RETURN_IF_ERROR(scan.engine);
   DROVER_RETURN_IF_ERROR(ProjectCatalog::Find(scan, request.project()).status());
@@ -120,9 +110,35 @@ StatusOr<ContainerDialer::Target> ContainerDialer::FindTarget(const v1::OpenTunn
   const ContainerSummary* container = scan.ContainerOf(request.project(), request.service());
   if (container == nullptr) return NotRunning(request);
   DROVER_ASSIGN_OR_RETURN(const EngineInfo info, engine_->Info());
-  const std::lock_guard lock(mutex_);
+  return Target{container->id, place.working_dir, info.rootless};
+}
+
+StatusOr<ContainerDetail> ContainerDialer::InspectRunning(const v1::OpenTunnel& request,
+                                                          const std::string& id) {
+  StatusOr<ContainerDetail> seen = engine_->InspectContainer(id);
+  const bool gone =
+      seen.ok() ? seen->state != "running" : seen.status().code() == StatusCode::kNotFound;
+  if (gone) return NotRunning(request);
+  return seen;
+}
+
+StatusOr<std::pair<ContainerDialer::Target, ContainerDetail>> ContainerDialer::FindRunning(
+    const v1::OpenTunnel& request) {
+  const std::pair key(request.project(), request.service());
+  std::unique_lock lock(mutex_);
+  const auto known = targets_.find(key);
+  Target target = known == targets_.end() ? Target() : known->second;
+  lock.unlock();
+  if (!target.id.empty()) {
+    StatusOr<ContainerDetail> same = InspectRunning(request, target.id);
+    if (same.ok()) return std::pair(target, *std::move(same));
+  }
+  DROVER_ASSIGN_OR_RETURN(target, ScanForTarget(request));
+  DROVER_ASSIGN_OR_RETURN(ContainerDetail container, InspectRunning(request, target.id));
+  lock.lock();
   if (targets_.size() >= kMaxRememberedTargets) targets_.clear();
-  return targets_[key] = {container->id, place.working_dir, info.rootless};
+  targets_[key] = target;
+  return std::pair(target, std::move(container));
 }
 
 StatusOr<std::vector<SocketAddress>> ContainerDialer::AddressesOf(const ContainerDetail& container,
@@ -153,21 +169,16 @@ StatusOr<ContainerConnection> ContainerDialer::Dial(const v1::OpenTunnel& reques
   const std::shared_ptr<const Policy> policy = policy_->Current();
   DROVER_RETURN_IF_ERROR(policy->AllowsTunnel(request.port()));
   const auto port = static_cast<uint16_t>(request.port());
-  DROVER_ASSIGN_OR_RETURN(const Target target, FindTarget(request));
-  const auto inspect = [&]() -> StatusOr<ContainerDetail> {
-    StatusOr<ContainerDetail> seen = engine_->InspectContainer(target.id);
-    const bool gone =
-        seen.ok() ? seen->state != "running" : seen.status().code() == StatusCode::kNotFound;
-    if (gone) return NotRunning(request);
-    return seen;
-  };
-  DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, inspect());
+  DROVER_ASSIGN_OR_RETURN(const auto found, FindRunning(request));
+  const Target& target = found.first;
+  const ContainerDetail& container = found.second;
   DROVER_RETURN_IF_ERROR(PolicyAllowsTunnel(*policy, port, target.working_dir, container.image));
   const auto addresses = AddressesOf(container, target.rootless, port);
   StatusOr<OpenFile> socket =
       addresses.ok() ? ConnectToAny(*addresses, container.name, port) : addresses.status();
-  // If it stopped meanwhile, its address may have gone to another container.
-  DROVER_ASSIGN_OR_RETURN(const ContainerDetail after, inspect());
+  if (socket.status().code() == StatusCode::kUnavailable) return socket.status();
+  // If it stopped meanwhile, its address may have gone to another container, or have no route.
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail after, InspectRunning(request, target.id));
   if (after.started_at != container.started_at) return NotRunning(request);
   DROVER_RETURN_IF_ERROR(socket.status());
   auto still_allowed = [file = policy_, checked = policy, port, directory = target.working_dir,

@@ -36,7 +36,11 @@ class ContainerDialer {
     bool rootless = false;
   };
 
-  StatusOr<Target> FindTarget(const v1::OpenTunnel& request);
+  // UNAVAILABLE unless the container runs.
+  StatusOr<ContainerDetail> InspectRunning(const v1::OpenTunnel& request, const std::string& id);
+  // The controller polls a node that is starting, so the usual case costs one call to the Engine.
+  StatusOr<std::pair<Target, ContainerDetail>> FindRunning(const v1::OpenTunnel& request);
+  StatusOr<Target> ScanForTarget(const v1::OpenTunnel& request);
   StatusOr<std::vector<SocketAddress>> AddressesOf(const ContainerDetail& container, bool rootless,
                                                    uint16_t port);
 

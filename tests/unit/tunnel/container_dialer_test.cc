@@ -117,6 +117,17 @@ TEST_F(ContainerDialerTest, AStoppedContainerIsUnavailable) {
   EXPECT_EQ(node_.connections(), 0);
 }
 
+TEST_F(ContainerDialerTest, ChecksARecreatedContainerAgain) {
+  ASSERT_TRUE(Dial(port_).ok());
+  container().id = "c2";
+  EXPECT_TRUE(Dial(port_).ok());
+  folder_.Write("other/compose.yaml", kCompose);
+  container().id = "c3";
+  container().labels[kWorkingDirLabel] = folder_.At("other");
+  container().labels[kConfigFilesLabel] = folder_.At("other/compose.yaml");
+  EXPECT_THAT(Message(Dial(port_).status()), HasSubstr("project_roots"));
+}
+
 TEST_F(ContainerDialerTest, DropsTheConnectionIfTheContainerRestartedMeanwhile) {
   ASSERT_TRUE(Dial(port_).ok());
   engine_.inspected = [this] { container().started_at += Millis(1); };
