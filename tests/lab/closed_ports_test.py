@@ -217,8 +217,14 @@ class LongSecuredTest(ClosedPortsCase):
         self.expect_intact(OLD)
         self.expect_no_password_on_the_host()
 
+
+class LongCanaryTest(ClosedPortsCase):
+    name = "closed-canary"
+    nodes = 3
+
     def test_canary_and_tier_1(self):
-        self.apply(self.text.replace("pause_after: []", "pause_after: [first]"))
+        set_reach(True)
+        self.apply(self.discover().replace("pause_after: []", "pause_after: [first]"))
         cli("upgrade", self.name, "--to", NEW, "--yes", code=5)
         self.assertIn(NEW, hosts.docker(HOST, "ps", "--format", "{{.Image}}"))
         cli("rollout", "rollback", self.newest_rollout(), "--tier", "1", "--yes")
