@@ -88,10 +88,10 @@ class GeneratorTest(unittest.TestCase):
         self.assertGreater(hazards[0], 700)
 
     def test_no_scenario_ends_in_the_middle_of_an_upgrade(self):
-        for scenario in (*SAMPLE, *generator.NAMED.values()):
+        for scenario in (*SAMPLE, *generator.NAMED.values(), *cli.select([f"{mode}:0-99" for mode in generator.MODES])):
             state = "old"
             for step in scenario.steps:
-                state = generator.TRANSITIONS[state][step][0]
+                state = generator.next_state(state, step)
             self.assertNotIn(state, generator.UNFINISHED)
 
     def test_layouts_combine_and_each_changes_the_project(self):
@@ -115,7 +115,7 @@ class GeneratorTest(unittest.TestCase):
         self.assertEqual({s.upgrade_folder for s in quick if "repositories" in s.contents}, {"own", "shared"})
 
     def test_unknown_scenarios_are_refused(self):
-        for word in ("tier-9", "5-1", ""):
+        for word in ("tier-9", "5-1", "", "remote:1"):
             self.assertRaisesRegex(LabError, "unknown scenario", cli.select, [word])
 
     def test_a_long_run_fails_if_too_much_is_refused(self):
@@ -188,15 +188,16 @@ class OracleTest(unittest.TestCase):
 
 
 class VerdictTest(unittest.TestCase):
-    def carried_out(self, step, exit_code, after):
-        scenario = generator.Scenario("test", (step,), hosts=("h1",), versions=VERSIONS)
-        site = mock.Mock(scenario=scenario)
+    def carried_out(self, step, exit_code, after, before=None, mode="", versions=VERSIONS):
+        scenario = generator.Scenario("test", (step,), hosts=("h1",), versions=versions, mode=mode)
+        site = mock.Mock(scenario=scenario, delivered=versions[1])
         site.spec = specs.plan("one", "2.17.1", ["h1"], 1, "1g", "plain", 0)
-        site.take_dump.side_effect = [dumped(), after]
+        site.take_dump.side_effect = [before or dumped(), after]
         one = runner.Runner(site, Path())
+        one._register = lambda _: None
         one._perform = lambda _: exit_code
         one._rollout = lambda: {"checks": [], "outcome": []}
-        return one._step(step, generator.TRANSITIONS["old"][step][0])
+        return one._step(step, generator.next_state("old", step))
 
     def test_a_refusal_must_change_nothing(self):
         self.assertFalse(self.carried_out("restart", 2, dumped()))
@@ -207,6 +208,20 @@ class VerdictTest(unittest.TestCase):
         self.assertRaisesRegex(LabError, "did not restart", self.carried_out, "restart", 0, dumped())
         self.assertRaisesRegex(LabError, "the nodes run", self.carried_out, "upgrade", 0, dumped())
         self.assertRaisesRegex(LabError, "Compose file", self.carried_out, "upgrade", 0, dumped("_nodes/nodes/id/version", "2.19.1"))
+
+    def test_drover_may_not_edit_files_that_the_owner_delivers(self):
+        line, image = Key("file", ".env", "line 1", "h1"), Key("image", "opensearch", "", "h1")
+        before = dumped() | {line: "OTHER=2.17.1"}
+        after = dumped("_nodes/nodes/id/version", "2.19.1") | {line: "OTHER=2.19.1", image: "opensearch:2.19.1"}
+        self.assertTrue(self.carried_out("upgrade", 0, after, before))
+        self.assertRaisesRegex(LabError, "file .env", self.carried_out, "upgrade", 0, after, before, "external")
+
+    def test_a_new_image_of_the_same_version_must_run(self):
+        after = dumped() | {Key("image", "opensearch", "", "h1"): "opensearch:rebuilt"}
+        same = {"mode": "same-version", "versions": VERSIONS[:1] * 2}
+        self.assertRaisesRegex(LabError, "does not run the new image", self.carried_out, "new-image", 0, after, **same)
+        after[Key("variable", oracle.REBUILT_VARIABLE, "opensearch", "h1")] = "1"
+        self.assertTrue(self.carried_out("new-image", 0, after, **same))
 
     def test_an_unrequested_pause_fails(self):
         self.assertRaisesRegex(LabError, "exited with 5", self.carried_out, "upgrade", 5, dumped())

@@ -7,6 +7,7 @@ from . import (ansible, baseline, check, clusters, companion, contents, distribu
                images, load, network, registry, secured, settings, specs)
 from .scenarios import cli as scenario_cli
 from .shell import LabError, exclusive, run, say
+from .walk import cli as walk_cli
 
 EXIT_NO_ENGINE = 77
 
@@ -63,6 +64,7 @@ def _parser() -> argparse.ArgumentParser:
     companion.add_commands(commands, _group, _add)
     foreign.add_commands(commands, _group, _add)
     scenario_cli.add_commands(commands, _group, _add)
+    walk_cli.add_command(commands, _add)
     for name, action, text in (("baseline", _baseline, "upgrade a cluster by the plain loop; prints timings"),
                                ("ansible", _ansible, "upgrade a cluster by Ansible; prints the timing")):
         roll = _add(commands, name, action, text)

@@ -12,12 +12,13 @@ from typing import Any
 from .. import check, drover, hosts, settings
 from ..shell import LabError, exclusive, say
 from . import site
-from .generator import NAMED, Scenario, generate
+from .generator import MODES, NAMED, Scenario, generate, generate_in_mode
 from .runner import Runner
 
 # A run of at least SAMPLE scenarios fails if Drover carries out less than this share: refusing everything is no pass.
 CARRIED_OUT_SHARE = 0.7
 SAMPLE = 100
+CHOICES = f"a seed or FIRST-LAST, optionally after MODE: ({', '.join(MODES)}), or one of {', '.join(NAMED)}"
 
 
 def add_commands(commands: Any, group: Callable[..., Any], add: Callable[..., argparse.ArgumentParser]) -> None:
@@ -25,7 +26,7 @@ def add_commands(commands: Any, group: Callable[..., Any], add: Callable[..., ar
     listing = add(own, "list", _list, "print scenarios without running them")
     running = add(own, "run", _run, "run scenarios; replaces the lab's controller and agents")
     for command in (listing, running):
-        command.add_argument("scenarios", nargs="+", metavar="SCENARIO", help=f"a seed, FIRST-LAST, or one of {', '.join(NAMED)}")
+        command.add_argument("scenarios", nargs="+", metavar="SCENARIO", help=CHOICES)
     running.add_argument("--bin", type=Path, default=os.environ.get("DROVER_BIN") or drover.DEFAULT_BIN, metavar="DIR",
                          help="directory of Drover's programs (default $DROVER_BIN, or the release build)")
     running.add_argument("--strict", action="store_true", help="also fail on a refusal, and on a difference that Drover named")
@@ -35,12 +36,13 @@ def add_commands(commands: Any, group: Callable[..., Any], add: Callable[..., ar
 def select(words: list[str]) -> list[Scenario]:
     scenarios = []
     for word in words:
+        match = re.fullmatch(rf"(?:({'|'.join(MODES)}):)?(\d+)(?:-(\d+))?", word)
         if word in NAMED:
             scenarios.append(NAMED[word])
-        elif (match := re.fullmatch(r"(\d+)(?:-(\d+))?", word)) and (seeds := range(int(match[1]), int(match[2] or match[1]) + 1)):
-            scenarios += map(generate, seeds)
+        elif match and (seeds := range(int(match[2]), int(match[3] or match[2]) + 1)):
+            scenarios += [generate_in_mode(match[1], seed) if match[1] else generate(seed) for seed in seeds]
         else:
-            raise LabError(f"unknown scenario {word!r}: give a seed, a range such as 1-100, or one of {', '.join(NAMED)}")
+            raise LabError(f"unknown scenario {word!r}: give {CHOICES}")
     return scenarios
 
 

@@ -27,6 +27,8 @@ TRANSITIONS = {
     "adopted": {"rollback-3": ("old", 1)},
 }
 UNFINISHED = ("unapproved", "paused", "mixed")
+# Other ways to use Drover. In the last three the owner changes the files, and Drover must not.
+MODES = ("agents", "single-host", "same-version", "from-files", "external", "build")
 
 
 @dataclass(frozen=True)
@@ -44,6 +46,11 @@ class Scenario:
     contents: tuple[str, ...] = contents.KINDS
     upgrade_folder: str = "own"
     load: bool = False
+    mode: str = ""
+
+    @property
+    def owner_edits(self) -> bool:
+        return self.mode in MODES[-3:]
 
     @property
     def traits(self) -> set[str]:
@@ -54,6 +61,7 @@ class Scenario:
         cluster = [*self.hosts, " to ".join(self.versions), "secured" if self.secured else "no security"]
         rows = {
             "cluster": [*cluster, f"{self.upgrade_folder} repository", "under load" if self.load else "idle"],
+            "mode": [self.mode or "direct endpoints"],
             "layout": [f"{self.style} image line", *self.layout],
             "drift": self.drift,
             "contents": self.contents,
@@ -85,6 +93,28 @@ def generate(seed: int) -> Scenario:
     if hazard in DRIFT:
         return replace(scenario, drift=(*scenario.drift, hazard))
     return replace(scenario, layout=(hazard, *scenario.layout[1:]) if hazard in STORAGE else (*scenario.layout, hazard))
+
+
+def generate_in_mode(mode: str, seed: int) -> Scenario:
+    """The scenario of a seed, with the changes that the mode needs."""
+    scenario = replace(generate(seed), name=f"{mode}:{seed}", mode=mode)
+    rng = random.Random(scenario.name)
+    if mode == "single-host":
+        steps = tuple(step.removeprefix("lose-controller-and-") for step in _steps(rng, 1))
+        return replace(scenario, hosts=scenario.hosts[:1], steps=steps)
+    if mode == "same-version":
+        steps = rng.choice([("new-image",), ("restart", "new-image"), ("new-image", "restart"), ("new-image-from-files",)])
+        return replace(scenario, steps=steps, versions=(scenario.versions[0],) * 2)
+    if mode == "build":
+        layout = tuple("named-volume" if name == "versioned-volume" else name for name in scenario.layout if name != "shared-variable")
+        return replace(scenario, style="plain", layout=layout)
+    return scenario
+
+
+def next_state(state: str, step: str) -> str:
+    if step.startswith("new-image"):
+        return "new"
+    return TRANSITIONS[state][step][0]
 
 
 def _harmless(name: str, rng: random.Random) -> Scenario:

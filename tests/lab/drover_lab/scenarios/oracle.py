@@ -8,9 +8,12 @@ from typing import Any
 from ..load_client import INDEX as LOAD_INDEX
 from .dump import Dump, Key
 
+# The tag of another image of the same version, and the variable by which it differs.
+REBUILT, REBUILT_VARIABLE = "rebuilt", "LAB_REBUILT"
 # Patterns for "KIND NAME FIELD", and why these facts may differ after a step that was carried out.
 EXCEPTIONS = {
     r"version .*|image opensearch |option Image opensearch": "checked by wrong_versions",
+    rf"variable {REBUILT_VARIABLE} opensearch": "checked by the runner",
     r"started opensearch |option Hostname opensearch": "the container is recreated",
     r"option Labels opensearch\.(com\.docker\.compose\..*|drover\.recipe)": "Compose and the image set them",
     r"variable affinity:container opensearch": "Compose 1 adds it to a recreated container",
@@ -71,13 +74,16 @@ def _is_version_edit(difference: Difference, versions: tuple[str, str]) -> bool:
     return bool(before.replace(*versions) == after.replace(*versions))
 
 
-def wrong_versions(dump: Dump, nodes: dict[str, str], expected: set[str]) -> list[str]:
-    """Checks that the nodes (name: host) run exactly the expected versions, and that their Compose files agree."""
+def wrong_versions(dump: Dump, nodes: dict[str, str], expected: set[str], tag: str | None = None) -> list[str]:
+    """Checks that the nodes (name: host) run exactly the expected versions, and that their Compose files name `tag`.
+
+    By default that is the version of the node. An empty one is not checked.
+    """
     running = {node: dump.get(Key("version", node)) for node in nodes}
     problems = [] if set(running.values()) == expected else [f"the nodes run {running}; expected {sorted(expected)}"]
     for node, host in nodes.items():
         image = dump[Key("image", "opensearch", "", host)]
-        if not image.endswith(f":{running[node]}"):
+        if tag != "" and not image.endswith(f":{tag or running[node]}"):
             problems.append(f"{node} runs {running[node]}, but its Compose file names {image}")
     return problems
 

@@ -1,15 +1,16 @@
 """Runs the steps of a scenario through the `drover` command, and asks the oracle after each."""
 
 import json
+import subprocess
 from pathlib import Path
 from typing import Any
 
-from .. import contents, drover, load
+from .. import contents, drover, images, load, local, secured, terminal
 from ..load_client import INDEX as LOAD_INDEX
 from ..shell import LabError, exclusive, run, say, wait_until
 from . import oracle
-from .dump import Dump
-from .generator import TRANSITIONS
+from .dump import Dump, Key
+from .generator import next_state
 from .site import NAME, Site
 
 REFUSED, PAUSED, ABORTED = 2, 5, 7
@@ -28,6 +29,7 @@ class Runner:
         self.output = ""  # of the current step
         self.named: list[str] = []  # differences that Drover announced
         self._backup: Dump = {}
+        self._target = [NAME]  # how commands that plan name the cluster
 
     def run(self) -> bool:
         """True if every step was carried out, False if Drover refused one and changed nothing; LabError otherwise."""
@@ -40,7 +42,7 @@ class Runner:
         for number, step in enumerate(self.scenario.steps, 1):
             self.position, self.output = f"step {number} ({step})", ""
             say(f"scenario {self.scenario.name}: {self.position}")
-            state = TRANSITIONS[state][step][0]
+            state = next_state(state, step)
             self.site.client.call("PUT", f"/{contents.INDEX}/_doc/before-step-{number}", {"n": number})
             if not (carried_out := self._step(step, state)):
                 break
@@ -50,12 +52,34 @@ class Runner:
     def _new_controller(self) -> None:
         with exclusive():
             drover.down()
+            if self.scenario.mode == "single-host":
+                drover.choose_programs(self.programs)
+                return
             drover.up(self.programs, list(self.scenario.hosts))
+        self.site.write_policies()
+
+    def _register(self, step: str) -> None:
+        approval = step == "upgrade-until-approval"
+        if self.scenario.mode != "single-host":
+            drover.cli("cluster", "apply", str(self.site.write_cluster_file(approval, admin=step == "rollback-3")))
+        elif {"upgrade-until-approval", "rollback-3"} & set(self.scenario.steps):
+            self._target = [".", "--cluster-file", str(self.site.write_cluster_file(approval, admin="rollback-3" in self.scenario.steps))]
+        else:  # Drover discovers the cluster
+            login = ["--user", secured.USER, "--password-file", str(secured.folder(NAME) / "password")]
+            self._target = [".", *(login if self.scenario.secured else [])]
+
+    def _deliver(self, step: str, state: str) -> None:
+        old, new = self.scenario.versions
+        if step == "new-image-from-files":
+            self.site.deliver(oracle.REBUILT)
+        elif self.scenario.owner_edits and step not in ("abort", "rollback-0"):
+            self.site.deliver(old if state == "old" else new, build=not step.startswith("rollback"))
 
     def _step(self, step: str, state: str) -> bool:
         if step == "lose-controller-and-adopt":
             self._new_controller()
-        self.site.apply_cluster_file(approval=step == "upgrade-until-approval", admin=step == "rollback-3")
+        self._register(step)
+        self._deliver(step, state)
         before = self.site.take_dump()
         if step.startswith("upgrade"):
             self._backup = before
@@ -83,19 +107,29 @@ class Runner:
     def _compare(self, step: str, state: str, before: Dump, after: Dump) -> list[str]:
         old, new = self.scenario.versions
         expected = {"old": {old}, "unapproved": {old}, "paused": {old, new}, "mixed": {old, new}}.get(state, {new})
-        problems = oracle.wrong_versions(after, {member.name: member.host for member in self.site.spec.members}, expected)
+        tag, edit = None, (old, new)
+        if self.scenario.mode == "same-version" and state != "old":
+            tag, edit = oracle.REBUILT, (old, oracle.REBUILT)
+        if self.scenario.owner_edits or step == "new-image-from-files":
+            tag, edit = "" if self.scenario.mode == "build" else self.site.delivered, (old, old)
+        problems = oracle.wrong_versions(after, {member.name: member.host for member in self.site.spec.members}, expected, tag)
+        if tag == oracle.REBUILT:
+            behind = [host for host in self.scenario.hosts if Key("variable", oracle.REBUILT_VARIABLE, "opensearch", host) not in after]
+            problems += [f"the node on {host} does not run the new image" for host in behind]
         if step == "restart":
             starts = [key for key in after if key[:2] == ("started", "opensearch")]
             problems += [f"the node on {key.host} did not restart" for key in starts if after[key] == before[key]]
         said = oracle.notices(self._rollout())
         backup = self._backup if step in FROM_BACKUP and "loses" in self.output else None
-        for difference in oracle.unexplained(before, after, (old, new), backup):
+        for difference in oracle.unexplained(before, after, edit, backup):
             (self.named if oracle.is_named(difference, said) else problems).append(str(difference))
         return problems
 
     def _perform(self, step: str) -> int:
         consent = ["--yes", "--accept-downtime"] if len(self.scenario.hosts) == 1 else ["--yes"]
-        upgrade = ["upgrade", NAME, "--to", self.scenario.versions[1], "--accept-no-return", *consent]
+        to = ["--to", self.scenario.versions[1]]
+        target = {"from-files": ["--from-files"], "external": ["--from-files"], "build": ["--from-files", *to]}.get(self.scenario.mode, to)
+        upgrade = ["upgrade", *self._target, *target, "--accept-no-return", *consent]
         match step.split("-"):
             case ["upgrade", "and", "pause"]:
                 return self._drover(*upgrade, "--detach") or self._pause_after_first_node()
@@ -104,7 +138,11 @@ class Runner:
             case ["upgrade", *_]:
                 return self._drover(*upgrade)
             case ["restart"]:
-                return self._drover("restart", NAME, *consent)
+                return self._drover("restart", *self._target, *consent)
+            case ["new", "image"]:
+                return self._drover("restart", NAME, "--image", images.reference(oracle.REBUILT, self.site.spec.repository), *consent)
+            case ["new", "image", *_]:
+                return self._drover("upgrade", NAME, "--from-files", *to, *consent)
             case [*_, "adopt"]:
                 return self._drover("cluster", "adopt", NAME, *consent)
             case ["rollback", tier]:
@@ -122,14 +160,24 @@ class Runner:
         self._drover("rollout", "pause", NAME)
         return self._drover("rollout", "watch", NAME)
 
+    def _execute(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        argv = [str(drover.program("drover")), "--timeout", f"{STEP_TIMEOUT}s"]
+        if self.scenario.mode != "single-host":
+            return run([*argv, "--address", drover.TARGET, *arguments], check=False, timeout=2 * STEP_TIMEOUT)
+        project = self.site.projects[0]
+        argv += [*([] if "." in arguments else ["--local"]), *arguments]
+        return terminal.execute(project.host, argv, project.directory, local.variables(project.host))
+
     def _drover(self, *arguments: str) -> int:
-        argv = [drover.program("drover"), "--address", drover.TARGET, "--timeout", f"{STEP_TIMEOUT}s", *arguments]
-        done = run(argv, check=False, timeout=2 * STEP_TIMEOUT)
+        done = self._execute(*arguments)
         self.output += f"$ drover {' '.join(arguments)}\n{done.stdout}{done.stderr}"
         return int(done.returncode)
 
     def _rollout(self) -> dict[str, Any]:
-        return dict(json.loads(drover.cli("rollout", "show", NAME, "-o", "json").stdout))
+        done = self._execute("rollout", "show", NAME, "-o", "json")
+        if done.returncode:
+            raise LabError(f"drover rollout show: {done.stderr}")
+        return dict(json.loads(done.stdout))
 
     def _use_as_owner(self) -> None:
         """What no dump shows: snapshots succeed, the data stream takes writes, the closed index has its documents."""
