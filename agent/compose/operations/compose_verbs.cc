@@ -148,7 +148,9 @@ StatusOr<ComposeVerbs::Prepared> ComposeVerbs::Prepare(const v1::StartOperation&
   DROVER_ASSIGN_OR_RETURN(prepared.files, catalog_.Open(prepared.place));
   if (named->service) {
     DROVER_RETURN_IF_ERROR(CheckService(prepared, *named->service));
-    catalog_.AddShell(prepared.scan, {*named->service}, prepared.files, &prepared.place);
+    // In a rollback the file is restored while the container still has the new image.
+    catalog_.AddShell(prepared.scan, {*named->service}, &prepared.files, &prepared.place,
+                      order.verb().up_service().kept().image());
   }
   if (order.verb().has_up_service()) {
     const Status set = CheckVariables(prepared.files, *named->service, "");

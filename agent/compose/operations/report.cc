@@ -110,6 +110,8 @@ v1::Project ComposeVerbs::Describe(const HostScan& scan, const ProjectPlace& pla
         *service->mutable_stop_grace_period() = WireSpan(*resolved.stop_grace_period);
       }
     }
+    if (const ReadWay* way = WayOf(view.ways, name); way && way->place.tag_variables.contains(name))
+      service->set_image_variable(way->place.tag_variables.at(name));
     const auto error = view.errors.find(name);
     if (view.error.ok() && error != view.errors.end()) {
       service->set_error(ToOperationError(error->second).message());

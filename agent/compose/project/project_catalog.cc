@@ -206,16 +206,22 @@ StatusOr<ProjectPlace> ProjectCatalog::Find(const HostScan& scan, const std::str
 }
 
 void ProjectCatalog::AddShell(const HostScan& scan, const std::set<std::string>& services,
-                              const ProjectFiles& files, ProjectPlace* place) {
+                              ProjectFiles* files, ProjectPlace* place, const std::string& image) {
   for (const std::string& service : services) {
     const ContainerSummary* container = scan.ContainerOf(place->name, service);
     if (container == nullptr) continue;
-    const auto environment = [&] {
-      const StatusOr<ContainerDetail> detail = engine_->InspectContainer(container->id);
-      return detail.ok() ? detail->environment : std::vector<std::string>();
+    const auto detail = [&] {
+      return engine_->InspectContainer(container->id).value_or(ContainerDetail());
     };
-    place->shell.merge(ShellVariables(files, service, environment));
+    place->shell.merge(ShellVariables(*files, service, [&] { return detail().environment; }));
+    for (const auto& [name, tag] :
+         TagVariable(*files, service, [&] { return image.empty() ? detail().image : image; })) {
+      place->tag_variables[service] = name;
+      place->shell.emplace(name, tag);
+    }
   }
+  if (place->tag_variables.empty()) return;
+  if (StatusOr<ProjectFiles> again = Open(*place); again.ok()) *files = *std::move(again);
 }
 
 StatusOr<ProjectFiles> ProjectCatalog::Open(const ProjectPlace& place) {
@@ -243,7 +249,7 @@ std::vector<ReadWay> ProjectCatalog::Read(const HostScan& scan, const ProjectPla
     way.files = way.place.error.empty()
                     ? Open(way.place)
                     : VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, way.place.error);
-    if (way.files.ok()) AddShell(scan, way.services, *way.files, &way.place);
+    if (way.files.ok()) AddShell(scan, way.services, &*way.files, &way.place);
   }
   return ways;
 }

@@ -77,8 +77,9 @@ class ProjectCatalog {
                                      const std::string& service);
 
   // Adds to `place` what the containers of `services` show of the shell that they were started in.
-  void AddShell(const HostScan& scan, const std::set<std::string>& services,
-                const ProjectFiles& files, ProjectPlace* place);
+  // `files` are read again if a tag is among that. It is taken from `image` if that is not empty.
+  void AddShell(const HostScan& scan, const std::set<std::string>& services, ProjectFiles* files,
+                ProjectPlace* place, const std::string& image = "");
 
   // Reads the project's files, wherever they lie. INVALID_PROJECT where they do not parse;
   // POLICY_DENIED where the project's folder lies outside of the policy's roots.

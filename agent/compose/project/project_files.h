@@ -33,6 +33,8 @@ struct ProjectPlace {
   std::set<std::string> services = {};
   // False where its folder is not on this host or not below the policy's roots.
   bool ours = true;
+  // Service → the variable of `shell` that is the tag of its image.
+  std::map<std::string, std::string> tag_variables = {};
 };
 
 struct ProjectFile {

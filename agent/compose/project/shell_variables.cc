@@ -1,6 +1,7 @@
 #include "agent/compose/project/shell_variables.h"
 
 #include <cctype>
+#include <sstream>
 
 #include "agent/compose/project/yaml_lookup.h"
 
@@ -65,7 +66,40 @@ Values ReferencesOf(const YAML::Node& environment) {
   return references;
 }
 
+bool IsOnlyInImages(const ProjectFiles& files, const std::string& variable) {
+  for (const ProjectFile& file : files.files) {
+    std::istringstream lines(file.text);
+    for (std::string line; std::getline(lines, line);) {
+      const size_t at = line.find(variable);
+      if (at < line.find('#') && line.find("image:") > at) return false;
+    }
+  }
+  return true;
+}
+
 }  // namespace
+
+Values TagVariable(const ProjectFiles& files, const std::string& service,
+                   const std::function<std::string()>& image) {
+  const StatusOr<ImageSite> site = FindImageSite(files, service);
+  if (!site.ok() || !site->node.IsScalar()) return {};
+  const std::string& written = site->node.Scalar();
+  const size_t colon = written.rfind(":$");
+  if (colon == std::string::npos) return {};
+  const std::string tag = written.substr(colon + 1);
+  const std::string name = OnlyReference(tag);
+  const auto resolve = [&site](const std::string& text) {
+    const auto result = site->variables->Interpolate(TracedText::Of(text, ByteOrigin::kFixed, 0));
+    return result.ok() ? result->text : "";
+  };
+  const auto known = site->variables->Find(name);
+  if (name.empty() || !known.ok() || *known || !resolve(tag).empty()) return {};
+  const std::string repository = resolve(written.substr(0, colon + 1));
+  if (repository.empty() || !IsOnlyInImages(files, name)) return {};
+  const std::string running = image();
+  if (!running.starts_with(repository)) return {};
+  return {{name, running.substr(repository.size())}};
+}
 
 Values ShellVariables(const ProjectFiles& files, const std::string& service,
                       const std::function<std::vector<std::string>()>& environment) {

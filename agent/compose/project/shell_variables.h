@@ -20,6 +20,13 @@ std::map<std::string, std::string> ShellVariables(
     const ProjectFiles& files, const std::string& service,
     const std::function<std::vector<std::string>()>& environment);
 
+// The variable that no file sets and that is all that the tag of the service's image lacks, with
+// its value in `image()`. Empty if it has a default, or is used for anything but images: an edit
+// replaces it by the tag, and nothing could read it from the container afterwards.
+std::map<std::string, std::string> TagVariable(const ProjectFiles& files,
+                                               const std::string& service,
+                                               const std::function<std::string()>& image);
+
 }  // namespace drover::agent
 
 #endif  // DROVER_AGENT_COMPOSE_PROJECT_SHELL_VARIABLES_H_

@@ -80,7 +80,7 @@ TEST_F(Edits, NamesWhoGetsAnotherImageByTheSameEdit) {
 
 // reports/12: the version is a variable that only the operator's shell had.
 TEST_F(Edits, AVariableOfTheShellBelongsIntoTheEnvFile) {
-  for (const char* image : {"r:5000/os:${OS_VERSION:-latest}", "r:5000/os:$OS_VERSION"}) {
+  for (const char* image : {"r:5000/os:${OS_VERSION:-latest}", "r:5000/other:$OS_VERSION"}) {
     folder_.Write("srv/lab/compose.yaml",
                   std::string("services: {os1: {image: '") + image + "'}}\n");
     EXPECT_THAT(
@@ -95,6 +95,20 @@ TEST_F(Edits, AVariableOfTheShellBelongsIntoTheEnvFile) {
   // A default that is what runs is the version as people write it.
   folder_.Write("srv/lab/compose.yaml", "services: {os1: {image: 'r:5000/os:${V:-2.17.1}'}}\n");
   EXPECT_EQ(Edit().error(), "");
+}
+
+TEST_F(Edits, ATagThatOnlyTheShellHadIsReadFromTheContainer) {
+  for (const char* tag : {"$V", "${V}", "${V:?set it}"}) {
+    const std::string service = std::string("  os1:\n    image: r:5000/os:") + tag + "\n";
+    folder_.Write("srv/lab/compose.yaml", "# export V first\nservices:\n" + service);
+    const v1::Project project = Ask();
+    EXPECT_EQ(project.services(0).image_variable(), "V") << tag;
+    EXPECT_EQ(project.edits(0).error(), "");
+    EXPECT_EQ(project.edits(0).line(), 4u);
+    // After the edit, nothing would show the name of this volume.
+    folder_.Write("srv/lab/compose.yaml", "services:\n" + service + "    volumes: [d-$V:/d]\n");
+    EXPECT_THAT(Edit().error(), HasSubstr("V is not set"));
+  }
 }
 
 // reports/13: a new tag alone would change nothing.
