@@ -67,7 +67,7 @@ def _walk(arguments: argparse.Namespace) -> int:
     sources = sorted(path for path in arguments.directory.resolve().iterdir() if path.is_dir())
     done = _recorded(sources)
     if arguments.prefixes:
-        chosen = [source for source in sources if source.name.startswith(tuple(arguments.prefixes))]
+        chosen = list(dict.fromkeys(source for prefix in arguments.prefixes for source in sources if source.name.startswith(prefix)))
     else:
         chosen = [source for source in sources if source.name not in done or done[source.name].outcome == FAILED]
     if not sources or (arguments.prefixes and not chosen):
