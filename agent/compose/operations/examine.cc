@@ -85,7 +85,8 @@ StatusOr<v1::OperationEnd> ComposeVerbs::ExamineVerb(const v1::StartOperation& o
   DROVER_ASSIGN_OR_RETURN(prepared.place,
                           ProjectCatalog::Find(prepared.scan, order.project(), service));
   DROVER_ASSIGN_OR_RETURN(prepared.files, catalog_.Open(prepared.place));
-  catalog_.AddShell(prepared.scan, {service}, &prepared.files, &prepared.place, verb.up_service().kept().image());
+  catalog_.AddShell(prepared.scan, {service}, &prepared.files, &prepared.place,
+                    verb.up_service().kept().image());
   switch (verb.verb_case()) {
     case v1::Verb::kSetImage:
       return ExamineSetImage(order, prepared);

@@ -54,10 +54,11 @@ std::string ObstacleTo(const MovedService& moved) {
            again;
   }
   if (service.containers > 1) return "Fix what P31 reports first" + again;
-  if (std::ranges::count(service.differences, DifferenceKind::kImage, &Difference::kind) == 0 &&
-      service.image == container.image) {
-    return "";
-  }
+  // A difference with another name is about the image after Drover's edit.
+  const bool moved_tag = std::ranges::any_of(service.differences, [&](const Difference& one) {
+    return one.kind == DifferenceKind::kImage && one.name == service.image;
+  });
+  if (!moved_tag && service.image == container.image) return "";
   return "Recreating " + service.name + " now would start another image. First " +
          (service.image == container.image
               ? "run docker tag " + ShellWord(container.image_id) + " " + ShellWord(service.image)
@@ -161,6 +162,8 @@ std::vector<std::string> ScriptLines(const MovedServices& services) {
     variables.insert(own.begin(), own.end());
     lines.push_back("test \"$(docker inspect -f '{{.Id}}' " + ShellWord(container.name) +
                     ")\" = " + ShellWord(container.id));
+    lines.push_back("test \"$(docker image inspect -f '{{.Id}}' " + ShellWord(container.image) +
+                    ")\" = " + ShellWord(container.image_id));
     for (const auto& [path, volume] : service.volumes) {
       lines.push_back("test -z \"$(docker volume ls -q | grep -Fx " + ShellWord(volume) + ")\"");
     }

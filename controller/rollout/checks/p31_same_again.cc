@@ -13,6 +13,13 @@ std::vector<std::string> PathsOf(const Match& match) {
   return match.node == nullptr ? std::vector<std::string>() : DataPaths(*match.node);
 }
 
+bool IsUnmountedNext(const ServiceView& service, const std::string& at) {
+  return std::ranges::any_of(service.differences, [&](const Difference& difference) {
+    return difference.kind == DifferenceKind::kMount && difference.name == at &&
+           difference.next.empty();
+  });
+}
+
 // Taking the mount away is right only where the node's data is not on it.
 std::string UncoverRemedy(const Match& match, const std::string& at, bool program) {
   const std::vector<std::string> paths = PathsOf(match);
@@ -36,7 +43,7 @@ Problem HiddenProgram(const CheckInput& in, const Match& match) {
   for (const MountView& mount : match.service->container->mounts) {
     const std::string& at = mount.destination;
     const bool program = HidesProgram(at);
-    if (!program && at != PluginFolder()) continue;
+    if ((!program && at != PluginFolder()) || IsUnmountedNext(*match.service, at)) continue;
     return {(mount.type == "volume" ? "the volume " + mount.name : mount.source) +
                 " is mounted over " + at + ", so the old " + (program ? "program" : "plugins") +
                 " would run with the new image",
@@ -67,6 +74,12 @@ void LookAtContainer(const CheckInput& in, const Match& match, const std::vector
     found->harms.push_back({Place(*match.spec) + ": " + problem.what, problem.remedy});
   }
   JudgeDifferences(in, match, data, found);
+  const std::string& variable = match.service->image_variable;
+  if (variable.empty() || !in.request.HasTarget() || in.request.from_files) return;
+  found->changes.push_back(
+      {Place(*match.spec) + ": only a shell sets its tag, " + variable +
+           ", so Drover replaces the variable by the new tag in the Compose file",
+       "to keep the variable, move it from your shell to " + match.project->working_dir + "/.env"});
 }
 
 void LookAtService(const CheckInput& in, const MemberSpec& place,

@@ -54,7 +54,7 @@ TEST(P15Test, TheCommandsVerifyTheCopyBeforeTheyRecreate) {
 
 TEST(P15Test, TheCommandsStopTheNodesOfOneHostOnly) {
   World world = HealthyWorld();
-  RemoveDataVolume(world, "h2");
+  RemoveDataVolume(world, "h2").differences = {{DifferenceKind::kImage, "after:edit", "a", "b"}};
   RemoveDataVolume(world, "h3");
   EXPECT_THAT(RunOne("P15", world).remedy,
               ::testing::AllOf(::testing::HasSubstr("check again for the other nodes"),

@@ -89,6 +89,24 @@ TEST(P31Test, AVolumeOverTheProgramOrItsPluginsBlocksAnUpgrade) {
             std::string::npos);
 }
 
+TEST(P31Test, RemovingTheMountOverThePluginsFromTheFileIsEnough) {
+  World world = HealthyWorld();
+  ServiceView& service = Project(world, "h2").services[0];
+  const std::string plugins = "/usr/share/opensearch/plugins";
+  service.container->mounts.push_back({"volume", "plugins", "", plugins, false});
+  service.differences = {{DifferenceKind::kMount, plugins, "volume plugins", "", true}};
+  EXPECT_EQ(RunOne("P31", world).verdict, Verdict::kWarn);
+  service.differences[0].next = "volume other";
+  ExpectBlocks(RunOne("P31", world), "the old plugins would run");
+}
+
+TEST(P31Test, ATagFromTheShellIsNotReplacedWithoutNotice) {
+  World world = HealthyWorld();
+  Project(world, "h2").services[0].image_variable = "OS_VERSION";
+  testing::ExpectWarns(RunOne("P31", world), "only a shell sets its tag, OS_VERSION");
+  ExpectPasses(RunOne("P31", world, HealthySpec(), Restart()), "");
+}
+
 // To take that mount away would take the data with it.
 TEST(P31Test, AVolumeOverProgramAndDataIsNotSimplyTakenAway) {
   World world = HealthyWorld();
