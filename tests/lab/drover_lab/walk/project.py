@@ -51,7 +51,7 @@ def has_node_image(service: Service) -> bool:
     if "image" not in service:
         return bool({"discovery.type", "OPENSEARCH_JAVA_OPTS"} & set(service.get("environment") or {}))
     name = split_image(service["image"])[0].rsplit("/", 1)[-1]
-    return bool(re.search("opensearch|-indexer$", name)) and not re.search("dashboard|logstash|exporter|benchmark|mcp", name)
+    return bool(re.search("opensearch|-indexer$", name)) and not re.search("dashboard|logstash|prepper|exporter|benchmark|mcp", name)
 
 
 def is_node(service: Service) -> bool:

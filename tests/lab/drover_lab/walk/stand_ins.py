@@ -84,7 +84,12 @@ def supply_files(project: Project) -> None:
             path.chmod(0o755)
         else:
             path.mkdir()
-    for name, (service, _) in mounts.items():
+    for name, (service, target) in mounts.items():
+        for program in (word for word in command_of(service)[:1] if word.startswith(f"{target}/")):
+            if not (path := Path(name, PurePosixPath(program).relative_to(target))).exists():
+                path.parent.mkdir(parents=True, exist_ok=True)
+                path.write_bytes(_contents(service, program))
+                path.chmod(0o755)
         if is_node(service):
             run(["chown", "-R", "1000:1000", name])
     for volume in project.config.get("volumes", {}).values():
