@@ -89,6 +89,11 @@ Finding RunP1(const CheckInput& in) {
                                (UsesAgents(in.spec) ? "members" : "endpoints") +
                                " of other clusters from the cluster file");
   }
+  if (by_uuid.empty() && !dead.empty()) {
+    return Block("GET /: no answer from " + Join(dead),
+                 EndpointRemedy(in, Join(dead, dead.size()),
+                                "the cluster answered other requests, so try again"));
+  }
   const std::string uuid = by_uuid.empty() ? "" : by_uuid.begin()->first;
   if (uuid.empty() || uuid == "_na_") {
     return Block("the cluster has no uuid yet (GET /): it has not formed",

@@ -75,11 +75,15 @@ void LookAtContainer(const CheckInput& in, const Match& match, const std::vector
   }
   JudgeDifferences(in, match, data, found);
   const std::string& variable = match.service->image_variable;
-  if (variable.empty() || !in.request.HasTarget() || in.request.from_files) return;
-  found->changes.push_back(
-      {Place(*match.spec) + ": only a shell sets its tag, " + variable +
-           ", so Drover replaces the variable by the new tag in the Compose file",
-       "to keep the variable, move it from your shell to " + match.project->working_dir + "/.env"});
+  if (variable.empty()) return;
+  const std::string what = Place(*match.spec) + ": only a shell sets its tag, " + variable;
+  const std::string move = "move it from your shell to " + match.project->working_dir + "/.env";
+  if (in.request.from_files) {
+    found->harms.push_back({what + ", so its files name no image", move});
+  } else if (in.request.HasTarget()) {
+    found->changes.push_back({what + ", so Drover writes the new tag in place of the variable",
+                              "to keep the variable, " + move});
+  }
 }
 
 void LookAtService(const CheckInput& in, const MemberSpec& place,

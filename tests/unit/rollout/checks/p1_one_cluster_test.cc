@@ -23,6 +23,12 @@ TEST(P1Test, NotFormed) {
   ExpectBlocks(RunOne("P1", world), "not formed");
 }
 
+TEST(P1Test, NoAnswerDoesNotMeanNotFormed) {
+  World world = HealthyWorld();
+  for (EndpointView& endpoint : world.cluster.endpoints) endpoint.error = "timed out";
+  ExpectBlocks(RunOne("P1", world), "(timed out)");
+}
+
 TEST(P1Test, ADeadEndpointWarns) {
   World world = HealthyWorld();
   world.cluster.endpoints[1].error = "connection refused";

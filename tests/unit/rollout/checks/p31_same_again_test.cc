@@ -104,6 +104,9 @@ TEST(P31Test, ATagFromTheShellIsNotReplacedWithoutNotice) {
   World world = HealthyWorld();
   Project(world, "h2").services[0].image_variable = "OS_VERSION";
   testing::ExpectWarns(RunOne("P31", world), "only a shell sets its tag, OS_VERSION");
+  PlanRequest from_files = testing::UpgradeRequest();
+  from_files.from_files = true;
+  ExpectBlocks(RunOne("P31", world, HealthySpec(), from_files), "its files name no image");
   ExpectPasses(RunOne("P31", world, HealthySpec(), Restart()), "");
 }
 
