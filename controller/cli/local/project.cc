@@ -249,7 +249,7 @@ StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspec
   if (!inspection.problem.empty()) return FailedPrecondition(inspection.problem);
   const std::string& path = session.options().cluster_file;
   if (path.empty()) return RegisterDiscovered(session, projects, registered);
-  DROVER_ASSIGN_OR_RETURN(const ClusterFile file, ReadOwnClusterFile(path, inspection));
+  DROVER_ASSIGN_OR_RETURN(ClusterFile file, ReadOwnClusterFile(path, inspection));
   if (const std::string name = LocalName(registered, file); name != file.name) {
     return InvalidArgument(path + ": write name: " + name + ", because " +
                            (SameCluster(registered, file) != nullptr
