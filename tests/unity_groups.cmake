@@ -13,8 +13,8 @@ drover_unity_group(drover_simulation campaigns/coordinator campaigns/gates campa
   campaigns/scenario
   campaigns/site promises run_checks run_faults run_undo sim_agent sim_cluster sim_cluster_view sim_companion)
 drover_unity_group(drover_simulation scenario sim_controller sim_file sim_network sim_reach sim_rest sim_snapshots sim_volumes
-  sim_world simulation world_faults)
-drover_unity_group(drover_simulation_test campaigns_test crash_points_test found_test promises_test)
+  sim_images sim_world simulation world_faults)
+drover_unity_group(drover_simulation_test campaigns_test crash_points_test external_files_test found_test promises_test)
 drover_unity_group(common_base_test base/files_test base/selector_test base/status_test base/time_test base/time_zone_test
   base/executor_test base/words_test)
 drover_unity_group(common_crypto_test crypto/certificate_test crypto/hash_test crypto/join_token_test crypto/key_test
@@ -24,7 +24,7 @@ drover_unity_group(docker_test container_test engine_guard_test engine_json_test
 drover_unity_group(volumes_test cold_copies_test kept_volumes_test piece_line_test tree_copy_test)
 drover_unity_group(compose_test as_started_test cold_copy_test compare_test compose_cli_test compose_config_test discovery_test
   edits_test examine_test foresee_test host_processes_test image_editor_test leftovers_test looks_test mount_identity_test)
-drover_unity_group(compose_test image_refusals_test outcome_test project_files_test reads_test rehearsals_test
+drover_unity_group(compose_test image_refusals_test local_images_test outcome_test project_files_test reads_test rehearsals_test
   shared_version_test shell_variables_test signal_relay_test variables_test verbs_test volume_verbs_test way_back_test)
 drover_unity_group(agent_session_test fake_controller join_test operations_test parts_test session_test)
 drover_unity_group(drover_world_builder harness service_runs shared_world undo_runs world_builder)
@@ -48,7 +48,8 @@ drover_unity_group(drover_rollout_test checks/p30_admin_certificate_test former_
 drover_unity_group(drover_rollout_test checks/p36_node_roles_test repository_setup_test restart_test restore_test
   rollback_loss_test rollback_test said_test services_test sharing_test state_samples_undo state_table telling_test
   version_test)
-drover_unity_group(drover_rollout_test checks/p38_s3_encryption_test silence_test stale_test undo_basis_test waits_test
+drover_unity_group(drover_rollout_test checks/p38_s3_encryption_test checks/p47_previous_image_test from_files_test
+  silence_test stale_test undo_basis_test waits_test
   wanted_image_test)
 drover_unity_group(drover_rollout_test checks/p9_index_version_test state_samples)
 drover_unity_group(drover_campaign_test asking_test campaign_world followers_test gates_test property_test step_test)

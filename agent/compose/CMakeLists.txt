@@ -17,6 +17,7 @@ drover_room(drover_compose
     operations/find_processes.cc
     operations/host_processes.cc
     operations/leftovers.cc
+    operations/local_images.cc
     operations/look.cc
     operations/mount_identity.cc
     operations/next_container.cc

@@ -228,6 +228,12 @@ class Engine {
   virtual StatusOr<FileStat> StatFile(const std::string& id, const std::string& path) = 0;
   virtual StatusOr<VolumeDetail> InspectVolume(const std::string& name) = 0;
   virtual StatusOr<ImageDetail> InspectImage(const std::string& reference) = 0;
+  // The references "repository:tag" of the images of `repository`, and their other tags.
+  virtual StatusOr<std::vector<std::string>> ListImageTags(const std::string& repository) = 0;
+  // Makes `reference`, which has no digest, name the image `id`.
+  virtual Status TagImage(const std::string& id, const std::string& reference) = 0;
+  // Removes the tag, and the image with its last one. Fails if a container uses that image.
+  virtual Status RemoveImageTag(const std::string& reference) = 0;
   // The names in `folder` of an image that is on the host, sorted. Reads the whole folder, by a
   // container that is made for it, never started, and removed. NOT_FOUND where either is not there.
   virtual StatusOr<std::vector<std::string>> ListImageFolder(const std::string& reference,

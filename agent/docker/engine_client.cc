@@ -138,6 +138,26 @@ class EngineClient final : public Engine {
     return image;
   }
 
+  StatusOr<std::vector<std::string>> ListImageTags(const std::string& repository) override {
+    const std::string filters = Escaped(FiltersJson({{"reference", {repository}}}));
+    DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/images/json?filters=" + filters));
+    return ParseImageTags(text);
+  }
+
+  Status TagImage(const std::string& id, const std::string& reference) override {
+    DROVER_RETURN_IF_ERROR(ParseReferenceOrId(id).status());
+    DROVER_ASSIGN_OR_RETURN(const ImageReference to, ParseImageReference(reference));
+    if (!to.digest.empty()) return InvalidArgument(reference + " has a digest and is not a tag");
+    const std::string query =
+        "repo=" + Escaped(to.name) + "&tag=" + Escaped(to.tag.empty() ? "latest" : to.tag);
+    return api_.Open("POST", "/images/" + id + "/tag?" + query, Within(kAnswerTimeout)).status();
+  }
+
+  Status RemoveImageTag(const std::string& reference) override {
+    DROVER_RETURN_IF_ERROR(ParseImageReference(reference).status());
+    return api_.Open("DELETE", "/images/" + reference, Within(kContainerTimeout)).status();
+  }
+
   StatusOr<std::vector<std::string>> ListImageFolder(const std::string& reference,
                                                      const std::string& folder,
                                                      const CallLimits& limits) override {

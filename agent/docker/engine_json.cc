@@ -288,6 +288,16 @@ StatusOr<ImageDetail> ParseImage(const std::string& text) {
   });
 }
 
+StatusOr<std::vector<std::string>> ParseImageTags(const std::string& text) {
+  return Parsed<std::vector<std::string>>(text, "images", [](const json& array) {
+    std::vector<std::string> tags;
+    for (const json& image : array) {
+      for (std::string& tag : Texts(image, "RepoTags")) tags.push_back(std::move(tag));
+    }
+    return tags;
+  });
+}
+
 StatusOr<std::string> ParseConnected(const std::string& text) {
   return Parsed<std::string>(text, "a network",
                              [](const json& object) { return Text(object, "Container"); });

@@ -37,7 +37,9 @@ Status CheckRequest(const rollout::PlanRequest& wanted) {
   if (wanted.own_backup) {
     return InvalidArgument("--own-backup applies to a single cluster; name that cluster");
   }
-  if (wanted.kind == rollout::Kind::kUpgrade && !rollout::ParseVersion(wanted.to_version)) {
+  const bool needs_version = !wanted.from_files || !wanted.to_version.empty();
+  if (wanted.kind == rollout::Kind::kUpgrade && needs_version &&
+      !rollout::ParseVersion(wanted.to_version)) {
     return InvalidArgument("'" + wanted.to_version +
                            "' is not a version: expected three numbers such as 2.19.1");
   }
@@ -88,6 +90,7 @@ Status FindPartners(const jobs::Parts& parts, const pb::CampaignOptions& options
 }
 
 bool IsUpToDate(const rollout::PlanRequest& wanted, const jobs::Look& look) {
+  if (wanted.from_files) return false;  // only its plan can tell
   // Mixed versions are a comma-separated list.
   if (wanted.kind != rollout::Kind::kUpgrade || look.version().find(',') != std::string::npos)
     return false;
@@ -112,7 +115,8 @@ Candidate Assess(const jobs::Parts& parts, const rollout::PlanRequest& wanted,
     candidate.readiness = kBusy;
     candidate.delay = Message(idle);
   }
-  const bool pinned = wanted.kind == rollout::Kind::kUpgrade && !spec.stay.empty();
+  const bool pinned =
+      wanted.kind == rollout::Kind::kUpgrade && !wanted.from_files && !spec.stay.empty();
   if (!look.problem().empty() || look.health() == "red" || pinned) candidate.readiness = kUnhealthy;
   return candidate;
 }

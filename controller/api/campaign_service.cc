@@ -69,6 +69,8 @@ Status CheckOverlap(const campaign::Campaign& draft, store::RolloutStore& histor
     const std::string text = "campaign " + other.id + " has not finished with " + shared->name;
     const bool repeats = other.wanted.kind == draft.wanted.kind &&
                          other.wanted.to_version == draft.wanted.to_version &&
+                         other.wanted.image == draft.wanted.image &&
+                         other.wanted.from_files == draft.wanted.from_files &&
                          other.selector == draft.selector;
     if (repeats && !draft.OfOne() && !other.OfOne() && !IsClosed(other.phase)) {
       return FailedPrecondition(text +

@@ -184,6 +184,7 @@ void ToProto(const campaign::Campaign& campaign, Time now, pb::Campaign* out) {
   out->set_selector(campaign.selector);
   out->set_cluster(campaign.wanted.cluster);
   out->set_to_version(campaign.wanted.to_version);
+  if (campaign.wanted.from_files) out->set_from_files(true);
   out->set_state(StateOf(campaign.phase));
   out->set_reason(campaign.reason);
   AddWaves(campaign, out);

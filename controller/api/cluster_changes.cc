@@ -63,6 +63,7 @@ Flat Flatten(const rollout::ClusterSpec& spec) {
   FlattenRules(spec.rules, &flat);
   for (const auto& [name, value] : spec.labels) flat["label " + name] = value;
   flat["stay"] = spec.stay;
+  flat["files"] = spec.external_files ? "external" : "";
   std::vector<std::string> windows;
   for (const auto& window : spec.windows) windows.push_back(rollout::Describe(window));
   flat["windows"] = Joined(windows, "; ");

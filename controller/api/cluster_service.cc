@@ -10,6 +10,7 @@
 #include "controller/jobs/messages.h"
 #include "controller/jobs/selection.h"
 #include "controller/rollout/planning/backup.h"
+#include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/same_members.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/windows.h"
@@ -36,6 +37,13 @@ void Fill(const store::ClusterRecord& record, const rollout::ClusterSpec& spec, 
   for (const auto& window : spec.windows) out->add_windows(rollout::Describe(window));
   out->set_file(record.file);
   ToProto(record.applied_at, out->mutable_applied_at());
+}
+
+// During a rollout the two are expected to differ.
+void AddDrift(const rollout::ClusterSpec& spec, const std::vector<rollout::HostView>& hosts,
+              pb::Cluster* out) {
+  if (!out->active_rollout().empty()) return;
+  for (const std::string& line : rollout::DescribeDrift(spec, hosts)) out->add_drift(line);
 }
 
 // Adds what was seen; members as seen take the place of those of the file.
@@ -145,6 +153,7 @@ Status ClusterService::Get(const std::string& name, pb::Cluster* out) {
                           parts_.parse_cluster_file(record.file, name));
   Fill(record, spec, out);
   out->set_active_rollout(ActiveRollout(name));
+  AddDrift(spec, parts_.agents->Hosts(), out);
   Merge(looks_.At({{record.file, spec}}, jobs::Depth::kMembers, look_timeout_).front(), out);
   return OkStatus();
 }
@@ -191,6 +200,8 @@ Status ClusterService::List(const pb::ListClustersRequest& request,
   DROVER_ASSIGN_OR_RETURN(const auto open, parts_.rollouts->FindEntries({.open = true}));
   std::map<std::string, std::string> active;
   for (const store::Entry& entry : open) active.emplace(entry.cluster, entry.id);
+  const auto hosts =
+      request.files_only() ? std::vector<rollout::HostView>() : parts_.agents->Hosts();
   for (const auto& [record, spec] : known) {
     pb::Cluster* const cluster = response->add_clusters();
     if (!spec.ok()) {
@@ -202,6 +213,7 @@ Status ClusterService::List(const pb::ListClustersRequest& request,
     Fill(record, *spec, cluster);
     if (request.files_only()) continue;
     cluster->set_active_rollout(active[record.name]);
+    AddDrift(*spec, hosts, cluster);
     wanted.push_back({record.file, *spec});
     shown.push_back(cluster);
   }
@@ -218,7 +230,9 @@ StatusOr<std::unique_ptr<jobs::Source<pb::CheckClustersResponse>>> ClusterServic
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::PlanRequest wanted,
                           ReadPlanRequest(caller, request.plan()));
-  if (wanted.kind != rollout::Kind::kUpgrade || !rollout::ParseVersion(wanted.to_version)) {
+  const bool needs_version = !wanted.from_files || !wanted.to_version.empty();
+  if (wanted.kind != rollout::Kind::kUpgrade ||
+      (needs_version && !rollout::ParseVersion(wanted.to_version))) {
     return InvalidArgument("'" + wanted.to_version +
                            "' is not a version: expected three numbers such as 2.19.1");
   }

@@ -80,6 +80,8 @@ pb::ClusterOutlook OutlookOfPlan(const StatusOr<rollout::Plan>& plan,
     return outlook;
   }
   outlook.set_outlook(plan->Startable() ? pb::OUTLOOK_READY : pb::OUTLOOK_BLOCKED);
+  if (plan->Startable() && plan->request.from_files && plan->ChangesNothing())
+    outlook.set_outlook(pb::OUTLOOK_DONE);
   pb::Plan shown;
   api::ToProto(*plan, &shown);
   *outlook.mutable_hops() = shown.hops();

@@ -91,7 +91,8 @@ void Outlooks::LookAt(const std::shared_ptr<Run>& run, const jobs::KnownCluster&
   looks_.Then({cluster.record.file, *cluster.spec}, jobs::Depth::kHealth,
               [this, run, cluster](const jobs::Look& look) {
                 if (run->left()) return;
-                auto outlook = OutlookOfLook(look, run->wanted().to_version);
+                auto outlook =
+                    OutlookOfLook(look, run->wanted().from_files ? "" : run->wanted().to_version);
                 if (!outlook) return PlanFor(run, cluster, look.version());
                 run->Add(cluster, std::move(*outlook), look.version());
               });

@@ -9,6 +9,7 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
   plan.to_version = request.to_version();
   plan.image = request.image();
   plan.adopt = request.adopt();
+  plan.from_files = request.from_files();
   plan.accept_downtime = request.accept_downtime();
   plan.members.assign(request.members().begin(), request.members().end());
   plan.follow_path = request.follow_path() && !plan.adopt;
@@ -16,6 +17,9 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
   plan.via.assign(request.via().begin(), request.via().end());
   if (request.kind() == pb::ROLLOUT_KIND_RESTART) {
     plan.kind = rollout::Kind::kRestart;
+    if (!plan.to_version.empty() && !plan.image.empty()) {
+      return InvalidArgument("a restart keeps the version: omit to_version, or plan an upgrade");
+    }
   } else if (request.kind() == pb::ROLLOUT_KIND_ROLLBACK) {
     return InvalidArgument(
         "a rollback is planned from the rollout that it undoes: run drover rollout rollback ID");
@@ -52,12 +56,16 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
   }
   pb::CreatePlanRequest* const request = out->mutable_request();
   request->set_cluster(plan.spec.name);
-  request->set_kind(plan.ChangesImages() ? pb::ROLLOUT_KIND_UPGRADE : pb::ROLLOUT_KIND_RESTART);
+  const bool upgrade = plan.ChangesVersion() || asked.from_files;
+  request->set_from_files(asked.from_files);
+  request->set_kind(upgrade ? pb::ROLLOUT_KIND_UPGRADE : pb::ROLLOUT_KIND_RESTART);
   request->set_strategy(plan.StopsAll() ? pb::STRATEGY_FULL : pb::STRATEGY_ROLLING);
-  request->set_to_version(asked.final_version.empty() ? asked.to_version : asked.final_version);
+  if (upgrade)
+    request->set_to_version(asked.final_version.empty() ? asked.to_version : asked.final_version);
   request->set_image(asked.image_pattern.empty() ? asked.image : asked.image_pattern);
   request->set_adopt(asked.adopt);
-  for (const std::string& member : asked.members) request->add_members(member);
+  if (!upgrade)
+    for (const std::string& member : asked.members) request->add_members(member);
   request->set_accept_downtime(asked.accept_downtime);
   request->set_follow_path(asked.follow_path);
   for (const std::string& version : asked.via) request->add_via(version);

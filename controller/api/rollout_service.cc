@@ -74,7 +74,7 @@ Status ListRolloutPage(const jobs::Parts& parts, const Caller& caller,
 
 // Tier 0: no volume was opened by the new image, so that an end of the rollout is the way back.
 bool OnlyStops(const rollout::Rollout& rollout) {
-  const bool active = !HasEnded(rollout.phase) && rollout.plan->ChangesImages();
+  const bool active = !HasEnded(rollout.phase) && rollout.plan->ChangesVersion();
   return active && !rollout.plan->undo && !rollout::NewImageRan(rollout);
 }
 

@@ -34,7 +34,7 @@ std::optional<std::string> LastWayBack(const std::vector<rollout::Rollout>& roll
   for (const rollout::Rollout& rollout : rollouts) {
     if (rollout.plan->snapshot.empty()) continue;
     const bool changed_images =
-        rollout.plan->ChangesImages() && !rollout.plan->undo && rollout::NewImageRan(rollout);
+        rollout.plan->ChangesVersion() && !rollout.plan->undo && rollout::NewImageRan(rollout);
     if (changed_images && rollout::UndoneBy(rollout.id.str(), rollouts) == nullptr) {
       return rollout.plan->snapshot;
     }

@@ -47,6 +47,7 @@ class Reader {
          {"kind", false, [this](const YAML::Node& value) { CheckKind(value, problems_); }},
          {"labels", false,
           [this](const YAML::Node& value) { spec_.labels = ReadLabels(value, problems_); }},
+         {"files", false, with(&Reader::ReadFiles)},
          {"stay", false,
           [this](const YAML::Node& value) { spec_.stay = ReadStay(value, problems_); }},
          {"windows", false,
@@ -70,6 +71,7 @@ class Reader {
     add("auth", false, [this](const YAML::Node& value) { ReadAuth(value); });
     add("labels", false,
         [this](const YAML::Node& value) { spec_.labels = ReadLabels(value, problems_); });
+    add("files", false, [this](const YAML::Node& value) { ReadFiles(value); });
     add("stay", false,
         [this](const YAML::Node& value) { spec_.stay = ReadStay(value, problems_); });
     add("windows", false,
@@ -78,6 +80,14 @@ class Reader {
     rollout::NameMembers(&spec_);
     endpoints_.Finish();
     CheckPauses();
+  }
+
+  void ReadFiles(const YAML::Node& node) {
+    const std::string expected = "external, if another tool owns the Compose files";
+    const std::string text = ReadText(node, "files", expected, problems_);
+    spec_.external_files = text == "external";
+    if (text.empty() || spec_.external_files) return;
+    problems_.Add(node.Mark(), "files is \"" + text + "\"; expected " + expected);
   }
 
   Field Text(const std::string& what, const std::string& key, bool required,

@@ -75,6 +75,7 @@ void WriteLabels(const ClusterSpec& spec, YAML::Emitter& out) {
     }
     out << YAML::EndMap;
   }
+  if (spec.external_files) Key(out, "files") << "external";
   if (spec.stay.empty()) return;
   Key(out, "stay") << YAML::DoubleQuoted << spec.stay;
 }

@@ -10,6 +10,7 @@ drover_room(drover_driver
     live_coordinator.cc
     live_effects.cc
     open_times.cc
+    project_questions.cc
     reactions.cc
     retention.cc
     rollout_driver.cc

@@ -48,7 +48,7 @@ bool IsOutsideWindow(const std::vector<rollout::CheckResult>& checks) {
 // P22 warns of a cluster that others replicate from, and of no other.
 bool IsFollowed(const rollout::Plan& plan) {
   const rollout::CheckResult* const check = rollout::FindCheck(plan.checks, "P22");
-  return plan.ChangesImages() && check != nullptr && check->verdict != rollout::Verdict::kPass &&
+  return plan.ChangesVersion() && check != nullptr && check->verdict != rollout::Verdict::kPass &&
          !check->not_checked;
 }
 
@@ -68,7 +68,11 @@ std::optional<campaign::PlanView> ByVersion(const rollout::Plan& plan,
                                             const rollout::PlanRequest& wanted) {
   const auto runs = rollout::ParseVersion(plan.from_version);
   const auto target = rollout::ParseVersion(wanted.to_version);
-  if (!plan.ChangesImages() || !runs || !target || *runs < *target) return std::nullopt;
+  if (plan.request.from_files) {
+    const bool there = plan.ChangesNothing() && plan.Startable();
+    return there ? std::optional(Make(PlanVerdict::kThere, "")) : std::nullopt;
+  }
+  if (!plan.ChangesVersion() || !runs || !target || *runs < *target) return std::nullopt;
   if (*runs == *target && plan.observed_nodes < std::ssize(plan.spec.members)) {
     return Make(PlanVerdict::kBlocked,
                 "only " + std::to_string(plan.observed_nodes) + " of " +
@@ -241,7 +245,8 @@ campaign::RolloutView ViewOf(const rollout::Rollout& rollout, const rollout::Pla
   if (view.state == State::kBusy) view.wait = campaign::Wait::kWindow;
   view.reason = rollout.reason;
   view.target = rollout.plan->Target();
-  view.at_last_version = !rollout.plan->ChangesImages() || view.target == wanted.to_version;
+  view.at_last_version = !rollout.plan->ChangesVersion() || rollout.plan->request.from_files ||
+                         view.target == wanted.to_version;
   return view;
 }
 

@@ -15,6 +15,7 @@ StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(
   spec.companions.clear();
   spec.labels.clear();
   spec.stay.clear();
+  spec.external_files = false;
   spec.windows.clear();
   if (!identity.empty() && find_spec_) {
     if (const auto applied = find_spec_(spec.name); applied.ok() && !applied->service) {

@@ -39,7 +39,7 @@ Status CheckNewest(const rollout::Rollout& undone, const std::vector<rollout::Ro
   for (const rollout::Rollout& rollout : newest) {
     if (rollout.id == undone.id) return OkStatus();
     const std::string& of = rollout.plan->undo ? rollout.plan->undo->rollout : rollout.id.str();
-    const bool changed_images = rollout.plan->ChangesImages() && rollout::NewImageRan(rollout);
+    const bool changed_images = rollout.plan->ChangesVersion() && rollout::NewImageRan(rollout);
     if (of == id || !changed_images || rollout::UndoneBy(of, newest) != nullptr) continue;
     const std::string what =
         rollout.plan->undo ? "rollback " + rollout.id.str() + " of rollout " + of : "rollout " + of;
@@ -96,6 +96,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
       observer_.Observe(spec, {.hosts = false, .repository = false, .operations = true});
   DROVER_ASSIGN_OR_RETURN(rollout::PlanRequest request, rollout::UndoRequest(undone, tier, seen));
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &request));
+  request.from_files = request.from_files || spec.external_files;
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));
   if (request.tier == 3) {
     options.way_back = {undone.plan->SnapshotRepository(), undone.plan->snapshot};

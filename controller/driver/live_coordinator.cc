@@ -11,6 +11,7 @@
 #include "controller/driver/open_times.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/planning/backup.h"
+#include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::driver {
@@ -173,6 +174,10 @@ StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(request.cluster));
   DROVER_RETURN_IF_ERROR(rollout::CheckServiceRequest(request, spec));
   const rollout::PlanRequest wanted = rollout::CompletedByFile(request, spec);
+  if (rollout::TargetsImages(wanted) && wanted.HasTarget()) {
+    DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(wanted));
+    return std::move(plan.checks);
+  }
   return rollout::RunChecks(wanted, spec, ObserveForPlan(wanted, spec));
 }
 
@@ -183,6 +188,11 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
     // Hosts are asked about the image of the first hop, so that has to be known before.
     const rollout::World world = observer_.Observe(spec, {.hosts = false, .repository = false});
     DROVER_ASSIGN_OR_RETURN(request, rollout::FirstHop(wanted, spec, world));
+  }
+  if (rollout::TargetsImages(request)) {
+    // The hosts are asked whether the images contain that version.
+    request = rollout::ResolveTarget(
+        request, spec, observer_.Observe(spec, {.repository = false, .reconnected = true}));
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(request.cluster));
   return rollout::MakePlan(PlanId(NewId()), request, spec, ObserveForPlan(request, spec), history);

@@ -84,6 +84,7 @@ rollout::ContainerSeen SeenAfresh(const StatusOr<rollout::ProjectView>& project,
   if (found == nullptr) return seen;
   seen.connected = project->error.empty() || found->container;
   seen.container = found->container;
+  seen.file_image = found->image;
   return seen;
 }
 

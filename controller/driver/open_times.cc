@@ -69,6 +69,11 @@ Status MayStart(const rollout::Plan& plan, Time now, Refusal* refusal) {
     refusal->checks = plan.checks;
     return FailedPrecondition("plan " + plan.id.str() + " cannot start: a check blocks");
   }
+  if (plan.request.from_files && plan.ChangesNothing()) {
+    refusal->reason = RefusalReason::kStale;
+    return FailedPrecondition("plan " + plan.id.str() +
+                              " has nothing to start: the containers match their files");
+  }
   const rollout::CheckResult window = CheckNow(plan, now, plan.expected);
   if (window.verdict != rollout::Verdict::kBlock) return OkStatus();
   refusal->reason = RefusalReason::kCheck;

@@ -22,8 +22,8 @@ bool IsNeededForRollback(const rollout::Rollout& rollout) {
     return node.NewImageRan() || !node.cold_copy.empty();
   };
   return rollout.plan->undo ||
-         (rollout.plan->ChangesImages() && (std::ranges::any_of(rollout.members, changed) ||
-                                            std::ranges::any_of(rollout.companions, changed)));
+         (rollout.plan->ChangesVersion() && (std::ranges::any_of(rollout.members, changed) ||
+                                             std::ranges::any_of(rollout.companions, changed)));
 }
 
 // A rollout that was closed can be the only record of what must be restored by hand.

@@ -13,13 +13,12 @@
 #include "common/base/secret_names.h"
 #include "common/crypto/crypto.h"
 #include "controller/driver/open_times.h"
+#include "controller/driver/project_questions.h"
 #include "controller/opensearch/refill.h"
 #include "controller/opensearch/settled.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/sharing.h"
-#include "controller/rollout/planning/version.h"
-#include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::driver {
 namespace {
@@ -30,8 +29,6 @@ constexpr Millis kImagesTimeout{75'000};
 constexpr Millis kSettleTime{10'000};
 constexpr Millis kReconnectTime{10'000};
 constexpr Millis kReconnectLook{100};
-
-using ProjectKey = std::pair<std::string, std::string>;
 
 }  // namespace
 
@@ -68,105 +65,6 @@ class WorldObserver::ProjectAnswers {
 
 namespace {
 
-// As its host last reported it; null where it has not.
-const rollout::ServiceView* Reported(const rollout::HostView& host,
-                                     const rollout::MemberSpec& member) {
-  const rollout::ProjectView* project = host.Project(member.project);
-  return project == nullptr ? nullptr : project->Service(member.service);
-}
-
-// The version that the cluster runs: its nodes say it, and only where they do not the tag.
-std::optional<rollout::Version> PresentVersion(const rollout::ClusterObservation& cluster,
-                                               const rollout::ServiceView& service) {
-  if (const auto lowest = rollout::LowestVersion(cluster)) return lowest;
-  return rollout::ParseVersion(rollout::ParseImage(service.image).tag);
-}
-
-// The verbs that the rollout would order for the member.
-std::vector<std::string> VerbsFor(const rollout::PlanRequest& request,
-                                  const rollout::ClusterObservation& cluster,
-                                  const rollout::ServiceView* service) {
-  if (request.kind == rollout::Kind::kRestart) return {"StopService", "UpService"};
-  std::vector<std::string> verbs = {"PullImage", "SetImage", "StopService", "UpService"};
-  if (request.kind == rollout::Kind::kRollback) {
-    verbs.push_back(request.tier == 2 ? "RestoreVolume" : "SetAsideVolume");
-    return verbs;
-  }
-  if (request.strategy == rollout::Strategy::kFull) {
-    verbs.push_back("CopyVolume");
-    return verbs;
-  }
-  if (service == nullptr) return verbs;
-  const auto from = PresentVersion(cluster, *service);
-  const auto to = rollout::ParseVersion(request.to_version);
-  if (from && to && from->major < to->major) verbs.push_back("CopyVolume");
-  return verbs;
-}
-
-// What is asked about the image that the member would run, and about the edit of its file.
-void AskAboutImage(const rollout::PlanRequest& request, const rollout::ServiceView& service,
-                   fleet::ProjectQuestion* question) {
-  const std::string wanted = rollout::WantedImage(request, service.image);
-  if (!wanted.empty()) question->images.push_back(wanted);
-  if (!wanted.empty() && request.kind != rollout::Kind::kRestart) {
-    question->wanted_images[service.name] = wanted;
-  } else if (service.container && service.container->image != service.image) {
-    // Why does the file not name what runs? Its host says what keeps it from that.
-    question->wanted_images[service.name] = service.container->image;
-  }
-}
-
-void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& host,
-                    const ObserveOptions& options, const rollout::ClusterObservation& cluster,
-                    fleet::ProjectQuestion* question) {
-  const rollout::ServiceView* service = Reported(host, member);
-  question->environment_keys = rollout::WantedEnvironment();
-  question->variable_names = {rollout::kAdminPassword};
-  question->verbs = VerbsFor(options.request, cluster, service);
-
-  if (options.preflight) question->compared_services.push_back(member.service);
-  question->processes = options.images || options.preflight;
-  rollout::PlanRequest request = options.request;
-  for (const rollout::PlannedMember& one : options.returning) {
-    if (one.host == member.host && one.project == member.project && one.service == member.service) {
-      request.image = one.to_image;
-    }
-  }
-  if (service != nullptr) AskAboutImage(request, *service, question);
-  if (!options.images) return;
-  question->image_folder = rollout::PluginFolder();
-  if (options.request.to_version.empty()) return;
-  question->image_paths = rollout::ProgramPaths(options.request.to_version);
-}
-
-using Questions = std::map<ProjectKey, fleet::ProjectQuestion>;
-
-// What the connected hosts are asked about each project of the cluster and of its companions.
-Questions QuestionsFor(const rollout::ClusterSpec& spec, const ObserveOptions& options,
-                       const rollout::World& world) {
-  Questions questions;
-  for (const rollout::MemberSpec& member : spec.members) {
-    const rollout::HostView* host = world.Host(member.host);
-    if (host == nullptr || !host->connected) continue;
-    AskAboutMember(member, *host, options, world.cluster,
-                   &questions[{member.host, member.project}]);
-  }
-  const bool upgrades =
-      options.request.kind == rollout::Kind::kUpgrade && !options.request.to_version.empty();
-  if (!upgrades && options.request.kind != rollout::Kind::kRollback) return questions;
-  for (const rollout::CompanionSpec& companion : spec.companions) {
-    const rollout::HostView* host = world.Host(companion.host);
-    if (host == nullptr || !host->connected) continue;
-    fleet::ProjectQuestion& question = questions[{companion.host, companion.project}];
-    if (options.preflight) question.compared_services.push_back(companion.service);
-    if (!upgrades) continue;
-    const std::string image = rollout::CompanionImage(companion, options.request.to_version);
-    question.images.push_back(image);
-    question.wanted_images[companion.service] = image;
-  }
-  return questions;
-}
-
 // What `whole` has in the projects whose companions `asked` does not name yet.
 rollout::ClusterSpec NotAskedYet(const rollout::ClusterSpec& asked, rollout::ClusterSpec whole) {
   std::set<ProjectKey> projects;
@@ -179,6 +77,23 @@ rollout::ClusterSpec NotAskedYet(const rollout::ClusterSpec& asked, rollout::Clu
   std::erase_if(whole.members, elsewhere);
   std::erase_if(whole.companions, elsewhere);
   return whole;
+}
+
+// The questions name the images of the hosts' last reports, and files that were delivered a moment
+// ago are not in those. Updates the reports; true if they were outdated.
+bool UpdateReports(rollout::World* world) {
+  bool outdated = false;
+  for (rollout::HostView& host : world->hosts) {
+    for (rollout::ProjectView& project : host.projects) {
+      for (rollout::ServiceView& reported : project.services) {
+        const rollout::ServiceView* fresh = world->Service(host.name, project.name, reported.name);
+        if (fresh == nullptr || fresh->image == reported.image) continue;
+        reported.image = fresh->image;
+        outdated = true;
+      }
+    }
+  }
+  return outdated;
 }
 
 std::optional<Time> EndOfCertificate(const std::string& path) {
@@ -413,6 +328,9 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
   if (api != nullptr) ObserveMore(spec, options, *api, &world);
   if (answers == nullptr) return world;
   world.projects = answers->Wait();
+  if (options.request.from_files && options.images && UpdateReports(&world)) {
+    world.projects = Ask(spec, options, world)->Wait();
+  }
   // Dashboards that go along by a member's edit are asked about as companions are.
   const rollout::ClusterSpec more =
       NotAskedYet(spec, rollout::WithSharingDashboards(spec, options.request, world));

@@ -44,6 +44,9 @@ void AddPlaces(const rollout::ClusterSpec& spec, Places* places) {
   for (const auto& member : spec.members) {
     (*places)[{member.host, member.project, member.service}] = spec.name;
   }
+  for (const auto& companion : spec.companions) {
+    places->try_emplace({companion.host, companion.project, companion.service}, spec.name);
+  }
 }
 
 StatusOr<Applied> ReadClusters(const Parts& parts, const std::string& only,
@@ -81,6 +84,7 @@ std::string RolloutOf(const Parts& parts, const std::string& name) {
 }
 
 pb::LeftoverKind KindOf(fleet::LeftoverKind kind) {
+  if (kind == fleet::LeftoverKind::kImage) return pb::LEFTOVER_KIND_IMAGE;
   return kind == fleet::LeftoverKind::kKeptVolume ? pb::LEFTOVER_KIND_KEPT_VOLUME
                                                   : pb::LEFTOVER_KIND_COLD_COPY;
 }
@@ -202,6 +206,7 @@ StatusOr<fleet::Leftover> Remove(const Parts& parts, const pb::RemoveLeftoverReq
       .project = request.project(), .service = request.service(), .name = request.name()};
   which.kind = request.kind() == pb::LEFTOVER_KIND_KEPT_VOLUME ? fleet::LeftoverKind::kKeptVolume
                                                                : fleet::LeftoverKind::kColdCopy;
+  if (request.kind() == pb::LEFTOVER_KIND_IMAGE) which.kind = fleet::LeftoverKind::kImage;
   Awaited<fleet::Leftover> awaited;
   parts.leftovers->RemoveLeftover(request.host(), which, kRemoveTimeout, awaited.Done());
   return awaited.future.get();

@@ -22,6 +22,7 @@ drover_room(drover_planning
     checks/checks.cc
     checks/companion_hosts.cc
     checks/containers.cc
+    checks/file_targets.cc
     checks/image_edits.cc
     checks/mounts.cc
     checks/move_data.cc
@@ -32,6 +33,7 @@ drover_room(drover_planning
     planning/backup.cc
     planning/batches.cc
     planning/fingerprint.cc
+    planning/from_files.cc
     planning/gates.cc
     planning/grouping.cc
     planning/inventory.cc
@@ -65,6 +67,7 @@ drover_room(drover_rollout
     comparing.cc
     control.cc
     engine.cc
+    external_files.cc
     failing.cc
     finishing.cc
     full_restart/full_stop.cc
@@ -91,6 +94,7 @@ drover_room(drover_rollout
     rollback/rollback.cc
     rollback/undo_basis.cc
     rollback/undo_checks.cc
+    rollback/undo_files.cc
     rollback/undo_plan.cc
     rollback/undo_validation.cc
     rollback/undoing.cc

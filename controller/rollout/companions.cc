@@ -115,7 +115,7 @@ void OnCompanionDone(Engine& e, int i, const Verb& verb, const OperationEnd& end
   if (std::holds_alternative<StopService>(verb)) {
     m.unclean_stop = end.killed;
     e.EndCell(i, Cell::kStop);
-    e.EnterStep(i, MemberStep::kSetImage);
+    e.EnterStep(i, StepBeforeUp(e));
   } else if (std::holds_alternative<SetImage>(verb)) {
     e.EnterStep(i, MemberStep::kUp);
   } else if (std::holds_alternative<UpService>(verb)) {

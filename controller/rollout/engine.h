@@ -183,6 +183,8 @@ void MarkUpgraded(Engine& e, int i);
 bool TakesClusterDown(const Plan& plan, int i);
 // Where a member goes on once it is down: a restart edits no file.
 MemberStep StepAfterStop(const Engine& e, int i);
+// SET_IMAGE, or UP if the rollout edits no file.
+MemberStep StepBeforeUp(const Engine& e);
 // What a SetImage's success says about the file.
 void OnImageSet(Engine& e, int i, const OperationId& id, const OperationEnd& end);
 
@@ -250,6 +252,8 @@ void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end);
 void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container);
 // Decides new_image of a member whose UpService did not succeed by what its host shows.
 void DecideWhetherItRan(Engine& e, int i, const std::optional<ContainerView>& container);
+// Whether `container` is known to be of the image from before the rollout.
+bool HasOldImage(const PlannedMember& planned, const ContainerView& container);
 // Whether the container has ended.
 bool IsDown(const ContainerView& container);
 // Whether it ended, or keeps ending.

@@ -22,14 +22,20 @@ void Settle(Engine& e, int i, const std::string& what) {
   e.Say("member.settled", e.planned(i).name + ": " + what, i);
 }
 
+// Both images have one name, and only their IDs tell them apart.
+bool HasMovedTag(const PlannedMember& planned) {
+  return !planned.to_image_id.empty() && planned.to_image_id != planned.image_id;
+}
+
 // Nothing may be known of the new image: then it may have run.
 bool NeverStarted(const Engine& e, int i, const std::optional<ContainerView>& container) {
   if (!container) return true;
   if (container->started_at == Time{}) return true;
   const PlannedMember& planned = e.planned(i);
+  if (HasOldImage(planned, *container)) return true;
   if (planned.from_image == planned.to_image || container->image == planned.to_image) return false;
   const std::string& former = e.member(i).former;
-  return container->image == planned.from_image || (!former.empty() && container->id == former);
+  return !former.empty() && container->id == former;
 }
 
 bool IsStackFrame(const std::string& line) {
@@ -73,6 +79,11 @@ std::vector<std::string> LastWords(const std::vector<std::string>& lines) {
 
 }  // namespace
 
+bool HasOldImage(const PlannedMember& planned, const ContainerView& container) {
+  if (planned.from_image != planned.to_image) return container.image == planned.from_image;
+  return HasMovedTag(planned) && container.image_id == planned.image_id;
+}
+
 bool IsDown(const ContainerView& container) {
   return container.state == "exited" || container.state == "dead";
 }
@@ -84,8 +95,9 @@ bool Crashes(const ContainerView& container) {
 void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container) {
   MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
-  const bool new_image =
-      container && container->image == planned.to_image && planned.from_image != planned.to_image;
+  const bool new_image = container && container->image == planned.to_image &&
+                         (planned.from_image != planned.to_image || HasMovedTag(planned)) &&
+                         !HasOldImage(planned, *container);
   const bool ran = new_image && container->started_at != Time{} && KeepsData(e.plan(), planned);
   if (m.NewImageRan() || !ran) return;
   m.new_image = NewImage::kYes;

@@ -23,7 +23,7 @@ std::string WrongVersions(const Engine& e, const ClusterObservation& cluster) {
     const NodeView* node = NodeOf(e, i, cluster.nodes);
     const bool there = node != nullptr && node->version == e.plan().TargetOf(member);
     const bool renewed = e.r().members[static_cast<size_t>(i)].renewed;
-    if (there && (e.plan().ChangesImages() || renewed)) continue;
+    if (there && (e.plan().ChangesVersion() || renewed)) continue;
     wrong += (wrong.empty() ? "" : ", ") + member.name + " " +
              (node == nullptr ? "is not in the cluster"
               : there         ? "was not restarted"
@@ -55,7 +55,7 @@ void AddMissing(Engine& e, const World& world) {
 
 // The files that a restart brings in may be what the repository has waited for.
 bool OwesRepositoryLook(const Engine& e) {
-  const bool restart = !e.plan().ChangesImages() && !e.plan().undo;
+  const bool restart = !e.plan().ChangesVersion();
   return restart && !e.r().finishing.repository_looked &&
          !e.plan().spec.snapshot.repository.empty();
 }
@@ -100,8 +100,9 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   const std::vector<std::string> repository = std::exchange(e.r().outcome, {});
   if (versions.empty() && !e.plan().Reverts()) {
     const std::string all = std::to_string(e.plan().members.size());
-    e.r().outcome.push_back((e.plan().ChangesImages() ? "versions: all " + all + " nodes at "
-                                                      : "restarted: " + all + " nodes, still at ") +
+    e.r().outcome.push_back((e.plan().ChangesVersion()
+                                 ? "versions: all " + all + " nodes at "
+                                 : "restarted: " + all + " nodes, still at ") +
                             e.plan().Target());
   } else {
     e.r().outcome = WhoRunsWhat(e, world);
@@ -199,8 +200,8 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
     e.r().reason = "every node is done, but these companions were skipped: " + left;
     return e.Enter(Phase::kFailed);
   }
-  e.r().reason = (e.plan().ChangesImages() ? "not every node runs " + e.plan().Target()
-                                           : std::string("not every node was restarted")) +
+  e.r().reason = (e.plan().ChangesVersion() ? "not every node runs " + e.plan().Target()
+                                            : std::string("not every node was restarted")) +
                  ": " + versions;
   e.Enter(Phase::kFailed);
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/external_files.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/recovering.h"
@@ -119,7 +120,7 @@ std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster
 // none of ours: it goes the whole way, unless its volume was to start empty. Whether a container
 // was made again is not to be seen in the cluster: of a restart and a rollback it is remembered.
 bool IsDone(const Engine& e, int i, const NodeView& node) {
-  const bool shows = e.plan().ChangesImages() && !e.plan().undo;
+  const bool shows = e.plan().ChangesVersion() && !e.plan().undo;
   if (!shows && !e.r().members[static_cast<size_t>(i)].renewed) return false;
   if (node.version != e.plan().TargetOf(e.planned(i))) return false;
   const bool begins_anew = e.planned(i).volume == VolumeChange::kSetAside;
@@ -130,8 +131,8 @@ void PassUpgraded(Engine& e, const std::vector<int>& group) {
   for (int i : group) {
     MarkUpgraded(e, i);
     e.Say("member.upgraded",
-          e.planned(i).name + (e.plan().ChangesImages() ? " runs " + e.plan().Target() + " already"
-                                                        : " was restarted already"),
+          e.planned(i).name + (e.plan().ChangesVersion() ? " runs " + e.plan().Target() + " already"
+                                                         : " was restarted already"),
           i);
     e.EnterStep(i, e.plan().OfService() ? MemberStep::kJoined : MemberStep::kThaw);
     // Whoever made it: it has to serve.
@@ -319,7 +320,8 @@ bool NoTaskIsInterrupted(StopGate& gate) {
 void OnGate(StopGate gate) {
   static constexpr GateRule kFirstPass[] = {
       {"shared hosts", [](StopGate& g) { return !AwaitsHosts(g.e, g.batch, g.world); }},
-      {"images", [](StopGate& g) { return !AwaitsImage(g.e, g.batch); }}};
+      {"images", [](StopGate& g) { return !AwaitsImage(g.e, g.batch); }},
+      {"Compose files", NobodyElseDeploys}};
   const auto passes = [&gate](const GateRule& rule) {
     gate.rule = rule.name;
     return rule.passes(gate);

@@ -37,6 +37,8 @@ Kept KeptOf(const Engine& e, int i, bool new_image) {
     kept.paths.insert(kept.paths.begin(), planned.data_path);
   }
   if (e.plan().ChangesImages()) kept.image = new_image ? planned.to_image : planned.from_image;
+  kept.in_file = e.plan().request.from_files;
+  if (kept.in_file && kept.image.empty()) kept.image = planned.to_image;
   const bool prefetched = new_image && e.plan().ChangesImages();
   kept.image_id = prefetched ? e.member(i).image_id : planned.image_id;
   return kept;
@@ -79,7 +81,9 @@ bool RunsAsBefore(Engine& e, int i, const OperationEnd& end) {
 void NoteFormer(Engine& e, int i, const std::optional<ContainerView>& container) {
   MemberState& m = e.member(i);
   if (!m.former.empty() || !container || container->started_at == Time{}) return;
-  if (container->image == e.planned(i).from_image) m.former = container->id;
+  if (container->image == e.planned(i).from_image &&
+      (!e.planned(i).retains_image || HasOldImage(e.planned(i), *container)))
+    m.former = container->id;
 }
 
 void SayFollowed(Engine& e, int i, const OperationEnd& end) {

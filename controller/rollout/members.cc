@@ -109,7 +109,7 @@ void OrderUp(Engine& e, int i) {
   m.crashed = false;
   e.r().rollback.clear();  // what was seen before no longer holds
   // Without a new image Compose keeps a container whose configuration it holds for the same.
-  const bool recreate = !e.plan().ChangesImages();
+  const bool recreate = !e.plan().ChangesVersion();
   // What it makes anew must not have been started by somebody else since the gate.
   e.Order(i, "up", UpService{e.planned(i).service, recreate, KeptOf(e, i, true), or_former},
           kUpLimit, recreate ? std::optional<Millis>(kGateHolds) : std::nullopt);
@@ -135,10 +135,10 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
   } else if (std::holds_alternative<RestoreVolume>(verb) ||
              std::holds_alternative<SetAsideVolume>(verb)) {
     OnVolumeChanged(e, i, end);
-    e.EnterStep(i, MemberStep::kSetImage);
+    e.EnterStep(i, StepBeforeUp(e));
   } else if (std::holds_alternative<CopyVolume>(verb)) {
     OnCopied(e, i, end);
-    e.EnterStep(i, MemberStep::kSetImage);
+    e.EnterStep(i, StepBeforeUp(e));
   } else if (std::holds_alternative<SetImage>(verb)) {
     OnImageSet(e, i, order.id, end);
     e.EnterStep(i, MemberStep::kUp);
@@ -169,8 +169,9 @@ void LookAtLingering(Engine& e, int i, const ContainerSeen& seen) {
           i);
     return e.EnterStep(i, StepAfterStop(e, i));
   }
-  const bool as_wanted =
-      e.plan().ChangesImages() && seen.container && seen.container->image == planned.to_image;
+  const bool as_wanted = e.plan().ChangesVersion() && seen.container &&
+                         seen.container->image == planned.to_image &&
+                         !HasOldImage(planned, *seen.container);
   if (!runs || as_wanted) {
     e.Say(
         "member.lingers",
@@ -336,7 +337,11 @@ MemberStep StepAfterStop(const Engine& e, int i) {
   const bool changes = e.planned(i).volume != VolumeChange::kNone;
   if (changes && e.member(i).aside.empty()) return MemberStep::kCopy;
   if (OwesCopy(e, i)) return MemberStep::kCopy;
-  return e.plan().ChangesImages() ? MemberStep::kSetImage : MemberStep::kUp;
+  return StepBeforeUp(e);
+}
+
+MemberStep StepBeforeUp(const Engine& e) {
+  return e.plan().EditsFiles() ? MemberStep::kSetImage : MemberStep::kUp;
 }
 
 void OnImageSet(Engine& e, int i, const OperationId& id, const OperationEnd& end) {

@@ -277,7 +277,10 @@ void CheckNewImages(Engine& e, const World& world) {
     for (CheckResult& before : e.r().checks) {
       if (before.id == now.id) before = now;
     }
-    if (now.verdict != Verdict::kBlock) continue;
+    // A restart has neither the checks nor the backup for an image of another version.
+    const bool unverified = !e.plan().ChangesVersion() && now.id == "P32" && now.not_checked &&
+                            !e.plan().request.Waives(now.id);
+    if (now.verdict != Verdict::kBlock && !unverified) continue;
     e.r().refused = Refused::kCheck;
     return BeginRestore(e, Phase::kFailed, now.id + " " + now.title + ": " + now.evidence);
   }

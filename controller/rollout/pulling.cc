@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/rollback/revert_plan.h"
 
 namespace drover::rollout {
 namespace {
@@ -68,7 +69,10 @@ void StartPulls(Engine& e) {
     if (e.member(i).prefetched || e.Busy(i)) continue;
     ++pulling;
     e.StartCell(i, Cell::kPrefetch);
-    e.Order(i, "pull", PullImage{e.planned(i).service, e.planned(i).to_image},
+    const PlannedMember& planned = e.planned(i);
+    e.Order(i, "pull",
+            PullImage{planned.service, planned.to_image, !planned.to_image_id.empty(),
+                      planned.retains_image ? RetainedName(e.r().id) : "", planned.restores_image},
             e.rules().pull_timeout);
   }
 }
@@ -90,6 +94,15 @@ bool AwaitsImage(const Engine& e, const std::vector<int>& members) {
 
 void OnPullEnded(Engine& e, int i, const OperationEnd& end) {
   MemberState& m = e.member(i);
+  const std::string& planned_id = e.planned(i).to_image_id;
+  // After a failure the operator may have built a fixed image. B6 checks those of a rollback.
+  if (end.state == OperationState::kSucceeded && !planned_id.empty() &&
+      end.image_id != planned_id && e.r().phase != Phase::kRolling && !e.plan().undo) {
+    e.r().refused = Refused::kStale;
+    e.r().changes = {e.planned(i).to_image + " is a different image on " + e.planned(i).host +
+                     " now"};
+    return BeginRestore(e, Phase::kFailed, "the plan is stale: " + e.r().changes.front());
+  }
   if (end.state == OperationState::kSucceeded) {
     m.prefetched = true;
     m.digest = end.digest;

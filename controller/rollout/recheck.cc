@@ -144,7 +144,7 @@ void AskForRecheck(const Engine& e, ObserveWorld* look) {
   const Plan& plan = e.plan();
   look->with_hosts = look->with_images = true;
   look->with_way_back =
-      plan.undo ? plan.undo->tier == 3 : plan.ChangesImages() && !plan.snapshot.empty();
+      plan.undo ? plan.undo->tier == 3 : plan.ChangesVersion() && !plan.snapshot.empty();
 }
 
 bool RecheckHolds(Engine& e, const World& world) {

@@ -141,7 +141,7 @@ void BeginRestore(Engine& e, Phase after, const std::string& reason) {
     m.restoring.examined = false;
     m.held = false;
     // An operator may have edited it in a pause, another controller at any time.
-    if (m.stopped && e.plan().ChangesImages()) m.file_uncertain = true;
+    if (m.stopped && e.plan().EditsFiles()) m.file_uncertain = true;
   }
   LeaveWhatCanBeLeft(e);
   e.Enter(Phase::kRestoring);

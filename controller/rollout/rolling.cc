@@ -162,7 +162,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     ObserveWorld look{false, false};
     look.with_operations = PromisesNoLoss(e.plan());
     // Of a full stop the hosts know more than a cluster that was not ready, or silent, just now.
-    look.with_hosts = e.plan().StopsAll() && e.r().progress_at;
+    look.with_hosts = (e.plan().StopsAll() && e.r().progress_at) || e.plan().request.from_files;
     AskForRecheck(e, &look);
     e.Do(kOwnSlot, "gate", look);
   } else if (AllAt(e, batch, MemberStep::kFreeze)) {

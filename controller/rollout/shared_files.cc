@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/external_files.h"
 #include "controller/rollout/planning/version.h"
 
 namespace drover::rollout {
@@ -111,6 +112,7 @@ void NoteLeftFile(Engine& e, int i, const OperationEnd& end) {
 }
 
 void AddFilesAhead(Engine& e, const World& world, std::vector<std::string>* lines) {
+  if (e.plan().request.from_files) return AddUndeployedFiles(e, world, lines);
   for (int i = 0; i < e.slots(); ++i) {
     const PlannedMember& member = e.planned(i);
     const ServiceView* service = world.Service(member.host, member.project, member.service);

@@ -67,6 +67,25 @@ void LeaveFile(Engine& e, int i, const std::string& why) {
   e.Say("member.file_left", text, i);
 }
 
+// An image of the same version leaves nothing that the old one cannot read.
+bool MayReturnToOldImage(const Engine& e, int i) {
+  return !e.plan().ChangesVersion() && e.r().after_restore != Phase::kPaused &&
+         e.planned(i).from_image != e.planned(i).to_image && e.member(i).NewImageRan();
+}
+
+// It does if the new container is down, and the files name the old image or can be made to.
+bool ReturnsToOldImage(Engine& e, int i, const ContainerSeen& seen) {
+  MemberState& m = e.member(i);
+  const bool named =
+      e.plan().EditsFiles() ? m.failure.has_value() : seen.file_image == e.planned(i).from_image;
+  if (!MayReturnToOldImage(e, i) || !named || (seen.container && !IsDown(*seen.container))) {
+    return false;
+  }
+  m.new_image = NewImage::kNever;
+  m.renewed = true;  // its previous container is gone
+  return true;
+}
+
 // The next order on the way up.
 void OrderStart(Engine& e, int i) {
   MemberState& m = e.member(i);
@@ -74,7 +93,9 @@ void OrderStart(Engine& e, int i) {
   const Kept kept = KeptOf(e, i, m.NewImageRan());
   // Before the old image starts, the host says that the new one never ran: memory may be a copy's.
   const bool looks_again = m.attempts > 0 && !m.restoring.examined;
-  if (m.NewImageRan() ? m.new_image != NewImage::kYes || looks_again : !m.restoring.examined) {
+  const bool may_return = MayReturnToOldImage(e, i) && !m.restoring.examined;
+  if (m.NewImageRan() ? m.new_image != NewImage::kYes || looks_again || may_return
+                      : !m.restoring.examined) {
     e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
   } else if (HasFormer(m)) {
     GiveUpCopies(e, i);
@@ -264,7 +285,9 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
               {WaitKind::kEngine});
     return e.RetryLater(i, kRetryDelay);
   }
-  const bool hopeless = end.error == OperationErrorCode::kFileChanged;
+  // Files that another tool owns may be reverted at any time.
+  const bool hopeless =
+      end.error == OperationErrorCode::kFileChanged && !e.plan().request.from_files;
   const bool again = !hopeless && MustStart(e, i);
   if (!again && (hopeless || ++m.attempts >= kMaxAttempts)) {
     return GiveUpOn(e, i, "could not be started: " + end.message);
@@ -294,7 +317,9 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
       m.version = node->version;
       m.restoring.fate = planned.name + " was started again and runs " + node->version;
       if (e.plan().ChangesImages() && !m.NewImageRan()) {
-        m.restoring.fate += ": the new image never ran on its volume (tier 0)";
+        m.restoring.fate += e.plan().ChangesVersion()
+                                ? ": the new image never ran on its volume (tier 0)"
+                                : " with its previous image";
       }
       e.Say("member.restarted", m.restoring.fate, i);
     } else if (Overdue(e) && !MustStart(e, i)) {
@@ -313,6 +338,7 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!m.restoring.awaited) {  // the look before a start
     if (seen.connected) {
       m.restoring.examined = true;
+      if (ReturnsToOldImage(e, i, seen)) return;
       if (!IsSureOfNewImage(m)) {
         DecideWhetherItRan(e, i, seen.container);
         return NoteFormer(e, i, seen.container);

@@ -19,6 +19,7 @@ function(drover_lab_script name label script)
 endfunction()
 
 drover_lab_script(lab_isolation lab isolation_test.py)
+drover_lab_script(lab_from_files lab-all from_files_test.py ${PROJECT_BINARY_DIR}/bin)
 # scenario_unit_test.py checks what these seeds cover.
 set(quick_scenarios 152 428 637)
 foreach(seed ${quick_scenarios})

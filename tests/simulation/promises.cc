@@ -173,7 +173,7 @@ bool Promises::MayStop() const {
     case rollout::Backup::kElsewhere:  // the operator's word
       return true;
     case rollout::Backup::kNone:
-      return images_forbidden_;
+      return version_stays_;
   }
   return false;
 }

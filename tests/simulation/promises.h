@@ -69,7 +69,9 @@ class Promises {
   // From now on a rollback by that tier undoes what was reached.
   void OnUndo(int tier, const std::string& version);
   // The rollout is a restart: no image may be pulled and no file edited.
-  void ForbidImages() { images_forbidden_ = true; }
+  void ForbidImages() { images_forbidden_ = version_stays_ = true; }
+  // The rollout is a restart with another image of the same version.
+  void KeepVersion() { version_stays_ = true; }
 
   const std::map<std::string, std::string>& settings_before() const { return settings_before_; }
 
@@ -105,6 +107,7 @@ class Promises {
   // hosts it sees with the old image, the other one goes on with the rest.
   bool torn_apart_ = false;
   bool images_forbidden_ = false;
+  bool version_stays_ = false;
   rollout::Backup backup_ = rollout::Backup::kSnapshot;
   bool full_stop_ = false;
   std::set<std::string> copied_;

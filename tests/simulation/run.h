@@ -92,6 +92,11 @@ class Simulation {
   std::string WantedVersion() const {
     return scenario_.restart || scenario_.undo > 0 ? kOldVersion : NewVersion();
   }
+  std::string WantedImage(const std::string& version) const {
+    const std::string tag = scenario_.built ? "built" : version;
+    return std::string(kRepository) + ":" + tag +
+           (scenario_.same_version ? std::string("@") + kNewDigest : "");
+  }
   int WritesBefore(const Fault& fault) const {
     return writes_before_.empty() ? 0 : writes_before_[static_cast<size_t>(fault.host)];
   }

@@ -1,4 +1,5 @@
 // What must hold at rests and at the end of a run.
+#include <algorithm>
 #include <utility>
 
 #include "tests/simulation/run.h"
@@ -55,7 +56,8 @@ void Simulation::CheckUndisturbed() {
 // One edit is that of all who share the file.
 bool Simulation::ChangedOnce(const SimHost& host, bool* edited) const {
   const int edits = host.changes().edits;
-  const int wanted = scenario_.restart || (scenario_.shared && *edited) ? 0 : 1;
+  const bool no_edit = scenario_.external_files || (scenario_.restart && !scenario_.same_version);
+  const int wanted = no_edit || (scenario_.shared && *edited) ? 0 : 1;
   *edited = *edited || edits > 0;
   const bool by_another = scenario_.shared && edits == 0;
   return host.changes() == HostChanges{1, 1, by_another ? 0 : wanted};
@@ -67,7 +69,10 @@ void Simulation::CheckFileIsSaid(const SimHost& host, const std::string& outcome
   const bool ahead = host.file_image() != host.Container().image;
   const bool unseen = outcome.find("the cluster does not answer") != std::string::npos;
   const bool refused = Active().rollout().refused != rollout::Refused::kNone;
-  if (!scenario_.shared || !ahead || unseen || second_ || refused) return;
+  // What the other tool does after the last observation cannot be said.
+  const bool changes =
+      std::ranges::count(scenario_.faults, FaultKind::kFileChanges, &Fault::kind) > 0;
+  if (!scenario_.shared || changes || !ahead || unseen || second_ || refused) return;
   const bool said = outcome.find("the file of " + host.node()) != std::string::npos ||
                     outcome.find(host.node() + " on h1") != std::string::npos;
   if (!said)
@@ -123,8 +128,9 @@ void Simulation::CheckEnd() {
 void Simulation::CheckSuccess() {
   for (const auto& each : hosts_) {
     const std::string version = WantedVersion();
-    const std::string wanted = std::string(kRepository) + ":" + version;
-    const bool runs = each->Container().image_id == std::string("sha256:") + version;
+    const std::string wanted = WantedImage(version);
+    const bool runs = each->Container().image_id ==
+                      "sha256:" + version + (scenario_.same_version ? kNewDigest : "");
     const SimCompanion* companion = each->companion();
     // The other controller may be at work on it until it is fenced.
     if (companion != nullptr && !companion->Runs(version) && !outlived_) {
@@ -135,7 +141,8 @@ void Simulation::CheckSuccess() {
     if (asked && !each->made_again()) {
       promises_.Violated("ended as SUCCEEDED and " + each->name() + " was not restarted");
     }
-    if (each->file_image() != wanted || !runs) {
+    // Another tool may change its file at any time.
+    if ((each->file_image() != wanted && !scenario_.external_files) || !runs) {
       promises_.Violated("ended as SUCCEEDED and " + each->name() + " does not run " + wanted);
     }
   }

@@ -29,7 +29,10 @@ void Simulation::RunOutward() {
 }
 
 void Simulation::PlanUndo() {
-  for (auto& each : hosts_) each->BeginUndo();
+  for (auto& each : hosts_) {
+    each->BeginUndo();
+    if (scenario_.external_files) each->Deliver(WantedImage(kOldVersion), kOldVersion);
+  }
   rollout::World world = first_.Observe(true);
   const rollout::Rollout undone = first_.rollout();
   // Of every other one the plan is made while nobody can say what the snapshot holds.

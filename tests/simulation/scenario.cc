@@ -63,6 +63,7 @@ constexpr std::array<KindInfo, kFaultKinds> kKinds = {{
     {"OtherVolume", Shape::kSpan, true, 120},
     {"ElectionMoves", Shape::kMoment, false, 0},
     {"RestoredBackup", Shape::kMoment, false, 0},
+    {"FileChanges", Shape::kSpan, true, 120},
 }};
 
 const KindInfo& Info(FaultKind kind) { return kKinds[static_cast<size_t>(kind)]; }
@@ -158,6 +159,17 @@ void ChooseBackup(uint64_t seed, Scenario* scenario) {
 
 }  // namespace
 
+void ChooseImageMode(Scenario* scenario) {
+  Random random(scenario->seed * 0xd1342543de82ef95ULL + 19);
+  scenario->same_version = scenario->restart;
+  scenario->restart_one = false;
+  scenario->external_files = !scenario->restart || random.Chance(50);
+  if (!scenario->external_files) return;
+  scenario->built = !scenario->restart && !scenario->shared && random.Chance(35);
+  if (!random.Chance(50)) return;
+  scenario->faults.push_back(MakeFault(FaultKind::kFileChanges, scenario->members, random));
+}
+
 Fault MakeFault(FaultKind kind, int members, Random& random) {
   Fault fault;
   fault.kind = kind;
@@ -211,6 +223,8 @@ Scenario MakeScenario(uint64_t seed) {
   ChooseBackup(seed, &scenario);
   scenario.major =
       random.Chance(25) && !scenario.restart && (scenario.undo == 0 || scenario.full_stop);
+  // The seeds of found_test.cc keep their meaning.
+  if (seed % 16 == 3 || seed % 16 == 6) ChooseImageMode(&scenario);
   return scenario;
 }
 
@@ -243,6 +257,9 @@ std::string Describe(const Scenario& scenario) {
   if (scenario.major) text += ", to the next major version";
   if (scenario.full_stop) text += ", full stop";
   if (scenario.shared) text += ", one version in one file";
+  if (scenario.external_files) text += ", external files";
+  if (scenario.built) text += ", a built image";
+  if (scenario.same_version) text += ", another image of the same version";
   if (scenario.no_repository) text += ", no repository";
   if (scenario.homeless_replica) text += ", a replica without a home";
   if (scenario.search_replica) text += ", a search replica";

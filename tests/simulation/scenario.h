@@ -69,8 +69,10 @@ enum class FaultKind {
   kElectionMoves,  // another cluster manager is elected
   // Of the controller, the same: its machine is lost, and a backup of that time goes on elsewhere.
   kRestoredBackup,
+  // Of a host whose files another tool owns: they name an unplanned version for a while.
+  kFileChanges,
 };
-inline constexpr int kFaultKinds = static_cast<int>(FaultKind::kRestoredBackup) + 1;
+inline constexpr int kFaultKinds = static_cast<int>(FaultKind::kFileChanges) + 1;
 inline constexpr int kDrawnKinds = static_cast<int>(FaultKind::kApprove) + 1;
 
 struct Fault {
@@ -108,11 +110,18 @@ struct Scenario {
   bool homeless_replica = false, search_replica = false;
   // The rollout goes undisturbed as far as that tier undoes, and then is undone among the faults.
   int undo = 0;
+  // Another tool delivers the files before the rollout, and reverts them before a rollback.
+  bool external_files = false;
+  bool built = false;         // with them: both images have one name, and a build has moved it
+  bool same_version = false;  // of a restart: to another image of the running version
   std::vector<Fault> faults;
 };
 
 // The same seed, the same scenario.
 Scenario MakeScenario(uint64_t seed);
+
+// Makes the target an image instead of a version: from the files, or another one for a restart.
+void ChooseImageMode(Scenario* scenario);
 
 // One of that kind, at a time at which a rollout alone is under way.
 Fault MakeFault(FaultKind kind, int members, Random& random);

@@ -28,6 +28,10 @@ class SimCompanion {
   rollout::ProjectView Project() const;
   // Its process is gone and nothing starts it: its host rebooted, or its Engine was down.
   void Lose();
+  // The tool that owns its file makes it name this version.
+  void Deliver(const std::string& version) {
+    file_image_ = std::string(kCompanionRepository) + ":" + version;
+  }
   // Runs, and its file names this version.
   bool Runs(const std::string& version) const;
   bool stopped_by_verb() const { return stopped_by_verb_; }

@@ -1,4 +1,5 @@
 // What comes back of a container that a verb has stopped: a new one, or the one from before.
+#include "controller/rollout/planning/version.h"
 #include "tests/simulation/sim_host.h"
 
 namespace drover::simulation {
@@ -21,7 +22,7 @@ std::string SimHost::NotKept(const rollout::Kept& kept) const {
   if (other_volume_ && !kept.paths.empty()) return "its data would be in another volume";
   if (kept.image_id.empty()) return "";
   const auto image = images_.find(kept.image.empty() ? file_image_ : kept.image);
-  const std::string now = image == images_.end() ? "not there" : "sha256:" + image->second;
+  const std::string now = image == images_.end() ? "not there" : IdOf(image->first, image->second);
   return now == kept.image_id ? "" : "its image would be " + now + " and not " + kept.image_id;
 }
 
@@ -48,20 +49,27 @@ bool SimHost::StartFormer(const std::string& id) {
 OperationEnd SimHost::Up() const {
   OperationEnd end;
   end.container_id = ContainerId();
-  end.image_id = "sha256:" + content_;
+  end.image_id = IdOf(image_, content_);
   return end;
 }
 
 OperationEnd SimHost::MakeAnew(const OperationId& id, const rollout::UpService& up) {
   if (ComposeFails()) return Failed(OperationErrorCode::kComposeFailed, "Compose fails");
+  if (BreaksFileRule(up.kept)) {
+    return Failed(OperationErrorCode::kFileChanged, "its files name " + file_image_);
+  }
   const auto image = images_.find(file_image_);
   if (image == images_.end()) {
     return Failed(OperationErrorCode::kImageNotFound, "no such image: " + file_image_);
   }
   std::string why = NotKept(up.kept);
-  if (!up.kept.image.empty() && up.kept.image != file_image_) why = "it would be of " + file_image_;
+  const bool pinned = delivered_.empty() || !up.kept.image_id.empty();
+  if (pinned && !up.kept.image.empty() && up.kept.image != file_image_)
+    why = "it would be of " + file_image_;
   if (!why.empty()) return Failed(OperationErrorCode::kInvalidProject, why);
-  promises_.OnUp(id, file_image_);
+  promises_.OnUp(id, built_ && file_image_ == delivered_
+                         ? rollout::WithTag(file_image_, image->second)
+                         : file_image_);
   const bool same = image_ == file_image_ && content_ == image->second;
   if (same && running_ && !up.recreate) return Up();
   if (running_) StopByVerb(id);

@@ -55,7 +55,8 @@ SimHost::SimHost(Schedule& schedule, Random& random, SimCluster& cluster, Promis
 }
 
 void SimHost::Settle() {
-  base_image_ = file_image_;
+  base_image_ = delivered_.empty() ? file_image_ : image_;
+  base_content_ = content_;
   made_again_ = false;
   changes_ = {};
 }
@@ -65,7 +66,9 @@ void SimHost::BeginUndo() {
   told_how_to_begin_ = true;
 }
 
-bool SimHost::NewContainer() const { return made_again_ || image_ != base_image_; }
+bool SimHost::NewContainer() const {
+  return made_again_ || image_ != base_image_ || (built_ && content_ != base_content_);
+}
 
 std::string SimHost::ContentOf(const std::string& image) const {
   return moved_tag_ ? kOtherVersion : rollout::ParseImage(image).tag;
@@ -159,6 +162,8 @@ struct SimHost::Verbs {
   const OperationId& id;
 
   OperationEnd operator()(const rollout::PullImage& pull) {
+    if (pull.local) return h.UseLocal(pull);
+    if (h.built_) h.promises_.Violated(id.str() + " pulls the name of a built image");
     if (!h.images_.contains(pull.image)) {
       if (!h.image_exists_) return Failed(OperationErrorCode::kImageNotFound, "manifest unknown");
       if (!h.registry_up_) {
@@ -169,12 +174,15 @@ struct SimHost::Verbs {
     }
     OperationEnd end;
     end.digest = "sha256:" + pull.image;
-    end.image_id = "sha256:" + h.images_[pull.image];
+    end.image_id = h.IdOf(pull.image, h.images_[pull.image]);
     return end;
   }
   OperationEnd operator()(const rollout::SetImage& set) { return h.Edit(id, set); }
   OperationEnd operator()(const rollout::RestoreFile& restore) { return h.PutBack(restore); }
   OperationEnd operator()(const rollout::StopService& stop) {
+    if (h.running_ && h.BreaksFileRule(stop.kept)) {
+      return Failed(OperationErrorCode::kFileChanged, "its files name " + h.file_image_);
+    }
     const std::string why = h.running_ ? h.NotKept(stop.kept) : "";
     if (!why.empty()) return Failed(OperationErrorCode::kInvalidProject, why);
     OperationEnd end;
@@ -239,6 +247,10 @@ struct SimHost::Verbs {
 OperationEnd SimHost::Act(const OperationId& id, const rollout::Verb& verb) {
   if (!engine_up_) return Failed(OperationErrorCode::kEngineDown, "cannot connect to the Engine");
   promises_.OnVerb(id, verb);
+  const bool writes = std::holds_alternative<rollout::SetImage>(verb) ||
+                      std::holds_alternative<rollout::RestoreFile>(verb);
+  if (writes && !delivered_.empty())
+    promises_.Violated("8: " + id.str() + " writes an external file");
   const bool of_companion = companion_ && IsOfCompanion(verb);
   OperationEnd end = of_companion ? companion_->Act(verb) : std::visit(Verbs{*this, id}, verb);
   end.started_at = end.ended_at = schedule_.now();
@@ -279,9 +291,9 @@ OperationEnd SimHost::Examine(const OperationId& id, const rollout::Verb& verb, 
     return end;
   }
   if (const auto* pull = std::get_if<rollout::PullImage>(&verb)) {
-    if (!images_.contains(pull->image)) return Interrupted();
+    if (pull->local || !images_.contains(pull->image)) return Interrupted();
     done.digest = "sha256:" + pull->image;
-    done.image_id = "sha256:" + images_.at(pull->image);
+    done.image_id = IdOf(pull->image, images_.at(pull->image));
     return done;
   }
   done.container_id = ContainerId();
@@ -290,50 +302,12 @@ OperationEnd SimHost::Examine(const OperationId& id, const rollout::Verb& verb, 
     return running_ ? done : Interrupted();
   }
   const bool made_since = created_at_ >= began || !std::get<rollout::UpService>(verb).recreate;
-  const bool up = running_ && image_ == file_image_ && made_since;
+  const bool up = running_ && image_ == file_image_ && made_since &&
+                  (!built_ || content_ == images_.at(image_));
   return up ? done : Interrupted();
 }
 
 void SimHost::AddCompanion() { companion_.emplace(schedule_, random_, promises_, kOldVersion); }
-
-rollout::ContainerView SimHost::Container() const {
-  rollout::ContainerView view;
-  view.id = ContainerId();
-  view.name = "opensearch-" + name_;
-  view.image = image_;
-  view.image_id = "sha256:" + content_;
-  view.state = running_ ? "running" : started_at_ == Time{} ? "created" : "exited";
-  view.exit_code = exit_code_;
-  view.restart_count = restart_count_;
-  view.started_at = started_at_;
-  view.mounts = {{"volume", "search_data", "/var/lib/docker/volumes/search_data",
-                  "/usr/share/opensearch/data", false},
-                 {"bind", "", "/srv/snap", "/snap", false}};
-  return view;
-}
-
-rollout::ProjectView SimHost::Project() const {
-  rollout::ServiceView service;
-  service.comparison.emplace();
-  service.name = service_;
-  service.image = file_image_;
-  service.container = Container();
-  service.environment = {{"node.name", node_}};
-  if (told_how_to_begin_) {
-    service.environment["cluster.initial_cluster_manager_nodes"] = "os-1,os-2,os-3";
-  }
-  rollout::ProjectView project;
-  project.name = project_;
-  project.working_dir = "/srv/search";
-  project.file_sha256 = {{"/srv/search/docker-compose.yml", "hash of " + file_image_}};
-  project.services = {std::move(service)};
-  if (ComposeFails()) project.error = "Compose fails";
-  if (!engine_up_) {
-    project.error = "cannot connect to the Engine";
-    project.services.clear();
-  }
-  return project;
-}
 
 void SimHost::Break(FaultKind kind) {
   switch (kind) {
@@ -356,13 +330,19 @@ void SimHost::Break(FaultKind kind) {
       image_exists_ = false;
       return;
     case FaultKind::kWrongVersion:
-      moved_tag_ = true;
+      moved_tag_ = !built_;
       return;
     case FaultKind::kComposeFails:
       compose_fails_ = true;
       return;
     case FaultKind::kOtherVolume:
       other_volume_ = true;
+      return;
+    case FaultKind::kFileChanges:
+      if (delivered_.empty()) return;
+      // The worst case: Compose could start it at once.
+      file_image_ = std::string(kRepository) + ":" + kOtherVersion;
+      images_[file_image_] = kOtherVersion;
       return;
     default:
       next_start_ = kind;
@@ -377,6 +357,7 @@ void SimHost::Mend(FaultKind kind) {
   if (kind == FaultKind::kImageMissing) image_exists_ = true;
   if (kind == FaultKind::kComposeFails) compose_fails_ = false;
   if (kind == FaultKind::kOtherVolume) other_volume_ = false;
+  if (kind == FaultKind::kFileChanges && !delivered_.empty()) file_image_ = delivered_;
   if (kind == FaultKind::kEngineDown && !engine_up_) {
     engine_up_ = true;
     if (up_ && !running_ && !stopped_by_verb_ && restarts_) StartContainer();

@@ -21,6 +21,8 @@ namespace drover::simulation {
 
 inline constexpr char kRepository[] = "registry.test:5000/opensearch";
 
+inline constexpr char kNewDigest[] = "sha256:rebuilt";
+
 class SimHost;
 
 // What a Compose file says of the image: of one member, or of all that take it from one place.
@@ -60,6 +62,11 @@ class SimHost {
   void Settle();
   // What was brought about is undone from now on.
   void BeginUndo();
+
+  // The tool that owns the files makes them name this image; the companion's get that version.
+  void Deliver(const std::string& image, const std::string& version);
+  // The container's image is built on the host under one name, which now has this version.
+  void Build(const std::string& version);
 
   // Has a companion of the cluster from now on.
   void AddCompanion();
@@ -115,6 +122,12 @@ class SimHost {
   // Services that would get an image which they do not run by this edit, and do not go along.
   std::vector<std::string> InTheWay(const std::string& image,
                                     const std::vector<std::string>& along) const;
+  std::string IdOf(const std::string& image, const std::string& content) const;
+  bool BreaksFileRule(const rollout::Kept& kept) const {
+    return kept.in_file && kept.image != file_image_;
+  }
+  rollout::OperationEnd UseLocal(const rollout::PullImage& pull);
+  void AddImages(rollout::ProjectView* project) const;
   rollout::OperationEnd Edit(const OperationId& id, const rollout::SetImage& set);
   rollout::OperationEnd PutBack(const rollout::RestoreFile& restore);
 
@@ -136,6 +149,9 @@ class SimHost {
   std::map<OperationId, std::string> kept_;    // what a SetImage replaced
   std::map<std::string, std::string> images_;  // reference → version inside
 
+  std::string delivered_;  // empty: Drover owns the files
+  bool built_ = false;
+
   int container_ = 1, containers_ = 1;
   std::optional<Former> former_;
   std::string image_, content_;
@@ -145,7 +161,8 @@ class SimHost {
   bool made_again_ = false;
   uint64_t life_ = 1;
   HostChanges changes_;
-  std::string base_image_;                     // of before the rollout
+  std::string base_image_;  // of before the rollout
+  std::string base_content_ = kOldVersion;
   bool told_how_to_begin_ = false;             // how a new cluster forms, by its Compose file
   std::map<std::string, std::string> copies_;  // cold copies of the volume → opened_by_ then
   std::set<std::string> set_aside_;            // what the volume held before

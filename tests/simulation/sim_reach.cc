@@ -257,6 +257,7 @@ struct SimReach::Performer {
                      !(read.fresh && at.Project().services.empty());
     const bool of_companion = read.service == kCompanionService && at.companion() != nullptr;
     seen.container = of_companion ? at.companion()->Container() : at.Container();
+    if (read.fresh && !of_companion) seen.file_image = at.file_image();
     self.around_.schedule.After(Millis(5),
                                 [&self = self, life = life, seen] { self.Answer(life, seen); });
   }

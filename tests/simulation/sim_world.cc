@@ -10,7 +10,8 @@ namespace {
 void AddEdits(rollout::ProjectView* project) {
   project->edits.clear();
   for (const rollout::ServiceView& service : project->services) {
-    for (const char* version : {kOldVersion, kNewVersion, kNewMajorVersion}) {
+    const std::string rebuilt = std::string(kOldVersion) + "@" + kNewDigest;
+    for (const char* version : {kOldVersion, kNewVersion, kNewMajorVersion, rebuilt.c_str()}) {
       const std::string image = rollout::WithTag(service.image, version);
       rollout::ImageEdit edit{service.name, image, "/srv/search/docker-compose.yml", {}, ""};
       for (const rollout::ServiceView& other : project->services) {
@@ -29,6 +30,7 @@ void AddProject(const SimHost& host, rollout::World* world) {
   rollout::ProjectView& whole = it->second;
   rollout::ProjectView more = host.Project();
   whole.services.insert(whole.services.end(), more.services.begin(), more.services.end());
+  whole.images.insert(whole.images.end(), more.images.begin(), more.images.end());
   if (whole.error.empty()) whole.error = more.error;
   AddEdits(&whole);
 }
@@ -51,7 +53,8 @@ rollout::World SimReach::Observe(bool with_hosts) {
       view.name = host->name();
       view.known = true;
       view.connected = AllConnected(host->name());
-      view.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison};
+      view.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison,
+                           capability::kLocalImages};
       view.compose_versions = {"docker compose 2.26.1"};
       world.hosts.push_back(std::move(view));
     }

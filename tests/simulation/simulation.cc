@@ -40,6 +40,7 @@ rollout::ClusterSpec SpecOf(const Scenario& scenario) {
     spec.companions.push_back({"h" + std::to_string(i), kCompanionService, kCompanionService,
                                std::string(kCompanionRepository) + ":{version}"});
   }
+  spec.external_files = scenario.external_files;
   spec.rules.max_unavailable = scenario.max_unavailable;
   spec.rules.join_timeout = Millis(60'000);
   spec.rules.recover_stall = Millis(60'000);
@@ -114,12 +115,23 @@ void Simulation::Plan() {
   rollout::PlanRequest request;
   request.cluster = "search-prod";
   if (scenario_.unreplicated_index) request.waivers = {{"P16", "nobody reads it", "operator"}};
-  if (scenario_.restart) {
+  const std::string version = scenario_.restart ? kOldVersion : NewVersion();
+  for (auto& each : hosts_) {
+    if (scenario_.built) each->Build(version);
+    if (scenario_.external_files) each->Deliver(WantedImage(version), version);
+  }
+  if (scenario_.same_version) {
+    promises_.KeepVersion();
+    if (!scenario_.external_files) {
+      request.kind = rollout::Kind::kRestart;
+      request.image = WantedImage(version);
+    }
+  } else if (scenario_.restart) {
     request.kind = rollout::Kind::kRestart;
     if (scenario_.restart_one) request.members = {"os-2"};
     promises_.ForbidImages();
   } else {
-    request.to_version = NewVersion();
+    if (!scenario_.external_files || scenario_.built) request.to_version = NewVersion();
     promises_.WantVersion(NewVersion());
   }
   if (scenario_.full_stop) {

@@ -60,6 +60,7 @@ TEST(Simulation, EveryFaultIsFelt) {
       Scenario scenario;
       scenario.seed = seed;
       scenario.pause_after_first = true;
+      scenario.external_files = static_cast<FaultKind>(kind) == FaultKind::kFileChanges;
       const Outcome without = Simulate(scenario);
       Fault fault;
       fault.kind = static_cast<FaultKind>(kind);

@@ -49,9 +49,10 @@ const row = (one) => ({
     labelWords(one.labels),
     one.active_rollout && h('a', { href: link('rollout', one.active_rollout) }, one.active_rollout),
   ],
-  note: (one.problem || one.attention.length > 0) && [
+  note: (one.problem || one.attention.length > 0 || one.drift.length > 0) && [
     one.attention.map((item) => h('p', badge(severityOf(item), summaryLink(item)))),
     one.problem && h('p', one.problem),
+    one.drift.map((line) => h('p', badge('WARN', line))),
   ],
 });
 
@@ -208,6 +209,7 @@ export function clusterScreen(name) {
         cluster.problem &&
           !problems.some((item) => item.reason === cluster?.problem) &&
           h('p', badge('FAILED', cluster.problem)),
+        cluster.drift.map((line) => h('p', badge('WARN', line))),
         cluster.windows.length > 0 &&
           section(
             'Maintenance windows',

@@ -10,6 +10,7 @@ const KINDS = {
   LEFTOVER_KIND_COLD_COPY: 'offline volume backup',
   LEFTOVER_KIND_KEPT_VOLUME: 'retained data',
   LEFTOVER_KIND_SNAPSHOT: 'snapshot',
+  LEFTOVER_KIND_IMAGE: 'previous image',
 };
 
 /** @param {Api.Leftover} leftover */

@@ -71,7 +71,7 @@ std::vector<std::string> DenialsOf(const Policy& policy, const v1::InspectProjec
   for (const std::string& verb : asked.empty() ? upgrade : asked) add(policy.AllowsVerb(verb));
   std::set<std::string> images(query.images().begin(), query.images().end());
   for (const v1::WantedImage& wanted : query.wanted_images()) images.insert(wanted.image());
-  for (const std::string& image : images) add(policy.AllowsImage(image));
+  for (const std::string& image : images) add(MayInspectImage(policy, query.project(), image));
   return denials;
 }
 

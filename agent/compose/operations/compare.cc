@@ -152,6 +152,11 @@ Status ComposeVerbs::CompareByDryRun(const v1::LayerRules& rules, const ReadWay&
   GuardRules dry;
   dry.socket_path = NextGuardSocket();
   dry.dry_run_image = container.image_id;
+  // The containerd image store deletes an image that loses its last tag, even one in use.
+  if (parts_.engine->InspectImage(container.image_id).status().code() == StatusCode::kNotFound) {
+    const auto successor = parts_.engine->InspectImage(container.image);
+    if (successor.ok()) dry.dry_run_image = successor->id;
+  }
   DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<EngineGuard> guard, parts_.engine->Guard(dry));
   // It always fails: the guard refuses whatever follows the creation.
   const auto result = parts_.compose->Up(way.place, {name, true, false, dry.socket_path}, options);

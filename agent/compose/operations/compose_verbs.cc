@@ -28,6 +28,9 @@ std::optional<Named> NamedBy(const v1::Verb& verb) {
   switch (verb.verb_case()) {
     case v1::Verb::kPullImage:
       return Named{"PullImage", verb.pull_image().service(), verb.pull_image().image(), {}};
+    case v1::Verb::kUseLocalImage:
+      return Named{
+          "PullImage", verb.use_local_image().service(), verb.use_local_image().image(), {}};
     case v1::Verb::kSetImage:
       return Named{"SetImage", verb.set_image().service(), verb.set_image().image(), {}};
     case v1::Verb::kRestoreFile:
@@ -153,9 +156,7 @@ StatusOr<ComposeVerbs::Prepared> ComposeVerbs::Prepare(const v1::StartOperation&
                       order.verb().up_service().kept().image());
   }
   if (order.verb().has_up_service()) {
-    const Status set = CheckVariables(prepared.files, *named->service, "");
-    if (!set.ok()) return AsVerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, set);
-    const StatusOr<std::string> image = ResolveImage(prepared.files, *named->service);
+    const StatusOr<std::string> image = ImageToStart(prepared, *named->service);
     if (!image.ok()) {
       return AsVerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, image.status());
     }
@@ -212,8 +213,19 @@ Status ComposeVerbs::FailureOf(const std::string& what, const StatusOr<CommandRe
 
 StatusOr<v1::OperationEnd> ComposeVerbs::RunVerb(const Job& job, const Prepared& prepared) {
   switch (job.order.verb().verb_case()) {
-    case v1::Verb::kPullImage:
-      return Pull(job, PlatformOf(prepared.files, job.order.verb().pull_image().service()));
+    case v1::Verb::kPullImage: {
+      const v1::PullImage& pull = job.order.verb().pull_image();
+      if (BuildFileOf(prepared.files, pull.service()).empty()) {
+        return Pull(job, PlatformOf(prepared.files, pull.service()));
+      }
+      // In a registry, the name of a built image may belong to a stranger.
+      v1::UseLocalImage local;
+      local.set_service(pull.service());
+      local.set_image(pull.image());
+      return UseLocalImage(prepared, local);
+    }
+    case v1::Verb::kUseLocalImage:
+      return UseLocalImage(prepared, job.order.verb().use_local_image());
     case v1::Verb::kSetImage:
       return SetImage(job, prepared);
     case v1::Verb::kRestoreFile:

@@ -94,6 +94,13 @@ class ComposeVerbs final : public HostVerbs {
   Status PullByCli(const Job& job, const std::string& image, const std::string& platform);
   v1::PullImageResult PullResult(const std::string& image, const ImageDetail& detail) const;
 
+  // local_images.cc
+  StatusOr<v1::OperationEnd> UseLocalImage(const Prepared& prepared, const v1::UseLocalImage& verb);
+  Status RetainImage(const Prepared& prepared, const v1::UseLocalImage& verb);
+  // What the files name, or Compose's default name for a service that only has `build:`.
+  StatusOr<std::string> ImageToStart(const Prepared& prepared, const std::string& service);
+  std::vector<v1::Leftover> RetainedImages() const;
+
   StatusOr<v1::OperationEnd> SetImage(const Job& job, const Prepared& prepared);
   StatusOr<ImageEdit> PlanEdit(const Job& job, const Prepared& prepared);
   // The files of every service of the project, each as it is run.
@@ -237,6 +244,10 @@ class ComposeVerbs final : public HostVerbs {
 
 // Fills `to` with what the Engine says of a container.
 void FillContainer(const ContainerDetail& detail, v1::Container* to);
+
+// As Policy::AllowsImage, but the project's retained images may be inspected too.
+Status MayInspectImage(const Policy& policy, const std::string& project,
+                       const std::string& reference);
 
 // A successful end with neither result nor times yet.
 v1::OperationEnd Succeeded();

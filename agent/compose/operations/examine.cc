@@ -70,7 +70,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::ExamineVerb(const v1::StartOperation& o
   if (verb.has_copy_volume()) return ExamineCopy(order);
   if (verb.has_restore_volume() || verb.has_set_aside_volume()) return ExamineVolume(order);
   // Ordered again it leaves alone what runs.
-  if (verb.has_start_former()) return Interrupted();
+  if (verb.has_start_former() || verb.has_use_local_image()) return Interrupted();
   Prepared prepared;
   prepared.scan = catalog_.Scan();
   DROVER_RETURN_IF_ERROR(prepared.scan.engine);
@@ -155,7 +155,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::ExamineUp(const v1::UpService& verb,
                           parts_.engine->InspectContainer(found->id));
   const bool made_since = container.created_at >= started_at;
   if (container.state != "running" || (verb.recreate() && !made_since)) return Interrupted();
-  const StatusOr<std::string> wanted = ResolveImage(prepared.files, verb.service());
+  const StatusOr<std::string> wanted = ImageToStart(prepared, verb.service());
   if (!wanted.ok()) return AsVerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, wanted.status());
   const StatusOr<ImageDetail> image = parts_.engine->InspectImage(*wanted);
   if (!image.ok() || image->id != container.image_id) return Interrupted();

@@ -52,6 +52,9 @@ v1::Leftovers ComposeVerbs::ListLeftovers() const {
   for (const KeptVolumes::Listed& listed : kept_volumes_.List()) {
     if (all.leftovers_size() < kMaxListed) *all.add_leftovers() = Told(listed);
   }
+  for (v1::Leftover& image : RetainedImages()) {
+    if (all.leftovers_size() < kMaxListed) *all.add_leftovers() = std::move(image);
+  }
   return all;
 }
 
@@ -68,9 +71,10 @@ StatusOr<v1::RemovedLeftover> ComposeVerbs::RemoveLeftover(const v1::RemoveLefto
   const v1::Leftovers all = ListLeftovers();
   for (const v1::Leftover& leftover : all.leftovers()) {
     if (!IsMeant(leftover, query)) continue;
-    DROVER_RETURN_IF_ERROR(query.kind() == v1::LEFTOVER_KIND_COLD_COPY
-                               ? copies_.Remove(place)
-                               : kept_volumes_.Remove(place));
+    DROVER_RETURN_IF_ERROR(
+        query.kind() == v1::LEFTOVER_KIND_IMAGE ? parts_.engine->RemoveImageTag(leftover.path())
+        : query.kind() == v1::LEFTOVER_KIND_COLD_COPY ? copies_.Remove(place)
+                                                      : kept_volumes_.Remove(place));
     v1::RemovedLeftover removed;
     *removed.mutable_leftover() = leftover;
     return removed;

@@ -6,6 +6,7 @@
 #include "agent/compose/project/cli_credentials.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
+#include "common/base/retained_image.h"
 
 namespace drover::agent {
 namespace {
@@ -20,6 +21,13 @@ constexpr size_t kMaxKeptFolders = 32;
 constexpr size_t kMaxKeptPaths = 1000;
 constexpr size_t kMaxNames = 500;
 constexpr int kMaxProcesses = 20;
+
+bool IsLocalOnly(const v1::Project& project, const std::string& reference) {
+  return reference.starts_with(std::string(kRetainedRepository) + ":") ||
+         std::ranges::any_of(project.services(), [&reference](const v1::Service& service) {
+           return service.built() && SameImage(service.image(), reference);
+         });
+}
 
 }  // namespace
 
@@ -124,15 +132,21 @@ void ComposeVerbs::AddImages(const v1::InspectProject& query, v1::Project* proje
   for (const std::string& reference : query.images()) {
     v1::Image* image = project->add_images();
     image->set_reference(reference);
-    if (const Status allowed = parts_.policy->Current()->AllowsImage(reference); !allowed.ok()) {
+    if (const Status allowed =
+            MayInspectImage(*parts_.policy->Current(), query.project(), reference);
+        !allowed.ok()) {
       image->set_error(Message(allowed));
       continue;
     }
     const StatusOr<ImageDetail> detail = parts_.engine->InspectImage(reference);
     if (detail.ok()) {
       image->set_present(true);
+      image->set_id(detail->id);
       image->set_bytes(detail->bytes);
       AddContents(query, *detail, image);
+    } else if (detail.status().code() == StatusCode::kNotFound &&
+               IsLocalOnly(*project, reference)) {
+      image->set_not_found("it is never pulled, because it is built or tagged on the host");
     } else if (detail.status().code() == StatusCode::kNotFound) {
       // That is no error: it is not pulled yet.
       AddRegistryAnswer(registry_deadline, image);

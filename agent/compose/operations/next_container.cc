@@ -212,6 +212,13 @@ Status KeepsPlaces(const std::string& service, const std::vector<ContainerMount>
   return OkStatus();
 }
 
+Status KeepsFileImage(const std::string& service, const v1::Kept& kept, const std::string& image) {
+  if (!kept.in_file() || SameImage(kept.image(), image)) return OkStatus();
+  return VerbError(v1::OPERATION_ERROR_CODE_FILE_CHANGED,
+                   "The files of " + service + " name " + image + " instead of " + kept.image() +
+                       "; Drover does not edit them, so change them back");
+}
+
 Status KeepsImage(const std::string& service, const v1::Kept& kept, const std::string& image_id) {
   if (kept.image_id().empty() || kept.image_id() == image_id) return OkStatus();
   return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,

@@ -38,6 +38,9 @@ Status KeepsPlaces(const std::string& service, const std::vector<ContainerMount>
 // OK where `kept` names no image or `image_id` is its id.
 Status KeepsImage(const std::string& service, const v1::Kept& kept, const std::string& image_id);
 
+// FILE_CHANGED if the files must name the image of `kept`, and name `image` instead.
+Status KeepsFileImage(const std::string& service, const v1::Kept& kept, const std::string& image);
+
 }  // namespace drover::agent
 
 #endif  // DROVER_AGENT_COMPOSE_OPERATIONS_NEXT_CONTAINER_H_

@@ -105,6 +105,11 @@ v1::Project ComposeVerbs::Describe(const HostScan& scan, const ProjectPlace& pla
     if (const auto config = view.services.find(name); config != view.services.end()) {
       const ResolvedService& resolved = config->second->services.at(name);
       service->set_image(resolved.image);
+      service->set_built(resolved.built);
+      if (ParseImageReference(resolved.image).ok()) {
+        service->set_image_id(
+            parts_.engine->InspectImage(resolved.image).value_or(ImageDetail()).id);
+      }
       service->set_hostname(resolved.hostname);
       if (resolved.stop_grace_period) {
         *service->mutable_stop_grace_period() = WireSpan(*resolved.stop_grace_period);

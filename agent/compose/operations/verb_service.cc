@@ -71,6 +71,7 @@ Status ComposeVerbs::ComesBack(const Job& job, const Prepared& prepared, const s
   if (next == config->services.end()) return OkStatus();
   DROVER_RETURN_IF_ERROR(KeepsPlaces(verb.service(), mounted_.Of(now).mounts,
                                      NextMounts(now, next->second), verb.kept().paths()));
+  DROVER_RETURN_IF_ERROR(KeepsFileImage(verb.service(), verb.kept(), next->second.image));
   const std::string& image = verb.kept().image().empty() ? next->second.image : verb.kept().image();
   const StatusOr<ImageDetail> here = parts_.engine->InspectImage(image);
   if (here.status().code() == StatusCode::kNotFound) {

@@ -64,9 +64,10 @@ Status ComposeVerbs::UpByCompose(const Job& job, const Prepared& prepared,
     rules.keep = before->id;
     rules.aside = NameAside(before->name);
   }
-  const StatusOr<std::string> image = ResolveImage(prepared.files, verb.service());
-  rules.pulls =
-      image.ok() && parts_.engine->InspectImage(*image).status().code() == StatusCode::kNotFound;
+  DROVER_ASSIGN_OR_RETURN(const std::string image, ImageToStart(prepared, verb.service()));
+  DROVER_RETURN_IF_ERROR(KeepsFileImage(verb.service(), verb.kept(), image));
+  rules.pulls = BuildFileOf(prepared.files, verb.service()).empty() &&
+                parts_.engine->InspectImage(image).status().code() == StatusCode::kNotFound;
   rules.may_start = [&](const std::string& id) { return MayStart(verb, before, id); };
   DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<EngineGuard> guard, parts_.engine->Guard(rules));
   RunOptions options = OptionsOf(job);

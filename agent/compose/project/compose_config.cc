@@ -152,6 +152,12 @@ std::map<std::string, std::string> ReadVolumes(const json& volumes, const std::s
   return names;
 }
 
+std::string DefaultImage(const std::string& project, const std::string& service, bool v2) {
+  std::string image = project + (v2 ? "-" : "_") + service;
+  for (char& c : image) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return image;
+}
+
 }  // namespace
 
 std::optional<Millis> ParseComposeDuration(const std::string& text) {
@@ -197,7 +203,10 @@ StatusOr<ResolvedConfig> ParseComposeConfig(const std::string& text, const std::
     const auto names = ReadVolumes(Field(root, "volumes"), name, &config);
     const json services = Map(Field(root, "services"));
     for (const auto& [key, service] : services.items()) {
-      config.services[key] = ReadService(service, names);
+      ResolvedService& resolved = config.services[key] = ReadService(service, names);
+      resolved.built = !Field(service, "build").is_null();
+      if (resolved.built && resolved.image.empty())
+        resolved.image = DefaultImage(name, key, is_json);
     }
     return config;
   } catch (const json::exception& error) {

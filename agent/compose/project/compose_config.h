@@ -16,6 +16,8 @@ namespace drover::agent {
 
 struct ResolvedService {
   std::string image;
+  bool built =
+      false;  // it has `build:`; without `image:`, `image` is the name that Compose gives it
   std::string hostname;
   std::string network_mode;  // "service:os1", "host", …; empty: the project's networks
   std::string platform;

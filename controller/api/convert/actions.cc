@@ -131,7 +131,7 @@ std::string WhoStays(const Rollout& rollout) {
   for (size_t i = 0; i < std::min(rollout.members.size(), rollout.plan->members.size()); ++i) {
     if (rollout.members[i].NewImageRan()) names.push_back(rollout.plan->members[i].name);
   }
-  if (names.empty() || !rollout.plan->ChangesImages()) return "";
+  if (names.empty() || !rollout.plan->ChangesVersion()) return "";
   const std::string who =
       names.size() > kMostNames ? std::to_string(names.size()) + " nodes" : ListInWords(names);
   return " " + who + (names.size() == 1 ? " stays" : " stay") + " at " + rollout.plan->Target() +
@@ -210,11 +210,15 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
 void AddFailed(const Rollout& rollout, Offer* offer) {
   const rollout::Plan& plan = *rollout.plan;
   const std::string& cluster = plan.spec.name;
-  const std::string target = cluster + " --to " + plan.request.to_version;
+  const std::string target =
+      cluster + (plan.request.from_files ? " --from-files" : "") + " --to " + plan.Target();
   const bool stale = rollout.refused == rollout::Refused::kStale;
   const bool upgrade = plan.request.kind == Kind::kUpgrade;
   if (stale && plan.request.kind == Kind::kRestart) {
-    offer->Add("Makes a new plan, and asks.", "drover restart " + cluster);
+    const std::string image = plan.request.image.empty() ? "" : " --image " + plan.request.image;
+    offer->Add("Makes a new plan, and asks.", plan.request.from_files
+                                                  ? "drover upgrade " + target
+                                                  : "drover restart " + cluster + image);
     return offer->Show();
   }
   if (stale && upgrade && !CanRollBack(rollout)) {
@@ -230,7 +234,7 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
     offer->RollBack();
   } else if (upgrade) {
     offer->Add("Checks " + cluster + " again, and changes nothing.",
-               "drover cluster check " + target);
+               (plan.request.from_files ? "drover plan " : "drover cluster check ") + target);
   }
 }
 

@@ -4,6 +4,7 @@
 #include "controller/api/convert/actions.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/rollout_view.h"
+#include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -280,6 +281,7 @@ void PromisesToProto(const rollout::Plan& plan, pb::Plan* out) {
     if (promise == "no shard without a started copy" && LosesCopies(plan)) continue;
     out->add_promises(promise);
   }
+  if (plan.request.from_files) out->add_promises("no file is edited");
   if (!rollout::AsksAtStart(plan)) return;
   out->add_promises("before anything stops it pauses, until drover rollout approve " +
                     plan.id.str());
@@ -309,7 +311,8 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
       to->mutable_kept_out()->set_reason(member.kept_out.reason);
     }
     const auto& images = out->prefetch_images();
-    const bool pulls = plan.ChangesImages() && !member.to_image.empty();
+    const bool pulls =
+        plan.ChangesImages() && !member.to_image.empty() && member.to_image_id.empty();
     if (pulls && std::find(images.begin(), images.end(), member.to_image) == images.end()) {
       out->add_prefetch_images(member.to_image);
     }
@@ -337,9 +340,12 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   const bool numbered = !rules.whole_zones && rules.max_unavailable_percent == 0;
   out->set_max_unavailable(Count(numbered ? rules.max_unavailable : LargestBatch(plan)));
   out->set_slowed_by(plan.slowed_by);
-  PromisesToProto(plan, out);
-  for (const auto& way : rollout::WaysBackAhead(plan)) out->add_ways_back(way);
-  out->set_backup(rollout::DescribeBackup(plan));
+  if (plan.request.from_files) out->set_changed(!plan.ChangesNothing());
+  if (!plan.request.from_files || out->changed()) {
+    PromisesToProto(plan, out);
+    for (const auto& way : rollout::WaysBackAhead(plan)) out->add_ways_back(way);
+    out->set_backup(rollout::DescribeBackup(plan));
+  }
   out->set_startable(plan.Startable());
   HopsToProto(plan, out);
   if (plan.undo) {
@@ -372,6 +378,11 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   TimesToProto(rollout, now, out);
   PossibleNow(rollout, undone_by, out);
   out->set_started_by(rollout.started_by);
+  if (plan.request.from_files) {
+    const auto begun = [](const rollout::MemberState& m) { return m.step != MemberStep::kPending; };
+    out->set_changed(rollout::HasStopped(rollout) ||
+                     std::ranges::any_of(rollout.companions, begun));
+  }
   out->set_sequence(rollout.sequence);
   for (const auto& line : rollout.outcome) out->add_outcome(line);
   for (const auto& check : rollout.checks) ToProto(check, out->add_checks());

@@ -107,8 +107,9 @@ std::string RollbackNow(const Rollout& rollout) {
     const bool other_data =
         std::any_of(rollout.members.begin(), rollout.members.end(),
                     [](const MemberState& m) { return m.failure && m.failure->other_data; });
-    return HasEnded(rollout.phase) || other_data
-               ? ""
+    return HasEnded(rollout.phase) || other_data ? ""
+           : rollout.plan->ChangesImages()
+               ? "none is needed: the version stays"
                : "none is needed: the image stays, so any node can be started again";
   }
   if (!rollout::NewImageRan(rollout))

@@ -54,7 +54,8 @@ StatusOr<v1::StartCampaignRequest> RequestFor(Session& session, const SeveralArg
 std::string Question(const v1::Campaign& draft) {
   const auto clusters = static_cast<size_t>(draft.clusters_size());
   return "\n" + KindWord(draft.kind()) + " " + Count(clusters, "cluster") +
-         (draft.to_version().empty() ? "" : " → " + draft.to_version()) + " now?";
+         (draft.to_version().empty() ? "" : " → " + draft.to_version()) +
+         (draft.from_files() ? " from their files" : "") + " now?";
 }
 
 Exit FailStart(Session& session, const grpc::Status& status) {
@@ -110,16 +111,17 @@ Exit StartCampaign(Session& session, const SeveralArgs& args) {
   grpc::Status status =
       session.Call(*stub, &CampaignStub::StartCampaign, *request, draft, kObserveTimeout);
   if (!status.ok()) return FailStart(session, status);
+  if (args.from_files && !draft.campaign().from_files()) return session.Fail(kNoFromFiles);
   session.Say(WaveWords(draft.campaign()));
   if (!args.wave.soak.empty() && request->options().waves_size() == 1) {
     draft.add_warnings("--soak has no effect with a single wave; add --waves 1,rest");
   }
   for (const std::string& warning : draft.warnings())
     session.Say("warning: " + Sanitize(warning), Tone::kWarn);
-  if (!args.to.empty()) {
+  if (!TargetOptions(args).empty()) {
     session.Say("to see which clusters can be upgraded: drover plan " +
                 (args.choice.all ? "--all" : "--selector '" + args.choice.selector + "'") +
-                " --to " + args.to);
+                TargetOptions(args));
   }
   if (!session.Confirm(Question(draft.campaign()), args.yes)) {
     session.Say("not started: nothing was changed");

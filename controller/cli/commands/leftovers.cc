@@ -93,7 +93,7 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
   session.SayLines(RenderLeftovers(meant, session.ErrView()));
   if (meant.size() > 1) {
     return session.Fail(
-        "a volume backup and retained data both have that name: add --kind copy or --kind volume");
+        "several leftovers have that name: add --kind copy, --kind volume or --kind image");
   }
   const v1::Leftover& one = meant[0];
   if (!session.Confirm("\npermanently remove " + FormatBytes(one.bytes()) + " in " +
@@ -132,9 +132,10 @@ void AddLeftovers(CLI::App& app, Command& selected) {
       group->add_subcommand("remove", "Remove a volume backup or retained data from a host");
   AddName(sub, "place", args->place, "HOST/PROJECT/SERVICE", "Service that the data belongs to");
   AddName(sub, "name", args->name, "NAME", "Name shown by drover leftovers");
-  sub->add_option("--kind", args->kind,
-                  "copy (volume backup) or volume (retained data), if both have that name")
-      ->check(CLI::IsMember({"copy", "volume"}))
+  sub->add_option(
+         "--kind", args->kind,
+         "copy (volume backup), volume (retained data) or image, if several have that name")
+      ->check(CLI::IsMember({"copy", "volume", "image"}))
       ->type_name("KIND");
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Remove);

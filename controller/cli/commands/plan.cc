@@ -25,6 +25,9 @@ grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan) 
   const grpc::Status status = session.Call(session.connection().rollouts(), &Rollouts::CreatePlan,
                                            request, response, kObserveTimeout);
   plan.Swap(response.mutable_plan());
+  if (status.ok() && args.from_files && !plan.has_changed()) {
+    return {grpc::StatusCode::FAILED_PRECONDITION, kNoFromFiles};
+  }
   return status;
 }
 
@@ -46,6 +49,7 @@ Exit MakePlan(Session& session, const PlanArgs& given) {
   const Exit exit = session.Show(plan, RenderPlan(plan, session.OutView()));
   if (exit != Exit::kOk) return exit;
   if (IsBlocked(plan)) return Exit::kRefused;
+  if (ChangesNothing(plan)) return Exit::kOk;
   local::ExplainImpact(session, plan);
   session.Say("nothing was changed; start it with: drover apply " +
               (args.out.empty() ? plan.id() : args.out));
@@ -99,6 +103,12 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
 }
 
 Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
+  if (ChangesNothing(plan)) {
+    const Lines lines = RenderPlan(plan, session.ErrView());
+    if (session.options().format != Format::kNdjson) return session.Show(plan, lines);
+    session.SayLines(lines);  // there are no events
+    return Exit::kOk;
+  }
   if (const std::optional<Exit> refusal = Refusal(session, args, plan)) return *refusal;
   v1::StartRolloutRequest request;
   request.set_plan_id(plan.id());
@@ -282,6 +292,8 @@ void AddPlans(CLI::App& app, Command& selected) {
   sub->add_option("--members", several->members, "Restart only the nodes with these names")
       ->delimiter(',')
       ->type_name("A,B");
+  sub->add_option("--image", several->image, "Full reference of another image of the same version")
+      ->type_name("REF");
   // Taken as before, and not offered: there is only one.
   AddStrategy(sub, *several)->group("");
   AddExceptions(sub, *several);
@@ -303,6 +315,7 @@ void AddAdopt(CLI::App& clusters, Command& selected) {
   sub->add_option("--image", args->image,
                   "Full target image reference (default: the current image with a new tag)")
       ->type_name("REF");
+  sub->add_flag("--from-files", args->from_files, "Edit no Compose file");
   AddDowntime(sub, *args);
   AddWaive(sub, args->waive);
   AddStart(sub, *args);

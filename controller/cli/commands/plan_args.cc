@@ -44,6 +44,7 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
   request.set_to_version(args.to);
   request.set_image(args.image);
   request.set_adopt(args.adopt);
+  request.set_from_files(args.from_files);
   for (const std::string& member : args.members) request.add_members(member);
   request.set_accept_downtime(args.accept_downtime);
   request.set_accept_no_return(args.accept_no_return);
@@ -88,8 +89,12 @@ Status CheckWhich(const PlanArgs& args, const std::string& command) {
                          " cannot be combined: use one of them");
 }
 
+std::string TargetOptions(const PlanArgs& args) {
+  return (args.from_files ? " --from-files" : "") + (args.to.empty() ? "" : " --to " + args.to);
+}
+
 std::string UpgradeCommand(const PlanArgs& args) {
-  std::string command = "drover upgrade " + args.cluster + " --to " + args.to;
+  std::string command = "drover upgrade " + args.cluster + TargetOptions(args);
   for (const std::string& version : args.via) command += " --via " + version;
   if (!args.image.empty()) command += " --image " + args.image;
   if (args.accept_no_return) command += " --accept-no-return";
@@ -152,7 +157,17 @@ void AddChoice(CLI::App* sub, Choice& choice) {
 
 void AddTarget(CLI::App* sub, PlanArgs& args) {
   AddName(sub, "name", args.cluster, "CLUSTER", "Cluster name");
-  sub->add_option("--to", args.to, "Target version")->type_name("VERSION")->required();
+  CLI::Option* const to =
+      sub->add_option("--to", args.to, "Target version")->type_name("VERSION")->required();
+  sub->add_flag_callback(
+         "--from-files",
+         [&args, to] {
+           args.from_files = true;
+           to->required(false);
+         },
+         "Roll out the images that the Compose files name, and edit no file. --to is then needed "
+         "only if the tag is not a version")
+      ->trigger_on_parse();
   sub->add_option("--via", args.via, "Intermediate version to upgrade to first; can be repeated")
       ->type_name("VERSION")
       ->expected(1)

@@ -33,6 +33,7 @@ struct PlanArgs {
   // Of `apply`: a file or an id.
   std::string plan;
   std::vector<std::string> via;
+  bool from_files = false;
   bool one_hop = false;
   bool accept_no_return = false;
   WaiveArgs waive;  // its reason serves the two below as well
@@ -42,6 +43,10 @@ struct PlanArgs {
   bool yes = false;
   bool detach = false;
 };
+
+// An older controller ignores the option, and would edit the files.
+inline constexpr char kNoFromFiles[] =
+    "this controller does not support --from-files: upgrade drover-controller";
 
 v1::CreatePlanRequest RequestOf(const PlanArgs& args);
 
@@ -53,6 +58,9 @@ Status CheckWhich(const PlanArgs& args, const std::string& command);
 
 // The check that says why a start would be refused now and not later; null: no such thing.
 const v1::CheckResult* ClosedWindow(const v1::Plan& plan);
+
+// " --to 2.19.1", " --from-files" or both.
+std::string TargetOptions(const PlanArgs& args);
 
 // With which the way goes on, or begins again, whatever has been done of it.
 std::string UpgradeCommand(const PlanArgs& args);

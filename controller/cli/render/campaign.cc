@@ -321,7 +321,9 @@ Lines RenderCampaigns(const v1::ListCampaignsResponse& response, const View& vie
     const std::string chosen = SelectionOf(campaign);
     table.Add(
         {Line(Sanitize(campaign.id())), Line(chosen),
-         Line(campaign.to_version().empty() ? "restart" : Sanitize(campaign.to_version())),
+         Line(campaign.from_files()           ? "files"
+              : campaign.to_version().empty() ? "restart"
+                                              : Sanitize(campaign.to_version())),
          Line(std::to_string(CountOf(campaign, "done")) + " of " + std::to_string(Total(campaign))),
          CampaignBadge(campaign), Line(Ago(campaign.started_at(), view.now)),
          Line(LeftWords(campaign.expected_left(), view))});

@@ -159,6 +159,7 @@ Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
   AppendField(out, "repository", cluster.repository());
   AppendField(out, "applied", Ago(cluster.applied_at(), view.now));
   AppendField(out, "rollout", cluster.active_rollout());
+  for (const std::string& drift : cluster.drift()) AppendField(out, "drift", drift);
   if (!cluster.problem().empty()) {
     out.push_back(Line("problem     ", Tone::kDim).Add(Sanitize(cluster.problem()), Tone::kBad));
   }
@@ -242,6 +243,8 @@ std::string LeftoverWord(v1::LeftoverKind kind) {
       return "volume";
     case v1::LEFTOVER_KIND_SNAPSHOT:
       return "snapshot";
+    case v1::LEFTOVER_KIND_IMAGE:
+      return "image";
     default:
       return "?";
   }

@@ -183,7 +183,16 @@ void AppendEnd(Lines& out, const v1::Plan& plan, const View& view) {
 
 bool IsBlocked(const v1::Plan& plan) { return !plan.startable() || AnyBlocks(plan.checks()); }
 
+bool ChangesNothing(const v1::Plan& plan) {
+  return plan.has_changed() && !plan.changed() && !IsBlocked(plan);
+}
+
 Lines RenderPlan(const v1::Plan& plan, const View& view) {
+  if (ChangesNothing(plan)) {
+    return {Line(Sanitize(plan.cluster()), Tone::kBold)
+                .Add(" runs what its Compose files name (" + Sanitize(plan.from_version()) +
+                     "); nothing was changed")};
+  }
   Line head(KindWord(plan.kind()) + " " + Sanitize(plan.cluster()), Tone::kBold);
   const std::string versions = Versions(plan.from_version(), plan.to_version());
   if (!versions.empty()) head.Add(" ").Add(versions, Tone::kBold);

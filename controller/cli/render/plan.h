@@ -12,6 +12,9 @@ Lines RenderPlan(const v1::Plan& plan, const View& view);
 // True where StartRollout would refuse the plan because of a check.
 bool IsBlocked(const v1::Plan& plan);
 
+// The containers match their Compose files, so there is nothing to start.
+bool ChangesNothing(const v1::Plan& plan);
+
 }  // namespace drover::cli
 
 #endif  // DROVER_CONTROLLER_CLI_RENDER_PLAN_H_

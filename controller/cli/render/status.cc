@@ -55,6 +55,20 @@ void AppendClusters(Lines& out, const google::protobuf::RepeatedPtrField<v1::Clu
                    " are green or in a rollout; full list: drover cluster ls");
 }
 
+void AppendDrift(Lines& out, const v1::ListClustersResponse& list, const View& view) {
+  int drifted = 0;
+  for (const v1::Cluster& cluster : list.clusters()) {
+    if (cluster.drift().empty() || (++drifted > kMostRows && view.width > 0)) continue;
+    const std::string drift = Join({cluster.drift().begin(), cluster.drift().end()}, "; ");
+    AppendWrapped(out, cluster.name() + ": " + drift, 0, Tone::kWarn, view);
+  }
+  if (drifted > kMostRows && view.width > 0) {
+    out.emplace_back("and " + std::to_string(drifted - kMostRows) +
+                     " more; full list: drover status -o json");
+  }
+  if (drifted > 0) out.emplace_back("to roll out the files: drover upgrade CLUSTER --from-files");
+}
+
 Lines Controller(const StatusData& data, const View& view) {
   const v1::GetControllerResponse& controller = data.controller;
   const std::string word = "controller ";
@@ -151,6 +165,7 @@ Lines RenderStatus(const StatusData& data, const View& view) {
   out.emplace_back();
   out.emplace_back("clusters", Tone::kBold);
   AppendClusters(out, data.clusters.clusters(), view);
+  AppendDrift(out, data.clusters, view);
   AppendRollouts(out, data.rollouts, view);
   AppendCampaigns(out, data.campaigns, view);
   return out;

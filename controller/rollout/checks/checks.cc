@@ -54,6 +54,9 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
     if (only_of_image && !check.of_image) continue;
     if (spec.service && !check.of_services) continue;
     if (check.needs_target && request.to_version.empty()) continue;
+    if (check.of_files && !request.from_files) continue;
+    const bool of_version = check.needs_target && !check.of_image && !check.of_pull;
+    if (of_version && request.kind == Kind::kRestart) continue;
     const bool unreachable = check.needs_cluster && !world.cluster_error.empty();
     Finding finding = unreachable ? NotChecked(kUnreachable, "") : WithEvidence(check, input);
     if (adopts) finding = Soften(input, check.id, std::move(finding));

@@ -50,6 +50,10 @@ struct Check {
   bool needs_target = false;
   // Looks into the new image: run again once every host has it.
   bool of_image = false;
+  // About the pull. With those of the image, the only target checks of a restart.
+  bool of_pull = false;
+  // Runs only if the target comes from the Compose files.
+  bool of_files = false;
   // Holds for a service too; the others are about OpenSearch.
   bool of_services = false;
   // Holds at some times only: a plan warns of what would block its start (planning/windows.h).

@@ -20,7 +20,9 @@ Problem CompanionProblem(const CheckInput& in, const CompanionSpec& companion) {
     return {where + ": the project has no such service", "correct companions in the cluster file"};
   }
   if (!service->error.empty()) return {where + ": " + service->error, kAsTold};
-  Problem problem = EditProblem(in, place, CompanionImage(companion, in.request.to_version));
+  Problem problem = in.request.from_files
+                        ? LocalImageProblem(*host, *project, *service)
+                        : EditProblem(in, place, CompanionImage(companion, in.request.to_version));
   return problem.empty() ? DenialProblem(*project, where) : problem;
 }
 

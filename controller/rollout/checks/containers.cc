@@ -1,6 +1,7 @@
 // Whether each member's container runs and is of the image that its file names. No remedy starts
 // anything beside a node that runs: a second one would open the same data.
 #include "controller/rollout/checks/hosts.h"
+#include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -45,6 +46,7 @@ bool NamesWhatRuns(const Match& match) {
 Problem OtherImage(const CheckInput& in, const Match& match) {
   const ServiceView& service = *match.service;
   const std::string& runs = service.container->image;
+  if (in.request.from_files) return {};
   if (runs == service.image || FileIsAhead(in.request, service) || NamesWhatRuns(match)) return {};
   const std::string where = Place(*match.spec);
   const ImageEdit* back = match.project->Edit(service.name, runs);
@@ -55,6 +57,7 @@ Problem OtherImage(const CheckInput& in, const Match& match) {
   remedy += in.request.kind == Kind::kRestart
                 ? "Restarting with the current file would upgrade the node"
                 : "The upgrade itself writes the new image";
+  remedy += ". To roll out what the file names: drover upgrade " + in.spec.name + " --from-files";
   return {where + ": the file says " + service.image + ", the container runs " + runs, remedy};
 }
 
@@ -69,8 +72,10 @@ Problem ContainerProblem(const CheckInput& in, const Match& match) {
   if (stopped) return DenialProblem(*match.project, where);
   if (!service.container || service.container->state != "running") return NotRunning(in, match);
   Problem other = OtherImage(in, match);
-  const bool upgrades = in.request.kind == Kind::kUpgrade && !in.request.to_version.empty();
-  if (upgrades) {
+  if (TargetsImages(in.request)) {
+    if (Problem target = FileTargetProblem(in, match); !target.empty()) return target;
+  }
+  if (in.request.HasTarget() && !in.request.from_files) {
     Problem tag = other.empty() ? TagProblem(in, match) : Problem();
     if (!tag.empty()) return tag;
     const ServicePlace place{match.spec->host, match.spec->project, service.name};

@@ -17,6 +17,13 @@ Problem EditProblem(const CheckInput& in, const ServicePlace& place, const std::
 // What the host's policy says against it.
 Problem DenialProblem(const ProjectView& project, const std::string& where);
 
+// file_targets.cc
+// Why the image that the request or the files name is not the rollout's target.
+Problem FileTargetProblem(const CheckInput& in, const Match& match);
+// Why the image that the files name cannot be rolled out on this host.
+Problem LocalImageProblem(const HostView& host, const ProjectView& project,
+                          const ServiceView& service);
+
 // containers.cc
 // Why the member's container is not what its file says, or does not run.
 Problem ContainerProblem(const CheckInput& in, const Match& match);

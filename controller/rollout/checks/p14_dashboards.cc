@@ -38,6 +38,7 @@ Finding RunP14(const CheckInput& in) {
   std::vector<std::string> wrong, unnamed;
   for (const CompanionSpec& companion : in.spec.companions) {
     if (!NamesDashboards(companion.image)) continue;
+    if (in.request.from_files) continue;  // judged below, by its files
     if (companion.image.find(kVersionPlace) != std::string::npos) continue;
     // A vendor's tag is that of all his images: they were made for each other.
     const std::string tag = ParseImage(companion.image).tag;
@@ -49,7 +50,8 @@ Finding RunP14(const CheckInput& in) {
   for (const auto& [place, project] : in.world.projects) {
     for (const ServiceView& service : project.services) {
       if (!NamesDashboards(service.image)) continue;
-      if (IsCompanion(in.spec, place.first, place.second, service.name)) continue;
+      if (!in.request.from_files && IsCompanion(in.spec, place.first, place.second, service.name))
+        continue;
       const std::string where = place.first + "/" + place.second + "/" + service.name;
       if (!PairProblem(where, ParseImage(service.image).tag, *to).empty()) unnamed.push_back(where);
     }
@@ -58,9 +60,12 @@ Finding RunP14(const CheckInput& in) {
     return Block(Join(wrong), "write the image of the companion with {version} in its tag");
   }
   if (!unnamed.empty()) {
-    return Warn("Dashboards services in the nodes' projects are incompatible with " +
-                    to->ToString() + ": " + Join(unnamed),
-                "list it under companions in the cluster file, or upgrade it after the last node");
+    return Warn(
+        "Dashboards services in the nodes' projects are incompatible with " + to->ToString() +
+            ": " + Join(unnamed),
+        in.request.from_files
+            ? "change its image in the Compose files too"
+            : "list it under companions in the cluster file, or upgrade it after the last node");
   }
   return Pass("no Dashboards service is incompatible with " + to->ToString() +
               " after the upgrade");

@@ -61,9 +61,9 @@ Finding RunP23(const CheckInput& in) {
     if (!problem.empty()) problems.push_back(std::move(problem));
   };
   for (const Match& match : in.matches) add(MemberProblem(in, match));
-  const bool upgrades = in.request.kind == Kind::kUpgrade && !in.request.to_version.empty();
+  const bool upgrades = in.request.HasTarget();
   for (const CompanionSpec& companion : in.spec.companions) {
-    if (upgrades) add(CompanionProblem(in, companion));
+    if (in.request.MovesCompanions()) add(CompanionProblem(in, companion));
   }
   if (!problems.empty()) return BlockOf(problems);
   for (const Match& match : in.matches) {
@@ -72,8 +72,9 @@ Finding RunP23(const CheckInput& in) {
         "the agent on " + match.host->name + " is too old to say what the image edit would change",
         "upgrade drover-agent on " + match.host->name);
   }
-  return Pass(std::to_string(in.matches.size()) +
-              " nodes: agents are connected, and containers match their Compose files" +
+  return Pass(std::to_string(in.matches.size()) + " nodes: agents are connected, and " +
+              (in.request.from_files && upgrades ? "their Compose files name the target"
+                                                 : "containers match their Compose files") +
               FloatingTags(in));
 }
 

@@ -125,6 +125,7 @@ Check P24() {
               "current image; for a major upgrade, also GET _nodes/stats/indices/store",
           .needs_cluster = false,
           .needs_target = true,
+          .of_pull = true,
           .of_services = true,
           .relies_on = {.containers = true},
           .run = &RunP24};

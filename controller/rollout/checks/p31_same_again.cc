@@ -39,7 +39,7 @@ std::string UncoverRemedy(const Match& match, const std::string& at, bool progra
 
 // A mount over what the new image brings: program or plugins would stay those of the old one.
 Problem HiddenProgram(const CheckInput& in, const Match& match) {
-  if (in.request.kind != Kind::kUpgrade || in.request.to_version.empty()) return {};
+  if (!in.request.HasTarget()) return {};
   for (const MountView& mount : match.service->container->mounts) {
     const std::string& at = mount.destination;
     const bool program = HidesProgram(at);
@@ -128,7 +128,7 @@ Finding RunP31(const CheckInput& in) {
                     &found);
   }
   for (const CompanionSpec& companion : in.spec.companions) {
-    if (in.request.kind != Kind::kUpgrade || in.request.to_version.empty()) break;
+    if (!in.request.MovesCompanions()) break;
     LookAtService(in, {companion.host, companion.project, companion.service, ""}, {}, &found);
   }
   return Summarize(found);

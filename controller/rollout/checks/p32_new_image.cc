@@ -49,14 +49,25 @@ void LookAt(const CheckInput& in, const std::string& host, const ImageView& imag
     if (!seen->said.insert(image.reference).second) return;
     seen->problems.push_back(
         {image.reference + " is neither on " + host + " nor in its registry: " + image.not_found,
-         of_member ? "specify an existing image with --image " + repository +
-                         ":TAG and its OpenSearch version with --to, or load the image on the hosts"
-                   : "specify an existing image under companions in the cluster file"});
+         in.request.from_files ? "name an existing image in the Compose files"
+         : of_member
+             ? "specify an existing image with --image " + repository +
+                   ":TAG and its OpenSearch version with --to, or load the image on the hosts"
+             : "specify an existing image under companions in the cluster file"});
   } else if (of_member && image.present && HoldsAnother(image, version)) {
     if (!seen->said.insert(image.reference).second) return;
     seen->problems.push_back(
         {image.reference + " does not contain OpenSearch " + version,
-         "set --to to the OpenSearch version in the image, or choose another image with --image"});
+         in.request.from_files
+             ? "set --to to the OpenSearch version in the image; if it is built on the host, "
+               "build it first"
+             : "set --to to the OpenSearch version in the image, or choose another image with "
+               "--image"});
+  } else if (of_member && image.present && image.paths.empty() && !in.spec.service &&
+             in.request.kind == Kind::kRestart && seen->said.insert(image.reference).second) {
+    // A newer version would open the data without the checks and the backup of an upgrade.
+    seen->problems.push_back({"the version in " + image.reference + " could not be read",
+                              "if it is " + version + ": --waive P32 --reason TEXT"});
   }
 }
 

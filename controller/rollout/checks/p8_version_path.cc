@@ -39,6 +39,16 @@ Finding RunP8(const CheckInput& in) {
   }
   const PathVerdict path = CheckPath(*from, *to, IsSecured(in.spec));
   if (path.allowed) return Pass(path.reason);
+  if (in.request.from_files && path.kind == PathKind::kDowngrade) {
+    return Block(path.reason, "to undo an upgrade: drover rollout rollback " + in.spec.name +
+                                  "; otherwise make the files name " + from->ToString() +
+                                  " or newer");
+  }
+  const auto hops = PlanHops(*from, *to, IsSecured(in.spec), {});
+  if (in.request.from_files && hops.ok() && hops->size() > 1) {
+    return Block(path.reason,
+                 "put " + hops->front().to + " into the files and roll that out first");
+  }
   return Block(path.reason, "choose another version");
 }
 

@@ -40,7 +40,8 @@ std::string Describe(const Plan& plan) {
       return OwnBackupOf(plan) + " (" + plan.request.own_backup->reason +
              "), which Drover cannot restore; no snapshot is taken" + with_copies;
     case Backup::kNone:
-      return "none is needed, because the image and data do not change; " +
+      return std::string("none is needed, because the ") +
+             (plan.ChangesImages() ? "version" : "image") + " and data do not change; " +
              WhyNoSnapshot(plan.checks);
   }
   return "";

@@ -1,11 +1,13 @@
 #include "controller/rollout/planning/plan.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/removed_settings.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/batches.h"
+#include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/planned_members.h"
@@ -32,10 +34,9 @@ constexpr char kByHand[] =
 // In an image reference: the version of the hop.
 
 Status CheckRestart(const PlanRequest& request) {
-  if (!request.to_version.empty() || !request.image.empty()) {
-    return InvalidArgument(
-        "a restart does not change the version or image; to change them: drover upgrade " +
-        request.cluster + " --to VERSION");
+  if (!request.to_version.empty() && request.image.empty() && !request.from_files) {
+    return InvalidArgument("a restart does not change the version; to change it: drover upgrade " +
+                           request.cluster + " --to VERSION");
   }
   // A restart needs no way back, and a snapshot that hangs may be what it is to mend.
   std::vector<Waiver> waivers = request.waivers;
@@ -46,6 +47,10 @@ Status CheckRestart(const PlanRequest& request) {
 Status CheckRequest(const PlanRequest& request) {
   if (request.kind == Kind::kRollback) {
     return InvalidArgument("a rollback is planned from the rollout that it undoes");
+  }
+  if (request.from_files && !request.via.empty()) {
+    return InvalidArgument("--via does not apply to files that Drover does not edit: put " +
+                           request.via.front() + " into them and roll that out first");
   }
   const bool full = request.strategy == Strategy::kFull;
   if (full && (request.kind == Kind::kRestart || request.adopt)) {
@@ -91,6 +96,7 @@ StatusOr<PlanRequest> CompleteRequest(const PlanRequest& wanted, const ClusterSp
   const std::string& target = world.adoptable->origin->to_version;
   if (target == world.adoptable->origin->from_version && wanted.to_version.empty()) {
     request.kind = Kind::kRestart;
+    if (request.from_files || !request.image.empty()) request.to_version = target;
     return request;
   }
   if (request.to_version.empty()) request.to_version = target;
@@ -207,6 +213,17 @@ void Expect(const History& history, Plan* plan) {
                               : "rough estimate: this cluster has no earlier rollout";
 }
 
+// Only the checks that the claim "nothing differs" rests on remain.
+Plan WithoutWork(const World& world, Plan plan) {
+  std::erase_if(plan.checks, [](const CheckResult& check) {
+    return check.id != "P1" && check.id != "P4" && check.id != "P23" && check.id != "P29";
+  });
+  plan.backup = Backup::kNone;
+  plan.observed_nodes = static_cast<int>(world.cluster.nodes.size());
+  if (plan.OfService()) CompleteServicePlan(world, &plan);
+  return plan;
+}
+
 }  // namespace
 
 const HostView* World::Host(const std::string& name) const {
@@ -291,8 +308,10 @@ StatusOr<PlanRequest> FirstHop(const PlanRequest& wanted, const ClusterSpec& spe
 StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const ClusterSpec& named,
                         const World& world, const History& history) {
   DROVER_RETURN_IF_ERROR(CheckServiceRequest(wanted, named));
-  DROVER_ASSIGN_OR_RETURN(const PlanRequest request,
+  DROVER_ASSIGN_OR_RETURN(PlanRequest request,
                           CompleteRequest(CompletedByFile(wanted, named), named, world));
+  request = ResolveTarget(std::move(request), named, world);
+  const bool changes = SelectChanged(named, world, &request);
   DROVER_RETURN_IF_ERROR(CheckRequest(request));
   const ClusterSpec spec = WithSharingDashboards(named, request, world);
   Plan plan;
@@ -307,6 +326,7 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
     plan.members.push_back(ToPlanned(match, request, world.cluster));
   }
   DROVER_RETURN_IF_ERROR(SelectMembers(request.members, &plan));
+  if (!changes && plan.members.empty()) return WithoutWork(world, std::move(plan));
   plan.mixed_versions = !plan.OfService() && IsPartlyAt(request.to_version, world.cluster);
   plan.batches =
       plan.StopsAll()    ? 1
@@ -328,7 +348,8 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   Admit(world.cluster, history, &plan);
   AddCompanions(world, &plan);
   if (plan.OfService()) CompleteServicePlan(world, &plan);
-  if (!request.adopt && !plan.OfService()) DROVER_RETURN_IF_ERROR(AddHops(world, &plan));
+  if (!request.adopt && !plan.OfService() && plan.ChangesVersion())
+    DROVER_RETURN_IF_ERROR(AddHops(world, &plan));
   if (request.adopt) Adopt(world, &plan);
   Expect(history, &plan);
   Replace(AsPlanned(CheckWindows(request, spec, world, plan.expected)), &plan.checks);

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <iterator>
 
+#include "common/base/retained_image.h"
 #include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -75,6 +77,13 @@ PlannedMember ToPlanned(const Match& match, const PlanRequest& request,
     member.from_image = PresentImage(request, *match.service);
     member.to_image = WantedImage(request, match.service->image);
     NoteContainer(*match.service, &member);
+    if (request.from_files) PlanLocalImage(*match.service, &member);
+    if (member.retains_image) {
+      AddNote("its running image is retained as " + std::string(kRetainedRepository), &member);
+    } else if (request.kind == Kind::kRestart && request.HasTarget() &&
+               member.from_image != member.to_image) {
+      AddNote("gets " + member.to_image, &member);
+    }
     if (match.node != nullptr && request.kind == Kind::kUpgrade) {
       NoteTag(match.node->version, &member);
     }
@@ -98,7 +107,9 @@ void AddNote(const std::string& text, PlannedMember* member) {
 }
 
 Status SelectMembers(const std::vector<std::string>& names, Plan* plan) {
-  if (names.empty()) return OkStatus();
+  // A restart from files lists every node that differs.
+  const bool listed = plan->request.from_files && !plan->ChangesVersion() && !plan->request.adopt;
+  if (names.empty() && !listed) return OkStatus();
   std::string known;
   for (const PlannedMember& member : plan->members) {
     known += (known.empty() ? "" : ", ") + member.name;
@@ -120,12 +131,19 @@ Status SelectMembers(const std::vector<std::string>& names, Plan* plan) {
 
 void AddCompanions(const World& world, Plan* plan) {
   if (!plan->ChangesImages()) return;
+  const bool from_files = plan->request.from_files;
   for (const CompanionSpec& spec : plan->spec.companions) {
+    if (!plan->request.MovesCompanions()) break;
     PlannedMember companion = ToPlanned(spec, plan->Target());
     const ServiceView* service = world.Service(spec.host, spec.project, spec.service);
+    if (from_files && (service == nullptr || !ImageDiffers(*service))) continue;
+    if (from_files) {
+      companion.to_image = service->image;
+      PlanLocalImage(*service, &companion);
+    }
     if (service != nullptr) {
       const bool ahead = service->container && service->image == companion.to_image &&
-                         IsFileAhead(world, *plan, spec);
+                         (from_files || IsFileAhead(world, *plan, spec));
       companion.from_image = ahead ? service->container->image : service->image;
       NoteContainer(*service, &companion);
     }
@@ -133,10 +151,10 @@ void AddCompanions(const World& world, Plan* plan) {
         std::any_of(plan->companions.begin(), plan->companions.end(),
                     [&](const PlannedMember& c) { return c.name == companion.name; });
     if (taken) companion.name = spec.project + "/" + companion.name;
-    if (companion.from_image != companion.to_image)
+    if (from_files || companion.from_image != companion.to_image)
       plan->companions.push_back(std::move(companion));
   }
-  AddSharers(world, plan);
+  if (!from_files) AddSharers(world, plan);
 }
 
 // A member of a full stop may have been seen by no node.

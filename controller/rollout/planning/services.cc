@@ -89,7 +89,11 @@ ClusterObservation ObserveService(const ClusterSpec& spec, const std::vector<Hos
 
 PlanRequest CompletedByFile(const PlanRequest& request, const ClusterSpec& spec) {
   PlanRequest completed = request;
-  if (!spec.service) return completed;
+  const bool sets_image = request.kind != Kind::kRestart || !request.image.empty();
+  if (spec.external_files && sets_image) completed.from_files = true;
+  // The files name one version, so there is one hop.
+  if (completed.from_files) completed.follow_path = false;
+  if (!spec.service || completed.from_files) return completed;
   completed.follow_path = false;  // each version is one step away
   const bool names_image = request.kind == Kind::kUpgrade && !request.to_version.empty();
   if (names_image && request.image.empty()) {
@@ -150,6 +154,10 @@ int AssignServiceBatches(const Rules& rules, std::vector<PlannedMember>* members
 }
 
 std::string WayBackOfService(const Plan& plan) {
+  if (plan.request.from_files) {
+    return "until a container starts " + plan.Target() +
+           ": abort. After that, revert the files and roll them out";
+  }
   for (const PlannedMember& member : plan.members) {
     if (!KeepsData(plan, member)) continue;
     return "until a container starts " + plan.Target() +
@@ -161,7 +169,8 @@ std::string WayBackOfService(const Plan& plan) {
 }
 
 bool KeepsData(const Plan& plan, const PlannedMember& member) {
-  return !plan.OfService() || !member.data_path.empty();
+  return !plan.OfService() || !plan.ChangesVersion() || plan.request.from_files ||
+         !member.data_path.empty();
 }
 
 }  // namespace drover::rollout

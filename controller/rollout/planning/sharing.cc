@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/words.h"
+#include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -22,7 +23,7 @@ const Spec* Find(const std::vector<Spec>& specs, const ServicePlace& place) {
 std::string ImageFor(const ClusterSpec& spec, const PlanRequest& request, const World& world,
                      const ServicePlace& place) {
   if (const CompanionSpec* companion = Find(spec.companions, place)) {
-    return CompanionImage(*companion, request.to_version);
+    return request.MovesCompanions() ? CompanionImage(*companion, request.to_version) : "";
   }
   const ServiceView* service = world.Service(place.host, place.project, place.service);
   const bool member = Find(spec.members, place) != nullptr;
@@ -41,6 +42,7 @@ bool HasDoneItsWork(const ServiceView& service, const std::string& image) {
 // an upgrade that ended half way.
 bool IsLeftBehind(const PlanRequest& request, const ServiceView& member,
                   const ServiceView& service) {
+  if (request.from_files) return ImageDiffers(service);
   return (request.adopt || FileIsAhead(request, member)) && service.container &&
          service.container->image != service.image &&
          ParseImage(service.image).tag == request.to_version;
@@ -91,7 +93,7 @@ bool IsDashboards(const std::string& image) {
 ClusterSpec WithSharingDashboards(const ClusterSpec& spec, const PlanRequest& request,
                                   const World& world) {
   ClusterSpec whole = spec;
-  if (spec.service || request.kind != Kind::kUpgrade || request.to_version.empty()) return whole;
+  if (spec.service || !request.MovesCompanions()) return whole;
   for (const MemberSpec& member : spec.members) {
     const ProjectView* project = world.Project(member.host, member.project);
     const ServiceView* service = project == nullptr ? nullptr : project->Service(member.service);

@@ -1,5 +1,6 @@
 #include "controller/rollout/planning/wanted_image.h"
 
+#include "common/base/retained_image.h"
 #include "controller/rollout/planning/version.h"
 
 namespace drover::rollout {
@@ -18,15 +19,27 @@ std::string DescribeTag(const std::string& image, const std::string& version) {
 
 std::string WantedImage(const PlanRequest& request, const std::string& image) {
   if (image.empty()) return "";
-  if (request.kind == Kind::kRestart) return image;
+  if (request.from_files) return image;
   if (!request.image.empty()) return request.image;
+  if (request.kind == Kind::kRestart) return image;
   return request.to_version.empty() ? "" : WithTag(image, request.to_version);
 }
 
 bool FileIsAhead(const PlanRequest& request, const ServiceView& service) {
-  return request.kind == Kind::kUpgrade && service.container &&
+  return (request.kind == Kind::kUpgrade || request.HasTarget()) && service.container &&
          service.container->image != service.image && !service.image.empty() &&
          WantedImage(request, service.image) == service.image;
+}
+
+std::string WantedImage(const PlanRequest& request, const CompanionSpec& companion,
+                        const ServiceView* service) {
+  if (!request.from_files) return CompanionImage(companion, request.to_version);
+  return service == nullptr ? "" : service->image;
+}
+
+std::string SourceImage(const PlannedMember& member) {
+  if (member.restores_image.empty()) return member.to_image;
+  return RetainedImage(member.project, member.service, member.restores_image);
 }
 
 const std::string& PresentImage(const PlanRequest& request, const ServiceView& service) {

@@ -27,6 +27,13 @@ std::string WantedImage(const PlanRequest& request, const std::string& image);
 // another image: somebody has edited it, or an upgrade ended half way.
 bool FileIsAhead(const PlanRequest& request, const ServiceView& service);
 
+// The image that the request gives a companion. `service` may be null.
+std::string WantedImage(const PlanRequest& request, const CompanionSpec& companion,
+                        const ServiceView* service);
+
+// Where the member's new image is now: under its own name, or retained under another one.
+std::string SourceImage(const PlannedMember& member);
+
 // The image that the service runs: what the file names, but where that is ahead.
 const std::string& PresentImage(const PlanRequest& request, const ServiceView& service);
 

@@ -5,6 +5,7 @@
 #include "common/base/capabilities.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_plan.h"
 
 namespace drover::rollout {
@@ -76,7 +77,7 @@ StatusOr<const Rollout*> FindRollbackToRevert(const RolloutId& named,
   const Rollout* first = nullptr;
   std::set<std::string> replaced;
   for (auto it = newest.begin(); it != newest.end(); ++it) {
-    if (!it->plan->ChangesImages() || !NewImageRan(*it)) continue;
+    if (!it->plan->ChangesVersion() || !NewImageRan(*it)) continue;
     if (!IsRevertible(*it) || it->plan->undo->rollout != found->plan->undo->rollout) {
       if (it > found) break;
       return FailedPrecondition("rollback " + named.str() + " cannot be reverted: rollout " +
@@ -117,6 +118,12 @@ Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgra
     for (PlannedMember& member : plan.members) member.batch = plan.batches++;
   }
   for (PlannedMember& one : plan.companions) std::swap(one.from_image, one.to_image);
+  plan.request.from_files = plan.request.from_files || spec.external_files;
+  for (auto* planned : {&plan.members, &plan.companions}) {
+    for (PlannedMember& one : *planned) {
+      one.restores_image = one.retains_image ? RetainedName(rollback.id) : "";
+    }
+  }
   return plan;
 }
 
@@ -132,6 +139,7 @@ void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan) {
       const ServiceView* service = world.Service(one.host, one.project, one.service);
       if (service != nullptr && !service->image.empty()) one.from_image = service->image;
       one.image_id = service != nullptr && service->container ? service->container->image_id : "";
+      if (plan->request.from_files) PlanReturnFromFiles(plan->TargetOf(one), world, &one);
       const bool never_moved = !confirmed.contains(one.name) &&
                                world.hosts_with_copies_told.contains(one.host) &&
                                !world.cold_copies.contains(CopyName(one, plan->undo->copies));

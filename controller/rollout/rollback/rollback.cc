@@ -9,6 +9,7 @@
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/version.h"
+#include "controller/rollout/rollback/undo_files.h"
 
 namespace drover::rollout {
 namespace {
@@ -282,6 +283,8 @@ WayBack FindWayBack(const Rollout& rollout, const ClusterObservation* cluster, i
 
 std::vector<std::string> WaysBackAhead(const Plan& plan) {
   if (!plan.ChangesImages() || plan.undo) return {};
+  if (!plan.ChangesVersion())
+    return {"the version stays, so without loss: " + HowToReturnToImage(plan)};
   if (plan.OfService()) return {WayBackOfService(plan)};
   const std::string& old = plan.from_version;
   std::vector<std::string> ways;
@@ -311,12 +314,13 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
     ways.push_back("at any time: your own restore of " + own +
                    ", by hand, loses what was written since it was made");
   }
+  if (plan.request.from_files) ways.emplace_back("before a rollback, revert the Compose files");
   return ways;
 }
 
 void NoteWayBack(Engine& e, const World& world) {
   // There is nothing to go back to, or no cluster to ask.
-  if (!e.plan().ChangesImages() || e.plan().undo || e.plan().OfService()) return;
+  if (!e.plan().ChangesVersion() || e.plan().undo || e.plan().OfService()) return;
   if (!world.cluster_error.empty()) return;
   e.r().rollback = FindWayBack(e.r(), &world.cluster).ToString();
 }

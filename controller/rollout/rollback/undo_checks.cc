@@ -9,6 +9,7 @@
 #include "controller/rollout/planning/restore.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_validation.h"
 
@@ -69,7 +70,8 @@ Finding HostsAllow(const Plan& plan, const World& world) {
     if (!project->error.empty()) said.insert(member.host + ": " + project->error);
     for (const std::string& denial : project->denials) said.insert(member.host + ": " + denial);
     const ImageEdit* edit = project->Edit(member.service, member.to_image);
-    if (edit != nullptr && !edit->error.empty()) said.insert(member.host + ": " + edit->error);
+    if (edit != nullptr && !edit->error.empty() && plan.EditsFiles())
+      said.insert(member.host + ": " + edit->error);
   }
   if (said.empty()) return Pass("every host's policy allows the rollback's operations");
   return Block(Join({said.begin(), said.end()}),
@@ -246,6 +248,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   results.push_back(CheckForegroundCompose(plan, world));
   results.push_back(CheckRollbackImages(plan, world));
   if (plan.undo->tier == 3) results.push_back(CheckRestoreRequests(plan, world));
+  if (plan.request.from_files) results.push_back(CheckRevertedFiles(plan, world));
   return results;
 }
 

@@ -5,6 +5,7 @@
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/own_repository.h"
@@ -13,6 +14,8 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/undo_files.h"
 
 namespace drover::rollout {
 namespace {
@@ -23,6 +26,12 @@ const ClusterObservation* ClusterOf(const World& world) {
 
 Status CheckUndoable(const Rollout& undone) {
   const std::string id = undone.id.str();
+  if (undone.plan->ChangesImages() && !undone.plan->ChangesVersion()) {
+    return FailedPrecondition("rollout " + id +
+                              " kept the version, so no data has to be rolled back. To return to "
+                              "the previous image: " +
+                              HowToReturnToImage(*undone.plan));
+  }
   if (undone.plan->OfService()) {
     const std::string& name = undone.plan->spec.name;
     return FailedPrecondition(
@@ -111,6 +120,7 @@ std::string SeveralFoldersOf(const PlannedMember& member, const World& world) {
 std::string ImageBefore(PlannedMember was, const Plan& undone, const World& world) {
   const std::string& version = undone.from_version;
   was.from_image = OriginalImage(was, undone);
+  if (undone.request.from_files) return was.from_image;  // what reverted files name
   const std::string exact = WithTag(was.from_image, version);
   const bool pinned = !ParseImage(was.from_image).digest.empty();
   if (pinned || KindOfTag(was.from_image, version) != TagKind::kFloating) return was.from_image;
@@ -121,12 +131,18 @@ std::string ImageBefore(PlannedMember was, const Plan& undone, const World& worl
   return exact;
 }
 
+// The name under which the undone rollout retained the member's image; empty if it did not.
+std::string RetainedBy(const Plan& undone, const PlannedMember& was) {
+  return was.retains_image ? RetainedName(RolloutId(undone.id.str())) : "";
+}
+
 // The member as it is now, on its way back to the image from before.
 StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change, const Plan& undone,
                                   const World& world) {
   PlannedMember member = was;
   member.to_image = ImageBefore(was, undone, world);
   member.from_image = was.to_image;
+  member.restores_image = RetainedBy(undone, was);
   member.cold_copy.clear();
   member.batch = 0;
   member.elected_manager = false;
@@ -175,6 +191,7 @@ void AddMembers(const Rollout& undone, const World& world, Plan* plan, Status* s
       *status = member.status();
       return;
     }
+    if (plan->request.from_files) PlanReturnFromFiles(plan->Target(), world, &*member);
     // The last that was upgraded goes first.
     member->batch = tier == 1 ? static_cast<int>(plan->members.size()) : 0;
     plan->members.push_back(std::move(*member));
@@ -198,11 +215,16 @@ void AddCompanions(const Rollout& undone, const World& world, Plan* plan) {
   for (const PlannedMember& was : companions) {
     const ServiceView* service = world.Service(was.host, was.project, was.service);
     const std::string before = ImageBefore(was, *undone.plan, world);
-    if (service == nullptr || service->image == before) continue;
+    const bool from_files = plan->request.from_files;
+    if (service == nullptr) continue;
+    const bool old_container = !service->container || HasOldImage(was, *service->container);
+    if (from_files ? old_container : service->image == before) continue;
     PlannedMember companion = was;
     companion.from_image = service->image;
     companion.image_id = service->container ? service->container->image_id : "";
     companion.to_image = before;
+    companion.restores_image = RetainedBy(*undone.plan, was);
+    if (from_files) PlanReturnFromFiles(plan->Target(), world, &companion);
     plan->companions.push_back(std::move(companion));
   }
 }
@@ -329,7 +351,11 @@ std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
 
 std::vector<PlannedMember> ReturningMembers(const Rollout& undone, const World& world) {
   std::vector<PlannedMember> members = undone.plan->members;
-  for (PlannedMember& member : members) member.to_image = ImageBefore(member, *undone.plan, world);
+  members.insert(members.end(), undone.plan->companions.begin(), undone.plan->companions.end());
+  for (PlannedMember& member : members) {
+    member.to_image = ImageBefore(member, *undone.plan, world);
+    member.restores_image = RetainedBy(*undone.plan, member);
+  }
   return members;
 }
 
@@ -366,6 +392,7 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& undone, int tier, const World& 
   request.to_version = undone.plan->from_version;
   request.undoes = id;
   request.tier = way.tier;
+  request.from_files = undone.plan->request.from_files;
   return request;
 }
 

@@ -12,12 +12,12 @@ namespace {
 
 Finding JudgeRollbackImage(const Plan& plan, const PlannedMember& member, const World& world) {
   const std::string& version = plan.Target();
-  const std::string what = member.to_image + " on " + member.host;
-  const std::string remedy = "pull or load an image of OpenSearch " + version +
+  const std::string what = SourceImage(member) + " on " + member.host;
+  const std::string remedy = "pull, load or build an image of OpenSearch " + version +
                              " there, and give it that name with docker tag";
   const ProjectView* project = world.Project(member.host, member.project);
   for (const ImageView& image : project == nullptr ? std::vector<ImageView>() : project->images) {
-    if (image.reference != member.to_image) continue;
+    if (image.reference != SourceImage(member)) continue;
     if (!image.present && !image.not_found.empty()) {
       return Block(what + " is missing, also in its registry: " + image.not_found, remedy);
     }

@@ -10,6 +10,7 @@ namespace {
 
 // An image that a host has is not asked of a registry, which may be away tonight.
 void NoteImages(Engine& e, const World& world) {
+  if (e.plan().request.from_files) return;  // PlannedMember::to_image_id says so
   for (int i = 0; i < e.slots(); ++i) {
     const ProjectView* project = world.Project(e.planned(i).host, e.planned(i).project);
     if (project == nullptr) continue;

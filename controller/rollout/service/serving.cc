@@ -129,7 +129,7 @@ void OnServing(Engine& e, int i, const ContainerSeen& seen) {
 // A member of the present batch has failed for good: RESTORING will give the old image to those of
 // the batch that run the new one, where that may be. Returns a sentence for the operator.
 std::string TakeBatchBack(Engine& e) {
-  if (!e.plan().ChangesImages()) return "";
+  if (!e.plan().ChangesVersion() || !e.plan().EditsFiles()) return "";
   std::string back, stays;
   for (int i = 0; i < e.members(); ++i) {
     MemberState& m = e.member(i);
@@ -162,7 +162,7 @@ void FinishService(Engine& e) {
   const std::string all = std::to_string(e.members());
   const std::string& target = e.plan().Target();
   if (skipped.empty()) {
-    e.r().outcome = {(e.plan().ChangesImages()
+    e.r().outcome = {(e.plan().ChangesVersion()
                           ? "versions: all " + all + " nodes at "
                           : "restarted: all " + all + " containers, still at ") +
                      target};

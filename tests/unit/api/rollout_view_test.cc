@@ -59,6 +59,7 @@ TEST(RollbackNowTest, NothingToRollBack) {
   Rollout restart = TestRollout();
   const auto plan = Copy(restart);
   plan->request.kind = rollout::Kind::kRestart;
+  plan->request.to_version.clear();
   restart.plan = plan;
   EXPECT_EQ(RollbackNow(restart),
             "none is needed: the image stays, so any node can be started again");

@@ -71,7 +71,7 @@ TEST_F(LeftoversTest, AsksAndTakesNoForAnAnswer) {
 
 TEST_F(LeftoversTest, WhereTwoHaveTheNameTheKindDecides) {
   EXPECT_THAT(Run({"leftovers", "remove", "h2/search/os", "drover-2", "-y"}).err,
-              HasSubstr("--kind copy or --kind volume"));
+              HasSubstr("--kind copy, --kind volume"));
   EXPECT_EQ(fleet_.removal.host(), "");
   EXPECT_EQ(Run({"leftovers", "remove", "h2/search/os", "drover-2", "-y", "--kind", "volume"}).exit,
             Exit::kOk);

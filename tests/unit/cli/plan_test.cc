@@ -1,6 +1,5 @@
 // plan, apply, upgrade: what is called, in which order, and how each refusal ends.
 #include "common/base/files.h"
-#include "controller/cli/render/checks.h"
 #include "tests/unit/cli/fake_control.h"
 
 namespace drover::cli {
@@ -72,6 +71,19 @@ TEST_F(PlanTest, UpgradeRunsToItsEnd) {
   EXPECT_EQ(started_, "7f3c9a1e");
   EXPECT_TRUE(Has(result.out, "plan 7f3c9a1e"));
   EXPECT_TRUE(Has(result.err, "SUCCEEDED"));
+}
+
+TEST_F(PlanTest, FromFilesStartsNothingIfNothingDiffersOrTheControllerIsOlder) {
+  const std::vector<std::string> command = {"upgrade", "search-prod", "--from-files",
+                                            "--yes",   "-o",          "json"};
+  const Result older = Run(command);
+  EXPECT_TRUE(created_.from_files());
+  EXPECT_TRUE(Has(older.err, "does not support --from-files")) << older.err;
+  plan_.set_changed(false);
+  const Result result = Run(command);
+  EXPECT_EQ(result.exit, Exit::kOk) << result.err;
+  EXPECT_TRUE(Has(result.out, "\"changed\": false")) << result.out;
+  EXPECT_EQ(started_, "");
 }
 
 TEST_F(PlanTest, RestartOfSomeMembers) {
@@ -413,31 +425,6 @@ TEST_F(PlanTest, JsonOfAnUpgradeIsTheRolloutAlone) {
   EXPECT_TRUE(Has(result.out, "ROLLOUT_STATE_SUCCEEDED"));
   EXPECT_EQ(result.out.front(), '{');
   EXPECT_TRUE(Has(result.err, "plan 7f3c9a1e"));
-}
-
-TEST(RenderChecks, AScriptIsNeitherWrappedNorCut) {
-  const std::string script = "cd '/srv/two  spaces/" + std::string(80, 'x') + "'\n  true\n";
-  Checks checks;
-  v1::CheckResult& check = *checks.Add();
-  check.set_verdict(v1::VERDICT_BLOCK);
-  check.set_remedy("paste this\n\n" + script + "\x1b[2Jdone");
-  View view;
-  view.width = 60;
-  EXPECT_TRUE(Has(Print(RenderChecks(checks, view), view), "paste this\n\n" + script + "done\n\n"));
-}
-
-TEST(RenderChecks, CountsWhatWasNotCheckedAndGivesEachReasonOnce) {
-  Checks checks;
-  for (const char* id : {"P2", "P3"}) {
-    v1::CheckResult& check = *checks.Add();
-    check.set_id(id);
-    check.set_verdict(v1::VERDICT_NOT_CHECKED);
-    check.set_evidence("the cluster is unreachable");
-  }
-  EXPECT_EQ(Print(RenderChecks(checks, View()), View()),
-            "checks   0 passed · 0 warnings · 2 not checked · 0 blocking\n"
-            "  not checked P2, P3\n"
-            "              the cluster is unreachable\n");
 }
 
 }  // namespace

@@ -61,6 +61,13 @@ TEST(LabelsTest, AreNoPlaceForSecrets) {
   EXPECT_THAT(Message(spec.status()), Not(HasSubstr("hunter2")));
 }
 
+TEST(FilesTest, AreExternalOnlyIfTheFileSaysSo) {
+  EXPECT_TRUE(With("files: external")->external_files);
+  EXPECT_FALSE(With("")->external_files);
+  EXPECT_THAT(Message(With("files: git").status()),
+              HasSubstr("search.yaml:2:8: files is \"git\"; expected external"));
+}
+
 TEST(StayTest, IsAMinorVersion) {
   EXPECT_EQ(With("stay: \"2.19\"")->stay, "2.19");
   EXPECT_EQ(With("stay: 2.10")->stay, "2.10");

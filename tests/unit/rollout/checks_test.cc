@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -48,9 +49,13 @@ TEST(ChecksTest, TitlesNameASubjectWithoutMakingAClaim) {
   }
 }
 
+size_t ChecksOfAnUpgrade() {
+  return static_cast<size_t>(std::ranges::count(AllChecks(), false, &Check::of_files));
+}
+
 TEST(ChecksTest, AHealthyWorldPassesAll) {
   const auto results = RunChecks(UpgradeRequest(), HealthySpec(), HealthyWorld());
-  EXPECT_EQ(results.size(), AllChecks().size());
+  EXPECT_EQ(results.size(), ChecksOfAnUpgrade());
   for (const CheckResult& result : results) {
     EXPECT_EQ(result.verdict, Verdict::kPass) << result.id << " " << result.evidence;
     EXPECT_FALSE(result.evidence.empty()) << result.id;
@@ -72,7 +77,7 @@ TEST(ChecksTest, AClusterThatDoesNotAnswerIsP1AndHostsAreStillChecked) {
   world.cluster_error = "no endpoint answers: connection refused";
   ExpectBlocks(RunOne("P1", world), "connection refused");
   RunOne("P23", world);
-  EXPECT_EQ(RunChecks(UpgradeRequest(), HealthySpec(), world).size(), AllChecks().size());
+  EXPECT_EQ(RunChecks(UpgradeRequest(), HealthySpec(), world).size(), ChecksOfAnUpgrade());
   testing::ExpectNotChecked(RunOne("P2", world), "the cluster is unreachable");
 }
 

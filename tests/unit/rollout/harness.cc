@@ -140,6 +140,7 @@ World Harness::Now() const {
     if (!member.container) {
       service.container.reset();
     } else if (service.container) {
+      if (member.container->id.starts_with("new-")) service.container->id = member.container->id;
       service.container->image = member.container->image;
       service.container->state = member.container->state;
     }

@@ -54,6 +54,7 @@ TEST(RollbackTest, ThePlanSaysWhichWaysBackThereWillBe) {
   EXPECT_THAT(WaysBackAhead(plan), IsEmpty());
   plan.undo.reset();
   plan.request.kind = Kind::kRestart;
+  plan.request.to_version.clear();
   EXPECT_THAT(WaysBackAhead(plan), IsEmpty());
 }
 

@@ -18,7 +18,7 @@ TEST(ComposeConfig, ReadsJsonOfV2) {
   EXPECT_EQ(os1.stop_grace_period, Millis(90'000));
   EXPECT_EQ(os1.environment,
             (std::map<std::string, std::string>{{"N", "5"}, {"SECRET", "x"}, {"node.name", "n1"}}));
-  EXPECT_EQ(config->services.at("web").image, "");
+  EXPECT_EQ(config->services.at("web").image, "lab-web");  // it only has build:
 }
 
 TEST(ComposeConfig, ReadsYamlOfV1) {

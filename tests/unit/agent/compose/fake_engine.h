@@ -100,6 +100,29 @@ class FakeEngine final : public Engine {
     return it->second;
   }
 
+  StatusOr<std::vector<std::string>> ListImageTags(const std::string& repository) override {
+    if (!down.ok()) return down;
+    std::vector<std::string> tags;
+    for (const auto& [name, image] : images) {
+      if (name.starts_with(NormalizeRepository(repository) + ":")) tags.push_back(name);
+    }
+    return tags;
+  }
+
+  Status TagImage(const std::string& id, const std::string& reference) override {
+    for (const auto& [name, image] : images) {
+      if (image.id != id) continue;
+      images[ParseImageReference(reference)->Canonical()] = image;
+      return OkStatus();
+    }
+    return NotFound("No such image: " + id);
+  }
+
+  Status RemoveImageTag(const std::string& reference) override {
+    if (images.erase(ParseImageReference(reference)->Canonical()) > 0) return OkStatus();
+    return NotFound("No such image: " + reference);
+  }
+
   StatusOr<std::vector<std::string>> ListImageFolder(const std::string& reference,
                                                      const std::string& folder,
                                                      const CallLimits&) override {

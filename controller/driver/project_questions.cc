@@ -1,0 +1,136 @@
+#include "controller/driver/project_questions.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/version.h"
+#include "controller/rollout/planning/wanted_image.h"
+
+namespace drover::driver {
+namespace {
+
+// As its host last reported it; null where it has not.
+const rollout::ServiceView* Reported(const rollout::HostView& host,
+                                     const rollout::MemberSpec& member) {
+  const rollout::ProjectView* project = host.Project(member.project);
+  return project == nullptr ? nullptr : project->Service(member.service);
+}
+
+// The version that the cluster runs: its nodes say it, and only where they do not the tag.
+std::optional<rollout::Version> PresentVersion(const rollout::ClusterObservation& cluster,
+                                               const rollout::ServiceView& service) {
+  if (const auto lowest = rollout::LowestVersion(cluster)) return lowest;
+  return rollout::ParseVersion(rollout::ParseImage(service.image).tag);
+}
+
+// The verbs that the rollout would order for the member.
+std::vector<std::string> VerbsFor(const rollout::PlanRequest& request,
+                                  const rollout::ClusterObservation& cluster,
+                                  const rollout::ServiceView* service) {
+  if (request.kind == rollout::Kind::kRestart && !request.HasTarget())
+    return {"StopService", "UpService"};
+  std::vector<std::string> verbs = {"PullImage", "SetImage", "StopService", "UpService"};
+  if (request.from_files) std::erase(verbs, "SetImage");
+  if (request.kind == rollout::Kind::kRollback) {
+    verbs.push_back(request.tier == 2 ? "RestoreVolume" : "SetAsideVolume");
+    return verbs;
+  }
+  if (request.strategy == rollout::Strategy::kFull) {
+    verbs.push_back("CopyVolume");
+    return verbs;
+  }
+  if (service == nullptr) return verbs;
+  const auto from = PresentVersion(cluster, *service);
+  const auto to = rollout::ParseVersion(request.to_version);
+  if (from && to && from->major < to->major) verbs.push_back("CopyVolume");
+  return verbs;
+}
+
+// What is asked about the image that the member would run, and about the edit of its file.
+void AskAboutImage(const rollout::PlanRequest& request, const rollout::ServiceView& service,
+                   fleet::ProjectQuestion* question) {
+  const std::string wanted = rollout::WantedImage(request, service.image);
+  if (!wanted.empty()) question->images.push_back(wanted);
+  if (request.from_files) return;
+  if (!wanted.empty() && (request.kind != rollout::Kind::kRestart || request.HasTarget())) {
+    question->wanted_images[service.name] = wanted;
+  } else if (service.container && service.container->image != service.image) {
+    // Why does the file not name what runs? Its host says what keeps it from that.
+    question->wanted_images[service.name] = service.container->image;
+  }
+}
+
+// Where a rollback that edits no file finds its image, and which line has to name it.
+void AskAboutReturn(const rollout::PlannedMember& one, const rollout::ServiceView* service,
+                    fleet::ProjectQuestion* question) {
+  const std::string source = rollout::SourceImage(one);
+  if (std::ranges::count(question->images, source) == 0) question->images.push_back(source);
+  if (service != nullptr && service->image != one.to_image) {
+    question->wanted_images[one.service] = one.to_image;
+  }
+}
+
+void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& host,
+                    const ObserveOptions& options, const rollout::ClusterObservation& cluster,
+                    fleet::ProjectQuestion* question) {
+  const rollout::ServiceView* service = Reported(host, member);
+  question->environment_keys = rollout::WantedEnvironment();
+  question->variable_names = {rollout::kAdminPassword};
+  question->verbs = VerbsFor(options.request, cluster, service);
+
+  if (options.preflight) question->compared_services.push_back(member.service);
+  question->processes = options.images || options.preflight;
+  rollout::PlanRequest request = options.request;
+  for (const rollout::PlannedMember& one : options.returning) {
+    if (one.host == member.host && one.project == member.project && one.service == member.service) {
+      request.image = one.to_image;
+      if (request.from_files) AskAboutReturn(one, service, question);
+    }
+  }
+  if (service != nullptr) AskAboutImage(request, *service, question);
+  if (!options.images) return;
+  question->image_folder = rollout::PluginFolder();
+  if (options.request.to_version.empty()) return;
+  question->image_paths = rollout::ProgramPaths(options.request.to_version);
+}
+
+}  // namespace
+
+Questions QuestionsFor(const rollout::ClusterSpec& spec, const ObserveOptions& options,
+                       const rollout::World& world) {
+  Questions questions;
+  for (const rollout::MemberSpec& member : spec.members) {
+    const rollout::HostView* host = world.Host(member.host);
+    if (host == nullptr || !host->connected) continue;
+    AskAboutMember(member, *host, options, world.cluster,
+                   &questions[{member.host, member.project}]);
+  }
+  const bool upgrades = options.request.MovesCompanions();
+  if (!upgrades && options.request.kind != rollout::Kind::kRollback) return questions;
+  for (const rollout::CompanionSpec& companion : spec.companions) {
+    const rollout::HostView* host = world.Host(companion.host);
+    if (host == nullptr || !host->connected) continue;
+    fleet::ProjectQuestion& question = questions[{companion.host, companion.project}];
+    if (options.preflight) question.compared_services.push_back(companion.service);
+    const rollout::ServiceView* service =
+        Reported(*host, {companion.host, companion.project, companion.service, ""});
+    if (options.request.from_files && question.verbs.empty()) {
+      question.verbs = {"PullImage", "StopService", "UpService"};
+    }
+    for (const rollout::PlannedMember& one : options.returning) {
+      const bool same = one.host == companion.host && one.project == companion.project &&
+                        one.service == companion.service;
+      if (same && options.request.from_files) AskAboutReturn(one, service, &question);
+    }
+    if (options.request.from_files && options.preflight) question.processes = true;
+    const std::string image = rollout::WantedImage(options.request, companion, service);
+    if (!upgrades || image.empty()) continue;
+    question.images.push_back(image);
+    if (!options.request.from_files) question.wanted_images[companion.service] = image;
+  }
+  return questions;
+}
+
+}  // namespace drover::driver

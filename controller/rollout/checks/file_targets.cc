@@ -1,0 +1,90 @@
+// Whether the images that the Compose files name are one target that the rollout can reach.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "common/base/capabilities.h"
+#include "controller/rollout/checks/hosts.h"
+#include "controller/rollout/planning/from_files.h"
+#include "controller/rollout/planning/version.h"
+#include "controller/rollout/planning/wanted_image.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr char kDeliverFiles[] = "put the same revision of the files on every host";
+
+// The first other node whose image `fits`; null if there is none.
+const Match* OtherNaming(const CheckInput& in, const Match& match, const auto& fits) {
+  const auto found = std::ranges::find_if(in.matches, [&](const Match& other) {
+    return &other != &match && other.service != nullptr && fits(other);
+  });
+  return found == in.matches.end() ? nullptr : &*found;
+}
+
+Problem VersionProblem(const CheckInput& in, const Match& match) {
+  const std::string& target = in.request.to_version;
+  const std::string image = WantedImage(in.request, match.service->image);
+  const std::string version = VersionInTag(in.spec, match, image);
+  if (target.empty() || version.empty() || version == target) return {};
+  if (!in.request.from_files) {
+    return {image + " is version " + version + ", and a restart stays at " + target,
+            "drover upgrade " + in.spec.name + " --to " + version + " --image " + image};
+  }
+  const std::string what = Place(*match.spec) + ": its files name " + version;
+  const Match* other = OtherNaming(in, match, [&](const Match& one) {
+    return VersionInTag(in.spec, one, one.service->image) == target;
+  });
+  if (other != nullptr) {
+    return {what + ", those of " + Place(*other->spec) + " name " + target, kDeliverFiles};
+  }
+  return {what + ", not " + target,
+          "Drover does not edit these files: change the image there, or omit --to"};
+}
+
+Problem DigestProblem(const CheckInput& in, const Match& match) {
+  const std::string& image = match.service->image;
+  const ImageReference own = ParseImage(image);
+  const Match* other = OtherNaming(in, match, [&](const Match& one) {
+    const ImageReference named = ParseImage(one.service->image);
+    return &one < &match && named.repository == own.repository && named.tag == own.tag &&
+           named.digest != own.digest;
+  });
+  if (other == nullptr) return {};
+  return {Place(*match.spec) + ": its files name " + image + ", those of " + Place(*other->spec) +
+              " name " + other->service->image,
+          kDeliverFiles};
+}
+
+}  // namespace
+
+Problem LocalImageProblem(const HostView& host, const ProjectView& project,
+                          const ServiceView& service) {
+  const std::string where = ServicePlace{host.name, project.name, service.name}.Text();
+  if (service.built && service.image_id.empty()) {
+    return {
+        where + ": its image " + service.image + " has not been built",
+        "docker compose build " + service.name + " in " + project.working_dir + " on " + host.name};
+  }
+  // An older agent would pull a name that was built here, or start whatever the files name.
+  const bool too_old =
+      !host.capabilities.contains(capability::kGuardedRecreate) ||
+      (TagHasMoved(service) && !host.capabilities.contains(capability::kLocalImages));
+  if (!too_old) return {};
+  return {where + ": the agent is too old to roll out " + service.image + " from its files",
+          "upgrade drover-agent on " + host.name};
+}
+
+Problem FileTargetProblem(const CheckInput& in, const Match& match) {
+  if (Problem version = VersionProblem(in, match); !version.empty()) return version;
+  if (!in.request.from_files) return {};
+  const std::string& image = match.service->image;
+  if (!in.request.image.empty() && in.request.image != image) {
+    return {Place(*match.spec) + ": its files name " + image + ", not " + in.request.image,
+            "Drover does not edit these files: change the image there, or omit --image"};
+  }
+  if (Problem digest = DigestProblem(in, match); !digest.empty()) return digest;
+  return LocalImageProblem(*match.host, *match.project, *match.service);
+}
+
+}  // namespace drover::rollout
