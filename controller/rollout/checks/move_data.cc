@@ -1,7 +1,6 @@
 #include "controller/rollout/checks/move_data.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <set>
 #include <string>
@@ -118,7 +117,7 @@ std::string SignalServer(const ContainerView& container) {
 // `echo`s make a failed read differ.
 std::vector<std::string> CopyLines(const ContainerView& container, const std::string& path,
                                    const std::string& volume) {
-  const std::string target = "/copy/" + std::filesystem::path(path).filename().string();
+  const std::string target = "/copy/" + path.substr(path.rfind('/') + 1);
   const std::string original = ShellWord(container.name + ":" + path);
   const std::string helper = volume + "-copy";
   return {

@@ -105,7 +105,7 @@ bool SelectChanged(const ClusterSpec& spec, const World& world, PlanRequest* req
 
 std::string VersionInTag(const ClusterSpec& spec, const Match& match, const std::string& image) {
   if (spec.service) return VersionIn(*spec.service, image);
-  const std::string tag = ParseImage(image).tag;
+  std::string tag = ParseImage(image).tag;
   if (!ParseVersion(tag)) return "";
   if (match.node == nullptr || !match.service->container) return tag;
   // A vendor's tag is the version of its own product.
