@@ -148,10 +148,10 @@ def remove() -> None:
     """Removes the last scenario's cluster in any state, also what its Compose file no longer names."""
     load.discard(NAME)
     for host in hosts.names():
-        local.remove(host)
         directory = hosts.folder(host) / "projects" / NAME
         if not directory.exists():
             continue
+        local.remove(host)
         for kind, listing, options in (("container", "-aq", ["-fv"]), ("volume", "-q", []), ("network", "-q", [])):
             match = f"label=com.docker.compose.project={NAME}" if kind == "container" else f"name=^{NAME}[-_]"
             if found := hosts.docker(host, kind, "ls", listing, "--filter", match).split():
