@@ -9,7 +9,8 @@ add_test(NAME lab_down COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lab down)
 set_tests_properties(lab_down PROPERTIES LABELS "lab;lab-all" FIXTURES_CLEANUP lab RUN_SERIAL TRUE TIMEOUT 300)
 
 add_test(NAME lab_scenario_unit COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/scenario_unit_test.py)
-set_tests_properties(lab_scenario_unit PROPERTIES LABELS unit TIMEOUT 60)
+add_test(NAME lab_walk_unit COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/walk_unit_test.py)
+set_tests_properties(lab_scenario_unit lab_walk_unit PROPERTIES LABELS unit TIMEOUT 60)
 
 # drover_lab_script(NAME LABEL SCRIPT ARGUMENTS...): a lab case in Python.
 function(drover_lab_script name label script)
@@ -20,6 +21,7 @@ endfunction()
 
 drover_lab_script(lab_isolation lab isolation_test.py)
 drover_lab_script(lab_from_files lab-all from_files_test.py ${PROJECT_BINARY_DIR}/bin)
+drover_lab_script(lab_move_data lab-all move_data_test.py ${PROJECT_BINARY_DIR}/bin)
 # scenario_unit_test.py checks what these seeds cover.
 set(quick_scenarios 152 428 637)
 foreach(seed ${quick_scenarios})

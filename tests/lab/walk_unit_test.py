@@ -52,7 +52,7 @@ class PrepareTest(unittest.TestCase):
 class VerdictTest(unittest.TestCase):
     def verify(self, uuid="one", version=project.NEW, documents=running.DOCUMENTS, named="new"):
         hits = [{"_id": key, "_source": body} for key, body in documents.items()]
-        node = mock.Mock(service="os", call=lambda *_: {"version": {"number": version}, "hits": {"hits": hits}})
+        node = mock.Mock(service="os", call=lambda *_: {"nodes": {"id": {"version": version}}, "hits": {"hits": hits}})
         site = running.Running(mock.Mock(services={"os": {"image": named}}), "h1")
         site.clusters = lambda: [running.Cluster("name", uuid, [node])]
         site.containers = lambda: {"os": {"Config": {"Image": "new"}}}

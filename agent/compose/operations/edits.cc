@@ -15,13 +15,18 @@ Status ComposeVerbs::DescribeEdit(const HostScan& scan, const ProjectView& view,
   if (way == nullptr) return NotFound("There is no service " + service + " in the project's files");
   DROVER_RETURN_IF_ERROR(way->files.status());
   const ProjectFiles& files = *way->files;
+  const ContainerSummary* found = scan.ContainerOf(way->place.name, service);
   const std::string build_file = BuildFileOf(files, service);
   if (!build_file.empty() &&
       parts_.engine->InspectImage(edit->image()).status().code() == StatusCode::kNotFound) {
-    return FailedPrecondition(BuiltHere(service, build_file));
+    // The containerd image store deletes an image when a build moves its last tag.
+    return FailedPrecondition(
+        BuiltHere(service, build_file) +
+        (found == nullptr ? ""
+                          : ". Before the build, keep the running image: docker tag " +
+                                found->image_id + " " + way->place.name + ":previous-" + service));
   }
   const std::string now = ResolveImage(files, service).value_or("");
-  const ContainerSummary* found = scan.ContainerOf(way->place.name, service);
   if (found != nullptr && !SameImage(now, edit->image())) {
     DROVER_ASSIGN_OR_RETURN(const ContainerDetail container,
                             parts_.engine->InspectContainer(found->id));

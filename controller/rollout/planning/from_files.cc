@@ -38,6 +38,7 @@ bool NeedsNewContainer(const Difference& difference) {
 bool MatchesItsFiles(const Match& match, const PlanRequest& request) {
   if (match.service == nullptr || match.node == nullptr || !match.service->container) return false;
   const ServiceView& service = *match.service;
+  if (!service.image_variable.empty()) return false;
   const bool compared = service.comparison && service.comparison->gaps.empty();
   return (compared || request.Waives("P31")) && !ImageDiffers(service) &&
          std::ranges::none_of(service.differences, NeedsNewContainer);

@@ -153,8 +153,9 @@ class Running:
             raise LabError("a cluster has another UUID")
         self.project.read(self.host)
         for node in (node for cluster in clusters for node in cluster.nodes):
-            if (version := node.call("GET", "/")["version"]["number"]) != NEW:
-                raise LabError(f"{node.service} runs {version}")
+            # GET / says 7.10.2 if the project asks for compatibility.
+            if (versions := {own["version"] for own in node.call("GET", "/_nodes/_local/os")["nodes"].values()}) != {NEW}:
+                raise LabError(f"{node.service} runs {', '.join(versions)}")
             node.call("POST", f"/{INDEX}/_refresh")
             hits = (node.call("GET", f"/{INDEX}/_search?size=1000") or {"hits": {"hits": []}})["hits"]["hits"]
             if {hit["_id"]: hit["_source"] for hit in hits} != DOCUMENTS:

@@ -90,6 +90,8 @@ class Upgrade:
                 file.write(f"{unset[1]}={project.shell.pop(unset[1])}\n")
             return self._done(f"moved {unset[1]} from the shell to .env")
         if "--from-files" in output and "--from-files" not in command and "build" in project.services[service]:
+            if keep := re.search(r"docker tag \S+ \S+", output):
+                running.must(keep[0].split())
             self._name_new_version()
             running.must(project.compose("build", service))
             return [*self._done("built the new image"), "--from-files"]
