@@ -64,7 +64,8 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
     request->set_to_version(asked.final_version.empty() ? asked.to_version : asked.final_version);
   request->set_image(asked.image_pattern.empty() ? asked.image : asked.image_pattern);
   request->set_adopt(asked.adopt);
-  if (!upgrade)
+  // From files, the planner selected the members.
+  if (!asked.from_files)
     for (const std::string& member : asked.members) request->add_members(member);
   request->set_accept_downtime(asked.accept_downtime);
   request->set_follow_path(asked.follow_path);
