@@ -20,6 +20,10 @@ function(drover_lab_script name label script)
 endfunction()
 
 drover_lab_script(lab_isolation lab isolation_test.py)
+drover_lab_script(lab_closed_ports lab closed_ports_test.py ${PROJECT_BINARY_DIR}/bin PlainTest)
+foreach(name Plain Secured Canary)
+  drover_lab_script(lab_closed_ports_${name} lab-all closed_ports_test.py ${PROJECT_BINARY_DIR}/bin Long${name}Test)
+endforeach()
 drover_lab_script(lab_from_files lab-all from_files_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_move_data lab-all move_data_test.py ${PROJECT_BINARY_DIR}/bin)
 # scenario_unit_test.py checks what these seeds cover.
