@@ -380,6 +380,8 @@ std::string ForeignSettings(const Engine& e, const ClusterObservation& cluster);
 
 // voting.cc
 bool IsManager(const PlannedMember& member);
+// Also a node that was down when it was planned, whose roles are therefore unknown.
+bool MayBeManager(const PlannedMember& member);
 // The node among those that stop whose vote has to go to another one first; empty: none.
 std::string VoteToMove(const Engine& e, const ClusterObservation& cluster,
                        const std::set<std::string>& stopping);

@@ -173,7 +173,7 @@ struct Dispatch {
     const std::optional<Outstanding> o = e.Take(event.id);
     if (!o) return;
     LearnNewUuid(event.world.cluster.endpoints, &e.r());
-    if (event.world.cluster_error.empty()) e.r().health = event.world.cluster.health.status;
+    e.r().health = event.world.cluster_error.empty() ? event.world.cluster.health.status : "";
     switch (e.r().phase) {
       case Phase::kChecking:
         return OnCheckingObserved(e, event.world);
@@ -233,7 +233,7 @@ struct Dispatch {
   void operator()(const HealthSeen& event) {
     const std::optional<Outstanding> o = e.Take(event.id);
     if (!o) return;
-    if (event.error.empty()) e.r().health = event.health.status;
+    e.r().health = event.error.empty() ? event.health.status : "";
     if (e.r().phase == Phase::kRestoring) return OnRestoringHealth(e, event);
     if (o->member == kOwnSlot) return OnRecoveredHealth(e, event);
     OnMemberHealth(e, o->member, event);

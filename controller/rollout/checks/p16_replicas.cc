@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,7 +16,8 @@ struct Gaps {
   std::set<std::string> search;  // search-only, with one search replica
 };
 
-Gaps FindGaps(const ClusterObservation& cluster) {
+Gaps FindGaps(const CheckInput& in) {
+  const ClusterObservation& cluster = in.world.cluster;
   Gaps gaps;
   std::set<std::string> open;
   for (const IndexView& index : cluster.indices) {
@@ -23,7 +25,10 @@ Gaps FindGaps(const ClusterObservation& cluster) {
     open.insert(index.name);
     if (index.replicas == 0) gaps.bare.insert(index.name);
   }
-  const Places places{cluster, {}, {}};
+  // A node that is down takes its replicas back when it returns.
+  const std::vector<NodeView> down(
+      static_cast<size_t>(std::ranges::count(in.matches, nullptr, &Match::node)));
+  const Places places{cluster, down, {}};
   for (const ShardCopies& shard : CopiesIn(cluster)) {
     if (!open.contains(shard.index)) continue;
     if (IsAloneForGood(places, shard)) gaps.alone.insert(shard.index);
@@ -49,7 +54,7 @@ std::string Evidence(const Gaps& gaps) {
 }
 
 Finding RunP16(const CheckInput& in) {
-  const Gaps gaps = FindGaps(in.world.cluster);
+  const Gaps gaps = FindGaps(in);
   const bool any = !gaps.bare.empty() || !gaps.alone.empty();
   if (!any && gaps.search.empty()) return Pass("every open index has a replica");
   if (in.request.strategy == Strategy::kFull) {
@@ -63,7 +68,7 @@ Finding RunP16(const CheckInput& in) {
   }
   const std::string evidence = Evidence(gaps);
   // A replica would have no node to be on: what is down is the cluster, and P5 asks for that.
-  if (in.world.cluster.nodes.size() == 1) {
+  if (in.world.cluster.nodes.size() == 1 && in.matches.size() <= 1) {
     if (in.request.accept_downtime) return Warn(evidence, "accepted: --accept-downtime");
     return Block(evidence,
                  "this is a single-node cluster; accept the downtime: drover " +

@@ -55,9 +55,10 @@ Finding RunP4(const CheckInput& in) {
     problems.push_back("node " + name + " is not listed under members in the cluster file");
   }
   if (!problems.empty()) {
-    return Block(
-        Join(problems),
-        "correct members (node: NAME maps a service to its node) and apply the cluster file again");
+    return Block(Join(problems),
+                 any_away ? "start the agent on each host that is not connected; see drover host ls"
+                          : "correct members (node: NAME maps a service to its node) and apply the "
+                            "cluster file again");
   }
   std::set<std::string> versions;
   for (const NodeView& node : in.world.cluster.nodes) versions.insert(node.version);

@@ -33,7 +33,7 @@ bool MayStart(const Engine& e, int i) {
   for (int other : e.Batch()) {
     if (e.member(other).copied_at) return false;
   }
-  if (IsManager(e.planned(i))) return true;
+  if (MayBeManager(e.planned(i))) return true;
   const MemberStep enough = e.plan().managers_answer ? MemberStep::kJoined : MemberStep::kUp;
   return AllPast(e, Managers(e, true), enough);
 }

@@ -86,8 +86,8 @@ bool NeverServed(const Rollout& rollout, const ClusterObservation* cluster) {
   for (size_t i = 0; i < rollout.members.size(); ++i) {
     const MemberState& m = rollout.members[i];
     if (!m.version.empty()) return false;
-    if (!IsManager(rollout.plan->members[i])) continue;
-    ++managers;
+    if (!MayBeManager(rollout.plan->members[i])) continue;
+    if (IsManager(rollout.plan->members[i])) ++managers;
     if (m.NewImageRan() && !m.crashed) ++may_run;
   }
   return may_run < managers / 2 + 1;

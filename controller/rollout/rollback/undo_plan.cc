@@ -157,6 +157,7 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   member.data_path = DataPathOf(was, world);
   // An earlier rollback may have given it another one, and a revert returns to the present one.
   const NodeView* node = NodeOf(was, world.cluster.nodes);
+  if (node != nullptr && was.node_id.empty()) member.roles = node->roles;
   if (node != nullptr && change == VolumeChange::kSetAside && node->version == undone.Target()) {
     member.node_id = node->id;
   }

@@ -30,6 +30,10 @@ bool IsManager(const PlannedMember& member) {
   return HasRole(member, "cluster_manager") || HasRole(member, "master");
 }
 
+bool MayBeManager(const PlannedMember& member) {
+  return IsManager(member) || (member.node_id.empty() && member.roles.empty());
+}
+
 std::string VoteToMove(const Engine& e, const ClusterObservation& cluster,
                        const std::set<std::string>& stopping) {
   if (HasMoreManagers(e.plan())) return "";

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/unit/rollout/harness.h"
+#include "tests/unit/rollout/undo_runs.h"
 
 namespace drover::rollout {
 namespace {
@@ -210,6 +211,41 @@ TEST(AdoptTest, AnAbortStartsTheStoppedMemberAndPutsTheSettingsBack) {
   EXPECT_EQ(h.rollout().phase, Phase::kAborted) << h.rollout().reason;
   EXPECT_TRUE(h.members.at("os-3").running);
   EXPECT_THAT(h.settings, UnorderedElementsAre(Pair(kRebalance, "all")));
+}
+
+TEST(AdoptPlanTest, OfTwoNodesOneMayBeDown) {
+  World world = Interrupted();
+  ClusterSpec spec = HealthySpec();
+  std::erase_if(spec.members, [](const auto& member) { return member.host == "h2"; });
+  std::erase_if(world.cluster.nodes, [](const NodeView& node) { return node.name == "os-2"; });
+  for (ShardView& shard : world.cluster.shards) {
+    shard.state = shard.primary ? ShardState::kStarted : ShardState::kUnassigned;
+    shard.node_id = shard.primary ? "id-1" : "";
+  }
+  const auto plan = MakePlan(PlanId("12345678"), AdoptRequest(), spec, world, History());
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  EXPECT_THAT(Blocking(*plan), ::testing::Not(HasSubstr("P16")));
+}
+
+TEST(AdoptTest, ARollbackStartsTheNodeThatWasDownWithTheClusterManagers) {
+  Harness h = Resumed(*PlanOf(Interrupted()));
+  h.Ask(Request::kStart);
+  h.Run();
+  ASSERT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  auto plan = testing::UndoOf(h, 3);
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  PlannedMember& was_down = plan->members.back();
+  ASSERT_EQ(was_down.name, "os-3");
+  EXPECT_EQ(was_down.roles, testing::Node(h.world, "os-3").roles);
+
+  // As if the cluster had not answered when the rollback was planned.
+  was_down.roles.clear();
+  was_down.node_id.clear();
+  Harness back = testing::Back(h, *plan);
+  back.members["os-1"].boot = Harness::Member::Boot::kHangs;
+  back.Ask(Request::kStart);
+  back.Run();
+  EXPECT_EQ(back.Count("UpService os-3"), 1);
 }
 
 TEST(AdoptTest, ANewerSnapshotMakesThePlanStale) {
