@@ -95,6 +95,20 @@ std::string WhyNoNode(const std::string& path, const Containers& containers) {
          "): start the project first, for example with: docker compose -p " + project + " start";
 }
 
+// Compose would take a moved project for a new one, and give it empty volumes.
+std::string WhyMoved(const Containers& all, const std::set<std::string>& nodes) {
+  for (const ContainerSummary& container : all) {
+    const std::string directory = Label(container.labels, kWorkingDirLabel);
+    std::error_code ignored;
+    if (!nodes.contains(container.name) || directory.empty() || fs::exists(directory, ignored))
+      continue;
+    return "OpenSearch runs in a project that was started in " + directory +
+           ", which no longer exists. If you moved or renamed that directory, move it back: "
+           "started elsewhere, the project can get new, empty volumes";
+  }
+  return "";
+}
+
 std::string WhereNodesRun(const Containers& all, const std::set<std::string>& nodes) {
   std::set<std::string> places;
   for (const ContainerSummary& container : all) {
@@ -132,7 +146,9 @@ DirectoryReport ReportDirectory(const std::string& path, const Containers& conta
     if (std::ranges::any_of(below, may_be_node)) chosen = std::move(below);
   }
   if (std::ranges::none_of(chosen, is_node)) {
-    report.problem = WhyNoNode(path, chosen) + WhereNodesRun(containers, nodes);
+    if (chosen.empty() && HasComposeFile(path)) report.problem = WhyMoved(containers, nodes);
+    if (report.problem.empty())
+      report.problem = WhyNoNode(path, chosen) + WhereNodesRun(containers, nodes);
   }
   return report;
 }

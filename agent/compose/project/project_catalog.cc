@@ -187,9 +187,10 @@ StatusOr<ProjectPlace> ProjectCatalog::Find(const HostScan& scan, const std::str
     found = &place;
   }
   if (found != nullptr) return *found;
-  return VerbError(
-      v1::OPERATION_ERROR_CODE_UNKNOWN_PROJECT,
-      "There is no Compose project " + name + " in the directories that this host's policy allows");
+  return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_PROJECT,
+                   "There is no Compose project " + name +
+                       " in the directories that this host's policy allows. If its directory was "
+                       "moved or renamed, move it back");
 }
 
 StatusOr<ProjectPlace> ProjectCatalog::Find(const HostScan& scan, const std::string& name,
@@ -362,8 +363,12 @@ StatusOr<ResolvedConfig> ProjectCatalog::Config(const ProjectPlace& place,
     const bool refused = result.ok() && !result->canceled && !result->timed_out;
     if (!refused) return failure;
     const v1::OperationError error = ToOperationError(failure);
+    const std::string advice = error.message().find("required variable") == std::string::npos
+                                   ? ""
+                                   : ". Drover does not see the variables of your shell: add this "
+                                     "one to the project's .env file";
     return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
-                     "Compose rejects " + place.files[0] + ": " + error.message(),
+                     "Compose rejects " + place.files[0] + ": " + error.message() + advice,
                      {error.output().begin(), error.output().end()});
   }
   DROVER_ASSIGN_OR_RETURN(ResolvedConfig config, ParseComposeConfig(result->out, place.name));

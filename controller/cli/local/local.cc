@@ -57,7 +57,11 @@ class Invocation {
   // Empty unless a path stands in place of the cluster's name, which cannot look like one.
   std::string Path() const {
     const std::string word = Positional("CLUSTER");
-    return word.starts_with('.') || word.find('/') != std::string::npos ? word : "";
+    const bool is_compose_file = word.find("compose") != std::string::npos &&
+                                 (word.ends_with(".yaml") || word.ends_with(".yml")) &&
+                                 IsFile(word);
+    return word.starts_with('.') || word.find('/') != std::string::npos || is_compose_file ? word
+                                                                                           : "";
   }
 
  private:

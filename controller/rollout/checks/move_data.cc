@@ -164,7 +164,12 @@ std::vector<std::string> ScriptLines(const MovedServices& services) {
     lines.push_back("test \"$(docker image inspect -f '{{.Id}}' " + ShellWord(container.image) +
                     ")\" = " + ShellWord(container.image_id));
     for (const auto& [path, volume] : service.volumes) {
-      lines.push_back("test -z \"$(docker volume ls -q | grep -Fx " + ShellWord(volume) + ")\"");
+      lines.push_back("test -z \"$(docker volume ls -q | grep -Fx " + ShellWord(volume) +
+                      ")\" || { echo " +
+                      ShellWord("volume " + volume +
+                                " exists. If your data was moved there earlier, start the project "
+                                "with -f for the file that mounts it") +
+                      "; false; }");
     }
   }
   for (const std::string& name : variables)

@@ -103,7 +103,7 @@ void CountLoss(const Rollout& rollout, const ClusterObservation* cluster, WayBac
   }
   way->lossy = written != uint64_t{0};
   if (!written) {
-    way->loss = "no loss while no client has written since " + Stopped(rollout);
+    way->loss = "loses every write since " + Stopped(rollout) + "; Drover could not count them";
   } else if (*written == 0) {
     way->loss = "no loss of documents in open indexes: no client has written since " +
                 Stopped(rollout) +

@@ -85,7 +85,7 @@ TEST(LossTest, NodesThatRunAndWereNotSeenMayHaveServed) {
   hung.members[1].crashed = false;
   const WayBack way = FindWayBack(hung, nullptr, 2);
   EXPECT_TRUE(way.lossy);
-  EXPECT_THAT(way.loss, HasSubstr("no loss while no client has written"));
+  EXPECT_THAT(way.loss, HasSubstr("loses every write since"));
 }
 
 }  // namespace
