@@ -32,6 +32,8 @@ const std::map<std::string, std::string> kExceptions = {
      "ControllerMessage"},
     {"drover.agent.v1.AgentGateway.UploadOutput",
      "the request is a chunk of a stream; protocol.md names it OutputChunk"},
+    {"drover.agent.v1.AgentGateway.Tunnel",
+     "a byte stream, with the same chunks in both directions"},
 };
 
 class ProtoStyleTest : public ::testing::Test {

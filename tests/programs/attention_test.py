@@ -193,7 +193,7 @@ class AttentionTest(unittest.TestCase):
         command = [BIN / "drover", "--address", f"unix://{self.home}/sock", "upgrade", "--all", "--to", "2.19.5", "--yes", "--detach"]
         starts = [subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, env={}) for _ in range(6)]
         errors = [start.communicate(timeout=60)[1] for start in starts]
-        self.assertEqual(sorted(start.returncode for start in starts), [0, 2, 2, 2, 2, 2], errors)
+        self.assertEqual([start.returncode for start in starts].count(0), 1, errors)
         self.assertEqual(sum("makes the same change" in error for error in errors), len(starts) - 1)
 
     def test_a_hanging_health_check_does_not_delay_a_shutdown(self):

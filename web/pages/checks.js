@@ -10,7 +10,10 @@ export const withVerdict = (checks, verdict) => checks.filter((check) => check.v
 /** What follows an empty line is a script. @param {string} text */
 function remedy(text) {
   const [advice, ...script] = text.split('\n\n');
-  return [h('p.remedy', `Fix: ${advice}`), script.length > 0 && h('pre.script', script.join('\n\n'))];
+  return [
+    h('p.remedy', `Fix: ${advice}`),
+    script.length > 0 && h('pre.script', script.join('\n\n')),
+  ];
 }
 
 /** @param {Api.CheckResult} check */

@@ -48,7 +48,7 @@ TEST(ConfigTest, MistakesNameThePlaceTheValueAndWhatWasExpected) {
                         Case{"\nlog_level: loud\n", "c.yaml:2:12", "'loud'", "warning"},
                         Case{"reflection: perhaps\n", "c.yaml:1:13", "'perhaps'", "true or false"},
                         Case{"fleet: [a]\n", "c.yaml:1:8", "", "a string"},
-                        Case{"keep_events: 90d\n", "c.yaml:1:14", "'90d'", "2160h (90 days)"},
+                        Case{"keep_events: 12w\n", "c.yaml:1:14", "'12w'", "2160h (90 days)"},
                         Case{"keep_events: 1m\n", "c.yaml:1:14", "'1m'", "at least 1h"},
                         Case{"data_folder: here\n", "data_folder", "'here'", "absolute path"},
                         Case{"agent_listen: nowhere\n", "agent_listen", "'nowhere'", "HOST:PORT"},

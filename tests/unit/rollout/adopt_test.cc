@@ -232,6 +232,7 @@ TEST(AdoptTest, ARollbackStartsTheNodeThatWasDownWithTheClusterManagers) {
   h.Ask(Request::kStart);
   h.Run();
   ASSERT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  testing::Node(h.world, "os-3").data_paths = {"/usr/share/opensearch/data"};
   auto plan = testing::UndoOf(h, 3);
   ASSERT_TRUE(plan.ok()) << plan.status();
   PlannedMember& was_down = plan->members.back();
