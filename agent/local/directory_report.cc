@@ -104,7 +104,7 @@ std::string WhyMoved(const Containers& all, const std::set<std::string>& nodes) 
       continue;
     return "OpenSearch runs in a project that was started in " + directory +
            ", which no longer exists. If you moved or renamed that directory, move it back: "
-           "started elsewhere, the project can get new, empty volumes";
+           "started elsewhere, the project can get new, empty volumes. Otherwise: ";
   }
   return "";
 }
@@ -147,8 +147,7 @@ DirectoryReport ReportDirectory(const std::string& path, const Containers& conta
   }
   if (std::ranges::none_of(chosen, is_node)) {
     if (chosen.empty() && HasComposeFile(path)) report.problem = WhyMoved(containers, nodes);
-    if (report.problem.empty())
-      report.problem = WhyNoNode(path, chosen) + WhereNodesRun(containers, nodes);
+    report.problem += WhyNoNode(path, chosen) + WhereNodesRun(containers, nodes);
   }
   return report;
 }

@@ -245,7 +245,7 @@ TEST(AdoptTest, ARollbackStartsTheNodeThatWasDownWithTheClusterManagers) {
   Harness back = testing::Back(h, *plan);
   back.members["os-1"].boot = Harness::Member::Boot::kHangs;
   back.Ask(Request::kStart);
-  back.Run();
+  back.Run([&back] { return back.Count("UpService os-3") > 0; });
   EXPECT_EQ(back.Count("UpService os-3"), 1);
 }
 
