@@ -10,6 +10,7 @@
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/planning/paths.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/shard_copies.h"
@@ -344,7 +345,8 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   }
   plan.fingerprint = Fingerprint(spec, world);
   AddColdCopies(world.cluster, &plan);
-  plan.managers_answer = ManagersAnswer(world.cluster);
+  // With the Security plugin, no node answers until the data nodes provide the security index.
+  plan.managers_answer = !IsSecured(spec) && ManagersAnswer(world.cluster);
   Admit(world.cluster, history, &plan);
   AddCompanions(world, &plan);
   if (plan.OfService()) CompleteServicePlan(world, &plan);

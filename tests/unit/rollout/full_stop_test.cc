@@ -100,6 +100,14 @@ TEST(FullStopTest, DataWaitsUntilTheClusterManagersHaveFoundEachOther) {
   EXPECT_EQ(h.Count("UpService os-3"), 0);
 }
 
+TEST(FullStopTest, SecuredClusterManagersCannotAnswerBeforeTheDataNodesStart) {
+  ClusterSpec spec = testing::HealthySpec();
+  const PlanRequest request = FullPlan(MixedWorld()).request;
+  EXPECT_TRUE(MakePlan(PlanId("7f3c9a1e"), request, spec, MixedWorld(), {})->managers_answer);
+  spec.auth.username = "admin";
+  EXPECT_FALSE(MakePlan(PlanId("7f3c9a1e"), request, spec, MixedWorld(), {})->managers_answer);
+}
+
 TEST(FullStopTest, ACopyThatFailsLetsTheOldImageStartAgain) {
   Harness h = Full();
   h.override = [](const Outstanding& action) -> std::optional<EventBody> {
