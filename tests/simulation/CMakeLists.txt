@@ -16,7 +16,11 @@ drover_test(drover_simulation_test simulation TIMEOUT 300
   SOURCES campaigns_test.cc crash_points_test.cc external_files_test.cc found_test.cc promises_test.cc simulation_test.cc
   DEPENDS drover_simulation)
 # Sanitized builds are not optimized, and simulate many times slower.
-target_compile_definitions(drover_simulation_test PRIVATE DROVER_SEEDS_PER_CASE=$<IF:$<BOOL:${DROVER_SANITIZER}>,40,1000>)
+set(seeds_per_case 1000)
+if(DROVER_SANITIZER)
+  set(seeds_per_case 40)
+endif()
+target_compile_definitions(drover_simulation_test PRIVATE DROVER_SEEDS_PER_CASE=${seeds_per_case})
 
 # Each break of mutations.json still fits the code that it breaks.
 add_test(NAME mutations_fit COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/scripts/mutate --check)
