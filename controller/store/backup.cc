@@ -141,16 +141,6 @@ void MakeData(SQLite::Database& copy) {
       "VACUUM");
 }
 
-// Runs `work` and turns what SQLite throws into a Status about `name`.
-template <typename Work>
-Status Guarded(const std::string& name, const Work& work) {
-  try {
-    return work();
-  } catch (const SQLite::Exception& e) {
-    return FromSqlite(name, e);
-  }
-}
-
 Status WriteBackup(const std::string& source, const std::string& folder,
                    const std::vector<std::string>& side_files, const std::string& path) {
   SQLite::Database from(source, SQLite::OPEN_READONLY, kBackupBusyTimeoutMs);
@@ -175,7 +165,7 @@ Status BackUp(const std::string& folder, const std::vector<std::string>& side_fi
   }
   DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> made, NewFile::Make(file));
   DROVER_RETURN_IF_ERROR(
-      Guarded(source, [&] { return WriteBackup(source, folder, side_files, made->path()); }));
+      Catching(source, [&] { return WriteBackup(source, folder, side_files, made->path()); }));
   return made->GiveName(force);
 }
 
@@ -186,7 +176,7 @@ Status Restore(const std::string& file, const std::string& folder) {
     return FailedPrecondition("the data directory " + folder +
                               " is not empty: move its contents first; nothing was changed");
   }
-  return Guarded(file, [&]() -> Status {
+  return Catching(file, [&]() -> Status {
     SQLite::Database from(file, SQLite::OPEN_READONLY, kBackupBusyTimeoutMs);
     DROVER_RETURN_IF_ERROR(CheckWhole(from, file));
     DROVER_RETURN_IF_ERROR(CheckSchema(from, file));

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "controller/store/convert_campaign.h"
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 
 namespace drover::store {
 namespace {
@@ -31,9 +31,12 @@ StatusOr<std::vector<campaign::Campaign>> ReadCampaigns(Use* rows) {
 
 }  // namespace
 
-SqliteStore::CampaignStatements::CampaignStatements(SQLite::Database& db)
+SqlStore::CampaignStatements::CampaignStatements(Database& db)
     : find(db, "SELECT number FROM campaigns WHERE id = ?1"),
-      add(db, "INSERT INTO campaigns (id, ended_as, state) VALUES (?1, ?2, ?3)"),
+      add(db,
+          "INSERT INTO campaigns (number, id, ended_as, state) "
+          "VALUES ((SELECT coalesce(max(number), 0) + 1 FROM campaigns), ?1, ?2, ?3) RETURNING "
+          "number"),
       set_state(db, "UPDATE campaigns SET ended_as = ?2, state = ?3 WHERE number = ?1"),
       load(db, "SELECT state FROM campaigns WHERE id = ?1"),
       unfinished(db, "SELECT state FROM campaigns WHERE ended_as IS NULL ORDER BY number"),
@@ -41,29 +44,28 @@ SqliteStore::CampaignStatements::CampaignStatements(SQLite::Database& db)
       add_record(db,
                  "INSERT INTO records (sequence, at_ms, campaign, data) VALUES (?1, ?2, ?3, ?4)") {}
 
-int64_t SqliteStore::CampaignNumber(const std::string& id) {
+int64_t SqlStore::CampaignNumber(const std::string& id) {
   Use row(campaigns_.find, id);
   return row.Next() ? row.Int(0) : 0;
 }
 
-StatusOr<int64_t> SqliteStore::WriteCampaign(const campaign::Campaign& campaign) {
+StatusOr<int64_t> SqlStore::WriteCampaign(const campaign::Campaign& campaign) {
   v1::CampaignState message;
   ToProto(campaign, &message);
   const std::string bytes = message.SerializeAsString();
   if (const int64_t number = CampaignNumber(campaign.id); number != 0) {
-    Use(campaigns_.set_state, number, EndedAs(campaign), Blob{bytes}).Run();
+    Use(campaigns_.set_state, number, EndedAs(campaign), Blob{bytes}).Later();
     return number;
   }
   if (Use(rollouts_.find_plan, campaign.id).Next()) {
     return AlreadyExists("a plan has the id " + campaign.id + ": begin the campaign again");
   }
-  Use(campaigns_.add, campaign.id, EndedAs(campaign), Blob{bytes}).Run();
-  return database_->connection().getLastInsertRowid();
+  return Use(campaigns_.add, campaign.id, EndedAs(campaign), Blob{bytes}).Single();
 }
 
-Status SqliteStore::CommitCampaign(campaign::Campaign* next, Time at,
-                                   const std::vector<rollout::Record>& records,
-                                   std::vector<StoredRecord>* new_records) {
+Status SqlStore::CommitCampaign(campaign::Campaign* next, Time at,
+                                const std::vector<rollout::Record>& records,
+                                std::vector<StoredRecord>* new_records) {
   if (next->id.empty()) return InvalidArgument("a campaign without an id cannot be stored");
   const std::lock_guard<std::mutex> lock(mutex_);
   const uint64_t sequence_before = next->sequence;
@@ -89,7 +91,7 @@ Status SqliteStore::CommitCampaign(campaign::Campaign* next, Time at,
   return OkStatus();
 }
 
-StatusOr<campaign::Campaign> SqliteStore::LoadCampaign(const std::string& id) {
+StatusOr<campaign::Campaign> SqlStore::LoadCampaign(const std::string& id) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&]() -> StatusOr<campaign::Campaign> {
     Use row(campaigns_.load, id);
@@ -98,7 +100,7 @@ StatusOr<campaign::Campaign> SqliteStore::LoadCampaign(const std::string& id) {
   });
 }
 
-StatusOr<std::vector<campaign::Campaign>> SqliteStore::LoadUnfinishedCampaigns() {
+StatusOr<std::vector<campaign::Campaign>> SqlStore::LoadUnfinishedCampaigns() {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&] {
     Use rows(campaigns_.unfinished);
@@ -106,7 +108,7 @@ StatusOr<std::vector<campaign::Campaign>> SqliteStore::LoadUnfinishedCampaigns()
   });
 }
 
-StatusOr<std::vector<campaign::Campaign>> SqliteStore::ListCampaigns(size_t limit) {
+StatusOr<std::vector<campaign::Campaign>> SqlStore::ListCampaigns(size_t limit) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&] {
     Use rows(campaigns_.list, static_cast<int64_t>(std::min<size_t>(limit, INT32_MAX)));

@@ -1,23 +1,25 @@
 #include "common/base/words.h"
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 
 namespace drover::store {
 
-SqliteStore::ClusterStatements::ClusterStatements(SQLite::Database& db)
-    : put(db, "INSERT OR REPLACE INTO clusters (name, file, applied_at_ms) VALUES (?1, ?2, ?3)"),
+SqlStore::ClusterStatements::ClusterStatements(Database& db)
+    : put(db,
+          "INSERT INTO clusters (name, file, applied_at_ms) VALUES (?1, ?2, ?3) "
+          "ON CONFLICT (name) DO UPDATE SET file = ?2, applied_at_ms = ?3"),
       get(db, "SELECT name, file, applied_at_ms FROM clusters WHERE name = ?1"),
       remove(db, "DELETE FROM clusters WHERE name = ?1"),
       list(db, "SELECT name, file, applied_at_ms FROM clusters ORDER BY name") {}
 
-Status SqliteStore::PutCluster(const ClusterRecord& cluster) {
+Status SqlStore::PutCluster(const ClusterRecord& cluster) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
-    Use(clusters_.put, cluster.name, cluster.file, ToUnixMillis(cluster.applied_at)).Run();
+    Use(clusters_.put, cluster.name, cluster.file, ToUnixMillis(cluster.applied_at)).Later();
     return OkStatus();
   });
 }
 
-Status SqliteStore::NoSuchCluster(const std::string& name) {
+Status SqlStore::NoSuchCluster(const std::string& name) {
   std::vector<std::string> names;
   Use rows(clusters_.list);
   while (rows.Next()) names.push_back(rows.Text(0));
@@ -26,7 +28,7 @@ Status SqliteStore::NoSuchCluster(const std::string& name) {
                                  : WhatExists(names, name)));
 }
 
-StatusOr<ClusterRecord> SqliteStore::GetCluster(const std::string& name) {
+StatusOr<ClusterRecord> SqlStore::GetCluster(const std::string& name) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&]() -> StatusOr<ClusterRecord> {
     Use row(clusters_.get, name);
@@ -35,7 +37,7 @@ StatusOr<ClusterRecord> SqliteStore::GetCluster(const std::string& name) {
   });
 }
 
-Status SqliteStore::RemoveCluster(const std::string& name) {
+Status SqlStore::RemoveCluster(const std::string& name) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
     bool known = false;
@@ -44,12 +46,12 @@ Status SqliteStore::RemoveCluster(const std::string& name) {
       known = row.Next();
     }
     if (!known) return NoSuchCluster(name);
-    Use(clusters_.remove, name).Run();
+    Use(clusters_.remove, name).Later();
     return OkStatus();
   });
 }
 
-StatusOr<std::vector<ClusterRecord>> SqliteStore::ListClusters() {
+StatusOr<std::vector<ClusterRecord>> SqlStore::ListClusters() {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&]() -> StatusOr<std::vector<ClusterRecord>> {
     Use rows(clusters_.list);

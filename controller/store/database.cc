@@ -2,7 +2,11 @@
 
 #include <sqlite3.h>
 
+#include <filesystem>
+#include <system_error>
 #include <utility>
+
+#include "controller/store/backup_note.h"
 
 namespace drover::store {
 namespace {
@@ -54,40 +58,107 @@ Status TranslateCode(const std::string& path, int code, const std::string& what)
   }
 }
 
+class SqliteQuery final : public Query {
+ public:
+  SqliteQuery(const SQLite::Database& connection, const std::string& sql)
+      : statement_(connection, sql) {}
+
+  void BindNull(int index) override { statement_.bind(index); }
+  void BindInt(int index, int64_t value) override { statement_.bind(index, value); }
+  void BindText(int index, const std::string& value) override { statement_.bind(index, value); }
+  void BindBlob(int index, const std::string& bytes) override {
+    statement_.bindNoCopy(index, static_cast<const void*>(bytes.data()),
+                          static_cast<int>(bytes.size()));
+  }
+
+  bool Next() override { return statement_.executeStep(); }
+  int Run() override { return statement_.exec(); }
+  void Later() override { statement_.exec(); }
+  void Reset() noexcept override { statement_.tryReset(); }
+
+  bool IsNull(int column) const override { return statement_.isColumnNull(column); }
+  int64_t Int(int column) const override { return statement_.getColumn(column).getInt64(); }
+  std::string_view Bytes(int column) const override {
+    const SQLite::Column value = statement_.getColumn(column);
+    const auto* const bytes = static_cast<const char*>(value.getBlob());
+    return {bytes, static_cast<size_t>(value.getBytes())};
+  }
+
+ private:
+  SQLite::Statement statement_;
+};
+
+class SqliteDatabase final : public Database {
+ public:
+  SqliteDatabase(std::string path, SQLite::Database connection)
+      : Database(std::move(path)),
+        connection_(std::move(connection)),
+        begin_(*this, "BEGIN IMMEDIATE"),
+        commit_(*this, "COMMIT"),
+        rollback_(connection_, "ROLLBACK") {}
+
+  std::unique_ptr<Query> Prepare(const std::string& sql) override {
+    return std::make_unique<SqliteQuery>(connection_, sql);
+  }
+
+  void Execute(const std::string& script) override { connection_.exec(script); }
+
+  std::vector<std::string> Tables() override {
+    Statement list(*this, "SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY rowid");
+    std::vector<std::string> names;
+    for (Use row(list); row.Next();) names.push_back(row.Text(0));
+    return names;
+  }
+
+  uint64_t SizeInBytes() override {
+    uint64_t size = 0;
+    for (const char* end : {"", "-wal"}) {
+      std::error_code error;
+      const auto bytes = std::filesystem::file_size(name() + end, error);
+      if (!error) size += bytes;
+    }
+    return size;
+  }
+
+  BackupHistory Backups() override {
+    const std::string directory = std::filesystem::path(name()).parent_path().string();
+    return directory.empty() ? BackupHistory() : ReadBackupNote(directory);
+  }
+
+ private:
+  void Begin() override { Use(begin_).Run(); }
+  void Commit() override { Use(commit_).Run(); }
+  void RollBack() override {
+    // Fails where SQLite has rolled back by itself; then there is nothing left to do.
+    rollback_.tryExecuteStep();
+    rollback_.tryReset();
+  }
+
+  SQLite::Database connection_;
+  Statement begin_, commit_;
+  SQLite::Statement rollback_;
+};
+
 }  // namespace
 
 Status FromSqlite(const std::string& path, const SQLite::Exception& e) {
   return TranslateCode(path, e.getErrorCode(), e.what());
 }
 
-StatusOr<std::unique_ptr<Database>> Database::Open(const std::string& path,
-                                                   const std::string& vfs) {
-  try {
+StatusOr<std::unique_ptr<Database>> OpenSqlite(const std::string& path, const std::string& vfs) {
+  return Catching(path, [&]() -> StatusOr<std::unique_ptr<Database>> {
     // The store's mutex does what SQLite's own would do again.
     SQLite::Database connection(path,
                                 SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | SQLite::OPEN_NOMUTEX,
                                 kBusyTimeoutMs, vfs);
     DROVER_RETURN_IF_ERROR(Check(&connection, path));
     Prepare(&connection);
-    return std::unique_ptr<Database>(new Database(path, std::move(connection)));
-  } catch (const SQLite::Exception& e) {
-    return FromSqlite(path, e);
-  }
+    return WrapSqlite(path, std::move(connection));
+  });
 }
 
-Database::Database(std::string path, SQLite::Database connection)
-    : path_(std::move(path)),
-      connection_(std::move(connection)),
-      begin_(connection_, "BEGIN IMMEDIATE"),
-      commit_(connection_, "COMMIT"),
-      rollback_(connection_, "ROLLBACK") {}
-
-void Database::RollBack() {
-  // Fails where SQLite has rolled back by itself; then there is nothing left to do.
-  rollback_.tryExecuteStep();
-  rollback_.tryReset();
+std::unique_ptr<Database> WrapSqlite(const std::string& name, SQLite::Database connection) {
+  return std::make_unique<SqliteDatabase>(name, std::move(connection));
 }
-
-Status Database::ToStatus(const SQLite::Exception& e) const { return FromSqlite(path_, e); }
 
 }  // namespace drover::store

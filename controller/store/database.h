@@ -1,5 +1,5 @@
-// SQLite as the store uses it: one connection, prepared statements, transactions, errors as Status.
-// The one place where SQLiteCpp's exceptions are caught.
+// A database as the store uses it: one connection, prepared statements, transactions, errors as
+// Status. SQLite's implementation is in database.cc.
 #ifndef DROVER_CONTROLLER_STORE_DATABASE_H_
 #define DROVER_CONTROLLER_STORE_DATABASE_H_
 
@@ -7,13 +7,18 @@
 
 #include <chrono>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "common/base/status.h"
+#include "controller/store/vitals.h"
 
 namespace drover::store {
 
@@ -27,91 +32,78 @@ inline constexpr char kWayOut[] =
 // What SQLite threw about the database `path`, as a Status that says what to do.
 Status FromSqlite(const std::string& path, const SQLite::Exception& e);
 
-// Bytes that outlive the execution of the statement they are bound to; not copied.
-struct Blob {
-  const std::string& bytes;
+// What PostgreSQL's side throws, where SQLite's throws SQLite::Exception.
+struct DatabaseError : std::exception {
+  explicit DatabaseError(Status cause) : status(std::move(cause)) {}
+  Status status;
 };
 
-// A prepared statement for the time of one use. At the end of the scope it is reset, so that no
-// read transaction stays open. Throws SQLite::Exception, as all of SQLiteCpp does.
-class Use {
+// Runs `work`, which returns a Status or StatusOr, and turns what the database `name` throws into
+// one.
+template <typename Work>
+auto Catching(const std::string& name, Work&& work) -> decltype(work()) {
+  try {
+    return work();
+  } catch (const SQLite::Exception& e) {
+    return FromSqlite(name, e);
+  } catch (const DatabaseError& e) {
+    return e.status;
+  }
+}
+
+// One statement, as a database implements it. See Use.
+class Query {
  public:
-  // Binds `values` to ?1, ?2, …
-  template <typename... Values>
-  explicit Use(SQLite::Statement& statement, const Values&... values) : statement_(statement) {
-    int index = 0;
-    (Bind(++index, values), ...);
-  }
-  ~Use() { statement_.tryReset(); }
-  Use(const Use&) = delete;
-  Use& operator=(const Use&) = delete;
-
-  // True where there is a (next) row.
-  bool Next() { return statement_.executeStep(); }
-  // Executes a statement without rows; returns how many rows it changed.
-  int Run() { return statement_.exec(); }
-
-  bool IsNull(int column) const { return statement_.isColumnNull(column); }
-  int64_t Int(int column) const { return statement_.getColumn(column).getInt64(); }
-  std::string Text(int column) const { return statement_.getColumn(column).getString(); }
-  // Parses the column as a protobuf message. DATA_LOSS where it is none.
-  template <typename Message>
-  Status Parse(int column, Message* message) const {
-    const SQLite::Column value = statement_.getColumn(column);
-    if (message->ParseFromArray(value.getBlob(), value.getBytes())) return OkStatus();
-    return DataLoss(std::string("a stored ") + message->GetTypeName() +
-                    " is damaged: restore drover.db from a backup; do not delete it");
-  }
-
- private:
-  void Bind(int index, int64_t value) { statement_.bind(index, value); }
-  void Bind(int index, uint64_t value) { statement_.bind(index, static_cast<int64_t>(value)); }
-  void Bind(int index, bool value) { statement_.bind(index, value ? 1 : 0); }
-  void Bind(int index, const std::string& value) { statement_.bind(index, value); }
-  void Bind(int index, const Blob& value) {
-    statement_.bindNoCopy(index, static_cast<const void*>(value.bytes.data()),
-                          static_cast<int>(value.bytes.size()));
-  }
-  void Bind(int index, const std::optional<int64_t>& value) {
-    if (value) {
-      statement_.bind(index, *value);
-    } else {
-      statement_.bind(index);
-    }
-  }
-
-  SQLite::Statement& statement_;
+  virtual ~Query() = default;
+  virtual void BindNull(int index) = 0;
+  virtual void BindInt(int index, int64_t value) = 0;
+  virtual void BindText(int index, const std::string& value) = 0;
+  virtual void BindBlob(int index, const std::string& bytes) = 0;
+  virtual bool Next() = 0;
+  virtual int Run() = 0;
+  virtual void Later() = 0;
+  virtual void Reset() noexcept = 0;
+  virtual bool IsNull(int column) const = 0;
+  virtual int64_t Int(int column) const = 0;
+  // Valid until the next row.
+  virtual std::string_view Bytes(int column) const = 0;
 };
 
+// Not thread safe: callers hold mutex(), except where a method says otherwise.
 class Database {
  public:
-  // Opens `path` (or ":memory:") and checks it; its schema is schema.h's business. Not thread safe:
-  // the owner has the mutex.
-  // `vfs` names a registered SQLite VFS; empty: the system's. Tests inject faults there.
-  static StatusOr<std::unique_ptr<Database>> Open(const std::string& path,
-                                                  const std::string& vfs = "");
+  explicit Database(std::string name) : name_(std::move(name)) {}
+  virtual ~Database() = default;
 
-  SQLite::Database& connection() { return connection_; }
-  const std::string& path() const { return path_; }
+  // The path or URL, for messages.
+  const std::string& name() const { return name_; }
+  std::mutex& mutex() { return mutex_; }
 
-  // Runs `work`, which returns a Status or StatusOr, and turns what SQLite throws into one.
+  // These three throw as Use does. `sql` must be valid in both databases, with parameters ?1, ?2, …
+  virtual std::unique_ptr<Query> Prepare(const std::string& sql) = 0;
+  // Runs schema statements, which may take minutes. They may use SQLite's INTEGER, BLOB, WITHOUT
+  // ROWID and unixepoch(), and have no semicolon in a literal or comment.
+  virtual void Execute(const std::string& script) = 0;
+  // For SQLite, in the order of their creation.
+  virtual std::vector<std::string> Tables() = 0;
+
+  // See Vitals. Called without the mutex.
+  virtual uint64_t SizeInBytes() = 0;
+  virtual BackupHistory Backups() = 0;
+
   template <typename Work>
   auto Run(Work&& work) -> decltype(work()) {
-    try {
-      return work();
-    } catch (const SQLite::Exception& e) {
-      return ToStatus(e);
-    }
+    return Catching(name_, std::forward<Work>(work));
   }
 
-  // The same between BEGIN IMMEDIATE and COMMIT. Rolled back unless `work` and COMMIT succeed.
+  // Runs `work` between BEGIN and COMMIT. Rolled back unless `work` and COMMIT succeed.
   template <typename Work>
   Status InTransaction(Work&& work) {
     const auto begun = std::chrono::steady_clock::now();
     Status status = Run([&]() -> Status {
-      Use(begin_).Run();
+      Begin();
       DROVER_RETURN_IF_ERROR(work());
-      Use(commit_).Run();
+      Commit();
       return OkStatus();
     });
     if (!status.ok()) {
@@ -127,16 +119,92 @@ class Database {
     on_commit_ = std::move(observer);
   }
 
-  Status ToStatus(const SQLite::Exception& e) const;
+ private:
+  virtual void Begin() = 0;   // throws
+  virtual void Commit() = 0;  // throws
+  virtual void RollBack() = 0;
+
+  const std::string name_;
+  std::mutex mutex_;
+  std::function<void(double seconds)> on_commit_;
+};
+
+// Opens `path` (or ":memory:") and checks it; its schema is schema.h's business.
+// `vfs` names a registered SQLite VFS; empty: the system's. Tests inject faults there.
+StatusOr<std::unique_ptr<Database>> OpenSqlite(const std::string& path, const std::string& vfs);
+
+// Takes over an open connection as it is. Throws SQLite::Exception.
+std::unique_ptr<Database> WrapSqlite(const std::string& name, SQLite::Database connection);
+
+// A prepared statement. It must not outlive its database.
+class Statement {
+ public:
+  Statement(Database& database, const std::string& sql) : query_(database.Prepare(sql)) {}
+  Query& query() { return *query_; }
 
  private:
-  Database(std::string path, SQLite::Database connection);
-  void RollBack();
+  std::unique_ptr<Query> query_;
+};
 
-  std::string path_;
-  SQLite::Database connection_;
-  SQLite::Statement begin_, commit_, rollback_;
-  std::function<void(double seconds)> on_commit_;
+// Bytes that outlive the execution of the statement they are bound to; not copied.
+struct Blob {
+  const std::string& bytes;
+};
+
+// A prepared statement for the time of one use. At the end of the scope it is reset, so that no
+// read transaction stays open. Throws SQLite::Exception or DatabaseError.
+class Use {
+ public:
+  // Binds `values` to ?1, ?2, …
+  template <typename... Values>
+  explicit Use(Statement& statement, const Values&... values) : query_(statement.query()) {
+    [[maybe_unused]] int index = 0;
+    (Bind(++index, values), ...);
+  }
+  ~Use() { query_.Reset(); }
+  Use(const Use&) = delete;
+  Use& operator=(const Use&) = delete;
+
+  // True where there is a (next) row.
+  bool Next() { return query_.Next(); }
+  // The integer of a statement that returns exactly one.
+  int64_t Single() {
+    if (!Next()) throw DatabaseError(Internal("a statement returned no row"));
+    return Int(0);
+  }
+  // Executes a statement without rows; returns how many rows it changed.
+  int Run() { return query_.Run(); }
+  // Like Run, but only in a transaction. PostgreSQL sends it with the next statement that is waited
+  // for, which then reports its error.
+  void Later() { query_.Later(); }
+
+  bool IsNull(int column) const { return query_.IsNull(column); }
+  int64_t Int(int column) const { return query_.Int(column); }
+  std::string Text(int column) const { return std::string(query_.Bytes(column)); }
+  // Parses the column as a protobuf message. DATA_LOSS where it is none.
+  template <typename Message>
+  Status Parse(int column, Message* message) const {
+    const std::string_view bytes = query_.Bytes(column);
+    if (message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return OkStatus();
+    return DataLoss(std::string("a stored ") + message->GetTypeName() +
+                    " is damaged: restore the database from a backup; do not delete it");
+  }
+
+ private:
+  void Bind(int index, int64_t value) { query_.BindInt(index, value); }
+  void Bind(int index, uint64_t value) { query_.BindInt(index, static_cast<int64_t>(value)); }
+  void Bind(int index, bool value) { query_.BindInt(index, value ? 1 : 0); }
+  void Bind(int index, const std::string& value) { query_.BindText(index, value); }
+  void Bind(int index, const Blob& value) { query_.BindBlob(index, value.bytes); }
+  void Bind(int index, const std::optional<int64_t>& value) {
+    if (value) {
+      query_.BindInt(index, *value);
+    } else {
+      query_.BindNull(index);
+    }
+  }
+
+  Query& query_;
 };
 
 }  // namespace drover::store

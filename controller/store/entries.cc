@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "controller/store/convert_enums.h"
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 
 namespace drover::store {
 namespace {
@@ -21,7 +21,8 @@ std::string EntryTable(EntryKind kind) {
     case EntryKind::kUnstartedPlan:
       break;
   }
-  return "(SELECT rowid AS number, id, '' AS cluster, 0 AS ended_as, created_at_ms AS at_ms "
+  return "(SELECT created_at_ms AS number, id, '' AS cluster, 0 AS ended_as, created_at_ms AS "
+         "at_ms "
          "FROM plans WHERE NOT EXISTS (SELECT 1 FROM rollouts WHERE plan = plans.id))";
 }
 
@@ -30,8 +31,8 @@ std::string EntrySql(const EntryQuery& query) {
   // With a prefix, the unary plus makes SQLite search by ID instead of scanning in order.
   const std::string number = query.id_prefix.empty() ? "number" : "+number";
   std::string sql = "SELECT number, id, cluster, ended_as FROM " + EntryTable(query.kind) +
-                    " WHERE " + number + " < ?4";
-  if (!query.id_prefix.empty()) sql += " AND id >= ?1 AND id < ?1 || char(1114111)";
+                    " AS entries WHERE " + number + " < ?4";
+  if (!query.id_prefix.empty()) sql += " AND id >= ?1 AND id < ?1 || '\U0010FFFF'";
   if (!query.cluster.empty()) sql += " AND cluster = ?2";
   if (query.older_than) sql += " AND at_ms < ?3";
   if (query.open) sql += *query.open ? " AND ended_as IS NULL" : " AND ended_as IS NOT NULL";
@@ -48,10 +49,10 @@ std::string EntrySql(const EntryQuery& query) {
   return sql + " ORDER BY " + number + " DESC LIMIT ?5";
 }
 
-// Returns whether the entry was deleted. Throws SQLite::Exception.
-bool DeleteEntry(SQLite::Database& db, EntryKind kind, const std::string& id) {
+// Returns whether the entry was deleted. Throws as Use does.
+bool DeleteEntry(Database& db, EntryKind kind, const std::string& id) {
   const auto run = [&db](const std::string& sql, const auto& key) {
-    SQLite::Statement statement(db, sql);
+    Statement statement(db, sql);
     return Use(statement, key).Run() > 0;
   };
   const auto delete_plan = [&run](const std::string& plan) {
@@ -63,10 +64,10 @@ bool DeleteEntry(SQLite::Database& db, EntryKind kind, const std::string& id) {
   if (kind == EntryKind::kUnstartedPlan) return delete_plan(id);
   const bool is_rollout = kind == EntryKind::kRollout;
   const std::string owner = is_rollout ? "rollout" : "campaign";
-  SQLite::Statement find(
+  Statement find(
       db, "SELECT number FROM " + owner +
-              "s WHERE id = ?1 AND ended_as IS NOT NULL AND number IS NOT (SELECT " + owner +
-              " FROM records ORDER BY sequence DESC LIMIT 1)");
+              "s WHERE id = ?1 AND ended_as IS NOT NULL AND number <> coalesce((SELECT " + owner +
+              " FROM records ORDER BY sequence DESC LIMIT 1), 0)");
   int64_t number = 0;
   if (Use row(find, id); row.Next()) number = row.Int(0);
   if (number == 0) return false;
@@ -80,10 +81,10 @@ bool DeleteEntry(SQLite::Database& db, EntryKind kind, const std::string& id) {
 
 }  // namespace
 
-StatusOr<std::vector<Entry>> SqliteStore::FindEntries(const EntryQuery& query) {
+StatusOr<std::vector<Entry>> SqlStore::FindEntries(const EntryQuery& query) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&]() -> StatusOr<std::vector<Entry>> {
-    SQLite::Statement statement(database_->connection(), EntrySql(query));
+    Statement statement(*database_, EntrySql(query));
     Use rows(statement, query.id_prefix, query.cluster,
              ToUnixMillis(query.older_than.value_or(Time())), query.below_number,
              std::min<uint64_t>(query.limit, INT32_MAX));
@@ -95,12 +96,12 @@ StatusOr<std::vector<Entry>> SqliteStore::FindEntries(const EntryQuery& query) {
   });
 }
 
-StatusOr<size_t> SqliteStore::RemoveEntries(EntryKind kind, const std::vector<std::string>& ids) {
+StatusOr<size_t> SqlStore::RemoveEntries(EntryKind kind, const std::vector<std::string>& ids) {
   const std::lock_guard<std::mutex> lock(mutex_);
   size_t removed = 0;
   DROVER_RETURN_IF_ERROR(database_->InTransaction([&]() -> Status {
     for (const std::string& id : ids) {
-      if (!DeleteEntry(database_->connection(), kind, id)) continue;
+      if (!DeleteEntry(*database_, kind, id)) continue;
       plans_.erase(PlanId(id));
       ++removed;
     }

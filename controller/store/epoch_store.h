@@ -16,6 +16,8 @@ struct EpochHistory {
   uint64_t fenced_by = 0;
   // Written by a restore, and not started since.
   bool restored = false;
+  // Copied by `backup --move`: the fleet continues in another database.
+  bool moved = false;
   bool operator==(const EpochHistory&) const = default;
 };
 
@@ -27,11 +29,13 @@ class EpochStore {
   virtual StatusOr<EpochHistory> Epochs() = 0;
 
   // Once at each start of a controller: raises the epoch to `at_least`, at any rate above the last
-  // one, and returns it. `fenced_by` and `restored` are forgotten.
+  // one, and returns it. `fenced_by`, `restored` and `moved` are forgotten.
   virtual StatusOr<uint64_t> NextEpoch(uint64_t at_least) = 0;
 
   // Another controller commands, with epoch `by`.
   virtual Status RecordFenced(uint64_t by) = 0;
+
+  virtual Status RecordMoved() = 0;
 };
 
 }  // namespace drover::store

@@ -1,19 +1,20 @@
 #include <algorithm>
 
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 
 namespace drover::store {
 
-SqliteStore::EpochStatements::EpochStatements(SQLite::Database& db)
+SqlStore::EpochStatements::EpochStatements(Database& db)
     : read(db,
            "SELECT coalesce(max(value) FILTER (WHERE name = 'epoch'), -1), "
            "coalesce(max(value) FILTER (WHERE name = 'fenced_by'), 0), "
-           "coalesce(max(value) FILTER (WHERE name = 'restored'), 0) FROM counters"),
+           "coalesce(max(value) FILTER (WHERE name = 'restored'), 0), "
+           "coalesce(max(value) FILTER (WHERE name = 'moved'), 0) FROM counters"),
       raise(db, "UPDATE counters SET value = ?1 WHERE name = 'epoch'"),
-      forget(db, "DELETE FROM counters WHERE name IN ('fenced_by', 'restored')"),
-      fenced(db, "INSERT OR REPLACE INTO counters VALUES ('fenced_by', ?1)") {}
+      forget(db, "DELETE FROM counters WHERE name IN ('fenced_by', 'restored', 'moved')"),
+      set(db, "INSERT INTO counters VALUES (?1, ?2) ON CONFLICT (name) DO UPDATE SET value = ?2") {}
 
-StatusOr<EpochHistory> SqliteStore::ReadEpochs() {
+StatusOr<EpochHistory> SqlStore::ReadEpochs() {
   Use row(epochs_.read);
   if (!row.Next() || row.Int(0) < 0) {
     return DataLoss(
@@ -21,31 +22,39 @@ StatusOr<EpochHistory> SqliteStore::ReadEpochs() {
         "delete it");
   }
   return EpochHistory{static_cast<uint64_t>(row.Int(0)), static_cast<uint64_t>(row.Int(1)),
-                      row.Int(2) != 0};
+                      row.Int(2) != 0, row.Int(3) != 0};
 }
 
-StatusOr<EpochHistory> SqliteStore::Epochs() {
+StatusOr<EpochHistory> SqlStore::Epochs() {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&] { return ReadEpochs(); });
 }
 
-StatusOr<uint64_t> SqliteStore::NextEpoch(uint64_t at_least) {
+StatusOr<uint64_t> SqlStore::NextEpoch(uint64_t at_least) {
   const std::lock_guard<std::mutex> lock(mutex_);
   uint64_t epoch = 0;
   DROVER_RETURN_IF_ERROR(database_->InTransaction([&]() -> Status {
     DROVER_ASSIGN_OR_RETURN(const EpochHistory history, ReadEpochs());
     epoch = std::max(history.last + 1, at_least);
-    Use(epochs_.raise, epoch).Run();
-    Use(epochs_.forget).Run();
+    Use(epochs_.raise, epoch).Later();
+    Use(epochs_.forget).Later();
     return OkStatus();
   }));
   return epoch;
 }
 
-Status SqliteStore::RecordFenced(uint64_t by) {
+Status SqlStore::RecordFenced(uint64_t by) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
-    Use(epochs_.fenced, by).Run();
+    Use(epochs_.set, std::string("fenced_by"), by).Later();
+    return OkStatus();
+  });
+}
+
+Status SqlStore::RecordMoved() {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  return database_->InTransaction([&]() -> Status {
+    Use(epochs_.set, std::string("moved"), true).Later();
     return OkStatus();
   });
 }

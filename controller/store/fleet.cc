@@ -1,4 +1,4 @@
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 
 namespace drover::store {
 namespace {
@@ -71,19 +71,20 @@ Status CheckUsable(const TokenRecord& token, Time now) {
 
 }  // namespace
 
-SqliteStore::FleetStatements::FleetStatements(SQLite::Database& db)
+SqlStore::FleetStatements::FleetStatements(Database& db)
     : add_token(db,
-                "INSERT OR IGNORE INTO tokens (secret_sha256, created_at_ms, expires_at_ms, "
-                "used_at_ms, uses, used, revoked) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)"),
+                "INSERT INTO tokens (secret_sha256, created_at_ms, expires_at_ms, "
+                "used_at_ms, uses, used, revoked) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT "
+                "DO NOTHING"),
       find_token(db, SelectTokens("WHERE secret_sha256 = ?1")),
       use_token(db, "UPDATE tokens SET used_at_ms = ?2, used = used + 1 WHERE secret_sha256 = ?1"),
       list_tokens(db, SelectTokens("ORDER BY created_at_ms DESC, secret_sha256")),
       revoke_token(db, "UPDATE tokens SET revoked = 1 WHERE secret_sha256 = ?1"),
       find_host(db, "SELECT 1 FROM hosts WHERE (name = ?1 AND revoked = 0 AND id <> ?2)"),
       add_host(db,
-               "INSERT OR IGNORE INTO hosts (id, name, enrolled_at_ms, cordoned, revoked, "
+               "INSERT INTO hosts (id, name, enrolled_at_ms, cordoned, revoked, "
                "certificate_serial, certificate_ends_ms, last_seen_ms, token_id, request_sha256) "
-               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)"),
+               "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) ON CONFLICT DO NOTHING"),
       list_hosts(db,
                  "SELECT id, name, enrolled_at_ms, cordoned, revoked, certificate_serial, "
                  "certificate_ends_ms, last_seen_ms, token_id, request_sha256 FROM hosts ORDER BY "
@@ -94,7 +95,7 @@ SqliteStore::FleetStatements::FleetStatements(SQLite::Database& db)
                   "WHERE id = ?1"),
       set_last_seen(db, "UPDATE hosts SET last_seen_ms = ?2 WHERE id = ?1") {}
 
-Status SqliteStore::AddToken(const TokenRecord& token) {
+Status SqlStore::AddToken(const TokenRecord& token) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
     const int added = Use(fleet_.add_token, token.secret_sha256, ToUnixMillis(token.created_at),
@@ -105,7 +106,7 @@ Status SqliteStore::AddToken(const TokenRecord& token) {
   });
 }
 
-StatusOr<std::vector<TokenRecord>> SqliteStore::ListTokens() {
+StatusOr<std::vector<TokenRecord>> SqlStore::ListTokens() {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&]() -> StatusOr<std::vector<TokenRecord>> {
     Use rows(fleet_.list_tokens);
@@ -115,7 +116,7 @@ StatusOr<std::vector<TokenRecord>> SqliteStore::ListTokens() {
   });
 }
 
-Status SqliteStore::RevokeToken(const std::string& secret_sha256) {
+Status SqlStore::RevokeToken(const std::string& secret_sha256) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
     if (Use(fleet_.revoke_token, secret_sha256).Run() == 1) return OkStatus();
@@ -123,7 +124,7 @@ Status SqliteStore::RevokeToken(const std::string& secret_sha256) {
   });
 }
 
-Status SqliteStore::Enroll(const std::string& secret_sha256, Time now, const HostRecord& host) {
+Status SqlStore::Enroll(const std::string& secret_sha256, Time now, const HostRecord& host) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
     {
@@ -131,7 +132,7 @@ Status SqliteStore::Enroll(const std::string& secret_sha256, Time now, const Hos
       if (!token.Next()) return TokenUnknown();
       DROVER_RETURN_IF_ERROR(CheckUsable(ReadToken(token), now));
     }
-    Use(fleet_.use_token, secret_sha256, ToUnixMillis(now)).Run();
+    Use(fleet_.use_token, secret_sha256, ToUnixMillis(now)).Later();
     if (Use(fleet_.find_host, host.name, host.id.str()).Next()) return NameTaken(host.name);
     const int added = Use(fleet_.add_host, host.id.str(), host.name, ToUnixMillis(host.enrolled_at),
                           host.cordoned, host.revoked, host.certificate_serial,
@@ -143,7 +144,7 @@ Status SqliteStore::Enroll(const std::string& secret_sha256, Time now, const Hos
   });
 }
 
-StatusOr<std::vector<HostRecord>> SqliteStore::ListHosts() {
+StatusOr<std::vector<HostRecord>> SqlStore::ListHosts() {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&]() -> StatusOr<std::vector<HostRecord>> {
     Use rows(fleet_.list_hosts);
@@ -153,7 +154,7 @@ StatusOr<std::vector<HostRecord>> SqliteStore::ListHosts() {
   });
 }
 
-Status SqliteStore::UpdateHost(const HostRecord& host) {
+Status SqlStore::UpdateHost(const HostRecord& host) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
     if (!host.revoked && Use(fleet_.find_host, host.name, host.id.str()).Next()) {
@@ -169,11 +170,11 @@ Status SqliteStore::UpdateHost(const HostRecord& host) {
   });
 }
 
-Status SqliteStore::SetLastSeen(const std::vector<HostId>& hosts, Time at) {
+Status SqlStore::SetLastSeen(const std::vector<HostId>& hosts, Time at) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
     for (const HostId& host : hosts) {
-      Use(fleet_.set_last_seen, host.str(), ToUnixMillis(at)).Run();
+      Use(fleet_.set_last_seen, host.str(), ToUnixMillis(at)).Later();
     }
     return OkStatus();
   });

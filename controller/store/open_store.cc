@@ -6,20 +6,22 @@
 #include "controller/store/backup_note.h"
 #include "controller/store/data_folder.h"
 #include "controller/store/schema.h"
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 
 namespace drover::store {
 
-SqliteStore::SqliteStore(std::unique_ptr<DataFolder> folder, std::unique_ptr<Database> database)
+SqlStore::SqlStore(std::unique_ptr<DataFolder> folder, std::unique_ptr<Database> database)
     : folder_(std::move(folder)),
       database_(std::move(database)),
-      epochs_(database_->connection()),
-      rollouts_(database_->connection()),
-      records_(database_->connection()),
-      campaigns_(database_->connection()),
-      fleet_(database_->connection()),
-      operators_(database_->connection()),
-      clusters_(database_->connection()) {
+      mutex_(database_->mutex()),
+      epochs_(*database_),
+      rollouts_(*database_),
+      records_(*database_),
+      campaigns_(*database_),
+      fleet_(*database_),
+      operators_(*database_),
+      clusters_(*database_) {
+  const std::lock_guard<std::mutex> lock(mutex_);
   Use last(records_.last);
   if (last.Next()) last_sequence_ = static_cast<uint64_t>(last.Int(0));
 }
@@ -72,7 +74,7 @@ StatusOr<std::unique_ptr<Store>> OpenStore(const std::string& folder, const std:
     DROVER_RETURN_IF_ERROR(CheckLog(*taken, folder));
     DROVER_ASSIGN_OR_RETURN(path, taken->PrivateFile("drover.db"));
   }
-  DROVER_ASSIGN_OR_RETURN(std::unique_ptr<Database> database, Database::Open(path, vfs));
+  DROVER_ASSIGN_OR_RETURN(std::unique_ptr<Database> database, OpenSqlite(path, vfs));
   DROVER_RETURN_IF_ERROR(BringUpToDate(database.get()));
   if (taken != nullptr) {
     DROVER_RETURN_IF_ERROR(taken->NoteOpen());
@@ -82,7 +84,7 @@ StatusOr<std::unique_ptr<Store>> OpenStore(const std::string& folder, const std:
   }
   try {
     return std::unique_ptr<Store>(
-        std::make_unique<SqliteStore>(std::move(taken), std::move(database)));
+        std::make_unique<SqlStore>(std::move(taken), std::move(database)));
   } catch (const SQLite::Exception& e) {
     // The statements did not fit the tables: somebody changed them by hand.
     return DataLoss("the tables of " + path + " were changed outside drover-controller (" +

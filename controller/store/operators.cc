@@ -1,28 +1,30 @@
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 
 namespace drover::store {
 
-SqliteStore::OperatorStatements::OperatorStatements(SQLite::Database& db)
+SqlStore::OperatorStatements::OperatorStatements(Database& db)
     : put(db,
-          "INSERT OR REPLACE INTO operators (name, role, certificate_serial, certificate_ends_ms, "
-          "created_at_ms, created_by, revoked_at_ms) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)"),
+          "INSERT INTO operators (name, role, certificate_serial, certificate_ends_ms, "
+          "created_at_ms, created_by, revoked_at_ms) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) "
+          "ON CONFLICT (name) DO UPDATE SET role = ?2, certificate_serial = ?3, "
+          "certificate_ends_ms = ?4, created_at_ms = ?5, created_by = ?6, revoked_at_ms = ?7"),
       list(db,
            "SELECT name, role, certificate_serial, certificate_ends_ms, created_at_ms, created_by, "
            "revoked_at_ms FROM operators ORDER BY name") {}
 
-Status SqliteStore::PutOperator(const OperatorRecord& record) {
+Status SqlStore::PutOperator(const OperatorRecord& record) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
     const int64_t revoked_at = record.revoked_at ? ToUnixMillis(*record.revoked_at) : 0;
     Use(operators_.put, record.name, record.role, record.certificate_serial,
         ToUnixMillis(record.certificate_ends), ToUnixMillis(record.created_at), record.created_by,
         revoked_at)
-        .Run();
+        .Later();
     return OkStatus();
   });
 }
 
-StatusOr<std::vector<OperatorRecord>> SqliteStore::ListOperators() {
+StatusOr<std::vector<OperatorRecord>> SqlStore::ListOperators() {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&]() -> StatusOr<std::vector<OperatorRecord>> {
     Use row(operators_.list);

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "controller/store/convert_rollout.h"
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 
 namespace drover::store {
 namespace {
@@ -47,7 +47,7 @@ std::string ClusterOf(const rollout::Record& record) {
   return found == record.fields.end() ? "" : found->second;
 }
 
-SqliteStore::RecordStatements::RecordStatements(SQLite::Database& db)
+SqlStore::RecordStatements::RecordStatements(Database& db)
     : last(db, "SELECT sequence FROM records ORDER BY sequence DESC LIMIT 1"),
       add(db, "INSERT INTO records (sequence, at_ms, rollout, data) VALUES (?1, ?2, ?3, ?4)"),
       list(db, DROVER_RECORD_COLUMNS "WHERE sequence > ?1 ORDER BY sequence LIMIT ?2"),
@@ -61,15 +61,15 @@ SqliteStore::RecordStatements::RecordStatements(SQLite::Database& db)
              "(SELECT sequence FROM records WHERE rollout IS NULL AND campaign IS NULL ORDER BY "
              "sequence LIMIT ?2)") {}
 
-void SqliteStore::WriteRecord(SQLite::Statement* add, uint64_t sequence, Time at,
-                              const std::optional<int64_t>& owner, const rollout::Record& record) {
+void SqlStore::WriteRecord(Statement* add, uint64_t sequence, Time at,
+                           const std::optional<int64_t>& owner, const rollout::Record& record) {
   record_message_.Clear();
   ToProto(record, &record_message_);
   record_message_.SerializeToString(&record_bytes_);
-  Use(*add, sequence, ToUnixMillis(at), owner, Blob{record_bytes_}).Run();
+  Use(*add, sequence, ToUnixMillis(at), owner, Blob{record_bytes_}).Later();
 }
 
-StatusOr<std::vector<StoredRecord>> SqliteStore::AppendRecords(
+StatusOr<std::vector<StoredRecord>> SqlStore::AppendRecords(
     Time at, const std::vector<rollout::Record>& records) {
   const std::lock_guard<std::mutex> lock(mutex_);
   DROVER_RETURN_IF_ERROR(database_->InTransaction([&]() -> Status {
@@ -86,7 +86,7 @@ StatusOr<std::vector<StoredRecord>> SqliteStore::AppendRecords(
   return stored;
 }
 
-StatusOr<size_t> SqliteStore::ForgetRecords(Time before, size_t limit) {
+StatusOr<size_t> SqlStore::ForgetRecords(Time before, size_t limit) {
   const std::lock_guard<std::mutex> lock(mutex_);
   int forgotten = 0;
   DROVER_RETURN_IF_ERROR(database_->InTransaction([&]() -> Status {
@@ -96,8 +96,8 @@ StatusOr<size_t> SqliteStore::ForgetRecords(Time before, size_t limit) {
   return static_cast<size_t>(forgotten);
 }
 
-StatusOr<std::vector<StoredRecord>> SqliteStore::ListRecords(const RolloutId& rollout,
-                                                             uint64_t since, size_t limit) {
+StatusOr<std::vector<StoredRecord>> SqlStore::ListRecords(const RolloutId& rollout, uint64_t since,
+                                                          size_t limit) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&] {
     if (rollout.empty()) {

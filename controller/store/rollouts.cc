@@ -4,7 +4,7 @@
 
 #include "controller/store/convert_plan.h"
 #include "controller/store/convert_rollout.h"
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 #include "controller/store/timings.h"
 
 namespace drover::store {
@@ -39,15 +39,19 @@ int64_t Limit(size_t limit) {
 
 }  // namespace
 
-SqliteStore::RolloutStatements::RolloutStatements(SQLite::Database& db)
+SqlStore::RolloutStatements::RolloutStatements(Database& db)
     : find_plan(db, "SELECT data FROM plans WHERE id = ?1"),
       add_plan(db, "INSERT INTO plans (id, data, created_at_ms) VALUES (?1, ?2, ?3)"),
       find(db, "SELECT number, ended_as FROM rollouts WHERE id = ?1"),
       add(db,
-          "INSERT INTO rollouts (id, plan, cluster, ended_as, state) VALUES (?1, ?2, ?3, ?4, ?5)"),
+          "INSERT INTO rollouts (number, id, plan, cluster, ended_as, state) "
+          "VALUES ((SELECT coalesce(max(number), 0) + 1 FROM rollouts), ?1, ?2, ?3, ?4, ?5) "
+          "RETURNING number"),
       set_state(db, "UPDATE rollouts SET state = ?2 WHERE number = ?1"),
       set_state_and_end(db, "UPDATE rollouts SET state = ?2, ended_as = ?3 WHERE number = ?1"),
-      set_checks(db, "INSERT OR REPLACE INTO rollout_checks (rollout, data) VALUES (?1, ?2)"),
+      set_checks(db,
+                 "INSERT INTO rollout_checks (rollout, data) VALUES (?1, ?2) "
+                 "ON CONFLICT (rollout) DO UPDATE SET data = ?2"),
       load(db, DROVER_ROLLOUT_COLUMNS "WHERE id = ?1"),
       unfinished(db, DROVER_ROLLOUT_COLUMNS "WHERE ended_as IS NULL ORDER BY number"),
       list(db, DROVER_ROLLOUT_COLUMNS "ORDER BY number DESC LIMIT ?1"),
@@ -56,13 +60,13 @@ SqliteStore::RolloutStatements::RolloutStatements(SQLite::Database& db)
       succeeded(db, DROVER_ROLLOUT_COLUMNS
                 "WHERE cluster = ?1 AND ended_as = ?2 ORDER BY number DESC LIMIT ?3") {}
 
-Status SqliteStore::SavePlan(const rollout::Plan& plan) {
+Status SqlStore::SavePlan(const rollout::Plan& plan) {
   const std::string bytes = SerializedPlan(plan);
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->InTransaction([&]() -> Status {
     Use saved(rollouts_.find_plan, plan.id.str());
     if (!saved.Next()) {
-      Use(rollouts_.add_plan, plan.id.str(), Blob{bytes}, ToUnixMillis(plan.created_at)).Run();
+      Use(rollouts_.add_plan, plan.id.str(), Blob{bytes}, ToUnixMillis(plan.created_at)).Later();
       return OkStatus();
     }
     if (saved.Text(0) == bytes) return OkStatus();
@@ -70,12 +74,12 @@ Status SqliteStore::SavePlan(const rollout::Plan& plan) {
   });
 }
 
-StatusOr<std::shared_ptr<const rollout::Plan>> SqliteStore::LoadPlan(const PlanId& id) {
+StatusOr<std::shared_ptr<const rollout::Plan>> SqlStore::LoadPlan(const PlanId& id) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&] { return LoadPlanLocked(id); });
 }
 
-StatusOr<std::shared_ptr<const rollout::Plan>> SqliteStore::LoadPlanLocked(const PlanId& id) {
+StatusOr<std::shared_ptr<const rollout::Plan>> SqlStore::LoadPlanLocked(const PlanId& id) {
   if (const auto known = plans_.find(id); known != plans_.end()) {
     if (std::shared_ptr<const rollout::Plan> plan = known->second.lock()) return plan;
   }
@@ -97,7 +101,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> SqliteStore::LoadPlanLocked(const
   return plan;
 }
 
-SqliteStore::Row* SqliteStore::FindRow(const RolloutId& id) {
+SqlStore::Row* SqlStore::FindRow(const RolloutId& id) {
   const auto [entry, is_new] = rows_.try_emplace(id);
   Row* row = &entry->second;
   if (!is_new) return row;
@@ -111,31 +115,30 @@ SqliteStore::Row* SqliteStore::FindRow(const RolloutId& id) {
   return row;
 }
 
-Status SqliteStore::AddRow(const rollout::Rollout& rollout, Row* row) {
+Status SqlStore::AddRow(const rollout::Rollout& rollout, Row* row) {
   const std::string& plan = rollout.plan->id.str();
   if (!Use(rollouts_.find_plan, plan).Next()) {
     return FailedPrecondition("rollout " + rollout.id.str() + ": its plan " + plan +
                               " was not saved");
   }
   row->ended_as = EndedAs(rollout);
-  Use(rollouts_.add, rollout.id.str(), plan, rollout.plan->request.cluster, row->ended_as,
-      Blob{state_bytes_})
-      .Run();
-  row->number = database_->connection().getLastInsertRowid();
+  row->number = Use(rollouts_.add, rollout.id.str(), plan, rollout.plan->request.cluster,
+                    row->ended_as, Blob{state_bytes_})
+                    .Single();
   return OkStatus();
 }
 
-void SqliteStore::UpdateRow(const rollout::Rollout& rollout, Row* row) {
+void SqlStore::UpdateRow(const rollout::Rollout& rollout, Row* row) {
   const std::optional<int64_t> ended_as = EndedAs(rollout);
   if (ended_as == row->ended_as) {
-    Use(rollouts_.set_state, row->number, Blob{state_bytes_}).Run();
+    Use(rollouts_.set_state, row->number, Blob{state_bytes_}).Later();
     return;
   }
-  Use(rollouts_.set_state_and_end, row->number, Blob{state_bytes_}, ended_as).Run();
+  Use(rollouts_.set_state_and_end, row->number, Blob{state_bytes_}, ended_as).Later();
   row->ended_as = ended_as;
 }
 
-Status SqliteStore::WriteState(const rollout::Rollout& rollout, int64_t* number) {
+Status SqlStore::WriteState(const rollout::Rollout& rollout, int64_t* number) {
   state_message_.Clear();
   ToProto(rollout, &state_message_);
   state_message_.SerializeToString(&state_bytes_);
@@ -151,15 +154,15 @@ Status SqliteStore::WriteState(const rollout::Rollout& rollout, int64_t* number)
   for (const auto& check : rollout.checks) ToProto(check, checks.add_checks());
   if (rollout.inventory) ToProto(*rollout.inventory, checks.mutable_inventory());
   const std::string bytes = checks.SerializeAsString();
-  Use(rollouts_.set_checks, row->number, Blob{bytes}).Run();
+  Use(rollouts_.set_checks, row->number, Blob{bytes}).Later();
   row->checks = rollout.checks;
   row->inventory = rollout.inventory;
   return OkStatus();
 }
 
-Status SqliteStore::Commit(rollout::Rollout* next, Time at,
-                           const std::vector<rollout::Record>& records,
-                           std::vector<StoredRecord>* new_records) {
+Status SqlStore::Commit(rollout::Rollout* next, Time at,
+                        const std::vector<rollout::Record>& records,
+                        std::vector<StoredRecord>* new_records) {
   if (next->id.empty() || next->plan == nullptr) {
     return InvalidArgument("a rollout without an id or a plan cannot be stored");
   }
@@ -188,7 +191,7 @@ Status SqliteStore::Commit(rollout::Rollout* next, Time at,
   return OkStatus();
 }
 
-StatusOr<rollout::Rollout> SqliteStore::ReadRollout(const Use& row) {
+StatusOr<rollout::Rollout> SqlStore::ReadRollout(const Use& row) {
   v1::RolloutState message;
   DROVER_RETURN_IF_ERROR(row.Parse(0, &message));
   DecodeErrors errors;
@@ -208,7 +211,7 @@ StatusOr<rollout::Rollout> SqliteStore::ReadRollout(const Use& row) {
   return rollout;
 }
 
-StatusOr<std::vector<rollout::Rollout>> SqliteStore::ReadRollouts(Use* rows) {
+StatusOr<std::vector<rollout::Rollout>> SqlStore::ReadRollouts(Use* rows) {
   std::vector<rollout::Rollout> rollouts;
   while (rows->Next()) {
     DROVER_ASSIGN_OR_RETURN(rollout::Rollout rollout, ReadRollout(*rows));
@@ -217,7 +220,7 @@ StatusOr<std::vector<rollout::Rollout>> SqliteStore::ReadRollouts(Use* rows) {
   return rollouts;
 }
 
-StatusOr<rollout::Rollout> SqliteStore::LoadRollout(const RolloutId& id) {
+StatusOr<rollout::Rollout> SqlStore::LoadRollout(const RolloutId& id) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&]() -> StatusOr<rollout::Rollout> {
     Use row(rollouts_.load, id.str());
@@ -226,7 +229,7 @@ StatusOr<rollout::Rollout> SqliteStore::LoadRollout(const RolloutId& id) {
   });
 }
 
-StatusOr<std::vector<rollout::Rollout>> SqliteStore::LoadUnfinished() {
+StatusOr<std::vector<rollout::Rollout>> SqlStore::LoadUnfinished() {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&] {
     Use rows(rollouts_.unfinished);
@@ -234,8 +237,8 @@ StatusOr<std::vector<rollout::Rollout>> SqliteStore::LoadUnfinished() {
   });
 }
 
-StatusOr<std::vector<rollout::Rollout>> SqliteStore::ListRollouts(const std::string& cluster,
-                                                                  size_t limit) {
+StatusOr<std::vector<rollout::Rollout>> SqlStore::ListRollouts(const std::string& cluster,
+                                                               size_t limit) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&] {
     if (cluster.empty()) {
@@ -247,7 +250,7 @@ StatusOr<std::vector<rollout::Rollout>> SqliteStore::ListRollouts(const std::str
   });
 }
 
-StatusOr<rollout::History> SqliteStore::TimingsOf(const std::string& cluster) {
+StatusOr<rollout::History> SqlStore::TimingsOf(const std::string& cluster) {
   const std::lock_guard<std::mutex> lock(mutex_);
   return database_->Run([&]() -> StatusOr<rollout::History> {
     Use rows(rollouts_.succeeded, cluster, int64_t{v1::PHASE_SUCCEEDED}, Limit(kTimedRollouts));

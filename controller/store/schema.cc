@@ -1,12 +1,16 @@
 #include "controller/store/schema.h"
 
+#include <algorithm>
 #include <array>
+#include <mutex>
 #include <string>
+#include <vector>
 
 namespace drover::store {
 namespace {
 
-// A step that was in a release is never edited; the next one follows it.
+// A step that was in a release is never edited; the next one follows it. Both databases run
+// these: see Database::Execute.
 constexpr std::array<const char*, 6> kSteps = {
     // 1. `number` stands for a rollout in other tables; ended_as is NULL or the store.v1.Phase it
     // ended in; records.rollout is NULL for the fleet's.
@@ -99,50 +103,52 @@ UPDATE plans SET created_at_ms = unixepoch() * 1000 WHERE id NOT IN (SELECT plan
 )sql",
 };
 
-Status ApplyStep(Database* database, int version) {
-  return database->InTransaction([&]() -> Status {
-    SQLite::Database& connection = database->connection();
-    connection.exec(kSteps[static_cast<size_t>(version - 1)]);
-    SQLite::Statement done(connection, "INSERT INTO schema_steps VALUES (?1, unixepoch() * 1000)");
-    done.bind(1, version);
-    done.exec();
-    return OkStatus();
-  });
-}
-
 // 0 for a new database.
 StatusOr<int> Version(Database* database) {
-  return database->Run([&]() -> StatusOr<int> {
-    SQLite::Database& connection = database->connection();
-    if (connection.tableExists("schema_steps")) {
-      return connection.execAndGet("SELECT coalesce(max(version), 0) FROM schema_steps").getInt();
-    }
-    if (connection.execAndGet("SELECT count(*) FROM sqlite_master").getInt() != 0) {
-      return FailedPrecondition(
-          "the database " + database->path() +
-          " belongs to another program: give drover-controller a data directory of its own");
-    }
-    connection.exec(
-        "CREATE TABLE schema_steps (version INTEGER PRIMARY KEY, applied_at_ms INTEGER NOT NULL)");
-    return 0;
-  });
+  const std::vector<std::string> tables = database->Tables();
+  if (tables.empty()) return 0;
+  if (std::ranges::find(tables, "schema_steps") == tables.end()) {
+    return FailedPrecondition(
+        "the database " + database->name() +
+        " belongs to another program: give drover-controller a data directory of its own");
+  }
+  Statement newest(*database, "SELECT coalesce(max(version), 0) FROM schema_steps");
+  return static_cast<int>(Use(newest).Single());
 }
 
 }  // namespace
 
 int SchemaVersion() { return static_cast<int>(kSteps.size()); }
 
-Status BringUpToDate(Database* database) {
-  DROVER_ASSIGN_OR_RETURN(const int present, Version(database));
-  if (present > SchemaVersion()) {
-    return FailedPrecondition("the database " + database->path() + " has schema " +
-                              std::to_string(present) + ", this drover-controller knows up to " +
-                              std::to_string(SchemaVersion()) +
-                              ": run the newer drover-controller that wrote it, or restore the "
-                              "backup made before that one was installed");
+StatusOr<int> KnownSchemaOf(Database* database) {
+  DROVER_ASSIGN_OR_RETURN(const int present, database->Run([&] { return Version(database); }));
+  if (present <= SchemaVersion()) return present;
+  return FailedPrecondition("the database " + database->name() + " has schema " +
+                            std::to_string(present) + ", this drover-controller knows up to " +
+                            std::to_string(SchemaVersion()) +
+                            ": run the newer drover-controller that wrote it, or restore the "
+                            "backup made before that one was installed");
+}
+
+void ApplySchemaStep(Database* database, int version) {
+  if (version == 1) {
+    database->Execute(
+        "CREATE TABLE IF NOT EXISTS schema_steps "
+        "(version INTEGER PRIMARY KEY, applied_at_ms INTEGER NOT NULL)");
   }
+  database->Execute(kSteps.at(static_cast<size_t>(version - 1)));
+  database->Execute("INSERT INTO schema_steps VALUES (" + std::to_string(version) +
+                    ", unixepoch() * 1000)");
+}
+
+Status BringUpToDate(Database* database) {
+  const std::lock_guard<std::mutex> lock(database->mutex());
+  DROVER_ASSIGN_OR_RETURN(const int present, KnownSchemaOf(database));
   for (int version = present + 1; version <= SchemaVersion(); ++version) {
-    DROVER_RETURN_IF_ERROR(ApplyStep(database, version));
+    DROVER_RETURN_IF_ERROR(database->InTransaction([&] {
+      ApplySchemaStep(database, version);
+      return OkStatus();
+    }));
   }
   return OkStatus();
 }

@@ -10,8 +10,15 @@ namespace drover::store {
 // The version that this program writes: the number of steps it knows.
 int SchemaVersion();
 
-// Applies the steps that are missing, each in a transaction of its own. FAILED_PRECONDITION where
-// the database has more steps than this program knows, or is not one of Drover's.
+// The number of steps that the database has. FAILED_PRECONDITION where it has more than this
+// program knows, or is not one of Drover's.
+StatusOr<int> KnownSchemaOf(Database* database);
+
+// Applies one step in the caller's transaction. Throws as Use does.
+void ApplySchemaStep(Database* database, int version);
+
+// Applies the steps that are missing, each in a transaction of its own. Fails as KnownSchemaOf
+// does.
 Status BringUpToDate(Database* database);
 
 }  // namespace drover::store

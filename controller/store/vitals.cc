@@ -1,29 +1,16 @@
 #include "controller/store/vitals.h"
 
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
-#include "controller/store/backup_note.h"
-#include "controller/store/sqlite_store.h"
+#include "controller/store/sql_store.h"
 
 namespace drover::store {
 
-uint64_t SqliteStore::SizeInBytes() {
-  uint64_t size = 0;
-  for (const char* end : {"", "-wal"}) {
-    std::error_code error;
-    const auto bytes = std::filesystem::file_size(database_->path() + end, error);
-    if (!error) size += bytes;
-  }
-  return size;
-}
+uint64_t SqlStore::SizeInBytes() { return database_->SizeInBytes(); }
 
-BackupHistory SqliteStore::Backups() {
-  return folder_ == nullptr ? BackupHistory() : ReadBackupNote(folder_->path());
-}
+BackupHistory SqlStore::Backups() { return database_->Backups(); }
 
-void SqliteStore::ObserveCommits(std::function<void(double seconds)> observer) {
+void SqlStore::ObserveCommits(std::function<void(double seconds)> observer) {
   const std::lock_guard<std::mutex> lock(mutex_);
   database_->ObserveCommits(std::move(observer));
 }

@@ -23,10 +23,10 @@ class Vitals {
  public:
   virtual ~Vitals() = default;
 
-  // Of the database's files, its log among them. Asks the file system for their lengths alone.
+  // Of the database's files, its log among them. 0 if it cannot be read.
   virtual uint64_t SizeInBytes() = 0;
 
-  // Reads one small file, which `drover-controller backup` writes.
+  // As `drover-controller backup` recorded them.
   virtual BackupHistory Backups() = 0;
 
   // From now on `observer` is told how many seconds each commit took; none: nobody is. It is called

@@ -193,6 +193,12 @@ Status MemoryStore::RecordFenced(uint64_t by) {
   return OkStatus();
 }
 
+Status MemoryStore::RecordMoved() {
+  const Lock lock(mutex_);
+  epochs_.moved = true;
+  return OkStatus();
+}
+
 Status MemoryStore::AddToken(const store::TokenRecord& token) {
   const Lock lock(mutex_);
   if (tokens_.emplace(token.secret_sha256, token).second) return OkStatus();

@@ -46,6 +46,7 @@ class MemoryStore final : public store::Store {
   StatusOr<store::EpochHistory> Epochs() override;
   StatusOr<uint64_t> NextEpoch(uint64_t at_least) override;
   Status RecordFenced(uint64_t by) override;
+  Status RecordMoved() override;
 
   Status AddToken(const store::TokenRecord& token) override;
   StatusOr<std::vector<store::TokenRecord>> ListTokens() override;

@@ -1,8 +1,8 @@
-// The store over SQLite. One connection and one mutex: a commit is one short transaction, and
-// readers wait for it. The methods are in epochs.cc, rollouts.cc, campaigns.cc, records.cc,
-// entries.cc, fleet.cc, operators.cc, clusters.cc and vitals.cc.
-#ifndef DROVER_CONTROLLER_STORE_SQLITE_STORE_H_
-#define DROVER_CONTROLLER_STORE_SQLITE_STORE_H_
+// The store over SQLite or PostgreSQL. One connection and one mutex: a commit is one short
+// transaction, and readers wait for it. The methods are in epochs.cc, rollouts.cc, campaigns.cc,
+// records.cc, entries.cc, fleet.cc, operators.cc, clusters.cc and vitals.cc.
+#ifndef DROVER_CONTROLLER_STORE_SQL_STORE_H_
+#define DROVER_CONTROLLER_STORE_SQL_STORE_H_
 
 #include <memory>
 #include <mutex>
@@ -21,11 +21,10 @@ namespace drover::store {
 // The cluster that a campaign's record is about; empty: the campaign as a whole.
 std::string ClusterOf(const rollout::Record& record);
 
-class SqliteStore final : public Store {
+class SqlStore final : public Store {
  public:
-  // `folder` is null for a store in memory. The schema must be up to date. Throws
-  // SQLite::Exception.
-  SqliteStore(std::unique_ptr<DataFolder> folder, std::unique_ptr<Database> database);
+  // `folder` is null for a store in memory. The schema must be up to date. Throws as Use does.
+  SqlStore(std::unique_ptr<DataFolder> folder, std::unique_ptr<Database> database);
 
   Status SavePlan(const rollout::Plan& plan) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> LoadPlan(const PlanId& id) override;
@@ -54,6 +53,7 @@ class SqliteStore final : public Store {
   StatusOr<EpochHistory> Epochs() override;
   StatusOr<uint64_t> NextEpoch(uint64_t at_least) override;
   Status RecordFenced(uint64_t by) override;
+  Status RecordMoved() override;
 
   Status AddToken(const TokenRecord& token) override;
   StatusOr<std::vector<TokenRecord>> ListTokens() override;
@@ -90,37 +90,37 @@ class SqliteStore final : public Store {
   };
 
   struct RolloutStatements {
-    explicit RolloutStatements(SQLite::Database& db);
-    SQLite::Statement find_plan, add_plan, find, add, set_state, set_state_and_end, set_checks,
-        load, unfinished, list, list_of_cluster, succeeded;
+    explicit RolloutStatements(Database& db);
+    Statement find_plan, add_plan, find, add, set_state, set_state_and_end, set_checks, load,
+        unfinished, list, list_of_cluster, succeeded;
   };
   struct RecordStatements {
-    explicit RecordStatements(SQLite::Database& db);
-    SQLite::Statement last, add, list, list_of_rollout, list_of_campaign, forget;
+    explicit RecordStatements(Database& db);
+    Statement last, add, list, list_of_rollout, list_of_campaign, forget;
   };
   struct CampaignStatements {
-    explicit CampaignStatements(SQLite::Database& db);
-    SQLite::Statement find, add, set_state, load, unfinished, list, add_record;
+    explicit CampaignStatements(Database& db);
+    Statement find, add, set_state, load, unfinished, list, add_record;
   };
   struct FleetStatements {
-    explicit FleetStatements(SQLite::Database& db);
-    SQLite::Statement add_token, find_token, use_token, list_tokens, revoke_token, find_host,
-        add_host, list_hosts, update_host, set_last_seen;
+    explicit FleetStatements(Database& db);
+    Statement add_token, find_token, use_token, list_tokens, revoke_token, find_host, add_host,
+        list_hosts, update_host, set_last_seen;
   };
   struct OperatorStatements {
-    explicit OperatorStatements(SQLite::Database& db);
-    SQLite::Statement put, list;
+    explicit OperatorStatements(Database& db);
+    Statement put, list;
   };
   struct EpochStatements {
-    explicit EpochStatements(SQLite::Database& db);
-    SQLite::Statement read, raise, forget, fenced;
+    explicit EpochStatements(Database& db);
+    Statement read, raise, forget, set;
   };
   struct ClusterStatements {
-    explicit ClusterStatements(SQLite::Database& db);
-    SQLite::Statement put, get, remove, list;
+    explicit ClusterStatements(Database& db);
+    Statement put, get, remove, list;
   };
 
-  // The methods below are called with mutex_ held; those that say so throw SQLite::Exception.
+  // The methods below are called with mutex_ held; those that say so throw as Use does.
 
   StatusOr<std::shared_ptr<const rollout::Plan>> LoadPlanLocked(const PlanId& id);  // throws
   // The row of `rollout`, looked up where it is not known; number 0: there is none yet. Throws.
@@ -129,8 +129,8 @@ class SqliteStore final : public Store {
   void UpdateRow(const rollout::Rollout& rollout, Row* row);            // throws
   Status WriteState(const rollout::Rollout& rollout, int64_t* number);  // throws
   // `add` is the statement for the fleet's and rollouts' records, or for campaigns'. Throws.
-  void WriteRecord(SQLite::Statement* add, uint64_t sequence, Time at,
-                   const std::optional<int64_t>& owner, const rollout::Record& record);
+  void WriteRecord(Statement* add, uint64_t sequence, Time at, const std::optional<int64_t>& owner,
+                   const rollout::Record& record);
   int64_t CampaignNumber(const std::string& id);                        // throws; 0: none
   StatusOr<int64_t> WriteCampaign(const campaign::Campaign& campaign);  // throws
   // A row of the columns state, checks, plan. Throws.
@@ -140,8 +140,8 @@ class SqliteStore final : public Store {
   StatusOr<EpochHistory> ReadEpochs();                              // throws
 
   const std::unique_ptr<DataFolder> folder_;  // outlives the database: the lock goes last
-  std::mutex mutex_;
   const std::unique_ptr<Database> database_;
+  std::mutex& mutex_;  // the database's
   EpochStatements epochs_;
   RolloutStatements rollouts_;
   RecordStatements records_;
@@ -161,4 +161,4 @@ class SqliteStore final : public Store {
 
 }  // namespace drover::store
 
-#endif  // DROVER_CONTROLLER_STORE_SQLITE_STORE_H_
+#endif  // DROVER_CONTROLLER_STORE_SQL_STORE_H_
