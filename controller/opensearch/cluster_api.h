@@ -168,6 +168,11 @@ class ClusterApi {
     return std::nullopt;
   }
 
+  // The newest successful snapshot of the repository, with the size of each of its indexes.
+  virtual rollout::SnapshotBase NewestSnapshot(const std::string& repository) {
+    return {.repository = repository, .error = "this client cannot read snapshot sizes"};
+  }
+
   // Begins a restore and returns at once. A `sample` has no replicas, is hidden, and takes no
   // aliases with it, like everything that comes back under another name.
   virtual Status BeginRestore(const rollout::RestorePlan& plan, bool sample) = 0;

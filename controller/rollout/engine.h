@@ -155,6 +155,10 @@ bool AwaitsImage(const Engine& e, const std::vector<int>& members);
 // snapshotting.cc
 void AdvanceSnapshotting(Engine& e);
 void OnSnapshotSeen(Engine& e, const Outstanding& action, const SnapshotSeen& seen);
+void OnSnapshottingObserved(Engine& e, const World& world);
+// At an open gate: true if no node has stopped yet and the snapshot is so old that another one is
+// taken first.
+bool RefreshesSnapshot(Engine& e, const ClusterObservation& cluster);
 
 // rolling.cc: what a batch does as one
 void AdvanceRolling(Engine& e);

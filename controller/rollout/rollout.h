@@ -139,6 +139,8 @@ struct SnapshotProgress {
   uint64_t bytes_done = 0, bytes_total = 0;
   std::optional<Time> started_at, ended_at;
   Time progress_at{};  // last time a number moved
+  // Set for a snapshot that replaces the planned one, which was too old by the first stop.
+  std::string name = {};
   bool operator==(const SnapshotProgress&) const = default;
 };
 
@@ -157,6 +159,9 @@ enum class Refused { kNone, kCheck, kPolicy, kStale, kHosts };
 struct RollingState {
   bool flushed = false;   // so its gate is checked again
   bool rerouted = false;  // RetryFailedShards was tried
+  // When the cluster state was last requested during its recovery.
+  std::optional<Time> observed_at = std::nullopt;
+  std::optional<Time> window_opens = std::nullopt;  // set while the first stop waits for that
 };
 
 // ROLLING, in a tier 3 rollback: filling the new cluster from the snapshot.
@@ -236,6 +241,11 @@ struct Rollout {
   // From before the first change; stored with the checks. Null if an earlier release began the
   // rollout.
   std::shared_ptr<const Inventory> inventory;
+
+  // The snapshot that a rollback restores; empty if there is none.
+  const std::string& SnapshotName() const {
+    return snapshot.name.empty() ? plan->snapshot : snapshot.name;
+  }
 };
 
 }  // namespace drover::rollout

@@ -39,6 +39,7 @@ std::string EndsWhen(const Wait& wait) {
       {WaitKind::kContainerHealthy, "its container runs and is healthy"},
       {WaitKind::kRetry, "the delay is over"},
       {WaitKind::kFenced, "this controller stops"},
+      {WaitKind::kWindow, "the maintenance window opens"},
   };
   const auto found = kTexts.find(wait.ends_when.kind);
   if (found == kTexts.end()) return wait.ends_when.subject;

@@ -46,6 +46,7 @@ enum class WaitKind {
   kContainerHealthy,
   kRetry,
   kFenced,
+  kWindow,
 };
 
 // What ends a wait. Two waits with the same condition are the same wait.

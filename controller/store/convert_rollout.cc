@@ -57,6 +57,8 @@ struct Special<rollout::Rules> {
   using Stored = v1::Rules;
   static void Loaded(const Stored& stored, rollout::Rules* rules) {
     if (stored.min_copies() <= 0) rules->min_copies = rollout::Rules().min_copies;
+    if (stored.request_timeout_ms() <= 0) rules->request_timeout = rollout::Rules().request_timeout;
+    if (stored.connect_timeout_ms() <= 0) rules->connect_timeout = rollout::Rules().connect_timeout;
   }
 };
 

@@ -46,19 +46,19 @@ DROVER_STORED(rollout::CheckResult, id, title, verdict, evidence, remedy, waived
 DROVER_STORED(rollout::Waiver, check, reason, by)
 DROVER_STORED(rollout::MemberSpec, host, project, service, node)
 DROVER_STORED(rollout::CompanionSpec, host, project, service, image)
-DROVER_STORED(rollout::RepositorySpec, repository, type, settings, shared_folder)
+DROVER_STORED(rollout::RepositorySpec, repository, type, settings, shared_folder, auto_folder)
 DROVER_STORED(rollout::TlsSpec, ca, client_certificate, client_key, server_name, trust_agent)
 DROVER_STORED(rollout::AuthSpec, username, password_file)
 DROVER_STORED(rollout::Rules, max_unavailable, join_timeout, recover_stall, snapshot_stall,
               stop_timeout, pull_timeout, pause_after, recovery_concurrency,
-              max_unavailable_percent, whole_zones, min_copies)
+              max_unavailable_percent, whole_zones, min_copies, request_timeout, connect_timeout)
 DROVER_STORED(rollout::ServiceSpec, image, url, steady, no_data)
 DROVER_STORED(rollout::Window, days, from, to, zone)
 DROVER_STORED(rollout::ClusterSpec, name, endpoints, tls, auth, snapshot, members, companions,
               service, rules, labels, stay, windows, external_files)
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
-              tier, own_backup, image_pattern, from_files)
+              tier, own_backup, image_pattern, from_files, wait_for_window)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
@@ -79,7 +79,8 @@ DROVER_STORED(rollout::Plan, id, request, spec, from_version, members, companion
               checks, repository, backup, snapshot, own_repository, repositories_in_use,
               observed_nodes, documents, expected, expected_from, created_at, created_by,
               fingerprint, adopted, downtime_of, downtime, homeless, hops, undo, managers_answer,
-              slowed_by, mixed_versions)
+              slowed_by, mixed_versions, snapshot_cost, preparation, observed_shards)
+DROVER_STORED(rollout::SnapshotCost, total_bytes, copy_bytes, expected, basis)
 DROVER_STORED(rollout::HomelessReplicas, index, shard, replicas)
 
 DROVER_STORED(rollout::Hold, cause, campaign, by, denied_by, reason)
@@ -95,7 +96,7 @@ DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, v
 DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
 DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,
-              bytes_done, bytes_total, started_at, ended_at, progress_at)
+              bytes_done, bytes_total, started_at, ended_at, progress_at, name)
 DROVER_STORED(rollout::PullImage, service, image, local, retain_as, restore)
 DROVER_STORED(rollout::SetImage, service, image, expect, along, or_leave)
 DROVER_STORED(rollout::RestoreFile, operation_id)
@@ -128,7 +129,7 @@ DROVER_STORED(rollout::ReadLog, host, project, service, lines)
 DROVER_STORED(rollout::SetTimer, at)
 DROVER_STORED(rollout::Outstanding, id, action, member)
 DROVER_STORED(rollout::Record, kind, member, host, text, fields)
-DROVER_STORED(rollout::RollingState, flushed, rerouted)
+DROVER_STORED(rollout::RollingState, flushed, rerouted, observed_at, window_opens)
 DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
 DROVER_STORED(rollout::RestoringState, looked, restore_since)
 DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)

@@ -45,6 +45,7 @@ struct RepositorySpec {
   // An upgrade's snapshot goes where all others go, and not into a repository of its own below this
   // one (own_repository.h).
   bool shared_folder = false;
+  bool auto_folder = false;  // the versions decide that: SharesRepository
   bool operator==(const RepositorySpec&) const = default;
 };
 
@@ -82,6 +83,9 @@ struct Rules {
   bool whole_zones = false;
   // Of each shard, that stay started while members are down.
   int min_copies = 1;
+  // Of one REST request to one endpoint. Requests that are slow by nature get more.
+  Millis request_timeout{20'000};
+  Millis connect_timeout{3'000};
   bool operator==(const Rules&) const = default;
 };
 

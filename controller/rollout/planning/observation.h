@@ -109,6 +109,7 @@ struct IndexView {
   // clients have made since the nodes started.
   std::optional<uint64_t> operations = std::nullopt;
   uint64_t new_operations = 0;
+  std::optional<uint64_t> primary_bytes = std::nullopt;  // unknown for a closed index
 };
 
 // An index template of either kind, or a component template, with the settings that checks read.
@@ -151,6 +152,15 @@ struct SnapshotView {
   uint64_t bytes_total = 0, bytes_done = 0;
   Time started_at{}, ended_at{};
   std::vector<std::string> failures;
+};
+
+// The newest successful snapshot in the repository that the next one goes into.
+struct SnapshotBase {
+  std::string repository = {};
+  std::string name = {};  // empty: there is none
+  Time started_at{};
+  std::map<std::string, uint64_t> index_bytes = {};
+  std::string error = {};  // why the rest is incomplete
 };
 
 // A snapshot management policy of the index-management plugin; its absence is an empty list.

@@ -136,6 +136,8 @@ struct PlanRequest {
   std::string image_pattern = {};  // `image` as requested, if FirstHop replaced {version} in it
   // The target is what the Compose files name, and no file is written (from_files.h).
   bool from_files = false;
+  // Take the snapshot and pull the images now, and stop the first node in a maintenance window.
+  bool wait_for_window = false;
   bool Waives(const std::string& check) const;
   // An upgrade, or a restart with another image: its `to_version` is the one that runs.
   bool HasTarget() const { return kind != Kind::kRollback && !to_version.empty(); }
@@ -224,6 +226,7 @@ struct World {
   OpenTimes open = {};                           // of the cluster's windows, where it has some
   ClusterContents contents = {};                 // if an inventory is to be taken
   std::vector<PermissionView> permissions = {};  // of Drover's user, if the look is for checks
+  std::optional<SnapshotBase> snapshot_base = std::nullopt;  // if the observation is for a plan
 
   const HostView* Host(const std::string& name) const;
   const ProjectView* Project(const std::string& host, const std::string& project) const;
@@ -235,6 +238,15 @@ struct World {
 struct History {
   int rollouts = 0;
   Millis snapshot{}, prefetch{}, member{};
+  uint64_t snapshot_bytes_per_second = 0;  // 0: no snapshot was large enough to tell
+};
+
+// What the snapshot of a plan is expected to copy. No value: unknown.
+struct SnapshotCost {
+  std::optional<uint64_t> total_bytes = std::nullopt;  // of all primaries
+  std::optional<uint64_t> copy_bytes = std::nullopt;
+  std::optional<Millis> expected = std::nullopt;
+  std::string basis = {};  // how the numbers came about, or why there are none
 };
 
 struct Plan {
@@ -282,7 +294,14 @@ struct Plan {
   // Some nodes ran the target version before the snapshot, so the old version may be unable to read
   // it.
   bool mixed_versions = false;
+  SnapshotCost snapshot_cost = {};
+  Millis preparation{};     // the part of `expected` before the first stop
+  int observed_shards = 0;  // copies
 
+  // What has to fit into a maintenance window.
+  Millis ExpectedInWindow() const {
+    return request.wait_for_window ? expected - preparation : expected;
+  }
   // Its members form no cluster: nothing is asked of one, and nothing is changed in it.
   bool OfService() const { return spec.service.has_value(); }
   // Every member is down at the same time (opensearch.md M3).
