@@ -100,7 +100,7 @@ void DescribeManualRecreate(ProjectPlace place, Compose* compose, v1::ManualRecr
   manual->set_directory(ValidUtf8(place.started_in.empty() ? place.working_dir : place.started_in));
   manual->set_new_file(ValidUtf8(place.files.back()));
   manual->set_new_file_is_default(is_default);
-  for (const auto& [name, value] : place.shell) manual->add_shell_variables(ValidUtf8(name));
+  for (const std::string& name : place.exported) manual->add_shell_variables(ValidUtf8(name));
 }
 
 }  // namespace

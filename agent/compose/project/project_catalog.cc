@@ -208,18 +208,25 @@ StatusOr<ProjectPlace> ProjectCatalog::Find(const HostScan& scan, const std::str
 
 void ProjectCatalog::AddShell(const HostScan& scan, const std::set<std::string>& services,
                               ProjectFiles* files, ProjectPlace* place, const std::string& image) {
-  for (const std::string& service : services) {
+  const auto add = [&](const std::string& service, bool wanted) {
     const ContainerSummary* container = scan.ContainerOf(place->name, service);
-    if (container == nullptr) continue;
+    if (container == nullptr) return;
     const auto detail = [&] {
       return engine_->InspectContainer(container->id).value_or(ContainerDetail());
     };
-    place->shell.merge(ShellVariables(*files, service, [&] { return detail().environment; }));
-    for (const auto& [name, tag] :
-         TagVariable(*files, service, [&] { return image.empty() ? detail().image : image; })) {
-      place->tag_variables[service] = name;
+    place->shell.merge(ShellVariables(*files, service, detail, &place->exported));
+    for (const auto& [name, tag] : TagVariable(
+             *files, service, [&] { return wanted && !image.empty() ? image : detail().image; })) {
+      if (wanted) place->tag_variables[service] = name;
       place->shell.emplace(name, tag);
+      place->exported.insert(name);
     }
+  };
+  const std::string way = KeyOf(*place);
+  for (const std::string& service : services) add(service, true);
+  // Compose expands the variables of all services, whichever one it is asked to change.
+  for (const auto& [key, other] : scan.services) {
+    if (!services.contains(key.second) && KeyOf(other) == way) add(key.second, false);
   }
   if (place->tag_variables.empty()) return;
   if (StatusOr<ProjectFiles> again = Open(*place); again.ok()) *files = *std::move(again);

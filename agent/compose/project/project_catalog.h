@@ -76,7 +76,8 @@ class ProjectCatalog {
   static StatusOr<ProjectPlace> Find(const HostScan& scan, const std::string& name,
                                      const std::string& service);
 
-  // Adds to `place` what the containers of `services` show of the shell that they were started in.
+  // Adds to `place` what the containers of `services` show of the shell that they were started in,
+  // and then what other containers that were started the same way add to that.
   // `files` are read again if a tag is among that. It is taken from `image` if that is not empty.
   void AddShell(const HostScan& scan, const std::set<std::string>& services, ProjectFiles* files,
                 ProjectPlace* place, const std::string& image = "");

@@ -35,6 +35,7 @@ struct ProjectPlace {
   bool ours = true;
   // Service → the variable of `shell` that is the tag of its image.
   std::map<std::string, std::string> tag_variables = {};
+  std::set<std::string> exported = {};  // names in `shell` whose values no default explains
 };
 
 struct ProjectFile {

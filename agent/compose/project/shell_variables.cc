@@ -1,6 +1,8 @@
 #include "agent/compose/project/shell_variables.h"
 
 #include <cctype>
+#include <optional>
+#include <set>
 #include <sstream>
 
 #include "agent/compose/project/yaml_lookup.h"
@@ -38,32 +40,126 @@ Values ByName(const std::vector<std::string>& environment) {
   return values;
 }
 
-// The name of each entry → the variable that it takes its whole value from.
-Values ReferencesOf(const YAML::Node& environment) {
-  Values references;
-  const auto add = [&references](const std::string& name, const std::string& variable) {
-    if (!name.empty() && !variable.empty()) references[name] = variable;
-  };
-  if (environment.IsMap()) {
-    for (const auto& entry : environment) {
-      if (!entry.first.IsScalar()) continue;
+// The name of each entry → its value as written.
+Values EntriesOf(const YAML::Node& environment) {
+  Values entries;
+  if (!environment.IsDefined()) return entries;
+  for (const auto& entry : environment) {
+    if (environment.IsMap() && entry.first.IsScalar()) {
       const std::string name = entry.first.Scalar();
-      if (entry.second.IsNull()) add(name, name);
-      if (entry.second.IsScalar()) add(name, OnlyReference(entry.second.Scalar()));
-    }
-  } else if (environment.IsSequence()) {
-    for (const YAML::Node& entry : environment) {
-      if (!entry.IsScalar()) continue;
+      entries[name] = entry.second.IsNull() ? "$" + name : entry.second.Scalar();
+    } else if (environment.IsSequence() && entry.IsScalar()) {
       const std::string& text = entry.Scalar();
       const size_t equals = text.find('=');
-      if (equals == std::string::npos) {
-        add(text, NameEnd(text, 0) == text.size() ? text : "");
-      } else {
-        add(text.substr(0, equals), OnlyReference(text.substr(equals + 1)));
-      }
+      entries[text.substr(0, equals)] =
+          equals == std::string::npos ? "$" + text : text.substr(equals + 1);
     }
   }
-  return references;
+  return entries;
+}
+
+std::string TextAt(const YAML::Node& map, const std::string& key) {
+  const YAML::Node node = Merged(map, key);
+  return node.IsDefined() && node.IsScalar() ? node.Scalar() : "";
+}
+
+// The `file` of a top-level secret or config.
+std::string FileOf(const FileGroup& group, const std::string& kind, const std::string& name) {
+  std::string file;
+  for (const ComposeDocument& document : group.documents) {
+    const std::string own = TextAt(Direct(Direct(document.root, kind), name), "file");
+    if (!own.empty()) file = own;
+  }
+  return file;
+}
+
+// What a service mounts from the host: the path in the container → the source as written.
+Values SourcesOf(const FileGroup& group, const YAML::Node& service) {
+  Values sources;
+  for (const std::string kind : {"volumes", "secrets", "configs"}) {
+    const YAML::Node list = Merged(service, kind);
+    if (!list.IsDefined() || !list.IsSequence()) continue;
+    for (const YAML::Node& entry : list) {
+      std::string source = entry.IsScalar() ? entry.Scalar() : TextAt(entry, "source");
+      std::string target = TextAt(entry, "target");
+      if (kind != "volumes") {
+        if (target.empty()) target = source;
+        if (!target.starts_with('/')) target.insert(0, kind == "secrets" ? "/run/secrets/" : "/");
+        source = FileOf(group, kind, source);
+      } else if (const size_t colon = source.find(':', source.find('}'));
+                 entry.IsScalar() && colon != std::string::npos) {
+        target = source.substr(colon + 1, source.find(':', colon + 1) - colon - 1);
+        source.erase(colon);
+      }
+      if (!target.empty()) sources[CleanPath(target)] = source;
+    }
+  }
+  return sources;
+}
+
+// "${NAME:?message}/rest"
+struct RequiredPrefix {
+  std::string variable, rest;
+};
+
+std::optional<RequiredPrefix> RequiredPrefixOf(const std::string& source) {
+  const size_t close = source.find('}');
+  if (close == std::string::npos) return std::nullopt;
+  const RequiredPrefix found{OnlyReference(source.substr(0, close + 1)), source.substr(close + 1)};
+  if (found.variable.empty() || found.rest.find('$') != std::string::npos) return std::nullopt;
+  const std::string operation = source.substr(found.variable.size() + 2);
+  if (!operation.starts_with('?') && !operation.starts_with(":?")) return std::nullopt;
+  return found;
+}
+
+bool IsUnset(const Variables& variables, const std::string& name) {
+  const auto known = variables.Find(name);
+  return !name.empty() && known.ok() && !*known;
+}
+
+std::string Resolved(const Variables& variables, const std::string& text) {
+  const auto result = variables.Interpolate(TracedText::Of(text, ByteOrigin::kFixed, 0));
+  return result.ok() ? result->text : "";
+}
+
+// Where the files use variables that none of them sets.
+struct UnsetUses {
+  struct Entry {
+    std::string variable, fallback;
+  };
+  std::map<std::string, Entry> entries;          // by name
+  std::map<std::string, RequiredPrefix> mounts;  // by path in the container
+
+  void Add(const FileGroup& group, const YAML::Node& service) {
+    for (const auto& [name, text] : EntriesOf(Merged(service, "environment"))) {
+      const std::string variable = OnlyReference(text);
+      if (IsUnset(group.variables, variable))
+        entries[name] = {variable, Resolved(group.variables, text)};
+    }
+    for (const auto& [target, source] : SourcesOf(group, service)) {
+      const std::optional<RequiredPrefix> prefix = RequiredPrefixOf(source);
+      if (prefix && IsUnset(group.variables, prefix->variable)) mounts[target] = *prefix;
+    }
+  }
+};
+
+// A variable on whose value two mounts disagree stays unknown.
+Values FromMounts(const UnsetUses& uses, const std::vector<ContainerMount>& mounts) {
+  std::map<std::string, std::set<std::string>> shown;
+  for (const ContainerMount& mount : mounts) {
+    const auto use = uses.mounts.find(CleanPath(mount.destination));
+    if (mount.type != "bind" || use == uses.mounts.end()) continue;
+    std::string rest = use->second.rest;
+    while (rest.ends_with('/')) rest.pop_back();
+    const std::string source = CleanPath(mount.source);
+    shown[use->second.variable].insert(
+        source.ends_with(rest) ? source.substr(0, source.size() - rest.size()) : "");
+  }
+  Values found;
+  for (const auto& [variable, values] : shown) {
+    if (values.size() == 1 && !values.begin()->empty()) found[variable] = *values.begin();
+  }
+  return found;
 }
 
 bool IsOnlyInImages(const ProjectFiles& files, const std::string& variable) {
@@ -88,13 +184,8 @@ Values TagVariable(const ProjectFiles& files, const std::string& service,
   if (colon == std::string::npos) return {};
   const std::string tag = written.substr(colon + 1);
   const std::string name = OnlyReference(tag);
-  const auto resolve = [&site](const std::string& text) {
-    const auto result = site->variables->Interpolate(TracedText::Of(text, ByteOrigin::kFixed, 0));
-    return result.ok() ? result->text : "";
-  };
-  const auto known = site->variables->Find(name);
-  if (name.empty() || !known.ok() || *known || !resolve(tag).empty()) return {};
-  const std::string repository = resolve(written.substr(0, colon + 1));
+  if (!IsUnset(*site->variables, name) || !Resolved(*site->variables, tag).empty()) return {};
+  const std::string repository = Resolved(*site->variables, written.substr(0, colon + 1));
   if (repository.empty() || !IsOnlyInImages(files, name)) return {};
   const std::string running = image();
   if (!running.starts_with(repository)) return {};
@@ -102,26 +193,25 @@ Values TagVariable(const ProjectFiles& files, const std::string& service,
 }
 
 Values ShellVariables(const ProjectFiles& files, const std::string& service,
-                      const std::function<std::vector<std::string>()>& environment) {
-  Values wanted;  // entry → variable
+                      const std::function<ContainerDetail()>& inspect,
+                      std::set<std::string>* exported) {
+  UnsetUses uses;
   for (const FileGroup& group : files.groups) {
     for (const ComposeDocument& document : group.documents) {
-      for (const ServiceDefinition& definition : DefinitionsOf(files, document, service)) {
-        const YAML::Node written = Merged(definition.node, "environment");
-        if (!written.IsDefined()) continue;
-        for (const auto& [name, variable] : ReferencesOf(written)) {
-          const auto known = group.variables.Find(variable);
-          if (known.ok() && !*known) wanted[name] = variable;
-        }
-      }
+      for (const ServiceDefinition& definition : DefinitionsOf(files, document, service))
+        uses.Add(group, definition.node);
     }
   }
-  if (wanted.empty()) return {};
-  const Values now = ByName(environment());
-  Values found;
-  for (const auto& [name, variable] : wanted) {
+  if (uses.entries.empty() && uses.mounts.empty()) return {};
+  const ContainerDetail container = inspect();
+  const Values now = ByName(container.environment);
+  Values found = FromMounts(uses, container.mounts);
+  for (const auto& [variable, value] : found) exported->insert(variable);
+  for (const auto& [name, entry] : uses.entries) {
     const auto value = now.find(name);
-    if (value != now.end() && !value->second.empty()) found[variable] = value->second;
+    if (value == now.end() || value->second.empty()) continue;
+    if (value->second != entry.fallback) exported->insert(entry.variable);
+    found[entry.variable] = value->second;
   }
   return found;
 }

@@ -5,20 +5,24 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
-#include <vector>
 
 #include "agent/compose/project/project_files.h"
+#include "agent/docker/engine.h"
 
 namespace drover::agent {
 
-// By name, those that are set nowhere else and stand alone behind an environment entry
-// (`PASSWORD=${ADMIN_PASSWORD}`, `PASSWORD: $ADMIN_PASSWORD`, a name without a value). The values
-// may be secrets. `environment` gives the container's ("NAME=value") and is asked only where there
-// is such an entry.
-std::map<std::string, std::string> ShellVariables(
-    const ProjectFiles& files, const std::string& service,
-    const std::function<std::vector<std::string>()>& environment);
+// By name, those that are set nowhere else, and either
+// - stand alone behind an environment entry (`PASSWORD=${ADMIN_PASSWORD}`, a name without a value);
+//   the values may be secrets; or
+// - are required, and begin the source of a bind mount, secret or config (`${CERTS:?}/ca.pem`).
+// `inspect` is called only if the service has such an entry. `exported` gets those that the shell
+// must have set, because their value is not a default.
+std::map<std::string, std::string> ShellVariables(const ProjectFiles& files,
+                                                  const std::string& service,
+                                                  const std::function<ContainerDetail()>& inspect,
+                                                  std::set<std::string>* exported);
 
 // The variable that no file sets and that is all that the tag of the service's image lacks, with
 // its value in `image()`. Empty if it has a default, or is used for anything but images: an edit

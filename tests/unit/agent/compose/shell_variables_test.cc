@@ -15,7 +15,8 @@ using testing::UnorderedElementsAre;
 class ShellVariablesTest : public testing::Test {
  protected:
   std::map<std::string, std::string> Find(const std::string& environment,
-                                          const std::vector<std::string>& container) {
+                                          const std::vector<std::string>& variables,
+                                          const std::vector<ContainerMount>& mounts = {}) {
     folder_.Write("compose.yaml",
                   "services:\n  os:\n    image: os:1\n    environment:\n" + environment);
     ProjectPlace place;
@@ -24,10 +25,15 @@ class ShellVariablesTest : public testing::Test {
     place.files = {folder_.At("compose.yaml")};
     const auto files = LoadProjectFiles(place, {{"KNOWN", "here"}});
     EXPECT_TRUE(files.ok()) << files.status();
-    return ShellVariables(*files, "os", [&] { return container; });
+    ContainerDetail container;
+    container.environment = variables;
+    container.mounts = mounts;
+    return ShellVariables(
+        *files, "os", [&] { return container; }, &exported_);
   }
 
   TempFolder folder_;
+  std::set<std::string> exported_;
 };
 
 TEST_F(ShellVariablesTest, AnEntryThatIsOneReferenceShowsItsVariable) {
@@ -51,6 +57,50 @@ TEST_F(ShellVariablesTest, WhatIsSetElsewhereOrPartOfATextIsLeftAlone) {
 
 TEST_F(ShellVariablesTest, WhatTheContainerDoesNotHaveIsNotKnown) {
   EXPECT_THAT(Find("      - A=${ONE}\n", {"B=1"}), IsEmpty());
+}
+
+TEST_F(ShellVariablesTest, AVariableThatHasItsDefaultNeedNotBeExported) {
+  Find("      - A=${ONE:-false}\n      - B=${TWO:-false}\n", {"A=false", "B=true"});
+  EXPECT_THAT(exported_, UnorderedElementsAre("TWO"));
+}
+
+TEST_F(ShellVariablesTest, MountsShowTheRequiredVariablesThatBeginTheirSources) {
+  EXPECT_THAT(
+      Find(R"(
+    volumes:
+      - ${CERTS:?run init first}/ca.pem:/certs/ca.pem:ro
+      - {type: bind, source: "${DATA?}", target: /data/}
+    secrets: [key, {source: key2, target: other}]
+    configs: [yml]
+secrets: {key: {file: "${KEYS:?}/key"}, key2: {file: "${MORE:?}/"}}
+configs: {yml: {file: "${CONF:?}/a.yml"}}
+)",
+           {},
+           {{"bind", "", "/etc/tls/ca.pem", "/certs/ca.pem"},
+            {"bind", "", "/mnt/data", "/data"},
+            {"bind", "", "/keys/key", "/run/secrets/key"},
+            {"bind", "", "/more", "/run/secrets/other"},
+            {"bind", "", "/conf/a.yml", "/yml"}}),
+      UnorderedElementsAre(Pair("CERTS", "/etc/tls"), Pair("DATA", "/mnt/data"),
+                           Pair("KEYS", "/keys"), Pair("MORE", "/more"), Pair("CONF", "/conf")));
+}
+
+TEST_F(ShellVariablesTest, AMountThatTheFilesDoNotExplainShowsNothing) {
+  EXPECT_THAT(Find(R"(
+    volumes:
+      - ${SPLIT:?}/a:/a
+      - ${SPLIT:?}/b:/b
+      - ${EDITED:?}/new:/c
+      - ${OPTIONAL:-./d}:/d
+      - ${NAMED:?}:/e
+)",
+                   {},
+                   {{"bind", "", "/one/a", "/a"},
+                    {"bind", "", "/two/b", "/b"},
+                    {"bind", "", "/x/old", "/c"},
+                    {"bind", "", "/x/d", "/d"},
+                    {"volume", "v", "/var/lib/docker/volumes/v/_data", "/e"}}),
+              IsEmpty());
 }
 
 }  // namespace
