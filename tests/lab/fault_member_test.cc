@@ -20,12 +20,7 @@ class MemberFaultTest : public FaultTest {
   void TearDown() override {
     FaultTest::TearDown();
     // Its files name a tag that is no version.
-    if (IsSkipped() || tag_.empty()) return;
-    Lab({"down", "--cluster", kName});
-    // An image that was pulled under both tags has two digests, and later cases would compare them.
-    for (const char* host : {"h1", "h2", "h3"}) {
-      Lab({"host", "exec", host, "--", "docker", "rmi", "-f", kImage + tag_, kImage + to_});
-    }
+    if (!IsSkipped() && !tag_.empty()) Lab({"down", "--cluster", kName});
   }
 
   // Upgrades to an image of its own tag: the one of `version`, with one more environment variable

@@ -89,9 +89,13 @@ class ComposeVerbs final : public HostVerbs {
   StatusOr<v1::OperationEnd> Pull(const Job& job, const std::string& platform);
   // For a rehearsal: a pull that no order asked for.
   Status PullFor(const std::string& image, const Progress& progress, const StopRequest& stop);
-  Status PullFresh(const Job& job, const ImageReference& reference, const std::string& platform);
-  Status PullByEngine(const Job& job, const std::string& image, const std::string& platform);
-  Status PullByCli(const Job& job, const std::string& image, const std::string& platform);
+  // These return the digest that the pull announced, if any.
+  StatusOr<std::string> PullFresh(const Job& job, const ImageReference& reference,
+                                  const std::string& platform);
+  StatusOr<std::string> PullByEngine(const Job& job, const std::string& image,
+                                     const std::string& platform);
+  StatusOr<std::string> PullByCli(const Job& job, const std::string& image,
+                                  const std::string& platform);
   v1::PullImageResult PullResult(const std::string& image, const ImageDetail& detail) const;
 
   // local_images.cc

@@ -1,4 +1,5 @@
 #include <map>
+#include <set>
 
 #include "agent/compose/operations/compose_verbs.h"
 #include "agent/compose/project/cli_credentials.h"
@@ -11,6 +12,7 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr Millis kProgressInterval{200};
+constexpr std::string_view kDigestLine = "Digest: ";
 constexpr Millis kRehearsalPull{30 * 60 * 1000};
 
 // No registry has the image, or none answers.
@@ -26,6 +28,7 @@ class PullMeter {
   explicit PullMeter(const HostVerbs::Progress& progress) : progress_(progress) {}
 
   void Take(const PullStatus& status) {
+    if (status.status.starts_with(kDigestLine)) digest_ = status.status.substr(kDigestLine.size());
     if (status.layer.empty()) return;
     Layer& layer = layers_[status.layer];
     if (status.status == "Downloading") {
@@ -41,6 +44,9 @@ class PullMeter {
     last_ = now;
     Report();
   }
+
+  // What the registry has under the tag; empty if the pull did not say.
+  [[nodiscard]] const std::string& digest() const { return digest_; }
 
  private:
   struct Layer {
@@ -69,6 +75,7 @@ class PullMeter {
   const HostVerbs::Progress& progress_;
   std::map<std::string, Layer> layers_;
   steady_clock::time_point last_{};
+  std::string digest_;
 };
 
 }  // namespace
@@ -78,17 +85,20 @@ v1::PullImageResult ComposeVerbs::PullResult(const std::string& image,
   v1::PullImageResult result;
   result.set_image_id(detail.id);
   const auto wanted = ParseImageReference(image);
+  std::set<std::string> digests;
   for (const std::string& entry : detail.repo_digests) {
     const auto reference = ParseImageReference(entry);
     if (!reference.ok() || !wanted.ok()) continue;
-    if (reference->Repository() == wanted->Repository()) result.set_digest(reference->digest);
+    if (reference->Repository() == wanted->Repository()) digests.insert(reference->digest);
   }
+  // An image that was pulled under several manifests does not say which one the tag refers to.
+  if (digests.size() == 1) result.set_digest(*digests.begin());
   if (wanted.ok() && !wanted->digest.empty()) result.set_digest(wanted->digest);
   return result;
 }
 
-Status ComposeVerbs::PullFresh(const Job& job, const ImageReference& reference,
-                               const std::string& platform) {
+StatusOr<std::string> ComposeVerbs::PullFresh(const Job& job, const ImageReference& reference,
+                                              const std::string& platform) {
   const std::string& image = job.order.verb().pull_image().image();
   // Without credentials the Engine pulls by itself and tells bytes; with them the CLI, which alone
   // knows how to get them.
@@ -104,8 +114,11 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Pull(const Job& job, const std::string&
   if (!before.ok() && before.status().code() != StatusCode::kNotFound) return before.status();
   const bool pinned_and_present = before.ok() && !reference.digest.empty();
   std::string not_pulled;
+  std::string announced;
   if (!pinned_and_present) {
-    const Status pulled = PullFresh(job, reference, platform);
+    const StatusOr<std::string> fresh = PullFresh(job, reference, platform);
+    const Status& pulled = fresh.status();
+    announced = fresh.value_or("");
     if (!pulled.ok() && !(before.ok() && CannotBePulled(pulled))) return pulled;
     if (!pulled.ok()) {
       const v1::OperationError error = ToOperationError(pulled);
@@ -119,6 +132,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Pull(const Job& job, const std::string&
   }
   v1::OperationEnd end = Succeeded();
   *end.mutable_pull_image() = PullResult(image, *after);
+  if (end.pull_image().digest().empty()) end.mutable_pull_image()->set_digest(announced);
   end.mutable_pull_image()->set_was_present(before.ok() && before->id == after->id);
   end.mutable_pull_image()->set_not_pulled(not_pulled);
   return end;
@@ -131,13 +145,13 @@ Status ComposeVerbs::PullFor(const std::string& image, const Progress& progress,
   return Pull({order, progress, stop, steady_clock::now() + kRehearsalPull}, "").status();
 }
 
-Status ComposeVerbs::PullByEngine(const Job& job, const std::string& image,
-                                  const std::string& platform) {
+StatusOr<std::string> ComposeVerbs::PullByEngine(const Job& job, const std::string& image,
+                                                 const std::string& platform) {
   PullMeter meter(job.progress);
   const Status pulled =
       parts_.engine->PullImage(image, platform, {job.deadline, &job.stop.canceled},
                                [&meter](const PullStatus& status) { meter.Take(status); });
-  if (pulled.ok()) return pulled;
+  if (pulled.ok()) return meter.digest();
   switch (pulled.code()) {
     case StatusCode::kAborted:
       return VerbError(v1::OPERATION_ERROR_CODE_CANCELED, "Pulling " + image + " was canceled");
@@ -151,17 +165,19 @@ Status ComposeVerbs::PullByEngine(const Job& job, const std::string& image,
   }
 }
 
-Status ComposeVerbs::PullByCli(const Job& job, const std::string& image,
-                               const std::string& platform) {
+StatusOr<std::string> ComposeVerbs::PullByCli(const Job& job, const std::string& image,
+                                              const std::string& platform) {
   RunOptions options = OptionsOf(job);
   PullMeter meter(job.progress);
   options.on_line = [&meter](OutputStream, const std::string& line) {
+    if (line.starts_with(kDigestLine)) return meter.Take({"", line});
     const size_t colon = line.find(": ");
     if (colon != std::string::npos) meter.Take({line.substr(0, colon), line.substr(colon + 2)});
   };
   const StatusOr<CommandResult> result = parts_.compose->Pull(image, platform, options);
   const Status failure = CommandFailure("docker pull " + image, result);
-  if (failure.ok() || !result.ok() || result->canceled || result->timed_out) return failure;
+  if (failure.ok()) return meter.digest();
+  if (!result.ok() || result->canceled || result->timed_out) return failure;
   const std::vector<std::string> lines = LastLines(*result);
   return PullFailure(image, lines.empty() ? "no output" : lines.back(), lines);
 }

@@ -278,6 +278,8 @@ class FakeEngine final : public Engine {
     const std::string name = ParseImageReference(reference)->Canonical();
     if (registry.count(name) == 0) return Internal("manifest unknown: manifest unknown");
     images[name] = registry[name];
+    if (registry_digests.contains(reference))
+      progress({"", "Digest: " + registry_digests.at(reference).value_or("")});
     return OkStatus();
   }
 

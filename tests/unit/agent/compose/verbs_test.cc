@@ -91,6 +91,13 @@ TEST_F(Verbs, PullsAndReturnsTheDigestOfItsOwnRepository) {
   EXPECT_TRUE(runner_.lines().empty());
 }
 
+TEST_F(Verbs, OfSeveralDigestsReturnsTheOneThatThePullAnnounced) {
+  engine_.registry["r:5000/os:2.19.1"].repo_digests.push_back("r:5000/os@" + Digest('c'));
+  EXPECT_EQ(Run(PullOrder()).pull_image().digest(), "");
+  engine_.registry_digests.emplace("r:5000/os:2.19.1", Digest('b'));
+  EXPECT_EQ(Run(PullOrder()).pull_image().digest(), Digest('b'));
+}
+
 TEST_F(Verbs, PullsByTheCliWhereItHoldsCredentials) {
   folder_.Write("no-docker-config/config.json", R"({"auths":{"r:5000":{"auth":"eDp5"}}})");
   instead_ = nullptr;
