@@ -96,6 +96,13 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
         "several leftovers have that name: add --kind copy, --kind volume or --kind image");
   }
   const v1::Leftover& one = meant[0];
+  if (one.kind() == v1::LEFTOVER_KIND_KEPT_VOLUME) {
+    session.Say("\nThis data was set aside by a rollback, and may hold writes that it discarded.",
+                Tone::kWarn);
+  } else if (!one.rollout().empty()) {
+    session.Say("\nWithout it, a rollback of " + Sanitize(one.rollout()) + " may be impossible.",
+                Tone::kWarn);
+  }
   if (!session.Confirm("\npermanently remove " + FormatBytes(one.bytes()) + " in " +
                            Sanitize(one.path()) + " on host " + place->host + "?",
                        args.yes)) {
