@@ -13,7 +13,7 @@ find_package(yaml-cpp CONFIG REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(CLI11 CONFIG REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
-find_package(Boost REQUIRED)
+find_package(Boost CONFIG REQUIRED)
 # For programs of many small allocations; a sanitizer brings its own.
 if(NOT DROVER_SANITIZER)
   find_library(DROVER_libtcmalloc_minimal.a NAMES libtcmalloc_minimal.a REQUIRED)
