@@ -15,6 +15,17 @@ size_t SharedBeginning(const std::string& a, const std::string& b) {
 
 }  // namespace
 
+std::string ShellWord(const std::string& text) {
+  const bool plain = std::ranges::all_of(text, [](char c) {
+    return (c >= '-' && c <= ':') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_' ||
+           c == '=' || c == '@';
+  });
+  if (plain && !text.empty()) return text;
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
 std::string Joined(const std::vector<std::string>& parts, const std::string& between) {
   std::string text;
   for (size_t i = 0; i < parts.size(); ++i) {

@@ -19,6 +19,9 @@ std::string NearestInWords(std::vector<std::string> names, const std::string& wa
 // "there are h1 and h2" or "there is none yet": the end of a NOT_FOUND of `wanted` that helps.
 std::string WhatExists(const std::vector<std::string>& names, const std::string& wanted);
 
+// `text` as one word of a shell command: names come from hosts, and operators paste the commands.
+std::string ShellWord(const std::string& text);
+
 }  // namespace drover
 
 #endif  // DROVER_COMMON_BASE_WORDS_H_

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/words.h"
+
 namespace drover::cli::local {
 namespace {
 
@@ -18,16 +20,6 @@ bool IsWordCharacter(char c) {
 }
 
 }  // namespace
-
-std::string ShellWord(const std::string& word) {
-  const auto is_safe = [](char c) {
-    return IsWordCharacter(c) || c == ':' || c == '=' || c == '@';
-  };
-  if (!word.empty() && std::ranges::all_of(word, is_safe)) return word;
-  std::string quoted = "'";
-  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
 
 std::string ProgramWord(const Environment& env) {
   return ShellWord(env.program.find('/') == std::string::npos ? env.program : env.executable);

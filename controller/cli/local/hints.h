@@ -13,9 +13,6 @@
 
 namespace drover::cli::local {
 
-// Quotes `word` for a shell, if it needs that.
-std::string ShellWord(const std::string& word);
-
 // The way to run this program from any directory, without sudo: "drover" or its path.
 std::string ProgramWord(const Environment& env);
 

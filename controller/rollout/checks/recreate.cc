@@ -1,6 +1,7 @@
 #include "controller/rollout/checks/recreate.h"
 #include <algorithm>
 #include "common/base/capabilities.h"
+#include "common/base/words.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -156,16 +157,6 @@ class DifferenceJudge {
 };
 
 }  // namespace
-
-std::string ShellWord(const std::string& text) {
-  const bool plain = std::ranges::all_of(text, [](char c) {
-    return (c >= '-' && c <= ':') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_';
-  });
-  if (plain && !text.empty()) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
 
 bool HidesProgram(const std::string& destination) {
   const std::string home = PluginFolder().substr(0, PluginFolder().rfind('/'));

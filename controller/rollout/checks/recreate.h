@@ -22,9 +22,6 @@ void JudgeDifferences(const CheckInput& in, const Match& match,
 // Whether a mount at `destination` hides the OpenSearch program of the image.
 bool HidesProgram(const std::string& destination);
 
-// `text` as one word of a shell command: names come from hosts, and operators paste the commands.
-std::string ShellWord(const std::string& text);
-
 // Why the container of `match` has no ServiceView::comparison.
 Problem NotCompared(const Match& match);
 

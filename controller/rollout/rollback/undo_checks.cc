@@ -6,6 +6,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/recreate.h"
+#include "controller/rollout/engine.h"
 #include "controller/rollout/planning/restore.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -186,16 +187,10 @@ std::string BootstrapOf(const PlannedMember& member, const World& world) {
   return type != nullptr && *type == "single-node" ? member.name : "";
 }
 
-bool IsManagerEligible(const PlannedMember& member) {
-  return std::any_of(member.roles.begin(), member.roles.end(), [](const std::string& role) {
-    return role == "cluster_manager" || role == "master";
-  });
-}
-
 // An empty node that is told to make a cluster with itself alone would not look for the old one.
 Finding JoinsTheOldCluster(const Plan& plan, const World& world) {
   for (const PlannedMember& member : plan.members) {
-    if (!IsManagerEligible(member) || BootstrapOf(member, world) != member.name) continue;
+    if (!IsManager(member) || BootstrapOf(member, world) != member.name) continue;
     return Block(
         member.name +
             " would bootstrap a cluster of its own (cluster.initial_cluster_manager_nodes)",
@@ -211,7 +206,7 @@ Finding NewClusterForms(const Plan& plan, const World& world) {
       return Block("the Compose configuration of " + member.name + " could not be read",
                    "see drover host show " + member.host);
     }
-    if (IsManagerEligible(member) && BootstrapOf(member, world).empty()) {
+    if (IsManager(member) && BootstrapOf(member, world).empty()) {
       untold.push_back(member.name);
     }
   }
