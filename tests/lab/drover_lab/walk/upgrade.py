@@ -73,8 +73,8 @@ class Upgrade:
         """Does what the output says. Returns the options to add, or None if it says nothing that can be typed."""
         running, project = self.running, self.running.project
         service = cluster.nodes[0].service
-        if "--cluster" in output and "--cluster" not in command and cluster.name in output:
-            return ["--cluster", cluster.name]
+        if (choice := re.search(rf"--cluster (\S+) .* {re.escape(service)}[,)]", output)) and "--cluster" not in command:
+            return ["--cluster", choice[1]]
         if script := terminal.printed_script(output) if re.search(r"block +P15", output) else "":
             done = terminal.paste(running.host, script, Path("/"), project.shell)
             running.log += done.stdout + done.stderr
