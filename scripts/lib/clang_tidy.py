@@ -5,6 +5,7 @@ import os
 import re
 import shlex
 import subprocess
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -45,11 +46,34 @@ def counts(finding: str, files: set[Path]) -> bool:
 
 
 def findings_of(unit: Path, flags: list[str], files: set[Path]) -> list[str]:
-    done = subprocess.run(["clang-tidy-22", "--quiet", unit, "--", *flags], capture_output=True, text=True, check=False)
+    command: list[str | Path] = ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", unit, "--", *flags]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
     findings = FINDING.split(done.stdout)[1:]
     if done.returncode != 0 and not (done.returncode == 1 and findings):
         return [f"{unit}: clang-tidy exited with status {done.returncode}\n{done.stderr}"]
     return [finding for finding in findings if counts(finding, files)]
+
+
+def batches_of(units: list[Path]) -> list[list[Path]]:
+    """Files of one directory, which include much the same headers."""
+    directories: dict[Path, list[Path]] = {}
+    for unit in units:
+        directories.setdefault(unit.parent, []).append(unit)
+    return sorted(directories.values(), key=len, reverse=True)
+
+
+def findings_of_batch(batch: list[Path], flags: list[str], files: set[Path]) -> list[str]:
+    """Checks the files as one. Only if that finds something, if only a name that two of them define, each half is checked again."""
+    if len(batch) == 1:
+        return findings_of(batch[0], flags, files)
+    # Concatenated, because some checks ignore included files.
+    with tempfile.NamedTemporaryFile(prefix="drover-lint-", suffix=".cc") as joined:
+        joined.write(b"\n".join(unit.read_bytes() for unit in batch))
+        joined.flush()
+        if not findings_of(Path(joined.name), flags, files | {Path(joined.name).resolve()}):
+            return []
+    middle = len(batch) // 2
+    return findings_of_batch(batch[:middle], flags, files) + findings_of_batch(batch[middle:], flags, files)
 
 
 def check(files: list[Path], build: Path) -> bool:
@@ -60,7 +84,7 @@ def check(files: list[Path], build: Path) -> bool:
     included = {Path(name) for file in files for name in INCLUDE.findall(file.read_text(encoding="utf-8"))}
     units = [file for file in files if file not in included]
     with ThreadPoolExecutor(int(os.environ.get("DROVER_BUILD_JOBS", len(os.sched_getaffinity(0))))) as pool:
-        results = pool.map(lambda unit: findings_of(unit, flags, resolved), units)
+        results = pool.map(lambda batch: findings_of_batch(batch, flags, resolved), batches_of(units))
         findings = dict.fromkeys(finding for result in results for finding in result)
     print("".join(findings), end="")
     return not findings

@@ -76,6 +76,12 @@ class LintScriptTest(unittest.TestCase):
         self.write({"tests/new.h": "inline int* p = 0;\n", "tests/new.cc": '#include "tests/new.h"\n'})
         self.assertIn("tests/new.h:1", self.lint(1))
 
+    def test_files_that_are_checked_together_keep_their_own_names_and_lines(self):
+        self.write({f"tests/{name}.cc": "namespace {\nint Same() { return 1; }\n}\n" for name in "abc"})
+        self.assertIn("clang-tidy ok", self.lint(0))
+        self.write({"common/a.cc": "int a;\n", "common/b.cc": "namespace n { int b; }\nusing n::b;\n"})
+        self.assertRegex(self.lint(1, "common"), r"common/b.cc:2:.*misc-unused-using-decls")
+
     def test_a_missing_tool_or_file_is_an_error(self):
         self.write({"tests/new.py": ""})
         (self.root / "build/tools").unlink()
