@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <ctime>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -51,7 +52,8 @@ struct Settings {
   std::string state_folder = kFleetAgentDirectory;
   std::string policy_path = "/etc/drover/agent.yaml";
   std::string log_level = "info";
-  std::string controller;  // empty: the address that the host joined at
+  std::string controller;    // empty: the address that the host joined at
+  std::string boot_id_file;  // empty: the kernel's
 
   std::string IdentityPath() const { return state_folder + "/identity.json"; }
   std::string JournalPath() const { return state_folder + "/journal.db"; }
@@ -74,11 +76,22 @@ std::string HostName() {
   return ::gethostname(name, sizeof(name) - 1) == 0 ? name : "";
 }
 
-std::string BootId() {
-  auto id = ReadFile("/proc/sys/kernel/random/boot_id");
+std::string BootId(const std::string& file) {
+  auto id = ReadFile(file.empty() ? "/proc/sys/kernel/random/boot_id" : file);
   if (!id.ok()) return "";
   while (!id->empty() && id->back() == '\n') id->pop_back();
   return *id;
+}
+
+std::optional<Time> BootTime(const std::string& boot_id_file) {
+  if (!boot_id_file.empty()) {
+    struct stat about {};
+    if (::stat(boot_id_file.c_str(), &about) != 0) return std::nullopt;
+    return FromUnixMillis(about.st_mtim.tv_sec * 1000 + about.st_mtim.tv_nsec / 1'000'000);
+  }
+  timespec uptime{};
+  if (::clock_gettime(CLOCK_BOOTTIME, &uptime) != 0) return std::nullopt;
+  return SystemClock().Now() - Millis(uptime.tv_sec * 1000 + uptime.tv_nsec / 1'000'000);
 }
 
 // One agent a state folder: two would both begin operations. Held until the process ends.
@@ -147,13 +160,14 @@ int Run(const Settings& settings, const std::string& version) {
   HostVerbsOptions verbs_options;
   verbs_options.policy_path = settings.policy_path;
   verbs_options.state_dir = settings.state_folder + "/files";
+  verbs_options.booted_at = BootTime(settings.boot_id_file);
   const auto verbs = MakeHostVerbs(verbs_options);
   if (!verbs.ok()) return Fail(verbs.status(), kError);
 
   std::mt19937 generator(std::random_device{}());
   SessionOptions options;
   options.agent_version = version;
-  options.boot_id = BootId();
+  options.boot_id = BootId(settings.boot_id_file);
   options.random = [&generator] { return std::uniform_real_distribution<double>(0, 1)(generator); };
   options.on_status = [](const std::string& text) { Notify("STATUS=" + text); };
   LogInfo(kRoom, "drover-agent " + version + " for host " + identity->host_name + " (" +
@@ -275,6 +289,9 @@ int Main(int argc, char** argv) {
   app.add_option("--policy", settings.policy_path, "Host policy file")
       ->envname("DROVER_AGENT_POLICY")
       ->capture_default_str();
+  app.add_option("--boot-id-file", settings.boot_id_file,
+                 "File that is rewritten with a new ID at each boot; default: the kernel's boot ID")
+      ->envname("DROVER_AGENT_BOOT_ID_FILE");
   app.add_option("--log-level", settings.log_level, "debug, info, warning or error")
       ->envname("DROVER_LOG_LEVEL")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))

@@ -23,7 +23,7 @@ drover_unity_group(docker_test container_test engine_guard_test engine_json_test
   log_frames_test ../../opensearch/http_server)
 drover_unity_group(volumes_test cold_copies_test kept_volumes_test piece_line_test tree_copy_test)
 drover_unity_group(compose_test as_started_test cold_copy_test compare_test compose_cli_test compose_config_test discovery_test
-  edits_test examine_test foresee_test host_processes_test image_editor_test leftovers_test looks_test mount_identity_test)
+  edits_test examine_test foresee_test hook_runner_test host_processes_test image_editor_test leftovers_test looks_test mount_identity_test)
 drover_unity_group(compose_test image_refusals_test local_images_test outcome_test project_files_test reads_test rehearsals_test
   shared_version_test shell_variables_test signal_relay_test variables_test verbs_test volume_verbs_test way_back_test)
 drover_unity_group(agent_session_test fake_controller join_test operations_test parts_test session_test)

@@ -11,10 +11,13 @@ drover_room(drover_compose
     operations/compose_verbs.cc
     operations/container_addresses.cc
     operations/container_dialer.cc
+    operations/data_directories.cc
     operations/edits.cc
     operations/examine.cc
     operations/field_differences.cc
     operations/find_processes.cc
+    operations/hook_records.cc
+    operations/hook_runner.cc
     operations/host_processes.cc
     operations/leftovers.cc
     operations/local_images.cc
@@ -26,6 +29,7 @@ drover_room(drover_compose
     operations/settle.cc
     operations/signal_relay.cc
     operations/stopped_folder.cc
+    operations/systemd_units.cc
     operations/verb_copy.cc
     operations/verb_pull.cc
     operations/verb_service.cc

@@ -8,7 +8,9 @@
 
 #include "agent/compose/operations/compose_verbs.h"
 #include "agent/compose/operations/container_dialer.h"
+#include "agent/compose/operations/hook_runner.h"
 #include "agent/compose/project/compose_cli.h"
+#include "agent/compose/wire_time.h"
 
 namespace drover::agent {
 namespace {
@@ -23,19 +25,36 @@ class OwningVerbs final : public HostVerbs {
         verbs_(
             {engine_.get(), &compose_, &policy_, &clock_, options.state_dir, ProcessEnvironment()}),
         catalog_(engine_.get(), &compose_, &policy_, ProcessEnvironment()),
-        dialer_(engine_.get(), &catalog_, &policy_) {}
+        dialer_(engine_.get(), &catalog_, &policy_),
+        hooks_({.runner = &runner_,
+                .policy = &policy_,
+                .clock = &clock_,
+                .state_dir = options.state_dir,
+                .booted_at = options.booted_at}),
+        booted_at_(options.booted_at) {}
 
-  v1::OperationError Check(const v1::StartOperation& order) override { return verbs_.Check(order); }
+  v1::OperationError Check(const v1::StartOperation& order) override {
+    return order.verb().has_run_hook() ? hooks_.Check(order) : verbs_.Check(order);
+  }
   v1::OperationEnd Run(const v1::StartOperation& order, const Progress& progress,
                        const StopRequest& stop) override {
+    if (order.verb().has_run_hook()) return hooks_.Run(order, stop);
     return verbs_.Run(order, progress, stop);
   }
   v1::OperationEnd Examine(const v1::StartOperation& order, Time started_at) override {
+    if (order.verb().has_run_hook()) return hooks_.Examine(order, started_at);
     return verbs_.Examine(order, started_at);
   }
-  v1::HostReport Report() override { return verbs_.Report(); }
+  v1::HostReport Report() override {
+    v1::HostReport report = verbs_.Report();
+    hooks_.AddTo(&report);
+    if (booted_at_) *report.mutable_booted_at() = WireTime(*booted_at_);
+    return report;
+  }
   void FillHello(v1::Hello* hello) override { verbs_.FillHello(hello); }
-  v1::QueryResult Answer(const v1::Query& query) override { return verbs_.Answer(query); }
+  v1::QueryResult Answer(const v1::Query& query) override {
+    return query.has_check_action() ? hooks_.Answer(query) : verbs_.Answer(query);
+  }
   Status FollowLog(const v1::TailLog& request, const StopRequest& stop,
                    const std::function<bool(const std::string& bytes)>& sink) override {
     return verbs_.FollowLog(request, stop, sink);
@@ -60,6 +79,8 @@ class OwningVerbs final : public HostVerbs {
   ComposeVerbs verbs_;
   ProjectCatalog catalog_;
   ContainerDialer dialer_;
+  HookRunner hooks_;
+  const std::optional<Time> booted_at_;
 };
 
 Status MakeFolder(const std::string& folder) {

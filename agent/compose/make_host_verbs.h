@@ -3,6 +3,7 @@
 #define DROVER_AGENT_COMPOSE_MAKE_HOST_VERBS_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "agent/compose/verbs.h"
@@ -17,6 +18,7 @@ struct HostVerbsOptions {
   std::string state_dir;
   // The Engine's unix socket; empty: what DOCKER_HOST or Docker's default names.
   std::string engine_socket;
+  std::optional<Time> booted_at = std::nullopt;
 };
 
 // INVALID_ARGUMENT where DOCKER_HOST is not a unix socket or state_dir cannot be made. An Engine

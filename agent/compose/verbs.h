@@ -44,7 +44,8 @@ class HostVerbs {
 
   // After a restart of the agent or the host in the middle of Run: looks at files, containers and
   // images and says SUCCEEDED, FAILED or INTERRUPTED (protocol.md, "Verbs", third column). Never
-  // runs the verb again. `started_at` is when the verb had begun.
+  // runs the verb again. `started_at` is when the verb had begun. RUNNING: systemd still runs it;
+  // ask again later.
   virtual v1::OperationEnd Examine(const v1::StartOperation& order, Time started_at) = 0;
 
   // Projects as last seen, containers as they are now, disk, clock. Never fails: an Engine that

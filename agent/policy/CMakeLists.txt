@@ -1,1 +1,1 @@
-drover_room(drover_policy SOURCES policy.cc policy_file.cc DEPENDS drover_base drover_yaml drover_docker)
+drover_room(drover_policy SOURCES hooks.cc policy.cc policy_file.cc DEPENDS drover_base drover_yaml drover_docker)

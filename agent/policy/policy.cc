@@ -87,6 +87,8 @@ class Policy::Value {
     return verbs;
   }
 
+  StatusOr<Hooks> Commands() const { return ParseHooks(path_, key_, node_); }
+
   StatusOr<Millis> StopTime() const {
     const std::optional<Millis> limit =
         node_.IsScalar() ? ParseDuration(node_.Scalar()) : std::nullopt;
@@ -133,6 +135,10 @@ Status Policy::Take(const std::string& key, const Value& value) {
   } else if (key == "reach") {
     DROVER_ASSIGN_OR_RETURN(
         reach_, value.List("container ports, such as [9200]", "a port from 1 to 65535", IsPort));
+  } else if (key == "hooks") {
+    DROVER_ASSIGN_OR_RETURN(hooks_, value.Commands());
+  } else if (key == "actions") {
+    DROVER_ASSIGN_OR_RETURN(actions_, value.Commands());
   } else {
     DROVER_ASSIGN_OR_RETURN(max_stop_time_, value.StopTime());
   }
@@ -151,9 +157,10 @@ StatusOr<Policy> Policy::Parse(const std::string& text, const std::string& path)
       const std::string where = At(path, entry.first.Mark());
       if (!seen.insert(key).second) return InvalidArgument(where + ": " + key + " appears twice");
       if (key != "project_roots" && key != "images" && key != "verbs" && key != "reach" &&
-          key != "max_stop_time") {
+          key != "max_stop_time" && key != "hooks" && key != "actions") {
         return InvalidArgument(where + ": unknown key \"" + key +
-                               "\"; expected project_roots, images, verbs, reach or max_stop_time");
+                               "\"; expected project_roots, images, verbs, reach, max_stop_time, "
+                               "hooks or actions");
       }
       const YAML::Node node = entry.second;
       DROVER_RETURN_IF_ERROR(yaml::RequireValue(path, entry.first, node));
@@ -170,6 +177,16 @@ Status Policy::Deny(const std::string& sentence) const {
 Status Policy::AllowsVerb(const std::string& verb) const {
   if (verbs_.count(verb) > 0) return OkStatus();
   return Deny("The host's policy does not allow " + verb + "; add it to verbs in " + path_);
+}
+
+StatusOr<Hook> Policy::FindHook(const std::string& name) const {
+  if (hooks_.contains(name)) return hooks_.at(name);
+  return Deny("The host's policy has no hook " + name + "; add it to hooks in " + path_);
+}
+
+StatusOr<Hook> Policy::FindAction(const std::string& name) const {
+  if (actions_.contains(name)) return actions_.at(name);
+  return Deny("The host's policy has no action " + name + "; add it to actions in " + path_);
 }
 
 Status Policy::AllowsImage(const std::string& reference) const {
@@ -233,6 +250,11 @@ std::vector<std::string> Policy::Summary() const {
                                     "verbs: " + shown({verbs_.begin(), verbs_.end()}),
                                     "longest stop: " + FormatDuration(max_stop_time_)};
   if (!reach_.empty()) lines.push_back("reach: " + Join(reach_));
+  for (const auto& [title, hooks] : {std::pair("hooks: ", &hooks_), {"actions: ", &actions_}}) {
+    std::vector<std::string> names;
+    for (const auto& [name, hook] : *hooks) names.push_back(name);
+    if (!names.empty()) lines.push_back(title + Join(names));
+  }
   return lines;
 }
 

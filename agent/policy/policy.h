@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/policy/hooks.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 
@@ -41,6 +42,12 @@ class Policy {
   // Symlinks in `path` and in the roots are resolved first; a path that does not exist is denied.
   Status AllowsPath(const std::string& path) const;
 
+  // PERMISSION_DENIED if the policy does not define it. `verbs` has no say.
+  StatusOr<Hook> FindHook(const std::string& name) const;
+  StatusOr<Hook> FindAction(const std::string& name) const;
+  const Hooks& hooks() const { return hooks_; }
+  const Hooks& actions() const { return actions_; }
+
   // The roots that exist, resolved.
   std::vector<std::string> ResolvedRoots() const;
   // Lines for the operator to read.
@@ -60,6 +67,7 @@ class Policy {
   std::vector<std::string> normalized_images_;  // in the same order
   std::set<std::string> verbs_;
   std::vector<std::string> reach_;  // ports, without leading zeros
+  Hooks hooks_, actions_;
   Millis max_stop_time_ = kDefaultMaxStopTime;
 };
 

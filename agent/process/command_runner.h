@@ -24,6 +24,8 @@ struct Command {
   std::vector<std::pair<std::string, std::string>> environment;
   // Empty: the agent's own.
   std::string working_dir;
+  // `environment` is all that the program gets.
+  bool clean_environment = false;
 };
 
 enum class OutputStream { kOut, kErr };
@@ -39,6 +41,8 @@ struct RunOptions {
   std::function<void(OutputStream, const std::string& line)> on_line;
   // What is kept of each stream: its last bytes.
   size_t capture_limit = 256 * 1024;
+  // Gets the ID of the process, which is also that of its group.
+  std::function<void(int pid)> on_start = nullptr;
 };
 
 struct CommandResult {

@@ -108,7 +108,8 @@ class Stream {
 
 std::vector<std::string> MergedEnvironment(const Command& command) {
   std::map<std::string, std::string> merged;
-  for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
+  char** const inherited = command.clean_environment ? nullptr : environ;
+  for (char** entry = inherited; entry != nullptr && *entry != nullptr; ++entry) {
     const std::string text(*entry);
     const size_t equals = text.find('=');
     if (equals != std::string::npos) merged[text.substr(0, equals)] = text.substr(equals + 1);
@@ -324,6 +325,7 @@ StatusOr<CommandResult> PosixCommandRunner::Run(const Command& command, const Ru
   DROVER_ASSIGN_OR_RETURN(const pid_t pid, setup.Spawn(command, out_write.get(), err_write.get()));
   out_write.Reset();
   err_write.Reset();
+  if (options.on_start) options.on_start(pid);
   Child child(pid, options, &out, &err, &result);
   child.WaitToEnd();
   return result;

@@ -14,6 +14,7 @@ constexpr char kOperations[] = "operations";
 constexpr size_t kMaxIntake = 4096;
 constexpr Millis kJournalRetry{1'000};
 constexpr Millis kIntakeSlice{100};
+constexpr Millis kExaminePause{1'000};
 
 v1::OperationEnd MakeEnd(v1::OperationState state, v1::OperationErrorCode code,
                          const std::string& message, Time now) {
@@ -27,6 +28,13 @@ v1::OperationEnd MakeEnd(v1::OperationState state, v1::OperationErrorCode code,
 
 v1::OperationEnd Refusal(v1::OperationErrorCode code, const std::string& message, Time now) {
   return MakeEnd(v1::OPERATION_STATE_REFUSED, code, message, now);
+}
+
+// Operations with the same queue run one after another. A hook waits neither for a pull nor for the
+// hooks of another service.
+std::string QueueOf(const v1::StartOperation& order) {
+  if (!order.verb().has_run_hook()) return order.project();
+  return order.project() + "/hooks/" + order.verb().run_hook().service();
 }
 
 // Until when the operation may begin; nothing: at any time.
@@ -81,6 +89,10 @@ Status Operations::RecoverOne(const OpenOperation& operation) {
   v1::OperationEnd end;
   if (operation.started_at) {
     end = verbs_->Examine(operation.order, *operation.started_at);
+    if (end.state() == v1::OPERATION_STATE_RUNNING) {
+      Follow(operation);
+      return OkStatus();
+    }
     if (!end.has_started_at()) *end.mutable_started_at() = ToProto(*operation.started_at);
     if (!end.has_ended_at()) *end.mutable_ended_at() = ToProto(clock_->Now());
   } else {
@@ -92,6 +104,31 @@ Status Operations::RecoverOne(const OpenOperation& operation) {
   LogInfo(kOperations, "operation " + id + " was open when the agent stopped: ends as " +
                            v1::OperationState_Name(end.state()));
   return journal_->End(operation.order, end, clock_->Now());
+}
+
+// The work outlived the earlier process. The agent connects meanwhile.
+void Operations::Follow(const OpenOperation& operation) {
+  const auto active = std::make_shared<Active>();
+  active->order = operation.order;
+  active->accepted = active->begun = true;
+  {
+    const std::lock_guard lock(mutex_);
+    ++busy_[QueueOf(active->order)];
+    active_[active->order.operation_id()] = active;
+  }
+  const auto pause = [this] {
+    std::unique_lock lock(mutex_);
+    return !changed_.wait_for(lock, kExaminePause, [this] { return stopping_.load(); });
+  };
+  projects_.PostKeyed(QueueOf(active->order), [this, active, pause, since = *operation.started_at] {
+    while (pause()) {
+      v1::OperationEnd end = verbs_->Examine(active->order, since);
+      if (end.state() == v1::OPERATION_STATE_RUNNING) continue;
+      Finish(*active, std::move(end));
+      break;
+    }
+    Remove(*active);
+  });
 }
 
 void Operations::Intake(std::function<void()> task) {
@@ -251,7 +288,7 @@ void Operations::Enqueue(const std::shared_ptr<Active>& active) {
   {
     std::lock_guard lock(mutex_);
     full = active_.size() >= limits_.operations;
-    if (!full) waits = busy_[order.project()]++ > 0;
+    if (!full) waits = busy_[QueueOf(order)]++ > 0;
     if (!full) active_[order.operation_id()] = active;
   }
   if (full) {
@@ -269,13 +306,13 @@ void Operations::Enqueue(const std::shared_ptr<Active>& active) {
     sink_->OnJournaled();
   }
   // Refused only while the agent stops: what was accepted is ended by the next start.
-  if (!projects_.PostKeyed(order.project(), [this, active] { RunNext(active); })) Remove(*active);
+  if (!projects_.PostKeyed(QueueOf(order), [this, active] { RunNext(active); })) Remove(*active);
 }
 
 void Operations::Remove(const Active& active) {
   std::lock_guard lock(mutex_);
   active_.erase(active.order.operation_id());
-  const auto busy = busy_.find(active.order.project());
+  const auto busy = busy_.find(QueueOf(active.order));
   if (--busy->second == 0) busy_.erase(busy);
 }
 

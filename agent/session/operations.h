@@ -90,6 +90,7 @@ class Operations {
   void RefuseStale(const v1::StartOperation& order, uint64_t highest);
   void SendRefusal(const v1::StartOperation& order, v1::OperationEnd end);
   Status RecoverOne(const OpenOperation& operation);
+  void Follow(const OpenOperation& operation);
   Status LeaveOldFleet(const std::string& fleet);
   bool MayBegin(Active& active);
   std::shared_ptr<Active> FindActive(const std::string& operation_id);
@@ -105,7 +106,7 @@ class Operations {
   std::mutex mutex_;
   std::condition_variable changed_;  // stopping_
   std::map<std::string, std::shared_ptr<Active>> active_;
-  std::map<std::string, int> busy_;  // operations waiting or running, by project
+  std::map<std::string, int> busy_;  // operations waiting or running, by queue
   std::atomic<bool> stopping_{false};
   std::atomic<bool> abandon_{false};
 

@@ -14,9 +14,12 @@ inline constexpr char kRetainedRestore[] = "retained-restore";
 inline constexpr char kTunnels[] = "tunnels";
 // Reports image IDs, supports UseLocalImage, and never pulls the image of a service with `build:`.
 inline constexpr char kLocalImages[] = "local-images";
+// Supports RunHook and CheckAction, reports its boot time, and starts no node on an emptied bind
+// mount.
+inline constexpr char kHooks[] = "hooks";
 
 inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison, kRetainedRestore,
-                                       kTunnels, kLocalImages};
+                                       kTunnels,         kLocalImages,         kHooks};
 
 }  // namespace drover::capability
 

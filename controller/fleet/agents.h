@@ -96,6 +96,13 @@ class Agents {
                               const ProjectQuestion& question, Millis timeout,
                               std::function<void(StatusOr<rollout::ProjectView>)> done) = 0;
 
+  // Whether the host needs an action of its policy. `done` is called as by InspectProject.
+  virtual void CheckAction(const std::string& /*host*/, const std::string& /*action*/,
+                           Millis /*timeout*/,
+                           const std::function<void(StatusOr<rollout::ActionNeed>)>& done) {
+    done(Unimplemented("these agents have no actions"));
+  }
+
   virtual void TailLog(const std::string& host, const std::string& project,
                        const std::string& service, int lines, Millis timeout,
                        std::function<void(StatusOr<LogChunk>)> done) = 0;

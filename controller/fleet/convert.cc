@@ -79,6 +79,17 @@ void Fill(const rollout::SetAsideVolume& verb, pb::Verb* out) {
   out->mutable_set_aside_volume()->set_path(verb.path);
   out->mutable_set_aside_volume()->set_name(verb.name);
 }
+void Fill(const rollout::RunHook& verb, pb::Verb* out) {
+  static_assert(static_cast<int>(rollout::HookPart::kAction) + 1 == pb::HOOK_PART_ACTION);
+  pb::RunHook* const hook = out->mutable_run_hook();
+  hook->set_name(verb.name);
+  hook->set_part(static_cast<pb::HookPart>(static_cast<int>(verb.part) + 1));
+  hook->set_cluster(verb.cluster);
+  hook->set_node(verb.node);
+  hook->set_service(verb.service);
+  hook->set_key(verb.key);
+  hook->set_serving(verb.serving);
+}
 void Fill(const rollout::DownProject& verb, pb::Verb* out) {
   *out->mutable_down_project()->mutable_timeout() = ToProto(verb.timeout);
 }
@@ -103,9 +114,9 @@ OperationState ToState(pb::OperationState state, OperationState unknown) {
 }
 
 OperationErrorCode ToCode(pb::OperationErrorCode code) {
-  static_assert(static_cast<int>(OperationErrorCode::kInternal) ==
-                pb::OPERATION_ERROR_CODE_INTERNAL);
-  const bool known = code >= 0 && code <= pb::OPERATION_ERROR_CODE_INTERNAL;
+  static_assert(static_cast<int>(OperationErrorCode::kHookFailed) ==
+                pb::OPERATION_ERROR_CODE_HOOK_FAILED);
+  const bool known = code >= 0 && code <= pb::OPERATION_ERROR_CODE_HOOK_FAILED;
   return known ? static_cast<OperationErrorCode>(code) : OperationErrorCode::kInternal;
 }
 
@@ -155,6 +166,11 @@ void ApplyResult(const pb::OperationEnd& end, rollout::OperationEnd* out) {
     case pb::OperationEnd::kSetAsideVolume:
       out->aside = end.set_aside_volume().aside();
       out->bytes = end.set_aside_volume().bytes();
+      return;
+    case pb::OperationEnd::kRunHook:
+      out->exit_code = end.run_hook().exit_code();
+      out->result_unknown = end.run_hook().unknown();
+      out->nothing_to_undo = end.run_hook().nothing_to_undo();
       return;
     case pb::OperationEnd::kDownProject:
     case pb::OperationEnd::RESULT_NOT_SET:
@@ -269,6 +285,15 @@ StatusCode CodeOf(pb::OperationErrorCode code) {
   }
 }
 
+std::map<std::string, rollout::HookView> ToViews(const auto& hooks) {
+  std::map<std::string, rollout::HookView> views;
+  for (const pb::Hook& hook : hooks) {
+    views[hook.name()] = {FromProto(hook.timeout()), hook.has_undo(), hook.reboots(),
+                          hook.conditional(), hook.problem()};
+  }
+  return views;
+}
+
 // From a Hello or a HostReport.
 void ApplyVersions(const auto& message, rollout::HostView* view) {
   view->engine_version = message.engine_version();
@@ -304,6 +329,7 @@ pb::StartOperation ToProto(const rollout::OperationOrder& order, uint64_t epoch)
   if (order.begin_by) *out.mutable_begin_by() = ToProto(*order.begin_by);
   out.set_project(order.project);
   std::visit([&out](const auto& verb) { Fill(verb, out.mutable_verb()); }, order.verb);
+  if (out.verb().has_run_hook()) out.mutable_verb()->mutable_run_hook()->set_host(order.host);
   return out;
 }
 
@@ -368,6 +394,7 @@ Status ErrorOf(const pb::OperationError& error, const std::string& host) {
 
 void ApplyHello(const pb::Hello& hello, rollout::HostView* view) {
   view->agent_version = hello.agent_version();
+  view->boot_id = hello.boot_id();
   view->capabilities = {hello.capabilities().begin(), hello.capabilities().end()};
   // Of the released agents that announce nothing, the one with the guard also reports its policy.
   if (view->capabilities.empty() && !hello.report().policy_summary().empty()) {
@@ -396,6 +423,10 @@ void ApplyReport(const pb::HostReport& report, Time now, rollout::HostView* view
   if (!report.policy_summary().empty()) {
     view->policy_summary.assign(report.policy_summary().begin(), report.policy_summary().end());
   }
+  view->hooks = ToViews(report.hooks());
+  view->actions = ToViews(report.actions());
+  view->booted_at.reset();
+  if (report.has_booted_at()) view->booted_at = FromProto(report.booted_at()) - view->clock_offset;
   view->last_seen = now;
 }
 

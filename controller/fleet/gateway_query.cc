@@ -128,6 +128,19 @@ void Gateway::FindProcesses(const std::string& host, const std::string& text,
           std::move(done)));
 }
 
+void Gateway::CheckAction(const std::string& host, const std::string& action, Millis timeout,
+                          const std::function<void(StatusOr<rollout::ActionNeed>)>& done) {
+  agent::v1::Query query;
+  query.mutable_check_action()->set_name(action);
+  Ask(host, std::move(query), timeout, [host, done](StatusOr<agent::v1::QueryResult> result) {
+    if (!result.ok()) return done(result.status());
+    if (!result->has_action_need()) {
+      return done(Internal("host " + host + ": its agent answered without a result"));
+    }
+    done(rollout::ActionNeed{result->action_need().needed(), result->action_need().reason()});
+  });
+}
+
 void Gateway::TailLog(const std::string& host, const std::string& project,
                       const std::string& service, int lines, Millis timeout,
                       std::function<void(StatusOr<LogChunk>)> done) {

@@ -11,6 +11,7 @@
 
 #include "controller/rollout/action.h"
 #include "controller/rollout/holds.h"
+#include "controller/rollout/hook_state.h"
 #include "controller/rollout/pending_cleanup.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/wait.h"
@@ -196,6 +197,7 @@ struct Rollout {
   std::vector<MemberState> members;     // like plan->members
   std::vector<MemberState> companions;  // like plan->companions; of the steps some
   PendingCleanup cleanup;
+  HookState hooks;
   // Before the next change of settings, those that a newer version archived are taken away.
   bool clear_archived = false;
   // Those that were: names, as they were called before.

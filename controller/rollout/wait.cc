@@ -40,6 +40,7 @@ std::string EndsWhen(const Wait& wait) {
       {WaitKind::kRetry, "the delay is over"},
       {WaitKind::kFenced, "this controller stops"},
       {WaitKind::kWindow, "the maintenance window opens"},
+      {WaitKind::kHook, "{} succeeds"},
   };
   const auto found = kTexts.find(wait.ends_when.kind);
   if (found == kTexts.end()) return wait.ends_when.subject;

@@ -47,6 +47,7 @@ enum class WaitKind {
   kRetry,
   kFenced,
   kWindow,
+  kHook,
 };
 
 // What ends a wait. Two waits with the same condition are the same wait.

@@ -54,8 +54,9 @@ DROVER_STORED(rollout::Rules, max_unavailable, join_timeout, recover_stall, snap
               max_unavailable_percent, whole_zones, min_copies, request_timeout, connect_timeout)
 DROVER_STORED(rollout::ServiceSpec, image, url, steady, no_data)
 DROVER_STORED(rollout::Window, days, from, to, zone)
+DROVER_STORED(rollout::HooksSpec, around, verify)
 DROVER_STORED(rollout::ClusterSpec, name, endpoints, tls, auth, snapshot, members, companions,
-              service, rules, labels, stay, windows, external_files)
+              service, rules, labels, stay, windows, external_files, hooks)
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window)
@@ -107,6 +108,7 @@ DROVER_STORED(rollout::DownProject, timeout)
 DROVER_STORED(rollout::CopyVolume, service, path, name)
 DROVER_STORED(rollout::RestoreVolume, service, path, name, aside)
 DROVER_STORED(rollout::SetAsideVolume, service, path, name)
+DROVER_STORED(rollout::RunHook, name, part, cluster, node, service, key, serving)
 DROVER_STORED(rollout::OperationOrder, id, host, project, verb, deadline, begin_by)
 DROVER_STORED(rollout::ObserveWorld, with_hosts, with_repository, with_explanation, with_images,
               with_operations, with_way_back, with_inventory)
@@ -134,14 +136,18 @@ DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
 DROVER_STORED(rollout::RestoringState, looked, restore_since)
 DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
 DROVER_STORED(rollout::PendingCleanup, settings_, exclusions_, stopped_policies_, policies_stopped_)
+DROVER_STORED(rollout::MemberHooks, stage, next, failures, refusals, operation, not_before)
+DROVER_STORED(rollout::PendingUndo, hook, key, node, node_id, host, project, service, due_since,
+              serving, next_try, left_out, unverified, error, output)
+DROVER_STORED(rollout::HookState, members, pending, timeouts)
 // The plan, the checks and the inventory have rows of their own.
 DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
-              refused, changes, batch, members, companions, cleanup, clear_archived, lost_settings,
-              no_return_announced, snapshot, snapshot_done, rolling, restoring, attempts,
-              progress_at, progress_mark, settle_until, health, wait, outstanding, lost_hosts,
-              rollback, operations, finishing, refill, copies, new_uuid, interrupted_tasks,
-              next_action, sequence, created_at, started_at, ended_at, started_by, outcome, checks,
-              inventory)
+              refused, changes, batch, members, companions, cleanup, hooks, clear_archived,
+              lost_settings, no_return_announced, snapshot, snapshot_done, rolling, restoring,
+              attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
+              lost_hosts, rollback, operations, finishing, refill, copies, new_uuid,
+              interrupted_tasks, next_action, sequence, created_at, started_at, ended_at,
+              started_by, outcome, checks, inventory)
 
 DROVER_STORED(campaign::Amount, number, percent)
 DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)

@@ -29,3 +29,13 @@ verbs: []
 
 # Maximum stop timeout, after which the Engine kills a container.
 max_stop_time: 10m
+
+# Commands that a cluster file may name in `hooks`, for example to drain a node at a load balancer.
+# Only root may be able to change the programs. `verbs: all` includes neither hooks nor actions.
+# hooks:
+#   smoke: {run: [/usr/local/sbin/smoke-test], user: nobody, timeout: 2m}
+
+# Commands that `drover host reboot` and `drover host run` may run while this host's nodes are stopped.
+# actions:
+#   reboot: {run: [/usr/bin/systemctl, reboot], reboots: true, if_exists: /run/reboot-required}
+#   engine-upgrade: {unit: upgrade-docker.service, if: [/usr/local/sbin/docker-is-old]}

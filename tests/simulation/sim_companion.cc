@@ -16,6 +16,7 @@ struct ServiceOf {
   std::string operator()(const rollout::CopyVolume& verb) const { return verb.service; }
   std::string operator()(const rollout::RestoreVolume& verb) const { return verb.service; }
   std::string operator()(const rollout::SetAsideVolume& verb) const { return verb.service; }
+  std::string operator()(const rollout::RunHook&) const { return ""; }
   std::string operator()(const rollout::RestoreFile&) const { return ""; }
   std::string operator()(const rollout::DownProject&) const { return ""; }
 };
@@ -87,6 +88,7 @@ struct SimCompanion::Verbs {
   OperationEnd operator()(const rollout::CopyVolume&) { return {}; }
   OperationEnd operator()(const rollout::RestoreVolume&) { return {}; }
   OperationEnd operator()(const rollout::SetAsideVolume&) { return {}; }
+  OperationEnd operator()(const rollout::RunHook&) { return {}; }
   OperationEnd operator()(const rollout::RestoreFile&) { return {}; }
   OperationEnd operator()(const rollout::DownProject&) { return {}; }
 };

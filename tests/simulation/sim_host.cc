@@ -239,6 +239,9 @@ struct SimHost::Verbs {
     end.aside = "/kept/" + aside.name;
     return end;
   }
+  OperationEnd operator()(const rollout::RunHook&) {
+    return Failed(OperationErrorCode::kPolicyDenied, "the simulated policy has no such hook");
+  }
   OperationEnd operator()(const rollout::DownProject&) {
     return Failed(OperationErrorCode::kUnsupportedVerb, "the simulated policy forbids it");
   }

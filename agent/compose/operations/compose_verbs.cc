@@ -59,6 +59,7 @@ std::optional<Named> NamedBy(const v1::Verb& verb) {
       return Named{"RestoreVolume", verb.restore_volume().service(), {}, {}};
     case v1::Verb::kSetAsideVolume:
       return Named{"SetAsideVolume", verb.set_aside_volume().service(), {}, {}};
+    case v1::Verb::kRunHook:  // see HookRunner
     case v1::Verb::VERB_NOT_SET:
       break;
   }
@@ -244,6 +245,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::RunVerb(const Job& job, const Prepared&
       return RestoreVolume(job);
     case v1::Verb::kSetAsideVolume:
       return SetAsideVolume(job);
+    case v1::Verb::kRunHook:  // see HookRunner
     case v1::Verb::VERB_NOT_SET:
       break;
   }

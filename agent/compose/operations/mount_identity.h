@@ -30,6 +30,8 @@ class MountIdentity {
   MountsInUse Of(const ContainerDetail& container) const;
   // Call before stopping `container`: the kernel forgets its mounts when it exits.
   void Remember(const ContainerDetail& container);
+  // The path that Docker resolves at each start; empty if there is none.
+  std::string HostPath(const ContainerMount& mount) const;
 
  private:
   struct Directory {
@@ -37,8 +39,6 @@ class MountIdentity {
     std::pair<dev_t, ino_t> inode = {};
   };
 
-  // The path that Docker resolves at each start; empty if there is none.
-  std::string HostPath(const ContainerMount& mount) const;
   std::vector<ContainerMount> OfStopped(const ContainerDetail& container) const;
 
   Engine* const engine_;

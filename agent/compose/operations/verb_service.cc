@@ -2,6 +2,7 @@
 #include <future>
 
 #include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/operations/data_directories.h"
 #include "agent/compose/operations/next_container.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
@@ -67,6 +68,7 @@ Status ComposeVerbs::ComesBack(const Job& job, const Prepared& prepared, const s
   DROVER_ASSIGN_OR_RETURN(const auto config,
                           catalog_.Resolve(prepared.place, prepared.files, OptionsOf(job)));
   mounted_.Remember(now);
+  DROVER_RETURN_IF_ERROR(RecordDataDirectories(parts_.state_dir, mounted_, now, verb.kept()));
   const auto next = config->services.find(verb.service());
   if (next == config->services.end()) return OkStatus();
   DROVER_RETURN_IF_ERROR(KeepsPlaces(verb.service(), mounted_.Of(now).mounts,

@@ -1,6 +1,7 @@
 // A service comes up. Its container from before stays until a new one has started, and is the way
 // back until then.
 #include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/operations/data_directories.h"
 #include "agent/compose/operations/next_container.h"
 #include "agent/compose/operations/settle.h"
 #include "agent/compose/project/outcome.h"
@@ -105,6 +106,7 @@ std::string ComposeVerbs::BringNeighbours(const Job& job, const Prepared& prepar
 StatusOr<v1::OperationEnd> ComposeVerbs::StartAsItIs(const Job& job, const Prepared& prepared,
                                                      const ContainerDetail& container) {
   if (container.state != "running") {
+    DROVER_RETURN_IF_ERROR(CheckDataDirectories(parts_.state_dir, container));
     // Docker resolves the paths again, also for an existing container.
     DROVER_RETURN_IF_ERROR(KeepsDirectories(container, mounted_.Of(container).mounts));
     const Status started = parts_.engine->StartContainer(container.id);
@@ -134,6 +136,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Up(const Job& job, const Prepared& prep
   const std::string& project = job.order.project();
   DROVER_ASSIGN_OR_RETURN(const std::optional<ContainerDetail> before,
                           SettleContainers(parts_.engine, project, verb.service()));
+  if (before) DROVER_RETURN_IF_ERROR(CheckDataDirectories(parts_.state_dir, *before));
   Status failure = UpByCompose(job, prepared, before);
   const StatusOr<std::optional<ContainerDetail>> settled =
       SettleContainers(parts_.engine, project, verb.service());

@@ -98,6 +98,14 @@ struct Window {
   bool operator==(const Window&) const = default;
 };
 
+// Names of hooks in the hosts' policies.
+struct HooksSpec {
+  std::vector<std::string> around = {};  // run before a node stops, and undone once it serves again
+  std::vector<std::string> verify = {};  // run once it has recovered
+  bool empty() const { return around.empty() && verify.empty(); }
+  bool operator==(const HooksSpec&) const = default;
+};
+
 struct ClusterSpec {
   std::string name;
   std::vector<std::string> endpoints;  // URLs; for `via: agents`, see agent_endpoint.h
@@ -112,6 +120,7 @@ struct ClusterSpec {
   std::string stay = {};  // "2.19": it goes to patches of that minor version alone; empty: to any
   std::vector<Window> windows = {};  // empty: a rollout may begin at any time
   bool external_files = false;  // another tool owns the Compose files: Drover never writes them
+  HooksSpec hooks = {};
   bool HasCredentials() const { return !auth.username.empty() || !tls.client_certificate.empty(); }
   bool operator==(const ClusterSpec&) const = default;
 };

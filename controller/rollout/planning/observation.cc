@@ -23,6 +23,7 @@ struct NameOfVerb {
   std::string operator()(const CopyVolume&) const { return "CopyVolume"; }
   std::string operator()(const RestoreVolume&) const { return "RestoreVolume"; }
   std::string operator()(const SetAsideVolume&) const { return "SetAsideVolume"; }
+  std::string operator()(const RunHook&) const { return "RunHook"; }
 };
 
 }  // namespace

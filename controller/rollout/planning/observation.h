@@ -245,6 +245,10 @@ struct StartView {
   std::vector<std::string> bound_addresses;     // where it listens to other nodes
 };
 
+struct SearchContexts {
+  uint64_t scrolls = 0, points_in_time = 0;
+};
+
 // What only checks ask, and not of a cluster that is being rolled all the time. Nothing where the
 // cluster did not say: it has no such plugin, is too old, or the user may not ask.
 struct Inspection {
@@ -255,6 +259,8 @@ struct Inspection {
   std::optional<std::set<std::string>> nmslib_indices;
   std::map<std::string, uint64_t> stored_bytes;  // node id → its shards on disk
   std::map<std::string, StartView> starts;       // node id → how it was started
+  // Node name → its open scroll and point-in-time contexts.
+  std::optional<std::map<std::string, SearchContexts>> search_contexts = std::nullopt;
 };
 
 // A condition that _cluster/health can wait for by itself.

@@ -83,8 +83,19 @@ struct SetAsideVolume {
   std::string service, path, name;
   bool operator==(const SetAsideVolume&) const = default;
 };
+// The numbers are stored.
+enum class HookPart { kRun, kUndo, kVerify, kAction };
+// See drover.agent.v1.RunHook. An action needs only its name and part, and its order no project.
+struct RunHook {
+  std::string name = {};
+  HookPart part = HookPart::kRun;
+  std::string cluster = {}, node = {}, service = {};
+  std::string key = {};  // the same for a run and its undo
+  bool serving = false;
+  bool operator==(const RunHook&) const = default;
+};
 using Verb = std::variant<PullImage, SetImage, RestoreFile, StopService, UpService, DownProject,
-                          CopyVolume, RestoreVolume, SetAsideVolume>;
+                          CopyVolume, RestoreVolume, SetAsideVolume, RunHook>;
 
 // "PullImage", "SetImage", …: as a host's policy file spells it.
 std::string VerbName(const Verb& verb);
@@ -119,7 +130,8 @@ enum class OperationErrorCode {
   kCanceled,
   kUnsupportedVerb,
   kRegistryUnreachable,
-  kInternal
+  kInternal,
+  kHookFailed
 };
 
 struct OperationEnd {
@@ -132,7 +144,7 @@ struct OperationEnd {
   std::string digest, image_id;                         // PullImage, UpService
   std::string path, old_sha256, new_sha256, old_image;  // SetImage
   std::string container_id;                             // StopService, UpService
-  int exit_code = 0;                                    // StopService
+  int exit_code = 0;                                    // StopService, RunHook
   bool killed = false;                                  // StopService
   Millis took{};                                        // StopService
   std::string passed_on;  // StopService: to whom its signal was passed on
@@ -144,6 +156,8 @@ struct OperationEnd {
   std::string followed = {};  // UpService: what was done beside it, a sentence
   // SetImage, RestoreFile: the file stays as it is because of these services.
   std::vector<std::string> left_for = {};
+  bool result_unknown = false;   // RunHook: it timed out or was cut off, and may have taken effect
+  bool nothing_to_undo = false;  // RunHook: the hook has no `undo`
   bool operator==(const OperationEnd&) const = default;
 };
 
@@ -292,6 +306,20 @@ struct DiskView {
   bool holds_copies = false;  // cold copies of data volumes go there
 };
 
+// A hook or an action of a host's policy.
+struct HookView {
+  Millis timeout{};
+  bool has_undo = false, reboots = false;
+  bool conditional = false;  // it has `if` or `if_exists`
+  std::string problem = {};  // why the agent would refuse to run it
+  bool operator==(const HookView&) const = default;
+};
+
+struct ActionNeed {
+  bool needed = false;
+  std::string reason = {};  // "/run/reboot-required exists"
+};
+
 struct HostView {
   std::string name;
   HostId id;
@@ -306,7 +334,10 @@ struct HostView {
   uint64_t memory_available_bytes = 0;                 // 0: not known
   Millis clock_offset{};                               // the host's clock less the controller's
   std::optional<Time> last_seen, connected_since;
-  std::set<std::string> capabilities = {};  // common/base/capabilities.h
+  std::set<std::string> capabilities = {};       // common/base/capabilities.h
+  std::string boot_id = {};                      // empty: not known
+  std::optional<Time> booted_at = std::nullopt;  // by the controller's clock
+  std::map<std::string, HookView> hooks = {}, actions = {};
 
   const ProjectView* Project(const std::string& project) const;
 };

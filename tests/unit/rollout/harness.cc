@@ -381,6 +381,7 @@ struct Model {
       member.running_version = version;
     }
     void operator()(const DownProject&) { member.running = false; }
+    void operator()(const RunHook&) {}
   };
 };
 

@@ -85,6 +85,23 @@ TEST_F(MountIdentityTest, NeitherContainerStartsIfTheSymlinkMovesAfterTheStop) {
   EXPECT_EQ(Run(up).state(), v1::OPERATION_STATE_SUCCEEDED);
 }
 
+TEST_F(MountIdentityTest, NoContainerStartsOnADataDirectoryThatIsEmptyAfterAReboot) {
+  ASSERT_EQ(Stop().state(), v1::OPERATION_STATE_SUCCEEDED);
+  instead_ = nullptr;
+  verbs_ = std::make_unique<ComposeVerbs>(
+      ComposeVerbs::Parts{&engine_, &compose_, &policy_, &clock_, folder_.At("state"), {}});
+  std::filesystem::remove(folder_.At("release 1/data/node"));
+  v1::StartOperation former = UpOrder(false);
+  former.mutable_verb()->mutable_start_former()->set_service("os1");
+  former.mutable_verb()->mutable_start_former()->set_container_id(engine_.containers[0].id);
+  for (const v1::StartOperation& order : {former, UpOrder(true)}) {
+    EXPECT_THAT(Run(order).error().message(), HasSubstr("check that its disk is mounted"));
+    EXPECT_EQ(engine_.containers[0].state, "exited");
+  }
+  folder_.Write("release 1/data/node", "");
+  EXPECT_EQ(Run(former).state(), v1::OPERATION_STATE_SUCCEEDED);
+}
+
 TEST_F(MountIdentityTest, NoticesADeletedDirectoryAndAnotherDisk) {
   Mounted("8:1", "//deleted");
   EXPECT_THAT(InUse().mounts[0].source, HasSubstr("before it was replaced"));

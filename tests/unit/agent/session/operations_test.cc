@@ -238,6 +238,17 @@ TEST_F(OperationsTest, AfterARestartARunningOperationEndsAsExamined) {
   EXPECT_TRUE(verbs_.Runs().empty());
 }
 
+TEST_F(OperationsTest, AUnitThatOutlivedTheAgentIsFollowedWhileItConnects) {
+  ASSERT_TRUE(journal_->Begin(Order("a"), clock_.Now()).ok());
+  verbs_.SetExamined(v1::OPERATION_STATE_RUNNING);
+  StartSession();
+  controller_.WaitHello(1);
+  EXPECT_EQ(journal_->OpenOperations()->size(), 1U);
+  verbs_.SetExamined(v1::OPERATION_STATE_SUCCEEDED);
+  EXPECT_EQ(controller_.WaitEnd("a").state(), v1::OPERATION_STATE_SUCCEEDED);
+  EXPECT_TRUE(verbs_.Runs().empty());
+}
+
 TEST_F(OperationsTest, AStopCutsOffARunningVerbWithoutAnEnd) {
   verbs_.Hold("a");
   Connect();

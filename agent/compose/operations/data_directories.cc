@@ -1,0 +1,72 @@
+#include "agent/compose/operations/data_directories.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <nlohmann/json.hpp>
+#include <system_error>
+#include <vector>
+
+#include "agent/compose/project/discovery.h"
+#include "agent/compose/project/outcome.h"
+#include "agent/policy/policy.h"
+#include "common/base/files.h"
+#include "common/crypto/crypto.h"
+
+namespace drover::agent {
+namespace {
+
+// One file for each service.
+std::string DataRecordPath(const std::string& state_dir, const ContainerDetail& container) {
+  return state_dir + "/" +
+         crypto::Sha256Hex(Label(container.labels, kProjectLabel) + "/" +
+                           Label(container.labels, kServiceLabel)) +
+         ".stopped";
+}
+
+std::string RunOfContainer(const ContainerDetail& container) {
+  return container.id + "@" + std::to_string(ToUnixMillis(container.started_at));
+}
+
+bool HasDataFiles(const std::string& directory) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (entry->path().filename() != "lost+found") return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+Status RecordDataDirectories(const std::string& state_dir, const MountIdentity& mounts,
+                             const ContainerDetail& container, const v1::Kept& kept) {
+  std::vector<std::string> directories;
+  for (const ContainerMount& mount : container.mounts) {
+    const bool holds_data = std::ranges::any_of(kept.paths(), [&mount](const std::string& path) {
+      return LiesUnder(path, mount.destination) || LiesUnder(mount.destination, path);
+    });
+    const std::string directory = holds_data ? mounts.HostPath(mount) : "";
+    if (!directory.empty() && HasDataFiles(directory)) directories.push_back(directory);
+  }
+  if (directories.empty()) return OkStatus();
+  const nlohmann::json record = {{"run", RunOfContainer(container)}, {"directories", directories}};
+  return WriteFileAtomically(DataRecordPath(state_dir, container), record.dump(), 0600);
+}
+
+Status CheckDataDirectories(const std::string& state_dir, const ContainerDetail& container) {
+  const std::string text = ReadFile(DataRecordPath(state_dir, container)).value_or("");
+  const nlohmann::json record = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  if (!record.is_object() || record.value("run", "") != RunOfContainer(container))
+    return OkStatus();
+  for (const std::string& directory : record.value("directories", std::vector<std::string>())) {
+    if (HasDataFiles(directory)) continue;
+    return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
+                     "The container " + container.name + " was not started: its data directory " +
+                         directory +
+                         " had files when it was stopped, and is empty or missing now; check that "
+                         "its disk is mounted");
+  }
+  return OkStatus();
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,25 @@
+// If a data disk fails to mount after a reboot, its bind mount is an empty directory, and a node
+// would start on it as a new one. The agent records at each stop which directories had files.
+#ifndef DROVER_AGENT_COMPOSE_OPERATIONS_DATA_DIRECTORIES_H_
+#define DROVER_AGENT_COMPOSE_OPERATIONS_DATA_DIRECTORIES_H_
+
+#include <string>
+
+#include "agent/compose/operations/mount_identity.h"
+#include "agent/docker/engine.h"
+#include "common/base/status.h"
+#include "drover/agent/v1/operation.pb.h"
+
+namespace drover::agent {
+
+// Call before stopping `container`. Records the bind mounts that hold one of the `kept` paths.
+Status RecordDataDirectories(const std::string& state_dir, const MountIdentity& mounts,
+                             const ContainerDetail& container, const v1::Kept& kept);
+
+// INVALID_PROJECT if a recorded directory is empty or missing. The record applies until someone
+// starts or replaces `container`.
+Status CheckDataDirectories(const std::string& state_dir, const ContainerDetail& container);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_OPERATIONS_DATA_DIRECTORIES_H_
