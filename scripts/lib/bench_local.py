@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Times what single-host mode adds before a plan appears, for scripts/bench."""
 
-import argparse
 import json
 import os
 import shutil
@@ -13,6 +12,7 @@ from pathlib import Path
 from subprocess import run
 from typing import TextIO
 
+from bench_options import option_parser
 from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, put_part, say, table
 
 LIMIT_SECONDS = 3.0
@@ -60,13 +60,7 @@ def measure(runs: int, log: TextIO) -> dict[str, list[float]]:
 
 def main() -> int:
     """Prints the JSON and the table; returns 1 if the limit was exceeded."""
-    parser = argparse.ArgumentParser(prog="scripts/bench local")
-    parser.add_argument("--runs", type=int, default=5)
-    parser.add_argument("--record", action="store_true")
-    parser.add_argument("--log", required=True)
-    arguments = parser.parse_args()
-    if arguments.runs < 1:
-        parser.error("--runs must be at least 1")
+    arguments = option_parser("local", runs=5).parse_args()
     with open(arguments.log, "a", encoding="utf-8") as log:
         seconds = measure(arguments.runs, log)
         lab("down", log=log)

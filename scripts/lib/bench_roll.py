@@ -1,26 +1,30 @@
 #!/usr/bin/python3
 """Times one rolling upgrade three ways on the lab, for scripts/bench: a plain loop, Ansible, Drover."""
 
-import argparse
 import json
 import os
 import re
 import statistics
 import subprocess
 import sys
+import tempfile
 import time
+from datetime import datetime
 from pathlib import Path
+
+from bench_data import LargeData
+from bench_options import option_parser
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 LAB = ROOT / "tests/lab/lab"
 HOME = Path(os.environ.get("LAB") or "/var/lib/drover-lab")
 BIN = Path(os.environ.get("DROVER_BIN") or ROOT / "build/release/bin")
 PAGE = ROOT / "docs/reference/benchmarks.md"
-# The first of the other parts begins with it.
-OTHERS = "<!-- "
 NAME, FROM, TO, HOSTS = "bench", "2.17.1", "2.19.1", "h1,h2,h3"
 WAYS = ("plain loop", "Ansible", "Drover")
 LIMITS = {"plain loop": 0.95, "Ansible": 0.65, "reaction p50": 20.0, "reaction p99": 100.0, "rss": 18.0, "cpu": 0.2}
+LARGE_LIMITS = {"plain loop": 0.8, "Ansible": 0.5, "bytes": 1.05}
+OTHER = "the other build"
 REACTIONS = re.compile(r"rollout (\S+) reactions n=(\d+) p50=([\d.]+) ms p99=([\d.]+) ms")
 
 
@@ -37,11 +41,16 @@ def lab(*arguments: str, log) -> str:
     return done.stdout
 
 
-def fresh_cluster(log) -> None:
+def fresh_cluster(log, data: LargeData | None = None) -> None:
     """Hosts that have never had the new image, and a cluster that was just filled."""
     lab("down", log=log)
     lab("up", "--hosts", "3", "--compose-v1", "none", log=log)
     lab("cluster", "up", NAME, "--version", FROM, "--hosts", HOSTS, "--style", "plain", log=log)
+    if data:
+        data.fill()
+        file = HOME / "clusters" / f"{NAME}.yaml"
+        file.write_text(file.read_text(encoding="utf-8").replace("type: fs", "upgrade_folder: auto, type: fs"), encoding="utf-8")
+        return
     lab("cluster", "seed", NAME, "--indices", "10", "--shards", "2", "--replicas", "1", "--docs", "40000", log=log)
 
 
@@ -55,17 +64,31 @@ def by_ansible(log) -> dict:
     return json.loads(lab("ansible", NAME, "--to", TO, log=log))
 
 
-def by_drover(log) -> dict:
+def by_drover(log, programs: Path = BIN) -> dict:
     """`drover upgrade --yes`, plan and checks included."""
-    lab("drover", "up", "--bin", str(BIN), "--hosts", HOSTS, log=log)
-    drover = [BIN / "drover", "--address", f"unix://{HOME}/drover/control.sock"]
+    lab("drover", "up", "--bin", str(programs), "--hosts", HOSTS, log=log)
+    drover = [programs / "drover", "--address", f"unix://{HOME}/drover/control.sock"]
     subprocess.run([*drover, "cluster", "apply", HOME / "clusters" / f"{NAME}.yaml"], stdout=log, stderr=log, check=True)
     began = time.monotonic()
     done = subprocess.run([*drover, "upgrade", NAME, "--to", TO, "--yes"], stdout=log, stderr=log, check=False)
     seconds = round(time.monotonic() - began, 2)
     if done.returncode != 0:
         sys.exit(f"bench: drover upgrade ended with {done.returncode}: see {log.name}")
-    return {"way": "drover", "seconds": seconds, "reactions": reactions()}
+    return {"way": "drover", "seconds": seconds, "reactions": reactions(), "profile": profile(drover, seconds)}
+
+
+def profile(drover: list, total: float) -> dict:
+    """Seconds in each state and node step, by the times of the rollout's events."""
+    text = subprocess.run([*drover, "events", "--output", "ndjson"], capture_output=True, text=True, check=True).stdout
+    spent, name, since = {}, None, None
+    for event in map(json.loads, text.splitlines()):
+        if event["kind"] not in ("rollout.state", "member.step"):
+            continue
+        at = datetime.fromisoformat(event["time"]).timestamp()
+        if name:
+            spent[name] = spent.get(name, 0) + at - since
+        name, since = {"ROLLING": "GATE", "DONE": "GATE"}.get(event["fields"]["to"], event["fields"]["to"]), at
+    return {step: round(seconds, 2) for step, seconds in {"PLAN": total - sum(spent.values()), **spent}.items()}
 
 
 def reactions() -> dict:
@@ -84,29 +107,44 @@ def check_versions(log) -> None:
         sys.exit(f"bench: not every node is at {TO}: {nodes}")
 
 
-def measure(runs: int, log) -> dict:
-    """All the runs, the ways in turn, and the agent at rest after the last."""
-    ways = dict(zip(WAYS, (by_plain_loop, by_ansible, by_drover)))
-    found = {way: [] for way in WAYS}
+def measure(runs: int, other: Path | None, data: LargeData | None, log) -> dict:
+    """All the runs, the ways in turn, and for the small cluster the agent at rest after the last."""
+    ways = dict(zip(WAYS, (by_plain_loop, by_ansible)))
+    if other:
+        ways[OTHER] = lambda log: by_drover(log, other)
+    ways["Drover"] = by_drover
+    found = {way: [] for way in ways}
     lab("images", FROM, TO, log=log)
     for number in range(1, runs + 1):
         for way, roll in ways.items():
-            fresh_cluster(log)
-            found[way].append(roll(log))
+            fresh_cluster(log, data)
+            before = data.repository_bytes() if data else 0
+            found[way].append(roll(log) | ({"bytes": data.repository_bytes() - before} if data else {}))
             check_versions(log)
             say(f"run {number} of {runs}: {way} {found[way][-1]['seconds']} s")
-    say("an agent at rest, 60 s")
-    rest = json.loads(lab("drover", "rest", "h1", "--seconds", "60", log=log))
-    return {"runs": found, "seconds": {w: statistics.median(r["seconds"] for r in found[w]) for w in WAYS}, "rest": rest}
+    result = {"runs": found, "seconds": {w: statistics.median(r["seconds"] for r in found[w]) for w in ways}}
+    if not data:
+        say("an agent at rest, 60 s")
+        result["rest"] = json.loads(lab("drover", "rest", "h1", "--seconds", "60", log=log))
+    return result
+
+
+def ratio_row(what: str, ratio: float, limit: float) -> tuple:
+    return (what, f"{ratio:.2f}", f"≤ {limit}", ratio <= limit)
 
 
 def rows(result: dict) -> list:
     """(what, figure, limit, kept) for each figure that has a limit, and the times."""
-    seconds, rest = result["seconds"], result["rest"]
-    found = [(f"{way}, seconds", f"{seconds[way]:.1f}", "", True) for way in WAYS]
-    for way in WAYS[:2]:
-        ratio = seconds["Drover"] / seconds[way]
-        found.append((f"Drover / {way}", f"{ratio:.2f}", f"≤ {LIMITS[way]}", ratio <= LIMITS[way]))
+    seconds, runs, rest = result["seconds"], result["runs"], result.get("rest")
+    limits = LIMITS if rest else LARGE_LIMITS
+    found = [(f"{way}, seconds", f"{median:.1f}", "", True) for way, median in seconds.items()]
+    found += [ratio_row(f"Drover / {way}", seconds["Drover"] / seconds[way], limits[way]) for way in WAYS[:2]]
+    if OTHER in seconds:
+        found += [(f"{OTHER} / {way}", f"{seconds[OTHER] / seconds[way]:.2f}", "", True) for way in WAYS]
+    if not rest:
+        copied = {way: statistics.median(r["bytes"] for r in runs[way]) for way in WAYS}
+        found += [(f"{way}, MB copied", f"{copied[way] / 1e6:.1f}", "", True) for way in WAYS]
+        return [*found, ratio_row("bytes, Drover / plain loop", copied["Drover"] / copied["plain loop"], limits["bytes"])]
     seen = [r["reactions"] for r in result["runs"]["Drover"] if r["reactions"]]
     for key, name in (("p50_ms", "reaction p50"), ("p99_ms", "reaction p99")):
         worst = max((r[key] for r in seen), default=None)
@@ -116,6 +154,17 @@ def rows(result: dict) -> list:
     cpu = rest["cpu_percent_of_a_core"]
     found.append(("agent at rest, % of a core over 60 s", f"{cpu:.3f}", f"≤ {LIMITS['cpu']:g}", cpu <= LIMITS["cpu"]))
     return found
+
+
+def profile_table(result: dict) -> str:
+    """The median seconds of each step, for each build."""
+    builds = {way: [r["profile"] for r in runs] for way, runs in result["runs"].items() if "profile" in runs[0]}
+    steps = dict.fromkeys(step for runs in builds.values() for run in runs for step in run)
+    lines = [f"| seconds in | {' | '.join(builds)} |", "|---" * (len(builds) + 1) + "|"]
+    for step in steps:
+        medians = (statistics.median(run.get(step, 0) for run in runs) for runs in builds.values())
+        lines.append(f"| {step} | {' | '.join(f'{median:.2f}' for median in medians)} |")
+    return "\n".join(lines)
 
 
 def table(found: list) -> str:
@@ -136,43 +185,52 @@ def put_part(begin: str, end: str, head: str, runs: str, text: str) -> None:
     """Puts a benchmark's part into docs/reference/benchmarks.md, in place of the one from before."""
     commit = subprocess.run(["git", "describe", "--always", "--dirty"], cwd=ROOT, capture_output=True, text=True, check=False)
     part = f"{begin}\n{head}\n\n{time.strftime('%Y-%m-%d')}, commit {commit.stdout.strip()}, {machine()}, {runs}.\n\n{text}\n\n{end}"
-    page = re.sub(f"{re.escape(begin)}.*?{re.escape(end)}", "", PAGE.read_text(encoding="utf-8"), flags=re.DOTALL)
-    PAGE.write_text(page.rstrip("\n") + "\n\n" + part, encoding="utf-8")
+    page = PAGE.read_text(encoding="utf-8")
+    page, count = re.subn(f"{re.escape(begin)}.*?{re.escape(end)}", lambda _: part, page, flags=re.DOTALL)
+    PAGE.write_text(page if count else page.rstrip("\n") + "\n\n" + part, encoding="utf-8")
 
 
-def record(result: dict, runs: int) -> None:
-    """Writes docs/reference/benchmarks.md."""
-    commit = subprocess.run(["git", "describe", "--always", "--dirty"], cwd=ROOT, capture_output=True, text=True, check=False)
-    # The other benchmarks' parts stay.
-    others = PAGE.read_text(encoding="utf-8").partition(OTHERS)
-    PAGE.write_text(
-        "# Benchmarks\n\n"
-        "## One rolling upgrade, three ways (`scripts/bench roll`)\n\n"
-        f"{FROM} → {TO}, three hosts with a node each, 10 indexes × 2 shards × 1 replica, 40,000 documents; each time a fresh\n"
-        "cluster on hosts without the new image. The plain loop does the documented steps and no checks; Ansible does the same\n"
-        "with community.docker's Compose modules; Drover's time has its plan, its checks and its snapshot in it.\n\n"
-        f"{time.strftime('%Y-%m-%d')}, commit {commit.stdout.strip()}, {machine()}, median of {runs}.\n\n"
-        f"{table(rows(result))}\n\n"
-        "A reaction is the time from a step's cause (a process ended, the cluster answered) to the next action's start.\n"
-        + ("\n" + others[1] + others[2] if others[1] else ""),
-        encoding="utf-8")
-    say(f"wrote {PAGE.relative_to(ROOT)}")
+def record(text: str, runs: int, gigabytes: float, other: Path | None) -> None:
+    """Writes its part of docs/reference/benchmarks.md."""
+    if gigabytes:
+        name = "roll-large"
+        head = (f"## Rolling upgrade with a recent snapshot (`scripts/bench roll --gigabytes {gigabytes:g}`)\n\n"
+                f"The same upgrade with {gigabytes:g} GB of primaries in 10 shards, one replica, and 1% written since the last snapshot.\n"
+                "Each method takes an incremental snapshot; Drover's cluster file has `upgrade_folder: auto`.")
+    else:
+        name = "roll"
+        head = ("## Rolling upgrade (`scripts/bench roll`)\n\n"
+                f"An upgrade from {FROM} to {TO} of three nodes on three hosts, with 10 indexes × 2 shards × 1 replica and 40,000 documents.\n"
+                "Each method starts with a new cluster and must pull the image. The plain loop runs the documented steps without checks, and\n"
+                "Ansible runs them with the `community.docker` Compose modules. Drover's time includes its plan, checks and snapshot.\n"
+                "Reaction time runs from a process exit or cluster response to the start of the next action.")
+    if other:
+        version = subprocess.run([other / "drover", "--version"], capture_output=True, text=True, check=True).stdout.strip()
+        head += f" The other build is `{version}`."
+    put_part(f"<!-- {name} -->\n", f"<!-- /{name} -->\n", head, f"median of {runs}", text + "\n\n`JOINED` is the start of Java and OpenSearch.")
 
 
 def main() -> int:
     """Measures, prints the table and the JSON; 1 where a limit was not kept."""
-    parser = argparse.ArgumentParser(prog="scripts/bench roll")
-    parser.add_argument("--runs", type=int, default=1)
-    parser.add_argument("--record", action="store_true")
-    parser.add_argument("--log", required=True)
+    parser = option_parser("roll", runs=1)
+    choice = parser.add_mutually_exclusive_group()
+    choice.add_argument("--gigabytes", type=float, default=0, help="a cluster of this size with a recent snapshot")
+    choice.add_argument("--against", type=lambda text: Path(text).resolve(), metavar="DIR", help="also the programs in DIR")
     arguments = parser.parse_args()
-    with open(arguments.log, "a", encoding="utf-8") as log:
-        result = measure(arguments.runs, log)
+    if arguments.gigabytes < 0:
+        parser.error("--gigabytes must be positive")
+    for program in ("drover", "drover-agent", "drover-controller") if arguments.against else ():
+        if not (arguments.against / program).is_file():
+            parser.error(f"--against: {arguments.against} has no {program}")
+    with open(arguments.log, "a", encoding="utf-8") as log, tempfile.TemporaryDirectory(dir=HOME.parent) as keep:
+        data = LargeData(NAME, arguments.gigabytes, Path(keep)) if arguments.gigabytes else None
+        result = measure(arguments.runs, arguments.against, data, log)
         lab("down", log=log)
+    text = f"{table(rows(result))}\n\n{profile_table(result)}"
     print(json.dumps(result, indent=1))
-    print(table(rows(result)))
+    print(text)
     if arguments.record:
-        record(result, arguments.runs)
+        record(text, arguments.runs, arguments.gigabytes, arguments.against)
     return 0 if all(kept for *_, kept in rows(result)) else 1
 
 

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Times one rolling upgrade with direct endpoints and through the agents, for scripts/bench."""
 
-import argparse
 import json
 import re
 import statistics
@@ -10,6 +9,7 @@ import time
 from subprocess import run
 from typing import TextIO
 
+from bench_options import option_parser
 from bench_roll import BIN, FROM, HOME, HOSTS, NAME, TO, check_versions, fresh_cluster, lab, put_part, say, table
 
 LIMIT = 1.05
@@ -55,13 +55,7 @@ def measure(runs: int, log: TextIO) -> dict[str, list[float]]:
 
 def main() -> int:
     """Prints the JSON and the table; returns 1 if the limit was exceeded."""
-    parser = argparse.ArgumentParser(prog="scripts/bench tunnel")
-    parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument("--record", action="store_true")
-    parser.add_argument("--log", required=True)
-    arguments = parser.parse_args()
-    if arguments.runs < 1:
-        parser.error("--runs must be at least 1")
+    arguments = option_parser("tunnel", runs=3).parse_args()
     with open(arguments.log, "a", encoding="utf-8") as log:
         seconds = measure(arguments.runs, log)
         lab("down", log=log)

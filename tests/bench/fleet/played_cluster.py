@@ -1,6 +1,7 @@
 """One OpenSearch cluster as its REST API shows it. Its nodes come and go as the played agents say; all else follows
 from the time."""
 
+import json
 import re
 import time
 from typing import Any
@@ -236,6 +237,10 @@ class PlayedCluster:
             del self.snapshots[repository, parts[1]]
             return 200, {"acknowledged": True}
         return 200, {"snapshots": [self.snapshot(repository, parts[1])]}
+
+    def encode(self, _path: str, _query: dict[str, str], _status: int, answer: Json) -> bytes:
+        """The body of a response."""
+        return json.dumps(answer).encode()
 
     def answer(self, method: str, path: str, query: dict[str, str], body: Json) -> tuple[int, Json]:
         """Status and body of any question but a health that has to be waited for."""

@@ -43,7 +43,7 @@ async def serve(cluster: PlayedCluster, reader: asyncio.StreamReader, writer: as
                 status, answer = await health(cluster, query)
             else:
                 status, answer = cluster.answer(request[0], unquote(target.path), query, body)
-            text = json.dumps(answer).encode()
+            text = cluster.encode(target.path, query, status, answer)
             writer.write(
                 b"HTTP/1.1 %d -\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n" % (status, len(text))
             )

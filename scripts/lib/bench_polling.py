@@ -1,0 +1,112 @@
+#!/usr/bin/python3
+"""Measures what a waiting rollout fetches from a mock of 100 nodes and 30,000 shards, for scripts/bench."""
+
+import asyncio
+import json
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Any, TextIO
+
+from bench_options import option_parser, positive
+from bench_roll import BIN, FROM, ROOT, TO, put_part, table
+
+sys.path.insert(0, str(ROOT / "tests/bench/fleet"))
+
+from large_cluster import NODES, LargeCluster  # type: ignore[import-not-found]  # noqa: E402
+from operate import Stage  # type: ignore[import-not-found]  # noqa: E402
+from rest import listen  # type: ignore[import-not-found]  # noqa: E402
+
+NAME = "large"
+LIMIT_KB_PER_SECOND, LIMIT_MB = 200, 300
+PATIENCE = 600
+BEGIN, END = "<!-- polling -->\n", "<!-- /polling -->\n"
+
+
+class Members:
+    """In the place of operate.Planned: one node on each host."""
+
+    def __init__(self, cluster: Any) -> None:
+        self.names = list(cluster.nodes)
+
+    def lines(self) -> str:
+        return "".join(f"{host} {NAME} {node} {FROM}\n" for host, node in enumerate(self.names))
+
+
+def cluster_file(port: int) -> str:
+    members = "".join(f"  - {{host: docker-{host:05}, project: {NAME}, service: opensearch}}\n" for host in range(NODES))
+    return (f"name: {NAME}\nendpoints: [http://127.0.0.1:{port}]\nsnapshot: {{repository: backups, upgrade_folder: auto}}\n"
+            f"members:\n{members}")
+
+
+async def drover(stage: Any, log: TextIO, *words: str) -> str:
+    command = [str(BIN / "drover"), "--address", f"unix://{stage.fleet.socket}", *words]
+    done = await asyncio.to_thread(subprocess.run, command, stdout=subprocess.PIPE, stderr=log, text=True)
+    if done.returncode != 0:
+        sys.exit(f"bench: drover {' '.join(words)} ended with {done.returncode}: see {log.name}\n{done.stdout}")
+    return str(done.stdout)
+
+
+async def roll(stage: Any, cluster: Any, log: TextIO) -> None:
+    """Returns when the second batch has waited at its gate."""
+    while (await drover(stage, log, "host", "ls", "--output", "json")).count('"connected": true') < NODES:
+        await asyncio.sleep(1)
+    await drover(stage, log, "cluster", "apply", str(stage.folder / "cluster.yaml"))
+    await drover(stage, log, "upgrade", NAME, "--to", TO, "--yes", "--detach")
+    while not cluster.restarted or time.time() < cluster.waits()["closed gate"] + cluster.seconds:
+        await asyncio.sleep(1)
+    shown = await drover(stage, log, "rollout", "ls", "--output", "json")
+    if "rule: running tasks" not in shown:
+        sys.exit(f"bench: the rollout does not wait at the gate: {json.dumps(json.loads(shown))[:2000]}")
+
+
+async def measure(directory: Path, seconds: int, log: TextIO) -> tuple[dict[str, float], float]:
+    """KB per second during each wait, and the controller's peak memory in MB."""
+    cluster = LargeCluster(NAME, FROM, seconds)
+    stage = Stage(directory, 0, NODES)
+    stage.planned, stage.played = [Members(cluster)], {NAME: cluster}
+    server, port = await listen(cluster)
+    (directory / "cluster.yaml").write_text(cluster_file(port), encoding="utf-8")
+    try:
+        await asyncio.to_thread(stage.fleet.enrol)
+        await asyncio.to_thread(stage.fleet.start)
+        await stage.play_hosts()
+        following = asyncio.create_task(stage.follow())
+        try:
+            await asyncio.wait_for(roll(stage, cluster, log), 4 * seconds + PATIENCE)
+        finally:
+            following.cancel()
+            log.write((directory / "controller.log").read_text(encoding="utf-8"))
+        status = Path(f"/proc/{stage.fleet.controller.pid}/status").read_text(encoding="ascii")
+    finally:
+        await stage.end_hosts()
+        stage.fleet.stop()
+        server.close()
+    rates = {wait: sum(size for at, size in cluster.sent if began <= at < began + seconds) / seconds / 1000
+             for wait, began in cluster.waits().items()}
+    return rates, int(re.findall(r"VmHWM:\s+(\d+)", status)[0]) * 1024 / 1e6
+
+
+def main() -> int:
+    """Prints the table; returns 1 if a limit was exceeded."""
+    parser = option_parser("polling")
+    parser.add_argument("--seconds", type=positive, default=100)
+    arguments = parser.parse_args()
+    with open(arguments.log, "a", encoding="utf-8") as log, tempfile.TemporaryDirectory(prefix="drover-polling-") as directory:
+        rates, memory = asyncio.run(measure(Path(directory), arguments.seconds, log))
+    rows = [(f"{wait}, KB/s", f"{rate:.1f}", f"≤ {LIMIT_KB_PER_SECOND}", rate <= LIMIT_KB_PER_SECOND) for wait, rate in rates.items()]
+    rows.append(("controller, peak resident MB", f"{memory:.0f}", f"< {LIMIT_MB}", memory < LIMIT_MB))
+    print(table(rows))
+    if arguments.record:
+        head = ("## Waiting on 100 nodes and 30,000 shards (`scripts/bench polling`)\n\n"
+                "Response bytes that the controller fetches during each wait of an upgrade, from a mock that applies `filter_path`.\n"
+                "The mock has 1,500 indexes and one endpoint. The peak memory includes the plan and the preflight checks.")
+        put_part(BEGIN, END, head, f"{arguments.seconds} s for each wait", table(rows))
+    return 0 if all(kept for *_, kept in rows) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
