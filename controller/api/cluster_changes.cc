@@ -7,6 +7,7 @@
 #include "common/base/words.h"
 #include "controller/driver/open_times.h"
 #include "controller/rollout/planning/batches.h"
+#include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::api {
@@ -27,6 +28,8 @@ void FlattenRules(const rollout::Rules& rules, Flat* flat) {
   (*flat)["rules.snapshot_stall"] = FormatDuration(rules.snapshot_stall);
   (*flat)["rules.stop_timeout"] = FormatDuration(rules.stop_timeout);
   (*flat)["rules.pull_timeout"] = FormatDuration(rules.pull_timeout);
+  (*flat)["rules.request_timeout"] = FormatDuration(rules.request_timeout);
+  (*flat)["rules.connect_timeout"] = FormatDuration(rules.connect_timeout);
   (*flat)["rules.recovery_concurrency"] = std::to_string(rules.recovery_concurrency);
   (*flat)["rules.pause_after"] = Joined(rules.pause_after, ", ");
 }
@@ -43,7 +46,7 @@ Flat Flatten(const rollout::ClusterSpec& spec) {
   flat["auth.password_file"] = spec.auth.password_file;
   flat["snapshot.repository"] = spec.snapshot.repository;
   flat["snapshot.type"] = spec.snapshot.type;
-  flat["snapshot.upgrade_folder"] = spec.snapshot.shared_folder ? "shared" : "own";
+  flat["snapshot.upgrade_folder"] = rollout::UpgradeFolderName(spec.snapshot);
   for (const auto& [key, value] : spec.snapshot.settings) {
     flat["snapshot.settings." + key] = value;
   }

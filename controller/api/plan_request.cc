@@ -14,6 +14,7 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
   plan.members.assign(request.members().begin(), request.members().end());
   plan.follow_path = request.follow_path() && !plan.adopt;
   plan.accept_no_return = request.accept_no_return();
+  plan.wait_for_window = request.wait_for_window();
   plan.via.assign(request.via().begin(), request.via().end());
   if (request.kind() == pb::ROLLOUT_KIND_RESTART) {
     plan.kind = rollout::Kind::kRestart;
@@ -71,6 +72,7 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
   request->set_follow_path(asked.follow_path);
   for (const std::string& version : asked.via) request->add_via(version);
   request->set_accept_no_return(asked.accept_no_return);
+  request->set_wait_for_window(asked.wait_for_window);
   add_waivers(request);
   if (asked.own_backup) {
     request->set_own_backup(asked.own_backup->name);

@@ -20,7 +20,7 @@ Status NotNeeded(const jobs::Parts& parts, const std::string& cluster,
                  const std::string& snapshot) {
   DROVER_ASSIGN_OR_RETURN(const auto open, driver::OpenRollouts(*parts.rollouts, cluster));
   for (const rollout::Rollout& rollout : open) {
-    if (rollout.plan->snapshot != snapshot) continue;
+    if (rollout.SnapshotName() != snapshot) continue;
     return FailedPrecondition("snapshot " + snapshot + " is needed to roll back rollout " +
                               rollout.id.str() + ", which has not finished (" +
                               rollout::Name(rollout.phase) + ")");
@@ -36,7 +36,7 @@ std::optional<std::string> LastWayBack(const std::vector<rollout::Rollout>& roll
     const bool changed_images =
         rollout.plan->ChangesVersion() && !rollout.plan->undo && rollout::NewImageRan(rollout);
     if (changed_images && rollout::UndoneBy(rollout.id.str(), rollouts) == nullptr) {
-      return rollout.plan->snapshot;
+      return rollout.SnapshotName();
     }
   }
   return std::nullopt;
@@ -46,7 +46,7 @@ std::optional<std::string> LastWayBack(const std::vector<rollout::Rollout>& roll
 StatusOr<std::set<std::string>> NamesToKeep(const jobs::Parts& parts, const std::string& cluster) {
   DROVER_ASSIGN_OR_RETURN(const auto open, driver::OpenRollouts(*parts.rollouts, cluster));
   std::set<std::string> keep;
-  for (const rollout::Rollout& rollout : open) keep.insert(rollout.plan->snapshot);
+  for (const rollout::Rollout& rollout : open) keep.insert(rollout.SnapshotName());
   // Any number of restarts may have come after the upgrade.
   for (size_t limit = 20;; limit *= 4) {
     DROVER_ASSIGN_OR_RETURN(const auto newest, parts.coordinator->List(cluster, limit));
@@ -140,8 +140,15 @@ Status ListExpiredSnapshots(const jobs::Parts& parts,
   for (const auto& problem : all.unreadable) response->add_unreadable(problem);
   rollout::Retention retention{request.keep(), std::nullopt};
   if (request.has_age()) retention.age = FromProto(request.age());
+  // A deletion would let the new version write to the repository of an upgrade.
+  std::set<std::string> untouched;
+  for (const auto& snapshot : all.snapshots) {
+    if (keep.contains(snapshot.name)) untouched.insert(snapshot.repository);
+  }
+  untouched.erase(cluster.repository());
   for (const auto& snapshot : rollout::FindExpired(all.snapshots, retention, parts.clock->Now())) {
-    if (keep.count(snapshot.name) == 0) ToProto(snapshot, response->add_snapshots());
+    if (keep.contains(snapshot.name) || untouched.contains(snapshot.repository)) continue;
+    ToProto(snapshot, response->add_snapshots());
   }
   return OkStatus();
 }

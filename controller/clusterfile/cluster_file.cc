@@ -201,10 +201,11 @@ class Reader {
 
   void ReadUpgradeFolder(const YAML::Node& value) {
     const std::string what = "snapshot.upgrade_folder";
-    const std::string folder = ReadText(value, what, "own or shared", problems_);
+    const std::string folder = ReadText(value, what, "auto, own or shared", problems_);
+    spec_.snapshot.auto_folder = folder == "auto";
     spec_.snapshot.shared_folder = folder == "shared";
-    if (folder.empty() || folder == "own" || folder == "shared") return;
-    problems_.Add(value.Mark(), what + " is \"" + folder + "\"; expected own or shared");
+    if (folder.empty() || folder == "auto" || folder == "own" || folder == "shared") return;
+    problems_.Add(value.Mark(), what + " is \"" + folder + "\"; expected auto, own or shared");
   }
 
   void AddSetting(const Entry& entry) {
@@ -287,6 +288,8 @@ class Reader {
       fields.push_back(Number("min_copies", 1, rules.min_copies));
       fields.push_back(Duration("recover_stall", rules.recover_stall));
       fields.push_back(Duration("snapshot_stall", rules.snapshot_stall));
+      fields.push_back(Duration("request_timeout", rules.request_timeout));
+      fields.push_back(Duration("connect_timeout", rules.connect_timeout));
       fields.push_back(Number("recovery_concurrency", 0, rules.recovery_concurrency));
     }
     ReadFields(node, "rules", fields, problems_);

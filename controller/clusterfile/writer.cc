@@ -130,7 +130,8 @@ void WriteAccess(const ClusterSpec& spec, YAML::Emitter& out) {
 void WriteSnapshot(const ClusterSpec& spec, YAML::Emitter& out) {
   const rollout::RepositorySpec& repository = spec.snapshot;
   if (repository == rollout::RepositorySpec{}) {
-    Remark(out, "snapshot: {repository: backups}   repository for the pre-upgrade snapshot");
+    Remark(out,
+           "snapshot: {repository: backups, upgrade_folder: auto}   for the pre-upgrade snapshot");
     return;
   }
   Key(out, "snapshot");
@@ -139,6 +140,7 @@ void WriteSnapshot(const ClusterSpec& spec, YAML::Emitter& out) {
   line.AddUnlessEmpty("type", repository.type);
   for (const auto& [key, value] : repository.settings) line.Add(key, value);
   if (repository.shared_folder) line.Add("upgrade_folder", "shared");
+  if (repository.auto_folder) line.Add("upgrade_folder", "auto");
 }
 
 void WriteService(const rollout::ServiceSpec& service, YAML::Emitter& out) {
@@ -197,6 +199,12 @@ void WriteRules(const rollout::Rules& rules, bool of_service, YAML::Emitter& out
   }
   Rule(out, "stop_timeout", Spell(rules.stop_timeout), "then the container is killed");
   Rule(out, "pull_timeout", Spell(rules.pull_timeout), "image pull on each host");
+  if (rules.request_timeout != rollout::Rules().request_timeout) {
+    Rule(out, "request_timeout", Spell(rules.request_timeout), "one REST request");
+  }
+  if (rules.connect_timeout != rollout::Rules().connect_timeout) {
+    Rule(out, "connect_timeout", Spell(rules.connect_timeout), "connecting to an endpoint");
+  }
   Key(out, "pause_after") << YAML::Flow << rules.pause_after
                           << YAML::Comment("first, each, or node names");
   if (!of_service) {

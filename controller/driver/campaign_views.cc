@@ -217,7 +217,7 @@ void AwaitWindow(const rollout::Plan& plan, Time now, campaign::PlanView* view) 
   if (window == nullptr || window->verdict != rollout::Verdict::kWarn) return;
   if (view->verdict != PlanVerdict::kReady) return;
   const rollout::OpenTimes open = OpenTimesOf(plan.spec.windows, now);
-  const rollout::OpenTime* const next = rollout::NextOpening(open, now, plan.expected);
+  const rollout::OpenTime* const next = rollout::NextOpening(open, now, plan.ExpectedInWindow());
   if (next == nullptr) {
     *view = Make(PlanVerdict::kBlocked, window->id + ": " + window->evidence);
     return;

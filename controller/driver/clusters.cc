@@ -23,6 +23,8 @@ StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(
       spec.members = applied->members;  // for {node} in tls.server_name
       spec.tls = applied->tls;
       spec.auth = applied->auth;
+      spec.rules.request_timeout = applied->rules.request_timeout;
+      spec.rules.connect_timeout = applied->rules.connect_timeout;
     }
   }
   const std::lock_guard<std::mutex> lock(mutex_);

@@ -99,7 +99,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   request.from_files = request.from_files || spec.external_files;
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));
   if (request.tier == 3) {
-    options.way_back = {undone.plan->SnapshotRepository(), undone.plan->snapshot};
+    options.way_back = {undone.plan->SnapshotRepository(), undone.SnapshotName()};
   }
   rollout::World world = observer_.Observe(spec, options);
   DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(undone, newest, world));

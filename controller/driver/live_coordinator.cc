@@ -151,13 +151,14 @@ StatusOr<rollout::World> LiveCoordinator::Observe(const std::string& cluster) {
 }
 
 rollout::World LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& request,
-                                               const rollout::ClusterSpec& spec) {
+                                               const rollout::ClusterSpec& spec, bool with_cost) {
   rollout::World world = observer_.Observe(spec, {.settled = true,
                                                   .reconnected = true,
                                                   .images = true,
                                                   .inspection = true,
                                                   .preflight = true,
-                                                  .request = request});
+                                                  .request = request,
+                                                  .snapshot_base = with_cost});
   const auto open = OpenRollouts(store_, request.cluster);
   if (!open.ok()) return world;
   for (const rollout::Rollout& rollout : *open) {
@@ -178,7 +179,7 @@ StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
     DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(wanted));
     return std::move(plan.checks);
   }
-  return rollout::RunChecks(wanted, spec, ObserveForPlan(wanted, spec));
+  return rollout::RunChecks(wanted, spec, ObserveForPlan(wanted, spec, false));
 }
 
 StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wanted) {
@@ -195,7 +196,8 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
         request, spec, observer_.Observe(spec, {.repository = false, .reconnected = true}));
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(request.cluster));
-  return rollout::MakePlan(PlanId(NewId()), request, spec, ObserveForPlan(request, spec), history);
+  const rollout::World world = ObserveForPlan(request, spec, !request.adopt && !request.own_backup);
+  return rollout::MakePlan(PlanId(NewId()), request, spec, world, history);
 }
 
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::CreatePlan(

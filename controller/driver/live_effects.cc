@@ -10,6 +10,7 @@
 #include "controller/opensearch/upgrade_snapshots.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/match.h"
+#include "controller/rollout/polling.h"
 
 namespace drover::driver {
 namespace {
@@ -18,8 +19,9 @@ namespace {
 // or is asked one or two things.
 constexpr size_t kMaxCalls = 512;
 constexpr size_t kMaxWaits = 256;
-constexpr Millis kSnapshotPollFirst{50};
-constexpr Millis kSnapshotPollMax{1'000};
+// Each report is a commit.
+constexpr Millis kSnapshotReportGap{1'000};
+constexpr Millis kStopCheck{100};
 // More than the rollout itself waits for a snapshot that does not get further.
 constexpr Millis kLongAfter{600'000};
 constexpr Millis kLogTimeout{5'000};
@@ -96,6 +98,7 @@ struct LiveEffects::Job {
   rollout::SnapshotOrigin origin;  // of a snapshot that is to be taken
   rollout::ClusterIdentity identity;
   rollout::Phase phase;
+  std::string snapshot;  // Rollout::SnapshotName
 };
 
 LiveEffects::LiveEffects(Clusters& clusters, fleet::Agents& agents, WorldObserver& observer,
@@ -144,18 +147,30 @@ void LiveEffects::FollowSnapshot(const Job& job, const rollout::TakeSnapshot& or
     const Status begun = BeginSnapshot(**api, order, job.origin);
     if (!begun.ok()) return report({}, Message(begun));
     StandsStill stands(job.plan->spec.rules.snapshot_stall + kLongAfter);
-    for (Millis wait = kSnapshotPollFirst; !stopped_; wait = std::min(wait * 2, kSnapshotPollMax)) {
+    rollout::SnapshotView under_way;  // an error from here on is not one of the snapshot
+    under_way.state = "IN_PROGRESS";
+    using Steady = std::chrono::steady_clock;
+    const Steady::time_point began = Steady::now();
+    for (Steady::time_point report_at = began; !stopped_;) {
       StatusOr<rollout::SnapshotView> view = (*api)->GetSnapshot(order.repository, order.name);
-      if (!view.ok()) return report({}, Message(view.status()));
+      if (!view.ok()) return report(under_way, Message(view.status()));
       const bool running = view->state == "IN_PROGRESS" || view->state == "STARTED";
       if (!running) {
         auto deleted = opensearch::DeletedSince(**api, job.plan->documents, *view);
-        if (!deleted.ok()) return report({}, Message(deleted.status()));
+        if (!deleted.ok()) return report(under_way, Message(deleted.status()));
         return report(std::move(*view), "", std::move(*deleted));
       }
       if (stands.ForLong(*view)) return;
-      report(std::move(*view), "");
-      std::this_thread::sleep_for(wait);
+      const Steady::time_point now = Steady::now();
+      if (now >= report_at) {
+        report(std::move(*view), "");
+        report_at = now + kSnapshotReportGap;
+      }
+      const Steady::time_point next =
+          now + rollout::SnapshotInterval(std::chrono::duration_cast<Millis>(now - began));
+      while (!stopped_ && Steady::now() < next) {
+        std::this_thread::sleep_until(std::min(next, Steady::now() + kStopCheck));
+      }
     }
   });
 }
@@ -248,7 +263,7 @@ struct LiveEffects::Performer {
       if (self.stopped_) return;
       ObserveOptions options{.hosts = observe.with_hosts,
                              .repository = observe.with_repository,
-                             .gate = observe.OfClusterAlone(),
+                             .gate = observe.OfClusterAlone() && !observe.with_inventory,
                              .settled = observe.with_repository,  // checks judge what is seen
                              .explanation = observe.with_explanation,
                              .images = observe.with_images,
@@ -266,7 +281,7 @@ struct LiveEffects::Performer {
       if (observe.with_way_back) {
         options.way_back = {
             job.plan->undo ? job.plan->repository.name : job.plan->SnapshotRepository(),
-            job.plan->snapshot};
+            job.snapshot};
       }
       rollout::World world = self.observer_.Observe(job.plan->spec, options);
       if (!self.stopped_) {
@@ -401,7 +416,13 @@ struct LiveEffects::Performer {
 
 void LiveEffects::Perform(const rollout::Rollout& rollout, const rollout::Outstanding& action) {
   if (stopped_) return;
-  Job job{rollout.id, action.id, rollout.plan, {}, rollout::IdentityOf(rollout), rollout.phase};
+  Job job{rollout.id,
+          action.id,
+          rollout.plan,
+          {},
+          rollout::IdentityOf(rollout),
+          rollout.phase,
+          rollout.SnapshotName()};
   if (std::holds_alternative<rollout::TakeSnapshot>(action.action)) job.origin = OriginOf(rollout);
   std::visit(Performer{*this, std::move(job)}, action.action);
 }

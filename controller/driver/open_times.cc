@@ -74,7 +74,7 @@ Status MayStart(const rollout::Plan& plan, Time now, Refusal* refusal) {
     return FailedPrecondition("plan " + plan.id.str() +
                               " has nothing to start: the containers match their files");
   }
-  const rollout::CheckResult window = CheckNow(plan, now, plan.expected);
+  const rollout::CheckResult window = CheckNow(plan, now, plan.ExpectedInWindow());
   if (window.verdict != rollout::Verdict::kBlock) return OkStatus();
   refusal->reason = RefusalReason::kCheck;
   refusal->checks = {window};

@@ -18,6 +18,7 @@
 #include "controller/opensearch/settled.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/sharing.h"
 
 namespace drover::driver {
@@ -284,6 +285,11 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
                      });
   if (options.request.adopt || mixed) FindAdoptable(spec, api, world);
   if (options.repository) ObserveRepository(spec, api, options.register_repository, world);
+  if (options.snapshot_base && !spec.snapshot.repository.empty()) {
+    world->snapshot_base =
+        opensearch::FindSnapshotBase(api, world->repository, world->cluster,
+                                     rollout::UsesOwnRepository(options.request, spec, *world));
+  }
   if (!options.repository && options.way_back.snapshot.empty()) return;
   auto used = api.RepositoriesInUse(world->cluster);
   if (used.ok()) world->repositories_in_use = std::move(*used);

@@ -38,6 +38,7 @@ struct ObserveOptions {
   bool count = false;      // with it: refresh the indexes and count their documents
   // Of a rollback: the hosts are asked about the `to_image` of each of these.
   std::vector<rollout::PlannedMember> returning = {};
+  bool snapshot_base = false;  // with `repository`: World::snapshot_base
 };
 
 // Thread safe; blocks for as long as the slowest answer takes, bounded. Made at the controller's

@@ -277,6 +277,7 @@ class Draft {
     const std::vector<std::string> names = Repositories(*group_.cluster);
     if (names.size() == 1) {
       proposal_.spec.snapshot.repository = names.front();
+      proposal_.spec.snapshot.auto_folder = true;
     } else if (names.empty()) {
       Note(
           "snapshot.repository: the cluster has no writable repository yet; apply this file, then "

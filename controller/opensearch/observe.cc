@@ -102,10 +102,11 @@ const std::vector<RestRequest>& Questions() {
                "*.shards.translog.recovered"},
       {.path = kTasksPath},
       {.path = "/_stats/docs,store?level=indices&expand_wildcards=all&forbid_closed_indices=false&"
-               "filter_path=indices.*.primaries.docs.count,indices.*.total.store.size_in_bytes"},
+               "filter_path=indices.*.primaries.docs.count,indices.*.total.store.size_in_bytes,"
+               "indices.*.primaries.store.size_in_bytes"},
       // The plugin gives 20 by itself; this is the most that a search may give.
       {.path = "/_plugins/_sm/policies?size=10000"},
-      {.path = "/_snapshot/_status"},
+      {.path = "/_snapshot/_status?filter_path=snapshots.snapshot"},
       NodeDetailsRequest(),
       {.path = "/_plugins/_replication/leader_stats?filter_path=num_replicated_indices"}};
   return questions;
@@ -119,7 +120,7 @@ class Answers {
   // Null and an error where the question was not answered with a success.
   nlohmann::json Need(Question question, long also = 200) {
     StatusOr<nlohmann::json> json = Try(question, also);
-    return json.ok() ? *json : Fail(json.status());
+    return json.ok() ? std::move(*json) : Fail(json.status());
   }
 
   StatusOr<nlohmann::json> Try(Question question, long also = 200) const {

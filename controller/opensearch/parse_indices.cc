@@ -100,6 +100,8 @@ void AddIndexStats(const nlohmann::json& stats, std::vector<IndexView>& indices)
     const nlohmann::json& docs = At(entry, {"primaries", "docs", "count"});
     if (index.open && !docs.is_null()) index.docs = Unsigned(docs);
     index.store_bytes = Unsigned(At(entry, {"total", "store", "size_in_bytes"}));
+    const nlohmann::json& bytes = At(entry, {"primaries", "store", "size_in_bytes"});
+    if (index.open && !bytes.is_null()) index.primary_bytes = Unsigned(bytes);
   }
 }
 

@@ -81,9 +81,6 @@ std::optional<SnapshotView> ParseRunningSnapshot(const nlohmann::json& answer,
     // Whatever its own stage (INIT, STARTED, SUCCESS, ABORTED), it runs as long as it is listed
     // here.
     view.state = "IN_PROGRESS";
-    for (const auto& [index, shards] : At(entry, {"indices"}).items()) {
-      view.indices.push_back(index);
-    }
     view.shards_total = Count(entry, {"shards_stats", "total"});
     view.shards_done = Count(entry, {"shards_stats", "done"});
     view.shards_failed = Count(entry, {"shards_stats", "failed"});

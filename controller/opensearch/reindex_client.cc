@@ -31,9 +31,8 @@ json Template(const std::string& pattern, const json& content) {
       {"index_patterns", json::array({pattern})}, {"priority", kFirstOfAll}, {"template", content}};
 }
 
-RestOptions Options(fleet::Tunnels* tunnels) {
-  RestOptions options;
-  options.tunnels = tunnels;
+RestOptions Options(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels) {
+  RestOptions options = OptionsFor(spec, tunnels);
   options.answer_limit = kAnswerLimit;
   options.bind_to_first_cluster = true;
   return options;
@@ -42,7 +41,7 @@ RestOptions Options(fleet::Tunnels* tunnels) {
 }  // namespace
 
 ReindexClient::ReindexClient(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels)
-    : client_(spec, Options(tunnels)) {}
+    : client_(spec, Options(spec, tunnels)) {}
 
 StatusOr<json> ReindexClient::Ask(const std::string& path) {
   const RestRequest request{.path = path, .timeout = kAskTimeout};

@@ -31,9 +31,16 @@ bool MeansAskAnother(long status) {
   return status == 429 || status == 502 || status == 503 || status == 504;
 }
 
+Millis TimeoutOf(const RestRequest& request, const rollout::Rules& rules) {
+  if (request.timeout == Millis(0)) return rules.request_timeout;
+  return request.timeout +
+         std::max(Millis(0), rules.request_timeout - rollout::Rules().request_timeout);
+}
+
 // Endpoints that hang one after the other do not add up for ever.
-std::chrono::steady_clock::time_point GiveUpAt(const RestRequest& request) {
-  return std::chrono::steady_clock::now() + 2 * request.timeout;
+std::chrono::steady_clock::time_point GiveUpAt(const RestRequest& request,
+                                               const rollout::Rules& rules) {
+  return std::chrono::steady_clock::now() + 2 * TimeoutOf(request, rules);
 }
 
 // Why the endpoint is not one of the wanted cluster; empty if it is.
@@ -94,6 +101,13 @@ Status FailureStatus(const RestRequest& request, const RestAnswer& answer) {
   return no_manager ? Unavailable(message) : FailedPrecondition(message);
 }
 
+RestOptions OptionsFor(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels) {
+  RestOptions options{.tunnels = tunnels};
+  options.identity_timeout += spec.rules.connect_timeout - options.connect_timeout;
+  options.connect_timeout = spec.rules.connect_timeout;
+  return options;
+}
+
 RestClient::RestClient(rollout::ClusterSpec spec, RestOptions options,
                        std::shared_ptr<Transport> transport)
     : spec_(std::move(spec)),
@@ -121,7 +135,7 @@ RestClient::Judgement RestClient::CheckIdentity(const ConnectionSettings& settin
   lock.unlock();
   if (wanted.empty() && !binds) return {};
   RestRequest request = IdentityRequest();
-  request.timeout = std::min(request.timeout, timeout);
+  if (timeout < rollout::Rules().request_timeout) request.timeout = timeout;
   Judgement judgement = Send(settings, request, endpoint);
   if (judgement.verdict != Verdict::kAnswered) return judgement;
   const rollout::EndpointView seen = ParseIdentity(ParseJson(judgement.result->body));
@@ -148,7 +162,7 @@ StatusOr<RestAnswer> RestClient::CallSome(const RestRequest& request,
                                           const std::vector<std::string>& avoid_nodes,
                                           size_t attempts) {
   DROVER_ASSIGN_OR_RETURN(const ConnectionSettings settings, LoadConnectionSettings(spec_));
-  const auto give_up = GiveUpAt(request);
+  const auto give_up = GiveUpAt(request, spec_.rules);
   std::vector<std::string> reasons;
   for (const size_t endpoint : endpoints_.Order(avoid_nodes)) {
     if (reasons.size() == attempts) break;
@@ -172,7 +186,7 @@ StatusOr<RestClient::Survey> RestClient::AskAll(const std::vector<RestRequest>& 
     survey.identities.push_back(Unavailable(reason.value_or("was not contacted")));
     if (!reason) unknown.push_back(i);
   }
-  const auto give_up = GiveUpAt(requests.front());
+  const auto give_up = GiveUpAt(requests.front(), spec_.rules);
   std::vector<std::string> reasons;
   for (const size_t endpoint : endpoints_.Order({})) {
     if (!reasons.empty() && std::chrono::steady_clock::now() >= give_up) break;
@@ -241,7 +255,7 @@ Transfer RestClient::MakeTransfer(const RestRequest& request, size_t endpoint) c
   transfer.endpoint = endpoint;
   transfer.method = request.method;
   transfer.body = request.body;
-  transfer.timeout = request.timeout;
+  transfer.timeout = TimeoutOf(request, spec_.rules);
   transfer.connect_timeout = options_.connect_timeout;
   transfer.fresh_connection = !request.repeatable;
   return transfer;

@@ -22,9 +22,11 @@ namespace drover::opensearch {
 
 struct RestRequest {
   std::string method = "GET";
-  std::string path = {};   // with query, from the first "/"
-  std::string body = {};   // JSON; empty: none
-  Millis timeout{20'000};  // of one attempt
+  std::string path = {};  // with query, from the first "/"
+  std::string body = {};  // JSON; empty: none
+  // Of one attempt; zero: rules.request_timeout. Any other grows by as much as that rule was
+  // raised.
+  Millis timeout{};
   // Sending it twice does no more than sending it once. Where not, it goes to another endpoint only
   // if not a byte of it was sent.
   bool repeatable = true;
@@ -46,6 +48,8 @@ struct RestOptions {
   bool bind_to_first_cluster = false;  // for a long job that makes no observation
   fleet::Tunnels* tunnels = nullptr;   // for `via: agents`; outlives every call
 };
+
+RestOptions OptionsFor(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels);
 
 // Thread safe. Every call reads the spec's files (CA, certificate, password) afresh and fails with
 // NOT_FOUND, PERMISSION_DENIED or INVALID_ARGUMENT where they cannot be used; the other errors are

@@ -64,7 +64,7 @@ std::string HealthPath(const rollout::HealthCondition& condition, Millis timeout
 class RestClusterApi final : public ClusterApi {
  public:
   RestClusterApi(const rollout::ClusterSpec& spec, fleet::Tunnels* tunnels)
-      : client_(spec, RestOptions{.tunnels = tunnels}) {}
+      : client_(spec, OptionsFor(spec, tunnels)) {}
 
   void Bind(const rollout::ClusterIdentity& identity) override { client_.Bind(identity); }
 
@@ -287,8 +287,13 @@ class RestClusterApi final : public ClusterApi {
   std::optional<uint64_t> SnapshotBytes(const std::string& repository,
                                         const std::string& name) override {
     const auto status =
-        Ask({.path = SnapshotPath(repository, name) + "/_status", .timeout = kListTimeout});
+        Ask({.path = SnapshotPath(repository, name) + "/_status?filter_path=snapshots.stats",
+             .timeout = kListTimeout});
     return status.ok() ? ParseSnapshotBytes(*status) : std::nullopt;
+  }
+
+  rollout::SnapshotBase NewestSnapshot(const std::string& repository) override {
+    return opensearch::NewestSnapshot(client_, repository);
   }
 
   Status DeleteSnapshot(const std::string& repository, const std::string& name) override {

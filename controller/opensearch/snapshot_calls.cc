@@ -23,11 +23,52 @@ bool IsPassing(long status) {
   return status == 429 || status == 502 || status == 503 || status == 504;
 }
 
+// One endpoint only: the cluster goes on reading the repository after a timeout.
+StatusOr<nlohmann::json> ReadRepository(RestClient& client, const std::string& path) {
+  const RestRequest request{.path = path};
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.CallOnce(request, {}));
+  return SuccessJson(request, answer);
+}
+
 }  // namespace
+
+rollout::SnapshotBase NewestSnapshot(RestClient& client, const std::string& repository) {
+  rollout::SnapshotBase base{.repository = repository};
+  const auto listed = ReadRepository(
+      client, PathOf(repository, "_all") +
+                  "?filter_path=snapshots.snapshot,snapshots.state,snapshots.start_time_in_millis");
+  if (!listed.ok()) {
+    base.error = "the snapshots cannot be listed: " + Message(listed.status());
+    return base;
+  }
+  for (const rollout::SnapshotView& one : ParseSnapshots(*listed, repository)) {
+    if (one.state != "SUCCESS" || one.started_at < base.started_at) continue;
+    base.name = one.name;
+    base.started_at = one.started_at;
+  }
+  if (base.name.empty()) return base;
+  const auto status = ReadRepository(
+      client, PathOf(repository, base.name) +
+                  "/_status?filter_path=snapshots.indices.*.stats.total.size_in_bytes");
+  if (!status.ok()) {
+    base.error =
+        "the size of snapshot " + base.name + " cannot be read: " + Message(status.status());
+    return base;
+  }
+  for (const nlohmann::json& entry : At(*status, {"snapshots"})) {
+    for (const auto& [index, stats] : At(entry, {"indices"}).items()) {
+      base.index_bytes[index] = Unsigned(At(stats, {"stats", "total", "size_in_bytes"}));
+    }
+  }
+  return base;
+}
 
 StatusOr<rollout::SnapshotView> GetSnapshot(RestClient& client, const std::string& repository,
                                             const std::string& name) {
-  const RestRequest status{.path = "/_snapshot/" + Escape(repository) + "/_status",
+  // Unfiltered, it lists every shard.
+  const RestRequest status{.path = "/_snapshot/" + Escape(repository) +
+                                   "/_status?filter_path=snapshots.snapshot,"
+                                   "snapshots.shards_stats,snapshots.stats",
                            .timeout = kLookTimeout};
   DROVER_ASSIGN_OR_RETURN(const RestAnswer listed, client.Call(status));
   DROVER_ASSIGN_OR_RETURN(const nlohmann::json running, SuccessJson(status, listed));

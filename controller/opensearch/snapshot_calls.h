@@ -14,6 +14,8 @@ namespace drover::opensearch {
 StatusOr<rollout::SnapshotView> GetSnapshot(RestClient& client, const std::string& repository,
                                             const std::string& name);
 
+rollout::SnapshotBase NewestSnapshot(RestClient& client, const std::string& repository);
+
 // NOT_FOUND where there is none. Sent once: after UNAVAILABLE it may be done or under way.
 Status DeleteSnapshot(RestClient& client, const std::string& repository, const std::string& name);
 

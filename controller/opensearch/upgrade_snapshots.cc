@@ -20,7 +20,7 @@ Status Register(ClusterApi& api, const rollout::TakeSnapshot& order) {
   if (!parent.exists) {
     return FailedPrecondition("repository " + order.parent + " is not registered any more");
   }
-  const auto own = rollout::OwnRepository(parent, order.name);
+  const auto own = rollout::OwnRepository(parent, order.repository);
   if (!own) {
     return FailedPrecondition("repository " + order.parent + " is now of type " + parent.type +
                               ", so no upgrade repository can be created under it; plan again");
@@ -72,7 +72,46 @@ Status Explained(ClusterApi& api, const std::string& repository, const Status& f
                             "registers it, and so does the next rollout");
 }
 
+// When the newest snapshot in it began; nothing unless every one is of this cluster as it runs now.
+std::optional<Time> LastAttemptIn(ClusterApi& api, const std::string& repository,
+                                  const rollout::ClusterObservation& cluster) {
+  const auto snapshots = api.ListSnapshots(repository);
+  if (!snapshots.ok()) return std::nullopt;
+  std::optional<Time> newest;
+  for (const rollout::SnapshotView& one : *snapshots) {
+    const auto runs_it = [&one](const auto& node) { return node.version == one.version; };
+    if (one.state != "SUCCESS" || !one.origin || one.origin->cluster_uuid != cluster.cluster_uuid ||
+        !std::ranges::all_of(cluster.nodes, runs_it)) {
+      return std::nullopt;
+    }
+    newest = std::max(newest, std::optional(one.started_at));
+  }
+  return newest;
+}
+
 }  // namespace
+
+rollout::SnapshotBase FindSnapshotBase(ClusterApi& api, const rollout::RepositoryView& parent,
+                                       const rollout::ClusterObservation& cluster, bool own) {
+  if (!own && parent.exists) return api.NewestSnapshot(parent.name);
+  if (!own) return {.error = "repository " + parent.name + " is not registered yet"};
+  // A new repository is always possible.
+  const auto all = api.ListRepositories();
+  if (!all.ok()) return {};
+  std::optional<Time> newest;
+  std::string found;
+  for (const rollout::RepositoryView& one : *all) {
+    if (!rollout::IsOwnRepository(one, parent.name)) continue;
+    // Not one that is read-only, or below a place that the parent has left.
+    const auto wanted = rollout::OwnRepository(parent, one.name);
+    if (!wanted || wanted->type != one.type || wanted->settings != one.settings) continue;
+    const std::optional<Time> began = LastAttemptIn(api, one.name, cluster);
+    if (began <= newest) continue;
+    newest = began;
+    found = one.name;
+  }
+  return found.empty() ? rollout::SnapshotBase() : api.NewestSnapshot(found);
+}
 
 Status PrepareRepository(ClusterApi& api, const rollout::TakeSnapshot& order) {
   if (order.parent.empty()) return OkStatus();

@@ -32,6 +32,11 @@ StatusOr<std::vector<std::string>> DeletedSince(ClusterApi& api,
                                                 const std::map<std::string, uint64_t>& planned,
                                                 const rollout::SnapshotView& snapshot);
 
+// What the next snapshot builds on. With `own`, that is the repository of an earlier attempt to
+// upgrade this cluster from its present version, if there is one.
+rollout::SnapshotBase FindSnapshotBase(ClusterApi& api, const rollout::RepositoryView& parent,
+                                       const rollout::ClusterObservation& cluster, bool own);
+
 struct AllSnapshots {
   std::vector<rollout::SnapshotView> snapshots;  // those of `parent` first
   std::vector<std::string> unreadable;           // repositories of single upgrades, a sentence each

@@ -32,6 +32,7 @@ drover_room(drover_planning
     checks/waivers.cc
     planning/backup.cc
     planning/batches.cc
+    planning/byte_size.cc
     planning/fingerprint.cc
     planning/from_files.cc
     planning/gates.cc
@@ -52,6 +53,7 @@ drover_room(drover_planning
     planning/shard_copies.cc
     planning/shard_map.cc
     planning/sharing.cc
+    planning/snapshot_cost.cc
     planning/stay.cc
     planning/version.cc
     planning/wanted_image.cc
@@ -84,6 +86,7 @@ drover_room(drover_rollout
     opening.cc
     pausing.cc
     pending_cleanup.cc
+    polling.cc
     preparing.cc
     pulling.cc
     recheck.cc

@@ -4,6 +4,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/snapshotting.h"
 
 namespace drover::rollout {
 namespace {
@@ -26,8 +27,9 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
   }
   const Plan& plan = *rollout.plan;
   if (rollout.snapshot.started_at && !rollout.snapshot_done) {
-    requests.push_back("DELETE _snapshot/" + plan.SnapshotRepository() + "/" + plan.snapshot);
-    if (!plan.own_repository.empty()) requests.push_back("DELETE _snapshot/" + plan.own_repository);
+    const DeleteSnapshot removal = SnapshotRemoval(rollout);
+    requests.push_back("DELETE _snapshot/" + removal.repository + "/" + removal.name);
+    if (removal.with_repository) requests.push_back("DELETE _snapshot/" + removal.repository);
   }
   if (!plan.undo || plan.undo->tier != 3 || !NewImageRan(rollout) ||
       rollout.finishing.metadata_restored) {

@@ -42,6 +42,8 @@ void PrepareResume(Engine& e) {
     e.EnterStep(i, MemberStep::kPending);
   }
   e.r().rolling.rerouted = false;
+  e.r().rolling.observed_at.reset();
+  e.r().rolling.window_opens.reset();
 }
 
 // What RESTORING has begun to put back comes to its end; what it waits for does not.
@@ -166,6 +168,12 @@ void AddHold(Engine& e, const Asked& asked) {
   e.r().holds.push_back(
       {cause, asked.campaign, asked.by, "",
        own ? "an operator asked for it" : "paused by campaign " + asked.campaign});
+  // These waits sleep for long, and a hold takes effect once nothing is outstanding.
+  if (WaitsFor(e.r().wait, WaitKind::kWindow) || WaitsFor(e.r().wait, WaitKind::kGate)) {
+    std::erase_if(e.r().outstanding, [](const Outstanding& o) {
+      return o.member == kOwnSlot && std::holds_alternative<SetTimer>(o.action);
+    });
+  }
   ShowHolds(e);
 }
 

@@ -345,6 +345,8 @@ bool PausesIfAsked(Engine& e);
 // Says that an operator is waited for, and what is not put back yet.
 void AwaitOperator(Engine& e, const std::string& error = "");
 void AdvancePaused(Engine& e);
+// Sends the next request that restores settings, votes or policies; false if none is needed.
+bool RequestCleanup(Engine& e);
 void OnPausedCallEnded(Engine& e, const std::string& error);
 void TryDebtLater(Engine& e);
 

@@ -120,7 +120,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
     e.r().outcome.push_back("security: " + world.cluster.security_upgrade);
   }
   if (!e.plan().snapshot.empty()) {
-    e.r().outcome.push_back("snapshot: " + e.plan().snapshot + " in " +
+    e.r().outcome.push_back("snapshot: " + e.r().SnapshotName() + " in " +
                             e.plan().SnapshotRepository());
   } else if (!e.plan().undo) {
     e.r().outcome.push_back("backup: " + DescribeBackup(e.plan()));

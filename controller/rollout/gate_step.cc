@@ -8,13 +8,13 @@
 #include "controller/rollout/external_files.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/planning/gates.h"
+#include "controller/rollout/polling.h"
 #include "controller/rollout/recovering.h"
 #include "controller/rollout/running_tasks.h"
 
 namespace drover::rollout {
 namespace {
 
-constexpr Millis kGateRetry{1'000};
 // How long a whole batch is waited for where some of it could go.
 constexpr Millis kPatience{60'000};
 // Of the agents of a cluster one in so many may be away while members of other hosts stop.
@@ -90,7 +90,7 @@ bool AwaitsHosts(Engine& e, const std::vector<int>& batch, const World& world) {
     e.WaitFor(kOwnSlot,
               "host " + busy->first + ", on which " + busy->second + " is restarting a node",
               std::nullopt, {WaitKind::kHosts});
-    e.RetryLater(kOwnSlot, kGateRetry);
+    e.RetryLater(kOwnSlot, StateInterval(e.plan()));
     return true;
   }
   return false;
@@ -184,7 +184,7 @@ bool StopGate::Require(const GateVerdict& verdict) const {
   }
   e.WaitFor(kOwnSlot, "the gate: " + why + " (rule: " + rule + ")",
             *e.r().progress_at + e.rules().recover_stall, {WaitKind::kGate});
-  e.RetryLater(kOwnSlot, kGateRetry);
+  e.RetryLater(kOwnSlot, GateInterval(e));
   return false;
 }
 
@@ -196,7 +196,7 @@ bool ClusterAnswers(StopGate& gate) {
   LookAtSoleManager(e, gate.batch);
   e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
             {WaitKind::kCluster});
-  e.RetryLater(kOwnSlot, kGateRetry);
+  e.RetryLater(kOwnSlot, GateInterval(e));
   return false;
 }
 
@@ -328,11 +328,12 @@ void OnGate(StopGate gate) {
   };
   Engine& e = gate.e;
   // In both passes: the steps between them can outlast the window.
-  if (EndsOutsideWindow(e, gate.world)) return;
+  if (!WindowIsOpen(gate)) return;
   if (gate.IsFirstPass() && !std::ranges::all_of(kFirstPass, passes)) return;
   if (!std::ranges::all_of(e.steps().gate, passes)) return;
   e.r().progress_at.reset();
   e.r().rolling.rerouted = false;
+  if (gate.IsFirstPass() && RefreshesSnapshot(e, gate.world.cluster)) return;
   if (gate.next == MemberStep::kStop) RecordInterruptedTasks(e, gate.world.cluster);
   for (int i : gate.batch) e.EnterStep(i, gate.next);
 }

@@ -44,7 +44,7 @@ bool PausesBeforeNoReturn(Engine& e, const std::vector<int>& stopping,
   const std::string backup =
       e.plan().mixed_versions     ? "a backup from before the first node was upgraded"
       : e.plan().snapshot.empty() ? "your own backup " + OwnBackupOf(e.plan())
-                                  : "the snapshot " + e.plan().snapshot;
+                                  : "the snapshot " + e.r().SnapshotName();
   const std::string text = "the point of no return: " + NamesOf(e, stopping) +
                            " is the last to run " + old + "; once stopped, no node of " + old +
                            " can join, and the only rollback is " + backup +

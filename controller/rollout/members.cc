@@ -4,6 +4,7 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/services.h"
+#include "controller/rollout/polling.h"
 
 namespace drover::rollout {
 namespace {
@@ -16,7 +17,6 @@ constexpr Millis kEngineRetry{5'000};
 constexpr Millis kEditLimit{120'000};
 constexpr Millis kUpLimit{300'000};
 constexpr Millis kLeaveLimit{60'000};
-constexpr Millis kHealthWait{3'000};
 
 std::vector<std::string> BatchNames(const Engine& e) {
   std::vector<std::string> names;
@@ -77,7 +77,7 @@ void AwaitNodes(Engine& e, int i, int nodes, const std::string& step) {
   condition.nodes = nodes;
   // Where all are down, who answers is one that has just come up.
   e.Do(i, step,
-       AwaitHealth{condition, kHealthWait,
+       AwaitHealth{condition, JoinInterval(e),
                    e.plan().StopsAll() ? std::vector<std::string>{} : BatchNames(e)});
 }
 

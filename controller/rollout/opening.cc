@@ -4,6 +4,8 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/planning/windows.h"
+#include "controller/rollout/recheck.h"
+#include "controller/rollout/snapshotting.h"
 
 namespace drover::rollout {
 
@@ -13,18 +15,49 @@ bool HasStopped(const Rollout& rollout) {
   });
 }
 
-bool EndsOutsideWindow(Engine& e, const World& world) {
-  if (HasStopped(e.r())) return false;
+bool WindowIsOpen(const StopGate& gate) {
+  Engine& e = gate.e;
+  if (HasStopped(e.r())) return true;
   const CheckResult* const before = FindCheck(e.r().checks, kWindowCheck);
-  if (before != nullptr && before->verdict == Verdict::kWaived) return false;
+  if (before != nullptr && before->verdict == Verdict::kWaived) return true;
   // It began in time: from here on it may take longer than the window is open.
-  const CheckResult now = CheckWindows(e.plan().request, e.plan().spec, world, Millis(0));
-  if (now.verdict != Verdict::kBlock) return false;
+  const bool began = !e.plan().request.wait_for_window || !gate.IsFirstPass() ||
+                     (!e.r().snapshot.name.empty() && !IsSnapshotOld(e));
+  const Millis takes = began ? Millis(0) : e.plan().ExpectedInWindow();
+  const CheckResult now = CheckWindows(e.plan().request, e.plan().spec, gate.world, takes);
+  if (now.verdict == Verdict::kBlock) {
+    Replace(now, &e.r().checks);
+    e.r().refused = Refused::kCheck;
+    BeginRestore(e, Phase::kFailed,
+                 now.id + " " + now.title + ": it closed before the first node was stopped; " +
+                     now.evidence);
+    return false;
+  }
+  const OpenTime* const next = NextOpening(gate.world.open, gate.world.at, takes);
+  const bool waits = e.plan().request.wait_for_window && !e.plan().undo && !e.plan().adopted;
+  if (!waits || next == nullptr || next->from <= gate.world.at) return true;
   Replace(now, &e.r().checks);
-  e.r().refused = Refused::kCheck;
-  BeginRestore(
-      e, Phase::kFailed,
-      now.id + " " + now.title + ": it closed before the first node was stopped; " + now.evidence);
+  for (const int i : gate.batch) e.EnterStep(i, MemberStep::kPending);
+  e.r().rolling.window_opens = next->from;
+  e.r().progress_at.reset();
+  return false;
+}
+
+bool AwaitsWindow(Engine& e) {
+  // Timers follow the monotonic clock, and windows the wall clock.
+  constexpr Millis kLongestTimer{60'000};
+  const std::optional<Time> opens = e.r().rolling.window_opens;
+  if (!opens) return false;
+  if (e.now() >= *opens) {
+    e.r().rolling.window_opens.reset();
+    e.r().wait.reset();
+    RequireRecheck(e);
+    return false;
+  }
+  if ((e.r().cleanup.policies_stopped() && AwaitsLostAnswer(e)) || RequestCleanup(e)) return true;
+  e.WaitFor(kOwnSlot, "the maintenance window at " + FormatTime(*opens), std::nullopt,
+            {WaitKind::kWindow});
+  e.Do(kOwnSlot, "window", SetTimer{std::min(*opens, e.now() + kLongestTimer)});
   return true;
 }
 

@@ -4,11 +4,16 @@
 #define DROVER_CONTROLLER_ROLLOUT_OPENING_H_
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/stop_gate.h"
 
 namespace drover::rollout {
 
-// At the gate: ends a rollout that has stopped no member and whose window has closed meanwhile.
-bool EndsOutsideWindow(Engine& e, const World& world);
+// The gate's rule until the first stop. Outside a window the rollout ends, or with
+// `wait_for_window` begins to wait for the next one.
+bool WindowIsOpen(const StopGate& gate);
+
+// True while it waits. That can take days, so settings and snapshot policies are restored first.
+bool AwaitsWindow(Engine& e);
 
 // An operator goes on with such a rollout all the same.
 void PassWindows(Engine& e, const Asked& asked);

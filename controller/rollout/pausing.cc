@@ -55,7 +55,11 @@ void AwaitOperator(Engine& e, const std::string& error) {
 }
 
 void AdvancePaused(Engine& e) {
-  if (e.Busy(kOwnSlot) || Owed(e.r()).empty()) return;
+  if (!e.Busy(kOwnSlot)) RequestCleanup(e);
+}
+
+bool RequestCleanup(Engine& e) {
+  if (Owed(e.r()).empty()) return false;
   if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
     PutRecorded(e, "restore", settings);
   } else if (e.r().cleanup.HasExclusions()) {
@@ -63,6 +67,7 @@ void AdvancePaused(Engine& e) {
   } else {
     e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
   }
+  return true;
 }
 
 void OnPausedCallEnded(Engine& e, const std::string& error) {

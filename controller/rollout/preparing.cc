@@ -198,7 +198,7 @@ void OnCheckingObserved(Engine& e, const World& world) {
   const Plan& plan = e.plan();
   std::vector<CheckResult> checks =
       plan.undo ? RunUndoChecks(plan, world) : RunChecks(plan.request, plan.spec, world);
-  Replace(CheckWindows(plan.request, plan.spec, world, plan.expected), &checks);
+  Replace(CheckWindows(plan.request, plan.spec, world, plan.ExpectedInWindow()), &checks);
   e.r().checks = checks;
   if (const auto lost = LostHosts(e, world); !lost.empty()) {
     e.r().changes = lost;

@@ -73,7 +73,7 @@ void RecheckContainers(Engine& e, const World& world, Rechecked* found) {
 }
 
 void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
-  const std::string what = "snapshot " + e.plan().snapshot;
+  const std::string what = "snapshot " + e.r().SnapshotName();
   const bool unregistered =
       world.way_back_unregistered && world.cluster.cluster_uuid == e.plan().ClusterUuid();
   if (unregistered || (world.way_back && !IsWhole(*world.way_back))) {

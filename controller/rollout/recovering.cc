@@ -5,6 +5,7 @@
 #include <string>
 
 #include "controller/rollout/planning/gates.h"
+#include "controller/rollout/polling.h"
 #include "controller/rollout/service/serving.h"
 
 namespace drover::rollout {
@@ -75,6 +76,23 @@ bool BeginsCopiesAnew(Engine& e, const std::string& mark, const ClusterObservati
                               "; retrying stuck and failed shard recoveries");
   e.Do(kOwnSlot, "reroute", RetryFailedShards{});
   return true;
+}
+
+void ObserveRecoveryIfDue(Engine& e, const std::vector<int>& batch, const HealthSeen& seen) {
+  const HealthView& health = seen.health;
+  const bool moves = health.initializing + health.relocating + health.in_flight_fetch > 0;
+  std::optional<Time>& observed_at = e.r().rolling.observed_at;
+  const Time since = observed_at.value_or(e.member(batch.front()).step_since.value_or(Time{}));
+  const Millis interval = StateInterval(e.plan());
+  // Once nothing moves, the state may show that yellow is all this cluster can be.
+  const bool is_due = interval <= kRecoverWait || (!observed_at && !moves) || e.now() < since ||
+                      e.now() - since >= interval;
+  if (is_due) {
+    observed_at = e.now();
+    e.Do(kOwnSlot, "recovering", ObserveWorld{false, false});
+  } else if (!seen.error.empty() || !health.timed_out) {
+    e.RetryLater(kOwnSlot, kRecoveryRetry);
+  }
 }
 
 void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& asked,

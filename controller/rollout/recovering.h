@@ -9,6 +9,9 @@
 
 namespace drover::rollout {
 
+// How long one health request waits for green.
+inline constexpr Millis kRecoverWait{5'000};
+
 // When a wait for shards ends unless something moves.
 Time RecoverUntil(const Engine& e);
 
@@ -21,6 +24,10 @@ bool MayRecoverIfAsked(const ClusterObservation& cluster);
 // Where nothing has moved for long, by `mark`, the cluster is asked to begin anew, once for a
 // batch. True where it was asked now.
 bool BeginsCopiesAnew(Engine& e, const std::string& mark, const ClusterObservation& cluster);
+
+// After a health request that did not end with green. A large cluster state is fetched less often
+// than the health.
+void ObserveRecoveryIfDue(Engine& e, const std::vector<int>& batch, const HealthSeen& seen);
 
 }  // namespace drover::rollout
 

@@ -5,6 +5,7 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/service/serving.h"
+#include "controller/rollout/snapshotting.h"
 
 namespace drover::rollout {
 namespace {
@@ -171,9 +172,7 @@ void AdvanceRestoring(Engine& e) {
   } else if (e.r().cleanup.policies_stopped()) {
     e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
   } else if (e.r().snapshot.started_at && !e.r().snapshot_done) {
-    e.Do(kOwnSlot, "delete-snapshot",
-         DeleteSnapshot{e.plan().SnapshotRepository(), e.plan().snapshot,
-                        !e.plan().own_repository.empty()});
+    e.Do(kOwnSlot, "delete-snapshot", SnapshotRemoval(e.r()));
   } else if (starting) {
     // Their own waits are shown.
   } else if (AnyAwaited(e)) {
@@ -197,11 +196,13 @@ void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ende
       return e.RetryLater(kOwnSlot, kRetryDelay);
     }
     if (!error.empty()) {
-      e.r().outcome.push_back("snapshot: " + e.plan().snapshot +
+      e.r().outcome.push_back("snapshot: " + e.r().SnapshotName() +
                               " is unfinished and could not be deleted: " + error);
     }
     e.r().attempts = 0;
-    e.r().snapshot = SnapshotProgress{};
+    SnapshotProgress none;
+    none.name = e.r().snapshot.name;
+    e.r().snapshot = none;
     return;
   }
   // One that was under way when the rollout left: its error is no reason to wait.

@@ -3,13 +3,12 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/opening.h"
 #include "controller/rollout/recheck.h"
 #include "controller/rollout/recovering.h"
 
 namespace drover::rollout {
 namespace {
-
-constexpr Millis kRecoverWait{5'000};
 
 bool AllAt(const Engine& e, const std::vector<int>& batch, MemberStep step) {
   return std::all_of(batch.begin(), batch.end(),
@@ -92,6 +91,7 @@ void FinishBatch(Engine& e, const std::vector<int>& batch) {
   e.r().wait.reset();
   e.r().progress_at.reset();
   e.r().rolling.rerouted = false;
+  e.r().rolling.observed_at.reset();
   const bool complete = Complete(e);
   const bool pause = ShouldPauseAfter(e, batch, complete);
   if (complete) ++e.r().batch;
@@ -144,7 +144,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     const auto acts = [&e](int i) { return e.Busy(i) && !IsPulling(e, i); };
     if (std::any_of(batch.begin(), batch.end(), acts)) return;
     e.r().resume_phase = Phase::kRolling;
-    if (PausesIfAsked(e)) return;
+    if (PausesIfAsked(e) || AwaitsWindow(e)) return;
     StartPulls(e);
     if (AwaitsImage(e, batch)) return;
     // After a pause they run again, and a snapshot must not meet a member that restarts.
@@ -284,7 +284,8 @@ void OnRollingCallEnded(Engine& e, const Action& action, const std::string& erro
   }
   if (std::holds_alternative<StopPolicies>(action)) return OnPoliciesStopped(e, error);
   if (std::holds_alternative<AddVotingExclusion>(action)) return OnVoteMoved(e, error);
-  if (std::holds_alternative<ClearVotingExclusions>(action)) {
+  if (std::holds_alternative<ClearVotingExclusions>(action) ||
+      std::holds_alternative<StartPolicies>(action)) {
     if (!error.empty()) return OnRefused(e, batch, error);
     e.r().attempts = 0;
     return;
@@ -306,7 +307,7 @@ void OnRecoveredHealth(Engine& e, const HealthSeen& seen) {
   if (!AllAt(e, batch, MemberStep::kRecovered)) return;
   const bool green = seen.error.empty() && !seen.health.timed_out && seen.health.status == "green";
   if (green) return FinishBatch(e, batch);
-  e.Do(kOwnSlot, "recovering", ObserveWorld{false, false});
+  ObserveRecoveryIfDue(e, batch, seen);
 }
 
 }  // namespace drover::rollout

@@ -1,14 +1,24 @@
 // SNAPSHOTTING: the policies of others are stopped and the snapshot is taken, where the plan has
 // one. Images are pulled meanwhile: a pull touches neither cluster nor project.
+// If the first stop comes much later, the gate returns here for another, incremental snapshot.
+#include "controller/rollout/snapshotting.h"
+
+#include <algorithm>
 #include <set>
 
+#include "common/base/time_name.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/engine.h"
+#include "controller/rollout/comparing.h"
+#include "controller/rollout/control.h"
+#include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/polling.h"
+#include "controller/rollout/recheck.h"
 
 namespace drover::rollout {
 namespace {
 
 constexpr char kMend[] = ". Nothing was stopped: fix the cause, then start again";
+constexpr Millis kSnapshotFreshFor{5 * 60'000};
 
 // Why the finished snapshot is no backup; empty where it is one (opensearch.md section 2). What the
 // cluster itself does not have any more needs none.
@@ -43,7 +53,7 @@ void SayDeleted(Engine& e, const std::vector<std::string>& names) {
 }
 
 void AwaitSnapshot(Engine& e) {
-  e.WaitFor(kOwnSlot, "snapshot " + e.plan().snapshot,
+  e.WaitFor(kOwnSlot, "snapshot " + e.r().SnapshotName(),
             e.r().snapshot.progress_at + e.rules().snapshot_stall, {WaitKind::kSnapshot});
 }
 
@@ -57,16 +67,87 @@ void UpdateSnapshot(Engine& e, const SnapshotView& seen) {
   progress.shards_done = seen.shards_done;
   progress.shards_total = seen.shards_total;
   progress.shards_failed = seen.shards_failed;
-  progress.bytes_done = seen.bytes_done;
-  progress.bytes_total = seen.bytes_total;
+  // The cluster reports bytes only while the snapshot runs.
+  if (seen.bytes_total > 0) progress.bytes_total = seen.bytes_total;
+  progress.bytes_done = seen.state == "SUCCESS" ? progress.bytes_total : seen.bytes_done;
+}
+
+// A snapshot that has begun runs on in the cluster, whether or not Drover hears of it.
+void OnSnapshotError(Engine& e, const SnapshotSeen& seen) {
+  if (IsNews(e, kOwnSlot, seen.error)) e.Say("snapshot.error", seen.error);
+  NoteLostAnswer(e);
+  SnapshotProgress& progress = e.r().snapshot;
+  if (progress.state.empty()) progress.state = seen.snapshot.state;
+  const Millis silence = e.now() - progress.progress_at;
+  const bool goes_on = progress.state.empty() ? ++e.r().attempts < kMaxAttempts
+                                              : silence <= e.rules().snapshot_stall;
+  if (goes_on) return e.RetryLater(kOwnSlot, std::max(kRetryDelay, SnapshotInterval(silence)));
+  BeginRestore(e, Phase::kFailed, "snapshot " + e.r().SnapshotName() + ": " + seen.error + kMend);
+}
+
+// The global state in a later snapshot must not contain the rollout's own settings, and the
+// inventory must describe that snapshot.
+void PrepareRefresh(Engine& e) {
+  if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
+    return PutRecorded(e, "restore", settings);
+  }
+  if (AwaitsLostAnswer(e)) return;
+  ObserveWorld observe{false, false};
+  observe.with_inventory = true;
+  e.Do(kOwnSlot, "inventory", observe);
 }
 
 }  // namespace
 
+bool IsSnapshotOld(const Engine& e) {
+  const SnapshotProgress& taken = e.r().snapshot;
+  // A replacement counts from its end, or a slow repository would keep the rollout from starting.
+  const std::optional<Time> since = taken.name.empty() ? taken.started_at : taken.ended_at;
+  return e.r().snapshot_done && since && e.now() - *since > kSnapshotFreshFor;
+}
+
+DeleteSnapshot SnapshotRemoval(const Rollout& rollout) {
+  const Plan& plan = *rollout.plan;
+  const std::string& name = rollout.SnapshotName();
+  return {plan.SnapshotRepository(), name,
+          plan.own_repository == OwnRepositoryName(plan.spec.snapshot.repository, name)};
+}
+
+bool RefreshesSnapshot(Engine& e, const ClusterObservation& cluster) {
+  if (e.plan().undo || e.plan().adopted || HasStopped(e.r()) || !IsSnapshotOld(e)) return false;
+  // The old version could not restore what an upgraded node writes.
+  const auto is_old = [&e](const NodeView& node) { return node.version == e.plan().from_version; };
+  if (!std::ranges::all_of(cluster.nodes, is_old) || cluster.health.status == "red") return false;
+  const std::string name = e.plan().snapshot + "-" + NameByTime(e.now());
+  e.Say("snapshot.outdated",
+        "snapshot " + e.r().SnapshotName() + " is too old to roll back to; " + name +
+            " adds what changed since, before the first node stops",
+        kOwnSlot, {{"snapshot", e.r().SnapshotName()}, {"next", name}});
+  e.r().snapshot = {};
+  e.r().snapshot.name = name;
+  e.r().snapshot_done = false;
+  e.r().resume_phase = Phase::kSnapshotting;
+  e.Enter(Phase::kSnapshotting);
+  return true;
+}
+
+void OnSnapshottingObserved(Engine& e, const World& world) {
+  if (!world.cluster_error.empty()) {
+    if (!e.Stalled(e.rules().snapshot_stall)) return e.RetryLater(kOwnSlot, kRetryDelay);
+    return BeginRestore(e, Phase::kFailed, world.cluster_error + kMend);
+  }
+  RecordInventory(e, world);
+  e.r().snapshot.started_at = e.now();
+}
+
 void AdvanceSnapshotting(Engine& e) {
   StartPulls(e);
   if (e.Busy(kOwnSlot)) return;
-  if (e.r().snapshot_done) return EnterAtBoundary(e, Phase::kPrefetching);
+  const bool is_refresh = !e.r().snapshot.name.empty();
+  if (e.r().snapshot_done) {
+    if (is_refresh) RequireRecheckIfLate(e);
+    return EnterAtBoundary(e, is_refresh ? Phase::kRolling : Phase::kPrefetching);
+  }
   if (!e.r().cleanup.policies().empty() && !e.r().cleanup.policies_stopped()) {
     e.r().cleanup.StopsPolicies();
     e.WaitFor(kOwnSlot, "snapshot policies to be stopped", std::nullopt, {WaitKind::kCluster});
@@ -74,23 +155,20 @@ void AdvanceSnapshotting(Engine& e) {
     return;
   }
   if (e.plan().snapshot.empty()) return EnterAtBoundary(e, Phase::kPrefetching);
+  if (is_refresh && !e.r().snapshot.started_at) return PrepareRefresh(e);
   if (!e.r().snapshot.started_at) e.r().snapshot.started_at = e.now();
   if (e.r().snapshot.progress_at == Time{}) e.r().snapshot.progress_at = e.now();
   AwaitSnapshot(e);
   const bool own = !e.plan().own_repository.empty();
   e.Do(kOwnSlot, "snapshot",
-       TakeSnapshot{e.plan().SnapshotRepository(), e.plan().snapshot,
+       TakeSnapshot{e.plan().SnapshotRepository(), e.r().SnapshotName(),
                     own ? e.plan().spec.snapshot.repository : std::string()});
 }
 
 void OnSnapshotSeen(Engine& e, const Outstanding& action, const SnapshotSeen& seen) {
   if (!seen.error.empty()) {
     e.Take(action.id);
-    if (IsNews(e, kOwnSlot, seen.error)) e.Say("snapshot.error", seen.error);
-    NoteLostAnswer(e);
-    if (++e.r().attempts < kMaxAttempts) return e.RetryLater(kOwnSlot, kRetryDelay);
-    return BeginRestore(e, Phase::kFailed,
-                        "snapshot " + e.plan().snapshot + ": " + seen.error + kMend);
+    return OnSnapshotError(e, seen);
   }
   e.r().attempts = 0;
   UpdateSnapshot(e, seen.snapshot);
@@ -98,7 +176,7 @@ void OnSnapshotSeen(Engine& e, const Outstanding& action, const SnapshotSeen& se
     if (e.now() - e.r().snapshot.progress_at > e.rules().snapshot_stall) {
       e.Take(action.id);
       BeginRestore(e, Phase::kFailed,
-                   "snapshot " + e.plan().snapshot + " made no progress for " +
+                   "snapshot " + e.r().SnapshotName() + " made no progress for " +
                        FormatDuration(e.rules().snapshot_stall) + kMend);
       return;
     }
@@ -109,12 +187,12 @@ void OnSnapshotSeen(Engine& e, const Outstanding& action, const SnapshotSeen& se
   if (const std::string problem = SnapshotProblem(e, seen); !problem.empty()) {
     return BeginRestore(
         e, Phase::kFailed,
-        "snapshot " + e.plan().snapshot + " is not a usable backup: " + problem + kMend);
+        "snapshot " + e.r().SnapshotName() + " is not a usable backup: " + problem + kMend);
   }
   e.r().snapshot_done = true;
   SayDeleted(e, seen.deleted);
-  e.Say("snapshot.done", "snapshot " + e.plan().snapshot + " SUCCESS", kOwnSlot,
-        {{"snapshot", e.plan().snapshot},
+  e.Say("snapshot.done", "snapshot " + e.r().SnapshotName() + " SUCCESS", kOwnSlot,
+        {{"snapshot", e.r().SnapshotName()},
          {"repository", e.plan().SnapshotRepository()},
          {"shards", std::to_string(seen.snapshot.shards_total)}});
 }

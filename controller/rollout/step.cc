@@ -177,6 +177,8 @@ struct Dispatch {
     switch (e.r().phase) {
       case Phase::kChecking:
         return OnCheckingObserved(e, event.world);
+      case Phase::kSnapshotting:
+        return OnSnapshottingObserved(e, event.world);
       case Phase::kPrefetching:
         return OnPrefetchingObserved(e, event.world);
       case Phase::kRolling:

@@ -37,9 +37,18 @@ void AddPrefetch(const rollout::Rollout& rollout, Mean* mean) {
 }  // namespace
 
 rollout::History Timings(const std::vector<rollout::Rollout>& succeeded) {
+  // Below this, a snapshot's time says little about the repository's speed.
+  constexpr uint64_t kBytesForRate = 1'000'000'000;
   Mean snapshot, prefetch, member;
+  uint64_t copied = 0;
+  Millis copying{};
   for (const auto& rollout : succeeded) {
     snapshot.Add(rollout.snapshot.started_at, rollout.snapshot.ended_at);
+    const rollout::SnapshotProgress& taken = rollout.snapshot;
+    if (taken.bytes_total >= kBytesForRate && taken.started_at && taken.ended_at) {
+      copied += taken.bytes_total;
+      copying += *taken.ended_at - *taken.started_at;
+    }
     AddPrefetch(rollout, &prefetch);
     for (const auto& state : rollout.members) {
       member.Add(Times(state, rollout::Cell::kStop).started_at,
@@ -51,6 +60,9 @@ rollout::History Timings(const std::vector<rollout::Rollout>& succeeded) {
   history.snapshot = snapshot.value();
   history.prefetch = prefetch.value();
   history.member = member.value();
+  if (copying > Millis(0)) {
+    history.snapshot_bytes_per_second = copied * 1000 / static_cast<uint64_t>(copying.count());
+  }
   return history;
 }
 

@@ -143,6 +143,9 @@ void Promises::OnVerb(const OperationId& id, const rollout::Verb& verb) {
     Violated("3: " + id.str() + " acts " + FormatDuration(schedule_.now() - look->second) +
              " after the look it rests on");
   }
+  if (std::holds_alternative<rollout::StopService>(verb) && !first_stop_) {
+    first_stop_ = FirstStop{schedule_.now(), schedule_.now() - cluster_.NewestBackup()};
+  }
   // The way back of a rollback is what it goes back to.
   if (std::holds_alternative<rollout::StopService>(verb) && !MayStop() && undo_ == 0) {
     Violated("1: " + id.str() + " acts and no snapshot has ended as SUCCESS");

@@ -75,6 +75,12 @@ class Promises {
 
   const std::map<std::string, std::string>& settings_before() const { return settings_before_; }
 
+  struct FirstStop {
+    Time at;
+    Millis backup_age;
+  };
+  const std::optional<FirstStop>& first_stop() const { return first_stop_; }
+
  private:
   bool IsDown(const rollout::Rollout& committed, int member) const;
   void CheckLook(const rollout::Rollout& committed, const rollout::Outstanding& action);
@@ -93,6 +99,7 @@ class Promises {
   SimCluster& cluster_;
   std::map<std::string, std::string> settings_before_;
   std::string violation_;
+  std::optional<FirstStop> first_stop_;
   std::optional<Time> disturbed_at_;
   Time observed_at_{}, flushed_at_{};
   std::string elected_;  // at the newest look

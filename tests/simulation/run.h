@@ -37,8 +37,15 @@ class Simulation {
         promises_(schedule_, cluster_),
         rest_(schedule_, random_, cluster_),
         network_(schedule_, random_),
-        around_{schedule_, random_, cluster_,  rest_,
-                network_,  hosts_,  promises_, [this](const std::string& line) { Tell(line); }},
+        around_{schedule_,
+                random_,
+                cluster_,
+                rest_,
+                network_,
+                hosts_,
+                promises_,
+                [this](const std::string& line) { Tell(line); },
+                SpecOf(scenario).windows},
         first_("controller", around_, StoreFor(scenario)) {
     rest_.via_agents = scenario.via_agents;
     if (scenario.shared) {

@@ -40,7 +40,8 @@ void Simulation::CheckUndisturbed() {
   // Behind the last batch there is nothing to pause before; before the last old-major node stops,
   // an operator is asked.
   const bool one_batch = scenario_.restart_one || scenario_.members == 1 || scenario_.full_stop;
-  const int pauses = (scenario_.pause_after_first && !one_batch ? 1 : 0) +
+  const int pauses = (scenario_.waits_for_approval ? 1 : 0) +
+                     (scenario_.pause_after_first && !one_batch ? 1 : 0) +
                      (scenario_.major && !scenario_.full_stop ? 1 : 0);
   if (resumes_ != pauses) {
     promises_.Violated("undisturbed and paused " + std::to_string(resumes_) + " times");

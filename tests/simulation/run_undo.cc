@@ -36,7 +36,7 @@ void Simulation::PlanUndo() {
   rollout::World world = first_.Observe(true);
   const rollout::Rollout undone = first_.rollout();
   // Of every other one the plan is made while nobody can say what the snapshot holds.
-  if (scenario_.seed % 2 == 0) world.way_back = cluster_.Snapshot(undone.plan->snapshot);
+  if (scenario_.seed % 2 == 0) world.way_back = cluster_.Snapshot(undone.SnapshotName());
   const auto request = rollout::UndoRequest(undone, scenario_.undo, world);
   if (!request.ok()) return promises_.Violated("no way back: " + request.status().ToString());
   const auto plan = rollout::MakeUndoPlan(PlanId(NextRolloutId()), *request, undone,

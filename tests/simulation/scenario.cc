@@ -263,6 +263,8 @@ std::string Describe(const Scenario& scenario) {
   if (scenario.no_repository) text += ", no repository";
   if (scenario.homeless_replica) text += ", a replica without a home";
   if (scenario.search_replica) text += ", a search replica";
+  if (scenario.waits_for_window) text += ", waits for its window";
+  if (scenario.waits_for_approval) text += ", waits for an approval";
   if (scenario.undo > 0) text += ", undone by tier " + std::to_string(scenario.undo);
   for (const Fault& fault : scenario.faults) text += "\n  " + Describe(fault);
   return text;

@@ -83,6 +83,9 @@ struct Fault {
   Millis lasts{};  // for faults that end by themselves
 };
 
+// From the start of a run to its maintenance window.
+inline constexpr Millis kLongWait{580'000};
+
 struct Scenario {
   uint64_t seed = 0;
   int members = 3;
@@ -114,6 +117,8 @@ struct Scenario {
   bool external_files = false;
   bool built = false;         // with them: both images have one name, and a build has moved it
   bool same_version = false;  // of a restart: to another image of the running version
+  // The first stop comes kLongWait after the start: in a maintenance window, or after an approval.
+  bool waits_for_window = false, waits_for_approval = false;
   std::vector<Fault> faults;
 };
 

@@ -99,6 +99,8 @@ class SimCluster {
   // Whether a snapshot of the whole cluster has ended as SUCCESS in a repository that is
   // registered.
   bool HasBackup() const;
+  // When the last of them ended.
+  Time NewestBackup() const;
   // Snapshots that are neither running nor of any use, and repositories of one snapshot without it.
   bool HasRuins() const;
 

@@ -79,7 +79,9 @@ void SimReach::FollowSnapshot(uint64_t life, const rollout::ActionId& id, const 
     reply(rollout::SnapshotSeen{id, around_.cluster.Snapshot(name), ""});
   };
   call.failed = [id](const std::string& error) -> EventBody {
-    return rollout::SnapshotSeen{id, {}, error};
+    rollout::SnapshotView begun;
+    begun.state = "IN_PROGRESS";
+    return rollout::SnapshotSeen{id, begun, error};
   };
   SendRest(std::move(call), [this, life, id, name](const EventBody& body) {
     if (life != current_life()) return;
@@ -130,7 +132,7 @@ struct SimReach::Performer {
           self.around_.promises.OnObserved();
           rollout::World world = self.Observe(observe.with_hosts);
           if (observe.with_way_back) {
-            world.way_back = self.around_.cluster.Snapshot(self.rollout().plan->snapshot);
+            world.way_back = self.around_.cluster.Snapshot(self.rollout().SnapshotName());
           }
           return rollout::Observed{id, std::move(world)};
         },

@@ -24,6 +24,7 @@ struct Surroundings {
   Promises& promises;
   // A line of the run's history; does nothing where nobody asked for it.
   std::function<void(const std::string&)> tell;
+  std::vector<rollout::Window> windows = {};
 };
 
 class SimReach : public ControllerPort {

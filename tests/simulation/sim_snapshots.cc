@@ -64,6 +64,14 @@ bool SimCluster::HasBackup() const {
   });
 }
 
+Time SimCluster::NewestBackup() const {
+  Time newest{};
+  for (const auto& [name, one] : snapshots_) {
+    if (one.view.state == "SUCCESS") newest = std::max(newest, one.view.ended_at);
+  }
+  return newest;
+}
+
 bool SimCluster::HasRuins() const {
   const bool unfinished = std::any_of(snapshots_.begin(), snapshots_.end(), [](const auto& entry) {
     return entry.second.view.state != "SUCCESS";

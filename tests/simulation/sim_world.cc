@@ -1,5 +1,6 @@
 // What a simulated controller sees of hosts and cluster.
 #include "common/base/capabilities.h"
+#include "controller/driver/open_times.h"
 #include "controller/rollout/planning/version.h"
 #include "tests/simulation/sim_reach.h"
 
@@ -40,6 +41,7 @@ void AddProject(const SimHost& host, rollout::World* world) {
 rollout::World SimReach::Observe(bool with_hosts) {
   rollout::World world;
   world.at = around_.schedule.now();
+  world.open = driver::OpenTimesOf(around_.windows, world.at);
   world.cluster = around_.cluster.Observe();
   world.repository = {"backups", "fs", true, {{"location", "/snap"}}, true, {}, ""};
   for (const rollout::NodeView& node : world.cluster.nodes) {

@@ -48,6 +48,9 @@ rollout::ClusterSpec SpecOf(const Scenario& scenario) {
   spec.rules.pull_timeout = Millis(120'000);
   spec.rules.stop_timeout = Millis(10'000);
   if (scenario.pause_after_first) spec.rules.pause_after = {"first"};
+  if (scenario.waits_for_approval) spec.rules.pause_after.emplace_back("start");
+  // A run starts at 22:13:20.
+  if (scenario.waits_for_window) spec.windows = {{{0, 1, 2, 3, 4, 5, 6}, 22 * 60 + 23, 240, "UTC"}};
   return spec;
 }
 
@@ -114,6 +117,7 @@ void Simulation::Tell(const std::string& line) {
 void Simulation::Plan() {
   rollout::PlanRequest request;
   request.cluster = "search-prod";
+  request.wait_for_window = scenario_.waits_for_window;
   if (scenario_.unreplicated_index) request.waivers = {{"P16", "nobody reads it", "operator"}};
   const std::string version = scenario_.restart ? kOldVersion : NewVersion();
   for (auto& each : hosts_) {
@@ -246,7 +250,8 @@ Outcome Simulation::Run() {
   ScheduleFaults();
   schedule_.After(Millis(500), [this] { OperatorStarts(); });
   schedule_.After(kOperatorLooks, [this] { OperatorLooks(); });
-  schedule_.At(begun_ + kCalm, [this] { Calm(); });
+  const bool waits = scenario_.waits_for_window || scenario_.waits_for_approval;
+  schedule_.At(begun_ + kCalm + (waits ? kLongWait : Millis(0)), [this] { Calm(); });
   int events = 0;
   // After the end the world runs on until it is calm and what was started has come up.
   std::optional<Time> until;
@@ -275,6 +280,10 @@ Outcome Simulation::Run() {
   outcome_.touched = std::any_of(
       Active().rollout().members.begin(), Active().rollout().members.end(),
       [](const rollout::MemberState& member) { return member.cells[1].started_at.has_value(); });
+  if (const auto& stop = promises_.first_stop()) {
+    outcome_.first_stop = stop->at - start_;
+    outcome_.backup_age = stop->backup_age;
+  }
   outcome_.commits = first_.store().commits() - commits_before_;
   outcome_.actions = first_.actions() - actions_before_;
   outcome_.took = schedule_.elapsed();

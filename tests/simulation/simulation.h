@@ -22,6 +22,8 @@ struct Outcome {
   std::string violation;
   rollout::Phase phase = rollout::Phase::kPlanned;
   bool touched = false;  // a member was stopped
+  // When that first happened, and how long before it the newest snapshot had ended.
+  Millis first_stop{}, backup_age{};
   // Of a rollback only what came after the rollout that it undoes.
   int commits = 0, actions = 0;
   std::vector<int> agent_writes;        // a host

@@ -27,6 +27,17 @@ class PlanTest(PageTest):
         self.plan = self.world.data["plans"][0]
         self.plan.update(startable=True, checks=[])
 
+    def test_shows_what_the_snapshot_copies(self):
+        total = {"total_bytes": "2000000000", "basis": "the reason"}
+        for cost, words in (
+            (total | {"copy_bytes": "0", "expected": "5s"}, "about 0 B of 2.0 GB, in about 00:05 (the reason)"),
+            (total, "unknown, up to 2.0 GB (the reason)"),
+        ):
+            self.plan["snapshot_cost"] = cost
+            self.go("clusters")
+            self.go(PLAN)
+            self.assertIn(words, " ".join(self.browser.run("return document.body.innerText").split()))
+
     def test_check_again_sends_the_same_request(self):
         for field, call, request in (
             ("request", "CreatePlan", UPGRADE),

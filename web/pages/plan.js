@@ -5,7 +5,7 @@ import { h } from './dom.js';
 import { call, may, page, Refusal } from './page.js';
 import { ago, command, facts, link, section } from './parts.js';
 import { badge } from './signs.js';
-import { capitalized, clock, count, memberName, span, versions, word } from './words.js';
+import { bytes, capitalized, clock, count, memberName, span, versions, word } from './words.js';
 
 /** Makes a plan and shows it. @param {Partial<Api.CreatePlanRequest>} request */
 export async function makePlan(request) {
@@ -85,6 +85,14 @@ function snapshotWords(plan) {
       ? `verified by ${verified} of ${count(plan.members.length, 'node')}`
       : 'registered and verified when the rollout starts'
   }`;
+}
+
+/** @param {Api.SnapshotCost} cost */
+function costWords({ copy_bytes, total_bytes, expected, basis }) {
+  const total = total_bytes === undefined ? '' : bytes(total_bytes);
+  return copy_bytes === undefined
+    ? `unknown${total && `, up to ${total}`} (${basis})`
+    : `about ${bytes(copy_bytes)} of ${total}, in about ${clock(span(expected))} (${basis})`;
 }
 
 /** @param {string} id @returns {import('./page.js').Screen} */
@@ -236,6 +244,7 @@ export function planScreen(id) {
             ],
           ],
           ['snapshot', snapshotWords(made)],
+          ['to copy', made.snapshot_cost && costWords(made.snapshot_cost)],
           ['images', made.prefetch_images.join(', ')],
           [
             'companions',

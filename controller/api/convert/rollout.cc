@@ -187,11 +187,18 @@ void HopsToProto(const rollout::Plan& plan, pb::Plan* out) {
 
 uint32_t Count(int number) { return static_cast<uint32_t>(std::max(0, number)); }
 
+void CostToProto(const rollout::SnapshotCost& cost, pb::SnapshotCost* out) {
+  if (cost.total_bytes) out->set_total_bytes(*cost.total_bytes);
+  if (cost.copy_bytes) out->set_copy_bytes(*cost.copy_bytes);
+  if (cost.expected) ToProto(*cost.expected, out->mutable_expected());
+  out->set_basis(cost.basis);
+}
+
 void SnapshotToProto(const rollout::Rollout& rollout, pb::SnapshotStatus* out) {
   if (rollout.plan->snapshot.empty()) return;
   const rollout::SnapshotProgress& progress = rollout.snapshot;
   out->set_repository(rollout.plan->SnapshotRepository());
-  out->set_name(rollout.plan->snapshot);
+  out->set_name(rollout.SnapshotName());
   out->set_state(progress.state);
   out->set_shards_done(Count(progress.shards_done));
   out->set_shards_total(Count(progress.shards_total));
@@ -282,6 +289,9 @@ void PromisesToProto(const rollout::Plan& plan, pb::Plan* out) {
     out->add_promises(promise);
   }
   if (plan.request.from_files) out->add_promises("no file is edited");
+  if (plan.request.wait_for_window && !plan.spec.windows.empty()) {
+    out->add_promises("prepares now, and stops the first node in a maintenance window");
+  }
   if (!rollout::AsksAtStart(plan)) return;
   out->add_promises("before anything stops it pauses, until drover rollout approve " +
                     plan.id.str());
@@ -331,6 +341,8 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
         static_cast<uint32_t>(plan.repository.verified_node_ids.size()));
   }
   out->set_snapshot(plan.snapshot);
+  if (!plan.snapshot_cost.basis.empty())
+    CostToProto(plan.snapshot_cost, out->mutable_snapshot_cost());
   out->set_own_repository(plan.own_repository);
   ToProto(plan.expected, out->mutable_expected());
   out->set_expected_from(plan.expected_from);

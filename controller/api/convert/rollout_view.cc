@@ -125,6 +125,9 @@ std::optional<Millis> ExpectedLeft(const Rollout& rollout, Time now) {
     return std::nullopt;
   }
   if (const auto left = LeftByBatches(rollout, now)) return left;
+  if (const auto opens = rollout.rolling.window_opens) {
+    return std::max(*opens - now, Millis(0)) + rollout.plan->ExpectedInWindow();
+  }
   const Millis left = rollout.plan->expected - (now - *rollout.started_at);
   if (left <= Millis(0)) return std::nullopt;
   return left;

@@ -48,6 +48,7 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
   for (const std::string& member : args.members) request.add_members(member);
   request.set_accept_downtime(args.accept_downtime);
   request.set_accept_no_return(args.accept_no_return);
+  request.set_wait_for_window(args.wait_for_window);
   request.set_follow_path(args.kind == v1::ROLLOUT_KIND_UPGRADE && !args.one_hop && !args.adopt);
   for (const std::string& version : args.via) request.add_via(version);
   for (const std::string& check : args.waive.checks) request.add_waive(check);
@@ -103,6 +104,7 @@ std::string UpgradeCommand(const PlanArgs& args) {
   const WaiveArgs& waive = args.waive;
   for (const std::string& check : waive.checks) command += " --waive " + check;
   if (args.outside_window) command += std::string(" ") + kOutsideWindow;
+  if (args.wait_for_window) command += " --wait-for-window";
   if (!args.own_backup.empty()) command += " --own-backup " + Quoted(args.own_backup);
   if (!waive.reason.empty()) command += " --reason " + Quoted(waive.reason);
   return command;
@@ -131,6 +133,10 @@ void AddOutsideWindow(CLI::App* sub, PlanArgs& args) {
   sub->add_flag(kOutsideWindow, args.outside_window,
                 "Start even if the rollout does not fit into an open maintenance window")
       ->needs(sub->get_option("--reason"));
+  sub->add_flag("--wait-for-window", args.wait_for_window,
+                "Take the snapshot and pull the images now, and stop nodes in the next "
+                "maintenance window")
+      ->excludes(kOutsideWindow);
 }
 
 const v1::CheckResult* ClosedWindow(const v1::Plan& plan) {

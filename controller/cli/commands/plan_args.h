@@ -39,6 +39,7 @@ struct PlanArgs {
   WaiveArgs waive;  // its reason serves the two below as well
   std::string own_backup;
   bool outside_window = false;
+  bool wait_for_window = false;
   bool adopt = false;
   bool yes = false;
   bool detach = false;

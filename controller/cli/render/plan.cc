@@ -46,6 +46,18 @@ void AppendHops(Lines& out, const v1::Plan& plan, const View& view) {
   out.emplace_back();
 }
 
+std::string CostText(const v1::SnapshotCost& cost) {
+  const std::string total = FormatBytes(cost.total_bytes());
+  std::string text = "to copy: ";
+  if (cost.has_copy_bytes()) {
+    text += "about " + FormatBytes(cost.copy_bytes()) + " of " + total + ", in about " +
+            FormatClock(ToMillis(cost.expected()));
+  } else {
+    text += cost.has_total_bytes() ? "unknown, up to " + total : "unknown";
+  }
+  return text + " (" + cost.basis() + ")";
+}
+
 void AppendPreparation(Lines& out, const v1::Plan& plan, const View& view) {
   // A rollback takes none; only a fresh cluster is filled from the one that is there.
   if (!plan.undoes().empty()) {
@@ -68,6 +80,9 @@ void AppendPreparation(Lines& out, const v1::Plan& plan, const View& view) {
                 ? ", not registered yet: registered and verified when the rollout starts"
                 : ", verified by " + VerifiedNodes(plan);
     AppendWrapped(out, text, 0, Tone::kPlain, view);
+    if (plan.has_snapshot_cost()) {
+      AppendWrapped(out, CostText(plan.snapshot_cost()), 2, Tone::kPlain, view);
+    }
   }
   for (const std::string& image : plan.prefetch_images()) {
     const std::string text = "pull " + image + " on " + Count(HostCount(plan), "host");

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
 #include <string>
@@ -7,6 +6,7 @@
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/byte_size.h"
 
 namespace drover::rollout {
 namespace {
@@ -21,39 +21,13 @@ struct Watermark {
   double free_bytes = 0;
 };
 
-std::optional<double> ParseNumber(std::string_view text) {
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  double value = 0;
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, value);
-  if (error != std::errc() || rest != end) return std::nullopt;
-  return value;
-}
-
-// "80gb", "80 GB", "80g": steps of 1024 (OpenSearch, ByteSizeValue).
-std::optional<double> ParseBytes(std::string text) {
-  constexpr std::string_view kUnits = "kmgtp";
-  constexpr double kStep = 1024;
-  std::transform(text.begin(), text.end(), text.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  if (text.ends_with('b')) text.pop_back();
-  if (text.empty()) return std::nullopt;
-  const size_t unit = kUnits.find(text.back());
-  if (unit == std::string_view::npos) return ParseNumber(text);
-  text.pop_back();
-  const std::optional<double> number = ParseNumber(text);
-  if (!number) return std::nullopt;
-  return *number * std::pow(kStep, static_cast<double>(unit + 1));
-}
-
 // "85%", "0.85" and "80gb", in this order (OpenSearch, DiskThresholdSettings).
 Watermark ParseWatermark(const std::string& text) {
   if (text.ends_with('%')) {
     return {
-        ParseNumber(std::string_view(text).substr(0, text.size() - 1)).value_or(kDefaultPercent)};
+        ParseDecimal(std::string_view(text).substr(0, text.size() - 1)).value_or(kDefaultPercent)};
   }
-  if (const auto ratio = ParseNumber(text); ratio && *ratio <= 1) return {kAll * *ratio};
+  if (const auto ratio = ParseDecimal(text); ratio && *ratio <= 1) return {kAll * *ratio};
   if (const auto bytes = ParseBytes(text)) return {kAll, *bytes};
   return {kDefaultPercent};
 }

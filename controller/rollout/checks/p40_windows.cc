@@ -6,7 +6,9 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kThen[] = "start it then, or now with --outside-window --reason TEXT";
+constexpr char kThen[] =
+    "start it then; or add --wait-for-window to take the snapshot now and stop nodes then; or "
+    "start now with --outside-window --reason TEXT";
 
 std::string Takes(const CheckInput& in) {
   return "the rollout is expected to take " + FormatDuration(in.expected);
@@ -25,11 +27,18 @@ Finding RunP40(const CheckInput& in) {
   const Time now = in.world.at;
   const OpenTime* const next = NextOpening(open, now, in.expected);
   if (next == nullptr) {
-    return Block(Takes(in) + ", and no maintenance window is that long",
-                 "add a longer window to the cluster file and run drover cluster apply FILE, or "
-                 "start with --outside-window --reason TEXT");
+    const std::string early =
+        in.request.wait_for_window ? "" : "take the snapshot early with --wait-for-window, ";
+    return Block(
+        Takes(in) + ", and no maintenance window is that long",
+        early +
+            "add a longer window to the cluster file and run drover cluster apply FILE, or "
+            "start with --outside-window --reason TEXT");
   }
   if (next->from <= now) return Pass("open until " + next->closes);
+  if (in.request.wait_for_window) {
+    return Pass("no node stops before the maintenance window that opens " + next->opens);
+  }
   const OpenTime& first = open.times.front();
   if (first.from > now) {
     return Block("no maintenance window is open; the next one opens " + next->opens, kThen);

@@ -2,6 +2,7 @@
 #include <vector>
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/backup.h"
+#include "controller/rollout/planning/own_repository.h"
 
 namespace drover::rollout {
 namespace {
@@ -9,8 +10,10 @@ namespace {
 bool IsPermissionUsed(const CheckInput& in, PermissionUse use) {
   if (use == PermissionUse::kEveryRollout || use == PermissionUse::kOptional) return true;
   if (in.request.adopt || ChooseBackup(in) != Backup::kSnapshot) return false;
-  return use == PermissionUse::kSnapshot ||
-         (in.request.kind == Kind::kUpgrade && !in.spec.snapshot.shared_folder);
+  const RepositorySpec& spec = in.spec.snapshot;
+  const bool shares =
+      spec.shared_folder || (spec.auto_folder && CanShareRepository(in.request, in.world.cluster));
+  return use == PermissionUse::kSnapshot || (in.request.kind == Kind::kUpgrade && !shares);
 }
 
 Finding RunP43(const CheckInput& in) {

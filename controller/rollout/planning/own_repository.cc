@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/version.h"
+
 namespace drover::rollout {
 namespace {
 
@@ -24,12 +27,34 @@ std::string OwnRepositoryName(const std::string& parent, const std::string& snap
   return parent + "-" + snapshot;
 }
 
-std::optional<RepositorySpec> OwnRepository(const RepositoryView& parent,
-                                            const std::string& snapshot) {
+std::string UpgradeFolderName(const RepositorySpec& spec) {
+  if (spec.auto_folder) return "auto";
+  return spec.shared_folder ? "shared" : "own";
+}
+
+bool CanShareRepository(const PlanRequest& request, const ClusterObservation& cluster) {
+  const auto from = LowestVersion(cluster);
+  const auto to =
+      ParseVersion(request.final_version.empty() ? request.to_version : request.final_version);
+  if (!from || !to) return false;
+  return from->major == to->major || (from->major == 1 && from->minor == 3 && to->major == 2) ||
+         (from->major == 2 && from->minor == 19 && to->major == 3);
+}
+
+bool UsesOwnRepository(const PlanRequest& request, const ClusterSpec& spec, const World& world) {
+  const RepositorySpec& wanted = spec.snapshot;
+  if (request.kind != Kind::kUpgrade || request.adopt || wanted.shared_folder) return false;
+  if (wanted.auto_folder && CanShareRepository(request, world.cluster)) return false;
+  const std::string& type = world.repository.exists ? world.repository.type : wanted.type;
+  return !wanted.repository.empty() && !FolderSetting(type).empty();
+}
+
+std::optional<RepositorySpec> OwnRepository(const RepositoryView& parent, const std::string& name) {
   const std::string setting = FolderSetting(parent.type);
-  if (setting.empty()) return std::nullopt;
+  if (setting.empty() || !name.starts_with(parent.name + "-")) return std::nullopt;
+  const std::string snapshot = name.substr(parent.name.size() + 1);
   RepositorySpec own;
-  own.repository = OwnRepositoryName(parent.name, snapshot);
+  own.repository = name;
   own.type = parent.type;
   own.settings = parent.settings;
   std::string folder = FolderOf(parent);

@@ -10,6 +10,7 @@
 
 #include "controller/rollout/planning/cluster_spec.h"
 #include "controller/rollout/planning/observation.h"
+#include "controller/rollout/planning/plan.h"
 
 namespace drover::rollout {
 
@@ -20,10 +21,19 @@ std::string FolderSetting(const std::string& type);
 // "backups" and "drover-7f3c" → "backups-drover-7f3c".
 std::string OwnRepositoryName(const std::string& parent, const std::string& snapshot);
 
-// The parent as the cluster has it, with the snapshot's name as one more folder. Nothing where its
-// type has no folder.
-std::optional<RepositorySpec> OwnRepository(const RepositoryView& parent,
-                                            const std::string& snapshot);
+// The repository of that name (OwnRepositoryName): the parent as the cluster has it, with one more
+// folder. Nothing where its type has no folder.
+std::optional<RepositorySpec> OwnRepository(const RepositoryView& parent, const std::string& name);
+
+// "own", "shared" or "auto".
+std::string UpgradeFolderName(const RepositorySpec& spec);
+
+// Whether the request's snapshot goes into such a repository.
+bool UsesOwnRepository(const PlanRequest& request, const ClusterSpec& spec, const World& world);
+
+// Whether the lab has shown that the running version restores from a repository, and takes
+// snapshots in it, after the request's last version has written there.
+bool CanShareRepository(const PlanRequest& request, const ClusterObservation& cluster);
 
 // Whether the repository was made so below the one named `parent`: by its name and its folder, as
 // the parent's own settings may have changed since.

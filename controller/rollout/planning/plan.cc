@@ -15,6 +15,7 @@
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/sharing.h"
+#include "controller/rollout/planning/snapshot_cost.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/windows.h"
 
@@ -142,12 +143,11 @@ void PlanBackup(const std::vector<Match>& matches, const World& world, Plan* pla
   plan->backup = ChooseBackup({plan->request, plan->spec, world, matches});
   if (plan->backup != Backup::kSnapshot) return;
   plan->snapshot = "drover-" + plan->id.str();
-  const RepositorySpec& spec = plan->spec.snapshot;
-  const std::string& type = world.repository.exists ? world.repository.type : spec.type;
-  const bool upgrade = plan->request.kind == Kind::kUpgrade && !plan->request.adopt;
-  if (!upgrade || spec.shared_folder || spec.repository.empty()) return;
-  if (FolderSetting(type).empty()) return;
-  plan->own_repository = OwnRepositoryName(spec.repository, plan->snapshot);
+  if (!UsesOwnRepository(plan->request, plan->spec, world)) return;
+  const bool is_retry = world.snapshot_base && !world.snapshot_base->name.empty();
+  plan->own_repository = is_retry
+                             ? world.snapshot_base->repository
+                             : OwnRepositoryName(plan->spec.snapshot.repository, plan->snapshot);
 }
 
 // The snapshot takes the place of a new one.
@@ -199,19 +199,25 @@ Status AddHops(const World& world, Plan* plan) {
   return OkStatus();
 }
 
-void Expect(const History& history, Plan* plan) {
+void Expect(const World& world, const History& history, Plan* plan) {
   const bool known = history.rollouts > 0;
+  const bool takes_snapshot = !plan->snapshot.empty() && !plan->adopted;
+  if (takes_snapshot) plan->snapshot_cost = EstimateSnapshot(*plan, world, history);
+  const std::optional<Millis> by_size = plan->snapshot_cost.expected;
   // Earlier ones may have had another backup.
-  const Millis snapshot = plan->snapshot.empty()         ? Millis(0)
+  const Millis snapshot = !takes_snapshot                ? Millis(0)
+                          : by_size                      ? *by_size
                           : history.snapshot > Millis(0) ? history.snapshot
                                                          : kGuessSnapshot;
   const Millis prefetch = !plan->ChangesImages() ? Millis(0)
                           : known                ? history.prefetch
                                                  : kGuessPrefetch;
   const Millis member = known ? history.member : kGuessMember;
-  plan->expected = std::max(snapshot, prefetch) + member * plan->batches;
+  plan->preparation = std::max(snapshot, prefetch);
+  plan->expected = plan->preparation + member * plan->batches;
   plan->expected_from = known ? "earlier rollouts of this cluster"
                               : "rough estimate: this cluster has no earlier rollout";
+  if (takes_snapshot && !by_size) plan->expected_from += "; the snapshot's time is unknown";
 }
 
 // Only the checks that the claim "nothing differs" rests on remain.
@@ -340,6 +346,7 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   plan.repositories_in_use = world.repositories_in_use;
   PlanBackup(matches, world, &plan);
   plan.observed_nodes = static_cast<int>(world.cluster.nodes.size());
+  plan.observed_shards = static_cast<int>(world.cluster.shards.size());
   for (const IndexView& index : world.cluster.indices) {
     if (index.docs) plan.documents[index.name] = *index.docs;
   }
@@ -353,8 +360,8 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   if (!request.adopt && !plan.OfService() && plan.ChangesVersion())
     DROVER_RETURN_IF_ERROR(AddHops(world, &plan));
   if (request.adopt) Adopt(world, &plan);
-  Expect(history, &plan);
-  Replace(AsPlanned(CheckWindows(request, spec, world, plan.expected)), &plan.checks);
+  Expect(world, history, &plan);
+  Replace(AsPlanned(CheckWindows(request, spec, world, plan.ExpectedInWindow())), &plan.checks);
   return plan;
 }
 

@@ -97,6 +97,13 @@ std::string ComposeFile(const ProjectView* project) {
   return best.empty() ? project->working_dir + "/docker-compose.yml" : best;
 }
 
+// A file that gets its first repository gets what discover writes.
+std::string UpgradeFolderKey(const ClusterSpec& spec) {
+  const std::string name =
+      spec.snapshot.repository.empty() ? "auto" : UpgradeFolderName(spec.snapshot);
+  return name == "own" ? "" : ", upgrade_folder: " + name;
+}
+
 // Of the cluster file, as one line.
 FileLines SnapshotLine(const ClusterSpec& spec, const std::string& suffix,
                        const std::string& settings) {
@@ -105,7 +112,7 @@ FileLines SnapshotLine(const ClusterSpec& spec, const std::string& suffix,
           "",
           "replacing any existing snapshot: line",
           {"snapshot: {repository: " + (now.empty() ? kUsualName : now) + suffix + ", " + settings +
-           (spec.snapshot.shared_folder ? ", upgrade_folder: shared}" : "}")}};
+           UpgradeFolderKey(spec) + "}"}};
 }
 
 // Folders: one shared by all hosts, or of the only host.
@@ -339,7 +346,7 @@ bool UseAnother(const ClusterSpec& spec, const World& world, const std::vector<M
     out->files.push_back({"",
                           "",
                           "replacing any existing snapshot: line",
-                          {"snapshot: {repository: " + other.name + "}"}});
+                          {"snapshot: {repository: " + other.name + UpgradeFolderKey(spec) + "}"}});
     out->next = {"drover cluster apply FILE   # with the line above in it",
                  "drover cluster check " + spec.name + " --to VERSION"};
     return true;

@@ -155,7 +155,7 @@ WayBack Fresh(const Rollout& rollout) {
   }
   way.tier = 3;
   way.does = "a fresh cluster of " + rollout.plan->from_version +
-             " on empty volumes, filled from " + rollout.plan->snapshot;
+             " on empty volumes, filled from " + rollout.SnapshotName();
   way.lossy = true;
   way.loss = "loses what was written since " + (rollout.snapshot.started_at
                                                     ? FormatTime(*rollout.snapshot.started_at)

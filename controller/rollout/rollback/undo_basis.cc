@@ -59,7 +59,7 @@ std::map<std::string, std::string> BasisOf(const Rollout& undone,
     basis["setting " + setting.name] = StateOf(setting);
   }
   basis["snapshot policies that it stopped"] = Joined(undone.cleanup.policies());
-  if (const std::string& snapshot = undone.plan->snapshot; !snapshot.empty()) {
+  if (const std::string& snapshot = undone.SnapshotName(); !snapshot.empty()) {
     const std::optional<Time>& begun = undone.snapshot.started_at;
     basis["snapshot " + snapshot] = !undone.snapshot_done ? "is not finished"
                                     : begun               ? "begun at " + FormatTime(*begun)

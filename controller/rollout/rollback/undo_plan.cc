@@ -253,8 +253,7 @@ RepositoryView RepositoryOf(const Plan& undone) {
     repository.type = undone.spec.snapshot.type;
     repository.settings = undone.spec.snapshot.settings;
   }
-  if (undone.own_repository.empty()) return repository;
-  if (const auto own = OwnRepository(repository, undone.snapshot)) {
+  if (const auto own = OwnRepository(repository, undone.own_repository)) {
     repository.name = undone.own_repository;
     repository.type = own->type;
     repository.settings = own->settings;
@@ -411,9 +410,10 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   plan.created_at = world.at;
   plan.from_version = undone.plan->Target();
   plan.repository = RepositoryOf(*undone.plan);
-  plan.snapshot = undone.plan->snapshot;
+  plan.snapshot = undone.SnapshotName();
   plan.own_repository = undone.plan->own_repository;
   plan.observed_nodes = undone.plan->observed_nodes;
+  plan.observed_shards = undone.plan->observed_shards;
   plan.documents = undone.plan->documents;
   plan.homeless = undone.plan->homeless;
   plan.managers_answer = undone.plan->managers_answer;

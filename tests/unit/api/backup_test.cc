@@ -158,7 +158,8 @@ TEST_F(PrepareRepositoryTest, WhoMayNotHaveNodesWriteIsToldWhoProvesIt) {
   coordinator_.world.cluster.nodes[0].repo_paths = {"/snap"};
   coordinator_.world.projects.at({"h1", "ops"}).services[0].container->mounts = {
       {"bind", "", "/srv/snap", "/snap", false}};
-  EXPECT_THAT(Prepare().files(0).lines(), Contains("snapshot: {repository: nightly}"));
+  EXPECT_THAT(Prepare().files(0).lines(),
+              Contains("snapshot: {repository: nightly, upgrade_folder: auto}"));
   EXPECT_THAT(Prepare(false).next(), Contains(HasSubstr("drover snapshot verify ops")));
 }
 

@@ -68,6 +68,7 @@ TEST_F(DiscoverClosedPortsTest, FindsSchemeAndPortsThroughTheAgents) {
               ElementsAre("agent+http://h1/shop/os:9201", "agent+http://h2/shop/os:9202"));
   EXPECT_FALSE(found.spec.tls.trust_agent);
   EXPECT_EQ(found.spec.snapshot.repository, "backups");
+  EXPECT_TRUE(found.spec.snapshot.auto_folder);
   EXPECT_THAT(Text(found.notes), HasSubstr("some members did not answer"));
 }
 

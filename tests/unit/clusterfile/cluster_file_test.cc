@@ -142,7 +142,7 @@ const std::vector<Refusal> kRefusals = {
      "3:11: tls.ca is \"search-ca.pem\"; expected an absolute path"},
     {"KeyTwice", "tls:", "name:", "3:1: name appears twice, first on line 1; remove one"},
     {"UpgradeFolder", "base_path: p/q", "upgrade_folder: mine",
-     "5:70: snapshot.upgrade_folder is \"mine\"; expected own or shared"},
+     "5:70: snapshot.upgrade_folder is \"mine\"; expected auto, own or shared"},
     {"NoRepository", "repository: backups, ", "", "5:11: snapshot.repository is required"},
     {"SettingsWithoutType", "type: s3, ", "", "5:11: snapshot has \"base_path\" but no type;"},
     {"SettingNoText", "base_path: p/q", "base_path: [a]",

@@ -37,6 +37,9 @@ rollout::ClusterSpec Large() {
   spec.labels = {{"env", "prod"},   {"ring", "1"},          {"drained", "no"},
                  {"since", "2.10"}, {"example.com/a", "b"}, {"null-like", "null"}};
   spec.stay = "2.10";
+  spec.snapshot.auto_folder = true;
+  spec.rules.request_timeout = Millis(90'000);
+  spec.rules.connect_timeout = Millis(10'000);
   return spec;
 }
 

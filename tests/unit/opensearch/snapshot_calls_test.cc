@@ -3,6 +3,8 @@
 
 #include <gmock/gmock.h>
 
+#include <atomic>
+
 #include "tests/unit/opensearch/helpers.h"
 
 namespace drover::opensearch {
@@ -23,6 +25,25 @@ StatusOr<rollout::SnapshotView> Get(const std::string& name, const std::string& 
 }
 
 constexpr char kOne[] = R"({"snapshots":[{"snapshot":"drover-7f3c9a1e","state":"SUCCESS"}]})";
+
+TEST(NewestSnapshot, IsTheLatestSuccessWithItsSizesOrSaysWhyNot) {
+  std::atomic<bool> readable{true};
+  HttpServer server([&](const SeenRequest& seen) -> Reply {
+    if (seen.Line() == "GET /_snapshot/backups/_all") {
+      return {200, R"({"snapshots":[{"snapshot":"b","state":"SUCCESS","start_time_in_millis":2},
+                                    {"snapshot":"a","state":"SUCCESS","start_time_in_millis":1},
+                                    {"snapshot":"c","state":"FAILED","start_time_in_millis":3}]})"};
+    }
+    if (!readable || seen.Line() != "GET /_snapshot/backups/b/_status") return {500, "unreadable"};
+    return {200, R"({"snapshots":[{"indices":{"logs":{"stats":{"total":{"size_in_bytes":7}}}}}]})"};
+  });
+  const auto api = ApiOf(SpecOf({server.url()}));
+  const rollout::SnapshotBase base = api->NewestSnapshot("backups");
+  EXPECT_EQ(base.error, "");
+  EXPECT_EQ(base.index_bytes, (std::map<std::string, uint64_t>{{"logs", 7}}));
+  readable = false;
+  EXPECT_THAT(api->NewestSnapshot("backups").error, HasSubstr("snapshot b cannot be read"));
+}
 
 TEST(SnapshotByName, OneOfAnotherNameIsNotThere) {
   const auto exact = Get("drover-7f3c9a1e", kOne);
@@ -96,6 +117,21 @@ TEST_F(SnapshotDeletion, IsInDoubtWhereTheClusterIsBusyOrAProxyGaveUp) {
   EXPECT_EQ(Delete().code(), StatusCode::kFailedPrecondition);
   wire_->answer = {404, R"({"error":{"type":"snapshot_missing_exception","reason":"gone"}})"};
   EXPECT_EQ(Delete().code(), StatusCode::kNotFound);
+}
+
+TEST(RequestTimeout, IsTheRuleAndSlowRequestsGrowWithIt) {
+  const auto timeouts = [](Millis rule) {
+    rollout::ClusterSpec spec = SpecOf({"http://127.0.0.1:9200"});
+    spec.rules.request_timeout = rule;
+    const auto wire = std::make_shared<DeleteOnce>();
+    RestClient client(spec, OptionsFor(spec, nullptr), wire);
+    EXPECT_TRUE(client.Call({.path = "/_nodes"}).ok());
+    EXPECT_TRUE(client.Call({.path = "/_flush", .timeout = Millis(90'000)}).ok());
+    return std::pair(wire->sent.at(0).timeout, wire->sent.at(1).timeout);
+  };
+  EXPECT_EQ(timeouts(Millis(20'000)), std::pair(Millis(20'000), Millis(90'000)));
+  EXPECT_EQ(timeouts(Millis(50'000)), std::pair(Millis(50'000), Millis(120'000)));
+  EXPECT_EQ(timeouts(Millis(5'000)), std::pair(Millis(5'000), Millis(90'000)));
 }
 
 }  // namespace

@@ -129,7 +129,6 @@ TEST_P(Snapshots, ShowsTheProgressOfARunningOne) {
   EXPECT_EQ(snapshot->state, "IN_PROGRESS");
   EXPECT_GT(snapshot->shards_total, 0);
   EXPECT_LE(snapshot->shards_done, snapshot->shards_total);
-  EXPECT_THAT(snapshot->indices, Contains("plain"));
   // One cheap question and no other.
   EXPECT_THAT(server_.requests(), SizeIs(1));
 }

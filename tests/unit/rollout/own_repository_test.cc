@@ -31,17 +31,17 @@ RepositoryView Registered(const std::string& type, const std::map<std::string, s
 }
 
 TEST(OwnRepositoryTest, IsTheParentOneFolderDeeper) {
-  const auto fs = OwnRepository(Registered("fs", {{"location", "/snap/"}, {"compress", "true"}}),
-                                "drover-7f3c9a1e");
+  const auto fs =
+      OwnRepository(Registered("fs", {{"location", "/snap/"}, {"compress", "true"}}), kOwn);
   ASSERT_TRUE(fs.has_value());
   EXPECT_EQ(fs->repository, kOwn);
   EXPECT_EQ(fs->type, "fs");
   EXPECT_EQ(fs->settings, (std::map<std::string, std::string>{{"location", "/snap/drover-7f3c9a1e"},
                                                               {"compress", "true"}}));
-  const auto s3 = OwnRepository(Registered("s3", {{"bucket", "b"}}), "drover-1");
+  const auto s3 = OwnRepository(Registered("s3", {{"bucket", "b"}}), "backups-drover-1");
   ASSERT_TRUE(s3.has_value());
   EXPECT_EQ(s3->settings.at("base_path"), "drover-1");
-  EXPECT_FALSE(OwnRepository(Registered("hdfs", {{"path", "p"}}), "drover-1").has_value());
+  EXPECT_FALSE(OwnRepository(Registered("hdfs", {{"path", "p"}}), "backups-drover-1").has_value());
 }
 
 TEST(OwnRepositoryTest, IsKnownByNameAndFolder) {
@@ -75,6 +75,27 @@ TEST(OwnRepositoryTest, IsPlannedForAnUpgradeUnlessToldOtherwise) {
   World other = HealthyWorld();
   other.repository.type = "hdfs";
   EXPECT_EQ(planned(UpgradeRequest(), HealthySpec(), other), "backups");
+}
+
+TEST(OwnRepositoryTest, AutoSharesOnlyBetweenVersionsThatWereTried) {
+  const auto is_own = [](const std::string& from, const std::string& to, const std::string& last) {
+    ClusterSpec spec = HealthySpec();
+    spec.snapshot.auto_folder = true;
+    World world = HealthyWorld();
+    for (NodeView& node : world.cluster.nodes) node.version = from;
+    PlanRequest request = UpgradeRequest();
+    request.to_version = to;
+    request.final_version = last;
+    return UsesOwnRepository(request, spec, world);
+  };
+  EXPECT_FALSE(is_own("2.19.1", "2.19.4", ""));
+  EXPECT_FALSE(is_own("2.17.1", "2.19.4", ""));
+  EXPECT_FALSE(is_own("1.3.20", "2.19.4", ""));
+  EXPECT_FALSE(is_own("2.19.4", "3.8.0", ""));
+  EXPECT_TRUE(is_own("2.17.1", "2.19.4", "3.8.0"));
+  EXPECT_TRUE(is_own("1.3.20", "2.19.4", "3.8.0"));
+  EXPECT_TRUE(is_own("3.8.0", "4.0.0", ""));
+  EXPECT_TRUE(is_own("unreadable", "2.19.4", ""));
 }
 
 TEST(OwnRepositoryTest, IsMadeForTheSnapshotAndKept) {

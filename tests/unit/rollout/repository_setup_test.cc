@@ -58,8 +58,10 @@ TEST(RepositorySetupTest, EachHostGetsItsLinesAndTheClusterFileOne) {
           "h1", kFile, "services: opensearch: volumes:", {"- /mnt/search-prod-snapshots:/snap"}}));
   EXPECT_EQ(setup.files[4].host, "h3");
   EXPECT_EQ(setup.files[6].host, "");
-  EXPECT_THAT(setup.files[6].lines,
-              ElementsAre("snapshot: {repository: backups, type: fs, location: /snap}"));
+  EXPECT_THAT(
+      setup.files[6].lines,
+      ElementsAre(
+          "snapshot: {repository: backups, type: fs, location: /snap, upgrade_folder: auto}"));
   EXPECT_THAT(setup.findings, Contains(HasSubstr("one directory that h1, h2 and h3 share")));
   EXPECT_THAT(setup.next, Contains(HasSubstr("uid 1000")));
   EXPECT_THAT(setup.next, Contains(HasSubstr("drover cluster apply FILE")));
@@ -181,7 +183,8 @@ TEST(RepositorySetupTest, ARepositoryThatTheClusterKnowsNeedsOneLine) {
   world.repository = {};
   const RepositorySetup setup = Prepared(world, NamesNone(), {}, {foreign, nightly});
   ASSERT_THAT(setup.files, SizeIs(1));
-  EXPECT_THAT(setup.files[0].lines, ElementsAre("snapshot: {repository: nightly}"));
+  EXPECT_THAT(setup.files[0].lines,
+              ElementsAre("snapshot: {repository: nightly, upgrade_folder: auto}"));
 }
 
 TEST(RepositorySetupTest, ABucketNeedsThePlugin) {
@@ -190,7 +193,7 @@ TEST(RepositorySetupTest, ABucketNeedsThePlugin) {
   ASSERT_THAT(with.files, SizeIs(1));
   EXPECT_THAT(with.files[0].lines,
               ElementsAre("snapshot: {repository: backups, type: s3, bucket: search-backups, "
-                          "base_path: search-prod}"));
+                          "base_path: search-prod, upgrade_folder: auto}"));
   for (NodeView& node : world.cluster.nodes) node.plugins->clear();
   const RepositorySetup without = Prepared(world, NamesNone(), {"s3", ""});
   EXPECT_THAT(without.files, IsEmpty());

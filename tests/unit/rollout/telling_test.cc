@@ -32,15 +32,15 @@ TEST(TellingTest, AGateThatStaysClosedIsSaidOnceForEachReason) {
     const bool gate = std::holds_alternative<ObserveWorld>(action.action) &&
                       h.rollout().phase == Phase::kRolling &&
                       h.state("os-2").step == MemberStep::kPending;
-    if (!gate || ++looks > 200) return std::nullopt;
+    if (!gate || ++looks > 80) return std::nullopt;
     World world = h.Now();
     // The seconds change each time.
-    world.cluster_error = looks <= 100 ? "no answer after " + std::to_string(looks) + " s"
-                                       : std::string("no cluster manager");
+    world.cluster_error = looks <= 40 ? "no answer after " + std::to_string(looks) + " s"
+                                      : std::string("no cluster manager");
     return Observed{action.id, world};
   };
   h.after_step = [&](const Rollout& rollout) {
-    if (looks == 99 && rollout.wait) since = rollout.wait->since;
+    if (looks == 39 && rollout.wait) since = rollout.wait->since;
   };
   h.Ask(Request::kStart);
   h.Run();
