@@ -33,7 +33,7 @@ def run(argv, *, env=None, cwd=None, input=None, check=True, timeout=None) -> su
     except subprocess.TimeoutExpired as e:
         raise LabError(f"`{' '.join(argv)}` did not end within {timeout} s") from e
     if check and done.returncode != 0:
-        tail = "\n  ".join((done.stdout.strip().splitlines()[-16:] + done.stderr.strip().splitlines()[-8:]))
+        tail = "\n  ".join((done.stdout.strip().splitlines()[-60:] + done.stderr.strip().splitlines()[-8:]))
         raise LabError(f"`{' '.join(argv)}` ended with {done.returncode}:\n  {tail}")
     return done
 
