@@ -46,6 +46,7 @@ install(FILES ${generated}/_drover DESTINATION share/zsh/vendor-completions COMP
 drover_install(controller FILES config/sysusers.conf DESTINATION lib/sysusers.d RENAME drover-controller.conf)
 drover_install(controller FILES config/tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME drover-controller.conf)
 drover_install(controller FILES prometheus/drover.rules.yml grafana/drover.json opensearch/drover-role.json DESTINATION share/drover)
+drover_install(agent PROGRAMS hooks/haproxy.py hooks/silence.py DESTINATION share/drover/hooks)
 drover_install(web FILES config/web-sysusers.conf DESTINATION lib/sysusers.d RENAME drover-web.conf)
 install(DIRECTORY ${generated}/runtime DESTINATION lib/drover USE_SOURCE_PERMISSIONS COMPONENT archive)
 install(DIRECTORY container DESTINATION share/drover COMPONENT archive)

@@ -12,9 +12,10 @@ endfunction()
 drover_unity_group(drover_simulation campaigns/coordinator campaigns/gates campaigns/judge campaigns/operator
   campaigns/scenario
   campaigns/site promises run_checks run_faults run_undo sim_agent sim_cluster sim_cluster_view sim_companion)
-drover_unity_group(drover_simulation scenario sim_controller sim_file sim_network sim_reach sim_rest sim_snapshots sim_volumes
-  sim_images sim_world simulation world_faults)
-drover_unity_group(drover_simulation_test campaigns_test crash_points_test external_files_test found_test late_stop_test promises_test)
+drover_unity_group(drover_simulation scenario sim_controller sim_file sim_hooks sim_network sim_reach sim_rest sim_snapshots
+  sim_volumes sim_images sim_world simulation world_faults)
+drover_unity_group(drover_simulation_test campaigns_test crash_points_test external_files_test found_test hooks_test late_stop_test
+  promises_test)
 drover_unity_group(common_base_test base/files_test base/selector_test base/status_test base/time_test base/time_zone_test
   base/executor_test base/words_test)
 drover_unity_group(common_crypto_test crypto/certificate_test crypto/hash_test crypto/join_token_test crypto/key_test
@@ -49,6 +50,7 @@ drover_unity_group(drover_rollout_test checks/p36_node_roles_test repository_set
   rollback_loss_test rollback_test said_test services_test sharing_test state_samples_undo state_table telling_test
   version_test)
 drover_unity_group(drover_rollout_test checks/p38_s3_encryption_test checks/p47_previous_image_test from_files_test
+  checks/p48_hooks_test checks/p49_search_contexts_test hooks_test
   silence_test snapshotting_test stale_test undo_basis_test waits_test
   wanted_image_test)
 drover_unity_group(drover_rollout_test checks/p9_index_version_test state_samples)

@@ -95,6 +95,7 @@ const std::map<std::string, Role>& RequiredRoles() {
       {"RolloutService/ApproveRollout", Role::kOperator},
       {"RolloutService/DenyRollout", Role::kOperator},
       {"RolloutService/CloseRollout", Role::kAdmin},
+      {"RolloutService/WaiveUndo", Role::kAdmin},
       {"RolloutService/RollBackRollout", Role::kAdmin},
       {"RolloutService/WaiveCheck", Role::kAdmin},
       {"IndexService/ListIndexes", Role::kViewer},

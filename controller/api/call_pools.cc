@@ -20,6 +20,7 @@ constexpr auto kCommandCalls = std::to_array<std::string_view>({
     "CampaignService/AskCampaign",
     "RolloutService/AbortRollout",
     "RolloutService/CloseRollout",
+    "RolloutService/WaiveUndo",
     "RolloutService/PauseRollout",
 });
 // They wait a few seconds at most, for health checks that all callers share.

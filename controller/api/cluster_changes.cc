@@ -67,6 +67,8 @@ Flat Flatten(const rollout::ClusterSpec& spec) {
   for (const auto& [name, value] : spec.labels) flat["label " + name] = value;
   flat["stay"] = spec.stay;
   flat["files"] = spec.external_files ? "external" : "";
+  flat["hooks.around"] = Joined(spec.hooks.around, ", ");
+  flat["hooks.verify"] = Joined(spec.hooks.verify, ", ");
   std::vector<std::string> windows;
   for (const auto& window : spec.windows) windows.push_back(rollout::Describe(window));
   flat["windows"] = Joined(windows, "; ");

@@ -15,6 +15,7 @@ inline void ShowTo(const Caller& caller, const rollout::Rollout& rollout, Time n
                    pb::Rollout* out, const std::string& undone_by = "") {
   ToProto(rollout, now, out, undone_by);
   if (Authorize(caller, "FleetService/TailLog").ok()) return;
+  for (pb::PendingUndo& undo : *out->mutable_pending_undo()) undo.clear_output();
   for (auto* list : {out->mutable_members(), out->mutable_companions()}) {
     for (pb::MemberProgress& member : *list) {
       if (member.has_failure()) member.mutable_failure()->clear_log_lines();

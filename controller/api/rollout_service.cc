@@ -243,6 +243,20 @@ grpc::ServerUnaryReactor* RolloutService::CloseRollout(grpc::CallbackServerConte
       });
 }
 
+grpc::ServerUnaryReactor* RolloutService::WaiveUndo(grpc::CallbackServerContext* context,
+                                                    const pb::WaiveUndoRequest* request,
+                                                    pb::WaiveUndoResponse* response) {
+  return Unary<pb::WaiveUndoRequest, pb::WaiveUndoResponse>(
+      desk_, context, request, response, "RolloutService/WaiveUndo",
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        if (question.reason().empty())
+          return rpc::ToGrpc(InvalidArgument("waiving an undo needs a reason: --reason TEXT"));
+        const rollout::Asked asked{rollout::Request::kWaiveUndo, caller.name, question.reason(),
+                                   question.node()};
+        return Answer(parts_, caller, parts_.coordinator->Ask(question.id(), asked), answer);
+      });
+}
+
 grpc::ServerUnaryReactor* RolloutService::ApproveRollout(grpc::CallbackServerContext* context,
                                                          const pb::ApproveRolloutRequest* request,
                                                          pb::ApproveRolloutResponse* response) {

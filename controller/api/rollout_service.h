@@ -38,6 +38,9 @@ class RolloutService final : public pb::RolloutService::CallbackService {
   grpc::ServerUnaryReactor* AbortRollout(grpc::CallbackServerContext* context,
                                          const pb::AbortRolloutRequest* request,
                                          pb::AbortRolloutResponse* response) override;
+  grpc::ServerUnaryReactor* WaiveUndo(grpc::CallbackServerContext* context,
+                                      const pb::WaiveUndoRequest* request,
+                                      pb::WaiveUndoResponse* response) override;
   grpc::ServerUnaryReactor* CloseRollout(grpc::CallbackServerContext* context,
                                          const pb::CloseRolloutRequest* request,
                                          pb::CloseRolloutResponse* response) override;

@@ -10,6 +10,7 @@ namespace {
 // A shorter wait is over before anyone could react.
 constexpr Millis kShortestReportedWait = std::chrono::minutes(2);
 constexpr Millis kSettingsGrace = std::chrono::minutes(2);
+constexpr Millis kUndoGrace = std::chrono::minutes(1);
 
 // "search-prod: upgrade 2.17.1 → 2.19.1".
 std::string Title(const pb::Rollout& rollout) {
@@ -127,6 +128,23 @@ void AddChangedSettings(const State& state, const pb::Rollout& rollout, Result* 
   if (rollout.has_ended_at()) AllowDismissal(text.subject, &item, result);
 }
 
+// In a running rollout, each undo is pending for a moment.
+void AddPendingUndo(const pb::Rollout& rollout, bool rests, Time now, Result* result) {
+  std::vector<std::string> reasons;
+  Time since = now;
+  for (const pb::PendingUndo& undo : rollout.pending_undo()) {
+    reasons.push_back(undo.text());
+    since = std::min(since, ToTime(undo.since()));
+  }
+  const bool confirmed = now - since >= kUndoGrace;
+  if (reasons.empty() || (!confirmed && !rests)) return;
+  const std::string more =
+      reasons.size() > 1 ? "; and " + std::to_string(reasons.size() - 1) + " more" : "";
+  AddItem(pb::ATTENTION_KIND_ROLLOUT_UNDO, confirmed ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN,
+          TextOf(rollout, " undo", "has not undone its hooks", reasons.back() + more), since,
+          result);
+}
+
 void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& rollout,
                 Result* result) {
   const int first = result->list.items_size();
@@ -140,6 +158,7 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
   } else {
     AddLateWait(rollout, state.now, result);
   }
+  AddPendingUndo(rollout, paused || rollout.has_ended_at(), state.now, result);
   for (int i = first; i < result->list.items_size(); ++i) {
     pb::AttentionItem& item = *result->list.mutable_items(i);
     item.add_clusters(rollout.cluster());

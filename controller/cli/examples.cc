@@ -42,6 +42,7 @@ constexpr const char* kExamples[] = {
     "drover rollout skip 7f3c9a1e search",
     "drover rollout abort 7f3c9a1e --reason \"search latency rose\"",
     "drover rollout close 7f3c9a1e --reason \"the cluster was decommissioned\"",
+    "drover rollout waive-undo 7f3c9a1e --node os-2 --reason \"the host was retired\"",
     "drover rollout approve 7f3c9a1e --by CHG-1042",
     "drover rollout rollback 7f3c9a1e --plan",
     "drover rollout revert 2b8e40d6 --plan",

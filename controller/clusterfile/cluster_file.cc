@@ -7,6 +7,7 @@
 
 #include "common/yaml/yaml_file.h"
 #include "controller/clusterfile/endpoints.h"
+#include "controller/clusterfile/hooks.h"
 #include "controller/clusterfile/keys.h"
 #include "controller/clusterfile/labels.h"
 #include "controller/clusterfile/service_keys.h"
@@ -48,6 +49,8 @@ class Reader {
          {"labels", false,
           [this](const YAML::Node& value) { spec_.labels = ReadLabels(value, problems_); }},
          {"files", false, with(&Reader::ReadFiles)},
+         {"hooks", false,
+          [this](const YAML::Node& value) { spec_.hooks = ReadHooks(value, problems_); }},
          {"stay", false,
           [this](const YAML::Node& value) { spec_.stay = ReadStay(value, problems_); }},
          {"windows", false,
@@ -72,6 +75,8 @@ class Reader {
     add("labels", false,
         [this](const YAML::Node& value) { spec_.labels = ReadLabels(value, problems_); });
     add("files", false, [this](const YAML::Node& value) { ReadFiles(value); });
+    add("hooks", false,
+        [this](const YAML::Node& value) { spec_.hooks = ReadHooks(value, problems_); });
     add("stay", false,
         [this](const YAML::Node& value) { spec_.stay = ReadStay(value, problems_); });
     add("windows", false,

@@ -76,6 +76,12 @@ void WriteLabels(const ClusterSpec& spec, YAML::Emitter& out) {
     out << YAML::EndMap;
   }
   if (spec.external_files) Key(out, "files") << "external";
+  if (!spec.hooks.empty()) {
+    Key(out, "hooks") << YAML::Flow << YAML::BeginMap;
+    if (!spec.hooks.around.empty()) Key(out, "around") << spec.hooks.around;
+    if (!spec.hooks.verify.empty()) Key(out, "verify") << spec.hooks.verify;
+    out << YAML::EndMap;
+  }
   if (spec.stay.empty()) return;
   Key(out, "stay") << YAML::DoubleQuoted << spec.stay;
 }

@@ -17,6 +17,7 @@ StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(
   spec.stay.clear();
   spec.external_files = false;
   spec.windows.clear();
+  spec.hooks = {};
   if (!identity.empty() && find_spec_) {
     if (const auto applied = find_spec_(spec.name); applied.ok() && !applied->service) {
       spec.endpoints = applied->endpoints;

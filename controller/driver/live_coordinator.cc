@@ -289,7 +289,8 @@ StatusOr<rollout::Rollout> LiveCoordinator::Ask(const std::string& rollout_id,
         const rollout::Rollout* rollout = driver_->Find(id);
         if (rollout == nullptr) {
           DROVER_ASSIGN_OR_RETURN(const rollout::Rollout ended, store_.LoadRollout(id));
-          return rollout::CanAsk(ended, asked);
+          DROVER_RETURN_IF_ERROR(rollout::CanAsk(ended, asked));
+          return Handle(id, asked);
         }
         DROVER_RETURN_IF_ERROR(rollout::CanAsk(*rollout, asked));
         return Handle(id, asked);
@@ -368,6 +369,10 @@ void LiveCoordinator::ShowRecord(const store::StoredRecord& record) {
 std::vector<RolloutId> LiveCoordinator::RolloutsOn(const std::string& host) const {
   std::vector<RolloutId> ids = driver_->Active();
   std::erase_if(ids, [&](const RolloutId& id) { return !IsOn(*driver_->Find(id)->plan, host); });
+  for (const auto& [id, ended] : driver_->WithPendingUndo()) {
+    if (std::ranges::count(ended.hooks.pending, host, &rollout::PendingUndo::host) > 0)
+      ids.push_back(id);
+  }
   return ids;
 }
 

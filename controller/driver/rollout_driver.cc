@@ -1,7 +1,10 @@
 #include "controller/driver/rollout_driver.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "common/base/log.h"
+#include "controller/rollout/hook_undo.h"
 #include "controller/rollout/host_locks.h"
 
 namespace drover::driver {
@@ -21,10 +24,32 @@ RolloutDriver::RolloutDriver(store::RolloutStore& store, Effects& effects, Obser
     : store_(store), effects_(effects), observer_(std::move(observer)) {}
 
 Status RolloutDriver::Recover(Time now) {
+  DROVER_RETURN_IF_ERROR(RecoverPendingUndo(now));
   DROVER_ASSIGN_OR_RETURN(std::vector<rollout::Rollout> unfinished, store_.LoadUnfinished());
   for (rollout::Rollout& rollout : unfinished) {
     const RolloutId id = rollout.id;
     active_[id] = std::move(rollout);
+    DROVER_RETURN_IF_ERROR(Handle(id, {now, rollout::Recovered{}}));
+  }
+  return OkStatus();
+}
+
+// Only the newest rollout of a cluster can have one.
+Status RolloutDriver::RecoverPendingUndo(Time now) {
+  const auto newest = store_.FindEntries({.open = false, .newest_per_cluster = true});
+  if (newest.status().code() == StatusCode::kUnimplemented) return OkStatus();
+  DROVER_RETURN_IF_ERROR(newest.status());
+  for (const store::Entry& entry : *newest) {
+    const RolloutId id(entry.id);
+    StatusOr<rollout::Rollout> ended = store_.LoadRollout(id);
+    // A damaged record of the past does not keep the controller from starting.
+    if (ended.status().code() == StatusCode::kDataLoss) {
+      LogWarning("driver", "rollout " + entry.id + ": " + Message(ended.status()));
+      continue;
+    }
+    DROVER_RETURN_IF_ERROR(ended.status());
+    if (!rollout::HasPendingUndo(*ended)) continue;
+    undoing_[id] = *std::move(ended);
     DROVER_RETURN_IF_ERROR(Handle(id, {now, rollout::Recovered{}}));
   }
   return OkStatus();
@@ -38,13 +63,26 @@ Status RolloutDriver::Start(const std::shared_ptr<const rollout::Plan>& plan, co
     return known->phase == rollout::Phase::kPlanned ? Handle(id, event) : OkStatus();
   }
   DROVER_RETURN_IF_ERROR(CheckIdle(plan->spec));
-  rollout::Transition first = Step(rollout::NewRollout(plan, now), event);
+  rollout::Rollout created = rollout::NewRollout(plan, now);
+  const auto earlier = std::ranges::find_if(undoing_, [&plan](const auto& entry) {
+    return entry.second.plan->spec.name == plan->spec.name;
+  });
+  if (earlier != undoing_.end()) rollout::InheritUndo(earlier->second, &created);
+  rollout::Transition first = Step(created, event);
   first.records.insert(first.records.begin(),
                        {"rollout.created", "", "", "rollout " + id.str(), {}});
-  return Take(std::move(first), event);
+  DROVER_RETURN_IF_ERROR(Take(std::move(first), event));
+  if (earlier == undoing_.end()) return OkStatus();
+  // If this is not committed, the earlier rollout only goes on showing what the new one does.
+  const RolloutId ended = earlier->first;
+  const std::string text = "rollout " + id.str() + " takes over the pending undo of hooks";
+  Handle(ended, {now, rollout::Asked{rollout::Request::kHandOver, by, text}}).IgnoreError();
+  undoing_.erase(ended);
+  return OkStatus();
 }
 
 Status RolloutDriver::Handle(const RolloutId& id, const rollout::Event& event) {
+  if (undoing_.contains(id)) return Take(Step(undoing_.at(id), event), event);
   const auto it = active_.find(id);
   if (it == active_.end()) return NotFound("no active rollout " + id.str());
   return Take(Step(it->second, event), event);
@@ -59,7 +97,10 @@ Status RolloutDriver::Take(rollout::Transition transition, const rollout::Event&
   const rollout::Rollout& now = active_[id] = std::move(transition.next);
   for (const rollout::Outstanding& action : transition.actions) effects_.Perform(now, action);
   observer_(now, stored);
-  if (rollout::HasEnded(now.phase)) active_.erase(id);
+  if (!rollout::HasEnded(now.phase)) return OkStatus();
+  undoing_.erase(id);
+  if (rollout::HasPendingUndo(now)) undoing_[id] = now;
+  active_.erase(id);
   return OkStatus();
 }
 

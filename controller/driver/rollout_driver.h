@@ -52,16 +52,19 @@ class RolloutDriver {
   // The active rollouts' ids.
   std::vector<RolloutId> Active() const;
   const rollout::Rollout* Find(const RolloutId& id) const;
+  // Rollouts that have ended, but take events until the undo of their hooks is done.
+  const std::map<RolloutId, rollout::Rollout>& WithPendingUndo() const { return undoing_; }
 
  private:
   rollout::Transition Step(const rollout::Rollout& rollout, const rollout::Event& event) const;
+  Status RecoverPendingUndo(Time now);
   // Commits it, then acts.
   Status Take(rollout::Transition transition, const rollout::Event& event);
 
   store::RolloutStore& store_;
   Effects& effects_;
   Observer observer_;
-  std::map<RolloutId, rollout::Rollout> active_;
+  std::map<RolloutId, rollout::Rollout> active_, undoing_;
   ClusterLocks locks_;
 };
 

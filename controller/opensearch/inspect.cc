@@ -95,6 +95,23 @@ std::map<std::string, uint64_t> ReadStored(const nlohmann::json& answer) {
   return bytes;
 }
 
+std::optional<std::map<std::string, rollout::SearchContexts>> ReadSearchContexts(
+    RestClient& client) {
+  const nlohmann::json answer = AskOrNull(
+      client,
+      "/_nodes/stats/indices/"
+      "search?timeout=10s&filter_path=_nodes.failed,nodes.*.name,nodes.*.indices.search.*_current");
+  const nlohmann::json& nodes = At(answer, {"nodes"});
+  if (!nodes.is_object() || Unsigned(At(answer, {"_nodes", "failed"})) > 0) return std::nullopt;
+  std::map<std::string, rollout::SearchContexts> contexts;
+  for (const auto& [id, node] : nodes.items()) {
+    const nlohmann::json& search = At(node, {"indices", "search"});
+    contexts[Text(At(node, {"name"}))] = {Unsigned(At(search, {"scroll_current"})),
+                                          Unsigned(At(search, {"point_in_time_current"}))};
+  }
+  return contexts;
+}
+
 // Of the nodes' settings those groups that checks read: others can hold anything.
 std::string StartsPath() {
   std::string path =
@@ -134,6 +151,7 @@ Inspection InspectCluster(RestClient& client, const rollout::ClusterObservation&
                 "/_nodes/stats/indices/"
                 "store?timeout=10s&filter_path=nodes.*.indices.store.size_in_bytes,nodes.*.name"));
   inspection.starts = ReadStarts(AskOrNull(client, StartsPath()));
+  inspection.search_contexts = ReadSearchContexts(client);
   inspection.nmslib_indices = FindNmslib(client, seen);
   if (client.spec().tls.client_certificate.empty()) return inspection;
   inspection.admin = IsAdmin(client);

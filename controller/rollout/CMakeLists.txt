@@ -75,6 +75,9 @@ drover_room(drover_rollout
     full_restart/full_stop.cc
     gate_step.cc
     holds.cc
+    hook_orders.cc
+    hook_undo.cc
+    hooks.cc
     host_locks.cc
     identity.cc
     joining.cc

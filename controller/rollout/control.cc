@@ -4,6 +4,8 @@
 
 #include "controller/rollout/closing.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/hook_undo.h"
+#include "controller/rollout/hooks.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/recheck.h"
 
@@ -109,7 +111,7 @@ void SayAsked(Engine& e, const Asked& asked) {
 bool WaitsForTheClusterAlone(const Rollout& rollout) {
   if (rollout.phase != Phase::kRestoring) return false;
   for (const Outstanding& o : rollout.outstanding) {
-    if (std::holds_alternative<StartOperation>(o.action)) return false;
+    if (std::holds_alternative<StartOperation>(o.action) && o.member != kHookSlot) return false;
   }
   return true;
 }
@@ -228,6 +230,8 @@ std::string Name(Request request) {
       return "close";
     case Request::kDeny:
       return "deny";
+    case Request::kWaiveUndo:
+      return "waive";
   }
   return "unknown";
 }
@@ -236,7 +240,7 @@ Status CanAsk(const Rollout& rollout, const Asked& asked) {
   const Request request = asked.request;
   const std::string state = Name(rollout.phase);
   const std::string id = rollout.id.str();
-  if (HasEnded(rollout.phase)) {
+  if (HasEnded(rollout.phase) && request != Request::kWaiveUndo) {
     return FailedPrecondition("rollout " + id + " has ended as " + state + "; it cannot " +
                               Name(request) + " any more");
   }
@@ -271,6 +275,8 @@ Status CanAsk(const Rollout& rollout, const Asked& asked) {
     case Request::kHandOver:
       if (paused || WaitsForTheClusterAlone(rollout)) return OkStatus();
       return FailedPrecondition("rollout " + id + " is " + state + ", not paused");
+    case Request::kWaiveUndo:
+      return CanWaiveUndo(rollout, asked);
     case Request::kClose:
       return OkStatus();
   }
@@ -308,6 +314,8 @@ void OnAsked(Engine& e, const Asked& asked) {
           "aborted by " + asked.by + (asked.reason.empty() ? "" : ": " + asked.reason);
       return BeginRestore(e, Phase::kAborted, reason);
     }
+    case Request::kWaiveUndo:
+      return WaiveUndo(e, asked);
     case Request::kHandOver:
       // Members stay as they are, and what is owed is put back by the rollback.
       e.r().reason = asked.reason;

@@ -128,7 +128,7 @@ void Engine::Enter(Phase phase) {
   r().progress_at.reset();
   if (HasEnded(phase)) {
     r().ended_at = now_;
-    r().outstanding.clear();
+    std::erase_if(r().outstanding, [](const Outstanding& o) { return o.member != kHookSlot; });
     r().holds.clear();
     for (int i = 0; i < slots(); ++i) member(i).wait.reset();
   }

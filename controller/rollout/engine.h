@@ -19,6 +19,8 @@ namespace drover::rollout {
 inline constexpr int kOwnSlot = -1;
 // For the one timer that runs beside whatever else is outstanding: the limit of RESTORING.
 inline constexpr int kClockSlot = -2;
+// The actions of hooks (hooks.h), several at a time. They may outlive the rollout.
+inline constexpr int kHookSlot = -3;
 // How often a step is tried before the rollout stops and asks.
 inline constexpr int kMaxAttempts = 3;
 inline constexpr Millis kRetryDelay{2'000};

@@ -22,7 +22,9 @@ enum class Request {
   // Ends it at once, whatever is left to clean up.
   kClose,
   // Records that an approval was refused. The rollout keeps waiting for one.
-  kDeny
+  kDeny,
+  // Drops the pending undo of hooks: of the node `skip`, or of all. Also after the end.
+  kWaiveUndo
 };
 
 struct Asked {

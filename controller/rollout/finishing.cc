@@ -6,6 +6,7 @@
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/hooks.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/own_repository.h"
@@ -154,7 +155,7 @@ void AdvanceFinishing(Engine& e) {
     // Then policies and the last look.
   } else if (e.r().cleanup.policies_stopped()) {
     e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
-  } else {
+  } else if (!AwaitsUndo(e)) {
     e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
     // With the hosts where a member was left out: the outcome says how it stands there.
     const bool repository = OwesRepositoryLook(e);

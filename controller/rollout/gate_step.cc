@@ -6,6 +6,7 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/external_files.h"
+#include "controller/rollout/hooks.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/polling.h"
@@ -331,6 +332,7 @@ void OnGate(StopGate gate) {
   if (!WindowIsOpen(gate)) return;
   if (gate.IsFirstPass() && !std::ranges::all_of(kFirstPass, passes)) return;
   if (!std::ranges::all_of(e.steps().gate, passes)) return;
+  if (!passes({"hooks", HooksAllowStop})) return;
   e.r().progress_at.reset();
   e.r().rolling.rerouted = false;
   if (gate.IsFirstPass() && RefreshesSnapshot(e, gate.world.cluster)) return;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/hooks.h"
 #include "controller/rollout/service/serving.h"
 #include "controller/rollout/snapshotting.h"
 
@@ -177,6 +178,8 @@ void AdvanceRestoring(Engine& e) {
     // Their own waits are shown.
   } else if (AnyAwaited(e)) {
     AwaitMembers(e);
+  } else if (AwaitsUndo(e)) {
+    // Each is tried once.
   } else if (!e.r().restoring.looked && WasTouched(e.r())) {
     e.WaitFor(kOwnSlot, "the final check of versions and settings", std::nullopt,
               {WaitKind::kObservation});

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/hooks.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/recheck.h"
 #include "controller/rollout/recovering.h"
@@ -83,6 +84,7 @@ bool ShouldPauseAfter(const Engine& e, const std::vector<int>& group, bool compl
 }  // namespace
 
 void FinishBatch(Engine& e, const std::vector<int>& batch) {
+  if (BeginsVerification(e, batch)) return;
   for (int i : batch) {
     e.EndCell(i, Cell::kRecover);
     e.EnterStep(i, MemberStep::kDone);
@@ -208,6 +210,7 @@ void AdvanceRolling(Engine& e) {
     return;
   }
   const std::vector<int> batch = e.Batch();
+  if (AwaitsHooks(e, batch)) return;
   if (AnyOfBatchAt(e, batch, MemberStep::kFailed)) return OnBatchFailed(e, batch);
   AdvanceTogether(e, batch);
   if (e.r().phase != Phase::kRolling) return;

@@ -5,6 +5,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/hooks.h"
 #include "controller/rollout/identity.h"
 
 namespace drover::rollout {
@@ -80,7 +81,7 @@ struct Dispatch {
     if (std::erase(e.r().lost_hosts, host) == 0) return;
     for (const Outstanding& o : e.r().outstanding) {
       const auto* start = std::get_if<StartOperation>(&o.action);
-      if (start == nullptr || start->order.host != host || o.member == kOwnSlot) continue;
+      if (start == nullptr || start->order.host != host || o.member < 0) continue;
       const std::string verb = VerbName(start->order.verb);
       e.WaitFor(o.member, verb + " on " + host, start->order.deadline,
                 {WaitKind::kOperation, verb});
@@ -90,7 +91,7 @@ struct Dispatch {
   void AwaitAgent(const std::string& host) {
     for (const Outstanding& o : e.r().outstanding) {
       const auto* start = std::get_if<StartOperation>(&o.action);
-      if (start == nullptr || start->order.host != host || o.member == kOwnSlot) continue;
+      if (start == nullptr || start->order.host != host || o.member < 0) continue;
       e.WaitFor(o.member, "the agent of " + host + ", which is not connected", std::nullopt,
                 {WaitKind::kAgentConnects, host});
     }
@@ -315,14 +316,18 @@ Rollout NewRollout(std::shared_ptr<const Plan> plan, Time now) {
 Transition Step(const Rollout& rollout, const Event& event) {
   Engine e(rollout, event.at);
   if (!HasEnded(rollout.phase)) {
-    std::visit(Dispatch{e}, event.body);
+    if (!OnHookEvent(e, event.body)) std::visit(Dispatch{e}, event.body);
     // A phase that has nothing to wait for hands over to the next at once.
     for (Phase before = Phase::kPlanned; before != e.r().phase;) {
       before = e.r().phase;
       Advance(e);
     }
+    AdvanceUndo(e);
     e.TidyWaits();
     SayLastingWaits(e);
+  } else if (!rollout.hooks.pending.empty()) {
+    OnEventAfterEnd(e, event.body);
+    AdvanceUndo(e);
   }
   return std::move(e).Finish();
 }

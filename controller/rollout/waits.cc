@@ -92,13 +92,14 @@ bool OwnWaitStands(Phase phase) {
 void Engine::TidyWaits() {
   if (HasEnded(r().phase)) return;
   const bool shards = r().phase == Phase::kRolling && Busy(kOwnSlot);
-  if (!Busy(kOwnSlot) && !OwnWaitStands(r().phase)) r().wait.reset();
+  const bool hooks = WaitsFor(r().wait, WaitKind::kHook);
+  if (!Busy(kOwnSlot) && !hooks && !OwnWaitStands(r().phase)) r().wait.reset();
   for (int i = 0; i < slots(); ++i) {
     const bool recovers = shards && member(i).step == MemberStep::kRecovered;
     if (!Busy(i) && !recovers) member(i).wait.reset();
   }
   for (const Outstanding& o : r().outstanding) {
-    if (o.member == kClockSlot) continue;
+    if (o.member == kClockSlot || o.member == kHookSlot) continue;
     const std::optional<Wait>& wait = o.member == kOwnSlot ? r().wait : member(o.member).wait;
     if (wait) continue;
     const Words words = std::visit(Describe{*this}, o.action);

@@ -33,6 +33,9 @@ max_stop_time: 10m
 # Commands that a cluster file may name in `hooks`, for example to drain a node at a load balancer.
 # Only root may be able to change the programs. `verbs: all` includes neither hooks nor actions.
 # hooks:
+#   lb:
+#     run: [/usr/share/drover/hooks/haproxy.py, drain, --socket, "10.0.0.5:9999", --backend, opensearch]
+#     undo: [/usr/share/drover/hooks/haproxy.py, enable, --socket, "10.0.0.5:9999", --backend, opensearch]
 #   smoke: {run: [/usr/local/sbin/smoke-test], user: nobody, timeout: 2m}
 
 # Commands that `drover host reboot` and `drover host run` may run while this host's nodes are stopped.

@@ -9,6 +9,7 @@ tests:
       - {series: 'drover_attention{kind="rollout_failed",severity="warning",cluster="b"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="rollout_late",severity="warning",cluster="c"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="rollout_settings",severity="warning",cluster="a"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="rollout_undo",severity="warning",cluster="a"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="cluster_red",severity="warning",cluster="d"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="cluster_unreachable",severity="warning",cluster="e"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="cluster_node_missing",severity="warning",cluster="a"}', values: '1x70 stale'}
@@ -36,6 +37,7 @@ tests:
           - {labels: '{alertname="DroverRolloutFailed",cluster="b"}', value: 1}
           - {labels: '{alertname="DroverWaitNearItsLimit",cluster="c"}', value: 1}
           - {labels: '{alertname="DroverSettingsLeftChanged",cluster="a"}', value: 1}
+          - {labels: '{alertname="DroverUndoPending",cluster="a"}', value: 1}
           - {labels: '{alertname="DroverCampaignStopped",cluster="a"}', value: 1}
           - {labels: '{alertname="DroverCampaignStopped",cluster="b"}', value: 1}
           - {labels: '{alertname="DroverCampaignIncomplete",cluster="b"}', value: 1}
@@ -45,6 +47,7 @@ tests:
           - {labels: '{alertname="DroverRolloutFailed",cluster="b"}', value: 1}
           - {labels: '{alertname="DroverWaitNearItsLimit",cluster="c"}', value: 1}
           - {labels: '{alertname="DroverSettingsLeftChanged",cluster="a"}', value: 1}
+          - {labels: '{alertname="DroverUndoPending",cluster="a"}', value: 1}
           - {labels: '{alertname="DroverCampaignStopped",cluster="a"}', value: 1}
           - {labels: '{alertname="DroverCampaignStopped",cluster="b"}', value: 1}
           - {labels: '{alertname="DroverCampaignIncomplete",cluster="b"}', value: 1}

@@ -41,6 +41,13 @@ groups:
           summary: "A rollout has not restored the settings of {{ $labels.cluster }}"
           description: "Run drover rollout show {{ $labels.cluster }}."
           runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droversettingsleftchanged
+      - alert: DroverUndoPending
+        expr: max without (kind, severity) (drover_attention{kind="rollout_undo",severity!="unknown"})
+        labels: {severity: warning}
+        annotations:
+          summary: "A rollout of {{ $labels.cluster }} has not undone its hooks"
+          description: "Run drover rollout show {{ $labels.cluster }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverundopending
       - alert: DroverClusterDown
         expr: >-
           max without (kind, severity) (drover_attention{kind=~"cluster_red|cluster_unreachable",severity!="unknown"})

@@ -2,7 +2,7 @@
 add_library(drover_simulation STATIC
   campaigns/controller.cc campaigns/coordinator.cc campaigns/gates.cc campaigns/judge.cc campaigns/operator.cc
   campaigns/run.cc campaigns/scenario.cc campaigns/site.cc
-  promises.cc run_checks.cc run_faults.cc scenario.cc sim_agent.cc sim_cluster.cc sim_cluster_view.cc sim_companion.cc sim_controller.cc sim_file.cc sim_former.cc sim_host.cc
+  promises.cc run_checks.cc run_faults.cc scenario.cc sim_agent.cc sim_cluster.cc sim_cluster_view.cc sim_companion.cc sim_controller.cc sim_file.cc sim_former.cc sim_hooks.cc sim_host.cc
   sim_images.cc sim_network.cc sim_reach.cc
   sim_rest.cc sim_snapshots.cc sim_volumes.cc sim_world.cc run_undo.cc simulation.cc world_faults.cc)
 target_link_libraries(drover_simulation PUBLIC drover_convert drover_driver drover_opensearch drover_store drover_rollout drover_base
@@ -13,7 +13,8 @@ target_link_libraries(drover_simulate PRIVATE drover_options drover_simulation
                       drover_shared_runtime CLI11::CLI11 ${DROVER_TCMALLOC})
 
 drover_test(drover_simulation_test simulation TIMEOUT 300
-  SOURCES campaigns_test.cc crash_points_test.cc external_files_test.cc found_test.cc late_stop_test.cc promises_test.cc simulation_test.cc
+  SOURCES campaigns_test.cc crash_points_test.cc external_files_test.cc found_test.cc hooks_test.cc
+    late_stop_test.cc promises_test.cc simulation_test.cc
   DEPENDS drover_simulation)
 # Sanitized builds are not optimized, and simulate many times slower.
 set(seeds_per_case 1000)

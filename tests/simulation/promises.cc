@@ -27,7 +27,7 @@ bool IsOutstanding(const rollout::Rollout& rollout, const rollout::ActionId& id)
 }
 
 bool Changes(const rollout::Verb& verb) {
-  return !std::holds_alternative<rollout::PullImage>(verb);
+  return !std::holds_alternative<rollout::PullImage>(verb) && HookOf(verb) == nullptr;
 }
 
 }  // namespace
@@ -82,6 +82,7 @@ void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outsta
       if (!durable) Violated("6: " + node + " is excluded from voting, and that is not durable");
     }
   }
+  hooks_.OnAction(committed, action);
   if (std::holds_alternative<rollout::Flush>(action.action)) flushed_at_ = schedule_.now();
   const rollout::Verb* verb = VerbOf(action.action);
   if (verb == nullptr || !Changes(*verb)) return;
@@ -288,6 +289,7 @@ void Promises::OnVolumeOpened(const std::string& member, const std::string& befo
 }
 
 void Promises::OnCommitted(const rollout::Rollout& rollout) {
+  hooks_.OnCommitted(rollout);
   CheckWaits(rollout);
   CheckOrder(rollout);
   if (full_stop_) CheckCopies(rollout);

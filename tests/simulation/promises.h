@@ -11,6 +11,7 @@
 #include "controller/rollout/rollout.h"
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/sim_cluster.h"
+#include "tests/simulation/sim_hooks.h"
 
 namespace drover::simulation {
 
@@ -51,7 +52,10 @@ class Promises {
   // A member's node is in the cluster; of a tag that was moved nothing is said.
   void OnJoined(const std::string& member, const std::string& version);
   // A second controller works too: settings are judged at the end only.
-  void OnSecondController() { two_controllers_ = both_work_ = true; }
+  void OnSecondController() {
+    two_controllers_ = both_work_ = true;
+    hooks_.OnSecondController();
+  }
   void OnFenced() { both_work_ = false; }
   // A companion is stopped: only once no node runs the old version any more.
   void OnCompanionStops();
@@ -73,6 +77,7 @@ class Promises {
   // The rollout is a restart with another image of the same version.
   void KeepVersion() { version_stays_ = true; }
 
+  SimHooks& hooks() { return hooks_; }
   const std::map<std::string, std::string>& settings_before() const { return settings_before_; }
 
   struct FirstStop {
@@ -97,6 +102,7 @@ class Promises {
 
   Schedule& schedule_;
   SimCluster& cluster_;
+  SimHooks hooks_{*this, cluster_};
   std::map<std::string, std::string> settings_before_;
   std::string violation_;
   std::optional<FirstStop> first_stop_;

@@ -87,6 +87,7 @@ void Simulation::CheckEnd() {
   if (!Ended()) promises_.Violated("the run is over and the rollout is " + state);
   if (scenario_.faults.empty() && scenario_.undo == 0) CheckUndisturbed();
   if (scenario_.undo > 0) CheckUndo();
+  promises_.hooks().CheckEnd(rollout);
   // A controller that runs on beside a newer one, until it is fenced, may freeze after that has
   // ended.
   if (cluster_.settings != promises_.settings_before() && !outlived_) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace drover::simulation {
 namespace {
@@ -64,6 +65,7 @@ constexpr std::array<KindInfo, kFaultKinds> kKinds = {{
     {"ElectionMoves", Shape::kMoment, false, 0},
     {"RestoredBackup", Shape::kMoment, false, 0},
     {"FileChanges", Shape::kSpan, true, 120},
+    {"HooksFail", Shape::kSpan, true, 120},
 }};
 
 const KindInfo& Info(FaultKind kind) { return kKinds[static_cast<size_t>(kind)]; }
@@ -170,6 +172,15 @@ void ChooseImageMode(Scenario* scenario) {
   scenario->faults.push_back(MakeFault(FaultKind::kFileChanges, scenario->members, random));
 }
 
+void ChooseHooks(Scenario* scenario) {
+  Random random(scenario->seed * 0xd1342543de82ef95ULL + 31);
+  if (std::exchange(scenario->hooks, true)) return;
+  if (random.Chance(40))
+    scenario->faults.push_back(MakeFault(FaultKind::kHooksFail, scenario->members, random));
+  if (random.Chance(15))
+    scenario->faults.push_back(MakeFault(FaultKind::kAbort, scenario->members, random));
+}
+
 Fault MakeFault(FaultKind kind, int members, Random& random) {
   Fault fault;
   fault.kind = kind;
@@ -225,6 +236,7 @@ Scenario MakeScenario(uint64_t seed) {
       random.Chance(25) && !scenario.restart && (scenario.undo == 0 || scenario.full_stop);
   // The seeds of found_test.cc keep their meaning.
   if (seed % 16 == 3 || seed % 16 == 6) ChooseImageMode(&scenario);
+  if (seed % 16 == 1 || seed % 16 == 12) ChooseHooks(&scenario);
   return scenario;
 }
 
@@ -260,6 +272,7 @@ std::string Describe(const Scenario& scenario) {
   if (scenario.external_files) text += ", external files";
   if (scenario.built) text += ", a built image";
   if (scenario.same_version) text += ", another image of the same version";
+  if (scenario.hooks) text += ", hooks";
   if (scenario.no_repository) text += ", no repository";
   if (scenario.homeless_replica) text += ", a replica without a home";
   if (scenario.search_replica) text += ", a search replica";

@@ -71,8 +71,10 @@ enum class FaultKind {
   kRestoredBackup,
   // Of a host whose files another tool owns: they name an unplanned version for a while.
   kFileChanges,
+  // Of a host with hooks: they exit with an error.
+  kHooksFail,
 };
-inline constexpr int kFaultKinds = static_cast<int>(FaultKind::kFileChanges) + 1;
+inline constexpr int kFaultKinds = static_cast<int>(FaultKind::kHooksFail) + 1;
 inline constexpr int kDrawnKinds = static_cast<int>(FaultKind::kApprove) + 1;
 
 struct Fault {
@@ -119,6 +121,7 @@ struct Scenario {
   bool same_version = false;  // of a restart: to another image of the running version
   // The first stop comes kLongWait after the start: in a maintenance window, or after an approval.
   bool waits_for_window = false, waits_for_approval = false;
+  bool hooks = false;  // kSimHooks
   std::vector<Fault> faults;
 };
 
@@ -127,6 +130,9 @@ Scenario MakeScenario(uint64_t seed);
 
 // Makes the target an image instead of a version: from the files, or another one for a restart.
 void ChooseImageMode(Scenario* scenario);
+
+// Gives the cluster hooks, which may fail for a while.
+void ChooseHooks(Scenario* scenario);
 
 // One of that kind, at a time at which a rollout alone is under way.
 Fault MakeFault(FaultKind kind, int members, Random& random);

@@ -248,6 +248,10 @@ struct SimHost::Verbs {
 };
 
 OperationEnd SimHost::Act(const OperationId& id, const rollout::Verb& verb) {
+  if (const rollout::RunHook* hook = HookOf(verb))
+    return promises_.hooks().Act(id, *hook, stopped_by_verb_);
+  if (std::holds_alternative<rollout::StopService>(verb) && running_)
+    promises_.hooks().OnStop(id, node_);
   if (!engine_up_) return Failed(OperationErrorCode::kEngineDown, "cannot connect to the Engine");
   promises_.OnVerb(id, verb);
   const bool writes = std::holds_alternative<rollout::SetImage>(verb) ||
@@ -261,6 +265,7 @@ OperationEnd SimHost::Act(const OperationId& id, const rollout::Verb& verb) {
 }
 
 OperationEnd SimHost::Examine(const OperationId& id, const rollout::Verb& verb, Time began) const {
+  if (const rollout::RunHook* hook = HookOf(verb)) return promises_.hooks().Examine(*hook);
   if (companion_ && IsOfCompanion(verb) && engine_up_) return companion_->Examine(verb);
   OperationEnd done;
   done.started_at = began;

@@ -54,6 +54,9 @@ class SimStore final : public store::RolloutStore {
                                                        size_t limit) override {
     return inner_.ListRollouts(cluster, limit);
   }
+  StatusOr<std::vector<store::Entry>> FindEntries(const store::EntryQuery& query) override {
+    return inner_.FindEntries(query);
+  }
   StatusOr<rollout::History> TimingsOf(const std::string& cluster) override {
     return inner_.TimingsOf(cluster);
   }

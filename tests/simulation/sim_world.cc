@@ -56,7 +56,10 @@ rollout::World SimReach::Observe(bool with_hosts) {
       view.known = true;
       view.connected = AllConnected(host->name());
       view.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison,
-                           capability::kLocalImages};
+                           capability::kLocalImages, capability::kHooks};
+      view.hooks = {{"silence", {Millis(20'000), true}},
+                    {"lb", {Millis(20'000), true}},
+                    {"smoke", {Millis(20'000)}}};
       view.compose_versions = {"docker compose 2.26.1"};
       world.hosts.push_back(std::move(view));
     }

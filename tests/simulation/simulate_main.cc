@@ -16,7 +16,7 @@ namespace {
 
 struct Options {
   uint64_t seeds = 10'000, from = 1, keep_going = 0;
-  bool campaigns = false, undisturbed = false, history = false;
+  bool campaigns = false, undisturbed = false, history = false, hooks = false;
 };
 
 // What one seed came to.
@@ -33,6 +33,7 @@ End RunRollout(uint64_t seed, const Options& options, bool reports) {
     scenario = {};
     scenario.seed = seed;
   }
+  if (options.hooks) ChooseHooks(&scenario);
   const Outcome outcome = Simulate(scenario, options.history);
   End end{Name(outcome.phase), outcome.violation, outcome.touched, outcome.history, ""};
   if (reports && !end.violation.empty()) end.report = Report(scenario);
@@ -90,6 +91,7 @@ int main(int argc, char** argv) {
   app.add_option("--from", options.from, "The first seed");
   app.add_option("--failures", options.keep_going, "Go on until so many seeds have failed");
   app.add_flag("--campaigns", options.campaigns, "Campaigns over several clusters");
+  app.add_flag("--hooks", options.hooks, "Every rollout has hooks");
   app.add_flag("--undisturbed", options.undisturbed, "Without faults: how fast whole runs are");
   app.add_flag("--history", options.history, "The history of each run, however it ends");
   CLI11_PARSE(app, argc, argv);

@@ -41,6 +41,7 @@ rollout::ClusterSpec SpecOf(const Scenario& scenario) {
                                std::string(kCompanionRepository) + ":{version}"});
   }
   spec.external_files = scenario.external_files;
+  if (scenario.hooks) spec.hooks = kSimHooks;
   spec.rules.max_unavailable = scenario.max_unavailable;
   spec.rules.join_timeout = Millis(60'000);
   spec.rules.recover_stall = Millis(60'000);
@@ -275,7 +276,8 @@ Outcome Simulation::Run() {
   }
   if (promises_.violation().empty()) CheckEnd();
   outcome_.violation = promises_.violation();
-  if (!outcome_.violation.empty() || second_) LeaveStore();
+  const bool undoes = !Active().rollout().hooks.pending.empty();
+  if (!outcome_.violation.empty() || second_ || undoes) LeaveStore();
   outcome_.phase = Active().rollout().phase;
   outcome_.touched = std::any_of(
       Active().rollout().members.begin(), Active().rollout().members.end(),

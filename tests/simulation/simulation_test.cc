@@ -61,6 +61,7 @@ TEST(Simulation, EveryFaultIsFelt) {
       scenario.seed = seed;
       scenario.pause_after_first = true;
       scenario.external_files = static_cast<FaultKind>(kind) == FaultKind::kFileChanges;
+      scenario.hooks = static_cast<FaultKind>(kind) == FaultKind::kHooksFail;
       const Outcome without = Simulate(scenario);
       Fault fault;
       fault.kind = static_cast<FaultKind>(kind);

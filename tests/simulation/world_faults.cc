@@ -82,6 +82,8 @@ void BeginFault(const Surroundings& around, SimAgent& agent, const Fault& fault)
     case FaultKind::kSnapshotPartial:
     case FaultKind::kSnapshotStalls:
       return BeginInCluster(around, fault.kind);
+    case FaultKind::kHooksFail:
+      return around.promises.hooks().SetFailing(HostOf(around, fault).node(), true);
     default:
       return HostOf(around, fault).Break(fault.kind);
   }
@@ -112,6 +114,8 @@ void EndFault(const Surroundings& around, const Fault& fault) {
       return around.cluster.SetNoManager(false);
     case FaultKind::kSnapshotStalls:
       return around.cluster.SetSnapshotStalled(false);
+    case FaultKind::kHooksFail:
+      return around.promises.hooks().SetFailing(HostOf(around, fault).node(), false);
     default:
       return HostOf(around, fault).Mend(fault.kind);
   }

@@ -13,6 +13,7 @@ std::string_view SummaryOf(std::string_view method) {
       {"CheckCluster", "Run the preflight checks on a cluster without changing it"},
       {"CheckClusters", "Report which of the selected clusters can be upgraded to a version"},
       {"CloseRollout", "Mark a rollout as aborted without contacting its cluster"},
+      {"WaiveUndo", "Stop trying the pending undo of a rollout's hooks"},
       {"CordonHost", "Stop sending new operations to a host"},
       {"CreateJoinToken", "Create a token for enrolling hosts"},
       {"CreateOperator", "Issue a client certificate from a signing request"},

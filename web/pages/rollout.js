@@ -223,6 +223,14 @@ export function rolloutScreen(id) {
           ['backup', !rollout.snapshot?.name && rollout.backup],
           ['cluster', rollout.cluster_health && badge(rollout.cluster_health)],
           ['settings', rollout.changed_settings && badge('WARN', rollout.changed_settings)],
+          [
+            'pending undo',
+            rollout.pending_undo?.length > 0 &&
+              rollout.pending_undo.map(({ text, output }) => [
+                h('p', badge('WARN', text)),
+                output.length > 0 && h('pre', output.join('\n')),
+              ]),
+          ],
           ['strategy', word('Strategy', rollout.strategy).toLowerCase()],
           ['rollout', rollout.id],
           [

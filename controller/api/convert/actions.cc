@@ -300,6 +300,11 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
     default:
       AddRunning(rollout, &offer);
   }
+  const bool rests = rollout.phase == Phase::kPaused || HasEnded(rollout.phase);
+  if (rests && rollout::CanAsk(rollout, Request::kWaiveUndo).ok()) {
+    offer.Add("Stops trying the undo of hooks, after you have done it by hand.",
+              "drover rollout waive-undo " + rollout.id.str() + " --reason TEXT");
+  }
   return offer.Take();
 }
 

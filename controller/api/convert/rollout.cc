@@ -6,6 +6,7 @@
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
+#include "controller/rollout/hook_undo.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -297,6 +298,16 @@ void PromisesToProto(const rollout::Plan& plan, pb::Plan* out) {
                     plan.id.str());
 }
 
+void UndoToProto(const rollout::Rollout& rollout, const rollout::PendingUndo& undo,
+                 pb::PendingUndo* out) {
+  out->set_hook(undo.hook);
+  out->set_node(undo.node);
+  out->set_host(undo.host);
+  ToProto(undo.due_since.value_or(Time()), out->mutable_since());
+  out->set_text(rollout::DescribePendingUndo(rollout, undo));
+  out->mutable_output()->Add(undo.output.begin(), undo.output.end());
+}
+
 }  // namespace
 
 void ToProto(const rollout::Plan& plan, pb::Plan* out) {
@@ -386,6 +397,9 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   out->set_backup(rollout::DescribeBackup(plan));
   out->set_cluster_health(rollout.health);
   out->set_changed_settings(ChangedSettings(rollout));
+  for (const rollout::PendingUndo& undo : rollout.hooks.pending) {
+    if (undo.due_since) UndoToProto(rollout, undo, out->add_pending_undo());
+  }
   if (rollout.wait) ToProto(*rollout.wait, out->mutable_wait());
   TimesToProto(rollout, now, out);
   PossibleNow(rollout, undone_by, out);

@@ -182,6 +182,27 @@ Exit CloseOne(Session& session, const RolloutArgs& args) {
   return session.Show(response.rollout(), lines);
 }
 
+Exit WaiveUndo(Session& session, const RolloutArgs& args) {
+  v1::Rollout rollout;
+  if (const grpc::Status found = Get(session, args.id, rollout); !found.ok())
+    return session.Fail(found);
+  const std::string question = "Stop trying the undo of hooks for " +
+                               (args.skip.empty() ? "all nodes" : Sanitize(args.skip)) + " of " +
+                               Sanitize(rollout.cluster()) +
+                               "? What the hooks did, such as a drain, stays until you reverse it.";
+  if (!rollout.pending_undo().empty() && !session.Confirm(question, args.yes)) return Exit::kError;
+  v1::WaiveUndoRequest request;
+  request.set_id(rollout.id());
+  request.set_node(args.skip);
+  request.set_reason(args.reason);
+  v1::WaiveUndoResponse response;
+  const grpc::Status status =
+      session.Call(session.connection().rollouts(), &Rollouts::WaiveUndo, request, response);
+  if (!status.ok()) return session.Fail(status);
+  return session.Show(response.rollout(),
+                      {Line("rollout " + Sanitize(rollout.id()) + ": the undo is waived")});
+}
+
 CLI::App* AddOne(CLI::App* group, Command& selected, std::shared_ptr<RolloutArgs> args,
                  const std::string& name, const std::string& what,
                  Exit (*run)(Session&, const RolloutArgs&)) {
@@ -256,6 +277,11 @@ void AddRollouts(CLI::App& app, Command& selected) {
       AddOne(group, selected, args, "close",
              "Close a rollout that cannot finish, and print the remaining manual steps", &CloseOne);
   sub->add_option("--reason", args->reason, "Reason to record");
+  sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
+  sub = AddOne(group, selected, args, "waive-undo",
+               "Stop trying the pending undo of a rollout's hooks", &WaiveUndo);
+  sub->add_option("--node", args->skip, "Only for this node")->type_name("NODE");
+  sub->add_option("--reason", args->reason, "Reason to record")->type_name("TEXT")->required();
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   sub = AddOne(group, selected, args, "approve", "Approve a rollout that is waiting for approval",
                &Approve);

@@ -218,6 +218,17 @@ Lines Outcome(const v1::Rollout& rollout, const View& view) {
   return out;
 }
 
+Lines PendingUndo(const v1::Rollout& rollout, const View& view) {
+  Lines out;
+  for (const v1::PendingUndo& undo : rollout.pending_undo()) {
+    AppendWrapped(out, undo.text(), 0, Tone::kWarn, view);
+    for (int i = std::max(0, undo.output_size() - kLogLinesShown); i < undo.output_size(); ++i) {
+      out.push_back(Line("  │ ", Tone::kDim).Add(Sanitize(undo.output(i))));
+    }
+  }
+  return out;
+}
+
 Lines NextCommands(const v1::Rollout& rollout, const View& view) {
   Lines out;
   if (rollout.next_commands().empty()) return out;
@@ -264,6 +275,7 @@ Lines RenderEnding(const v1::Rollout& rollout, const View& view) {
     AppendBlock(out, failure);
   }
   AppendBlock(out, Outcome(rollout, view));
+  AppendBlock(out, PendingUndo(rollout, view));
   const bool running = !HasEnded(rollout.state()) && rollout.state() != v1::ROLLOUT_STATE_PAUSED;
   // Without a limit, only an operator may be able to end the wait.
   const bool may_hang = rollout.state() == v1::ROLLOUT_STATE_RESTORING && rollout.has_wait() &&

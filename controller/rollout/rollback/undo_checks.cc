@@ -61,6 +61,14 @@ CheckResult CheckForegroundCompose(const Plan& plan, const World& world) {
   return Judge(check, check.run({plan.request, plan.spec, world, matches}), plan.request);
 }
 
+// A hook does not keep a cluster from being rolled back.
+CheckResult CheckRollbackHooks(const Plan& plan, const World& world) {
+  const Check& check = *std::ranges::find(AllChecks(), std::string("P48"), &Check::id);
+  Finding finding = check.run({plan.request, plan.spec, world, {}});
+  if (finding.verdict == Verdict::kBlock) finding.verdict = Verdict::kWarn;
+  return Result(check.id, check.title, finding);
+}
+
 Finding HostsAllow(const Plan& plan, const World& world) {
   if (const auto unreachable = UnreachableData(plan, world); !unreachable.empty())
     return BlockOf(unreachable);
@@ -242,6 +250,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   results.push_back(CheckRecreated(plan, world));
   results.push_back(CheckForegroundCompose(plan, world));
   results.push_back(CheckRollbackImages(plan, world));
+  if (!plan.spec.hooks.empty()) results.push_back(CheckRollbackHooks(plan, world));
   if (plan.undo->tier == 3) results.push_back(CheckRestoreRequests(plan, world));
   if (plan.request.from_files) results.push_back(CheckRevertedFiles(plan, world));
   return results;

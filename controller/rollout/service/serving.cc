@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/rollout/hooks.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {
@@ -51,6 +52,8 @@ void OnSteady(Engine& e, int i) {
   MarkUpgraded(e, i);
   e.EndCell(i, Cell::kJoin);
   e.member(i).failure.reset();
+  // If another container of the batch fails, this one may be recreated: its hooks stay until then.
+  if (!e.plan().spec.hooks.empty()) return e.EnterStep(i, MemberStep::kThaw);
   e.EnterStep(i, MemberStep::kDone);
   if (!e.Batch().empty()) return;
   std::vector<int> batch;
@@ -155,6 +158,7 @@ std::string TakeBatchBack(Engine& e) {
 }
 
 void FinishService(Engine& e) {
+  if (AwaitsUndo(e)) return;
   std::string skipped;
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).skipped) skipped += (skipped.empty() ? "" : ", ") + e.planned(i).name;

@@ -146,10 +146,13 @@ TEST(CampaignActionsTest, OnlyWhatTheEngineTakes) {
 // A container's log may hold anything: TailLog's row in RequiredRoles() counts for every way out.
 TEST(LogLinesTest, AreForThoseWhoMayTailLogs) {
   Served served(/*identify_by_metadata=*/true);
-  served.coordinator.Commit(Failed(), {});
+  Rollout failed = Failed();
+  failed.hooks.pending = {{.due_since = Time(), .output = {"a hook's output"}}};
+  served.coordinator.Commit(failed, {});
   const auto stub = pb::RolloutService::NewStub(served.channel);
   const auto lines = [](const pb::Rollout& rollout) {
     EXPECT_TRUE(rollout.members(1).has_failure());
+    EXPECT_EQ(rollout.pending_undo(0).output_size(), rollout.members(1).failure().log_lines_size());
     return rollout.members(1).failure().log_lines_size();
   };
   for (const auto& [role, expected] : {std::pair("viewer", 0), std::pair("operator", 1)}) {

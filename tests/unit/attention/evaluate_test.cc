@@ -183,6 +183,18 @@ TEST_F(AttentionTest, LateWaitsAndChangedSettings) {
   EXPECT_EQ(Kinds(), "");
 }
 
+TEST_F(AttentionTest, APendingUndoIsListedOnceItLasts) {
+  const std::string undo = "pending_undo {text: 'waits for h2' since {seconds: 1000}}";
+  SetRollout("ROLLING", undo);
+  Check(seconds(1));
+  EXPECT_EQ(Kinds(), "");
+  SetRollout("ABORTED", undo + " ended_at {seconds: 1000}");
+  Check(minutes(1));
+  ASSERT_EQ(Kinds(), "rollout_undo");
+  EXPECT_EQ(First().reason(), "waits for h2");
+  EXPECT_FALSE(First().dismissible());
+}
+
 TEST_F(AttentionTest, OpenCampaigns) {
   SetCampaign("STOPPED", "FAILED");
   EXPECT_EQ(Kinds(), "campaign_stopped");

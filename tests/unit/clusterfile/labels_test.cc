@@ -29,6 +29,18 @@ TEST(LabelsTest, AreTextsByName) {
   EXPECT_TRUE(With("labels: {}")->labels.empty());
 }
 
+TEST(HooksKeyTest, TakesNamesAndNeverCommands) {
+  const auto spec = With("hooks: {around: [silence, lb], verify: [smoke]}");
+  ASSERT_TRUE(spec.ok()) << spec.status();
+  EXPECT_EQ(spec->hooks, (rollout::HooksSpec{{"silence", "lb"}, {"smoke"}}));
+  EXPECT_EQ(ParseClusterFile(WriteClusterFile(*spec), "again.yaml")->hooks, spec->hooks);
+  const auto error = [](const std::string& line) { return Message(With(line).status()); };
+  EXPECT_THAT(error("hooks: {around: [/bin/lb drain]}"),
+              HasSubstr("2:18: hooks.around has an invalid name"));
+  EXPECT_THAT(error("hooks: {around: [lb], verify: [lb]}"), HasSubstr("names lb twice"));
+  EXPECT_THAT(error("hooks: {arround: [lb]}"), HasSubstr("did you mean around?"));
+}
+
 TEST(LabelsTest, WhatIsNoTextIsSaidWithItsLineAndTheRemedy) {
   const std::vector<std::pair<std::string, std::string>> wrong = {
       {"labels: {ring: 1}",

@@ -67,6 +67,28 @@ TEST_F(RolloutDriverTest, CommitsBeforeItActs) {
   EXPECT_EQ(store_.LoadRollout(id_)->phase, rollout::Phase::kChecking);
 }
 
+TEST_F(RolloutDriverTest, APendingUndoSurvivesARestartAndPassesToTheNextRollout) {
+  const auto plan = std::make_shared<const rollout::Plan>(HealthyPlan());
+  ASSERT_TRUE(store_.SavePlan(*plan).ok());
+  rollout::Rollout ended = rollout::NewRollout(plan, kStart);
+  ended.phase = rollout::Phase::kAborted;
+  ended.hooks.pending = {
+      {.hook = "lb", .key = "k", .node = "os-2", .host = "h2", .due_since = kStart}};
+  ASSERT_TRUE(store_.Commit(&ended, kStart, {}, nullptr).ok());
+  ASSERT_TRUE(driver_->Recover(kStart).ok());
+  EXPECT_THAT(driver_->Active(), IsEmpty());
+  EXPECT_THAT(effects_.performed, IsEmpty());
+  ASSERT_TRUE(driver_->Handle(id_, {kStart, rollout::AgentConnected{"h2"}}).ok());
+  EXPECT_THAT(effects_.performed, SizeIs(1));
+
+  rollout::Plan next = HealthyPlan();
+  next.id = PlanId("0a0a0a0a");
+  ASSERT_TRUE(Start(next).ok());
+  EXPECT_THAT(store_.LoadRollout(RolloutId("0a0a0a0a"))->hooks.pending, SizeIs(1));
+  EXPECT_THAT(store_.LoadRollout(id_)->hooks.pending, IsEmpty());
+  EXPECT_THAT(driver_->WithPendingUndo(), IsEmpty());
+}
+
 TEST_F(RolloutDriverTest, AFailedCommitPerformsNothingAndKeepsTheState) {
   ASSERT_TRUE(Start().ok());
   seen_.clear();

@@ -107,6 +107,7 @@ World HealthyWorld() {
     world.projects[{host.name, "search"}] = MakeProject(i);
   }
   c.last_accepted_config = c.last_committed_config;
+  world.inspection.search_contexts = {{"os-1", {}}, {"os-2", {}}, {"os-3", {}}};
   world.inspection.stored_bytes = {{"id-1", kImageBytes}, {"id-2", kImageBytes}, {"id-3", 0}};
   IndexView logs;
   logs.name = "logs";

@@ -1,0 +1,73 @@
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/base/capabilities.h"
+#include "controller/rollout/checks/checks.h"
+
+namespace drover::rollout {
+namespace {
+
+void CheckHooksOn(const HostView& host, const HooksSpec& spec, std::vector<Problem>* problems) {
+  if (!host.capabilities.contains(capability::kHooks)) {
+    problems->push_back(
+        {"the agent of " + host.name + " is too old for hooks", "upgrade drover-agent there"});
+    return;
+  }
+  for (const std::vector<std::string>* names : {&spec.around, &spec.verify}) {
+    for (const std::string& name : *names) {
+      const auto hook = host.hooks.find(name);
+      if (hook == host.hooks.end()) {
+        problems->push_back(
+            {"the policy of " + host.name + " has no hook " + name,
+             "define " + name +
+                 " under hooks in the host's agent.yaml, or correct the cluster file"});
+      } else if (!hook->second.problem.empty()) {
+        problems->push_back(
+            {"hook " + name + " cannot run on " + host.name + ": " + hook->second.problem,
+             "install the program so that only root can change it"});
+      } else if (names == &spec.verify && hook->second.has_undo) {
+        problems->push_back(
+            {"hook " + name + " has an undo on " + host.name + ", which verify would never run",
+             "list it under around"});
+      }
+    }
+  }
+}
+
+Finding RunP48(const CheckInput& in) {
+  const HooksSpec& hooks = in.spec.hooks;
+  if (hooks.empty()) return Pass("the cluster file names no hook");
+  std::set<std::string> names;
+  for (const MemberSpec& member : in.spec.members) names.insert(member.host);
+  std::vector<Problem> problems;
+  std::vector<std::string> away;
+  for (const std::string& name : names) {
+    const HostView* host = in.world.Host(name);
+    if (host == nullptr || !host->connected) {
+      away.push_back(name);
+    } else {
+      CheckHooksOn(*host, hooks, &problems);
+    }
+  }
+  if (!problems.empty()) return BlockOf(problems);
+  if (!away.empty()) return NotChecked("not connected: " + Join(away), "see P23");
+  std::vector<std::string> all = hooks.around;
+  all.insert(all.end(), hooks.verify.begin(), hooks.verify.end());
+  return Pass("every host defines " + Join(all, all.size()));
+}
+
+}  // namespace
+
+Check P48() {
+  return {
+      .id = "P48",
+      .title = "Hooks",
+      .asks = "the hooks of the cluster file; the hooks that each agent reports from its policy",
+      .not_waivable = "the hook would fail; remove it from the cluster file instead",
+      .needs_cluster = false,
+      .of_services = true,
+      .run = &RunP48};
+}
+
+}  // namespace drover::rollout

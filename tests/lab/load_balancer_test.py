@@ -1,0 +1,224 @@
+#!/usr/bin/python3
+"""opensearch-py without retries, behind a real HAProxy, while three nodes on three hosts are rolled.
+
+Usage: load_balancer_test.py BIN_DIRECTORY [TEST...]. DROVER_UPGRADES, from 1 to 5 (the default), is the number of upgrades.
+"""
+
+import collections
+import contextlib
+import csv
+import json
+import logging
+import os
+import shutil
+import socket
+import sys
+import threading
+import unittest
+
+from drover_lab import check, clusters, drover, hosts, images, settings, specs
+from drover_lab.shell import exclusive, retry, run, wait_until, write_file
+
+NAME = "balanced"
+HOSTS = ["h1", "h2", "h3"]
+UPGRADES = int(os.environ.get("DROVER_UPGRADES", "5"))
+VERSIONS = ["1.3.20", "2.17.1", "2.19.1", "2.19.3", "2.19.4", "3.8.0"][-UPGRADES - 1:]
+CLIENT = "opensearch-py==3.0.0"
+CLIENT_DIRECTORY = settings.CACHE / CLIENT.replace("==", "-")
+HOME = settings.LAB / "load-balancer"
+PORT, ADMIN_PORT = 19200, 19299
+NODES = ["os-1", "os-2", "os-3"]
+ALL_UP = dict.fromkeys(NODES, "UP")
+
+
+def cli(*arguments, code=0):
+    done = run([drover.program("drover"), "--address", drover.TARGET, *arguments], check=False, timeout=1200)
+    if "json" not in arguments:
+        print(f"$ drover {' '.join(map(str, arguments))}\n{done.stdout}{done.stderr}", flush=True)
+    assert done.returncode == code, f"exit code {done.returncode}, expected {code}: {done.stderr}"
+    return json.loads(done.stdout) if "json" in arguments else " ".join((done.stdout + done.stderr).split())
+
+
+def pool():
+    """Each server's state, as HAProxy reports it."""
+    with socket.create_connection((settings.BRIDGE_ADDRESS, ADMIN_PORT), 10) as connection, connection.makefile() as answer:
+        connection.sendall(b"show stat search 4 -1\n")
+        return {row["svname"]: row["status"].split()[0] for row in csv.DictReader(answer.read().strip().splitlines())}
+
+
+def write_policy(host, smoke="/bin/true"):
+    lb = ["--socket", f"{settings.BRIDGE_ADDRESS}:{ADMIN_PORT}", "--backend", "search"]
+    program = str(HOME / "haproxy.py")
+    hooks = {"lb": {"run": [program, "drain", *lb], "undo": [program, "enable", *lb]}, "smoke": {"run": [smoke]}}
+    drover.write_policy(host)
+    path = drover.policy_path(host)
+    write_file(path, path.read_text(encoding="utf-8") + f"hooks: {json.dumps(hooks)}\n", mode=0o600)
+
+
+class Clients(contextlib.ExitStack):
+    """One writer and one reader. A partial result counts as a failure."""
+
+    def __init__(self, index):
+        super().__init__()
+        self.index, self.sent, self.failures, self.written = index, collections.Counter(), [], 0
+        self.done = threading.Event()
+
+    def __enter__(self):
+        for request in (self.bulk, self.search):
+            thread = threading.Thread(target=self.repeat, args=(request,))
+            thread.start()
+            self.callback(thread.join)
+        self.callback(self.done.set)
+        return self
+
+    def repeat(self, request):
+        import opensearchpy
+
+        client = opensearchpy.OpenSearch(f"http://127.0.0.1:{PORT}", max_retries=0, retry_on_status=(), timeout=120)
+        while not self.done.wait(0.1):
+            self.sent[request.__name__] += 1
+            try:
+                problem = request(client)
+            except opensearchpy.OpenSearchException as error:
+                problem = repr(error)
+            if problem:
+                self.failures.append(f"{request.__name__}: {str(problem)[:400]}")
+        client.close()
+
+    def bulk(self, client):
+        answer = client.bulk(index=self.index, body=[{"index": {}}, {"n": 1}] * 5)
+        errors = [item["index"]["error"] for item in answer["items"] if "error" in item["index"]]
+        self.written += len(answer["items"]) - len(errors)
+        return errors
+
+    def search(self, client):
+        answer = client.search(index=self.index, body={"query": {"term": {"n": 1}}})
+        whole = answer["_shards"]["successful"] == answer["_shards"]["total"] and not answer["timed_out"]
+        return None if whole else answer["_shards"]
+
+
+class LongLoadBalancerTest(unittest.TestCase):
+    """The cases share one cluster, and run in the order of their names."""
+
+    @classmethod
+    def setUpClass(cls):
+        HOME.mkdir(exist_ok=True)
+        cls.addClassCleanup(shutil.rmtree, HOME)
+        shutil.copy(settings.SOURCE.parent.parent / "deploy/hooks/haproxy.py", HOME)
+        for host in HOSTS:
+            write_policy(host)
+            cls.addClassCleanup(drover.write_policy, host)
+        clusters.bring_up(NAME, VERSIONS[0], HOSTS, 1, "256m", "mixed", None)
+        cls.addClassCleanup(clusters.remove, NAME)
+        cls.addClassCleanup(drover.cli, "cluster", "remove", NAME, "--yes", check=False)
+        cls.spec = specs.load(NAME)
+        servers = "".join(f"  server {node} {url.removeprefix('http://')} check\n"
+                          for node, url in zip(NODES, cls.spec.endpoints, strict=True))
+        # HAProxy does not retry either.
+        write_file(HOME / "haproxy.cfg",
+                   f"global\n  nbthread 1\n  stats socket ipv4@{settings.BRIDGE_ADDRESS}:{ADMIN_PORT} level admin\n"
+                   "defaults\n  mode http\n  retries 0\n  timeout connect 10s\n  timeout client 2m\n  timeout server 2m\n"
+                   f"  timeout check 20s\nlisten search\n  bind 127.0.0.1:{PORT}\n  balance roundrobin\n  option httpchk GET /\n{servers}")
+        haproxy = drover.spawn(["/usr/sbin/haproxy", "-db", "-f", HOME / "haproxy.cfg"], HOME / "haproxy.log", None)
+        cls.addClassCleanup(haproxy.wait)
+        cls.addClassCleanup(haproxy.kill)
+        retry("HAProxy", lambda: run(["curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{PORT}"]))
+
+    def apply(self, hooks):
+        text = (settings.LAB / f"clusters/{NAME}.yaml").read_text(encoding="utf-8")
+        write_file(HOME / "cluster.yaml", text + (f"hooks: {hooks}\n" if hooks else ""))
+        cli("cluster", "apply", HOME / "cluster.yaml")
+
+    def failures_during(self, work):
+        """With a new index each time: 3.x cannot read one that 1.x created."""
+        wait_until("all servers", lambda: pool() == ALL_UP, 60)
+        self.spec.client.call("PUT", "/orders", {"settings": {"number_of_shards": 3, "number_of_replicas": 1}})
+        clusters.wait_complete(self.spec, 60)
+        with Clients("orders") as clients:
+            work()
+        print(f"RESULT {self.id().split('.')[-1]}: {len(clients.failures)} failed of {dict(clients.sent)}", flush=True)
+        self.spec.client.call("POST", "/orders/_refresh")
+        self.assertGreaterEqual(self.spec.client.call("GET", "/orders/_count")["count"], clients.written)
+        self.spec.client.call("DELETE", "/orders")
+        self.assertGreater(min(clients.sent["bulk"], clients.sent["search"]), 30)
+        return clients.failures
+
+    def rollout(self):
+        newest = cli("rollout", "ls", "--cluster", NAME, "-o", "json")["rollouts"][0]["id"]
+        return cli("rollout", "show", newest, "-o", "json")
+
+    def test_1_without_hooks_requests_fail(self):
+        self.apply(None)
+        self.assertTrue(self.failures_during(lambda: cli("restart", NAME, "--yes")))
+
+    def test_2_with_hooks_no_request_fails_in_any_upgrade(self):
+        self.apply("{around: [lb], verify: [smoke]}")
+        for version in VERSIONS[1:]:
+            failures = self.failures_during(lambda to=version: cli("upgrade", NAME, "--to", to, "--accept-no-return", "--yes"))
+            self.assertEqual(failures, [], version)
+            self.assertEqual([node["version"] for node in clusters.status(NAME)["nodes"]], [version] * 3)
+            self.assertEqual(pool(), ALL_UP)
+
+    def test_3_preflight_names_a_missing_hook_and_an_open_scroll(self):
+        self.apply("{around: [lb, typo]}")
+        self.spec.client.call("PUT", "/scrolled", {})
+        self.spec.client.call("POST", "/scrolled/_doc?refresh=true", {"n": 1})
+        self.spec.client.call("POST", "/scrolled/_search?scroll=5m", {})
+        clusters.wait_complete(self.spec, 60)
+        said = cli("cluster", "check", NAME, code=2)
+        self.spec.client.call("DELETE", "/scrolled")
+        self.assertIn("has no hook typo", said)
+        self.assertIn("1 scroll", said)
+
+    def test_4_an_undo_outlives_an_abort_and_a_restart_of_the_controller(self):
+        self.apply("{around: [lb]}")
+        self.addCleanup(drover.start_agent, "h2")
+        cli("restart", NAME, "--members", "os-2", "--yes", "--detach")
+        wait_until("the start of os-2", lambda: self.rollout()["members"][0]["state"] == "MEMBER_STATE_JOINED", 300, 0.5)
+        drover.end_agent("h2", 0)
+        wait_until("the undo", lambda: self.rollout().get("pending_undo"), 300, 1)
+        cli("rollout", "abort", NAME)
+        wait_until("the abort", lambda: self.rollout()["state"] == "ROLLOUT_STATE_ABORTED", 120, 0.5)
+        drover.end_controller(0)
+        drover.start_controller()
+        self.assertIn("the undo of hook lb for os-2 on h2", " ".join(drover.cli("status", check=False).stdout.split()))
+        self.assertEqual(pool()["os-2"], "MAINT")
+        drover.write_policy("h2")  # without the hook
+        self.addCleanup(write_policy, "h2")
+        drover.start_agent("h2")
+        wait_until("the undo", lambda: not self.rollout().get("pending_undo"), 120, 0.5)
+        self.assertEqual(pool(), ALL_UP)
+
+    def test_5_a_node_that_fails_verification_stays_out_until_an_admin_waives_the_undo(self):
+        write_policy("h2", "/bin/false")
+        self.addCleanup(write_policy, "h2")
+        drover.await_connected(HOSTS)
+        self.apply("{around: [lb], verify: [smoke]}")
+        self.assertIn("hook smoke exited with status 1", cli("restart", NAME, "--members", "os-2", "--yes", code=5))
+        self.assertEqual(pool()["os-2"], "MAINT")
+        cli("rollout", "abort", NAME)
+        wait_until("the abort", lambda: self.rollout()["state"] == "ROLLOUT_STATE_ABORTED", 120, 0.5)
+        self.assertIn("passes its verify hooks", cli("rollout", "show", NAME))
+        cli("rollout", "waive-undo", NAME, "--reason", "enabled by hand", "--yes")
+        self.assertFalse(self.rollout().get("pending_undo"))
+        self.assertEqual(pool()["os-2"], "MAINT")
+
+
+def install_client():
+    if not (CLIENT_DIRECTORY / "opensearchpy").is_dir():
+        retry("pip", lambda: run([sys.executable, "-m", "pip", "install", "--quiet", "--target", CLIENT_DIRECTORY, CLIENT]))
+    sys.path.insert(0, str(CLIENT_DIRECTORY))
+    logging.getLogger("opensearch").setLevel(logging.ERROR)
+
+
+if __name__ == "__main__":
+    if reason := check.why_not():
+        print(f"no Docker Engine can run here: {reason}")
+        sys.exit(77)
+    with exclusive():
+        install_client()
+        if not set(HOSTS) <= set(hosts.names()):
+            hosts.bring_up(len(HOSTS), "h2")
+        images.ensure(VERSIONS)
+        drover.up(sys.argv[1], HOSTS)
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
