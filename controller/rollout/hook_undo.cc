@@ -138,7 +138,6 @@ const PendingUndo* FirstBlockingUndo(const Engine& e) {
   return nullptr;
 }
 
-// On the way to a pause or an abort each undo gets one try; the others follow in the background.
 const PendingUndo* FirstUntriedUndo(const Engine& e) {
   for (const PendingUndo& undo : e.r().hooks.pending | std::views::reverse) {
     const bool untried = !undo.left_out && undo.error.empty();
@@ -174,13 +173,14 @@ void AdvanceUndo(Engine& e) {
 bool AwaitsUndo(Engine& e) {
   ReleaseNodes(e);
   const bool restores = e.r().phase == Phase::kRestoring;
-  const PendingUndo* undo = restores ? FirstUntriedUndo(e) : FirstBlockingUndo(e);
+  const bool finishes = e.r().phase == Phase::kFinishing;
+  const PendingUndo* undo = finishes ? FirstBlockingUndo(e) : FirstUntriedUndo(e);
   if (undo == nullptr || (restores && e.now() > OverdueAt(e))) {
     EndHookWait(e);
     return false;
   }
   WaitForHook(e, *undo, HookPart::kUndo);
-  if (!restores && e.Stalled(e.rules().recover_stall)) {
+  if (finishes && e.Stalled(e.rules().recover_stall)) {
     e.r().resume_phase = Phase::kFinishing;
     Pause(e, "every node is done, but " + BlockingUndo(e));
   }

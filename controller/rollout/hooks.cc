@@ -206,6 +206,9 @@ bool AwaitsHooks(Engine& e, const std::vector<int>& batch) {
     WaitForHook(e, CurrentHook(e, i), HookPart::kRun);
     return true;
   }
+  // The gate would only fail, and observing a large cluster is expensive.
+  const auto is_pending = [&e](int i) { return e.member(i).step == MemberStep::kPending; };
+  if (std::ranges::all_of(batch, is_pending) && !e.Busy(kOwnSlot) && AwaitsUndo(e)) return true;
   EndHookWait(e);
   if (failed) return AwaitsHooks(e, batch);
   const auto is_steady = [&e](int i) { return e.member(i).step == MemberStep::kThaw; };

@@ -26,7 +26,7 @@ bool BeginsVerification(Engine& e, const std::vector<int>& batch);
 
 // In every phase, also after the end: orders each undo that is due, and sets the hooks' timer.
 void AdvanceUndo(Engine& e);
-// FINISHING and RESTORING: true while the rollout waits for an undo before it goes on.
+// True while the rollout waits for an undo: in FINISHING for its success, otherwise for one try.
 bool AwaitsUndo(Engine& e);
 // What keeps the next node from stopping; empty if nothing does.
 std::string BlockingUndo(const Engine& e);

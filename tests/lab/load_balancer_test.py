@@ -50,18 +50,20 @@ def write_policy(host, smoke="/bin/true"):
     lb = ["--socket", f"{settings.BRIDGE_ADDRESS}:{ADMIN_PORT}", "--backend", "search"]
     program = str(HOME / "haproxy.py")
     hooks = {"lb": {"run": [program, "drain", *lb], "undo": [program, "enable", *lb]}, "smoke": {"run": [smoke]}}
-    drover.write_policy(host)
-    path = drover.policy_path(host)
-    write_file(path, path.read_text(encoding="utf-8") + f"hooks: {json.dumps(hooks)}\n", mode=0o600)
+    # It only creates a file; the test then reboots the lab's host.
+    actions = {"reboot": {"run": ["/usr/bin/touch", str(HOME / f"reboot-{host}")], "reboots": True}}
+    text = drover.POLICY.format(host=host, projects=hosts.folder(host) / "projects", registry=settings.REGISTRY)
+    write_file(drover.policy_path(host), f"{text}hooks: {json.dumps(hooks)}\nactions: {json.dumps(actions)}\n", mode=0o600)
+    wait_until("the agent's report", lambda: "lb, smoke" in drover.cli("host", "show", host, "-o", "json").stdout, 60, 0.5)
 
 
 class Clients(contextlib.ExitStack):
-    """One writer and one reader. A partial result counts as a failure."""
+    """One writer and one reader. A partial result is a failure too, unless a node stopped between a search's query and fetch."""
 
     def __init__(self, index):
         super().__init__()
         self.index, self.sent, self.failures, self.written = index, collections.Counter(), [], 0
-        self.done = threading.Event()
+        self.done, self.lost_fetches = threading.Event(), 0
 
     def __enter__(self):
         for request in (self.bulk, self.search):
@@ -94,6 +96,10 @@ class Clients(contextlib.ExitStack):
     def search(self, client):
         answer = client.search(index=self.index, body={"query": {"term": {"n": 1}}})
         whole = answer["_shards"]["successful"] == answer["_shards"]["total"] and not answer["timed_out"]
+        reasons = [json.dumps(failure["reason"]) for failure in answer["_shards"].get("failures", [])]
+        if reasons and all("phase/fetch" in reason or "search_context_missing" in reason for reason in reasons):
+            self.lost_fetches += 1  # no drain prevents that
+            return None
         return None if whole else answer["_shards"]
 
 
@@ -136,7 +142,8 @@ class LongLoadBalancerTest(unittest.TestCase):
         clusters.wait_complete(self.spec, 60)
         with Clients("orders") as clients:
             work()
-        print(f"RESULT {self.id().split('.')[-1]}: {len(clients.failures)} failed of {dict(clients.sent)}", flush=True)
+        print(f"RESULT {self.id().split('.')[-1]}: {len(clients.failures)} failed of {dict(clients.sent)}, "
+              f"{clients.lost_fetches} partial results from a lost fetch", flush=True)
         self.spec.client.call("POST", "/orders/_refresh")
         self.assertGreaterEqual(self.spec.client.call("GET", "/orders/_count")["count"], clients.written)
         self.spec.client.call("DELETE", "/orders")
@@ -192,7 +199,6 @@ class LongLoadBalancerTest(unittest.TestCase):
     def test_5_a_node_that_fails_verification_stays_out_until_an_admin_waives_the_undo(self):
         write_policy("h2", "/bin/false")
         self.addCleanup(write_policy, "h2")
-        drover.await_connected(HOSTS)
         self.apply("{around: [lb], verify: [smoke]}")
         self.assertIn("hook smoke exited with status 1", cli("restart", NAME, "--members", "os-2", "--yes", code=5))
         self.assertEqual(pool()["os-2"], "MAINT")

@@ -88,7 +88,7 @@ TEST(ChecksTest, WithNothingObservedOnlyChecksOfTheControllersOwnStatePass) {
   for (const CheckResult& result : RunChecks(UpgradeRequest(), HealthySpec(), world)) {
     if (result.verdict == Verdict::kPass) passed.push_back(result.id);
   }
-  EXPECT_THAT(passed, ::testing::ElementsAre("P29", "P39", "P40"));
+  EXPECT_THAT(passed, ::testing::ElementsAre("P29", "P39", "P40", "P48"));
   EXPECT_EQ(Pass("").verdict, Verdict::kNotChecked);
 }
 

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/base/capabilities.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/hook_undo.h"
 #include "tests/unit/rollout/service_runs.h"
@@ -25,6 +26,10 @@ Plan WithHooks(Plan plan) {
 class HookHosts {
  public:
   explicit HookHosts(Harness& h) : h_(h) {
+    for (HostView& host : h.world.hosts) {
+      host.capabilities.insert(capability::kHooks);
+      host.hooks = {{"silence", {}}, {"lb", {}}, {"smoke", {}}};
+    }
     h.override = [this](const Outstanding& action) { return Answer(action); };
   }
   void RunFor(Millis span) {

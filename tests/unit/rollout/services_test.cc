@@ -238,8 +238,8 @@ TEST(Services, OneThatIsSkippedKeepsTheRolloutFromSuccess) {
 TEST(Services, OnlyChecksThatConcernThemAreRun) {
   std::vector<std::string> ids;
   for (const CheckResult& check : ServicePlan(ServiceSpecOf(2)).checks) ids.push_back(check.id);
-  EXPECT_THAT(ids,
-              ElementsAre("P8", "P23", "P24", "P28", "P29", "P31", "P32", "P39", "P40", "P44"));
+  EXPECT_THAT(
+      ids, ElementsAre("P8", "P23", "P24", "P28", "P29", "P31", "P32", "P39", "P40", "P44", "P48"));
 }
 
 TEST(Services, AnOlderVersionIsRefusedWhereDataIsKept) {
