@@ -33,7 +33,7 @@ TEST(HooksKeyTest, TakesNamesAndNeverCommands) {
   const auto spec = With("hooks: {around: [silence, lb], verify: [smoke]}");
   ASSERT_TRUE(spec.ok()) << spec.status();
   EXPECT_EQ(spec->hooks, (rollout::HooksSpec{{"silence", "lb"}, {"smoke"}}));
-  EXPECT_EQ(ParseClusterFile(WriteClusterFile(*spec), "again.yaml")->hooks, spec->hooks);
+  EXPECT_EQ(ParseClusterFile(WriteClusterFile(*spec, {}), "again.yaml")->hooks, spec->hooks);
   const auto error = [](const std::string& line) { return Message(With(line).status()); };
   EXPECT_THAT(error("hooks: {around: [/bin/lb drain]}"),
               HasSubstr("2:18: hooks.around has an invalid name"));
