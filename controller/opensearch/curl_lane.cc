@@ -1,12 +1,15 @@
 #include "controller/opensearch/curl_lane.h"
 
 #include <curl/curl.h>
+#include <sys/socket.h>
 
+#include <algorithm>
 #include <atomic>
 #include <memory>
 #include <string_view>
 
 #include "controller/opensearch/cancel_scope.h"
+#include "controller/opensearch/change_guard.h"
 
 namespace drover::opensearch {
 namespace {
@@ -14,6 +17,7 @@ namespace {
 constexpr long kKeptConnections = 64;
 constexpr long kTcpProbeSeconds = 5;
 constexpr int kPollMillis = 1000;
+constexpr int kGuardedPollMillis = 200;
 
 struct Sink {
   Transfer* transfer;
@@ -29,6 +33,18 @@ size_t Collect(char* data, size_t size, size_t count, void* user) {
   }
   sink.transfer->answer.append(data, bytes);
   return bytes;
+}
+
+// The kernel must not deliver the request of a canceled call or a dead process once the network is
+// back.
+int DiscardOnClose(void*, curl_socket_t socket, curlsocktype) {
+  const linger none{1, 0};
+  ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &none, sizeof(none));
+  return CURL_SOCKOPT_OK;
+}
+
+bool MayChangeCluster(const Transfer& transfer) {
+  return transfer.method != "GET" && transfer.method != "HEAD";
 }
 
 void SetBlob(CURL* easy, CURLoption option, const std::string& bytes) {
@@ -87,7 +103,15 @@ class Handle {
 
   CURL* easy() const { return easy_; }
 
+  // The request may have been sent.
+  void Interrupt() {
+    if (finished_) return;
+    Finish(CURLE_ABORTED_BY_CALLBACK);
+    transfer_.curl_detail = "the controller could not renew its lease";
+  }
+
   void Finish(CURLcode code) {
+    finished_ = true;
     transfer_.curl_code = static_cast<int>(code);
     transfer_.curl_detail = error_;
     long os_errno = 0;
@@ -153,6 +177,7 @@ class Handle {
 
   void SetConnection(const ConnectionSettings& settings) {
     curl_easy_setopt(easy_, CURLOPT_NOSIGNAL, 1L);
+    if (ChangesAreGuarded()) curl_easy_setopt(easy_, CURLOPT_SOCKOPTFUNCTION, &DiscardOnClose);
     curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, static_cast<long>(transfer_.timeout.count()));
     curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS,
                      static_cast<long>(transfer_.connect_timeout.count()));
@@ -191,6 +216,7 @@ class Handle {
   char error_[CURL_ERROR_SIZE] = {};
   Sink sink_;
   Transfer& transfer_;
+  bool finished_ = false;
 };
 
 void TakeEnded(CURLM* multi) {
@@ -222,6 +248,9 @@ CurlLane::~CurlLane() { curl_multi_cleanup(static_cast<CURLM*>(multi_)); }
 void CurlLane::Run(const ConnectionSettings& settings, size_t answer_limit,
                    std::vector<Transfer>& transfers) {
   CURLM* multi = static_cast<CURLM*>(multi_);
+  const bool guarded = ChangesAreGuarded() && std::ranges::any_of(transfers, MayChangeCluster);
+  // An outage of the database delays a change instead of failing it.
+  if (guarded) AwaitMayChange();
   std::vector<std::unique_ptr<Handle>> handles;
   for (Transfer& transfer : transfers) {
     transfer.curl_code = static_cast<int>(CURLE_FAILED_INIT);
@@ -230,9 +259,14 @@ void CurlLane::Run(const ConnectionSettings& settings, size_t answer_limit,
   }
   int running = 1;
   while (running > 0 && !CancelScope::IsCanceled()) {
+    if (guarded && !MayChange()) {
+      for (const auto& handle : handles) handle->Interrupt();
+      break;
+    }
     if (curl_multi_perform(multi, &running) != CURLM_OK) break;
     TakeEnded(multi);
-    if (running > 0) curl_multi_poll(multi, nullptr, 0, kPollMillis, nullptr);
+    if (running > 0)
+      curl_multi_poll(multi, nullptr, 0, guarded ? kGuardedPollMillis : kPollMillis, nullptr);
   }
   // Only after a cancellation or an error of the handle is anything left in it; removing twice is
   // harmless.
