@@ -4,7 +4,11 @@
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/security/tls_credentials_options.h>
+#include <netdb.h>
 
+#include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "common/rpc/limits.h"
@@ -37,6 +41,26 @@ grpc::ChannelArguments ClientArguments() {
   return arguments;
 }
 
+// Whether the host of "host:port" has several addresses of one family.
+bool NamesSeveralMachines(const std::string& address) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  const std::string host = address.substr(0, address.rfind(':'));
+  if (host.find(':') != std::string::npos ||
+      ::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0)
+    return false;
+  std::map<int, std::set<std::string>> by_family;
+  bool several = false;
+  for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
+    std::set<std::string>& known = by_family[entry->ai_family];
+    known.emplace(reinterpret_cast<const char*>(entry->ai_addr), entry->ai_addrlen);
+    several |= known.size() > 1;
+  }
+  ::freeaddrinfo(found);
+  return several;
+}
+
 std::shared_ptr<grpc::ServerCredentials> FromProvider(
     std::shared_ptr<grpc::experimental::CertificateProviderInterface> provider) {
   grpc::experimental::TlsServerCredentialsOptions options(std::move(provider));
@@ -57,6 +81,9 @@ std::shared_ptr<grpc::Channel> MakeTlsChannel(const std::string& address,
   options.pem_cert_chain = identity.certificate_chain;
   grpc::ChannelArguments arguments = ClientArguments();
   arguments.SetSslTargetNameOverride(kControllerName);
+  // Of several controllers, only the leader listens. This policy dials all at once, where the
+  // default would wait for a dead machine first.
+  if (NamesSeveralMachines(address)) arguments.SetLoadBalancingPolicyName("round_robin");
   return grpc::CreateCustomChannel(address, grpc::SslCredentials(options), arguments);
 }
 
