@@ -37,11 +37,13 @@
 #include "controller/fleet/authority.h"
 #include "controller/fleet/gateway.h"
 #include "controller/fleet/operators.h"
+#include "controller/lifecycle/commands.h"
+#include "controller/lifecycle/leader_watch.h"
+#include "controller/lifecycle/standby.h"
 #include "controller/metrics/numbers.h"
 #include "controller/opensearch/ask_urls.h"
 #include "controller/opensearch/cluster_api.h"
-#include "controller/store/backup.h"
-#include "controller/store/backup_note.h"
+#include "controller/store/postgres.h"
 #include "controller/store/store.h"
 
 namespace drover {
@@ -93,8 +95,11 @@ void Notify(const std::string& state) {
   }
 }
 
-fleet::AuthorityOptions AuthorityOptionsOf(const config::Config& config) {
+fleet::AuthorityOptions AuthorityOptionsOf(const config::Config& config,
+                                           const store::CertificateAuthority& ca) {
   fleet::AuthorityOptions options;
+  options.ca_key = ca.key;
+  options.ca_certificate = ca.certificate;
   options.folder = config.data_folder;
   options.fleet_name = config.fleet;
   if (const auto address = config::SplitAddress(config.agent_address); address.ok()) {
@@ -141,6 +146,12 @@ driver::LiveCoordinator::SpecFinder FindSpecIn(store::ClusterStore& clusters) {
 // The epoch of this start, and the last one's for the gateway's look at the agents' epochs.
 StatusOr<fleet::GatewayOptions> TakeEpoch(store::EpochStore& epochs, bool take_over, Time now) {
   DROVER_ASSIGN_OR_RETURN(const store::EpochHistory history, epochs.Epochs());
+  if (history.moved && !take_over) {
+    return MakeStatus(
+        kFencedCode,
+        "the fleet was moved out of this database with drover-controller backup --move. If that "
+        "backup is not in use, cancel the move: start this controller once with --take-over");
+  }
   if (history.fenced_by != 0 && !take_over) {
     return MakeStatus(kFencedCode,
                       "another controller has taken over the agents, with epoch " +
@@ -162,6 +173,8 @@ struct Controller {
   config::Config config;
   SystemClock clock;
   std::unique_ptr<store::Store> store;
+  store::Lease* lease = nullptr;  // only on PostgreSQL, like the CA
+  store::CertificateAuthority ca;
   std::unique_ptr<driver::Retention> retention;
   std::unique_ptr<fleet::Authority> authority;
   std::unique_ptr<fleet::Operators> operators;
@@ -172,16 +185,20 @@ struct Controller {
   std::unique_ptr<api::ControlServer> control;
   std::unique_ptr<grpc::Server> server;
   std::unique_ptr<fleet::AgentPort> agent_port;
+  // Destroyed before the threads that may wait for the lease are joined.
+  std::unique_ptr<lifecycle::LeaderWatch> leader_watch;
   std::mutex fenced_mutex;
   std::optional<fleet::Fenced> fenced;  // guarded by fenced_mutex
 
+  Status OpenStore(const sigset_t& signals, const lifecycle::Restarter& restarter);
   Status Build();
+  std::string Problem();
   void MakeControl(const jobs::Parts& parts);
   Status Serve();
   void Shutdown();
   // Says to everyone why, and leaves the process: nothing of it must act any more, and everything
-  // that counts is durable.
-  [[noreturn]] void LeaveFenced(const sigset_t& signals);
+  // that counts is durable. Returns if the signal was left over from before a restart.
+  void LeaveIfFenced(const sigset_t& signals, const lifecycle::Restarter& restarter);
 };
 
 void Controller::MakeControl(const jobs::Parts& parts) {
@@ -191,18 +208,44 @@ void Controller::MakeControl(const jobs::Parts& parts) {
   options.campaigns = campaigns.get();
   options.attention = store.get();
   options.ca_expires_at = authority->expires_at();
-  options.metrics = [this] { return numbers->Text(); };
+  options.metrics = [this] {
+    return numbers->Text() + (leader_watch ? leader_watch->Metrics() : "");
+  };
   options.count = [this](const std::string& rpc, grpc::StatusCode code, Millis took) {
     numbers->CountCall(rpc, code, took);
   };
   control = std::make_unique<api::ControlServer>(parts, *operators, options);
 }
 
+Status Controller::OpenStore(const sigset_t& signals, const lifecycle::Restarter& restarter) {
+  if (!config.database) {
+    DROVER_ASSIGN_OR_RETURN(store, store::OpenStore(config.data_folder));
+    return config.replace_lost_ca ? OkStatus() : CheckCaNotLost(*store, config.data_folder);
+  }
+  DROVER_ASSIGN_OR_RETURN(store::Term term, lifecycle::StandBy(config, signals, restarter));
+  store = std::move(term.store);
+  lease = term.lease;
+  ca = std::move(term.ca);
+  DROVER_ASSIGN_OR_RETURN(leader_watch, lifecycle::LeaderWatch::Start(*lease, restarter));
+  return OkStatus();
+}
+
+std::string Controller::Problem() {
+  std::string problem = lease == nullptr ? "" : lease->Problem();
+  if (problem.empty()) return agent_port->Problem();
+  problem += ". Rollouts wait until it is back.";
+  for (const rollout::Rollout& open : coordinator->OpenInMemory()) {
+    problem +=
+        " Rollout " + open.id.str() + " of " + open.plan->request.cluster + " is " +
+        rollout::Name(open.phase) +
+        (open.cleanup.SettingsToRestore().empty() ? "." : ", with changed cluster settings.");
+  }
+  return problem;
+}
+
 Status Controller::Build() {
-  DROVER_ASSIGN_OR_RETURN(store, store::OpenStore(config.data_folder));
   DROVER_RETURN_IF_ERROR(api::ClaimSocket(config.control_socket));
-  if (!config.replace_lost_ca) DROVER_RETURN_IF_ERROR(CheckCaNotLost(*store, config.data_folder));
-  DROVER_ASSIGN_OR_RETURN(authority, fleet::Authority::Open(AuthorityOptionsOf(config), clock));
+  DROVER_ASSIGN_OR_RETURN(authority, fleet::Authority::Open(AuthorityOptionsOf(config, ca), clock));
   DROVER_ASSIGN_OR_RETURN(
       operators, fleet::Operators::Make(*authority, *store, clock, config.renewable_certificates));
   DROVER_ASSIGN_OR_RETURN(fleet::GatewayOptions options,
@@ -247,7 +290,7 @@ Status Controller::Build() {
   parts.write_cluster_file = clusterfile::WriteClusterFile;
   parts.clock = &clock;
   parts.info = {BuildVersion(),       clock.Now(),        options.epoch,
-                config.agent_address, config.data_folder, [this] { return agent_port->Problem(); }};
+                config.agent_address, config.data_folder, [this] { return Problem(); }};
   campaigns = std::make_unique<driver::LiveCampaigns>(
       *store, *coordinator, [this] { return gateway->Hosts(); },
       [](const std::string& url) { return opensearch::AskUrls({}, {url}).front(); }, clock);
@@ -289,6 +332,7 @@ Status Controller::Serve() {
 }
 
 void Controller::Shutdown() {
+  if (leader_watch) leader_watch->StopWaiting();
   server->GetHealthCheckService()->SetServingStatus(false);
   agent_port->Stop();
   gateway->Shutdown();
@@ -306,23 +350,28 @@ void Controller::Shutdown() {
   coordinator.reset();
 }
 
-void Controller::LeaveFenced(const sigset_t& signals) {
+void Controller::LeaveIfFenced(const sigset_t& signals, const lifecycle::Restarter& restarter) {
   fleet::Fenced by;
   {
     const std::lock_guard lock(fenced_mutex);
+    if (!fenced) return;
     by = *fenced;
   }
-  LogError(kRoom, by.Text());
-  Notify("STOPPING=1\nSTATUS=" + by.Text());
   control->Refuse(FailedPrecondition(by.Text()));
   // 0: unknown, but above this one's.
   const Status recorded = store->RecordFenced(by.epoch != 0 ? by.epoch : by.own_epoch + 1);
+  // Without the lease, the other controller is probably just the next leader.
+  if (!recorded.ok() && lease != nullptr) {
+    restarter.Restart("host " + by.host + " has connected to a newer controller");
+  }
+  LogError(kRoom, by.Text());
+  Notify("STOPPING=1\nSTATUS=" + by.Text());
   if (!recorded.ok()) LogError(kRoom, Message(recorded));
   ::sigtimedwait(&signals, nullptr, &kFencedNotice);
   std::_Exit(kFencedExit);
 }
 
-int Run(const config::Config& config) {
+int Run(const config::Config& config, lifecycle::Restarter& restarter) {
   const sigset_t signals = BlockSignals();
   rpc::SetUpGrpc();
   // Held to the end of the process: the last gRPC object to go would wait 10 s for gRPC's own
@@ -332,6 +381,9 @@ int Run(const config::Config& config) {
   RaiseOpenFiles();
   Controller controller;
   controller.config = config;
+  if (const Status status = controller.OpenStore(signals, restarter); !status.ok()) {
+    return status.code() == StatusCode::kCancelled ? 0 : Fail(status);
+  }
   if (const Status status = controller.Build(); !status.ok()) return Fail(status);
   if (const Status status = controller.Serve(); !status.ok()) return Fail(status);
   LogInfo(kRoom, std::string("drover-controller ") + BuildVersion() + " serves agents on " +
@@ -339,38 +391,20 @@ int Run(const config::Config& config) {
                      ") and operators on " + config.control_socket);
   Notify("READY=1");
   int signal = 0;
-  sigwait(&signals, &signal);
-  if (signal == kFencedSignal) controller.LeaveFenced(signals);
+  do {
+    sigwait(&signals, &signal);
+    if (signal == kFencedSignal) controller.LeaveIfFenced(signals, restarter);
+  } while (signal == kFencedSignal);
+  restarter.Disable();
   LogInfo(kRoom, std::string("stopping on ") + ::strsignal(signal));
   Notify("STOPPING=1");
   controller.Shutdown();
   return 0;
 }
 
-int RunBackUp(const config::CommandLine& command) {
-  const std::string& folder = command.config.data_folder;
-  const Status status = store::BackUp(folder, fleet::AuthorityFiles(), command.file, command.force);
-  if (!status.ok()) return Fail(status);
-  // For the metrics of the controller that runs; the backup is good without it.
-  if (const Status noted = store::NoteBackup(folder, SystemClock().Now()); !noted.ok()) {
-    std::cerr << "drover-controller: the backup could not be recorded for the metrics: "
-              << Message(noted) << "\n";
-  }
-  std::cout << "backed up " << folder << " to " << command.file
-            << "\nThe backup contains the private key of the fleet's certificate authority. Store "
-               "it securely.\n";
-  return 0;
-}
-
-int RunRestore(const config::CommandLine& command) {
-  const std::string& folder = command.config.data_folder;
-  const Status status = store::Restore(command.file, folder);
-  if (!status.ok()) return Fail(status);
-  std::cout << "restored " << folder << " from " << command.file
-            << "\nGive it to the user that runs drover-controller (chown -R drover: " << folder
-            << "), make sure that the old controller is permanently stopped, and start this "
-               "one.\nCampaigns in the backup continue, even if they were paused or aborted since. "
-               "Check drover rollout ls before the agents reconnect.\n";
+int Report(const StatusOr<std::string>& outcome) {
+  if (!outcome.ok()) return Fail(outcome.status());
+  std::cout << *outcome;
   return 0;
 }
 
@@ -382,12 +416,15 @@ int main(int argc, char** argv) {
       drover::config::ReadCommandLine(argc, argv, drover::BuildVersion());
   if (command.exit_code) return *command.exit_code;
   switch (command.command) {
+    case drover::config::Command::kInit:
+      return drover::Report(drover::lifecycle::InitCommand(command));
     case drover::config::Command::kBackUp:
-      return drover::RunBackUp(command);
+      return drover::Report(drover::lifecycle::BackupCommand(command));
     case drover::config::Command::kRestore:
-      return drover::RunRestore(command);
+      return drover::Report(drover::lifecycle::RestoreCommand(command));
     case drover::config::Command::kServe:
       break;
   }
-  return drover::Run(command.config);
+  drover::lifecycle::Restarter restarter(argc, argv);
+  return drover::Run(command.config, restarter);
 }

@@ -112,6 +112,7 @@ set(CPACK_COMPONENT_AGENT_DESCRIPTION
  Dials its controller, never listens, and does only what /etc/drover/agent.yaml allows.")
 set(CPACK_DEBIAN_CONTROLLER_PACKAGE_DEPENDS "systemd | adduser, ca-certificates, tzdata")
 set(CPACK_DEBIAN_CONTROLLER_PACKAGE_RECOMMENDS drover)
+set(CPACK_DEBIAN_CONTROLLER_PACKAGE_SUGGESTS "libpq5 (>= 14)") # loaded only with the database setting
 set(CPACK_COMPONENT_CONTROLLER_DESCRIPTION
     "upgrades and restarts OpenSearch clusters on Docker Compose hosts
  Takes the snapshot, then stops, changes and starts the members in the safe order.")

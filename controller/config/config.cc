@@ -20,12 +20,37 @@ const std::map<std::string, LogLevel> kLogLevels = {{"debug", LogLevel::kDebug},
 
 constexpr char kKnownKeys[] =
     "data_folder, agent_listen, agent_address, control_socket, control_group, fleet, keep_events, "
-    "keep_plans, keep_rollouts, log_level, reflection, health_interval, renewable_certificates";
+    "keep_plans, keep_rollouts, log_level, reflection, health_interval, renewable_certificates, "
+    "database";
 // Somebody is to have read them.
 constexpr Millis kKeepEventsMin{3'600'000};
 
 std::string Where(const std::string& file_name, const YAML::Mark& mark) {
   return file_name + ":" + std::to_string(mark.line + 1) + ":" + std::to_string(mark.column + 1);
+}
+
+// Errors quote no value, because it may contain a password.
+StatusOr<Database> ParseDatabase(const std::string& file_name, const YAML::Node& node) {
+  Database database;
+  const std::map<std::string, std::string*> keys = {{"url", &database.url},
+                                                    {"password_file", &database.password_file},
+                                                    {"fleet_key_file", &database.fleet_key_file}};
+  const auto wrong = [&](const YAML::Node& at, const std::string& problem) {
+    return InvalidArgument(Where(file_name, at.Mark()) + ": database" + problem);
+  };
+  const std::string expected = " takes the keys url, password_file and fleet_key_file";
+  if (!node.IsMap()) return wrong(node, expected);
+  for (const auto& entry : node) {
+    const auto key = keys.find(entry.first.Scalar());
+    if (key == keys.end()) return wrong(entry.first, expected);
+    if (!entry.second.IsScalar()) return wrong(entry.first, "." + key->first + " must be a string");
+    *key->second = entry.second.Scalar();
+    if (key->first != "url" && !key->second->starts_with('/')) {
+      return wrong(entry.second, "." + key->first + " must be an absolute path");
+    }
+  }
+  if (database.url.empty()) return wrong(node, " needs a url");
+  return database;
 }
 
 Status SetKey(const std::string& file_name, const std::string& key, const YAML::Node& key_node,
@@ -67,6 +92,8 @@ Status SetKey(const std::string& file_name, const std::string& key, const YAML::
         return yaml::WrongValue(file_name, name, key, "the name of an operator certificate");
       config->renewable_certificates.push_back(name.Scalar());
     }
+  } else if (key == "database") {
+    DROVER_ASSIGN_OR_RETURN(config->database, ParseDatabase(file_name, value));
   } else if (key == "reflection") {
     return yaml::ReadBool(file_name, value, key, &config->reflection);
   } else {
@@ -172,15 +199,23 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
   app.add_flag("--replace-lost-ca", flags.replace_lost_ca,
                "Create a new CA if ca.pem is missing. Every host must then be re-enrolled");
   app.fallthrough();
+  CLI::App* const init = app.add_subcommand("init",
+                                            "Create a new fleet in an empty PostgreSQL database, "
+                                            "and the fleet key. Not needed with SQLite.");
+  init->footer("Example:\n  drover-controller init");
   CLI::App* const backup = app.add_subcommand(
       "backup",
       "Back up the controller to one file, whether or not it is running. Keep the file secret: it "
       "contains the CA key, which can issue agent and operator certificates.");
   backup->add_option("file", out.file, "Backup file to create (mode 0600)")->required();
   backup->add_flag("--force", out.force, "Overwrite the file if it exists");
+  backup->add_flag("--move", out.move,
+                   "Move the fleet: require that no controller runs, and let none start on this "
+                   "database afterwards");
   CLI::App* const restore =
       app.add_subcommand("restore",
-                         "Restore a backup into an empty data directory. Stop the old controller "
+                         "Restore a backup into an empty data directory, or the configured "
+                         "PostgreSQL database. Stop the old controller "
                          "first: the restored one takes over the agents when it starts.");
   restore->add_option("file", out.file, "File written by drover-controller backup")->required();
   app.footer("Example:\n  drover-controller --advertise controller.example:7441");
@@ -194,6 +229,7 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
     out.exit_code = code == 0 ? 0 : 2;
     return out;
   }
+  if (init->parsed()) out.command = Command::kInit;
   if (backup->parsed()) out.command = Command::kBackUp;
   if (restore->parsed()) out.command = Command::kRestore;
   StatusOr<Config> config = Combine(flags, path->count() > 0);

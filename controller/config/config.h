@@ -12,7 +12,16 @@
 
 namespace drover::config {
 
+// A PostgreSQL database. The store checks the URL, which must not be printed before that.
+struct Database {
+  std::string url;
+  std::string password_file;
+  std::string fleet_key_file = "/etc/drover/fleet.key";
+};
+
 struct Config {
+  // Unset: SQLite in the data directory.
+  std::optional<Database> database;
   std::string data_folder = "/var/lib/drover";
   // Where the controller listens for agents and for operators with a certificate.
   std::string agent_listen = "0.0.0.0:7441";
@@ -48,7 +57,7 @@ inline constexpr char kDefaultConfigPath[] = "/etc/drover/controller.yaml";
 // and what was expected; an unknown key is one.
 StatusOr<Config> ParseConfig(const std::string& text, const std::string& file_name);
 
-enum class Command { kServe, kBackUp, kRestore };
+enum class Command { kServe, kInit, kBackUp, kRestore };
 
 // What main does with the command line.
 struct CommandLine {
@@ -56,6 +65,7 @@ struct CommandLine {
   Command command = Command::kServe;
   std::string file;    // of the backup
   bool force = false;  // of the backup: replace the file
+  bool move = false;   // of the backup: no controller may start on the source afterwards
   // Set where the program has nothing to run: help, version or a wrong flag; with the exit code.
   std::optional<int> exit_code;
 };

@@ -42,6 +42,15 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   void KeepEvents(Millis age);
   // Ends the loop; rollouts go on when the controller starts again.
   void Stop();
+  // The open rollouts, without a call to the store.
+  std::vector<rollout::Rollout> OpenInMemory() {
+    const auto copy = [this] {
+      std::vector<rollout::Rollout> open;
+      for (const RolloutId& id : driver_->Active()) open.push_back(*driver_->Find(id));
+      return open;
+    };
+    return loop_.Call<std::vector<rollout::Rollout>>(copy, {});
+  }
 
   StatusOr<rollout::World> Observe(const std::string& cluster) override;
   StatusOr<std::vector<rollout::CheckResult>> Check(const rollout::PlanRequest& request) override;

@@ -18,10 +18,13 @@ namespace {
 using crypto::kBackdate;
 constexpr size_t kFleetNameMax = 48;
 
-bool IsFleetName(const std::string& name) {
+Status CheckFleetName(const std::string& name) {
   constexpr char kAllowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-";
-  return !name.empty() && name.size() <= kFleetNameMax &&
-         name.find_first_not_of(kAllowed) == std::string::npos;
+  if (name.size() <= kFleetNameMax && name.find_first_not_of(kAllowed) == std::string::npos) {
+    return OkStatus();
+  }
+  return InvalidArgument("the fleet name \"" + name +
+                         "\" is not 1 to 48 letters, digits and dashes");
 }
 
 // Empty where there is no such file.
@@ -66,6 +69,13 @@ std::vector<std::string> ServerNames(const AuthorityOptions& options) {
 
 }  // namespace
 
+StatusOr<std::string> MakeCaCertificate(const std::string& key, const std::string& fleet_name,
+                                        Time now) {
+  DROVER_RETURN_IF_ERROR(CheckFleetName(fleet_name));
+  const std::string name = fleet_name.empty() ? "fleet-" + crypto::RandomHex(4) : fleet_name;
+  return crypto::MakeAuthority(key, name, now - kBackdate, now + rpc::kAuthorityLife);
+}
+
 std::vector<std::string> AuthorityFiles() {
   return {"ca.key", "ca.pem", "controller.key", "controller.pem"};
 }
@@ -75,10 +85,7 @@ Authority::Authority(const AuthorityOptions& options, Clock& clock)
 
 StatusOr<std::unique_ptr<Authority>> Authority::Open(const AuthorityOptions& options,
                                                      Clock& clock) {
-  if (!options.fleet_name.empty() && !IsFleetName(options.fleet_name)) {
-    return InvalidArgument("the fleet name \"" + options.fleet_name +
-                           "\" is not 1 to 48 letters, digits and dashes");
-  }
+  DROVER_RETURN_IF_ERROR(CheckFleetName(options.fleet_name));
   DROVER_RETURN_IF_ERROR(MakeFolder(options.folder));
   std::unique_ptr<Authority> authority(new Authority(options, clock));
   DROVER_RETURN_IF_ERROR(authority->OpenAuthority());
@@ -88,8 +95,7 @@ StatusOr<std::unique_ptr<Authority>> Authority::Open(const AuthorityOptions& opt
 }
 
 // The key is written before the certificate: a crash in between leaves a key that nobody knows yet.
-Status Authority::OpenAuthority() {
-  const Time now = clock_.Now();
+Status Authority::ReadOrMakeCa() {
   DROVER_ASSIGN_OR_RETURN(certificate_, ReadIfThere(Path("ca.pem")));
   std::error_code error;
   if (!certificate_.empty() && !std::filesystem::exists(Path("ca.key"), error)) {
@@ -98,14 +104,20 @@ Status Authority::OpenAuthority() {
                               "backup: a new CA would lock out every enrolled host");
   }
   DROVER_ASSIGN_OR_RETURN(key_, ReadOrMakeKey(Path("ca.key")));
-  if (certificate_.empty()) {
-    const std::string name =
-        options_.fleet_name.empty() ? "fleet-" + crypto::RandomHex(4) : options_.fleet_name;
-    DROVER_ASSIGN_OR_RETURN(certificate_, crypto::MakeAuthority(key_, name, now - kBackdate,
-                                                                now + rpc::kAuthorityLife));
-    DROVER_RETURN_IF_ERROR(WriteFileAtomically(Path("ca.pem"), certificate_, 0644));
-    LogInfo("fleet", "created the CA of fleet " + name + " in " + options_.folder);
-  }
+  if (!certificate_.empty()) return OkStatus();
+  DROVER_ASSIGN_OR_RETURN(certificate_, MakeCaCertificate(key_, options_.fleet_name, clock_.Now()));
+  DROVER_RETURN_IF_ERROR(WriteFileAtomically(Path("ca.pem"), certificate_, 0644));
+  DROVER_ASSIGN_OR_RETURN(const auto made, crypto::ReadCertificate(certificate_));
+  LogInfo("fleet", "created the CA of fleet " + made.common_name + " in " + options_.folder);
+  return OkStatus();
+}
+
+Status Authority::OpenAuthority() {
+  const Time now = clock_.Now();
+  key_ = options_.ca_key;
+  certificate_ = options_.ca_certificate;
+  DROVER_RETURN_IF_ERROR(key_.empty() ? ReadOrMakeCa()
+                                      : WriteFileAtomically(Path("ca.pem"), certificate_, 0644));
   const auto info = crypto::ReadCertificate(certificate_);
   if (!info.ok()) return FailedPrecondition(Path("ca.pem") + ": " + Message(info.status()));
   if (!crypto::CertificateFitsKey(certificate_, key_)) {

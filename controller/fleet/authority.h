@@ -24,6 +24,9 @@ struct AuthorityOptions {
   // Names of the controller in its certificate beside rpc::kControllerName.
   std::vector<std::string> dns_names;
   std::vector<std::string> ip_addresses;  // as inet_ntop writes them
+  // A CA from the database, in PEM. Its key is not written to the folder. Empty: the folder has it.
+  std::string ca_key = {};
+  std::string ca_certificate = {};
 };
 
 struct IssuedCertificate {
@@ -31,6 +34,10 @@ struct IssuedCertificate {
   std::string serial_hex;
   Time not_after{};
 };
+
+// The certificate of a new CA. `fleet_name` is as in AuthorityOptions.
+StatusOr<std::string> MakeCaCertificate(const std::string& key, const std::string& fleet_name,
+                                        Time now);
 
 // The names of the files in the folder; what a backup must hold. Keys are among them.
 std::vector<std::string> AuthorityFiles();
@@ -76,6 +83,7 @@ class Authority {
   Authority(const AuthorityOptions& options, Clock& clock);
   StatusOr<IssuedCertificate> Issue(const std::string& request_pem, const PeerIdentity& identity,
                                     const std::string& common_name, Millis life);
+  Status ReadOrMakeCa();
   Status OpenAuthority();
   Status OpenServerKey();
   std::string Path(const std::string& name) const { return options_.folder + "/" + name; }

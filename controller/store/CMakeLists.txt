@@ -17,10 +17,19 @@ drover_room(drover_store
     fleet.cc
     open_store.cc
     operators.cc
+    postgres/begin_term.cc
+    postgres/connection.cc
+    postgres/copy_tables.cc
+    postgres/fleet_tables.cc
+    postgres/leadership.cc
+    postgres/leased_database.cc
+    postgres/libpq.cc
+    postgres/postgres_database.cc
+    postgres/settings.cc
     records.cc
     rollouts.cc
     schema.cc
     timings.cc
     vitals.cc
   DEPENDS drover_campaign drover_rollout drover_base
-  PRIVATE_DEPENDS drover_store_proto)
+  PRIVATE_DEPENDS drover_crypto drover_store_proto ${CMAKE_DL_LIBS})

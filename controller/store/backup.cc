@@ -8,13 +8,17 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <system_error>
 
 #include "SQLiteCpp/Backup.h"
 #include "common/base/files.h"
+#include "common/base/log.h"
 #include "controller/store/data_folder.h"
 #include "controller/store/database.h"
+#include "controller/store/postgres/copy_tables.h"
+#include "controller/store/postgres/fleet_tables.h"
 #include "controller/store/schema.h"
 
 namespace drover::store {
@@ -103,18 +107,15 @@ void Copy(SQLite::Database& from, SQLite::Database& to) {
   to.exec("PRAGMA journal_mode = DELETE");
 }
 
-Status AddSideFiles(SQLite::Database& to, const std::string& folder,
-                    const std::vector<std::string>& names) {
+void AddSideFiles(SQLite::Database& to, const std::map<std::string, std::string>& files) {
   to.exec("CREATE TABLE side_files (name TEXT PRIMARY KEY, bytes BLOB NOT NULL)");
   SQLite::Statement add(to, "INSERT INTO side_files VALUES (?1, ?2)");
-  for (const std::string& name : names) {
-    DROVER_ASSIGN_OR_RETURN(const std::string bytes, ReadFile(folder + "/" + name));
+  for (const auto& [name, bytes] : files) {
     add.bind(1, name);
     add.bind(2, static_cast<const void*>(bytes.data()), static_cast<int>(bytes.size()));
     add.exec();
     add.reset();
   }
-  return OkStatus();
 }
 
 Status WriteSideFiles(SQLite::Database& from, const std::string& folder) {
@@ -130,15 +131,57 @@ Status WriteSideFiles(SQLite::Database& from, const std::string& folder) {
   return OkStatus();
 }
 
-// Takes the keys out of the copy, and marks it. Join tokens expire, because they may have been used
-// or revoked since the backup.
+// Marks a restored database. Join tokens expire, because they may have been used or revoked since
+// the backup.
+constexpr char kMarkRestored[] =
+    "UPDATE tokens SET expires_at_ms = unixepoch() * 1000 WHERE expires_at_ms > unixepoch() * 1000;"
+    "DELETE FROM counters WHERE name IN ('restored', 'moved');"
+    "INSERT INTO counters VALUES ('restored', 1)";
+
+// Takes the keys out of the copy, and marks it.
 void MakeData(SQLite::Database& copy) {
-  copy.exec(
-      "PRAGMA secure_delete = ON;"
-      "DROP TABLE side_files;"
-      "UPDATE tokens SET expires_at_ms = min(expires_at_ms, unixepoch() * 1000);"
-      "INSERT OR REPLACE INTO counters VALUES ('restored', 1);"
-      "VACUUM");
+  copy.exec("PRAGMA secure_delete = ON; DROP TABLE side_files");
+  copy.exec(kMarkRestored);
+  copy.exec("VACUUM");
+}
+
+StatusOr<SQLite::Database> OpenBackup(const std::string& file) {
+  std::error_code error;
+  if (!fs::exists(file, error)) return NotFound("there is no file " + file);
+  SQLite::Database backup(file, SQLite::OPEN_READONLY, kBackupBusyTimeoutMs);
+  DROVER_RETURN_IF_ERROR(CheckWhole(backup, file));
+  DROVER_RETURN_IF_ERROR(CheckSchema(backup, file));
+  if (backup.tableExists("side_files")) return backup;
+  return FailedPrecondition(file + " was not created by drover-controller backup");
+}
+
+StatusOr<std::unique_ptr<NewFile>> NewBackupFile(const std::string& file, bool force) {
+  std::error_code error;
+  if (force || !fs::exists(file, error)) return NewFile::Make(file);
+  return AlreadyExists(file + " exists: choose another name, or replace it with --force");
+}
+
+Status WritePostgresBackup(const PostgresOptions& source, Database& from, const std::string& path) {
+  from.Execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
+  DROVER_ASSIGN_OR_RETURN(const CertificateAuthority ca, ReadFleetCa(source, from));
+  DROVER_ASSIGN_OR_RETURN(const int version, KnownSchemaOf(&from));
+  const auto rows = WrapSqlite(path, SQLite::Database(path, SQLite::OPEN_READWRITE));
+  DROVER_RETURN_IF_ERROR(rows->InTransaction([&] {
+    for (int step = 1; step <= version; ++step) ApplySchemaStep(rows.get(), step);
+    CopyFromPostgres(from, *rows);
+    return OkStatus();
+  }));
+  from.Execute("COMMIT");
+  SQLite::Database to(path, SQLite::OPEN_READWRITE);
+  AddSideFiles(to, {{"ca.key", ca.key}, {"ca.pem", ca.certificate}});
+  return CheckWhole(to, source.url);
+}
+
+StatusOr<std::string> SideFile(Database& backup, const std::string& name) {
+  Statement read(backup, "SELECT bytes FROM side_files WHERE name = ?1");
+  Use row(read, name);
+  if (row.Next()) return row.Text(0);
+  return DataLoss(backup.name() + " has no " + name + ": use another backup");
 }
 
 Status WriteBackup(const std::string& source, const std::string& folder,
@@ -147,7 +190,11 @@ Status WriteBackup(const std::string& source, const std::string& folder,
   SQLite::Database to(path, SQLite::OPEN_READWRITE, kBackupBusyTimeoutMs);
   Copy(from, to);
   DROVER_RETURN_IF_ERROR(CheckSchema(to, source));
-  DROVER_RETURN_IF_ERROR(AddSideFiles(to, folder, side_files));
+  std::map<std::string, std::string> files;
+  for (const std::string& name : side_files) {
+    DROVER_ASSIGN_OR_RETURN(files[name], ReadFile(folder + "/" + name));
+  }
+  AddSideFiles(to, files);
   return CheckWhole(to, source);
 }
 
@@ -160,10 +207,7 @@ Status BackUp(const std::string& folder, const std::vector<std::string>& side_fi
   if (fs::file_size(source, error) == 0 || error) {
     return NotFound("there is no database " + source + ": nothing to back up");
   }
-  if (!force && fs::exists(file, error)) {
-    return AlreadyExists(file + " exists: choose another name, or replace it with --force");
-  }
-  DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> made, NewFile::Make(file));
+  DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> made, NewBackupFile(file, force));
   DROVER_RETURN_IF_ERROR(
       Catching(source, [&] { return WriteBackup(source, folder, side_files, made->path()); }));
   return made->GiveName(force);
@@ -171,18 +215,12 @@ Status BackUp(const std::string& folder, const std::vector<std::string>& side_fi
 
 Status Restore(const std::string& file, const std::string& folder) {
   std::error_code error;
-  if (!fs::exists(file, error)) return NotFound("there is no file " + file);
   if (fs::exists(folder, error) && !fs::is_empty(folder, error)) {
     return FailedPrecondition("the data directory " + folder +
                               " is not empty: move its contents first; nothing was changed");
   }
   return Catching(file, [&]() -> Status {
-    SQLite::Database from(file, SQLite::OPEN_READONLY, kBackupBusyTimeoutMs);
-    DROVER_RETURN_IF_ERROR(CheckWhole(from, file));
-    DROVER_RETURN_IF_ERROR(CheckSchema(from, file));
-    if (!from.tableExists("side_files")) {
-      return FailedPrecondition(file + " was not created by drover-controller backup");
-    }
+    DROVER_ASSIGN_OR_RETURN(SQLite::Database from, OpenBackup(file));
     DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<DataFolder> taken, DataFolder::Take(folder));
     DROVER_RETURN_IF_ERROR(WriteSideFiles(from, folder));
     DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> made,
@@ -194,6 +232,39 @@ Status Restore(const std::string& file, const std::string& folder) {
       DROVER_RETURN_IF_ERROR(CheckWhole(to, made->path()));
     }
     return made->GiveName(false);
+  });
+}
+
+Status BackUp(const PostgresOptions& source, const std::string& file, bool force) {
+  DROVER_ASSIGN_OR_RETURN(const auto from, ConnectToFleet(source));
+  from->AllowSlowAnswers();
+  DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> made, NewBackupFile(file, force));
+  DROVER_RETURN_IF_ERROR(
+      Catching(file, [&] { return WritePostgresBackup(source, *from, made->path()); }));
+  DROVER_RETURN_IF_ERROR(made->GiveName(force));
+  const Status noted = from->Run([&] {
+    from->Execute("UPDATE backups SET last_ms = unixepoch() * 1000");
+    return OkStatus();
+  });
+  if (!noted.ok()) {
+    LogWarning("backup", "the backup could not be recorded for the metrics: " + Message(noted));
+  }
+  return OkStatus();
+}
+
+Status Restore(const std::string& file, const PostgresOptions& target) {
+  return Catching(file, [&]() -> Status {
+    DROVER_ASSIGN_OR_RETURN(SQLite::Database opened, OpenBackup(file));
+    const auto from = WrapSqlite(file, std::move(opened));
+    DROVER_ASSIGN_OR_RETURN(const int version, KnownSchemaOf(from.get()));
+    CertificateAuthority ca;
+    DROVER_ASSIGN_OR_RETURN(ca.key, SideFile(*from, "ca.key"));
+    DROVER_ASSIGN_OR_RETURN(ca.certificate, SideFile(*from, "ca.pem"));
+    return CreateFleetTables(target, ca, version, [&](Database& to) {
+      CopyToPostgres(*from, to);
+      to.Execute(kMarkRestored);
+      return OkStatus();
+    });
   });
 }
 

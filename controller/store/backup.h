@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "controller/store/postgres.h"
 
 namespace drover::store {
 
@@ -25,6 +26,14 @@ Status BackUp(const std::string& folder, const std::vector<std::string>& side_fi
 // drover-controller; DATA_LOSS where it is damaged. The database gets its name last: a folder that
 // a crash left half made is refused by OpenStore.
 Status Restore(const std::string& file, const std::string& folder);
+
+// The same file from PostgreSQL, of one point in time, with the side files ca.key and ca.pem. Notes
+// the backup in the database.
+Status BackUp(const PostgresOptions& source, const std::string& file, bool force);
+
+// Fills an empty PostgreSQL database in one transaction, and creates the fleet key if its file is
+// missing. The schema stays that of the backup until a controller starts.
+Status Restore(const std::string& file, const PostgresOptions& target);
 
 }  // namespace drover::store
 

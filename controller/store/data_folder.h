@@ -9,6 +9,9 @@
 
 namespace drover::store {
 
+// A file in the directory of a controller on PostgreSQL, with the URL that it last used.
+inline constexpr char kPostgresNote[] = "database";
+
 // Holds flock(2) on `<folder>/lock` as long as it lives; the kernel frees it however the process
 // ends. The file stays: empty after an orderly end, else with the last owner's pid, for messages,
 // and whether its database was open, which says that a -wal file must be there.

@@ -2,6 +2,7 @@
 #include <system_error>
 #include <utility>
 
+#include "common/base/files.h"
 #include "common/base/log.h"
 #include "controller/store/backup_note.h"
 #include "controller/store/data_folder.h"
@@ -54,6 +55,12 @@ Status CheckLog(const DataFolder& taken, const std::string& folder) {
 
 // A start on an empty database would be a fleet without hosts and rollouts, and would look well.
 Status CheckNotLost(const std::string& folder) {
+  if (IsFile(folder + "/" + kPostgresNote)) {
+    return FailedPrecondition(
+        "the data directory " + folder +
+        " belongs to a controller on PostgreSQL, but the configuration has no database setting. "
+        "Add it, or move the directory aside and run drover-controller restore FILE");
+  }
   std::error_code error;
   const std::string path = folder + "/drover.db";
   if (std::filesystem::file_size(path, error) > 0 && !error) return OkStatus();

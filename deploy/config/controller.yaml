@@ -3,6 +3,9 @@
 # Directory for the database, CA and keys. Only one controller can use it at a time.
 #data_folder: /var/lib/drover
 
+# A PostgreSQL database instead of SQLite, for standby controllers. Most fleets do not need it.
+#database: {url: "postgresql://drover@pg1/drover?sslmode=verify-full", password_file: /etc/drover/database.password}
+
 # Listen address for agents and remote operators (mutual TLS).
 #agent_listen: 0.0.0.0:7441
 

@@ -24,6 +24,7 @@ drover_lab_script(lab_closed_ports lab closed_ports_test.py ${PROJECT_BINARY_DIR
 foreach(name Plain Secured Canary)
   drover_lab_script(lab_closed_ports_${name} lab-all closed_ports_test.py ${PROJECT_BINARY_DIR}/bin Long${name}Test)
 endforeach()
+drover_lab_script(lab_failover lab-all failover_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_from_files lab-all from_files_test.py ${PROJECT_BINARY_DIR}/bin)
 foreach(name Auto Window)
   drover_lab_script(lab_shared_repository_${name} lab-all shared_repository_test.py ${PROJECT_BINARY_DIR}/bin Long${name}Test)

@@ -33,6 +33,8 @@ Exit ShowStatus(Session& session, const StatusData& data) {
     View view = session.OutView();
     return session.Show(data.controller, RenderStatus(data, view));
   }
+  if (data.database_down)
+    return session.ShowAll({{"controller", &data.controller}, {"hosts", &data.hosts}});
   Named parts = {{"controller", &data.controller},
                  {"hosts", &data.hosts},
                  {"clusters", &data.clusters},
@@ -40,6 +42,22 @@ Exit ShowStatus(Session& session, const StatusData& data) {
                  {"campaigns", &data.campaigns}};
   if (data.attention) parts.emplace_back("attention", &*data.attention);
   return session.ShowAll(parts);
+}
+
+// Shows what the controller knows without its database, if that is why a call failed.
+Exit FailOrShowOutage(Session& session, StatusData& data, const grpc::Status& failure) {
+  // The failed call may have been the first to notice.
+  data.database_down =
+      failure.error_message().starts_with("the database ") &&
+      session
+          .Call(session.connection().fleet(), &v1::FleetService::Stub::GetController,
+                v1::GetControllerRequest(), data.controller)
+          .ok() &&
+      data.controller.problem().starts_with("the database ");
+  if (!data.database_down) return session.Fail(failure);
+  data.attention.reset();
+  ShowStatus(session, data);
+  return Exit::kError;
 }
 
 Exit RunStatus(Session& session, const NoArgs&) {
@@ -53,12 +71,12 @@ Exit RunStatus(Session& session, const NoArgs&) {
   if (!status.ok()) return session.Fail(status);
   status = session.Call(connection.clusters(), &v1::ClusterService::Stub::ListClusters,
                         v1::ListClustersRequest(), data.clusters);
-  if (!status.ok()) return session.Fail(status);
+  if (!status.ok()) return FailOrShowOutage(session, data, status);
   // After ListClusters, whose health checks it includes.
   status = FetchAttention(session, data.attention);
-  if (!status.ok()) return session.Fail(status);
+  if (!status.ok()) return FailOrShowOutage(session, data, status);
   status = FetchRecentRollouts(session, data.rollouts);
-  if (!status.ok()) return session.Fail(status);
+  if (!status.ok()) return FailOrShowOutage(session, data, status);
   data.campaigns = KnownCampaigns(session);
   return ShowStatus(session, data);
 }

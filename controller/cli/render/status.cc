@@ -163,6 +163,11 @@ Lines RenderStatus(const StatusData& data, const View& view) {
   out.push_back(HostsHead(data.hosts));
   AppendHosts(out, data.hosts.hosts(), view);
   out.emplace_back();
+  if (data.database_down) {
+    out.emplace_back("clusters, rollouts and campaigns cannot be listed without the database",
+                     Tone::kBad);
+    return out;
+  }
   out.emplace_back("clusters", Tone::kBold);
   AppendClusters(out, data.clusters.clusters(), view);
   AppendDrift(out, data.clusters, view);

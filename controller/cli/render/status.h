@@ -21,6 +21,8 @@ struct StatusData {
   v1::ListCampaignsResponse campaigns;
   // Not set if the controller is too old to provide it.
   std::optional<v1::GetAttentionResponse> attention;
+  // Set if the controller cannot read its database: only `controller` and `hosts` are known.
+  bool database_down = false;
 };
 
 Lines RenderStatus(const StatusData& data, const View& view);

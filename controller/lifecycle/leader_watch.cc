@@ -1,0 +1,73 @@
+#include "controller/lifecycle/leader_watch.h"
+
+#include <signal.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "common/metrics/registry.h"
+#include "controller/opensearch/change_guard.h"
+
+namespace drover::lifecycle {
+namespace {
+
+constexpr Millis kWatchInterval{200};
+// Requests are canceled within this time after the acting limit. With kKillDelay, it stays below
+// the two seconds that a standby waits beyond that limit.
+constexpr Millis kCancelTime{500};
+constexpr Millis kKillDelay{1'000};
+
+}  // namespace
+
+StatusOr<std::unique_ptr<LeaderWatch>> LeaderWatch::Start(store::Lease& lease,
+                                                          const Restarter& restarter) {
+  sigevent event{};
+  event.sigev_notify = SIGEV_SIGNAL;
+  event.sigev_signo = SIGKILL;
+  timer_t timer{};
+  if (::timer_create(CLOCK_BOOTTIME, &event, &timer) != 0) {
+    return Unavailable(std::string("cannot create the timer that ends a frozen leader: ") +
+                       std::strerror(errno));
+  }
+  std::unique_ptr<LeaderWatch> watch(new LeaderWatch(lease, restarter, timer));
+  opensearch::GuardChanges([&lease] { return lease.Remaining() > Millis(0); });
+  watch->Check();
+  return watch;
+}
+
+LeaderWatch::~LeaderWatch() {
+  opensearch::GuardChanges([] { return false; });
+  StopWaiting();
+  thread_.Stop();
+  ::timer_delete(timer_);
+}
+
+void LeaderWatch::StopWaiting() { opensearch::ReleaseChangeGuard(); }
+
+void LeaderWatch::Check() {
+  const Millis now = store::BootTime();
+  const Millis remaining = lease_.Remaining();
+  const bool may_be_sending = remaining > -kCancelTime;
+  // A process that runs keeps moving the timer. It is absolute, in case this one freezes right
+  // here.
+  const Millis kill_at =
+      now + kKillDelay +
+      (may_be_sending ? std::max(remaining, Millis(0)) : store::PostgresOptions().acting_limit());
+  const itimerspec when{{}, {kill_at.count() / 1'000, kill_at.count() % 1'000 * 1'000'000}};
+  ::timer_settime(timer_, TIMER_ABSTIME, &when, nullptr);
+  // Agents stay with the controller that they are connected to.
+  if (!may_be_sending && !lease_.Standbys().empty()) {
+    restarter_.Restart("the lease could not be renewed, and another controller stands by");
+  }
+  thread_.Post([this] { Check(); }, kWatchInterval);
+}
+
+std::string LeaderWatch::Metrics() const {
+  metrics::Registry registry;
+  registry.Gauge("drover_controller_standbys", "Controllers that stand by to take over.")
+      .Set({}, static_cast<double>(lease_.Standbys().size()));
+  return registry.Text();
+}
+
+}  // namespace drover::lifecycle

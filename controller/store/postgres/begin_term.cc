@@ -1,0 +1,191 @@
+// Waits for the lease, and opens the store under it.
+#include <sys/stat.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "common/base/files.h"
+#include "common/base/log.h"
+#include "common/crypto/crypto.h"
+#include "controller/store/data_folder.h"
+#include "controller/store/postgres.h"
+#include "controller/store/postgres/fleet_tables.h"
+#include "controller/store/postgres/leadership.h"
+#include "controller/store/postgres/leased_database.h"
+#include "controller/store/schema.h"
+#include "controller/store/sql_store.h"
+
+namespace drover::store {
+namespace {
+
+// How many commits the database had confirmed when the leader last lost its connection.
+constexpr char kCommitsNote[] = "/database_commits";
+
+// The same for all processes that lock one data directory in one boot. The lock proves that the
+// previous one is gone, so its lease can be taken at once. A copy of the directory has another ID.
+std::string HolderId(const std::string& directory) {
+  const StatusOr<std::string> boot = ReadFile("/proc/sys/kernel/random/boot_id");
+  struct stat lock {};
+  if (directory.empty() || !boot.ok() || ::stat((directory + "/lock").c_str(), &lock) != 0) {
+    return crypto::RandomHex(16);
+  }
+  return crypto::Sha256Hex(*boot + std::to_string(lock.st_dev) + " " + std::to_string(lock.st_ino))
+      .substr(0, 32);
+}
+
+class Election {
+ public:
+  Election(const PostgresOptions& options, const Candidate& candidate)
+      : options_(options), candidate_(candidate), holder_(HolderId(candidate.data_directory)) {
+    url_has_worked_ =
+        !directory().empty() &&
+        ReadFile(directory() + "/" + kPostgresNote).value_or("") == options.url + "\n";
+    if (url_has_worked_)
+      known_commits_ =
+          std::strtoll(ReadFile(directory() + kCommitsNote).value_or("").c_str(), nullptr, 10);
+  }
+
+  // Returns null if this controller does not lead yet; reason() then says why.
+  StatusOr<std::unique_ptr<LeasedDatabase>> Try() {
+    auto won = TryOnce();
+    if (!url_has_worked_ || won.status().code() != StatusCode::kUnavailable) return won;
+    // A lock that could not be had leaves the connection, and what was seen through it, valid.
+    if (database_ != nullptr && !database_->connected()) database_.reset();
+    reason_ = "this controller waits for its database: " + Message(won.status());
+    return nullptr;
+  }
+
+  const std::string& reason() const { return reason_; }
+  const CertificateAuthority& ca() const { return ca_; }
+  // Says which loss of commits this controller has noticed; empty if none.
+  const std::string& loss() const { return loss_; }
+
+ private:
+  const std::string& directory() const { return candidate_.data_directory; }
+
+  Status Connect() {
+    // After an outage, the leader gets a whole lease to come back.
+    seen_.reset();
+    DROVER_ASSIGN_OR_RETURN(auto database, ConnectToFleet(options_));
+    DROVER_ASSIGN_OR_RETURN(ca_, ReadFleetCa(options_, *database));
+    if (!directory().empty()) DROVER_RETURN_IF_ERROR(BindDirectory());
+    url_has_worked_ = true;
+    database_ = std::move(database);
+    return OkStatus();
+  }
+
+  Status BindDirectory() const {
+    if (ReadFile(directory() + "/ca.pem").value_or(ca_.certificate) != ca_.certificate) {
+      return FailedPrecondition("the data directory " + directory() +
+                                " belongs to another fleet than the database " + options_.url +
+                                ": check database.url, or use an empty data directory");
+    }
+    if (url_has_worked_) return OkStatus();
+    return WriteFileAtomically(directory() + "/" + kPostgresNote, options_.url + "\n", 0600);
+  }
+
+  StatusOr<std::unique_ptr<LeasedDatabase>> TryOnce() {
+    if (database_ == nullptr) DROVER_RETURN_IF_ERROR(Connect());
+    DROVER_ASSIGN_OR_RETURN(const Leadership row, ReadLeadership(*database_));
+    const Millis now = BootTime();
+    CheckForLoss(row);
+    if (row != seen_) seen_since_ = now;
+    seen_ = row;
+    reason_ = "this controller stands by; the leader is " + row.name;
+    if (!row.holder.empty() && row.holder != holder_ && now - seen_since_ < options_.lease) {
+      if (!directory().empty() && now - announced_at_ >= options_.renew_interval) {
+        DROVER_RETURN_IF_ERROR(AnnounceStandby(*database_, holder_, candidate_.name));
+        announced_at_ = now;
+      }
+      return nullptr;
+    }
+    // The last leader may have been a newer release.
+    DROVER_RETURN_IF_ERROR(KnownSchemaOf(database_.get()).status());
+    const Leadership next{row.term + 1, row.turn + 1, row.commits, holder_, candidate_.name};
+    DROVER_ASSIGN_OR_RETURN(const bool taken,
+                            TakeLeadership(*database_, row, next, options_.lock_timeout));
+    if (!taken) return nullptr;
+    return std::make_unique<LeasedDatabase>(options_, database_->TakeConnection(), next, now,
+                                            candidate_.on_end, NoteCommits());
+  }
+
+  void CheckForLoss(const Leadership& row) {
+    const int64_t lost = std::exchange(known_commits_, row.commits) - row.commits;
+    // In term 0, the database has just been restored from a backup file.
+    if (lost <= 0 || row.term == 0) return;
+    loss_ = "at " + FormatTime(SystemClock().Now()) + " the database had lost " +
+            std::to_string(lost) +
+            " or more of the commits that it had confirmed. Pauses, aborts, approvals and "
+            "revocations from "
+            "shortly before may be undone: check drover rollout ls, drover host ls and drover "
+            "operator ls";
+    LogError("store", loss_);
+  }
+
+  std::function<void(int64_t)> NoteCommits() const {
+    return [path = directory()](int64_t commits) {
+      if (path.empty()) return;
+      const Status noted = WriteFileAtomically(path + kCommitsNote, std::to_string(commits), 0600);
+      if (!noted.ok()) LogWarning("store", Message(noted));
+    };
+  }
+
+  const PostgresOptions& options_;
+  const Candidate& candidate_;
+  const std::string holder_;
+  bool url_has_worked_ = false;
+  std::unique_ptr<PostgresDatabase> database_;
+  CertificateAuthority ca_;
+  std::optional<Leadership> seen_;
+  Millis seen_since_{0};
+  Millis announced_at_{0};
+  int64_t known_commits_ = 0;
+  std::string reason_;
+  std::string loss_;
+};
+
+StatusOr<std::unique_ptr<DataFolder>> LockForPostgres(const std::string& directory) {
+  if (directory.empty()) return nullptr;
+  if (!IsFile(directory + "/drover.db")) return DataFolder::Take(directory);
+  return FailedPrecondition(
+      "the configuration names a PostgreSQL database, but the data directory " + directory +
+      " holds a SQLite one. Remove the database setting, or move the fleet: drover-controller "
+      "backup "
+      "--move FILE without the setting, then restore FILE with it, then move the directory aside");
+}
+
+}  // namespace
+
+StatusOr<Term> BeginTerm(const PostgresOptions& options, const Candidate& candidate) {
+  DROVER_ASSIGN_OR_RETURN(auto directory, LockForPostgres(candidate.data_directory));
+  Election election(options, candidate);
+  std::unique_ptr<LeasedDatabase> database;
+  while (true) {
+    DROVER_ASSIGN_OR_RETURN(database, election.Try());
+    if (database != nullptr) break;
+    if (!candidate.wait(election.reason(), options.poll_interval)) {
+      return MakeStatus(StatusCode::kCancelled, election.reason());
+    }
+  }
+  DROVER_RETURN_IF_ERROR(BringUpToDate(database.get()));
+  return Catching(options.url, [&]() -> StatusOr<Term> {
+    Term term{nullptr, database.get(), election.ca()};
+    term.store = std::make_unique<SqlStore>(std::move(directory), std::move(database));
+    if (!election.loss().empty()) {
+      DROVER_RETURN_IF_ERROR(
+          term.store
+              ->AppendRecord(SystemClock().Now(), {"database.lost", "", "", election.loss(), {}})
+              .status());
+    }
+    if (!candidate.data_directory.empty())
+      std::remove((candidate.data_directory + kCommitsNote).c_str());
+    return term;
+  });
+}
+
+}  // namespace drover::store

@@ -1,0 +1,54 @@
+// The row that says which controller leads, and the statements that change it.
+#ifndef DROVER_CONTROLLER_STORE_POSTGRES_LEADERSHIP_H_
+#define DROVER_CONTROLLER_STORE_POSTGRES_LEADERSHIP_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "common/base/status.h"
+#include "common/base/time.h"
+#include "controller/store/postgres/postgres_database.h"
+
+namespace drover::store {
+
+struct Leadership {
+  int64_t term = 0;
+  // Rises with every transaction of the leader: heartbeat and fence in one. A number that was sent
+  // is never sent again.
+  int64_t turn = 0;
+  int64_t commits = 0;  // counts the transactions that wrote data
+  std::string holder;   // empty: released
+  std::string name;
+  bool operator==(const Leadership&) const = default;
+};
+
+StatusOr<Leadership> ReadLeadership(PostgresDatabase& database);
+
+// Replaces the row if it is still `seen`, and returns whether it was. Like ClaimTurn, it fails with
+// UNAVAILABLE if the row stays locked for `patience`, after it has ended a session that holds the
+// lock while it waits for its client.
+StatusOr<bool> TakeLeadership(PostgresDatabase& database, const Leadership& seen,
+                              const Leadership& next, Millis patience);
+
+// Sets the turn if the term is still that of `next`, and returns the row. Afterwards no transaction
+// of an earlier connection can commit. Reading alone would not ensure that, because such a
+// transaction may not have reached the server yet.
+StatusOr<Leadership> ClaimTurn(PostgresDatabase& database, const Leadership& next, Millis patience);
+
+// The first statement of every transaction of the leader. If the row is not `confirmed`, it fails
+// with kFenceSqlstate. Matching no row would not do: the rest of the pipeline has been sent by
+// then.
+PostgresCommand FenceCommand(const Leadership& confirmed, const Leadership& next);
+inline constexpr char kFenceSqlstate[] = "22012";  // division by zero
+
+// A standby repeats this to stay listed.
+Status AnnounceStandby(PostgresDatabase& database, const std::string& holder,
+                       const std::string& name);
+// The names of those that were announced within `max_age`, other than `leader`.
+StatusOr<std::vector<std::string>> ListStandbys(PostgresDatabase& database,
+                                                const std::string& leader, Millis max_age);
+
+}  // namespace drover::store
+
+#endif  // DROVER_CONTROLLER_STORE_POSTGRES_LEADERSHIP_H_
