@@ -83,6 +83,10 @@ class LongFailoverTest(unittest.TestCase):
             self.addCleanup(controller.kill)
             self.addCleanup(lambda log=controller.home / "log": print(log.read_text()))
             wait_until("the leader", self.leader.leads, 60)
+        # An earlier run had other hardware addresses.
+        for host in HOSTS:
+            run(["ip", "-n", network.namespace(host), "neigh", "flush", "all"])
+        run(["ip", "neigh", "flush", "dev", network.BRIDGE])
         drover.ADDRESS, drover.TARGET, drover.SOCKET = ADDRESS, self.leader.target, self.leader.home / "sock"
         for host in HOSTS:
             drover.join(host)
