@@ -187,7 +187,7 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
   rollout::PlanRequest request = rollout::CompletedByFile(wanted, spec);
   if (request.follow_path) {
     // Hosts are asked about the image of the first hop, so that has to be known before.
-    const rollout::World world = observer_.Observe(spec, {.hosts = false, .repository = false});
+    const rollout::World world = observer_.ObserveNodes(spec);
     DROVER_ASSIGN_OR_RETURN(request, rollout::FirstHop(wanted, spec, world));
   }
   if (rollout::TargetsImages(request)) {

@@ -275,6 +275,9 @@ struct LiveEffects::Performer {
       if (options.preflight && !job.plan->undo) options.inspection = options.images = true;
       // A gate asks for images only to compare the containers again (rollout/recheck.h).
       if (job.phase == rollout::Phase::kRolling) options.preflight = observe.with_images;
+      if (job.phase != rollout::Phase::kRolling && !job.plan->undo && options.images) {
+        options.version = rollout::ParseVersion(job.plan->from_version);
+      }
       options.identity = job.identity;
       options.inventory = options.count = observe.with_inventory;
       if (job.plan->undo && observe.with_hosts) options.returning = job.plan->members;

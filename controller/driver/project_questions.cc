@@ -19,15 +19,15 @@ const rollout::ServiceView* Reported(const rollout::HostView& host,
 }
 
 // The version that the cluster runs: its nodes say it, and only where they do not the tag.
-std::optional<rollout::Version> PresentVersion(const rollout::ClusterObservation& cluster,
+std::optional<rollout::Version> PresentVersion(const std::optional<rollout::Version>& lowest,
                                                const rollout::ServiceView& service) {
-  if (const auto lowest = rollout::LowestVersion(cluster)) return lowest;
+  if (lowest) return lowest;
   return rollout::ParseVersion(rollout::ParseImage(service.image).tag);
 }
 
 // The verbs that the rollout would order for the member.
 std::vector<std::string> VerbsFor(const rollout::PlanRequest& request,
-                                  const rollout::ClusterObservation& cluster,
+                                  const std::optional<rollout::Version>& lowest,
                                   const rollout::ServiceView* service) {
   if (request.kind == rollout::Kind::kRestart && !request.HasTarget())
     return {"StopService", "UpService"};
@@ -42,7 +42,7 @@ std::vector<std::string> VerbsFor(const rollout::PlanRequest& request,
     return verbs;
   }
   if (service == nullptr) return verbs;
-  const auto from = PresentVersion(cluster, *service);
+  const auto from = PresentVersion(lowest, *service);
   const auto to = rollout::ParseVersion(request.to_version);
   if (from && to && from->major < to->major) verbs.push_back("CopyVolume");
   return verbs;
@@ -78,7 +78,8 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   const rollout::ServiceView* service = Reported(host, member);
   question->environment_keys = rollout::WantedEnvironment();
   question->variable_names = {rollout::kAdminPassword};
-  question->verbs = VerbsFor(options.request, cluster, service);
+  const auto lowest = options.version ? options.version : rollout::LowestVersion(cluster);
+  question->verbs = VerbsFor(options.request, lowest, service);
 
   if (options.preflight) question->compared_services.push_back(member.service);
   question->processes = options.images || options.preflight;

@@ -259,7 +259,6 @@ std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
 
 void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveOptions& options,
                                 opensearch::ClusterApi& api, rollout::World* world) {
-  if (options.inspection) world->inspection = api.Inspect(world->cluster);
   if (options.preflight && options.settled)
     world->permissions = api.ProbePermissions(world->cluster);
   if (options.explanation) {
@@ -318,6 +317,18 @@ std::shared_ptr<WorldObserver::ProjectAnswers> WorldObserver::Ask(const rollout:
   return answers;
 }
 
+rollout::World WorldObserver::ObserveNodes(const rollout::ClusterSpec& spec) {
+  rollout::World world;
+  const auto api = clusters_.Get(spec, {});
+  auto nodes = api.ok() ? (*api)->Nodes() : StatusOr<std::vector<rollout::NodeView>>(api.status());
+  if (nodes.ok()) {
+    world.cluster.nodes = std::move(*nodes);
+  } else {
+    world.cluster_error = Message(nodes.status());
+  }
+  return world;
+}
+
 rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
                                       const ObserveOptions& options) {
   rollout::World world;
@@ -328,10 +339,18 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
     world.hosts = options.reconnected ? HostsOnceConnected(spec) : agents_.Hosts();
   }
   // What is asked of the hosts depends on the version that the nodes run.
+  auto answers = options.hosts && options.version ? Ask(spec, options, world) : nullptr;
   const auto api = ObserveCluster(spec, options, &world);
-  const auto answers = options.hosts ? Ask(spec, options, world) : nullptr;
+  if (options.hosts && answers == nullptr) answers = Ask(spec, options, world);
   if (options.hosts && options.request.tier == 2) ObserveCopies(spec, &world);
-  if (api != nullptr) ObserveMore(spec, options, *api, &world);
+  if (api != nullptr) {
+    std::future<rollout::Inspection> inspection;
+    if (options.inspection) {
+      inspection = std::async([api, cluster = world.cluster] { return api->Inspect(cluster); });
+    }
+    ObserveMore(spec, options, *api, &world);
+    if (inspection.valid()) world.inspection = inspection.get();
+  }
   if (answers == nullptr) return world;
   world.projects = answers->Wait();
   if (options.request.from_files && options.images && UpdateReports(&world)) {

@@ -3,12 +3,14 @@
 #define DROVER_CONTROLLER_DRIVER_WORLD_OBSERVER_H_
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "controller/driver/clusters.h"
 #include "controller/fleet/agents.h"
 #include "controller/fleet/leftovers.h"
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/planning/version.h"
 
 namespace drover::driver {
 
@@ -39,6 +41,9 @@ struct ObserveOptions {
   // Of a rollback: the hosts are asked about the `to_image` of each of these.
   std::vector<rollout::PlannedMember> returning = {};
   bool snapshot_base = false;  // with `repository`: World::snapshot_base
+  // The oldest version in the cluster, if the caller knows it: then the hosts are asked while the
+  // cluster is, and not after it.
+  std::optional<rollout::Version> version = std::nullopt;
 };
 
 // Thread safe; blocks for as long as the slowest answer takes, bounded. Made at the controller's
@@ -51,6 +56,8 @@ class WorldObserver {
 
   // Never fails: what could not be seen is said in the world (cluster_error, ProjectView::error).
   rollout::World Observe(const rollout::ClusterSpec& spec, const ObserveOptions& options);
+  // A world with the cluster's nodes and nothing else, from one request.
+  rollout::World ObserveNodes(const rollout::ClusterSpec& spec);
 
  private:
   class ProjectAnswers;
