@@ -9,6 +9,7 @@
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/new_id.h"
 #include "controller/driver/open_times.h"
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/from_files.h"
@@ -151,14 +152,16 @@ StatusOr<rollout::World> LiveCoordinator::Observe(const std::string& cluster) {
 }
 
 rollout::World LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& request,
-                                               const rollout::ClusterSpec& spec, bool with_cost) {
+                                               const rollout::ClusterSpec& spec, bool with_cost,
+                                               std::optional<rollout::Version> version) {
   rollout::World world = observer_.Observe(spec, {.settled = true,
                                                   .reconnected = true,
                                                   .images = true,
                                                   .inspection = true,
                                                   .preflight = true,
                                                   .request = request,
-                                                  .snapshot_base = with_cost});
+                                                  .snapshot_base = with_cost,
+                                                  .version = version});
   const auto open = OpenRollouts(store_, request.cluster);
   if (!open.ok()) return world;
   for (const rollout::Rollout& rollout : *open) {
@@ -185,9 +188,11 @@ StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
 StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wanted) {
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(wanted.cluster));
   rollout::PlanRequest request = rollout::CompletedByFile(wanted, spec);
+  std::optional<rollout::Version> version;
   if (request.follow_path) {
     // Hosts are asked about the image of the first hop, so that has to be known before.
     const rollout::World world = observer_.ObserveNodes(spec);
+    version = rollout::LowestVersion(world.cluster);
     DROVER_ASSIGN_OR_RETURN(request, rollout::FirstHop(wanted, spec, world));
   }
   if (rollout::TargetsImages(request)) {
@@ -196,7 +201,8 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
         request, spec, observer_.Observe(spec, {.repository = false, .reconnected = true}));
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(request.cluster));
-  const rollout::World world = ObserveForPlan(request, spec, !request.adopt && !request.own_backup);
+  const rollout::World world =
+      ObserveForPlan(request, spec, !request.adopt && !request.own_backup, version);
   return rollout::MakePlan(PlanId(NewId()), request, spec, world, history);
 }
 

@@ -88,7 +88,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
 
  private:
   rollout::World ObserveForPlan(const rollout::PlanRequest& request,
-                                const rollout::ClusterSpec& spec, bool with_cost);
+                                const rollout::ClusterSpec& spec, bool with_cost,
+                                std::optional<rollout::Version> version = std::nullopt);
   // Has only the name if the cluster's file is missing or invalid.
   rollout::ClusterSpec SpecOrName(const std::string& cluster) const;
   StatusOr<RolloutId> Resolve(const std::string& reference) const;

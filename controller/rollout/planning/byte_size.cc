@@ -9,9 +9,8 @@ namespace drover::rollout {
 std::optional<double> ParseDecimal(std::string_view text) {
   while (text.ends_with(' ')) text.remove_suffix(1);
   double value = 0;
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, value);
-  if (error != std::errc() || rest != end) return std::nullopt;
+  const auto [rest, error] = std::from_chars(text.begin(), text.end(), value);
+  if (error != std::errc() || rest != text.end()) return std::nullopt;
   return value;
 }
 

@@ -57,7 +57,7 @@ double BytesPerSecond(const Plan& plan, const ClusterObservation& cluster, const
 
 std::string WhyFullCopy(const Plan& plan, const World& world) {
   if (plan.own_repository.empty()) return "a full copy: the repository has no snapshot to build on";
-  const std::string text = "a full copy into a new repository";
+  std::string text = "a full copy into a new repository";
   if (!CanShareRepository(plan.request, world.cluster)) return text;
   return text + "; with snapshot.upgrade_folder: auto in the cluster file, only what changed " +
          "since the last snapshot in " + plan.spec.snapshot.repository + " is copied";
