@@ -90,9 +90,9 @@ StatusOr<std::string> BackupCommand(const config::CommandLine& command) {
   }
   DROVER_RETURN_IF_ERROR(WriteBackupFile(command));
   const std::string source = config.database ? config.database->url : config.data_folder;
-  const std::string report = "backed up " + source + " to " + command.file +
-                             "\nThe backup contains the private key of the fleet's certificate "
-                             "authority. Store it securely.\n";
+  std::string report = "backed up " + source + " to " + command.file +
+                       "\nThe backup contains the private key of the fleet's certificate "
+                       "authority. Store it securely.\n";
   if (held == nullptr) return report;
   if (const Status marked = held->RecordMoved(); !marked.ok()) {
     return Annotate(marked,

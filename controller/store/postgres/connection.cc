@@ -29,14 +29,14 @@ std::string OnOneLine(const char* text) {
 }  // namespace
 
 PostgresValue PostgresValue::Int(int64_t value) {
-  std::string bytes;
-  for (int shift = 56; shift >= 0; shift -= 8) bytes.push_back(static_cast<char>(value >> shift));
-  return {kBigintOid, std::move(bytes)};
+  std::string data;
+  for (int shift = 56; shift >= 0; shift -= 8) data.push_back(static_cast<char>(value >> shift));
+  return {kBigintOid, std::move(data)};
 }
 
 PostgresValue PostgresValue::Text(std::string text) { return {kTextOid, std::move(text)}; }
 
-PostgresValue PostgresValue::Bytes(std::string bytes) { return {kByteaOid, std::move(bytes)}; }
+PostgresValue PostgresValue::Bytes(std::string data) { return {kByteaOid, std::move(data)}; }
 
 int PostgresRows::Changed() const {
   const std::string_view text = pq_->PQcmdTuples(result_.get());

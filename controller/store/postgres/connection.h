@@ -20,7 +20,7 @@ namespace drover::store {
 struct PostgresValue {
   static PostgresValue Int(int64_t value);
   static PostgresValue Text(std::string text);
-  static PostgresValue Bytes(std::string bytes);
+  static PostgresValue Bytes(std::string data);
 
   Oid type = 0;  // 0: the server infers it
   std::optional<std::string> bytes = std::nullopt;
