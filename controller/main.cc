@@ -27,6 +27,7 @@
 #include "common/rpc/set_up.h"
 #include "controller/api/control_server.h"
 #include "controller/api/control_socket.h"
+#include "controller/api/host_drains.h"
 #include "controller/clusterfile/cluster_file.h"
 #include "controller/config/config.h"
 #include "controller/driver/live_campaigns.h"
@@ -293,7 +294,9 @@ Status Controller::Build() {
                 config.agent_address, config.data_folder, [this] { return Problem(); }};
   campaigns = std::make_unique<driver::LiveCampaigns>(
       *store, *coordinator, [this] { return gateway->Hosts(); },
-      [](const std::string& url) { return opensearch::AskUrls({}, {url}).front(); }, clock);
+      [](const std::string& url) { return opensearch::AskUrls({}, {url}).front(); }, clock,
+      driver::HostWork::Sources{store.get(), [parts] { return api::AllClusterSpecs(parts); },
+                                driver::AskAgentsForNeed(*gateway)});
   MakeControl(parts);
   DROVER_RETURN_IF_ERROR(coordinator->Recover());
   control->PutReindexesRight();

@@ -3,6 +3,7 @@ drover_room(drover_convert
   SOURCES
     convert/actions.cc
     convert/common.cc
+    convert/drain.cc
     convert/host.cc
     convert/rollout.cc
     convert/rollout_view.cc
@@ -28,6 +29,8 @@ drover_room(drover_api
     desk.cc
     event_service.cc
     fleet_service.cc
+    host_campaign.cc
+    host_drains.cc
     host_list.cc
     host_watch.cc
     index_service.cc

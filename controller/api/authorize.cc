@@ -65,6 +65,8 @@ const std::map<std::string, Role>& RequiredRoles() {
       {"FleetService/RevokeHost", Role::kAdmin},
       {"FleetService/CordonHost", Role::kOperator},
       {"FleetService/UncordonHost", Role::kOperator},
+      {"FleetService/DrainHost", Role::kOperator},
+      {"FleetService/UndrainHost", Role::kOperator},
       {"FleetService/TailLog", Role::kOperator},
       {"FleetService/ListLeftovers", Role::kViewer},
       // As of snapshots: it may be the last way back.

@@ -18,6 +18,7 @@ constexpr size_t kMaxQueuedCalls = 10'000;
 // These lists hold prefixes of RPC names. All other calls are local.
 constexpr auto kCommandCalls = std::to_array<std::string_view>({
     "CampaignService/AskCampaign",
+    "FleetService/UndrainHost",
     "RolloutService/AbortRollout",
     "RolloutService/CloseRollout",
     "RolloutService/WaiveUndo",
@@ -33,6 +34,7 @@ constexpr auto kRemoteCalls = std::to_array<std::string_view>({
     "ClusterService/CheckCluster",
     "ClusterService/DiscoverClusters",
     "ClusterService/GetCluster",
+    "FleetService/DrainHost",
     "FleetService/GetHost",
     "FleetService/ListLeftovers",
     "FleetService/RemoveLeftover",

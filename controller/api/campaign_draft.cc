@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "controller/api/campaign_waves.h"
+#include "controller/api/host_campaign.h"
 #include "controller/api/plan_request.h"
 #include "controller/driver/open_times.h"
 #include "controller/jobs/selection.h"
@@ -166,30 +167,37 @@ campaign::Limits LimitsOf(const pb::CampaignOptions& options) {
   return limits;
 }
 
+Status DraftClusterCampaign(const jobs::Parts& parts, const Caller& caller,
+                            const pb::StartCampaignRequest& request, const ObserveClusters& observe,
+                            campaign::Campaign* c, std::vector<std::string>* warnings) {
+  const std::string& one = request.plan().cluster();
+  const int choices = (one.empty() ? 0 : 1) + (request.selector().empty() ? 0 : 1) + request.all();
+  if (choices != 1) {
+    return InvalidArgument("expected exactly one of a selector, `all` or a cluster name");
+  }
+  DROVER_ASSIGN_OR_RETURN(c->wanted, ReadPlanRequest(caller, request.plan()));
+  DROVER_RETURN_IF_ERROR(CheckRequest(c->wanted));
+  DROVER_ASSIGN_OR_RETURN(const std::vector<jobs::KnownCluster> known,
+                          one.empty() ? jobs::ChooseClusters(parts, request.selector())
+                                      : jobs::FindCluster(parts, one));
+  const std::vector<Candidate> candidates = AddClusters(parts, request, known, observe, c);
+  DROVER_RETURN_IF_ERROR(FindPartners(parts, request.options(), c, warnings));
+  return AssignWaves(request.options(), candidates, c, warnings);
+}
+
 }  // namespace
 
 StatusOr<campaign::Campaign> DraftCampaign(const jobs::Parts& parts, const Caller& caller,
                                            const pb::StartCampaignRequest& request,
                                            const ObserveClusters& observe,
                                            std::vector<std::string>* warnings) {
-  const std::string& one = request.plan().cluster();
-  const int choices = (one.empty() ? 0 : 1) + (request.selector().empty() ? 0 : 1) + request.all();
-  if (choices != 1) {
-    return InvalidArgument("expected exactly one of a selector, `all` or a cluster name");
-  }
   campaign::Campaign campaign;
-  DROVER_ASSIGN_OR_RETURN(campaign.wanted, ReadPlanRequest(caller, request.plan()));
-  DROVER_RETURN_IF_ERROR(CheckRequest(campaign.wanted));
   campaign.selector = request.selector();
   campaign.limits = LimitsOf(request.options());
   DROVER_RETURN_IF_ERROR(CheckAddress(caller, request.options().check()));
   campaign.check = request.options().check();
-  DROVER_ASSIGN_OR_RETURN(const std::vector<jobs::KnownCluster> known,
-                          one.empty() ? jobs::ChooseClusters(parts, request.selector())
-                                      : jobs::FindCluster(parts, one));
-  const std::vector<Candidate> candidates = AddClusters(parts, request, known, observe, &campaign);
-  DROVER_RETURN_IF_ERROR(FindPartners(parts, request.options(), &campaign, warnings));
-  DROVER_RETURN_IF_ERROR(AssignWaves(request.options(), candidates, &campaign, warnings));
+  const auto draft = request.has_host_action() ? DraftHostCampaign : DraftClusterCampaign;
+  DROVER_RETURN_IF_ERROR(draft(parts, caller, request, observe, &campaign, warnings));
   if (request.options().clusters_at_once() > kMostAtOnce) {
     warnings->push_back("at most " + std::to_string(kMostAtOnce) + " rollouts run at once");
   }

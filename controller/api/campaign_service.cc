@@ -71,6 +71,7 @@ Status CheckOverlap(const campaign::Campaign& draft, store::RolloutStore& histor
                          other.wanted.to_version == draft.wanted.to_version &&
                          other.wanted.image == draft.wanted.image &&
                          other.wanted.from_files == draft.wanted.from_files &&
+                         other.wanted.drain == draft.wanted.drain &&
                          other.selector == draft.selector;
     if (repeats && !draft.OfOne() && !other.OfOne() && !IsClosed(other.phase)) {
       return FailedPrecondition(text +
@@ -96,8 +97,10 @@ grpc::ServerUnaryReactor* CampaignService::StartCampaign(grpc::CallbackServerCon
   return Unary<pb::StartCampaignRequest, pb::StartCampaignResponse>(
       desk_, context, request, response, "CampaignService/StartCampaign",
       [this](const Caller& caller, const auto& question, auto* answer) {
-        const auto observe = [this](const std::vector<jobs::ClusterToLookAt>& clusters) {
-          return looks_.At(clusters, jobs::Depth::kHealth, Millis(5'000));
+        const auto observe = [&](const std::vector<jobs::ClusterToLookAt>& clusters) {
+          return looks_.At(
+              clusters, question.has_host_action() ? jobs::Depth::kMembers : jobs::Depth::kHealth,
+              Millis(5'000));
         };
         std::vector<std::string> warnings;
         auto campaign = DraftCampaign(parts_, caller, question, observe, &warnings);

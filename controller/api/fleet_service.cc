@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/api/host_drains.h"
 #include "controller/api/host_list.h"
 #include "controller/api/host_watch.h"
 #include "controller/api/log_tail.h"
@@ -83,7 +84,13 @@ grpc::ServerUnaryReactor* FleetService::ListHosts(grpc::CallbackServerContext* c
   return Unary<pb::ListHostsRequest, pb::ListHostsResponse>(
       desk_, context, request, response, "FleetService/ListHosts",
       [this](const Caller&, const auto&, auto* answer) {
-        for (const auto& host : parts_.fleet->ListHosts()) ToProto(host, answer->add_hosts());
+        const auto drains = OpenDrains::Read(parts_);
+        if (!drains.ok()) return rpc::ToGrpc(drains.status());
+        for (const auto& host : parts_.fleet->ListHosts()) {
+          pb::Host* const shown = answer->add_hosts();
+          ToProto(host, shown);
+          drains->AddTo(host, shown);
+        }
         return grpc::Status(grpc::Status::OK);
       });
 }
@@ -94,7 +101,8 @@ grpc::ServerWriteReactor<pb::StreamHostsResponse>* FleetService::StreamHosts(
   return Streaming<pb::StreamHostsRequest, pb::StreamHostsResponse>(
       desk_, context, request, "FleetService/StreamHosts",
       [this](const Caller&, const pb::StreamHostsRequest& question, const auto&) -> Made {
-        return MakeHostList(*parts_.fleet, question.brief());
+        DROVER_ASSIGN_OR_RETURN(OpenDrains drains, OpenDrains::Read(parts_));
+        return MakeHostList(*parts_.fleet, std::move(drains), question.brief());
       });
 }
 
@@ -106,6 +114,9 @@ grpc::ServerUnaryReactor* FleetService::GetHost(grpc::CallbackServerContext* con
       [this](const Caller&, const auto& question, auto* answer) {
         auto host = parts_.fleet->GetHost(question.host());
         if (host.ok()) jobs::LookAfresh(*parts_.agents, kLookLimit, &host->view);
+        const auto drains = OpenDrains::Read(parts_);
+        if (!drains.ok()) return rpc::ToGrpc(drains.status());
+        if (host.ok()) drains->AddTo(*host, answer->mutable_host());
         return AnswerHost(host, answer);
       });
 }
@@ -199,6 +210,8 @@ grpc::ServerUnaryReactor* FleetService::RevokeHost(grpc::CallbackServerContext* 
         const auto host = parts_.fleet->RevokeHost(question.host());
         if (host.ok()) {
           Record("host.revoked", host->view.name, host->view.name + " was revoked", caller);
+          const Status ended = EndDrainOfRevoked(parts_, caller, host->view.name);
+          if (!ended.ok()) return rpc::ToGrpc(ended);
         }
         return AnswerHost(host, answer);
       });
@@ -231,6 +244,26 @@ grpc::ServerUnaryReactor* FleetService::UncordonHost(grpc::CallbackServerContext
                  caller);
         }
         return AnswerHost(host, answer);
+      });
+}
+
+grpc::ServerUnaryReactor* FleetService::DrainHost(grpc::CallbackServerContext* context,
+                                                  const pb::DrainHostRequest* request,
+                                                  pb::DrainHostResponse* response) {
+  return Unary<pb::DrainHostRequest, pb::DrainHostResponse>(
+      desk_, context, request, response, "FleetService/DrainHost",
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        return api::DrainHost(parts_, caller, question, answer);
+      });
+}
+
+grpc::ServerUnaryReactor* FleetService::UndrainHost(grpc::CallbackServerContext* context,
+                                                    const pb::UndrainHostRequest* request,
+                                                    pb::UndrainHostResponse* response) {
+  return Unary<pb::UndrainHostRequest, pb::UndrainHostResponse>(
+      desk_, context, request, response, "FleetService/UndrainHost",
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        return rpc::ToGrpc(api::UndrainHost(parts_, caller, question, answer));
       });
 }
 

@@ -49,6 +49,12 @@ class FleetService final : public pb::FleetService::CallbackService {
   grpc::ServerUnaryReactor* UncordonHost(grpc::CallbackServerContext* context,
                                          const pb::UncordonHostRequest* request,
                                          pb::UncordonHostResponse* response) override;
+  grpc::ServerUnaryReactor* DrainHost(grpc::CallbackServerContext* context,
+                                      const pb::DrainHostRequest* request,
+                                      pb::DrainHostResponse* response) override;
+  grpc::ServerUnaryReactor* UndrainHost(grpc::CallbackServerContext* context,
+                                        const pb::UndrainHostRequest* request,
+                                        pb::UndrainHostResponse* response) override;
   grpc::ServerWriteReactor<pb::TailLogResponse>* TailLog(
       grpc::CallbackServerContext* context, const pb::TailLogRequest* request) override;
   grpc::ServerUnaryReactor* ListLeftovers(grpc::CallbackServerContext* context,

@@ -7,13 +7,15 @@ namespace {
 
 class HostList final : public jobs::Source<pb::StreamHostsResponse> {
  public:
-  HostList(fleet::FleetAdmin& fleet, bool brief) : fleet_(fleet), brief_(brief) {}
+  HostList(fleet::FleetAdmin& fleet, OpenDrains drains, bool brief)
+      : fleet_(fleet), drains_(std::move(drains)), brief_(brief) {}
 
   jobs::Found Find(pb::StreamHostsResponse* message) override {
     size_t bytes = 0;
     const auto last = fleet_.WalkHosts(last_, [&](const fleet::HostStatus& host) {
       pb::Host* const shown = message->add_hosts();
       ToProto(host, shown, brief_);
+      drains_.AddTo(host, shown);
       bytes += shown->ByteSizeLong();
       return bytes < jobs::kMessageIsFull;
     });
@@ -24,6 +26,7 @@ class HostList final : public jobs::Source<pb::StreamHostsResponse> {
 
  private:
   fleet::FleetAdmin& fleet_;
+  const OpenDrains drains_;
   const bool brief_;
   fleet::HostPlace last_;
 };
@@ -31,8 +34,8 @@ class HostList final : public jobs::Source<pb::StreamHostsResponse> {
 }  // namespace
 
 std::unique_ptr<jobs::Source<pb::StreamHostsResponse>> MakeHostList(fleet::FleetAdmin& fleet,
-                                                                    bool brief) {
-  return std::make_unique<HostList>(fleet, brief);
+                                                                    OpenDrains drains, bool brief) {
+  return std::make_unique<HostList>(fleet, std::move(drains), brief);
 }
 
 }  // namespace drover::api

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "controller/api/convert/convert.h"
+#include "controller/api/host_drains.h"
 #include "controller/api/stream.h"
 #include "controller/fleet/fleet_admin.h"
 
@@ -12,7 +13,7 @@ namespace drover::api {
 // All hosts by name, as many in a message as are well below what gRPC's clients take. `fleet` must
 // outlive the source.
 std::unique_ptr<jobs::Source<pb::StreamHostsResponse>> MakeHostList(fleet::FleetAdmin& fleet,
-                                                                    bool brief);
+                                                                    OpenDrains drains, bool brief);
 
 }  // namespace drover::api
 

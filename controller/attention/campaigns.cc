@@ -39,7 +39,19 @@ std::string DescribeRows(const Rows& rows) {
   return Joined(parts, "; ");
 }
 
-pb::AttentionItem& AddCampaign(pb::AttentionKind kind, const Campaign& campaign,
+// The row's cluster or, in a campaign of hosts, the clusters on its host.
+std::set<std::string> ClustersOfRow(const State& state, const pb::Campaign& campaign,
+                                    const pb::CampaignCluster& row) {
+  if (campaign.host_action().empty()) return {row.name()};
+  std::set<std::string> names;
+  for (const auto& [name, cluster] : state.clusters) {
+    if (std::ranges::count(cluster.spec.members, row.name(), &rollout::MemberSpec::host) > 0)
+      names.insert(name);
+  }
+  return names;
+}
+
+pb::AttentionItem& AddCampaign(const State& state, pb::AttentionKind kind, const Campaign& campaign,
                                const std::string& predicate, const std::string& reason,
                                const Rows& rows, Result* result) {
   const pb::Campaign& view = campaign.view;
@@ -57,9 +69,13 @@ pb::AttentionItem& AddCampaign(pb::AttentionKind kind, const Campaign& campaign,
   const std::set<const pb::CampaignCluster*> causes(rows.begin(), rows.end());
   for (const pb::CampaignCluster& row : view.clusters()) {
     if (causes.contains(&row)) {
-      item.add_clusters(row.name());
+      for (const std::string& name : ClustersOfRow(state, view, row)) {
+        if (std::ranges::count(item.clusters(), name) == 0) item.add_clusters(name);
+      }
     } else if (!view.has_ended_at()) {
-      item.add_related_clusters(row.name());
+      for (const std::string& name : ClustersOfRow(state, view, row)) {
+        if (std::ranges::count(item.related_clusters(), name) == 0) item.add_related_clusters(name);
+      }
     }
   }
   return item;
@@ -93,6 +109,7 @@ Rows LeftBehind(const State& state, const pb::Campaign& campaign) {
     const bool failed = row.standing() == pb::CLUSTER_STANDING_FAILED;
     const bool untouched = row.standing() == pb::CLUSTER_STANDING_UNREACHABLE ||
                            row.standing() == pb::CLUSTER_STANDING_BLOCKED;
+    if (!campaign.host_action().empty()) return failed || untouched;
     return cluster != state.clusters.end() &&
            (failed || (untouched && !IsHealthyAtTarget(cluster->second, campaign, row)));
   });
@@ -104,7 +121,7 @@ void AddOpenCampaign(const State& state, const Campaign& campaign, Result* resul
   const auto add = [&](pb::AttentionKind kind, const std::string& predicate, Rows rows) {
     const std::string reason = rows.empty() ? view.reason() : DescribeRows(rows);
     rows.insert(rows.end(), behind.begin(), behind.end());
-    AddCampaign(kind, campaign, predicate, reason, rows, result);
+    AddCampaign(state, kind, campaign, predicate, reason, rows, result);
   };
   // A paused rollout has an item of its own.
   const Rows asking = RowsWhere(view, [](const auto& row) {
@@ -127,11 +144,20 @@ void AddOpenCampaign(const State& state, const Campaign& campaign, Result* resul
   }
 }
 
+// A later campaign settles a host only if it runs the same action.
+std::string RowKey(const pb::Campaign& campaign, const pb::CampaignCluster& row) {
+  return campaign.host_action().empty() ? row.name() : campaign.host_action() + " " + row.name();
+}
+
 // Whether the cluster has reached the target by other means, or the target no longer applies.
 bool IsSettled(const State& state, const pb::Campaign& campaign, const pb::CampaignCluster& row,
                const LastFinished& last) {
   const auto found = state.clusters.find(row.name());
   const Time ended = ToTime(campaign.ended_at());
+  if (!campaign.host_action().empty()) {
+    return ClustersOfRow(state, campaign, row).empty() ||
+           last.at({campaign.kind(), RowKey(campaign, row)}) > ended;
+  }
   if (found == state.clusters.end() || last.at({campaign.kind(), row.name()}) > ended) return true;
   const Cluster& cluster = found->second;
   const Time since = ToTime(row.since());
@@ -162,15 +188,19 @@ void AddFinishedCampaign(const State& state, const Campaign& campaign, const Las
       result->resolved.insert(row_key);
     } else {
       rows.push_back(&row);
-      const Cluster& cluster = state.clusters.at(row.name());
-      observed = observed || cluster.sample || !cluster.file_error.empty();
+      for (const std::string& name : ClustersOfRow(state, view, row)) {
+        const Cluster& cluster = state.clusters.at(name);
+        observed = observed || cluster.sample || !cluster.file_error.empty();
+      }
     }
   }
   if (rows.empty()) return;
   const std::string predicate =
       "finished with " + std::to_string(done) + " of " + std::to_string(view.clusters_size()) +
-      (view.kind() == pb::ROLLOUT_KIND_RESTART ? " clusters restarted" : " clusters at the target");
-  auto& item = AddCampaign(pb::ATTENTION_KIND_CAMPAIGN_INCOMPLETE, campaign, predicate,
+      (!view.host_action().empty()               ? " hosts done"
+       : view.kind() == pb::ROLLOUT_KIND_RESTART ? " clusters restarted"
+                                                 : " clusters at the target");
+  auto& item = AddCampaign(state, pb::ATTENTION_KIND_CAMPAIGN_INCOMPLETE, campaign, predicate,
                            DescribeRows(rows), rows, result);
   if (!observed) item.set_severity(pb::SEVERITY_UNKNOWN);
   AllowDismissal(key, &item, result);
@@ -183,7 +213,7 @@ void AddCampaignItems(const State& state, Result* result) {
   for (const auto& [id, campaign] : state.campaigns) {
     if (campaign.view.state() != pb::CAMPAIGN_STATE_DONE) continue;
     for (const pb::CampaignCluster& row : campaign.view.clusters()) {
-      Time& at = last[{campaign.view.kind(), row.name()}];
+      Time& at = last[{campaign.view.kind(), RowKey(campaign.view, row)}];
       at = std::max(at, ToTime(campaign.view.ended_at()));
     }
   }

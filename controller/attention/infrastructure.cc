@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
 
 namespace drover::attention {
@@ -28,14 +29,14 @@ pb::AttentionItem& AddCertificate(const std::string& owner, Time expires, Time n
   return item;
 }
 
-void AddHost(const State& state, const Host& host, Result* result) {
+void AddHost(const State& state, const Host& host, bool in_maintenance, Result* result) {
   if (host.certificate_expires - state.now < kExpiryWarning) {
     AddCertificate("host " + host.name, host.certificate_expires, state.now,
                    "a connected agent renews it; once it has expired, re-enroll the host",
                    "drover host show " + host.name, result)
         .set_host(host.name);
   }
-  if (host.cordoned || (host.connected && host.engine_error.empty())) return;
+  if (host.cordoned || in_maintenance || (host.connected && host.engine_error.empty())) return;
   ItemText text{"host " + host.name, "the Docker Engine of " + host.name + " is unreachable",
                 host.engine_error, "drover host show " + host.name};
   if (host.connected) {
@@ -53,7 +54,12 @@ void AddHost(const State& state, const Host& host, Result* result) {
 
 void AddHosts(const State& state, Result* result) {
   const int first = result->list.items_size();
-  for (const Host& host : state.hosts) AddHost(state, host, result);
+  const DrainsByHost drains = DrainsOf(state);
+  for (const Host& host : state.hosts) {
+    const auto drain = drains.find(host.name);
+    AddHost(state, host, drain != drains.end() && drain->second.state() <= pb::DRAIN_STATE_ACTION,
+            result);
+  }
   if (first == result->list.items_size()) return;
   std::map<std::string, std::set<std::string>> clusters_on;
   for (const auto& [name, cluster] : state.clusters) {

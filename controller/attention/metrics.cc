@@ -1,4 +1,5 @@
 #include "common/metrics/registry.h"
+#include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
 
 namespace drover::attention {
@@ -25,6 +26,12 @@ void AddCampaignMetrics(const State& state, metrics::Registry* registry) {
   }
 }
 
+void AddDrainMetrics(const State& state, metrics::Registry* registry) {
+  auto& drains = registry->Gauge("drover_host_drain", "Hosts in maintenance.", {"host", "state"});
+  for (const auto& [host, drain] : DrainsOf(state))
+    drains.Add({host, EnumWord(pb::DrainState_Name(drain.state()))});
+}
+
 }  // namespace
 
 std::string MetricsText(const State& state, const pb::GetAttentionResponse& list) {
@@ -49,6 +56,7 @@ std::string MetricsText(const State& state, const pb::GetAttentionResponse& list
     clusters.Add({health}, 0);
   for (const auto& entry : list.clusters_by_health()) clusters.Add({entry.first}, entry.second);
   AddCampaignMetrics(state, &registry);
+  AddDrainMetrics(state, &registry);
   return registry.Text();
 }
 

@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "common/base/words.h"
+#include "controller/attention/drains.h"
 #include "controller/attention/rules.h"
 
 namespace drover::attention {
@@ -14,6 +15,7 @@ constexpr Millis kUndoGrace = std::chrono::minutes(1);
 
 // "search-prod: upgrade 2.17.1 → 2.19.1".
 std::string Title(const pb::Rollout& rollout) {
+  if (rollout.has_drain()) return rollout.cluster() + ": " + DrainTitle(rollout.drain());
   const bool changes =
       !rollout.to_version().empty() && rollout.to_version() != rollout.from_version();
   return rollout.cluster() + ": " + EnumWord(pb::RolloutKind_Name(rollout.kind())) +
@@ -150,7 +152,8 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
   const int first = result->list.items_size();
   const bool paused =
       rollout.state() == pb::ROLLOUT_STATE_PAUSED || rollout.state() == pb::ROLLOUT_STATE_RESTORING;
-  if (paused) AddPause(rollout, result);
+  // An overdue drain has one item for its host.
+  if (paused && rollout.drain().state() != pb::DRAIN_STATE_OVERDUE) AddPause(rollout, result);
   if (rollout.state() == pb::ROLLOUT_STATE_RESTORING) AddStuckCleanup(rollout, state.now, result);
   if (rollout.state() == pb::ROLLOUT_STATE_FAILED) AddFailure(state, cluster, rollout, result);
   if (paused || rollout.has_ended_at()) {

@@ -122,6 +122,7 @@ struct Partner {
 struct Campaign {
   std::string id;  // 8 hexadecimal digits, unique over campaigns and rollouts
   // What every cluster gets. It names a cluster only where the campaign is of that one alone.
+  // With `drain`, each of `clusters` is a host that gets an action (driver/host_work.h).
   rollout::PlanRequest wanted;
   std::string selector;  // for people; empty: all
   std::vector<Wave> waves;

@@ -152,8 +152,9 @@ std::string Shortfall(const Campaign& c) {
            (only.runs.empty() ? "" : " after its hop to " + only.runs) + ": " + only.reason;
   }
   return std::to_string(Count(c, Standing::kDone)) + " of " + std::to_string(c.clusters.size()) +
-         (c.wanted.kind == rollout::Kind::kRestart ? " clusters were restarted: "
-                                                   : " clusters reached the target: ") +
+         (c.wanted.drain                             ? " hosts are done: "
+          : c.wanted.kind == rollout::Kind::kRestart ? " clusters were restarted: "
+                                                     : " clusters reached the target: ") +
          Joined(parts, ", ");
 }
 

@@ -36,10 +36,12 @@ void PutNotStarted(Engine& e, ClusterState& cluster, Standing standing, const st
   e.Put(cluster, Standing::kFailed, "still failing after a retry: " + reason);
 }
 
-void PutDone(Engine& e, ClusterState& cluster) {
+// `note` is shown for a host.
+void PutDone(Engine& e, ClusterState& cluster, const std::string& note) {
   Campaign& c = e.c();
   cluster.accepted = false;
-  e.Put(cluster, Standing::kDone, cluster.hops == 0 ? "already at the target version" : "");
+  const std::string reason = cluster.hops == 0 ? "already at the target version" : "";
+  e.Put(cluster, Standing::kDone, c.wanted.drain ? note : reason);
   if (cluster.wave != c.wave || !WasChanged(cluster)) return;
   // The soak covers every cluster of the wave in full.
   InterruptSoak(c);
@@ -73,7 +75,9 @@ void OnReady(Engine& e, ClusterState& cluster, const PlanView& plan) {
   if (cluster.hops == 0) cluster.from = plan.from;
   if (plan.needs_downtime && !AcceptsDowntime(e.c(), cluster)) {
     return e.Put(cluster, Standing::kAsking,
-                 "the cluster is unavailable while its only cluster manager restarts");
+                 e.c().wanted.drain
+                     ? plan.reason
+                     : "the cluster is unavailable while its only cluster manager restarts");
   }
   cluster.opens_at = plan.opens_at;
   if (plan.opens_at) return PutBusy(e, cluster, Wait::kWindow, plan.reason);
@@ -97,7 +101,8 @@ void OnReady(Engine& e, ClusterState& cluster, const PlanView& plan) {
 }
 
 void OnBlocked(Engine& e, ClusterState& cluster, const PlanView& plan) {
-  if (cluster.hops > 0 && plan.calms_down && ++cluster.settling <= kMostSettling) {
+  const bool follows_restart = cluster.hops > 0 || e.c().wanted.drain;
+  if (follows_restart && plan.calms_down && ++cluster.settling <= kMostSettling) {
     return PutBusy(e, cluster, Wait::kSettling, plan.reason);
   }
   PutNotStarted(e, cluster, Standing::kBlocked, plan.reason);
@@ -110,7 +115,7 @@ void OnSucceeded(Engine& e, ClusterState& cluster, const RolloutView& view) {
   cluster.open = cluster.damaged = cluster.accepted = false;
   ContinueSingle(e);
   cluster.settling = 0;
-  if (view.at_last_version) return PutDone(e, cluster);
+  if (view.at_last_version) return PutDone(e, cluster, view.reason);
   if (!moved) {
     return e.Put(cluster, Standing::kFailed, "its last hop did not change its version");
   }
@@ -214,7 +219,7 @@ void OnPlanned(Engine& e, const Planned& planned) {
     case PlanView::Verdict::kReady:
       return OnReady(e, cluster, planned.plan);
     case PlanView::Verdict::kThere:
-      return PutDone(e, cluster);
+      return PutDone(e, cluster, planned.plan.reason);
     case PlanView::Verdict::kBlocked:
       return OnBlocked(e, cluster, planned.plan);
     case PlanView::Verdict::kUnreachable:

@@ -1,15 +1,15 @@
 drover_room(drover_cli
   SOURCES
     answers.cc app.cc campaign_watch.cc completion.cc connection.cc context.cc follower.cc hops_watch.cc interrupts.cc output.cc
-    examples.cc progress.cc screen.cc
+    drain_watch.cc examples.cc progress.cc screen.cc
     session.cc suggest.cc text_file.cc watch.cc watch_output.cc
     commands/campaign.cc commands/waves.cc commands/cluster.cc commands/events.cc commands/host.cc commands/index.cc commands/leftovers.cc
     commands/logs.cc commands/metrics.cc commands/operator.cc commands/plan.cc commands/plan_args.cc commands/restore.cc commands/rollout.cc commands/rollout_list.cc
     commands/several.cc commands/snapshot.cc commands/status.cc commands/rehearse.cc
     render/campaign.cc render/checks.cc render/event.cc render/format.cc render/line.cc render/listings.cc
     render/member_grid.cc render/operators.cc render/outlook.cc render/plan.cc render/rehearsal.cc render/rollout.cc
-    render/attention.cc render/setup.cc render/status.cc render/table.cc render/text.cc
-    commands/token.cc
+    render/attention.cc render/drain.cc render/setup.cc render/status.cc render/table.cc render/text.cc
+    commands/host_maintenance.cc commands/token.cc
     local/calls.cc local/cluster_file.cc local/hints.cc local/local.cc local/login.cc local/planning.cc local/policy.cc
     local/process.cc local/programs.cc local/project.cc local/registry.cc local/startup.cc local/supervisor.cc
   DEPENDS drover_control_proto drover_rpc drover_crypto drover_base drover_yaml)

@@ -3,9 +3,11 @@ drover_room(drover_driver
     campaign_driver.cc campaign_views.cc campaign_work.cc
     cluster_locks.cc clusters.cc
     coordinator_undo.cc
+    drains.cc
     event_intake.cc
     find_rollout.cc
     fleet_history.cc
+    host_work.cc
     live_campaigns.cc
     live_coordinator.cc
     live_effects.cc
@@ -13,7 +15,7 @@ drover_room(drover_driver
     project_questions.cc
     reactions.cc
     retention.cc
-    rollout_driver.cc
+    rollout_driver.cc rollout_driver_drain.cc
     service_api.cc
     world_observer.cc
   DEPENDS drover_campaign drover_rollout drover_base drover_crypto)

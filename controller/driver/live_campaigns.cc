@@ -22,10 +22,12 @@ const Status& Stopping() {
 }  // namespace
 
 LiveCampaigns::LiveCampaigns(store::CampaignStore& store, Coordinator& coordinator,
-                             HostsFunction hosts, AskFunction ask, Clock& clock)
+                             HostsFunction hosts, AskFunction ask, Clock& clock,
+                             HostWork::Sources for_hosts)
     : store_(store),
       coordinator_(coordinator),
       clock_(clock),
+      host_work_(coordinator, hosts, std::move(for_hosts), clock),
       work_(coordinator, std::move(hosts), std::move(ask), clock),
       driver_(
           store, [this](const auto& campaign, const auto& action) { Perform(campaign, action); },
@@ -55,11 +57,21 @@ Status LiveCampaigns::Recover() {
 }
 
 void LiveCampaigns::OnNotice(const std::string& rollout) {
+  bool any_drains = false;
   for (const auto& [id, campaign] : driver_.active()) {
     for (const campaign::ClusterState& cluster : campaign.clusters) {
       if (cluster.plan == rollout) return Report(id, campaign::RolloutNoticed{rollout});
     }
+    any_drains = any_drains || campaign.wanted.drain;
   }
+  if (!any_drains) return;
+  // A campaign knows only the first rollout of a drain.
+  readers_.Post([this, rollout] {
+    const auto found = coordinator_.Get(rollout);
+    if (!found.ok() || !found->plan->request.drain) return;
+    const std::string first = found->plan->request.drain->rollouts.front();
+    if (first != rollout) loop_.Post([this, first] { OnNotice(first); });
+  });
 }
 
 void LiveCampaigns::Report(const std::string& id, campaign::EventBody body) {
@@ -93,7 +105,9 @@ void LiveCampaigns::Perform(const campaign::Campaign& campaign, const campaign::
   request.wanted = campaign.wanted;
   request.started_by = campaign.started_by;
   (local ? readers_ : planners_).Post([this, request = std::move(request), action] {
-    const CampaignWork::Answer answer = work_.Do(action, request);
+    const CampaignWork::Answer answer = HostWork::Handles(action, request)
+                                            ? host_work_.Do(action, request)
+                                            : work_.Do(action, request);
     loop_.Post([this, id = request.id, event = answer.event] { Report(id, event); }, answer.after);
   });
 }
@@ -120,14 +134,16 @@ StatusOr<campaign::Campaign> LiveCampaigns::Ask(const std::string& id,
       Stopping());
   if (!done.ok()) return done;
   // The reply shows the approved rollouts as running. If this commit fails, their notices follow.
-  DROVER_RETURN_IF_ERROR(work_.ApproveRollouts(found, asked, [&](const campaign::EventBody& seen) {
+  const auto take = [&](const campaign::EventBody& seen) {
     loop_.Call<Status>(
              [&] {
                return driver_.Handle(found.id, {clock_.Now(), seen});
              },
              Stopping())
         .IgnoreError();
-  }));
+  };
+  DROVER_RETURN_IF_ERROR(found.wanted.drain ? host_work_.ApproveRollouts(found, asked, take)
+                                            : work_.ApproveRollouts(found, asked, take));
   return store_.LoadCampaign(found.id);
 }
 

@@ -13,6 +13,7 @@
 #include "controller/driver/campaign_work.h"
 #include "controller/driver/campaigns.h"
 #include "controller/driver/event_intake.h"
+#include "controller/driver/host_work.h"
 
 namespace drover::driver {
 
@@ -21,9 +22,9 @@ class LiveCampaigns final : public Campaigns {
   using HostsFunction = CampaignWork::HostsFunction;
   using AskFunction = CampaignWork::AskFunction;
 
-  // All must outlive this object.
+  // All must outlive this object. Only campaigns of host actions use `for_hosts`.
   LiveCampaigns(store::CampaignStore& store, Coordinator& coordinator, HostsFunction hosts,
-                AskFunction ask, Clock& clock);
+                AskFunction ask, Clock& clock, HostWork::Sources for_hosts = {});
   ~LiveCampaigns() override;
 
   // Goes on with those that have not ended. To be called once the coordinator has recovered.
@@ -52,6 +53,7 @@ class LiveCampaigns final : public Campaigns {
   store::CampaignStore& store_;
   Coordinator& coordinator_;
   Clock& clock_;
+  HostWork host_work_;
   CampaignWork work_;
   std::mutex subscriptions_mutex_;
   std::map<SubscriptionId, std::pair<std::string, Observer>> subscriptions_;

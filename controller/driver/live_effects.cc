@@ -287,6 +287,9 @@ struct LiveEffects::Performer {
             job.snapshot};
       }
       rollout::World world = self.observer_.Observe(job.plan->spec, options);
+      if (const auto& drain = job.plan->request.drain; drain && world.hosts.empty()) {
+        if (auto host = self.agents_.Host(drain->host)) world.hosts.push_back(*std::move(host));
+      }
       if (!self.stopped_) {
         self.report_(job.rollout, rollout::Observed{job.id, std::move(world)});
       }

@@ -29,6 +29,9 @@ Status RolloutDriver::Recover(Time now) {
   for (rollout::Rollout& rollout : unfinished) {
     const RolloutId id = rollout.id;
     active_[id] = std::move(rollout);
+  }
+  CompleteDrains(now);  // first, so that the rollouts it starts also wait for their agents
+  for (const RolloutId& id : Active()) {
     DROVER_RETURN_IF_ERROR(Handle(id, {now, rollout::Recovered{}}));
   }
   return OkStatus();
@@ -63,12 +66,19 @@ Status RolloutDriver::Start(const std::shared_ptr<const rollout::Plan>& plan, co
     return known->phase == rollout::Phase::kPlanned ? Handle(id, event) : OkStatus();
   }
   DROVER_RETURN_IF_ERROR(CheckIdle(plan->spec));
+  return plan->request.drain ? StartDrain(*plan->request.drain, by, now) : Begin(plan, by, now);
+}
+
+Status RolloutDriver::Begin(const std::shared_ptr<const rollout::Plan>& plan, const std::string& by,
+                            Time now) {
+  const RolloutId id(plan->id.str());
+  const rollout::Event event{now, rollout::Asked{rollout::Request::kStart, by, ""}};
   rollout::Rollout created = rollout::NewRollout(plan, now);
   const auto earlier = std::ranges::find_if(undoing_, [&plan](const auto& entry) {
     return entry.second.plan->spec.name == plan->spec.name;
   });
   if (earlier != undoing_.end()) rollout::InheritUndo(earlier->second, &created);
-  rollout::Transition first = Step(created, event);
+  rollout::Transition first = rollout::Step(created, event);
   first.records.insert(first.records.begin(),
                        {"rollout.created", "", "", "rollout " + id.str(), {}});
   DROVER_RETURN_IF_ERROR(Take(std::move(first), event));
@@ -82,10 +92,14 @@ Status RolloutDriver::Start(const std::shared_ptr<const rollout::Plan>& plan, co
 }
 
 Status RolloutDriver::Handle(const RolloutId& id, const rollout::Event& event) {
-  if (undoing_.contains(id)) return Take(Step(undoing_.at(id), event), event);
+  if (undoing_.contains(id)) return Take(rollout::Step(undoing_.at(id), event), event);
   const auto it = active_.find(id);
   if (it == active_.end()) return NotFound("no active rollout " + id.str());
-  return Take(Step(it->second, event), event);
+  if (it->second.plan->request.drain && std::holds_alternative<rollout::Asked>(event.body)) {
+    return AskDrain(it->second, event);
+  }
+  DROVER_ASSIGN_OR_RETURN(rollout::Transition transition, Step(it->second, event));
+  return Take(std::move(transition), event);
 }
 
 Status RolloutDriver::Take(rollout::Transition transition, const rollout::Event& event) {
@@ -106,17 +120,22 @@ Status RolloutDriver::Take(rollout::Transition transition, const rollout::Event&
 
 // What was observed gets the hosts that other rollouts have: right before the step, so that no two
 // see one free.
-rollout::Transition RolloutDriver::Step(const rollout::Rollout& rollout,
-                                        const rollout::Event& event) const {
+StatusOr<rollout::Transition> RolloutDriver::Step(const rollout::Rollout& rollout,
+                                                  const rollout::Event& event) const {
   if (!std::holds_alternative<rollout::Observed>(event.body)) return rollout::Step(rollout, event);
   std::vector<const rollout::Rollout*> others;
   for (const auto& [id, other] : active_) {
     if (id != rollout.id) others.push_back(&other);
   }
   const auto busy = rollout::BusyHosts(rollout, others);
-  if (busy.empty()) return rollout::Step(rollout, event);
+  const bool drains = rollout.plan->request.drain.has_value();
+  if (busy.empty() && !drains) return rollout::Step(rollout, event);
   rollout::Event told = event;
-  std::get<rollout::Observed>(told.body).world.busy_hosts = busy;
+  rollout::World& world = std::get<rollout::Observed>(told.body).world;
+  world.busy_hosts = busy;
+  if (drains) {
+    DROVER_ASSIGN_OR_RETURN(world.drain, PeersOf(rollout, event.at));
+  }
   return rollout::Step(rollout, told);
 }
 

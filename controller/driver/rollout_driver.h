@@ -33,7 +33,7 @@ class RolloutDriver {
   Status Recover(Time now);
 
   // A rollout of a saved plan is there and has started, or neither; once more is the same start.
-  // FAILED_PRECONDITION if the cluster is not idle.
+  // FAILED_PRECONDITION if the cluster is not idle. The plan of a drain starts all its rollouts.
   Status Start(const std::shared_ptr<const rollout::Plan>& plan, const std::string& by, Time now);
 
   // See ClusterLocks.
@@ -56,8 +56,17 @@ class RolloutDriver {
   const std::map<RolloutId, rollout::Rollout>& WithPendingUndo() const { return undoing_; }
 
  private:
-  rollout::Transition Step(const rollout::Rollout& rollout, const rollout::Event& event) const;
   Status RecoverPendingUndo(Time now);
+  StatusOr<rollout::Transition> Step(const rollout::Rollout& rollout,
+                                     const rollout::Event& event) const;
+  Status Begin(const std::shared_ptr<const rollout::Plan>& plan, const std::string& by, Time now);
+
+  // rollout_driver_drain.cc
+  Status StartDrain(const rollout::DrainRequest& drain, const std::string& by, Time now);
+  void CompleteDrains(Time now);
+  StatusOr<rollout::DrainPeers> PeersOf(const rollout::Rollout& asking, Time now) const;
+  Status AskDrain(const rollout::Rollout& target, const rollout::Event& event);
+
   // Commits it, then acts.
   Status Take(rollout::Transition transition, const rollout::Event& event);
 

@@ -33,6 +33,7 @@ drover_room(drover_planning
     planning/backup.cc
     planning/batches.cc
     planning/byte_size.cc
+    planning/drain_plan.cc
     planning/fingerprint.cc
     planning/from_files.cc
     planning/gates.cc
@@ -68,6 +69,8 @@ drover_room(drover_rollout
     companions.cc
     comparing.cc
     control.cc
+    drain_peers.cc
+    draining.cc
     engine.cc
     external_files.cc
     failing.cc
@@ -78,6 +81,7 @@ drover_room(drover_rollout
     hook_orders.cc
     hook_undo.cc
     hooks.cc
+    host_action.cc
     host_locks.cc
     identity.cc
     joining.cc

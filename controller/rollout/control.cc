@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "controller/rollout/closing.h"
+#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/hook_undo.h"
 #include "controller/rollout/hooks.h"
@@ -33,6 +35,7 @@ void PrepareResume(Engine& e) {
     e.member(i).attempts = 0;
   }
   if (failed) PullAgain(e);
+  if (HoldsNodes(e.r())) return ReleaseDrain(e);
   for (int i : e.Batch()) {
     e.member(i).failure.reset();
     e.member(i).late_stops = 0;
@@ -232,6 +235,8 @@ std::string Name(Request request) {
       return "deny";
     case Request::kWaiveUndo:
       return "waive";
+    case Request::kUndrain:
+      return "undrain";
   }
   return "unknown";
 }
@@ -279,6 +284,9 @@ Status CanAsk(const Rollout& rollout, const Asked& asked) {
       return CanWaiveUndo(rollout, asked);
     case Request::kClose:
       return OkStatus();
+    case Request::kUndrain:
+      if (DrainOf(rollout) != nullptr) return OkStatus();
+      return FailedPrecondition("rollout " + id + " drains no host");
   }
   return Internal("unknown request");
 }
@@ -299,6 +307,8 @@ void OnAsked(Engine& e, const Asked& asked) {
       return e.Enter(Phase::kChecking);
     case Request::kPause:
       return AddHold(e, asked);
+    case Request::kUndrain:
+      return Undrain(e, asked.by);
     case Request::kDeny:
       for (Hold& hold : e.r().holds) {
         if (hold.NeedsApproval())

@@ -24,7 +24,9 @@ enum class Request {
   // Records that an approval was refused. The rollout keeps waiting for one.
   kDeny,
   // Drops the pending undo of hooks: of the node `skip`, or of all. Also after the end.
-  kWaiveUndo
+  kWaiveUndo,
+  // Lets the nodes of a drained host start again.
+  kUndrain
 };
 
 struct Asked {

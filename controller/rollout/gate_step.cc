@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/external_files.h"
 #include "controller/rollout/hooks.h"
@@ -42,11 +43,12 @@ GateGroups GroupBy(const Engine& e, const std::vector<int>& batch,
 }
 
 // Nothing is lost by bringing up what is down. Where it was not this rollout that stopped it, what
-// is left of its container is stopped first. So it is before work on its volume: `stopped` does not
-// prove that a stop was carried out, and without one the restart policy may start the container.
+// is left of its container is stopped first. So it is before a hold or work on its volume:
+// `stopped` does not prove that a stop was carried out, and without one the restart policy may
+// start the container.
 void PassDown(Engine& e, const std::vector<int>& group) {
   for (int i : group) {
-    const bool ours = e.member(i).stopped && StepAfterStop(e, i) != MemberStep::kCopy;
+    const bool ours = e.member(i).stopped && StepAfterStop(e, i) > MemberStep::kCopy;
     e.Say("member.down", e.planned(i).name + " is already down and is started first", i);
     e.EnterStep(i, ours ? StepAfterStop(e, i) : MemberStep::kStop);
   }
@@ -328,10 +330,11 @@ void OnGate(StopGate gate) {
     return rule.passes(gate);
   };
   Engine& e = gate.e;
+  if (EndsWithItsDrain(gate)) return;
   // In both passes: the steps between them can outlast the window.
   if (!WindowIsOpen(gate)) return;
   if (gate.IsFirstPass() && !std::ranges::all_of(kFirstPass, passes)) return;
-  if (!std::ranges::all_of(e.steps().gate, passes)) return;
+  if (!std::ranges::all_of(e.steps().gate, passes) || AwaitsOtherGates(gate)) return;
   if (!passes({"hooks", HooksAllowStop})) return;
   e.r().progress_at.reset();
   e.r().rolling.rerouted = false;

@@ -1,12 +1,14 @@
 #include "controller/rollout/host_locks.h"
 
+#include <algorithm>
 #include <tuple>
 
 namespace drover::rollout {
 namespace {
 
-// From the freeze until its shards have recovered. A paused rollout holds nothing.
+// From the freeze until its shards have recovered. A paused rollout holds only a drained host.
 bool IsOnItsWay(const Rollout& rollout, const MemberState& member) {
+  if (rollout.phase == Phase::kPaused) return member.step == MemberStep::kHeld;
   if (rollout.phase == Phase::kRestoring) return member.stopped && member.restoring.fate.empty();
   return rollout.phase == Phase::kRolling && member.step != MemberStep::kPending &&
          member.step != MemberStep::kDone && !member.skipped;
@@ -28,6 +30,8 @@ std::map<std::string, std::string> BusyHosts(const Rollout& asking,
                                              const std::vector<const Rollout*>& others) {
   std::map<std::string, std::string> busy;
   for (const Rollout* other : others) {
+    const auto& drain = asking.plan->request.drain;
+    if (drain && std::ranges::count(drain->rollouts, other->id.str()) > 0) continue;
     const std::string who = "rollout " + other->id.str() + " of " + other->plan->spec.name;
     const bool first = WaitsLonger(*other, asking);
     for (size_t i = 0; i < other->members.size(); ++i) {

@@ -13,6 +13,9 @@ constexpr Millis kUsualBoot{60'000};
 // hosts do not agree with the controller's.
 bool IsFromBefore(const Engine& e, int i, const ContainerView& container) {
   const MemberState& m = e.member(i);
+  if (container.id == m.container && container.id == m.former) {  // it was only started again
+    return container.started_at < m.cells[static_cast<size_t>(Cell::kStop)].started_at;
+  }
   if (m.container.empty()) {
     return container.started_at < m.cells[static_cast<size_t>(Cell::kUp)].started_at;
   }

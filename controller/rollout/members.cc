@@ -2,6 +2,7 @@
 // (opensearch.md M1 steps 10–14).
 #include <algorithm>
 
+#include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/polling.h"
@@ -107,7 +108,12 @@ void OrderUp(Engine& e, int i) {
   if (!e.plan().ChangesImages() || !KeepsData(e.plan(), e.planned(i)))
     m.new_image = NewImage::kNever;
   m.crashed = false;
-  e.r().rollback.clear();  // what was seen before no longer holds
+  e.r().rollback.clear();        // what was seen before no longer holds
+  if (e.plan().request.drain) {  // the same container, so that no edit of its file comes in
+    e.Order(i, "up", UpService{e.planned(i).service, false, KeptOf(e, i, true), false, m.former},
+            kUpLimit);
+    return;
+  }
   // Without a new image Compose keeps a container whose configuration it holds for the same.
   const bool recreate = !e.plan().ChangesVersion();
   // What it makes anew must not have been started by somebody else since the gate.
@@ -256,6 +262,7 @@ void AdvanceMember(Engine& e, int i) {
 void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const OperationEnd& end) {
   const OperationOrder& order = std::get<StartOperation>(action.action).order;
   const Verb& verb = order.verb;
+  if (OnDrainOperationEnded(e, i, verb, end)) return;
   const bool companion = e.IsCompanion(i);
   if (end.state == OperationState::kSucceeded) {
     return companion ? OnCompanionDone(e, i, verb, end) : OnDone(e, i, order, end);
@@ -334,6 +341,7 @@ bool TakesClusterDown(const Plan& plan, int i) {
 }
 
 MemberStep StepAfterStop(const Engine& e, int i) {
+  if (StopsToHold(e)) return MemberStep::kHeld;
   const bool changes = e.planned(i).volume != VolumeChange::kNone;
   if (changes && e.member(i).aside.empty()) return MemberStep::kCopy;
   if (OwesCopy(e, i)) return MemberStep::kCopy;

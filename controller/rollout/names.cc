@@ -51,6 +51,8 @@ std::string Name(MemberStep step) {
       return "STOP";
     case MemberStep::kLeft:
       return "LEFT";
+    case MemberStep::kHeld:
+      return "HELD";
     case MemberStep::kCopy:
       return "COPY";
     case MemberStep::kSetImage:

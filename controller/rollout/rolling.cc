@@ -2,6 +2,7 @@
 // (opensearch.md M1 steps 5–9, 15–18).
 #include <algorithm>
 
+#include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/hooks.h"
 #include "controller/rollout/opening.h"
@@ -210,7 +211,7 @@ void AdvanceRolling(Engine& e) {
     return;
   }
   const std::vector<int> batch = e.Batch();
-  if (AwaitsHooks(e, batch)) return;
+  if (AdvanceDrain(e, batch) || AwaitsHooks(e, batch)) return;
   if (AnyOfBatchAt(e, batch, MemberStep::kFailed)) return OnBatchFailed(e, batch);
   AdvanceTogether(e, batch);
   if (e.r().phase != Phase::kRolling) return;
@@ -229,6 +230,8 @@ void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& see
     OnGate({e, batch, seen.world, MemberStep::kStop});
   } else if (AllAt(e, batch, MemberStep::kRecovered)) {
     OnRecovering(e, batch, asked, seen.world);
+  } else if (AllAt(e, batch, MemberStep::kHeld)) {
+    OnHeldObserved(e, seen.world);
   }
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "controller/rollout/action.h"
+#include "controller/rollout/drain_state.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/hook_state.h"
 #include "controller/rollout/pending_cleanup.h"
@@ -42,6 +43,7 @@ enum class MemberStep {
   kFlush,
   kStop,
   kLeft,
+  kHeld,
   kCopy,
   kSetImage,
   kUp,
@@ -210,6 +212,7 @@ struct Rollout {
   RefillState refill;
   FinishingState finishing;
   RestoringState restoring;
+  DrainState drain;
   int attempts = 0;                 // of the rollout's own present action
   std::optional<Time> progress_at;  // of the present gate: last time a number moved
   std::string progress_mark;        // those numbers

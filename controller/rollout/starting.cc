@@ -230,6 +230,7 @@ bool StartsAgain(const Engine& e, const MemberState& m) {
   const bool undoes = e.plan().undo && e.plan().StopsAll();
   if (undoes && e.r().after_restore == Phase::kPaused) return false;
   if (e.r().after_restore != Phase::kPaused) return true;
+  if (m.step == MemberStep::kHeld) return false;
   if (!e.plan().ChangesImages()) return !m.renewed;
   return m.new_image != NewImage::kYes;
 }

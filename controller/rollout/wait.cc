@@ -39,6 +39,8 @@ std::string EndsWhen(const Wait& wait) {
       {WaitKind::kContainerHealthy, "its container runs and is healthy"},
       {WaitKind::kRetry, "the delay is over"},
       {WaitKind::kFenced, "this controller stops"},
+      {WaitKind::kDrained, "every node on {} is down"},
+      {WaitKind::kUndrain, "drover host undrain {}"},
       {WaitKind::kWindow, "the maintenance window opens"},
       {WaitKind::kHook, "{} succeeds"},
   };

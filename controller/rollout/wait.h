@@ -48,6 +48,8 @@ enum class WaitKind {
   kFenced,
   kWindow,
   kHook,
+  kDrained,
+  kUndrain,
 };
 
 // What ends a wait. Two waits with the same condition are the same wait.

@@ -57,9 +57,11 @@ DROVER_STORED(rollout::Window, days, from, to, zone)
 DROVER_STORED(rollout::HooksSpec, around, verify)
 DROVER_STORED(rollout::ClusterSpec, name, endpoints, tls, auth, snapshot, members, companions,
               service, rules, labels, stay, windows, external_files, hooks)
+DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, always,
+              booted_before, campaign, earlier_snapshot, outage)
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
-              tier, own_backup, image_pattern, from_files, wait_for_window)
+              tier, own_backup, image_pattern, from_files, wait_for_window, drain)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
@@ -134,6 +136,8 @@ DROVER_STORED(rollout::Record, kind, member, host, text, fields)
 DROVER_STORED(rollout::RollingState, flushed, rerouted, observed_at, window_opens)
 DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
 DROVER_STORED(rollout::RestoringState, looked, restore_since)
+DROVER_STORED(rollout::DrainState, stage, gate_passed_at, confirmed_at, drained_at, until,
+              had_map_count, action, action_result, boot_id)
 DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
 DROVER_STORED(rollout::PendingCleanup, settings_, exclusions_, stopped_policies_, policies_stopped_)
 DROVER_STORED(rollout::MemberHooks, stage, next, failures, refusals, operation, not_before)
@@ -144,7 +148,7 @@ DROVER_STORED(rollout::HookState, members, pending, timeouts)
 DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
               refused, changes, batch, members, companions, cleanup, hooks, clear_archived,
               lost_settings, no_return_announced, snapshot, snapshot_done, rolling, restoring,
-              attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
+              drain, attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
               lost_hosts, rollback, operations, finishing, refill, copies, new_uuid,
               interrupted_tasks, next_action, sequence, created_at, started_at, ended_at,
               started_by, outcome, checks, inventory)

@@ -68,6 +68,14 @@ tests:
       - expr: count without (alertstate, severity) (ALERTS{alertstate="firing"})
         eval_time: 72m
         exp_samples: []
+  - interval: 1m
+    input_series:
+      - {series: 'drover_attention{kind="host_hold_overdue",severity="critical",cluster="a",name="h2"}', values: '1x5 stale'}
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing",alertname="DroverHostHoldOverdue"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="DroverHostHoldOverdue",cluster="a",host="h2"}', value: 1}
   # "new" was never backed up, "kept" once, a day after it began.
   - interval: 1h
     input_series:

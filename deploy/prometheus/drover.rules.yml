@@ -116,6 +116,15 @@ groups:
           summary: "The Docker Engine of {{ $labels.host }} is unreachable"
           description: "Run drover host show {{ $labels.host }}."
           runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverenginedown
+      - alert: DroverHostHoldOverdue
+        expr: >-
+          max without (kind, severity, name)
+          (label_replace(drover_attention{kind="host_hold_overdue"}, "host", "$1", "name", "(.+)"))
+        labels: {severity: critical}
+        annotations:
+          summary: "The nodes of {{ $labels.cluster }} on {{ $labels.host }} are still held down"
+          description: "Run drover host show {{ $labels.host }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverhostholdoverdue
       - alert: DroverControllerLimited
         expr: max without (kind, severity) (drover_attention{kind="controller_limited",severity!="unknown"})
         for: 5m

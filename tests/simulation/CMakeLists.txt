@@ -2,6 +2,7 @@
 add_library(drover_simulation STATIC
   campaigns/controller.cc campaigns/coordinator.cc campaigns/gates.cc campaigns/judge.cc campaigns/operator.cc
   campaigns/run.cc campaigns/scenario.cc campaigns/site.cc
+  hosts/controller.cc hosts/machine.cc hosts/run.cc hosts/scenario.cc
   promises.cc run_checks.cc run_faults.cc scenario.cc sim_agent.cc sim_cluster.cc sim_cluster_view.cc sim_companion.cc sim_controller.cc sim_file.cc sim_former.cc sim_hooks.cc sim_host.cc
   sim_images.cc sim_network.cc sim_reach.cc
   sim_rest.cc sim_snapshots.cc sim_volumes.cc sim_world.cc run_undo.cc simulation.cc world_faults.cc)
@@ -14,7 +15,7 @@ target_link_libraries(drover_simulate PRIVATE drover_options drover_simulation
 
 drover_test(drover_simulation_test simulation TIMEOUT 300
   SOURCES campaigns_test.cc crash_points_test.cc external_files_test.cc found_test.cc hooks_test.cc
-    late_stop_test.cc promises_test.cc simulation_test.cc
+    hosts_test.cc late_stop_test.cc promises_test.cc simulation_test.cc
   DEPENDS drover_simulation)
 # Sanitized builds are not optimized, and simulate many times slower.
 set(seeds_per_case 1000)

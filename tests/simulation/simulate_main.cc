@@ -9,6 +9,7 @@
 
 #include "common/base/log.h"
 #include "tests/simulation/campaigns/run.h"
+#include "tests/simulation/hosts/run.h"
 #include "tests/simulation/simulation.h"
 
 namespace drover::simulation {
@@ -16,7 +17,7 @@ namespace {
 
 struct Options {
   uint64_t seeds = 10'000, from = 1, keep_going = 0;
-  bool campaigns = false, undisturbed = false, history = false, hooks = false;
+  bool campaigns = false, hosts = false, undisturbed = false, history = false, hooks = false;
 };
 
 // What one seed came to.
@@ -55,14 +56,25 @@ End RunCampaign(uint64_t seed, const Options& options, bool reports) {
   return end;
 }
 
+End RunHosts(uint64_t seed, const Options& options, bool reports) {
+  HostScenario scenario = MakeHostScenario(seed);
+  if (options.undisturbed) scenario.faults.clear();
+  const HostOutcome outcome = SimulateHosts(scenario, options.history);
+  End end{scenario.action.empty() ? "drains" : scenario.action, outcome.violation,
+          outcome.drained + outcome.actions > 0, outcome.history, ""};
+  if (reports && !end.violation.empty()) end.report = Report(scenario);
+  return end;
+}
+
 int Run(const Options& options) {
   std::map<std::string, uint64_t> ends;
   uint64_t runs = 0, failed = 0, touched = 0;
   const auto begin = std::chrono::steady_clock::now();
   for (uint64_t seed = options.from; seed < options.from + options.seeds; ++seed) {
     const bool reports = options.keep_going <= 1;
-    const End end = options.campaigns ? RunCampaign(seed, options, reports)
-                                      : RunRollout(seed, options, reports);
+    const End end = options.hosts       ? RunHosts(seed, options, reports)
+                    : options.campaigns ? RunCampaign(seed, options, reports)
+                                        : RunRollout(seed, options, reports);
     for (const std::string& line : end.history) std::cout << "  " << line << "\n";
     ++runs;
     ++ends[end.phase];
@@ -92,6 +104,7 @@ int main(int argc, char** argv) {
   app.add_option("--failures", options.keep_going, "Go on until so many seeds have failed");
   app.add_flag("--campaigns", options.campaigns, "Campaigns over several clusters");
   app.add_flag("--hooks", options.hooks, "Every rollout has hooks");
+  app.add_flag("--hosts", options.hosts, "Drains and reboots of hosts that clusters share");
   app.add_flag("--undisturbed", options.undisturbed, "Without faults: how fast whole runs are");
   app.add_flag("--history", options.history, "The history of each run, however it ends");
   CLI11_PARSE(app, argc, argv);

@@ -27,6 +27,10 @@ std::string KindWord(pb::RolloutKind kind) {
 
 // "search-prod: upgrade 2.17.1 → 2.19.1".
 std::string NameOf(const pb::Rollout& rollout) {
+  if (const pb::Drain& drain = rollout.drain(); rollout.has_drain()) {
+    return rollout.cluster() + ": " + (drain.action().empty() ? "drain" : drain.action()) + " of " +
+           drain.host();
+  }
   const bool moves =
       !rollout.to_version().empty() && rollout.to_version() != rollout.from_version();
   return rollout.cluster() + ": " + KindWord(rollout.kind()) +
@@ -143,8 +147,9 @@ Notice NoticeOf(const pb::Campaign& campaign, Time now) {
     predicate =
         (campaign.state() == pb::CAMPAIGN_STATE_DONE ? "finished with " : "was aborted with ") +
         std::to_string(campaign.at_target()) + " of " + std::to_string(campaign.total()) +
-        (campaign.kind() == pb::ROLLOUT_KIND_RESTART ? " clusters restarted"
-                                                     : " clusters at the target");
+        (!campaign.host_action().empty()               ? " hosts done"
+         : campaign.kind() == pb::ROLLOUT_KIND_RESTART ? " clusters restarted"
+                                                       : " clusters at the target");
   } else if (campaign.state() == pb::CAMPAIGN_STATE_PAUSED) {
     notice.kind = "campaign.paused";
     predicate = "is paused";

@@ -12,15 +12,17 @@ import { at, clock, count, roughly, span, waitReason, word } from './words.js';
 const nameOf = (campaign) => campaign.cluster || campaign.selector || 'All clusters';
 
 /** @param {Api.Campaign} campaign */
-const taskOf = ({ kind, to_version }) =>
-  `${word('RolloutKind', kind).toLowerCase()}${to_version && ` to ${to_version}`}`;
+const taskOf = ({ kind, to_version, host_action }) =>
+  host_action || `${word('RolloutKind', kind).toLowerCase()}${to_version && ` to ${to_version}`}`;
 
 /** @param {Api.Campaign} campaign */
 const totalOf = ({ counts }) => Object.values(counts).reduce((sum, n) => sum + n, 0);
 
 /** "194 of 200 clusters at 2.19.4". @param {Api.Campaign} campaign */
 const resultOf = (campaign) =>
-  `${campaign.counts.done ?? 0} of ${count(totalOf(campaign), 'cluster')} ${campaign.to_version ? `at ${campaign.to_version}` : 'restarted'}`;
+  campaign.host_action
+    ? `${campaign.counts.done ?? 0} of ${count(totalOf(campaign), 'host')} done`
+    : `${campaign.counts.done ?? 0} of ${count(totalOf(campaign), 'cluster')} ${campaign.to_version ? `at ${campaign.to_version}` : 'restarted'}`;
 
 /** @param {Api.Campaign} campaign */
 function stateOf(campaign) {
@@ -94,10 +96,10 @@ export function campaignScreen(id) {
   /** @param {Api.CampaignCluster[]} some */
   const rows = (some) =>
     table(
-      ['CLUSTER', 'STATE', 'WAVE', 'FROM', 'BATCH', 'SINCE', ''],
+      [campaign?.host_action ? 'HOST' : 'CLUSTER', 'STATE', 'WAVE', 'FROM', 'BATCH', 'SINCE', ''],
       some.map((cluster) => ({
         key: cluster.name,
-        href: detailsOf(cluster),
+        href: detailsOf(cluster, campaign),
         cells: [
           cluster.name,
           badge(standingOf(cluster), standingLabel(standingOf(cluster))),
@@ -165,7 +167,7 @@ export function campaignScreen(id) {
         ),
         section('Waves', waveGrid(campaign, all)),
         section(
-          'Clusters',
+          campaign.host_action ? 'Hosts' : 'Clusters',
           filterLine(filter, 'Filter by name, state or reason'),
           list(found, rows),
         ),

@@ -1,6 +1,7 @@
 // The fleet's hosts; one of them with its projects, its policy, and cordon.
 import { ask } from './ask.js';
 import { h } from './dom.js';
+import { drainNote, drainSection, drainWord } from './drain.js';
 import { byName, limited } from './lists.js';
 import { logLink } from './log.js';
 import { call, collect, may, now, page } from './page.js';
@@ -16,10 +17,15 @@ function stateWord({ revoked, connected, engine_error }) {
 }
 
 /** @param {Api.Host} host */
-const stateOf = (host) => [badge(stateWord(host)), host.cordoned && [' ', badge('cordoned')]];
+const stateOf = (host) => [
+  badge(stateWord(host)),
+  host.cordoned && [' ', badge('cordoned')],
+  host.drain && [' ', badge(drainWord(host.drain))],
+];
 
 /** Problems first, revoked hosts last. @param {Api.Host} host */
-const order = (host) => (host.revoked ? 9 : rank(stateWord(host)) - Number(host.cordoned));
+const order = (host) =>
+  host.revoked ? 9 : rank(stateWord(host)) - Number(host.cordoned || Boolean(host.drain));
 
 export const loadHosts = async () =>
   (await collect('FleetService/StreamHosts', { brief: true })).flatMap((part) => part.hosts);
@@ -50,7 +56,7 @@ const row = (host) => ({
       ? count(host.projects.length, 'project')
       : host.projects.map((project) => project.name).join(', '),
   ],
-  note: host.engine_error,
+  note: host.engine_error || (host.drain && drainNote(host.drain)),
 });
 
 /** @param {Api.Host} host */
@@ -84,6 +90,7 @@ export function hostsScreen() {
                     host.name,
                     stateWord(host),
                     host.cordoned ? 'cordoned' : '',
+                    host.drain ? drainWord(host.drain) : '',
                     host.engine_error,
                     host.projects.map((project) => project.name),
                   ),
@@ -155,6 +162,7 @@ export function hostScreen(name) {
         ),
         host.engine_error && h('p', badge('FAILED', host.engine_error)),
         h('div.actions', cordon(host)),
+        host.drain && drainSection(host.drain),
         section(
           'Services',
           table(

@@ -8,7 +8,7 @@ import { call, now, page } from './page.js';
 import { ago, command, link, section } from './parts.js';
 import { failureText, progress, stateOf, waits } from './rollout.js';
 import { badge, signOf } from './signs.js';
-import { at, brief, count, memberName, roughly, versions, waitReason, word } from './words.js';
+import { at, brief, count, memberName, purpose, roughly, waitReason } from './words.js';
 
 const RECENT = 5; // rollouts
 const HOSTS_INTERVAL = 20_000; // milliseconds; the list can be large
@@ -36,10 +36,7 @@ export const rolloutCard = (rollout, seen) =>
     h(
       'p.head',
       h('a', { href: link('rollout', rollout.id) }, rollout.cluster),
-      h(
-        'span',
-        `${word('RolloutKind', rollout.kind).toLowerCase()} ${versions(rollout.from_version, rollout.to_version)}`,
-      ),
+      h('span', purpose(rollout)),
     ),
     h('p', summary(rollout)),
     h(

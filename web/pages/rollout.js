@@ -8,7 +8,7 @@ import { members } from './members.js';
 import { call, now } from './page.js';
 import { ago, facts, link, section, waiting } from './parts.js';
 import { badge, signOf, stands } from './signs.js';
-import { at, bytes, clock, count, memberName, span, took, versions, word } from './words.js';
+import { at, bytes, clock, count, memberName, purpose, span, took, word } from './words.js';
 
 const MOST_EVENTS = 300;
 const SHOWN = 12; // events
@@ -199,7 +199,7 @@ export function rolloutScreen(id) {
     }),
     view: () => {
       if (!rollout) return '';
-      const { cluster, kind, from_version, to_version, started_by } = rollout;
+      const { cluster, started_by } = rollout;
       return [
         h(
           'header.title',
@@ -207,11 +207,7 @@ export function rolloutScreen(id) {
           h('p.state', { role: 'status' }, badge(stateOf(rollout))),
           h(
             'p.what',
-            [
-              `${word('RolloutKind', kind).toLowerCase()} ${versions(from_version, to_version)}`,
-              progress(rollout, seen),
-              started_by && `started by ${started_by}`,
-            ]
+            [purpose(rollout), progress(rollout, seen), started_by && `started by ${started_by}`]
               .filter(Boolean)
               .join(' · '),
           ),

@@ -7,7 +7,7 @@ import { call, now } from './page.js';
 import { command, filterLine, fits, link, section, table } from './parts.js';
 import { stateOf } from './rollout.js';
 import { badge } from './signs.js';
-import { at, clock, moment, versions, word } from './words.js';
+import { at, clock, moment, purpose } from './words.js';
 
 /** @type {Record<string, Partial<Api.ListRolloutsRequest>>} */
 const STATES = {
@@ -43,7 +43,7 @@ const row = (one) => ({
   cells: [
     one.cluster,
     badge(stateOf(one)),
-    `${word('RolloutKind', one.kind).toLowerCase()} ${versions(one.from_version, one.to_version)}`,
+    purpose(one),
     moment(one.started_at, now()),
     one.started_at && clock((at(one.ended_at) || now()) - at(one.started_at)),
     one.started_by,

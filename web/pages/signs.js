@@ -30,12 +30,17 @@ look(
   'cross',
   '✖',
   'bad',
-  'FAILED,PARTIAL,BLOCK,BLOCKED,UNREACHABLE,CRITICAL,DENIED,Docker unreachable,unreachable,disconnected,revoked,red',
+  'FAILED,PARTIAL,BLOCK,BLOCKED,UNREACHABLE,CRITICAL,DENIED,Docker unreachable,unreachable,disconnected,revoked,drain overdue,red',
 );
 look('stop', '■', 'bad', 'ABORTED');
 look('back', '↩', 'warn', 'ROLLED BACK');
-look('pause', '‖', 'warn', 'PAUSED,STOPPED,ASKING');
-look('mark', '!', 'warn', 'WARN,WAIVED,NOT CHECKED,WARNING,INCOMPLETE,BUSY,cordoned,yellow');
+look('pause', '‖', 'warn', 'PAUSED,STOPPED,ASKING,drain paused');
+look(
+  'mark',
+  '!',
+  'warn',
+  'WARN,WAIVED,NOT CHECKED,WARNING,INCOMPLETE,BUSY,cordoned,drained,yellow',
+);
 look('skip', '»', 'dim', 'LEFT');
 look('question', '?', 'dim', 'UNKNOWN,unknown');
 look('dot', '·', 'dim', 'PLANNED,PENDING,WAITING');

@@ -24,9 +24,11 @@ export function standingOf({ standing, denied_by, paused }) {
     : word('ClusterStanding', standing);
 }
 
-/** Its rollout while that is open. Otherwise its ID may be that of a plan only. @param {Api.CampaignCluster} cluster */
-export const detailsOf = ({ name, rollout_id, batches }) =>
-  rollout_id && batches ? link('rollout', rollout_id) : link('cluster', name);
+/** Its rollout while that is open. Otherwise its ID may be that of a plan only. @param {Api.CampaignCluster} cluster @param {Api.Campaign} [campaign] */
+export const detailsOf = ({ name, rollout_id, batches }, campaign) =>
+  rollout_id && batches
+    ? link('rollout', rollout_id)
+    : link(campaign?.host_action ? 'host' : 'cluster', name);
 
 /** @param {Api.CampaignWave} wave */
 function soakOf(wave) {
@@ -45,8 +47,8 @@ function soakOf(wave) {
   }
 }
 
-/** The table below the grid has the same links for keyboard users. @param {Api.CampaignCluster} cluster */
-function cell(cluster) {
+/** The table below the grid has the same links for keyboard users. @param {Api.CampaignCluster} cluster @param {Api.Campaign} campaign */
+function cell(cluster, campaign) {
   const { shape, tone } = signOf(standingOf(cluster));
   const title = `${cluster.name}: ${standingLabel(standingOf(cluster))}`;
   return h(
@@ -54,7 +56,7 @@ function cell(cluster) {
     {
       key: cluster.name,
       class: tone,
-      href: detailsOf(cluster),
+      href: detailsOf(cluster, campaign),
       title,
       'aria-label': title,
       tabindex: -1,
@@ -94,7 +96,7 @@ export const waveGrid = (campaign, clusters) =>
         ),
         h(
           'div.cells',
-          own.map(cell),
+          own.map((cluster) => cell(cluster, campaign)),
           canaries.length > 0 && h('span', `Canary: ${canaries.join(', ')}`),
         ),
       );

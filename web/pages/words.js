@@ -100,3 +100,9 @@ export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1
 /** A word as a shell takes it literally. @param {string} text */
 export const quoted = (text) =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+
+/** "upgrade 2.19.1 → 2.19.4", "reboot of h2". @param {Api.Rollout} rollout */
+export const purpose = ({ kind, from_version, to_version, drain }) =>
+  drain
+    ? `${drain.action || 'drain'} of ${drain.host}`
+    : `${word('RolloutKind', kind).toLowerCase()} ${versions(from_version, to_version)}`;

@@ -6,6 +6,7 @@
 #include "common/base/words.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
+#include "controller/rollout/drain_peers.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -151,6 +152,10 @@ bool CanRollBack(const Rollout& rollout) {
 
 void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& failed, Offer* offer) {
   const rollout::Asked resume{Request::kResume, "", ""};
+  if (HoldsNodes(rollout)) {
+    return offer->Ask(resume,
+                      "Starts the nodes on " + DrainOf(rollout)->host + ", as undrain does.");
+  }
   if (const rollout::Hold* hold = FindHold(rollout, PauseCauseOf(rollout))) {
     if (!hold->campaign.empty()) {
       return offer->Add("Resumes the campaign that paused it.",
@@ -240,6 +245,10 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
 
 void AddRunning(const Rollout& rollout, Offer* offer) {
   offer->Watch();
+  if (const auto* drain = DrainOf(rollout); drain != nullptr && drain->action.empty() &&
+                                            rollout.drain.stage <= rollout::DrainStage::kDrained) {
+    offer->Add("Ends the maintenance.", "drover host undrain " + drain->host);
+  }
   // On the way to a pause.
   offer->Ask({Request::kResume, "", ""}, "Continues without waiting for nodes that are down.");
   if (!HasHold(rollout, PauseCause::kOperator) && rollout.phase != Phase::kRestoring) {

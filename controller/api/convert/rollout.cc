@@ -3,6 +3,7 @@
 
 #include "controller/api/convert/actions.h"
 #include "controller/api/convert/convert.h"
+#include "controller/api/convert/drain.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
@@ -61,6 +62,8 @@ pb::MemberState ToProto(MemberStep step) {
       return pb::MEMBER_STATE_STOP;
     case MemberStep::kLeft:
       return pb::MEMBER_STATE_LEFT;
+    case MemberStep::kHeld:
+      return pb::MEMBER_STATE_HELD;
     case MemberStep::kCopy:
       return pb::MEMBER_STATE_COPY;
     case MemberStep::kSetImage:
@@ -255,6 +258,7 @@ int LargestBatch(const rollout::Plan& plan) {
 // The sentences that a plan ends with; only what the plan really keeps.
 std::vector<std::string> Promises(const rollout::Plan& plan) {
   if (plan.undo) return UndoPromises(plan);
+  if (plan.request.drain) return DrainPromises(plan);
   if (plan.StopsAll()) {
     return {"all nodes are down at the same time",
             "an offline backup of each volume: a rollback loses nothing until clients write again"};
@@ -411,6 +415,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   }
   out->set_sequence(rollout.sequence);
   for (const auto& line : rollout.outcome) out->add_outcome(line);
+  DrainToProto(rollout, out);
   for (const auto& check : rollout.checks) ToProto(check, out->add_checks());
   out->set_refusal(ToProto(rollout.refused));
   for (const auto& change : rollout.changes) out->add_changes(change);

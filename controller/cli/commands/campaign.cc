@@ -53,6 +53,10 @@ StatusOr<v1::StartCampaignRequest> RequestFor(Session& session, const SeveralArg
 
 std::string Question(const v1::Campaign& draft) {
   const auto clusters = static_cast<size_t>(draft.clusters_size());
+  if (!draft.host_action().empty()) {
+    return "\nrun " + Sanitize(draft.host_action()) + " on up to " + Count(clusters, "host") +
+           " now?";
+  }
   return "\n" + KindWord(draft.kind()) + " " + Count(clusters, "cluster") +
          (draft.to_version().empty() ? "" : " → " + draft.to_version()) +
          (draft.from_files() ? " from their files" : "") + " now?";
@@ -105,15 +109,22 @@ void AddSeveral(CLI::App* sub, SeveralArgs& args) {
 Exit StartCampaign(Session& session, const SeveralArgs& args) {
   StatusOr<v1::StartCampaignRequest> request = RequestFor(session, args);
   if (!request.ok()) return session.Fail(request.status());
+  return ConfirmCampaign(session, args, *std::move(request));
+}
+
+Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaignRequest request) {
   const std::unique_ptr<CampaignStub> stub = StubOf(session);
   v1::StartCampaignResponse draft, started;
-  request->set_only_draft(true);
+  request.set_only_draft(true);
   grpc::Status status =
-      session.Call(*stub, &CampaignStub::StartCampaign, *request, draft, kObserveTimeout);
+      session.Call(*stub, &CampaignStub::StartCampaign, request, draft, kObserveTimeout);
   if (!status.ok()) return FailStart(session, status);
   if (args.from_files && !draft.campaign().from_files()) return session.Fail(kNoFromFiles);
   session.Say(WaveWords(draft.campaign()));
-  if (!args.wave.soak.empty() && request->options().waves_size() == 1) {
+  for (const v1::CampaignCluster& host : draft.campaign().clusters()) {
+    if (request.has_host_action()) session.Say("  " + Sanitize(host.name() + ": " + host.reason()));
+  }
+  if (!args.wave.soak.empty() && request.options().waves_size() == 1) {
     draft.add_warnings("--soak has no effect with a single wave; add --waves 1,rest");
   }
   for (const std::string& warning : draft.warnings())
@@ -127,9 +138,9 @@ Exit StartCampaign(Session& session, const SeveralArgs& args) {
     session.Say("not started: nothing was changed");
     return Exit::kError;
   }
-  request->set_only_draft(false);
-  *request->mutable_canaries() = draft.campaign().canaries();
-  status = session.Call(*stub, &CampaignStub::StartCampaign, *request, started, kObserveTimeout);
+  request.set_only_draft(false);
+  *request.mutable_canaries() = draft.campaign().canaries();
+  status = session.Call(*stub, &CampaignStub::StartCampaign, request, started, kObserveTimeout);
   if (!status.ok()) return session.Fail(status);
   return Begun(session, *stub, started.campaign(), args.detach);
 }

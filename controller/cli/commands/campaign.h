@@ -20,6 +20,8 @@ void AddSeveral(CLI::App* sub, SeveralArgs& args);
 
 // Confirms, starts, watches.
 Exit StartCampaign(Session& session, const SeveralArgs& args);
+// The same with a request that the caller has made from `args`.
+Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaignRequest request);
 
 // One cluster over all the hops of its way, which was shown and confirmed.
 Exit StartWay(Session& session, const PlanArgs& args);

@@ -50,6 +50,8 @@ grpc::Status FindCluster(Session& session, const std::string& name);
 
 void AddStatus(CLI::App& app, Command& selected);
 void AddHosts(CLI::App& app, Command& selected);
+// drain, undrain, reboot, run: parts of `drover host`.
+void AddHostMaintenance(CLI::App& hosts, Command& selected);
 void AddToken(CLI::App& app, Command& selected);
 // operator create, ls, revoke.
 void AddOperators(CLI::App& app, Command& selected);

@@ -14,14 +14,15 @@ using Fleet = v1::FleetService::Stub;
 struct HostArgs {
   std::string host;
   bool yes = false;
+  bool all = false;
 };
 
-Exit List(Session& session, const HostArgs&) {
+Exit List(Session& session, const HostArgs& args) {
   v1::ListHostsResponse response;
   const grpc::Status status =
       AllHosts(session.connection(), session.Patience(), session.is_table(), response);
   if (!status.ok()) return session.Fail(status);
-  return session.Show(response, RenderHosts(response.hosts(), session.OutView()));
+  return session.Show(response, RenderHosts(response.hosts(), session.OutView(), args.all));
 }
 
 Exit ShowOne(Session& session, const HostArgs& args) {
@@ -92,12 +93,16 @@ CLI::App* AddOne(CLI::App* group, Command& selected, const std::string& name,
 void AddHosts(CLI::App& app, Command& selected) {
   CLI::App* group = app.add_subcommand("host", "Manage enrolled hosts");
   group->require_subcommand(1);
-  OnRun(group->add_subcommand("ls", "List hosts"), selected, std::make_shared<HostArgs>(), &List);
+  const auto list = std::make_shared<HostArgs>();
+  CLI::App* ls = group->add_subcommand("ls", "List hosts");
+  ls->add_flag("--all", list->all, "Include revoked hosts in the table; JSON always has them");
+  OnRun(ls, selected, list, &List);
   AddOne(group, selected, "show", "Show a host and its Compose projects", &ShowOne, false);
   AddOne(group, selected, "revoke", "Revoke a host's certificate", &Revoke, true);
   AddOne(group, selected, "cordon", "Block new operations on a host", &Cordon, false);
   AddOne(group, selected, "uncordon", "Allow operations on a cordoned host again", &Uncordon,
          false);
+  AddHostMaintenance(*group, selected);
 }
 
 }  // namespace drover::cli

@@ -47,7 +47,9 @@ Line Head(const v1::Campaign& campaign, const View& view) {
     rest += " · " + FormatClock(Span(ToTime(campaign.started_at()), end));
   }
   const Line badge = CampaignBadge(campaign);
-  Line line(KindWord(campaign.kind()) + " " + Sanitize(campaign.id()), Tone::kBold);
+  const std::string kind =
+      campaign.host_action().empty() ? KindWord(campaign.kind()) : Sanitize(campaign.host_action());
+  Line line(kind + " " + Sanitize(campaign.id()), Tone::kBold);
   std::string chosen = SelectionOf(campaign);
   if (view.width > 0) {
     const int room = view.width - line.width() - 3 - DisplayWidth(rest) - 2 - badge.width();
@@ -59,7 +61,8 @@ Line Head(const v1::Campaign& campaign, const View& view) {
 }
 
 std::string Counts(const v1::Campaign& campaign) {
-  std::string text = Count(Total(campaign), "cluster") + ":";
+  std::string text =
+      Count(Total(campaign), campaign.host_action().empty() ? "cluster" : "host") + ":";
   const char* separator = " ";
   const auto add = [&](uint32_t count, const std::string& what) {
     if (count == 0) return;
@@ -220,12 +223,13 @@ std::string BatchOf(const v1::CampaignCluster& cluster) {
   return std::to_string(cluster.batch()) + " of " + std::to_string(cluster.batches());
 }
 
-Lines Rows(const std::vector<const v1::CampaignCluster*>& rows, const View& view) {
+Lines Rows(const std::vector<const v1::CampaignCluster*>& rows, bool of_hosts, const View& view) {
   int name = 7;
   for (const auto* row : rows) name = std::max(name, DisplayWidth(row->name()));
   name = std::min(name, kMostName);
   const int room = RoomForText(name, view);
   std::vector<std::string> headers = {"  CLUSTER", "FROM", "BATCH", "NOW", "SINCE", "ROLLOUT"};
+  if (of_hosts) headers.front() = "  HOST";
   if (IsNarrow(view)) headers.erase(headers.begin() + 1);
   Table table(headers);
   std::vector<std::string> below = {""};  // the header's
@@ -294,7 +298,7 @@ Lines RenderCampaign(const v1::Campaign& campaign, const View& view) {
   }
   if (!rows.empty()) {
     lines.emplace_back();
-    Append(lines, Rows(rows, view));
+    Append(lines, Rows(rows, !campaign.host_action().empty(), view));
   }
   if (rows.size() < all) {
     lines.emplace_back("   and " + std::to_string(all - rows.size()) + " more", Tone::kDim);
@@ -321,7 +325,8 @@ Lines RenderCampaigns(const v1::ListCampaignsResponse& response, const View& vie
     const std::string chosen = SelectionOf(campaign);
     table.Add(
         {Line(Sanitize(campaign.id())), Line(chosen),
-         Line(campaign.from_files()           ? "files"
+         Line(!campaign.host_action().empty() ? Sanitize(campaign.host_action())
+              : campaign.from_files()         ? "files"
               : campaign.to_version().empty() ? "restart"
                                               : Sanitize(campaign.to_version())),
          Line(std::to_string(CountOf(campaign, "done")) + " of " + std::to_string(Total(campaign))),

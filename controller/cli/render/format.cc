@@ -149,6 +149,8 @@ std::string StepWord(v1::MemberState state) {
       return "stopping";
     case v1::MEMBER_STATE_LEFT:
       return "leaving the cluster";
+    case v1::MEMBER_STATE_HELD:
+      return "held down";
     case v1::MEMBER_STATE_COPY:
       return "backing up or restoring its data";
     case v1::MEMBER_STATE_SET_IMAGE:

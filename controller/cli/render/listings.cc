@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controller/cli/render/attention.h"
+#include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/table.h"
 #include "controller/cli/render/text.h"
@@ -23,6 +24,7 @@ Line HostState(const v1::Host& host) {
   if (host.revoked()) return Line("revoked", Tone::kBad);
   Line line = host.connected() ? Line("connected", Tone::kGood) : Line("lost", Tone::kBad);
   if (host.cordoned()) line.Add(", cordoned", Tone::kWarn);
+  if (host.has_drain()) line.Add(", ").Add(DrainBadge(host.drain()));
   return line;
 }
 
@@ -65,10 +67,21 @@ Line MemberStateLine(const v1::ClusterMember& member) {
 
 }  // namespace
 
-Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, const View& view) {
+Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, const View& view,
+                  bool with_revoked) {
   if (hosts.empty()) return {Line("no host has joined yet; start with: drover token create")};
   Table table({"HOST", "STATE", "LAST SEEN", "AGENT", "ENGINE", "COMPOSE", "DISK", "PROJECTS"});
+  Lines notes;
+  size_t hidden = 0;
   for (const v1::Host& host : hosts) {
+    if (host.revoked() && !with_revoked) {
+      ++hidden;
+      continue;
+    }
+    if (host.has_drain()) {
+      AppendWrapped(notes, Sanitize(host.name()) + " " + DescribeDrain(host.drain(), view), 0,
+                    Tone::kWarn, view);
+    }
     table.Add({Line(Sanitize(host.name()), Tone::kBold), HostState(host),
                Line(host.connected() ? "now" : Ago(host.last_seen(), view.now)),
                Line(Sanitize(host.agent_version())),
@@ -77,7 +90,13 @@ Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, con
                Line(Sanitize(Compose(host))), Line(Disk(host)),
                Line(std::to_string(host.projects_size()))});
   }
-  return table.Fit(view, {"COMPOSE", "DISK", "LAST SEEN", "AGENT"});
+  Lines out = table.Fit(view, {"COMPOSE", "DISK", "LAST SEEN", "AGENT"});
+  Append(out, notes);
+  if (hidden > 0) {
+    out.emplace_back(Count(hidden, "revoked host") + " not shown: drover host ls --all",
+                     Tone::kDim);
+  }
+  return out;
 }
 
 Lines RenderHost(const v1::Host& host, const View& view) {
@@ -85,6 +104,7 @@ Lines RenderHost(const v1::Host& host, const View& view) {
   head.Add("  ").Add(HostState(host));
   Lines out{head};
   AppendField(out, "id", host.id());
+  if (host.has_drain()) AppendField(out, "drain", DescribeDrain(host.drain(), view));
   AppendField(out, "last seen", host.connected() ? "now" : Ago(host.last_seen(), view.now));
   if (host.connected()) AppendField(out, "connected", Ago(host.connected_since(), view.now));
   AppendField(out, "agent", host.agent_version());
@@ -203,7 +223,7 @@ Lines RenderRollouts(const google::protobuf::RepeatedPtrField<v1::Rollout>& roll
       const Time end = rollout.has_ended_at() ? ToTime(rollout.ended_at()) : view.now;
       took = FormatClock(Span(ToTime(rollout.started_at()), end));
     }
-    table.Add({Line(Sanitize(rollout.id()), Tone::kBold), Line(KindWord(rollout.kind())),
+    table.Add({Line(Sanitize(rollout.id()), Tone::kBold), Line(KindOf(rollout)),
                Line(Sanitize(rollout.cluster())),
                Line(Versions(rollout.from_version(), rollout.to_version())),
                StateBadge(rollout.state()), Line(Moment(rollout.started_at(), view.now)),

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controller/cli/render/checks.h"
+#include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/member_grid.h"
 #include "controller/cli/render/text.h"
@@ -39,7 +40,7 @@ void AppendHeader(Lines& out, const v1::Rollout& rollout, const View& view) {
   if (!clock.empty()) progress.push_back(clock);
   const std::string tail = progress.empty() ? "" : " · " + Join(progress, " · ");
   const Line badge = StateBadge(rollout.state());
-  Line start(KindWord(rollout.kind()) + " " + Sanitize(rollout.id()), Tone::kBold);
+  Line start(KindOf(rollout) + " " + Sanitize(rollout.id()), Tone::kBold);
   start.Add(" · " + Join(what, " · "));
   Line line = start;
   line.Add(tail);

@@ -17,7 +17,8 @@ constexpr int kMostRows = 10;
 constexpr int kMostLooks = 3;
 
 bool IsFine(const v1::Host& host) {
-  return host.revoked() || (host.connected() && !host.cordoned() && host.engine_error().empty());
+  return host.revoked() ||
+         (host.connected() && !host.cordoned() && !host.has_drain() && host.engine_error().empty());
 }
 
 // One that rolls is shown with its rollout.

@@ -26,9 +26,18 @@ std::string PlacesOfCopies(const Plan& plan) {
   return Join(places);
 }
 
+bool HasEarlierSnapshot(const PlanRequest& request) {
+  return request.drain && !request.drain->earlier_snapshot.empty();
+}
+
 std::string Describe(const Plan& plan) {
-  const std::string copies =
-      plan.StopsAll() ? "offline backups of every volume, in " + PlacesOfCopies(plan) : "";
+  if (const auto& drain = plan.request.drain; drain && HasEarlierSnapshot(plan.request)) {
+    return "snapshot " + drain->earlier_snapshot +
+           ", from the campaign's first host of the cluster";
+  }
+  const std::string copies = plan.request.strategy == Strategy::kFull
+                                 ? "offline backups of every volume, in " + PlacesOfCopies(plan)
+                                 : "";
   const std::string with_copies = copies.empty() ? "" : "; and " + copies;
   switch (plan.backup) {
     case Backup::kSnapshot:
@@ -52,6 +61,7 @@ std::string Describe(const Plan& plan) {
 Backup ChooseBackup(const CheckInput& in) {
   if (in.request.adopt) return Backup::kSnapshot;  // the one that is there
   if (in.request.own_backup) return Backup::kElsewhere;
+  if (HasEarlierSnapshot(in.request)) return Backup::kNone;
   const bool restart = in.request.kind == Kind::kRestart;
   const bool usable = JudgeRepository(in).Usable();
   // Of some indexes there can be no snapshot (P35): a restart does without.

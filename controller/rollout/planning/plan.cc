@@ -7,6 +7,7 @@
 #include "controller/rollout/checks/removed_settings.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/batches.h"
+#include "controller/rollout/planning/drain_plan.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/own_repository.h"
@@ -319,6 +320,7 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
                           CompleteRequest(CompletedByFile(wanted, named), named, world));
   request = ResolveTarget(std::move(request), named, world);
   const bool changes = SelectChanged(named, world, &request);
+  SelectDrained(named, world, &request);
   DROVER_RETURN_IF_ERROR(CheckRequest(request));
   const ClusterSpec spec = WithSharingDashboards(named, request, world);
   Plan plan;
@@ -360,6 +362,7 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   if (!request.adopt && !plan.OfService() && plan.ChangesVersion())
     DROVER_RETURN_IF_ERROR(AddHops(world, &plan));
   if (request.adopt) Adopt(world, &plan);
+  CompleteDrainPlan(world, &plan);
   Expect(world, history, &plan);
   Replace(AsPlanned(CheckWindows(request, spec, world, plan.ExpectedInWindow())), &plan.checks);
   return plan;

@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/rollout/planning/cluster_spec.h"
+#include "controller/rollout/planning/drain_request.h"
 #include "controller/rollout/planning/inventory.h"
 #include "controller/rollout/planning/observation.h"
 #include "controller/rollout/planning/operation.h"
@@ -138,6 +139,8 @@ struct PlanRequest {
   bool from_files = false;
   // Take the snapshot and pull the images now, and stop the first node in a maintenance window.
   bool wait_for_window = false;
+  std::optional<DrainRequest> drain = {};  // of a restart: its nodes stay down for their host
+
   bool Waives(const std::string& check) const;
   // An upgrade, or a restart with another image: its `to_version` is the one that runs.
   bool HasTarget() const { return kind != Kind::kRollback && !to_version.empty(); }
@@ -223,6 +226,7 @@ struct World {
   std::optional<Time> client_certificate_ends;
   // Hosts on which a rollout of another cluster has members down now → "rollout 7f3c9a1e of logs".
   std::map<std::string, std::string> busy_hosts = {};
+  DrainPeers drain = {};                         // if the rollout drains a host
   OpenTimes open = {};                           // of the cluster's windows, where it has some
   ClusterContents contents = {};                 // if an inventory is to be taken
   std::vector<PermissionView> permissions = {};  // of Drover's user, if the look is for checks
@@ -305,7 +309,9 @@ struct Plan {
   // Its members form no cluster: nothing is asked of one, and nothing is changed in it.
   bool OfService() const { return spec.service.has_value(); }
   // Every member is down at the same time (opensearch.md M3).
-  bool StopsAll() const { return request.strategy == Strategy::kFull; }
+  bool StopsAll() const {
+    return request.strategy == Strategy::kFull || (request.drain && request.drain->outage);
+  }
   bool Startable() const;  // no check blocks
   // Of the cluster that was observed; in a rollback, of the one that was backed up.
   std::string ClusterUuid() const;

@@ -88,7 +88,7 @@ bool KeepsCopiesAndQuorum(StopGate& gate) {
   const ClusterObservation& cluster = gate.world.cluster;
   const GateVerdict verdict = MayStopNow(e, gate.batch, cluster);
   if (verdict.holds || !gate.IsFirstPass()) return gate.Require(verdict);
-  if (gate.batch.size() > 1) {
+  if (gate.batch.size() > 1 && !e.plan().request.drain) {  // a host goes down as a whole
     if (const std::vector<int> some = ThoseThatMay(e, gate.batch, cluster); !some.empty()) {
       WorkOnlyOn(e, gate.batch, some);
       gate.batch = some;

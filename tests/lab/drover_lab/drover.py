@@ -115,7 +115,8 @@ def start_agent(host: str) -> None:
     if _agent_pids(host):
         return
     argv = [program("drover-agent"), "--state-dir", state_folder(host), "--policy", policy_path(host), "run"]
-    spawn(entered(network.namespace_path(host), argv), agent_log(host), hosts.environment(host))
+    environment = hosts.environment(host) | {"DROVER_AGENT_BOOT_ID_FILE": str(hosts.boot_id_file(host))}
+    spawn(entered(network.namespace_path(host), argv), agent_log(host), environment)
 
 
 def end_agent(host: str, patience: float) -> None:

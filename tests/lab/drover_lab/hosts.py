@@ -7,6 +7,7 @@ finds), env (the environment of such an agent, KEY=VALUE lines) and projects/ (i
 import os
 import shutil
 import subprocess
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -25,6 +26,14 @@ def folder(host: str) -> Path:
 def engine(host: str) -> Engine:
     """The host's Engine, running or not."""
     return Engine(host, folder(host))
+
+
+def boot_id_file(host: str) -> Path:
+    """Stands in for the kernel's boot ID, which all hosts share. It changes whenever the host has been off."""
+    path = folder(host) / "boot_id"
+    if not path.exists():
+        write_file(path, f"{uuid.uuid4()}\n")
+    return path
 
 
 def names() -> list:
@@ -81,6 +90,7 @@ def stop(host: str) -> None:
     processes.end(_other_processes(host), patience=10)
     engine(host).end(patience=30)
     network.remove_host(host)
+    boot_id_file(host).unlink()
 
 
 def kill(host: str) -> None:
@@ -90,6 +100,7 @@ def kill(host: str) -> None:
     processes.end([*engine(host).pids(), *inside], patience=0)
     engine(host).clear_remains()
     network.remove_host(host)
+    boot_id_file(host).unlink()
 
 
 def reboot(host: str) -> None:

@@ -18,6 +18,7 @@ struct SiteSetup {
   std::string pause_after = {};  // "start", "first" or empty
   // Its maintenance window is closed for this many minutes, from this minute of the day (UTC).
   int closed_for = 0, closed_from = 0;
+  std::vector<std::string> hosts = {};  // of its members, instead of h1, h2, …
 };
 
 struct CampaignFault {

@@ -45,6 +45,7 @@ Site::Site(Schedule& schedule, Random& random, const CampaignScenario& scenario,
   for (rollout::MemberSpec& member : spec_.members) {
     member.project = name_;
     if (!scenario.shared_hosts) member.host = name_ + "-" + member.host;
+    if (!setup.hosts.empty()) member.host = setup.hosts[hosts_.size()];
     AddHost(static_cast<int>(hosts_.size()), member.host);
   }
   if (scenario.restart) promises_.ForbidImages();

@@ -45,7 +45,7 @@ class FakeRolloutStore final : public store::RolloutStore {
     return rollouts_.FindEntries(query);
   }
   StatusOr<std::vector<rollout::Rollout>> LoadUnfinished() override {
-    return Unimplemented("fake");
+    return std::vector<rollout::Rollout>();
   }
   StatusOr<std::vector<rollout::Rollout>> ListRollouts(const std::string&, size_t) override {
     return Unimplemented("fake");

@@ -195,6 +195,21 @@ TEST_F(AttentionTest, APendingUndoIsListedOnceItLasts) {
   EXPECT_FALSE(First().dismissible());
 }
 
+TEST_F(AttentionTest, ADrainedHostNeedsAttentionOnlyOnceItsHoldIsOverdue) {
+  state_.hosts = {{"h1", false, false, "", Time(), state_.now + days(60)}};
+  SetRollout("ROLLING", "drain {host: 'h1' clusters: 'logs' state: DRAIN_STATE_DRAINED}");
+  Check(minutes(10), "yellow", 2);
+  EXPECT_EQ(Kinds(), "");
+  EXPECT_THAT(MetricsText(state_, result_.list),
+              HasSubstr(R"(drover_host_drain{host="h1",state="drained"} 1)"));
+
+  state_.hosts[0].connected = true;
+  SetRollout("PAUSED", "drain {host: 'h1' clusters: 'logs' state: DRAIN_STATE_OVERDUE}");
+  EXPECT_THAT(Kinds(), HasSubstr("host_hold_overdue!"));
+  EXPECT_EQ(First().host(), "h1");
+  EXPECT_FALSE(First().dismissible());
+}
+
 TEST_F(AttentionTest, OpenCampaigns) {
   SetCampaign("STOPPED", "FAILED");
   EXPECT_EQ(Kinds(), "campaign_stopped");

@@ -1,7 +1,10 @@
 // Tables on terminals that are narrower than they are.
 #include "controller/cli/render/table.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "controller/cli/render/listings.h"
 
 namespace drover::cli {
 namespace {
@@ -47,6 +50,24 @@ TEST(TableTest, ALongTextStandsBelowItsRow) {
             "    http://10.0.0.1:9200: connection\n"
             "    refused\n"
             "shop     3        env=test\n");
+}
+
+TEST(TableTest, HostsShowTheirDrainsAndRevokedOnesOnlyOnRequest) {
+  v1::ListHostsResponse list;
+  v1::Host& gone = *list.add_hosts();
+  gone.set_name("old-host");
+  gone.set_revoked(true);
+  v1::Host& drained = *list.add_hosts();
+  drained.set_name("h2");
+  drained.mutable_drain()->set_state(v1::DRAIN_STATE_OVERDUE);
+  drained.mutable_drain()->add_clusters("logs");
+  const std::string usual = Print(RenderHosts(list.hosts(), View()), View());
+  EXPECT_THAT(usual, ::testing::Not(::testing::HasSubstr("old-host")));
+  EXPECT_THAT(usual, ::testing::HasSubstr("1 revoked host not shown"));
+  EXPECT_THAT(usual, ::testing::HasSubstr("drain overdue"));
+  EXPECT_THAT(usual, ::testing::HasSubstr("h2 holds logs"));
+  EXPECT_THAT(Print(RenderHosts(list.hosts(), View(), true), View()),
+              ::testing::HasSubstr("old-host"));
 }
 
 }  // namespace

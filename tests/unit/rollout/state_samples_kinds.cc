@@ -34,6 +34,16 @@ Sample RestartAt(MemberStep step) {
   return Until(h, [step](const Harness& now) { return StepOf(now) == step && Awaits<A>(now); });
 }
 
+// Its host is being drained, and it has just left the cluster.
+Sample HeldForDrain() {
+  PlanRequest request = RestartOfOne();
+  request.members.clear();
+  request.drain =
+      DrainRequest{.host = "h2", .rollouts = {"7f3c9a1e"}, .duration = Millis(3'600'000)};
+  Harness h(PlanOf(request, HealthySpec(), HealthyWorld()), HealthyWorld());
+  return Until(h, [](const Harness& now) { return StepOf(now) == MemberStep::kHeld; });
+}
+
 // It has stopped, and the cluster still lists it a minute later.
 Sample Lingering() {
   Harness h = Restart();
@@ -273,6 +283,7 @@ std::map<std::string, Sample> MemberSamplesOfKinds() {
       {"STOP (restart)", RestartAt<StartOperation>(MemberStep::kStop)},
       {"LEFT (restart)", RestartAt<ReadNodes>(MemberStep::kLeft)},
       {"LEFT (restart lingers)", Lingering()},
+      {"HELD", HeldForDrain()},
       {"UP (restart)", RestartAt<StartOperation>(MemberStep::kUp)},
       {"FAILED (restart looks)", RestartFailed(Aftermath::kLook)},
       {"PENDING (restart resumed)", RestartResumed()},

@@ -1,0 +1,313 @@
+#include "controller/rollout/draining.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+
+#include "common/base/words.h"
+#include "controller/rollout/control.h"
+#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/hook_undo.h"
+#include "controller/rollout/hooks.h"
+#include "controller/rollout/polling.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr Millis kPeerPoll{1'000};
+constexpr Millis kLongestPeerPoll{5'000};
+constexpr Millis kActionPoll{2'000};
+constexpr Millis kHoldPoll{15'000};
+// How long nodes stay down for another cluster whose gate has closed again.
+constexpr Millis kPeerGatePatience{60'000};
+// After a controller restart, agents get this long to connect before a hold expires.
+constexpr Millis kExpiryGrace{30'000};
+constexpr int64_t kRequiredMapCount = 262'144;
+
+const DrainRequest& RequestOf(const Engine& e) { return *DrainOf(e.r()); }
+
+bool RunsAction(const Engine& e) { return e.r().id.str() == RequestOf(e).rollouts.front(); }
+
+bool IsUsable(const Engine& e, const HostView* host) {
+  return host != nullptr && host->connected && host->engine_error.empty() && !e.Lost(host->name);
+}
+
+// Nothing if the agent does not report it.
+std::optional<bool> HasMapCount(const HostView& host) {
+  const auto found = host.kernel_settings.find("vm.max_map_count");
+  if (found == host.kernel_settings.end()) return {};
+  const std::string& text = found->second;
+  int64_t count = 0;
+  if (std::from_chars(text.data(), text.data() + text.size(), count).ec != std::errc()) return {};
+  return count >= kRequiredMapCount;
+}
+
+// Longer for a large cluster, but often enough for the other rollouts to rely on what was observed.
+Millis PeerInterval(const Engine& e) { return std::min(StateInterval(e.plan()), kLongestPeerPoll); }
+
+void PollAgain(Engine& e, const std::string& reason, const WaitCondition& ends_when, Millis delay) {
+  e.WaitFor(kOwnSlot, reason, e.r().drain.until, ends_when);
+  e.RetryLater(kOwnSlot, std::max(delay, PeerInterval(e)));
+}
+
+// RESTORING starts the nodes, and the other rollouts follow.
+void GiveUpDrain(Engine& e, const std::string& why) {
+  BeginRestore(e, Phase::kFailed, RequestOf(e).host + " was not drained: " + why);
+}
+
+// The cluster gets its settings back. The nodes stay down, and the cluster stays reserved.
+void PauseHolding(Engine& e, const std::string& why) {
+  e.r().resume_phase = Phase::kRolling;
+  Pause(e,
+        why + "; its nodes are not started until you run drover host undrain " + RequestOf(e).host);
+}
+
+bool HasExpired(const Engine& e) {
+  const Rollout& r = e.r();
+  const bool restarted = r.progress_at && e.now() - *r.progress_at < kExpiryGrace;
+  return r.drain.until && e.now() >= *r.drain.until && !restarted;
+}
+
+// Why the host must not go although this rollout's nodes are at HELD; empty if it may.
+std::string WhyNotSafe(const Engine& e, const World& world, const HostView* host) {
+  if (!HoldsNodes(e.r())) return "not every node of " + e.plan().spec.name + " on it has stopped";
+  if (!world.drain.paused.empty()) return world.drain.paused + " has paused";
+  if (host != nullptr) {
+    const std::vector<std::string> running = RunningAgain(e.r(), *host);
+    if (!running.empty()) return ListInWords(running) + " started again after the stop";
+  }
+  // The cluster may have no other endpoint, or no cluster manager now.
+  if (!world.cluster_error.empty() || e.plan().StopsAll()) return "";
+  for (const PlannedMember& other : e.plan().others) {
+    if (NodeOf(other, world.cluster.nodes) == nullptr) {
+      return other.name + " on " + other.host + " is down too";
+    }
+  }
+  return "";
+}
+
+// True once every node on the host is down. Otherwise it has decided what happens next.
+bool ConfirmDrained(Engine& e, const World& world, const HostView* host) {
+  DrainState& drain = e.r().drain;
+  const DrainPeers& peers = world.drain;
+  drain.confirmed_at.reset();
+  if (const std::string why = WhyNotSafe(e, world, host); !why.empty()) {
+    GiveUpDrain(e, why);
+    return false;
+  }
+  const bool usable = IsUsable(e, host);
+  if (usable) {
+    drain.confirmed_at = e.now();
+    drain.had_map_count = HasMapCount(*host).value_or(false) && !e.plan().OfService();
+  }
+  if (usable && peers.not_held.empty()) return true;
+  const std::string awaited = !usable ? "the agent and Docker Engine of " + RequestOf(e).host
+                                      : peers.not_held + " to stop its nodes";
+  const Millis patience = peers.at_gate.empty() ? e.rules().join_timeout : kPeerGatePatience;
+  drain.until = e.ProgressSince(0) + patience;
+  if (e.now() > *drain.until) {
+    GiveUpDrain(e, "waited " + FormatDuration(patience) + " for " + awaited);
+  } else {
+    PollAgain(e, awaited, {WaitKind::kDrained, RequestOf(e).host}, kPeerPoll);
+  }
+  return false;
+}
+
+void EnterDrained(Engine& e) {
+  DrainState& drain = e.r().drain;
+  if (drain.stage != DrainStage::kStopping) return;
+  const DrainRequest& request = RequestOf(e);
+  drain.stage = DrainStage::kDrained;
+  drain.drained_at = e.now();
+  drain.until.reset();
+  if (request.action.empty()) drain.until = e.now() + request.duration;
+  e.r().progress_at.reset();
+  e.Say("host.drained", "the nodes of " + e.plan().spec.name + " on " + request.host + " are down",
+        kOwnSlot, {{"host", request.host}, {"reason", request.reason}});
+}
+
+void AwaitUndrain(Engine& e) {
+  const DrainRequest& request = RequestOf(e);
+  if (HasExpired(e)) {
+    return PauseHolding(
+        e, "the drain of " + request.host + " expired after " + FormatDuration(request.duration));
+  }
+  const Millis left = e.r().drain.until.value_or(e.now()) - e.now();
+  PollAgain(e, "the maintenance of " + request.host + " to end", {WaitKind::kUndrain, request.host},
+            std::clamp(left, kPeerPoll, kHoldPoll));
+}
+
+void StartWhenHostIsBack(Engine& e, const HostView* host) {
+  DrainState& drain = e.r().drain;
+  const std::string& name = RequestOf(e).host;
+  if (!IsUsable(e, host)) {
+    if (HasExpired(e)) return PauseHolding(e, name + " or its Docker Engine has not come back");
+    return PollAgain(e, "the agent and Docker Engine of " + name, {WaitKind::kEngine}, kPeerPoll);
+  }
+  // A reboot loses what `sysctl -w` has set. It pauses only once, as the report may be out of date.
+  if (drain.had_map_count && !HasMapCount(*host).value_or(true)) {
+    drain.had_map_count = false;
+    return PauseHolding(e, "P25: vm.max_map_count of " + name +
+                               " is now below 262144; set it with sysctl -w and in /etc/sysctl.d");
+  }
+  drain.stage = DrainStage::kReturned;
+  drain.until.reset();
+  e.r().wait.reset();
+  e.r().progress_at.reset();
+  for (const int i : e.Batch()) e.EnterStep(i, MemberStep::kUp);
+}
+
+void FollowAction(Engine& e, const HostView* host) {
+  const DrainRequest& request = RequestOf(e);
+  DrainState& drain = e.r().drain;
+  if (RunsAction(e) && drain.action == ActionState::kRunning && HasExpired(e)) {
+    drain.action = ActionState::kFailed;
+    if (drain.action_result.empty()) {
+      drain.action_result =
+          request.action + " on " + request.host + " timed out, and " +
+          (drain.boot_id.empty() ? "its result is unknown"
+                                 : "the host has not come back with a new boot ID");
+    }
+  }
+  if (drain.action == ActionState::kDone) {
+    ReleaseDrain(e);
+    return StartWhenHostIsBack(e, host);
+  }
+  if (drain.action == ActionState::kFailed) {
+    e.Drop(0);
+    return PauseHolding(e, drain.action_result + "; it is not run again");
+  }
+  PollAgain(e, request.action + " on " + request.host, {WaitKind::kOperation, request.action},
+            kActionPoll);
+}
+
+}  // namespace
+
+bool StopsToHold(const Engine& e) {
+  return DrainOf(e.r()) != nullptr && e.r().drain.stage != DrainStage::kReturned;
+}
+
+bool EndsWithItsDrain(StopGate& gate) {
+  Engine& e = gate.e;
+  if (DrainOf(e.r()) == nullptr || e.r().drain.stage != DrainStage::kStopping) return false;
+  if (gate.IsFirstPass()) e.r().drain.gate_passed_at.reset();
+  const DrainPeers& peers = gate.world.drain;
+  if (peers.ended.empty() && !peers.released) return false;
+  BeginRestore(e, Phase::kAborted,
+               peers.ended.empty() ? RequestOf(e).host + " was undrained" : peers.ended);
+  return true;
+}
+
+bool AwaitsOtherGates(StopGate& gate) {
+  Engine& e = gate.e;
+  if (DrainOf(e.r()) == nullptr || e.r().drain.stage != DrainStage::kStopping) return false;
+  if (!BlockingUndo(e).empty()) return false;  // the hooks keep its own gate closed
+  const DrainPeers& peers = gate.world.drain;
+  e.r().drain.gate_passed_at = e.now();
+  const std::string& awaited = gate.IsFirstPass() ? peers.not_safe : peers.paused;
+  if (awaited.empty()) return false;
+  for (const int i : gate.batch) e.EnterStep(i, MemberStep::kPending);
+  e.r().progress_at.reset();  // the other rollout has its own timeout
+  e.WaitFor(kOwnSlot, "the stop gate of " + awaited + ", which shares " + RequestOf(e).host,
+            std::nullopt, {WaitKind::kGate});
+  e.RetryLater(kOwnSlot, PeerInterval(e));
+  return true;
+}
+
+bool AdvanceDrain(Engine& e, const std::vector<int>& batch) {
+  if (!StopsToHold(e)) return false;
+  const auto all_at = [&](MemberStep step) {
+    return std::ranges::all_of(batch, [&](int i) { return e.member(i).step == step; });
+  };
+  for (const int i : batch) {
+    const auto& failure = e.member(i).failure;
+    if (!failure) continue;
+    GiveUpDrain(e, e.planned(i).name + ": " + failure->reason);
+    return true;
+  }
+  // Nodes whose stops came too late pass the gate together again.
+  const auto is_pending = [](const MemberState& m) { return m.step == MemberStep::kPending; };
+  if (std::ranges::all_of(e.r().members, is_pending) && std::ssize(batch) < e.members()) {
+    for (MemberState& member : e.r().members) member.held = false;
+    AdvanceRolling(e);
+    return true;
+  }
+  if (!all_at(MemberStep::kHeld)) return false;
+  if (!e.Busy(kOwnSlot)) e.Do(kOwnSlot, "held", ObserveWorld{false, false});
+  return true;
+}
+
+void OnHeldObserved(Engine& e, const World& world) {
+  const DrainRequest& request = RequestOf(e);
+  const DrainPeers& peers = world.drain;
+  const HostView* host = world.Host(request.host);
+  DrainState& drain = e.r().drain;
+  if (!RunsAction(e) && !request.action.empty() && drain.stage < DrainStage::kReleased) {
+    if (peers.action != ActionState::kNotRun) EnterDrained(e);
+    drain.action = peers.action;
+    drain.action_result = peers.action_result;
+    drain.until = peers.until;
+  }
+  if (peers.released && drain.stage < DrainStage::kReleased) ReleaseDrain(e);
+  if (drain.stage == DrainStage::kReleased) return StartWhenHostIsBack(e, host);
+  if (!peers.ended.empty()) return BeginRestore(e, Phase::kAborted, peers.ended);
+  if (request.action.empty()) {
+    if (drain.stage == DrainStage::kStopping && !ConfirmDrained(e, world, host)) return;
+    EnterDrained(e);
+    return AwaitUndrain(e);
+  }
+  if (RunsAction(e)) WatchAction(e, host);
+  if (drain.action == ActionState::kNotRun) {
+    if (!ConfirmDrained(e, world, host)) return;
+    EnterDrained(e);
+    const std::string problem = RunsAction(e) ? OrderAction(e, *host) : "";
+    if (!problem.empty()) return GiveUpDrain(e, problem);
+  }
+  FollowAction(e, host);
+}
+
+bool OnDrainOperationEnded(Engine& e, int i, const Verb& verb, const OperationEnd& end) {
+  if (DrainOf(e.r()) == nullptr) return false;
+  const auto* hook = std::get_if<RunHook>(&verb);
+  if (hook != nullptr && hook->part == HookPart::kAction) {
+    OnActionEnded(e, end);
+    return true;
+  }
+  const auto* up = std::get_if<UpService>(&verb);
+  if (up == nullptr || up->former.empty() || end.error != OperationErrorCode::kUnknownService) {
+    return false;
+  }
+  e.Say("member.former_lost",
+        e.planned(i).name + ": its container was removed, so Compose starts it: " + end.message, i);
+  e.member(i).former.clear();
+  return true;
+}
+
+void ReleaseDrain(Engine& e) {
+  if (!StopsToHold(e)) return;
+  e.r().drain.stage = DrainStage::kReleased;
+  e.r().drain.until = e.now() + e.rules().join_timeout;
+}
+
+void Undrain(Engine& e, const std::string& by) {
+  Rollout& r = e.r();
+  if (r.phase == Phase::kRestoring && !IsPausing(r)) return;
+  const bool any_down = std::ranges::any_of(r.members, &MemberState::stopped);
+  if (r.drain.stage == DrainStage::kStopping && !any_down) {
+    return BeginRestore(e, Phase::kAborted, "undrained by " + by);
+  }
+  ReleaseDrain(e);
+  std::erase_if(r.holds, [](const Hold& hold) { return hold.cause != PauseCause::kCampaign; });
+  const auto runs = [](const Outstanding& o) {
+    return o.member != kHookSlot && std::holds_alternative<StartOperation>(o.action);
+  };
+  if (r.phase == Phase::kPaused || (IsPausing(r) && std::ranges::none_of(r.outstanding, runs))) {
+    Resume(e);
+  } else if (r.phase == Phase::kRolling && HoldsNodes(r)) {
+    std::erase_if(r.outstanding, [](const Outstanding& o) {
+      return o.member == kOwnSlot && std::holds_alternative<SetTimer>(o.action);
+    });
+  }
+}
+
+}  // namespace drover::rollout
