@@ -51,9 +51,9 @@ TEST(ExecutorTest, ShutdownRunsWhatIsDueAndDropsTheRest) {
 }
 
 TEST(ExecutorTest, RefusesMoreThanItsLimit) {
-  Executor executor(1, 2);
   std::promise<void> release, begun;
   const auto released = release.get_future().share();
+  Executor executor(1, 2);
   ASSERT_TRUE(executor.Post([&] {
     begun.set_value();
     released.wait();
