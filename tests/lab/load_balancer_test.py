@@ -12,6 +12,7 @@ import logging
 import os
 import shutil
 import socket
+import subprocess
 import sys
 import threading
 import unittest
@@ -108,6 +109,9 @@ class LongLoadBalancerTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
+        for other in specs.all_specs():  # a reboot would drain them too
+            drover.cli("cluster", "remove", other.name, "--yes", check=False)
+            clusters.remove(other.name)
         HOME.mkdir(exist_ok=True)
         cls.addClassCleanup(shutil.rmtree, HOME)
         shutil.copy(settings.SOURCE.parent.parent / "deploy/hooks/haproxy.py", HOME)
@@ -165,6 +169,29 @@ class LongLoadBalancerTest(unittest.TestCase):
             self.assertEqual(failures, [], version)
             self.assertEqual([node["version"] for node in clusters.status(NAME)["nodes"]], [version] * 3)
             self.assertEqual(pool(), ALL_UP)
+
+    def test_2_with_hooks_no_request_fails_while_all_hosts_reboot(self):
+        self.apply("{around: [lb], verify: [smoke]}")
+        rebooted = []
+
+        def requested():
+            return [host for host in HOSTS if (HOME / f"reboot-{host}").exists()]
+
+        def reboot_all():
+            argv = [drover.program("drover"), "--address", drover.TARGET, "host", "reboot", *HOSTS, "--always", "--yes"]
+            with subprocess.Popen(argv) as command, contextlib.ExitStack() as cleanup:
+                cleanup.callback(command.kill)
+                while command.poll() is None:
+                    wait_until("a reboot request", lambda: requested() or command.poll() is not None, 900, 0.5)
+                    for host in requested():
+                        (HOME / f"reboot-{host}").unlink()
+                        hosts.reboot(host)
+                        drover.start_agent(host)
+                        rebooted.append(host)
+            self.assertEqual((command.returncode, sorted(rebooted)), (0, HOSTS))
+
+        self.assertEqual(self.failures_during(reboot_all), [])
+        self.assertEqual(pool(), ALL_UP)
 
     def test_3_preflight_names_a_missing_hook_and_an_open_scroll(self):
         self.apply("{around: [lb, typo]}")

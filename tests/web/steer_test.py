@@ -57,6 +57,13 @@ class SteerTest(PageTest):
         self.browser.see("ROLLING")
         self.assertEqual([{"id": "7f3c9a1e", "skip": "os-2"}], self.made("RolloutService/ResumeRollout"))
 
+    def test_a_pending_undo_is_shown_with_its_output(self):
+        rollout = next(one for one in self.world.data["rollouts"] if one["id"] == "7f3c9a1e")
+        rollout["pending_undo"] = [{"text": "the undo of hook lb for os-2 on h2 failed", "output": ["<b>refused</b>"]}]
+        self.go("rollout/7f3c9a1e")
+        self.browser.see("the undo of hook lb for os-2 on h2 failed")
+        self.browser.see("<b>refused</b>")
+
     def test_an_abort_keeps_its_reason(self):
         self.go("rollout/7f3c9a1e")
         self.browser.click("Abort")
