@@ -131,7 +131,7 @@ void LiveCoordinator::OnCommitted(const rollout::Rollout& rollout,
       LogInfo("driver", "rollout " + rollout.id.str() + " " + stored.record.text);
     }
   }
-  if (rollout::HasEnded(rollout.phase)) {
+  if (rollout::HasEnded(rollout.phase) && rollout.hooks.pending.empty()) {
     if (const std::string summary = reactions_.TakeSummary(rollout.id); !summary.empty()) {
       LogInfo("driver", "rollout " + rollout.id.str() + " " + summary);
     }
