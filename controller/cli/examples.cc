@@ -14,7 +14,7 @@ constexpr const char* kExamples[] = {
     "drover host revoke h1",
     "drover host cordon h1",
     "drover host uncordon h1",
-    "drover host drain h1 --reason 'kernel update' --for 30m",
+    "drover host drain h1 --reason kernel-update --for 30m",
     "drover host undrain h1",
     "drover host reboot --selector env=prod",
     "drover host run engine-upgrade h1 h2",
