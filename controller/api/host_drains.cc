@@ -184,8 +184,8 @@ Status UndrainHost(const jobs::Parts& parts, const Caller& caller,
 
 Status EndDrainOfRevoked(const jobs::Parts& parts, const Caller& caller, const std::string& host) {
   DROVER_ASSIGN_OR_RETURN(const OpenDrains drains, OpenDrains::Read(parts));
-  const Status status = AskEach(parts, drains.On(host),
-                                {rollout::Request::kAbort, caller.name, host + " was revoked"});
+  Status status = AskEach(parts, drains.On(host),
+                          {rollout::Request::kAbort, caller.name, host + " was revoked"});
   if (status.ok()) return status;
   return MakeStatus(status.code(),
                     host + " is revoked, but its drain was not aborted: " + Message(status));

@@ -314,8 +314,9 @@ StatusOr<std::vector<rollout::Rollout>> HostWork::RolloutsOf(const std::string& 
   for (const std::string& other : DrainOf(first)->rollouts) {
     if (other == id) continue;
     StatusOr<rollout::Rollout> found = coordinator_.Get(other);
-    if (found.ok()) rollouts.push_back(*std::move(found));
-    if (!found.ok() && found.status().code() != StatusCode::kNotFound) return found.status();
+    if (found.status().code() == StatusCode::kNotFound) continue;
+    if (!found.ok()) return found.status();
+    rollouts.push_back(*std::move(found));
   }
   return rollouts;
 }

@@ -14,7 +14,7 @@ Status RolloutDriver::StartDrain(const rollout::DrainRequest& drain, const std::
                                  Time now) {
   std::vector<std::shared_ptr<const rollout::Plan>> plans;
   for (const std::string& id : drain.rollouts) {
-    const Status known = store_.LoadRollout(RolloutId(id)).status();
+    Status known = store_.LoadRollout(RolloutId(id)).status();
     if (known.ok()) continue;
     if (known.code() != StatusCode::kNotFound) return known;
     DROVER_ASSIGN_OR_RETURN(auto plan, store_.LoadPlan(PlanId(id)));

@@ -47,7 +47,12 @@ std::vector<std::string> LostHosts(const Engine& e, const World& world) {
 
 // After a start of the controller its agents need a moment to connect; that is no refusal.
 bool AwaitsAgents(Engine& e, const World& world) {
-  const auto lost = LostHosts(e, world);
+  auto lost = LostHosts(e, world);
+  // The checks also need the hosts of nodes that this rollout does not restart.
+  for (const PlannedMember& other : e.plan().others) {
+    const HostView* host = world.Host(other.host);
+    if (host != nullptr && !host->connected) lost.push_back(other.host);
+  }
   if (lost.empty() || !e.r().progress_at || e.now() - *e.r().progress_at > kReconnect) return false;
   e.WaitFor(kOwnSlot, "the agent of " + lost.front() + " to connect to the controller again",
             *e.r().progress_at + kReconnect, {WaitKind::kAgentConnects, lost.front()});

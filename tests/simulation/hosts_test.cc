@@ -85,7 +85,8 @@ TEST_F(HostMaintenance, ARebootSurvivesACrashAtEveryCommit) {
   ASSERT_GT(commits, 40);
   for (int i = 2; i < 2 * commits + 2 && !HasFailure(); ++i) {
     const HostOutcome outcome = Passes(CrashingAt(scenario, i / 2, i % 2 == 1));
-    EXPECT_EQ(outcome.actions, 1) << "crash point " << i;
+    EXPECT_EQ(outcome.actions, 1) << "crash point " << i << "\n"
+                                  << Report(CrashingAt(scenario, i / 2, i % 2 == 1));
     EXPECT_EQ(Done(outcome), 1) << "crash point " << i;
   }
 }

@@ -50,6 +50,7 @@ void SimHooks::SetFailing(const std::string& node, bool failing) {
 }
 
 void SimHooks::OnAction(const rollout::Rollout& committed, const rollout::Outstanding& action) {
+  if (committed.plan == nullptr) return;
   const auto* start = std::get_if<rollout::StartOperation>(&action.action);
   if (start == nullptr || committed.plan->spec.hooks.empty()) return;
   const auto member = static_cast<size_t>(action.member);
@@ -71,6 +72,7 @@ void SimHooks::OnAction(const rollout::Rollout& committed, const rollout::Outsta
 }
 
 void SimHooks::OnCommitted(const rollout::Rollout& rollout) {
+  if (rollout.plan == nullptr) return;
   if (rollout.plan->spec.hooks.empty()) return;
   if (rollout.phase != rollout::Phase::kRolling) {
     for (auto& [key, attempt] : attempt_) ++attempt;
