@@ -101,8 +101,11 @@ grpc::ServerWriteReactor<pb::StreamHostsResponse>* FleetService::StreamHosts(
   return Streaming<pb::StreamHostsRequest, pb::StreamHostsResponse>(
       desk_, context, request, "FleetService/StreamHosts",
       [this](const Caller&, const pb::StreamHostsRequest& question, const auto&) -> Made {
-        DROVER_ASSIGN_OR_RETURN(OpenDrains drains, OpenDrains::Read(parts_));
-        return MakeHostList(*parts_.fleet, std::move(drains), question.brief());
+        StatusOr<OpenDrains> drains = OpenDrains::Read(parts_);
+        // `drover status` lists the hosts while the database is down.
+        if (drains.status().code() == StatusCode::kUnavailable) drains = OpenDrains();
+        if (!drains.ok()) return drains.status();
+        return MakeHostList(*parts_.fleet, *std::move(drains), question.brief());
       });
 }
 
