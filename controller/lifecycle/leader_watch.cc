@@ -2,23 +2,14 @@
 
 #include <signal.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
 #include "common/metrics/registry.h"
 #include "controller/opensearch/change_guard.h"
+#include "controller/store/postgres/lease_rules.h"
 
 namespace drover::lifecycle {
-namespace {
-
-constexpr Millis kWatchInterval{200};
-// Requests are canceled within this time after the acting limit. With kKillDelay, it stays below
-// the two seconds that a standby waits beyond that limit.
-constexpr Millis kCancelTime{500};
-constexpr Millis kKillDelay{1'000};
-
-}  // namespace
 
 StatusOr<std::unique_ptr<LeaderWatch>> LeaderWatch::Start(store::Lease& lease,
                                                           const Restarter& restarter) {
@@ -31,7 +22,7 @@ StatusOr<std::unique_ptr<LeaderWatch>> LeaderWatch::Start(store::Lease& lease,
                        std::strerror(errno));
   }
   std::unique_ptr<LeaderWatch> watch(new LeaderWatch(lease, restarter, timer));
-  opensearch::GuardChanges([&lease] { return lease.Remaining() > Millis(0); });
+  opensearch::GuardChanges([&lease] { return store::MayChangeClusters(lease.Remaining()); });
   watch->Check();
   return watch;
 }
@@ -47,20 +38,16 @@ void LeaderWatch::StopWaiting() { opensearch::ReleaseChangeGuard(); }
 
 void LeaderWatch::Check() {
   const Millis now = store::BootTime();
-  const Millis remaining = lease_.Remaining();
-  const bool may_be_sending = remaining > -kCancelTime;
+  const auto [kill_at, restart] =
+      store::WatchLease(lease_.Remaining(), !lease_.Standbys().empty(), now);
   // A process that runs keeps moving the timer. It is absolute, in case this one freezes right
   // here.
-  const Millis kill_at =
-      now + kKillDelay +
-      (may_be_sending ? std::max(remaining, Millis(0)) : store::PostgresOptions().acting_limit());
   const itimerspec when{{}, {kill_at.count() / 1'000, kill_at.count() % 1'000 * 1'000'000}};
   ::timer_settime(timer_, TIMER_ABSTIME, &when, nullptr);
-  // Agents stay with the controller that they are connected to.
-  if (!may_be_sending && !lease_.Standbys().empty()) {
+  if (restart) {
     restarter_.Restart("the lease could not be renewed, and another controller stands by");
   }
-  thread_.Post([this] { Check(); }, kWatchInterval);
+  thread_.Post([this] { Check(); }, store::kWatchInterval);
 }
 
 std::string LeaderWatch::Metrics() const {

@@ -22,6 +22,7 @@ drover_room(drover_store
     postgres/copy_tables.cc
     postgres/fleet_tables.cc
     postgres/leadership.cc
+    postgres/lease_rules.cc
     postgres/leased_database.cc
     postgres/libpq.cc
     postgres/postgres_database.cc

@@ -5,7 +5,6 @@
 #include <cstdlib>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -16,6 +15,7 @@
 #include "controller/store/postgres.h"
 #include "controller/store/postgres/fleet_tables.h"
 #include "controller/store/postgres/leadership.h"
+#include "controller/store/postgres/lease_rules.h"
 #include "controller/store/postgres/leased_database.h"
 #include "controller/store/schema.h"
 #include "controller/store/sql_store.h"
@@ -41,14 +41,13 @@ std::string HolderId(const std::string& directory) {
 class Election {
  public:
   Election(const PostgresOptions& options, const Candidate& candidate)
-      : options_(options), candidate_(candidate), holder_(HolderId(candidate.data_directory)) {
-    url_has_worked_ =
-        !directory().empty() &&
-        ReadFile(directory() + "/" + kPostgresNote).value_or("") == options.url + "\n";
-    if (url_has_worked_)
-      known_commits_ =
-          std::strtoll(ReadFile(directory() + kCommitsNote).value_or("").c_str(), nullptr, 10);
-  }
+      : options_(options),
+        candidate_(candidate),
+        holder_(HolderId(candidate.data_directory)),
+        url_has_worked_(!directory().empty() &&
+                        ReadFile(directory() + "/" + kPostgresNote).value_or("") ==
+                            options.url + "\n"),
+        rules_(options, holder_, candidate.name, url_has_worked_ ? NotedCommits() : 0) {}
 
   // Returns null if this controller does not lead yet; reason() then says why.
   StatusOr<std::unique_ptr<LeasedDatabase>> Try() {
@@ -68,9 +67,12 @@ class Election {
  private:
   const std::string& directory() const { return candidate_.data_directory; }
 
+  int64_t NotedCommits() const {
+    return std::strtoll(ReadFile(directory() + kCommitsNote).value_or("").c_str(), nullptr, 10);
+  }
+
   Status Connect() {
-    // After an outage, the leader gets a whole lease to come back.
-    seen_.reset();
+    rules_.OnConnected();
     DROVER_ASSIGN_OR_RETURN(auto database, ConnectToFleet(options_));
     DROVER_ASSIGN_OR_RETURN(ca_, ReadFleetCa(options_, *database));
     if (!directory().empty()) DROVER_RETURN_IF_ERROR(BindDirectory());
@@ -93,11 +95,10 @@ class Election {
     if (database_ == nullptr) DROVER_RETURN_IF_ERROR(Connect());
     DROVER_ASSIGN_OR_RETURN(const Leadership row, ReadLeadership(*database_));
     const Millis now = BootTime();
-    CheckForLoss(row);
-    if (row != seen_) seen_since_ = now;
-    seen_ = row;
+    const StandbyRules::Decision decision = rules_.OnRead(row, now);
+    if (decision.lost_commits > 0) ReportLoss(decision.lost_commits);
     reason_ = "this controller stands by; the leader is " + row.name;
-    if (!row.holder.empty() && row.holder != holder_ && now - seen_since_ < options_.lease) {
+    if (!decision.take) {
       if (!directory().empty() && now - announced_at_ >= options_.renew_interval) {
         DROVER_RETURN_IF_ERROR(AnnounceStandby(*database_, holder_, candidate_.name));
         announced_at_ = now;
@@ -106,7 +107,7 @@ class Election {
     }
     // The last leader may have been a newer release.
     DROVER_RETURN_IF_ERROR(KnownSchemaOf(database_.get()).status());
-    const Leadership next{row.term + 1, row.turn + 1, row.commits, holder_, candidate_.name};
+    const Leadership& next = *decision.take;
     DROVER_ASSIGN_OR_RETURN(const bool taken,
                             TakeLeadership(*database_, row, next, options_.lock_timeout));
     if (!taken) return nullptr;
@@ -114,10 +115,7 @@ class Election {
                                             candidate_.on_end, NoteCommits());
   }
 
-  void CheckForLoss(const Leadership& row) {
-    const int64_t lost = std::exchange(known_commits_, row.commits) - row.commits;
-    // In term 0, the database has just been restored from a backup file.
-    if (lost <= 0 || row.term == 0) return;
+  void ReportLoss(int64_t lost) {
     loss_ = "at " + FormatTime(SystemClock().Now()) + " the database had lost " +
             std::to_string(lost) +
             " or more of the commits that it had confirmed. Pauses, aborts, approvals and "
@@ -138,13 +136,11 @@ class Election {
   const PostgresOptions& options_;
   const Candidate& candidate_;
   const std::string holder_;
-  bool url_has_worked_ = false;
+  bool url_has_worked_;
+  StandbyRules rules_;
   std::unique_ptr<PostgresDatabase> database_;
   CertificateAuthority ca_;
-  std::optional<Leadership> seen_;
-  Millis seen_since_{0};
   Millis announced_at_{0};
-  int64_t known_commits_ = 0;
   std::string reason_;
   std::string loss_;
 };

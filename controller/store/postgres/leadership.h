@@ -1,27 +1,16 @@
-// The row that says which controller leads, and the statements that change it.
+// The statements that read and change the row that says which controller leads.
 #ifndef DROVER_CONTROLLER_STORE_POSTGRES_LEADERSHIP_H_
 #define DROVER_CONTROLLER_STORE_POSTGRES_LEADERSHIP_H_
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "common/base/status.h"
 #include "common/base/time.h"
+#include "controller/store/postgres/lease_rules.h"
 #include "controller/store/postgres/postgres_database.h"
 
 namespace drover::store {
-
-struct Leadership {
-  int64_t term = 0;
-  // Rises with every transaction of the leader: heartbeat and fence in one. A number that was sent
-  // is never sent again.
-  int64_t turn = 0;
-  int64_t commits = 0;  // counts the transactions that wrote data
-  std::string holder;   // empty: released
-  std::string name;
-  bool operator==(const Leadership&) const = default;
-};
 
 StatusOr<Leadership> ReadLeadership(PostgresDatabase& database);
 

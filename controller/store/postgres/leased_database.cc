@@ -15,15 +15,13 @@ LeasedDatabase::LeasedDatabase(const PostgresOptions& options,
       options_(options),
       on_end_(std::move(on_end)),
       on_outage_(std::move(on_outage)),
-      confirmed_(std::move(held)),
-      sent_(confirmed_),
-      renewed_at_(taken_at) {
+      rules_(options, std::move(held), taken_at) {
   keeper_.Post([this] { KeepLease(); }, options_.poll_interval);
 }
 
 LeasedDatabase::~LeasedDatabase() {
   keeper_.Stop();
-  if (connection_ != nullptr) Renew("").IgnoreError();
+  if (connection_ != nullptr) Renew(LeaderRules::Purpose::kRelease).IgnoreError();
 }
 
 std::string LeasedDatabase::Problem() {
@@ -43,9 +41,7 @@ void LeasedDatabase::SetProblem(const std::string& reason) {
   LogError("store", Problem());
 }
 
-Millis LeasedDatabase::Remaining() {
-  return renewed_at_.load() + options_.acting_limit() - BootTime();
-}
+Millis LeasedDatabase::Remaining() { return rules_.Remaining(BootTime()); }
 
 std::vector<std::string> LeasedDatabase::Standbys() {
   const std::lock_guard lock(problem_mutex_);
@@ -54,7 +50,7 @@ std::vector<std::string> LeasedDatabase::Standbys() {
 
 void LeasedDatabase::ReadStandbys() {
   standbys_read_at_ = BootTime();
-  const auto names = ListStandbys(*this, confirmed_.holder, options_.lease);
+  const auto names = ListStandbys(*this, rules_.confirmed().holder, options_.lease);
   const std::lock_guard lock(problem_mutex_);
   if (!names.ok() || *names == standbys_) return;
   standbys_ = *names;
@@ -62,23 +58,18 @@ void LeasedDatabase::ReadStandbys() {
           "controllers that stand by: " + (names->empty() ? "none" : Joined(*names, ", ")));
 }
 
-void LeasedDatabase::QueueFence(int64_t commits, const std::string& holder) {
+void LeasedDatabase::QueueFence(LeaderRules::Purpose purpose) {
   if (connection_ == nullptr) throw DatabaseError(Unavailable(Problem()));
-  ++sent_.turn;
-  sent_.commits = commits;
-  sent_.holder = holder;
-  sent_at_ = BootTime();
   PostgresDatabase::Begin();
-  Queue(FenceCommand(confirmed_, sent_));
+  Queue(FenceCommand(rules_.confirmed(), rules_.Begin(purpose, BootTime())));
 }
 
 void LeasedDatabase::CommitFenced() {
   PostgresDatabase::Commit();
-  confirmed_ = sent_;
-  renewed_at_ = sent_at_;
+  rules_.OnCommitted();
 }
 
-void LeasedDatabase::Begin() { QueueFence(confirmed_.commits + 1, confirmed_.holder); }
+void LeasedDatabase::Begin() { QueueFence(LeaderRules::Purpose::kWrite); }
 
 void LeasedDatabase::Commit() {
   try {
@@ -101,9 +92,9 @@ Status LeasedDatabase::OnFailure(const Status& cause) {
   return Unavailable(Problem());
 }
 
-Status LeasedDatabase::Renew(const std::string& holder) {
+Status LeasedDatabase::Renew(LeaderRules::Purpose purpose) {
   Status status = Run([&] {
-    QueueFence(confirmed_.commits, holder);
+    QueueFence(purpose);
     CommitFenced();
     return OkStatus();
   });
@@ -113,9 +104,10 @@ Status LeasedDatabase::Renew(const std::string& holder) {
 
 void LeasedDatabase::KeepLease() {
   std::unique_lock lock(mutex());
-  if (connection_ != nullptr && BootTime() - renewed_at_.load() >= options_.renew_interval) {
+  if (connection_ != nullptr && rules_.RenewalIsDue(BootTime())) {
     // A server that refuses the renewal is as good as none.
-    if (const Status status = Renew(confirmed_.holder); !status.ok() && connection_ != nullptr) {
+    if (const Status status = Renew(LeaderRules::Purpose::kRenew);
+        !status.ok() && connection_ != nullptr) {
       connection_.reset();
       SetProblem(Message(status));
     }
@@ -133,36 +125,22 @@ void LeasedDatabase::KeepLease() {
 }
 
 Status LeasedDatabase::Reconnect() {
-  if (std::exchange(reported_commits_, confirmed_.commits) != confirmed_.commits)
-    on_outage_(confirmed_.commits);
+  const int64_t commits = rules_.confirmed().commits;
+  if (std::exchange(reported_commits_, commits) != commits) on_outage_(commits);
   const auto fresh = PostgresDatabase::Connect(options_);
-  ++sent_.turn;
-  const Millis began = BootTime();
+  const Leadership& claim = rules_.Begin(LeaderRules::Purpose::kRenew, BootTime());
   const StatusOr<Leadership> found =
-      fresh.ok() ? ClaimTurn(**fresh, sent_, options_.lock_timeout) : fresh.status();
+      fresh.ok() ? ClaimTurn(**fresh, claim, options_.lock_timeout) : fresh.status();
   if (!found.ok()) {
     SetProblem(Message(found.status()));
     return OkStatus();
   }
-  DROVER_RETURN_IF_ERROR(JudgeClaim(*found));
+  DROVER_RETURN_IF_ERROR(rules_.OnClaimed(*found));
   const std::scoped_lock lock(mutex(), problem_mutex_);
   connection_ = (*fresh)->TakeConnection();
-  confirmed_ = *found;
-  renewed_at_ = began;
   down_since_.reset();
   LogInfo("store", "the database " + name() + " is available again");
   return OkStatus();
-}
-
-Status LeasedDatabase::JudgeClaim(const Leadership& found) const {
-  if (found.term < confirmed_.term || found.commits < confirmed_.commits) {
-    return DataLoss("the database has lost commits that it had confirmed");
-  }
-  if (found.term != sent_.term || found.holder != sent_.holder || found.turn != sent_.turn) {
-    return Aborted("the controller " + found.name + " has taken over");
-  }
-  if (found.commits == confirmed_.commits) return OkStatus();
-  return Aborted("a commit that was not answered has taken effect");
 }
 
 }  // namespace drover::store

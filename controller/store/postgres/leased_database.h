@@ -2,7 +2,6 @@
 #ifndef DROVER_CONTROLLER_STORE_POSTGRES_LEASED_DATABASE_H_
 #define DROVER_CONTROLLER_STORE_POSTGRES_LEASED_DATABASE_H_
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -13,6 +12,7 @@
 #include "common/base/executor.h"
 #include "controller/store/postgres.h"
 #include "controller/store/postgres/leadership.h"
+#include "controller/store/postgres/lease_rules.h"
 #include "controller/store/postgres/postgres_database.h"
 
 namespace drover::store {
@@ -38,18 +38,17 @@ class LeasedDatabase final : public PostgresDatabase, public Lease {
   Status OnFailure(const Status& cause) override;
 
   // These need mutex(), and throw.
-  void QueueFence(int64_t commits, const std::string& holder);
+  void QueueFence(LeaderRules::Purpose purpose);
   void CommitFenced();
 
   // Commits the fence alone. Needs mutex().
-  Status Renew(const std::string& holder);
+  Status Renew(LeaderRules::Purpose purpose);
 
   // On keeper_.
   void KeepLease();
   void ReadStandbys();  // needs mutex()
   // Returns why the term is over; OK if it goes on, with or without a connection.
   Status Reconnect();
-  Status JudgeClaim(const Leadership& found) const;
 
   void SetProblem(const std::string& reason);
 
@@ -58,12 +57,9 @@ class LeasedDatabase final : public PostgresDatabase, public Lease {
   const std::function<void(int64_t)> on_outage_;
   int64_t reported_commits_ = 0;  // on keeper_
 
-  // Guarded by mutex(). While there is no connection, only keeper_ uses them.
-  Leadership confirmed_;
-  Leadership sent_;
-  Millis sent_at_{0};
+  // Guarded by mutex(). While there is no connection, only keeper_ uses it.
+  LeaderRules rules_;
 
-  std::atomic<Millis> renewed_at_;
   std::mutex problem_mutex_;
   std::optional<Time> down_since_;     // guarded by problem_mutex_
   std::string down_reason_;            // likewise
