@@ -45,12 +45,17 @@ GateGroups GroupBy(const Engine& e, const std::vector<int>& batch,
 // Nothing is lost by bringing up what is down. Where it was not this rollout that stopped it, what
 // is left of its container is stopped first. So it is before a hold or work on its volume:
 // `stopped` does not prove that a stop was carried out, and without one the restart policy may
-// start the container.
+// start the container. Such a node may be starting, and serve when its stop arrives, so its hooks
+// run too.
 void PassDown(Engine& e, const std::vector<int>& group) {
+  const auto ours = [&e](int i) {
+    return e.member(i).stopped && StepAfterStop(e, i) > MemberStep::kCopy;
+  };
+  const bool of_cluster = !e.plan().OfService() && !e.plan().StopsAll();
+  if (of_cluster && !std::ranges::all_of(group, ours) && RunsHooksAtGate(e, group)) return;
   for (int i : group) {
-    const bool ours = e.member(i).stopped && StepAfterStop(e, i) > MemberStep::kCopy;
     e.Say("member.down", e.planned(i).name + " is already down and is started first", i);
-    e.EnterStep(i, ours ? StepAfterStop(e, i) : MemberStep::kStop);
+    e.EnterStep(i, ours(i) ? StepAfterStop(e, i) : MemberStep::kStop);
   }
 }
 

@@ -80,7 +80,8 @@ void AdvanceHooksOf(Engine& e, int i) {
 
 // A hook must not keep a cluster from being rolled back, nor a node that is down from starting.
 bool OnlyWarnsOfHooks(const Engine& e, int i) {
-  return e.plan().undo || (e.plan().StopsAll() && e.member(i).stopped);
+  const bool found_down = !e.plan().OfService() && e.member(i).step == MemberStep::kPending;
+  return e.plan().undo || found_down || (e.plan().StopsAll() && e.member(i).stopped);
 }
 
 void OnHookFailed(Engine& e, int i, const OperationEnd& end) {
@@ -219,6 +220,14 @@ bool AwaitsHooks(Engine& e, const std::vector<int>& batch) {
   return true;
 }
 
+bool RunsHooksAtGate(Engine& e, const std::vector<int>& nodes) {
+  if (e.plan().spec.hooks.around.empty()) return false;
+  for (int i : nodes) {
+    if (HooksOf(e, i).stage == HookStage::kNone) HooksOf(e, i) = {HookStage::kRunning};
+  }
+  return AnyAtStage(e, nodes, HookStage::kRunning);
+}
+
 bool HooksAllowStop(StopGate& gate) {
   Engine& e = gate.e;
   if (std::string blocking = BlockingUndo(e); !blocking.empty()) {
@@ -227,12 +236,7 @@ bool HooksAllowStop(StopGate& gate) {
     verdict.reasons = {std::move(blocking)};
     return gate.Require(verdict);
   }
-  // A service has no FREEZE: its hooks run here, and it passes the gate again after them.
-  if (!e.plan().OfService() || e.plan().spec.hooks.around.empty()) return true;
-  for (int i : gate.batch) {
-    if (HooksOf(e, i).stage == HookStage::kNone) HooksOf(e, i) = {HookStage::kRunning};
-  }
-  return !AnyAtStage(e, gate.batch, HookStage::kRunning);
+  return !e.plan().OfService() || !RunsHooksAtGate(e, gate.batch);
 }
 
 bool BeginsVerification(Engine& e, const std::vector<int>& batch) {

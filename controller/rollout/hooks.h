@@ -17,6 +17,8 @@ namespace drover::rollout {
 bool OnHookEvent(Engine& e, const EventBody& event);
 // True while the batch waits for its hooks, or if it has moved on because of them.
 bool AwaitsHooks(Engine& e, const std::vector<int>& batch);
+// For nodes that skip FREEZE. True while their hooks run; they then pass the gate again.
+bool RunsHooksAtGate(Engine& e, const std::vector<int>& nodes);
 // The last rule of every stop gate.
 bool HooksAllowStop(StopGate& gate);
 // The batch has recovered. True if it is not finished yet: AwaitsHooks finishes it.

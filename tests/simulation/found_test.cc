@@ -297,5 +297,7 @@ TEST(Found, AJournalRepeatsAStopOfANodeThatRunsAgain) {
   ExpectKept(MakeScenario(7000180346));
 }
 
+TEST(Found, ANodeThatWasDownServesWhenItsStopArrives) { ExpectKept(MakeScenario(7564)); }
+
 }  // namespace
 }  // namespace drover::simulation

@@ -34,6 +34,7 @@ const rollout::RunHook* HookOf(const rollout::Verb& verb) {
 
 rollout::OperationEnd SimHooks::Examine(const rollout::RunHook& hook) {
   ever_failed_ = true;
+  if (hook.part == HookPart::kRun && found_down_[hook.node]) failed_while_down_.insert(hook.node);
   rollout::OperationEnd end = HookFailed("the agent restarted during hook " + hook.name);
   end.result_unknown = true;
   if (hook.part != HookPart::kRun) end.state = rollout::OperationState::kInterrupted;
@@ -54,14 +55,19 @@ void SimHooks::OnAction(const rollout::Rollout& committed, const rollout::Outsta
   const auto* start = std::get_if<rollout::StartOperation>(&action.action);
   if (start == nullptr || committed.plan->spec.hooks.empty()) return;
   const auto member = static_cast<size_t>(action.member);
-  // A rollback goes on after a hook that failed or was cut off.
+  // A rollback goes on after a hook that failed or was cut off, and so does a node that was down.
   const bool gated = std::holds_alternative<rollout::StopService>(start->order.verb) &&
                      member < committed.members.size() &&
                      committed.members[member].step == rollout::MemberStep::kStop &&
-                     !(committed.plan->undo && ever_failed_);
+                     !(committed.plan->undo && ever_failed_) &&
+                     !failed_while_down_.contains(committed.plan->members[member].name);
   if (gated && Serves(committed.plan->members[member].name)) gated_stops_.insert(action.id);
   const rollout::RunHook* hook = HookOf(start->order.verb);
   if (hook == nullptr || hook->part == HookPart::kVerify) return;
+  for (size_t i = 0; i < committed.members.size(); ++i) {
+    if (hook->part != HookPart::kRun || committed.plan->members[i].name != hook->node) continue;
+    found_down_[hook->node] = committed.members[i].step == rollout::MemberStep::kPending;
+  }
   int& attempt = attempt_[{hook->node, hook->name}];
   if (hook->part == HookPart::kUndo) {
     ++attempt;

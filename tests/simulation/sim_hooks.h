@@ -48,6 +48,8 @@ class SimHooks {
   Promises& promises_;
   const SimCluster& cluster_;
   std::set<std::string> failing_;
+  std::map<std::string, bool> found_down_;  // when the node's last `run` was ordered
+  std::set<std::string> failed_while_down_;
   bool two_controllers_ = false, ever_failed_ = false;
   std::set<Key> applied_;    // `run` took effect, and no `undo` for a serving node has since
   std::set<Key> told_down_;  // of those: `undo` has run for a node that does not serve

@@ -151,6 +151,17 @@ TEST_F(HooksTest, ARolloutDoesNotSucceedBeforeItsLastUndo) {
   EXPECT_EQ(h_.rollout().phase, Phase::kSucceeded);
 }
 
+TEST_F(HooksTest, ANodeThatIsFoundDownIsDrainedAndStartsEvenIfThatFails) {
+  hosts_.failing = {first_ + " silence"};
+  h_.Ask(Request::kStart);
+  h_.Run([&] { return h_.rollout().phase == Phase::kRolling; });
+  h_.members.at(first_).running = false;
+  hosts_.RunFor(std::chrono::minutes(5));
+  EXPECT_EQ(h_.rollout().phase, Phase::kSucceeded);
+  EXPECT_THAT(hosts_.done[first_], ElementsAre("silence", "lb", "StopService", "UpService", "smoke",
+                                               "lb undo yes", "silence undo yes"));
+}
+
 TEST_F(HooksTest, ADeadNodeReturnsOnceItServesAlsoAfterAnAbort) {
   h_.members.at(first_).boot = Harness::Member::Boot::kCrashes;
   Start();
