@@ -59,12 +59,12 @@ def write_policy(host, smoke="/bin/true"):
 
 
 class Clients(contextlib.ExitStack):
-    """One writer and one reader. A partial result is a failure too, unless a node stopped between a search's query and fetch."""
+    """One writer and one reader. Partial search results are listed apart from failed requests."""
 
     def __init__(self, index):
         super().__init__()
         self.index, self.sent, self.failures, self.written = index, collections.Counter(), [], 0
-        self.done, self.lost_fetches = threading.Event(), 0
+        self.done, self.partial = threading.Event(), []
 
     def __enter__(self):
         for request in (self.bulk, self.search):
@@ -96,12 +96,17 @@ class Clients(contextlib.ExitStack):
 
     def search(self, client):
         answer = client.search(index=self.index, body={"query": {"term": {"n": 1}}})
-        whole = answer["_shards"]["successful"] == answer["_shards"]["total"] and not answer["timed_out"]
-        reasons = [json.dumps(failure["reason"]) for failure in answer["_shards"].get("failures", [])]
-        if reasons and all("phase/fetch" in reason or "search_context_missing" in reason for reason in reasons):
-            self.lost_fetches += 1  # no drain prevents that
+        shards = answer["_shards"]
+        if shards["successful"] == shards["total"] and not answer["timed_out"]:
             return None
-        return None if whole else answer["_shards"]
+        # No drain saves a search that is between its query and its fetch when a node stops. Only then does a failure name one
+        # node although the shard has another copy. There is one reader, so each node can cause that once.
+        nodes = {failure.get("node") for failure in shards.get("failures", [])}
+        if len(nodes) != 1 or None in nodes or nodes <= set(self.partial):
+            return shards
+        print(f"partial result: {shards}", flush=True)
+        self.partial += nodes
+        return None
 
 
 class LongLoadBalancerTest(unittest.TestCase):
@@ -147,7 +152,7 @@ class LongLoadBalancerTest(unittest.TestCase):
         with Clients("orders") as clients:
             work()
         print(f"RESULT {self.id().split('.')[-1]}: {len(clients.failures)} failed of {dict(clients.sent)}, "
-              f"{clients.lost_fetches} partial results from a lost fetch", flush=True)
+              f"{len(clients.partial)} partial results", flush=True)
         self.spec.client.call("POST", "/orders/_refresh")
         self.assertGreaterEqual(self.spec.client.call("GET", "/orders/_count")["count"], clients.written)
         self.spec.client.call("DELETE", "/orders")
