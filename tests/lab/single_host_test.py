@@ -15,8 +15,8 @@ import sys
 import unittest
 from pathlib import Path
 
-from drover_lab import check, companion, distribution, drover, foreign, hosts, images, local, network, processes, registry
-from drover_lab import settings, terminal
+from drover_lab import check, clusters, companion, distribution, drover, foreign, hosts, images, local, network, processes, registry
+from drover_lab import settings, specs, terminal
 from drover_lab.engine import entered
 from drover_lab.rest import Access, Cluster
 from drover_lab.shell import LabError, exclusive, run, wait_until, write_file
@@ -283,6 +283,9 @@ if __name__ == "__main__":
         sys.exit(77)
     with exclusive():
         hosts.bring_up(1, "h2")
+        if any(word.startswith("Long") for word in sys.argv):
+            for other in specs.all_specs():  # the public projects publish port 9200
+                clusters.remove(other.name)
         images.ensure([OLD, NEW])
         companion.ensure([OLD, NEW])
     unittest.main()
