@@ -107,6 +107,31 @@ def packaged(options):
     cluster.upgrade_in_place("drover")
 
 
+def maintenance(options):
+    """Hooks and actions inside the agent's systemd unit: as root, as another user, and as a unit of their own."""
+    sh(documented("deb"))
+    sh("apt-get install -y curl; install -d -m 1777 /srv/marks")
+    cluster.write("/usr/local/sbin/mark", '#!/bin/sh\necho "$1 $(id -un) $DROVER_CLUSTER" >> "/srv/marks/$1"')
+    sh("chmod +x /usr/local/sbin/mark")
+    # The agent itself cannot write to /usr.
+    cluster.write("/etc/systemd/system/update.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/touch /usr/updated")
+    cluster.write("/etc/systemd/system/broken.service", "[Service]\nType=oneshot\nExecStart=/bin/sh -c 'exit 7'")
+    hooks = {"lb": {"run": ["/usr/local/sbin/mark", "drain"], "undo": ["/usr/local/sbin/mark", "enable"]},
+             "smoke": {"run": ["/usr/local/sbin/mark", "smoke"], "user": "nobody"}}
+    cluster.write_policy(hooks=hooks, actions={"update": {"unit": "update.service"}, "broken": {"unit": "broken.service"}})
+    sh(f"{export_token()} drover-agent join {DNS_NAME}:7441; systemctl daemon-reload; systemctl enable --now drover-agent")
+    wait_for("drover host ls", "connected")
+    cluster.start()
+    cluster.register()
+    sh("echo 'hooks: {around: [lb], verify: [smoke]}' >> /etc/drover/search.yaml; drover cluster apply /etc/drover/search.yaml")
+    sh("drover host run update host1 --accept-downtime --yes; test -e /usr/updated")
+    expect("cat /srv/marks/*", "drain root search", "smoke nobody search", "enable root search")
+    expect("! drover host run broken host1 --accept-downtime --yes 2>&1", "status 7")
+    sh("drover host undrain host1")
+    expect(f"{cluster.CURL}/books/_doc/1", "written before")
+    sh("test -x /usr/share/drover/hooks/haproxy.py; test -x /usr/share/drover/hooks/silence.py")
+
+
 def rpm(options):
     """Files and scriptlets only: Debian's rpm database cannot resolve dependencies."""
     sh("apt-get install -y rpm libcurl4; rpm --install --nodeps drover*.rpm")
@@ -164,7 +189,8 @@ def containers(options):
 
 
 CASES = {f"{case.__name__}-{release}": (case, release) for case, release in (
-    (deb, 13), (archive, 13), (rpm, 13), (containers, 13), (unpacked, 13), (packaged, 13), (deb, 12), (archive, 12), (previous, 12))}
+    (deb, 13), (archive, 13), (rpm, 13), (containers, 13), (unpacked, 13), (packaged, 13), (maintenance, 13),
+    (deb, 12), (archive, 12), (previous, 12))}
 
 
 def read_options():

@@ -33,8 +33,8 @@ def write(path, text):
     sh(f"install -D -m 0644 /dev/stdin {path} <<< {shlex.quote(text)}")
 
 
-def write_policy():
-    write("/etc/drover/agent.yaml", json.dumps(POLICY))
+def write_policy(**more):
+    write("/etc/drover/agent.yaml", json.dumps(POLICY | more))
 
 
 def start():
