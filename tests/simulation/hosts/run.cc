@@ -7,6 +7,7 @@
 
 #include "common/base/words.h"
 #include "controller/rollout/drain_peers.h"
+#include "controller/rollout/holds.h"
 #include "tests/simulation/hosts/controller.h"
 #include "tests/simulation/run.h"
 
@@ -248,7 +249,11 @@ void HostRun::Help() {
       Ask(rollout, HoldsNodes(rollout) ? rollout::Request::kUndrain : rollout::Request::kResume);
     }
   }
-  if (open.empty() && controller_.campaign().phase == campaign::Phase::kStopped) {
+  const auto awaits_campaign = [](const rollout::Rollout& rollout) {
+    return HasHold(rollout, rollout::PauseCause::kCampaign);
+  };
+  if (std::ranges::all_of(open, awaits_campaign) &&
+      controller_.campaign().phase == campaign::Phase::kStopped) {
     controller_.AskCampaign(campaign::Request::kResume);
   }
   schedule_.After(kOperatorHelps, [this] { Help(); });
