@@ -18,8 +18,10 @@ bool IsEnding(const Rollout& rollout) {
   return HasEnded(rollout.phase) || (rollout.phase == Phase::kRestoring && !IsPausing(rollout));
 }
 
+// The hooks of a service run at PENDING.
 bool IsPastGate(const Rollout& rollout) {
-  return std::ranges::none_of(rollout.members,
+  return std::ranges::count(rollout.hooks.members, HookStage::kRunning, &MemberHooks::stage) > 0 ||
+         std::ranges::none_of(rollout.members,
                               [](const MemberState& m) { return m.step == MemberStep::kPending; });
 }
 
@@ -90,6 +92,11 @@ DrainPeers PeersOf(const Rollout& asking, const std::vector<const Rollout*>& pee
     seen.ended = "the rollout of another cluster on " + drain.host + " did not start";
   }
   return seen;
+}
+
+bool IsPreparing(const Rollout& rollout) {
+  return rollout.drain.stage == DrainStage::kStopping && rollout.phase != Phase::kRolling &&
+         !IsEnding(rollout) && std::ranges::none_of(rollout.members, &MemberState::stopped);
 }
 
 Status CheckActionAllows(const Rollout& first, const Asked& asked) {

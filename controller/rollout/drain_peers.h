@@ -24,6 +24,9 @@ std::vector<std::string> RunningAgain(const Rollout& rollout, const HostView& ho
 // `peers` are the other rollouts of the drain that exist.
 DrainPeers PeersOf(const Rollout& asking, const std::vector<const Rollout*>& peers, Time now);
 
+// Whether it has stopped no node and is not at its gate, where it would notice its peers.
+bool IsPreparing(const Rollout& rollout);
+
 // FAILED_PRECONDITION if the request would start nodes while the host runs the action of `first`.
 Status CheckActionAllows(const Rollout& first, const Asked& asked);
 

@@ -25,6 +25,7 @@ struct DrainState {
   std::optional<Time> drained_at;
   std::optional<Time> until;   // the rollout pauses then, and its nodes stay down
   bool had_map_count = false;  // vm.max_map_count was sufficient before the maintenance
+  std::string host_problem;    // what the maintenance has broken, although the nodes can start
 
   // The other rollouts copy `action` and `action_result` from the first.
   ActionState action = ActionState::kNotRun;

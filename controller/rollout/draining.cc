@@ -18,8 +18,8 @@ constexpr Millis kPeerPoll{1'000};
 constexpr Millis kLongestPeerPoll{5'000};
 constexpr Millis kActionPoll{2'000};
 constexpr Millis kHoldPoll{15'000};
-// How long nodes stay down for another cluster whose gate has closed again.
-constexpr Millis kPeerGatePatience{60'000};
+// How long nodes stay down for another cluster whose gate has closed again, or for an election.
+constexpr Millis kShortPatience{60'000};
 // After a controller restart, agents get this long to connect before a hold expires.
 constexpr Millis kExpiryGrace{30'000};
 constexpr int64_t kRequiredMapCount = 262'144;
@@ -28,8 +28,13 @@ const DrainRequest& RequestOf(const Engine& e) { return *DrainOf(e.r()); }
 
 bool RunsAction(const Engine& e) { return e.r().id.str() == RequestOf(e).rollouts.front(); }
 
-bool IsUsable(const Engine& e, const HostView* host) {
-  return host != nullptr && host->connected && host->engine_error.empty() && !e.Lost(host->name);
+// What the host lacks to take operations; empty if nothing.
+std::string AwaitedOfHost(const Engine& e, const HostView* host) {
+  const std::string& name = RequestOf(e).host;
+  if (host == nullptr || !host->connected || !host->engine_error.empty() || e.Lost(name)) {
+    return "the agent and Docker Engine of " + name;
+  }
+  return host->cordoned ? "drover host uncordon " + name : "";
 }
 
 // Nothing if the agent does not report it.
@@ -76,7 +81,6 @@ std::string WhyNotSafe(const Engine& e, const World& world, const HostView* host
     const std::vector<std::string> running = RunningAgain(e.r(), *host);
     if (!running.empty()) return ListInWords(running) + " started again after the stop";
   }
-  // The cluster may have no other endpoint, or no cluster manager now.
   if (!world.cluster_error.empty() || e.plan().StopsAll()) return "";
   for (const PlannedMember& other : e.plan().others) {
     if (NodeOf(other, world.cluster.nodes) == nullptr) {
@@ -95,21 +99,33 @@ bool ConfirmDrained(Engine& e, const World& world, const HostView* host) {
     GiveUpDrain(e, why);
     return false;
   }
-  const bool usable = IsUsable(e, host);
-  if (usable) {
+  std::string awaited = AwaitedOfHost(e, host);
+  bool briefly = false;
+  // A cluster that has lost another node may have no quorum, and then says nothing about it.
+  const bool must_answer = !e.plan().StopsAll() && !RequestOf(e).hides_cluster;
+  if (awaited.empty() && must_answer && !world.cluster_error.empty()) {
+    awaited = e.plan().spec.name + " to answer without these nodes";
+    briefly = true;
+  }
+  if (awaited.empty()) {
     drain.confirmed_at = e.now();
     drain.had_map_count = HasMapCount(*host).value_or(false) && !e.plan().OfService();
+    if (peers.not_held.empty()) {
+      e.r().progress_at.reset();
+      return true;
+    }
+    briefly = !peers.at_gate.empty();
+    awaited = briefly ? "the stop gate of " + peers.at_gate : peers.not_held + " to stop its nodes";
   }
-  if (usable && peers.not_held.empty()) return true;
-  const std::string awaited = !usable ? "the agent and Docker Engine of " + RequestOf(e).host
-                                      : peers.not_held + " to stop its nodes";
-  const Millis patience = peers.at_gate.empty() ? e.rules().join_timeout : kPeerGatePatience;
-  drain.until = e.ProgressSince(0) + patience;
-  if (e.now() > *drain.until) {
-    GiveUpDrain(e, "waited " + FormatDuration(patience) + " for " + awaited);
-  } else {
-    PollAgain(e, awaited, {WaitKind::kDrained, RequestOf(e).host}, kPeerPoll);
+  const bool stalled = e.Stalled(awaited, kShortPatience);
+  drain.until = e.ProgressSince(0) + e.rules().join_timeout;
+  if ((briefly && stalled) || e.now() > *drain.until) {
+    GiveUpDrain(e, "waited too long for " + awaited +
+                       (world.cluster_error.empty() ? "" : " (" + world.cluster_error + ")"));
+    return false;
   }
+  if (briefly) drain.until = std::min(*drain.until, *e.r().progress_at + kShortPatience);
+  PollAgain(e, awaited, {WaitKind::kDrained, RequestOf(e).host}, kPeerPoll);
   return false;
 }
 
@@ -137,12 +153,13 @@ void AwaitUndrain(Engine& e) {
             std::clamp(left, kPeerPoll, kHoldPoll));
 }
 
-void StartWhenHostIsBack(Engine& e, const HostView* host) {
+void StartWhenHostIsBack(Engine& e, const World& world) {
   DrainState& drain = e.r().drain;
   const std::string& name = RequestOf(e).host;
-  if (!IsUsable(e, host)) {
-    if (HasExpired(e)) return PauseHolding(e, name + " or its Docker Engine has not come back");
-    return PollAgain(e, "the agent and Docker Engine of " + name, {WaitKind::kEngine}, kPeerPoll);
+  const HostView* host = world.Host(name);
+  if (const std::string awaited = AwaitedOfHost(e, host); !awaited.empty()) {
+    if (HasExpired(e)) return PauseHolding(e, "waited too long for " + awaited);
+    return PollAgain(e, awaited, {WaitKind::kEngine}, kPeerPoll);
   }
   // A reboot loses what `sysctl -w` has set. It pauses only once, as the report may be out of date.
   if (drain.had_map_count && !HasMapCount(*host).value_or(true)) {
@@ -151,13 +168,14 @@ void StartWhenHostIsBack(Engine& e, const HostView* host) {
                                " is now below 262144; set it with sysctl -w and in /etc/sysctl.d");
   }
   drain.stage = DrainStage::kReturned;
+  CheckReturnedHost(e, world);
   drain.until.reset();
   e.r().wait.reset();
   e.r().progress_at.reset();
   for (const int i : e.Batch()) e.EnterStep(i, MemberStep::kUp);
 }
 
-void FollowAction(Engine& e, const HostView* host) {
+void FollowAction(Engine& e, const World& world) {
   const DrainRequest& request = RequestOf(e);
   DrainState& drain = e.r().drain;
   if (RunsAction(e) && drain.action == ActionState::kRunning && HasExpired(e)) {
@@ -171,7 +189,7 @@ void FollowAction(Engine& e, const HostView* host) {
   }
   if (drain.action == ActionState::kDone) {
     ReleaseDrain(e);
-    return StartWhenHostIsBack(e, host);
+    return StartWhenHostIsBack(e, world);
   }
   if (drain.action == ActionState::kFailed) {
     e.Drop(0);
@@ -204,7 +222,12 @@ bool AwaitsOtherGates(StopGate& gate) {
   if (!BlockingUndo(e).empty()) return false;  // the hooks keep its own gate closed
   const DrainPeers& peers = gate.world.drain;
   e.r().drain.gate_passed_at = e.now();
-  const std::string& awaited = gate.IsFirstPass() ? peers.not_safe : peers.paused;
+  // A service passes its gate a second time only after hooks.
+  const bool first_pass =
+      e.plan().OfService()
+          ? std::ranges::count(e.r().hooks.members, HookStage::kApplied, &MemberHooks::stage) == 0
+          : gate.IsFirstPass();
+  const std::string& awaited = first_pass ? peers.not_safe : peers.paused;
   if (awaited.empty()) return false;
   for (const int i : gate.batch) e.EnterStep(i, MemberStep::kPending);
   e.r().progress_at.reset();  // the other rollout has its own timeout
@@ -249,7 +272,7 @@ void OnHeldObserved(Engine& e, const World& world) {
     drain.until = peers.until;
   }
   if (peers.released && drain.stage < DrainStage::kReleased) ReleaseDrain(e);
-  if (drain.stage == DrainStage::kReleased) return StartWhenHostIsBack(e, host);
+  if (drain.stage == DrainStage::kReleased) return StartWhenHostIsBack(e, world);
   if (!peers.ended.empty()) return BeginRestore(e, Phase::kAborted, peers.ended);
   if (request.action.empty()) {
     if (drain.stage == DrainStage::kStopping && !ConfirmDrained(e, world, host)) return;
@@ -263,7 +286,7 @@ void OnHeldObserved(Engine& e, const World& world) {
     const std::string problem = RunsAction(e) ? OrderAction(e, *host) : "";
     if (!problem.empty()) return GiveUpDrain(e, problem);
   }
-  FollowAction(e, host);
+  FollowAction(e, world);
 }
 
 bool OnDrainOperationEnded(Engine& e, int i, const Verb& verb, const OperationEnd& end) {
@@ -274,13 +297,50 @@ bool OnDrainOperationEnded(Engine& e, int i, const Verb& verb, const OperationEn
     return true;
   }
   const auto* up = std::get_if<UpService>(&verb);
-  if (up == nullptr || up->former.empty() || end.error != OperationErrorCode::kUnknownService) {
-    return false;
+  if (up == nullptr || up->former.empty()) return false;
+  MemberState& m = e.member(i);
+  if (AgentNeedsCompose(end)) {
+    e.Say("member.former_lost", e.planned(i).name + " is started by Compose: " + end.message, i);
+    m.former.clear();
+    return true;
   }
-  e.Say("member.former_lost",
-        e.planned(i).name + ": its container was removed, so Compose starts it: " + end.message, i);
-  e.member(i).former.clear();
+  if (end.error != OperationErrorCode::kUnknownService) return false;
+  // So it looks if Docker's own disk is not mounted, and Compose would then create empty volumes.
+  m.former.clear();
+  FailMember(e, i,
+             "its container no longer exists. Check that Docker's data directory and the node's "
+             "volumes are there; then drover host undrain " +
+                 RequestOf(e).host + " lets Compose create it",
+             end.message);
+  if (m.failure) {
+    m.failure->other_data = true;
+    m.failure->aftermath = Aftermath::kSettled;
+  }
   return true;
+}
+
+bool AgentNeedsCompose(const OperationEnd& end) {
+  return end.error == OperationErrorCode::kUnsupportedVerb;
+}
+
+void CheckReturnedHost(Engine& e, const World& world) {
+  const HostView* host = DrainOf(e.r()) == nullptr ? nullptr : world.Host(RequestOf(e).host);
+  if (host == nullptr || !host->connected || !host->engine_error.empty()) return;
+  std::string& problem = e.r().drain.host_problem;
+  problem =
+      host->compose_versions.empty() ? "it has neither docker compose nor docker-compose" : "";
+  for (const PlannedMember& member : e.plan().members) {
+    const ProjectView* project = host->Project(member.project);
+    if (problem.empty() && project != nullptr) problem = project->error;
+  }
+}
+
+void EndWithNodesDone(Engine& e) {
+  const std::string& problem = e.r().drain.host_problem;
+  if (problem.empty()) return e.Enter(Phase::kSucceeded);
+  e.r().reason = "the nodes are back, but P23 now blocks every rollout on " + RequestOf(e).host +
+                 ": " + problem;
+  e.Enter(Phase::kFailed);
 }
 
 void ReleaseDrain(Engine& e) {

@@ -264,6 +264,8 @@ bool HasOldImage(const PlannedMember& planned, const ContainerView& container);
 bool IsDown(const ContainerView& container);
 // Whether it ended, or keeps ending.
 bool Crashes(const ContainerView& container);
+// The member was started in its previous container, and `container` shows a run from before that.
+bool IsEarlierRun(const Engine& e, int i, const ContainerView& container);
 
 // gate_step.cc: who of a batch may go on, and how
 // True where nothing is heard of the cluster, or refusals only, for longer than it may take.

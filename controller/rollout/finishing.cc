@@ -5,6 +5,7 @@
 
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/comparing.h"
+#include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/hooks.h"
 #include "controller/rollout/planning/backup.h"
@@ -195,7 +196,8 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   if (!left.empty()) e.r().outcome.push_back("companions left as they were (skipped): " + left);
   AddUndone(e);
   if (versions.empty() && left.empty()) {
-    return e.Enter(e.plan().undo ? Phase::kRolledBack : Phase::kSucceeded);
+    CheckReturnedHost(e, seen.world);
+    return e.plan().undo ? e.Enter(Phase::kRolledBack) : EndWithNodesDone(e);
   }
   if (versions.empty()) {
     e.r().reason = "every node is done, but these companions were skipped: " + left;

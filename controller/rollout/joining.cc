@@ -13,9 +13,7 @@ constexpr Millis kUsualBoot{60'000};
 // hosts do not agree with the controller's.
 bool IsFromBefore(const Engine& e, int i, const ContainerView& container) {
   const MemberState& m = e.member(i);
-  if (container.id == m.container && container.id == m.former) {  // it was only started again
-    return container.started_at < m.cells[static_cast<size_t>(Cell::kStop)].started_at;
-  }
+  if (IsEarlierRun(e, i, container)) return true;
   if (m.container.empty()) {
     return container.started_at < m.cells[static_cast<size_t>(Cell::kUp)].started_at;
   }
@@ -67,6 +65,14 @@ void OnOtherVersion(Engine& e, int i, const std::string& version) {
 }
 
 }  // namespace
+
+// The report is from before the start, or the restart policy has started the container, and perhaps
+// needed several tries while its host was booting.
+bool IsEarlierRun(const Engine& e, int i, const ContainerView& container) {
+  const MemberState& m = e.member(i);
+  return container.id == m.container && container.id == m.former &&
+         container.started_at < m.cells[static_cast<size_t>(Cell::kUp)].started_at;
+}
 
 void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
   const PlannedMember& planned = e.planned(i);

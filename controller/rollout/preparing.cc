@@ -34,25 +34,25 @@ void Refuse(Engine& e, Refused refused, const World& world, const std::string& r
   e.Enter(Phase::kFailed);
 }
 
-std::vector<std::string> LostHosts(const Engine& e, const World& world) {
+// Those of the containers that the rollout works on; `with_others`: of the other nodes too.
+std::vector<std::string> LostHosts(const Engine& e, const World& world, bool with_others = false) {
+  const Plan& plan = e.plan();
   std::vector<std::string> lost;
-  for (int i = 0; i < e.slots(); ++i) {
-    const std::string& name = e.planned(i).host;
-    const HostView* host = world.Host(name);
-    if (host != nullptr && host->connected) continue;
-    if (std::find(lost.begin(), lost.end(), name) == lost.end()) lost.push_back(name);
+  for (const auto* list : {&plan.members, &plan.companions, &plan.others}) {
+    if (list == &plan.others && !with_others) continue;
+    for (const PlannedMember& member : *list) {
+      const HostView* host = world.Host(member.host);
+      if (host != nullptr && host->connected) continue;
+      if (std::ranges::count(lost, member.host) == 0) lost.push_back(member.host);
+    }
   }
   return lost;
 }
 
-// After a start of the controller its agents need a moment to connect; that is no refusal.
+// After a start of the controller its agents need a moment to connect; that is no refusal. The
+// checks also need the hosts of nodes that this rollout does not restart.
 bool AwaitsAgents(Engine& e, const World& world) {
-  auto lost = LostHosts(e, world);
-  // The checks also need the hosts of nodes that this rollout does not restart.
-  for (const PlannedMember& other : e.plan().others) {
-    const HostView* host = world.Host(other.host);
-    if (host != nullptr && !host->connected) lost.push_back(other.host);
-  }
+  const auto lost = LostHosts(e, world, true);
   if (lost.empty() || !e.r().progress_at || e.now() - *e.r().progress_at > kReconnect) return false;
   e.WaitFor(kOwnSlot, "the agent of " + lost.front() + " to connect to the controller again",
             *e.r().progress_at + kReconnect, {WaitKind::kAgentConnects, lost.front()});

@@ -115,6 +115,8 @@ DeleteSnapshot SnapshotRemoval(const Rollout& rollout) {
 
 bool RefreshesSnapshot(Engine& e, const ClusterObservation& cluster) {
   if (e.plan().undo || e.plan().adopted || HasStopped(e.r()) || !IsSnapshotOld(e)) return false;
+  // It changes no version, and the nodes of other clusters on its host may be stopping already.
+  if (e.plan().request.drain) return false;
   // The old version could not restore what an upgraded node writes.
   const auto is_old = [&e](const NodeView& node) { return node.version == e.plan().from_version; };
   if (!std::ranges::all_of(cluster.nodes, is_old) || cluster.health.status == "red") return false;

@@ -3,6 +3,7 @@
 // that. Its file is put back afterwards, and what becomes of the file keeps no member down.
 #include <algorithm>
 
+#include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/service/serving.h"
 
@@ -201,6 +202,7 @@ bool GivesUpFormer(Engine& e, int i, const Verb& verb, const OperationEnd& end) 
   if (up == nullptr || up->former.empty() || end.error == OperationErrorCode::kEngineDown) {
     return false;
   }
+  if (e.plan().request.drain && !AgentNeedsCompose(end)) return false;
   // An agent of an earlier version does not know the order.
   const bool gone = end.error == OperationErrorCode::kInvalidProject ||
                     end.error == OperationErrorCode::kUnknownService ||

@@ -58,7 +58,7 @@ DROVER_STORED(rollout::HooksSpec, around, verify)
 DROVER_STORED(rollout::ClusterSpec, name, endpoints, tls, auth, snapshot, members, companions,
               service, rules, labels, stay, windows, external_files, hooks)
 DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, always,
-              booted_before, campaign, earlier_snapshot, outage)
+              booted_before, campaign, earlier_snapshot, outage, hides_cluster)
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain)
@@ -137,7 +137,7 @@ DROVER_STORED(rollout::RollingState, flushed, rerouted, observed_at, window_open
 DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
 DROVER_STORED(rollout::RestoringState, looked, restore_since)
 DROVER_STORED(rollout::DrainState, stage, gate_passed_at, confirmed_at, drained_at, until,
-              had_map_count, action, action_result, boot_id)
+              had_map_count, host_problem, action, action_result, boot_id)
 DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
 DROVER_STORED(rollout::PendingCleanup, settings_, exclusions_, stopped_policies_, policies_stopped_)
 DROVER_STORED(rollout::MemberHooks, stage, next, failures, refusals, operation, not_before)

@@ -1,6 +1,7 @@
 // Whether each member's container runs and is of the image that its file names. No remedy starts
 // anything beside a node that runs: a second one would open the same data.
 #include "controller/rollout/checks/hosts.h"
+#include "controller/rollout/planning/drain_plan.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -46,7 +47,7 @@ bool NamesWhatRuns(const Match& match) {
 Problem OtherImage(const CheckInput& in, const Match& match) {
   const ServiceView& service = *match.service;
   const std::string& runs = service.container->image;
-  if (in.request.from_files) return {};
+  if (in.request.from_files || KeepsContainer(in.request, match)) return {};
   if (runs == service.image || FileIsAhead(in.request, service) || NamesWhatRuns(match)) return {};
   const std::string where = Place(*match.spec);
   const ImageEdit* back = match.project->Edit(service.name, runs);

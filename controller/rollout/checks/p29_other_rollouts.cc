@@ -8,6 +8,10 @@ namespace {
 Finding RunP29(const CheckInput& in) {
   const std::string& other = in.world.other_rollout;
   if (other.empty()) return Pass("no other rollout of " + in.spec.name + " is active");
+  if (const std::string& host = in.world.other_drains; !host.empty()) {
+    return Block("host " + host + " is in maintenance (rollout " + other + ")",
+                 "wait until that is over; drover host show " + host + " says who drained it");
+  }
   return Block("rollout " + other + " of " + in.spec.name + " is still active",
                "wait for it (drover rollout watch " + other +
                    ") or abort it (drover rollout abort " + other +

@@ -5,6 +5,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/recreate.h"
+#include "controller/rollout/planning/drain_plan.h"
 
 namespace drover::rollout {
 namespace {
@@ -63,12 +64,31 @@ constexpr char kFinalHarm[] =
     "the node would restart without its data or its network, or with an unplanned version";
 constexpr size_t kMostDifferences = 30;
 
+// Nothing in a container is lost by a start, but Docker resolves the paths of its mounts again.
+void JudgeKeptContainer(const CheckInput& in, Match match, const std::vector<std::string>& data,
+                        RecreateFindings* found) {
+  if (match.service->containers > 1) {
+    found->harms.push_back(
+        {Place(*match.spec) + ": it has several containers, and only one would start again",
+         "define a separate service for each container in the Compose file"});
+  }
+  ServiceView service = *match.service;
+  std::erase_if(service.differences,
+                [](const Difference& one) { return one.kind != DifferenceKind::kMount; });
+  match.service = &service;
+  RecreateFindings all;
+  JudgeDifferences(in, match, data, &all);
+  found->harms.insert(found->harms.end(), all.harms.begin(), all.harms.end());
+  found->changes.insert(found->changes.end(), all.unknown.begin(), all.unknown.end());
+}
+
 // `data` is empty for a container that is not an OpenSearch node.
 void LookAtContainer(const CheckInput& in, const Match& match, const std::vector<std::string>& data,
                      RecreateFindings* found) {
   if (match.service == nullptr)
     return found->unknown.push_back({match.problem, "fix that and check again"});
   if (!match.service->container) return;  // there is nothing to lose
+  if (KeepsContainer(in.request, match)) return JudgeKeptContainer(in, match, data, found);
   for (const Problem& problem : {SeveralContainers(match), HiddenProgram(in, match)}) {
     if (problem.empty() || data.empty()) continue;
     found->harms.push_back({Place(*match.spec) + ": " + problem.what, problem.remedy});
@@ -94,7 +114,7 @@ void LookAtService(const CheckInput& in, const MemberSpec& place,
 }
 
 // Everything is listed, the worst first: a waiver must not hide the rest.
-Finding Summarize(const RecreateFindings& found) {
+Finding Summarize(const PlanRequest& request, const RecreateFindings& found) {
   std::vector<std::string> evidence, remedies;
   std::string remedy;
   for (const auto* problems : {&found.harms, &found.losses, &found.unknown, &found.changes}) {
@@ -112,6 +132,7 @@ Finding Summarize(const RecreateFindings& found) {
     return Block(all, remedy + "; or accept the loss: --waive P31 --reason TEXT");
   if (!found.unknown.empty()) return NotChecked(all, remedy);
   if (!found.changes.empty()) return Warn(all, remedy);
+  if (request.drain) return Pass("the same containers start again, on the same data directories");
   return Pass(
       "a dry run of Compose matches each container's configuration, networks and mounts, and no "
       "file in a writable layer would be lost outside the data path (see P15)");
@@ -131,7 +152,7 @@ Finding RunP31(const CheckInput& in) {
     if (!in.request.MovesCompanions()) break;
     LookAtService(in, {companion.host, companion.project, companion.service, ""}, {}, &found);
   }
-  return Summarize(found);
+  return Summarize(in.request, found);
 }
 
 }  // namespace
@@ -168,7 +189,7 @@ CheckResult CheckRecreated(const Plan& plan, const World& world) {
       found.changes.insert(found.changes.end(), problems->begin(), problems->end());
     }
   }
-  return Judge(P31(), Summarize(found), plan.request);
+  return Judge(P31(), Summarize(plan.request, found), plan.request);
 }
 
 }  // namespace drover::rollout

@@ -43,9 +43,15 @@ std::vector<std::string> WhyHostIsNeeded(const PlanRequest& request, const Clust
   return verdict.reasons;
 }
 
-Finding JudgeDrain(const Plan& plan, const World& world, const std::string& host) {
+Finding JudgeDrain(const Plan& plan, const World& world, const DrainRequest& drain) {
   if (!world.cluster_error.empty()) return NotChecked(world.cluster_error, "see P1");
+  const std::string& host = drain.host;
   const std::vector<std::string> reasons = WhyHostIsNeeded(plan.request, plan.spec, world, host);
+  if (reasons.empty() && drain.hides_cluster) {
+    return Warn("every endpoint leads to a node on " + host +
+                    ", so Drover cannot see the cluster or restore its settings meanwhile",
+                "add the endpoints of nodes on other hosts to the cluster file");
+  }
   if (reasons.empty()) {
     return Pass(plan.OfService() ? "the service has containers on other hosts"
                                  : "the stop gate passes for all nodes on " + host + " together");
@@ -69,11 +75,16 @@ void SelectDrained(const ClusterSpec& spec, const World& world, PlanRequest* req
   }
   drain.outage = request->accept_downtime && !spec.service && world.cluster_error.empty() &&
                  !WhyHostIsNeeded(*request, spec, world, drain.host).empty();
+  const auto leads_elsewhere = [request](const EndpointView& endpoint) {
+    return endpoint.error.empty() && std::ranges::count(request->members, endpoint.node_name) == 0;
+  };
+  drain.hides_cluster =
+      !spec.service && std::ranges::none_of(world.cluster.endpoints, leads_elsewhere);
 }
 
 void CompleteDrainPlan(const World& world, Plan* plan) {
   if (!plan->request.drain) return;
-  const std::string host = plan->request.drain->host;
+  const DrainRequest drain = *plan->request.drain;
   plan->batches = 1;
   plan->slowed_by.clear();
   for (PlannedMember& member : plan->members) {
@@ -81,9 +92,20 @@ void CompleteDrainPlan(const World& world, Plan* plan) {
     member.kept_out = {};
     member.cold_copy.clear();
     member.note.clear();
+    const ServiceView* service = world.Service(member.host, member.project, member.service);
+    if (service != nullptr && service->container) {
+      member.from_image = member.to_image = service->container->image;
+    }
   }
-  plan->checks.push_back(
-      Judge({.id = kDrainCheck, .title = "Nodes on the host"}, JudgeDrain(*plan, world, host), {}));
+  plan->checks.push_back(Judge({.id = kDrainCheck, .title = "Nodes on the host"},
+                               JudgeDrain(*plan, world, drain), {}));
+}
+
+// The agents that cannot start a container by its ID are those without the guard.
+bool KeepsContainer(const PlanRequest& request, const Match& match) {
+  return request.drain && match.host != nullptr &&
+         (match.host->name != request.drain->host ||
+          match.host->capabilities.contains(capability::kGuardedRecreate));
 }
 
 std::string ActionProblem(const HostView& host, const std::string& action) {
@@ -101,6 +123,11 @@ std::string ActionProblem(const HostView& host, const std::string& action) {
   }
   if (!found->second.problem.empty()) {
     return "action '" + action + "' cannot run on " + host.name + ": " + found->second.problem;
+  }
+  if (action == "reboot" && !found->second.reboots) {
+    return "the action 'reboot' of " + host.name +
+           " lacks reboots: true, so its nodes would start while the host shuts down; add that in "
+           "its agent.yaml";
   }
   if (found->second.reboots && host.boot_id.empty()) {
     return "the agent of " + host.name + " reports no boot ID, so a reboot could not be confirmed";

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/plan.h"
 
 namespace drover::rollout {
@@ -16,6 +17,9 @@ void SelectDrained(const ClusterSpec& spec, const World& world, PlanRequest* req
 
 // Puts those nodes into one batch, and adds H1 to the checks.
 void CompleteDrainPlan(const World& world, Plan* plan);
+
+// Whether the member's container is started again as it is, instead of being recreated.
+bool KeepsContainer(const PlanRequest& request, const Match& match);
 
 // Why the host cannot run the action, and what to do; empty if it can.
 std::string ActionProblem(const HostView& host, const std::string& action);

@@ -29,6 +29,8 @@ struct DrainRequest {
 
   // Set by the planner: the cluster cannot spare the host, and the operator accepts the downtime.
   bool outage = false;
+  // Set by the planner: every endpoint that answered leads to a node on the host.
+  bool hides_cluster = false;
   bool operator==(const DrainRequest&) const = default;
 };
 

@@ -221,7 +221,8 @@ struct World {
   std::optional<Status> restore_validation = std::nullopt;
   // A rollout of the cluster that has not ended, beside the one that looks; empty: none.
   std::string other_rollout;
-  bool other_works = false;  // it is not paused: what is seen of the cluster may be its work
+  bool other_works = false;       // it is not paused: what is seen of the cluster may be its work
+  std::string other_drains = {};  // the host that it drains, if any
   // Of the certificate that Drover shows to the cluster; nothing where it shows none.
   std::optional<Time> client_certificate_ends;
   // Hosts on which a rollout of another cluster has members down now → "rollout 7f3c9a1e of logs".

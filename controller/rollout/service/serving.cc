@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/rollout/draining.h"
 #include "controller/rollout/hooks.h"
 #include "controller/rollout/planning/services.h"
 
@@ -77,6 +78,11 @@ GateVerdict OthersRun(const Engine& e, const std::vector<int>& batch,
     if (stops || e.member(i).skipped || NodeOf(e, i, seen.nodes) != nullptr) continue;
     verdict.reasons.push_back(e.planned(i).name + " does not run");
   }
+  // P23 has seen them run, but a drain may have waited long for other clusters since.
+  for (const PlannedMember& other : e.plan().others) {
+    if (!e.plan().request.drain || NodeOf(other, seen.nodes) != nullptr) continue;
+    verdict.reasons.push_back(other.name + " does not run");
+  }
   verdict.holds = verdict.reasons.empty();
   return verdict;
 }
@@ -102,7 +108,7 @@ void OnServing(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   const std::string problem = ServingProblem(e, i, seen);
   const bool ours = seen.container && (m.container.empty() || seen.container->id == m.container);
-  if (ours && Crashes(*seen.container)) {
+  if (ours && Crashes(*seen.container) && !IsEarlierRun(e, i, *seen.container)) {
     return FailMember(
         e, i, "its container exited, exit code " + std::to_string(seen.container->exit_code),
         Evidence(*seen.container));
@@ -170,7 +176,7 @@ void FinishService(Engine& e) {
                           ? "versions: all " + all + " nodes at "
                           : "restarted: all " + all + " containers, still at ") +
                      target};
-    return e.Enter(Phase::kSucceeded);
+    return EndWithNodesDone(e);
   }
   e.r().outcome = {"left as they were (skipped): " + skipped};
   e.r().reason = "the other containers are done, but these were skipped: " + skipped;
