@@ -53,7 +53,7 @@ drover_unity_group(drover_rollout_test checks/p38_s3_encryption_test checks/p47_
   checks/p48_hooks_test checks/p49_search_contexts_test hooks_test
   silence_test snapshotting_test stale_test undo_basis_test waits_test
   wanted_image_test)
-drover_unity_group(drover_rollout_test checks/p9_index_version_test state_samples)
+drover_unity_group(drover_rollout_test checks/p9_index_version_test drain_test state_samples)
 drover_unity_group(drover_campaign_test asking_test campaign_world followers_test gates_test property_test step_test)
 drover_unity_group(cluster_file_test cluster_file_test labels_test writer_test)
 drover_unity_group(cluster_file_test endpoints_test service_file_test windows_test)
@@ -70,7 +70,7 @@ drover_unity_group(fleet_test admin_test authority_test convert_test enrolment_t
   order_test output_upload_test query_test stream_test)
 drover_unity_group(api_test access_test actions_test authorize_test backup_test campaign_draft_test cluster_changes_test
   cluster_service_test control_server_test control_streams_test convert_test discover_projects_test discover_test
-  discovery_world history_page_test)
+  discovery_world history_page_test host_drains_test)
 drover_unity_group(api_test plan_request_test fake_cluster_api fake_reindex fakes gathering_test large_fleet_test leftovers_test outlooks_test
   rehearsal_test reindex_test restore_test rollout_view_test selection_test served snapshot_removal_test)
 drover_unity_group(cli_test args_test campaign_test completion_test context_test fake_control leftovers_test operator_test

@@ -20,7 +20,7 @@ constexpr size_t kMinChecksPerPeriod = 20;
 constexpr size_t kMaxNotifiers = 100;
 
 bool PlansDowntime(const rollout::Plan& plan) {
-  return plan.StopsAll() || plan.OfService() || !plan.downtime_of.empty();
+  return plan.StopsAll() || (plan.OfService() && !plan.request.drain) || !plan.downtime_of.empty();
 }
 
 // A wait can get a new deadline without an event.

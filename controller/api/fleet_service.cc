@@ -84,12 +84,11 @@ grpc::ServerUnaryReactor* FleetService::ListHosts(grpc::CallbackServerContext* c
   return Unary<pb::ListHostsRequest, pb::ListHostsResponse>(
       desk_, context, request, response, "FleetService/ListHosts",
       [this](const Caller&, const auto&, auto* answer) {
-        const auto drains = OpenDrains::Read(parts_);
-        if (!drains.ok()) return rpc::ToGrpc(drains.status());
+        const OpenDrains drains(parts_);
         for (const auto& host : parts_.fleet->ListHosts()) {
           pb::Host* const shown = answer->add_hosts();
           ToProto(host, shown);
-          drains->AddTo(host, shown);
+          drains.AddTo(host, shown);
         }
         return grpc::Status(grpc::Status::OK);
       });
@@ -101,11 +100,7 @@ grpc::ServerWriteReactor<pb::StreamHostsResponse>* FleetService::StreamHosts(
   return Streaming<pb::StreamHostsRequest, pb::StreamHostsResponse>(
       desk_, context, request, "FleetService/StreamHosts",
       [this](const Caller&, const pb::StreamHostsRequest& question, const auto&) -> Made {
-        StatusOr<OpenDrains> drains = OpenDrains::Read(parts_);
-        // `drover status` lists the hosts while the database is down.
-        if (drains.status().code() == StatusCode::kUnavailable) drains = OpenDrains();
-        if (!drains.ok()) return drains.status();
-        return MakeHostList(*parts_.fleet, *std::move(drains), question.brief());
+        return MakeHostList(*parts_.fleet, OpenDrains(parts_), question.brief());
       });
 }
 
@@ -117,9 +112,7 @@ grpc::ServerUnaryReactor* FleetService::GetHost(grpc::CallbackServerContext* con
       [this](const Caller&, const auto& question, auto* answer) {
         auto host = parts_.fleet->GetHost(question.host());
         if (host.ok()) jobs::LookAfresh(*parts_.agents, kLookLimit, &host->view);
-        const auto drains = OpenDrains::Read(parts_);
-        if (!drains.ok()) return rpc::ToGrpc(drains.status());
-        if (host.ok()) drains->AddTo(*host, answer->mutable_host());
+        if (host.ok()) OpenDrains(parts_).AddTo(*host, answer->mutable_host());
         return AnswerHost(host, answer);
       });
 }
@@ -130,7 +123,7 @@ grpc::ServerWriteReactor<pb::WatchHostsResponse>* FleetService::WatchHosts(
   return Streaming<pb::WatchHostsRequest, pb::WatchHostsResponse>(
       desk_, context, request, "FleetService/WatchHosts",
       [this](const Caller&, const auto&, const auto& stream) -> Made {
-        return MakeHostWatch(*parts_.fleet, stream);
+        return MakeHostWatch(parts_, stream);
       });
 }
 

@@ -97,6 +97,18 @@ StatusOr<std::vector<ChosenHost>> ChooseHosts(const jobs::Parts& parts,
   return hosts;
 }
 
+Status CheckWindowsOverlap(const ChosenHost& host, const rollout::PlanRequest& wanted, Time now) {
+  const auto open = driver::CommonOpenTimes(host.clusters, wanted, now);
+  if (!host.needed || !open || !open->error.empty() || !open->times.empty()) return OkStatus();
+  std::vector<std::string> names;
+  for (const rollout::ClusterSpec& spec : host.clusters) {
+    if (!spec.windows.empty()) names.push_back(spec.name);
+  }
+  return FailedPrecondition("P40: the maintenance windows of " + ListInWords(names) +
+                            " never overlap, and all have nodes on " + host.name() +
+                            "; give them a common window, or use --waive P40 --reason TEXT");
+}
+
 // A host that is not connected, or does not answer, is asked again when its turn comes.
 Status AskWhichNeedIt(const jobs::Parts& parts, const rollout::DrainRequest& wanted,
                       std::vector<ChosenHost>* hosts, std::vector<std::string>* warnings) {
@@ -178,6 +190,9 @@ Status DraftHostCampaign(const jobs::Parts& parts, const Caller& caller,
   const rollout::DrainRequest drain = campaign->wanted.drain.value_or(rollout::DrainRequest());
   DROVER_ASSIGN_OR_RETURN(std::vector<ChosenHost> hosts, ChooseHosts(parts, request));
   DROVER_RETURN_IF_ERROR(AskWhichNeedIt(parts, drain, &hosts, warnings));
+  for (const ChosenHost& host : hosts) {
+    DROVER_RETURN_IF_ERROR(CheckWindowsOverlap(host, campaign->wanted, parts.clock->Now()));
+  }
   DROVER_RETURN_IF_ERROR(CountElected(parts, observe, &hosts));
   std::ranges::stable_sort(hosts, {}, [](const ChosenHost& host) {
     return std::tuple(RunsController(host.status), host.elected);

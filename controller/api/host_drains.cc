@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/rpc/channel.h"
+#include "controller/api/convert/drain.h"
 #include "controller/attention/drains.h"
 #include "controller/driver/drains.h"
 #include "controller/driver/open_times.h"
@@ -85,15 +86,21 @@ Status AskEach(const jobs::Parts& parts, const std::vector<rollout::Rollout>& ro
 
 }  // namespace
 
-StatusOr<OpenDrains> OpenDrains::Read(const jobs::Parts& parts) {
-  DROVER_ASSIGN_OR_RETURN(std::vector<rollout::Rollout> open, parts.rollouts->LoadUnfinished());
-  OpenDrains drains;
-  drains.now_ = parts.clock->Now();
-  for (rollout::Rollout& rollout : open) {
-    const rollout::DrainRequest* drain = DrainOf(rollout);
-    if (drain != nullptr) drains.by_host_.emplace(drain->host, std::move(rollout));
+OpenDrains::OpenDrains(const jobs::Parts& parts) {
+  for (rollout::Rollout& rollout : parts.coordinator->OpenDrains()) {
+    const std::string host = DrainOf(rollout)->host;
+    by_host_.emplace(host, std::move(rollout));
   }
-  return drains;
+}
+
+std::map<std::string, std::string> OpenDrains::Marks() const {
+  std::map<std::string, std::string> marks;
+  for (const auto& [host, rollout] : by_host_) {
+    pb::Rollout shown;
+    DrainToProto(rollout, &shown);
+    marks[host] += shown.SerializeAsString();
+  }
+  return marks;
 }
 
 std::vector<rollout::Rollout> OpenDrains::On(const std::string& host) const {
@@ -106,9 +113,11 @@ std::vector<rollout::Rollout> OpenDrains::On(const std::string& host) const {
 void OpenDrains::AddTo(const fleet::HostStatus& host, pb::Host* out) const {
   if (host.revoked) return;
   attention::DrainsByHost drains;
+  int holding = 0;
   for (const rollout::Rollout& rollout : On(host.view.name)) {
     pb::Rollout shown;
-    ToProto(rollout, now_, &shown);
+    DrainToProto(rollout, &shown);
+    if (HoldsNodes(rollout)) ++holding;
     for (const std::string& node : RunningAgain(rollout, host.view)) {
       if (host.view.connected) shown.mutable_drain()->add_running(node);
     }
@@ -117,11 +126,10 @@ void OpenDrains::AddTo(const fleet::HostStatus& host, pb::Host* out) const {
   if (drains.empty()) return;
   pb::Drain* drain = out->mutable_drain();
   *drain = drains.begin()->second;
-  // One of its rollouts has ended, and the others are about to.
-  if (drain->state() == pb::DRAIN_STATE_DRAINED &&
-      drain->clusters_size() < drain->rollouts_size()) {
-    drain->set_state(pb::DRAIN_STATE_STARTING);
-  }
+  if (holding == drain->rollouts_size()) return;
+  // Both states tell a playbook that every node on the host is down.
+  if (drain->state() == pb::DRAIN_STATE_DRAINED) drain->set_state(pb::DRAIN_STATE_STARTING);
+  if (drain->state() == pb::DRAIN_STATE_OVERDUE) drain->set_state(pb::DRAIN_STATE_PAUSED);
 }
 
 StatusOr<std::vector<rollout::ClusterSpec>> AllClusterSpecs(const jobs::Parts& parts) {
@@ -152,7 +160,10 @@ std::vector<std::string> UnmanagedOn(const rollout::HostView& host,
       const auto lists = [&](const auto& spec) {
         return std::ranges::any_of(spec.members, is_this);
       };
-      if (std::ranges::none_of(clusters, lists)) names.push_back(project.name + "/" + service.name);
+      if (std::ranges::any_of(clusters, lists)) continue;
+      const bool stays_down = service.container->restart_policy == "no";
+      names.push_back(project.name + "/" + service.name +
+                      (stays_down ? " (no restart policy)" : ""));
     }
   }
   return names;
@@ -176,15 +187,13 @@ grpc::Status DrainHost(const jobs::Parts& parts, const Caller& caller,
 Status UndrainHost(const jobs::Parts& parts, const Caller& caller,
                    const pb::UndrainHostRequest& request, pb::UndrainHostResponse* response) {
   DROVER_ASSIGN_OR_RETURN(const fleet::HostStatus host, parts.fleet->GetHost(request.host()));
-  DROVER_ASSIGN_OR_RETURN(const OpenDrains drains, OpenDrains::Read(parts));
-  const std::vector<rollout::Rollout> rollouts = drains.On(host.view.name);
+  const std::vector<rollout::Rollout> rollouts = OpenDrains(parts).On(host.view.name);
   for (const rollout::Rollout& rollout : rollouts) response->add_rollouts(rollout.id.str());
   return AskEach(parts, rollouts, {rollout::Request::kUndrain, caller.name, ""});
 }
 
 Status EndDrainOfRevoked(const jobs::Parts& parts, const Caller& caller, const std::string& host) {
-  DROVER_ASSIGN_OR_RETURN(const OpenDrains drains, OpenDrains::Read(parts));
-  Status status = AskEach(parts, drains.On(host),
+  Status status = AskEach(parts, OpenDrains(parts).On(host),
                           {rollout::Request::kAbort, caller.name, host + " was revoked"});
   if (status.ok()) return status;
   return MakeStatus(status.code(),

@@ -17,22 +17,26 @@ namespace drover::api {
 // The open rollouts that drain a host, as they were when it was read.
 class OpenDrains {
  public:
-  static StatusOr<OpenDrains> Read(const jobs::Parts& parts);
+  // Does not block, and works while the database is down.
+  explicit OpenDrains(const jobs::Parts& parts);
 
   // Sets `out->drain` if the host has one.
   void AddTo(const fleet::HostStatus& host, pb::Host* out) const;
   // Empty if the host is not drained.
   std::vector<rollout::Rollout> On(const std::string& host) const;
+  // Each drained host's name, with a value that changes whenever its rollouts' part of a
+  // `pb::Drain` does.
+  std::map<std::string, std::string> Marks() const;
 
  private:
-  Time now_{};
   std::multimap<std::string, rollout::Rollout> by_host_;
 };
 
 // FAILED_PRECONDITION if a cluster file cannot be read: it may list nodes on any host.
 StatusOr<std::vector<rollout::ClusterSpec>> AllClusterSpecs(const jobs::Parts& parts);
 
-// The running containers on the host that are no member of `clusters`, as PROJECT/SERVICE.
+// The running containers on the host that are no member of `clusters`, as PROJECT/SERVICE, with a
+// note for those that a reboot leaves stopped.
 std::vector<std::string> UnmanagedOn(const rollout::HostView& host,
                                      const std::vector<rollout::ClusterSpec>& clusters);
 

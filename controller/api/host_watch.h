@@ -5,14 +5,14 @@
 
 #include "controller/api/convert/convert.h"
 #include "controller/api/stream.h"
-#include "controller/fleet/fleet_admin.h"
+#include "controller/jobs/parts.h"
 
 namespace drover::api {
 
 // First every host, then each that changes, without an end. Of a host that changes faster than it
-// is read only the newest state is sent. `fleet` must outlive the source.
+// is read only the newest state is sent. `parts` must outlive the source.
 std::unique_ptr<jobs::Source<pb::WatchHostsResponse>> MakeHostWatch(
-    fleet::FleetAdmin& fleet, const std::shared_ptr<Stream<pb::WatchHostsResponse>>& stream);
+    const jobs::Parts& parts, const std::shared_ptr<Stream<pb::WatchHostsResponse>>& stream);
 
 }  // namespace drover::api
 

@@ -50,7 +50,11 @@ bool IsExplainedByRollout(const Cluster& cluster, const Sample& sample) {
   if (sample.fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS) return !rollout.has_ended_at();
   if (!sample.during_rollout) return false;
   if (cluster.downtime_planned) return true;
-  if (sample.fault != pb::ATTENTION_KIND_CLUSTER_NODE_MISSING) return false;
+  // A service is red as soon as one container is down.
+  const bool lacks_nodes =
+      sample.fault == (cluster.spec.service ? pb::ATTENTION_KIND_CLUSTER_RED
+                                            : pb::ATTENTION_KIND_CLUSTER_NODE_MISSING);
+  if (!lacks_nodes) return false;
   std::map<uint32_t, size_t> batches;
   size_t largest = 0;
   for (const auto& node : rollout.members()) largest = std::max(largest, ++batches[node.batch()]);

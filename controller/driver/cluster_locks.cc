@@ -25,6 +25,11 @@ Status ClusterLocks::CheckIdle(const rollout::ClusterSpec& cluster,
   for (const auto& [id, rollout] : rollouts) {
     const std::string overlap = DescribeOverlap(rollout.plan->spec, cluster);
     if (overlap.empty() || rollout::HasEnded(rollout.phase)) continue;
+    if (const auto& drain = rollout.plan->request.drain) {
+      return FailedPrecondition("host " + drain->host + " is in maintenance, and rollout " +
+                                id.str() + " of " + overlap +
+                                " has not finished; see drover host show " + drain->host);
+    }
     return FailedPrecondition("rollout " + id.str() + " of " + overlap + " has not finished (" +
                               rollout::Name(rollout.phase) +
                               "); watch it with drover rollout watch " + id.str());

@@ -93,6 +93,9 @@ class Coordinator {
   virtual StatusOr<std::vector<rollout::Rollout>> List(const std::string& cluster,
                                                        size_t limit) = 0;
 
+  // The open rollouts that drain a host, as last committed. Does not block or read the store.
+  virtual std::vector<rollout::Rollout> OpenDrains() { return {}; }
+
   // `observer` is first called with the present state and no records, before Subscribe returns.
   // Until Unsubscribe returns it may be called.
   virtual StatusOr<SubscriptionId> Subscribe(const std::string& rollout_id,

@@ -79,15 +79,33 @@ StatusOr<std::vector<rollout::Plan>> DraftDrain(Coordinator& coordinator,
   return plans;
 }
 
-std::optional<rollout::OpenTimes> CommonOpenTimes(const std::vector<rollout::Plan>& plans,
-                                                  Time now) {
+std::optional<rollout::OpenTimes> CommonOpenTimes(const std::vector<rollout::ClusterSpec>& clusters,
+                                                  const rollout::PlanRequest& request, Time now) {
   std::optional<rollout::OpenTimes> common;
-  for (const rollout::Plan& plan : plans) {
-    if (plan.spec.windows.empty() || plan.request.Waives(rollout::kWindowCheck)) continue;
-    const rollout::OpenTimes open = OpenTimesOf(plan.spec.windows, now);
+  for (const rollout::ClusterSpec& spec : clusters) {
+    if (spec.windows.empty() || request.Waives(rollout::kWindowCheck)) continue;
+    const rollout::OpenTimes open = OpenTimesOf(spec.windows, now);
     common = common ? Overlap(*common, open) : open;
   }
   return common;
+}
+
+void DrainList::Update(const rollout::Rollout& rollout) {
+  if (DrainOf(rollout) == nullptr) return;
+  const std::lock_guard lock(mutex_);
+  if (HasEnded(rollout.phase)) {
+    open_.erase(rollout.id);
+  } else {
+    open_.insert_or_assign(rollout.id, rollout);
+  }
+}
+
+std::vector<rollout::Rollout> DrainList::All() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<rollout::Rollout> all;
+  all.reserve(open_.size());
+  for (const auto& [id, rollout] : open_) all.push_back(rollout);
+  return all;
 }
 
 }  // namespace drover::driver

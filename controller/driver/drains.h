@@ -2,6 +2,8 @@
 #ifndef DROVER_CONTROLLER_DRIVER_DRAINS_H_
 #define DROVER_CONTROLLER_DRIVER_DRAINS_H_
 
+#include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,10 +24,22 @@ StatusOr<std::vector<rollout::Plan>> DraftDrain(Coordinator& coordinator,
                                                 const rollout::PlanRequest& wanted,
                                                 const std::string& by);
 
-// The times in which the maintenance windows of all the plans are open; nothing if none has
-// windows.
-std::optional<rollout::OpenTimes> CommonOpenTimes(const std::vector<rollout::Plan>& plans,
-                                                  Time now);
+// The times in which the maintenance windows of all `clusters` are open; nothing if none has
+// windows, or `request` waives them.
+std::optional<rollout::OpenTimes> CommonOpenTimes(const std::vector<rollout::ClusterSpec>& clusters,
+                                                  const rollout::PlanRequest& request, Time now);
+
+// The open rollouts that drain a host. Thread safe.
+class DrainList {
+ public:
+  // Call with each committed rollout.
+  void Update(const rollout::Rollout& rollout);
+  std::vector<rollout::Rollout> All() const;
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<RolloutId, rollout::Rollout> open_;
+};
 
 }  // namespace drover::driver
 

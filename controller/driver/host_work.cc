@@ -192,7 +192,9 @@ StatusOr<campaign::PlanView> HostWork::PlanDrain(const std::string& host,
 campaign::PlanView HostWork::ViewOfPlans(const std::vector<rollout::Plan>& plans) {
   const std::vector<rollout::HostView> hosts = hosts_();
   Millis takes{};
+  std::vector<rollout::ClusterSpec> clusters;
   for (const rollout::Plan& plan : plans) {
+    clusters.push_back(plan.spec);
     takes = std::max(takes, plan.expected);
     campaign::PlanView view =
         ViewOf(std::make_shared<const rollout::Plan>(plan), plan.request, hosts);
@@ -206,7 +208,8 @@ campaign::PlanView HostWork::ViewOfPlans(const std::vector<rollout::Plan>& plans
   view.id = plans.front().id.str();
   view.hosts = 1;
   const Time now = clock_.Now();
-  const std::optional<rollout::OpenTimes> open = CommonOpenTimes(plans, now);
+  const std::optional<rollout::OpenTimes> open =
+      CommonOpenTimes(clusters, plans.front().request, now);
   if (!open) return view;
   const rollout::OpenTime* next = rollout::NextOpening(*open, now, takes);
   if (next == nullptr) {

@@ -126,6 +126,7 @@ void LiveCoordinator::Report(const RolloutId& id, rollout::EventBody body) {
 
 void LiveCoordinator::OnCommitted(const rollout::Rollout& rollout,
                                   const std::vector<store::StoredRecord>& records) {
+  drains_.Update(rollout);
   for (const store::StoredRecord& stored : records) {
     if (stored.record.kind == "rollout.state") {
       LogInfo("driver", "rollout " + rollout.id.str() + " " + stored.record.text);
@@ -166,7 +167,9 @@ rollout::World LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& reque
   if (!open.ok()) return world;
   for (const rollout::Rollout& rollout : *open) {
     world.other_rollout = rollout.id.str();
-    world.other_works = rollout.phase != rollout::Phase::kPaused;
+    const auto& drain = rollout.plan->request.drain;
+    if (drain) world.other_drains = drain->host;
+    world.other_works = drain || rollout.phase != rollout::Phase::kPaused;
   }
   return world;
 }

@@ -13,6 +13,7 @@
 #include "common/base/executor.h"
 #include "controller/driver/clusters.h"
 #include "controller/driver/coordinator.h"
+#include "controller/driver/drains.h"
 #include "controller/driver/event_intake.h"
 #include "controller/driver/fleet_history.h"
 #include "controller/driver/live_effects.h"
@@ -73,6 +74,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
                                  const rollout::Asked& asked) override;
   StatusOr<rollout::Rollout> Get(const std::string& rollout_id) override;
   StatusOr<std::vector<rollout::Rollout>> List(const std::string& cluster, size_t limit) override;
+  std::vector<rollout::Rollout> OpenDrains() override { return drains_.All(); }
   StatusOr<SubscriptionId> Subscribe(const std::string& rollout_id,
                                      RolloutObserver observer) override;
   SubscriptionId SubscribeRecords(RecordObserver observer) override;
@@ -127,6 +129,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   std::unique_ptr<LiveEffects> effects_;
   std::unique_ptr<RolloutDriver> driver_;  // on the loop only
   Reactions reactions_;                    // on the loop only
+  DrainList drains_;
   std::atomic<bool> fenced_{false};
   std::function<void(const fleet::Fenced&)> on_fenced_;
   std::mutex subscriptions_mutex_;

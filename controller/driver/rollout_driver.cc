@@ -32,6 +32,7 @@ Status RolloutDriver::Recover(Time now) {
   }
   CompleteDrains(now);  // first, so that the rollouts it starts also wait for their agents
   for (const RolloutId& id : Active()) {
+    if (!active_.contains(id)) continue;  // it has ended with its drain
     DROVER_RETURN_IF_ERROR(Handle(id, {now, rollout::Recovered{}}));
   }
   return OkStatus();
@@ -95,11 +96,16 @@ Status RolloutDriver::Handle(const RolloutId& id, const rollout::Event& event) {
   if (undoing_.contains(id)) return Take(rollout::Step(undoing_.at(id), event), event);
   const auto it = active_.find(id);
   if (it == active_.end()) return NotFound("no active rollout " + id.str());
-  if (it->second.plan->request.drain && std::holds_alternative<rollout::Asked>(event.body)) {
-    return AskDrain(it->second, event);
+  const std::shared_ptr<const rollout::Plan> plan = it->second.plan;
+  const auto& drain = plan->request.drain;
+  if (drain && std::holds_alternative<rollout::Asked>(event.body)) {
+    DROVER_RETURN_IF_ERROR(AskDrain(it->second, event));
+  } else {
+    DROVER_ASSIGN_OR_RETURN(rollout::Transition transition, Step(it->second, event));
+    DROVER_RETURN_IF_ERROR(Take(std::move(transition), event));
   }
-  DROVER_ASSIGN_OR_RETURN(rollout::Transition transition, Step(it->second, event));
-  return Take(std::move(transition), event);
+  if (drain) AbortOrphans(*drain, event.at);
+  return OkStatus();
 }
 
 Status RolloutDriver::Take(rollout::Transition transition, const rollout::Event& event) {

@@ -65,6 +65,7 @@ class RolloutDriver {
   Status StartDrain(const rollout::DrainRequest& drain, const std::string& by, Time now);
   void CompleteDrains(Time now);
   StatusOr<rollout::DrainPeers> PeersOf(const rollout::Rollout& asking, Time now) const;
+  void AbortOrphans(const rollout::DrainRequest& drain, Time now);
   Status AskDrain(const rollout::Rollout& target, const rollout::Event& event);
 
   // Commits it, then acts.

@@ -58,6 +58,20 @@ StatusOr<rollout::DrainPeers> RolloutDriver::PeersOf(const rollout::Rollout& ask
   return rollout::PeersOf(asking, peers, now);
 }
 
+// Or they would finish a snapshot, or wait for an approval, for a drain that cannot happen. After
+// an error here, they end at their gates.
+void RolloutDriver::AbortOrphans(const rollout::DrainRequest& drain, Time now) {
+  for (const std::string& id : drain.rollouts) {
+    const rollout::Rollout* open = Find(RolloutId(id));
+    if (open == nullptr || !rollout::IsPreparing(*open)) continue;
+    const StatusOr<rollout::DrainPeers> peers = PeersOf(*open, now);
+    if (!peers.ok() || peers->ended.empty()) continue;
+    const rollout::Event abort{now,
+                               rollout::Asked{rollout::Request::kAbort, "Drover", peers->ended}};
+    Take(rollout::Step(*open, abort), abort).IgnoreError();
+  }
+}
+
 Status RolloutDriver::AskDrain(const rollout::Rollout& target, const rollout::Event& event) {
   const auto& asked = std::get<rollout::Asked>(event.body);
   const std::vector<std::string>& ids = DrainOf(target)->rollouts;

@@ -8,6 +8,7 @@
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain_peers.h"
 #include "controller/rollout/holds.h"
+#include "controller/rollout/opening.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -196,9 +197,9 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
 void AddPaused(const Rollout& rollout, Offer* offer) {
   const std::vector<const PlannedMember*> failed = FailedOf(rollout);
   GoOn(rollout, failed, offer);
-  offer->Ask(
-      {Request::kAbort, "", ""},
-      (failed.empty() ? "Ends here." : "Starts stopped nodes, then aborts.") + WhoStays(rollout));
+  const bool none_down = failed.empty() && !HoldsNodes(rollout);
+  offer->Ask({Request::kAbort, "", ""},
+             (none_down ? "Ends here." : "Starts stopped nodes, then aborts.") + WhoStays(rollout));
   offer->Revert();
   // Of a full stop between two versions; a rollback that rests on cold copies has no other way.
   const bool between =
@@ -219,6 +220,10 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
       cluster + (plan.request.from_files ? " --from-files" : "") + " --to " + plan.Target();
   const bool stale = rollout.refused == rollout::Refused::kStale;
   const bool upgrade = plan.request.kind == Kind::kUpgrade;
+  if (plan.request.drain) {
+    offer->Show();
+    return offer->Events();
+  }
   if (stale && plan.request.kind == Kind::kRestart) {
     const std::string image = plan.request.image.empty() ? "" : " --image " + plan.request.image;
     offer->Add("Makes a new plan, and asks.", plan.request.from_files
@@ -251,7 +256,9 @@ void AddRunning(const Rollout& rollout, Offer* offer) {
   }
   // On the way to a pause.
   offer->Ask({Request::kResume, "", ""}, "Continues without waiting for nodes that are down.");
-  if (!HasHold(rollout, PauseCause::kOperator) && rollout.phase != Phase::kRestoring) {
+  const bool has_next_node = DrainOf(rollout) == nullptr || !HasStopped(rollout);
+  if (!HasHold(rollout, PauseCause::kOperator) && rollout.phase != Phase::kRestoring &&
+      has_next_node) {
     offer->Ask({Request::kPause, "", ""},
                rollout.plan->StopsAll()
                    ? "Pauses at the next safe step."

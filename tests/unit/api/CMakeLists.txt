@@ -18,6 +18,7 @@ drover_test(api_test unit
     fakes.cc
     gathering_test.cc
     history_page_test.cc
+    host_drains_test.cc
     large_fleet_test.cc
     leftovers_test.cc numbers_test.cc outlooks_test.cc rehearsal_test.cc
     plan_request_test.cc

@@ -50,6 +50,7 @@ void FakeCoordinator::Commit(rollout::Rollout rollout,
   }
   rollouts_[rollout.id] = rollout;
   store_.Put(rollout);
+  drains_.Update(rollout);
   for (const auto& [id, observer] : observers_) {
     if (observer.first == rollout.id.str()) observer.second(rollout, stored);
   }

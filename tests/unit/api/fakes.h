@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "controller/driver/cluster_locks.h"
+#include "controller/driver/drains.h"
 #include "controller/jobs/parts.h"
 #include "tests/support/memory_store.h"
 
@@ -91,6 +92,7 @@ class FakeCoordinator final : public driver::Coordinator {
                                  const rollout::Asked& asked) override;
   StatusOr<rollout::Rollout> Get(const std::string& rollout_id) override;
   StatusOr<std::vector<rollout::Rollout>> List(const std::string& cluster, size_t limit) override;
+  std::vector<rollout::Rollout> OpenDrains() override { return drains_.All(); }
   StatusOr<driver::SubscriptionId> Subscribe(const std::string& rollout_id,
                                              driver::RolloutObserver observer) override;
   driver::SubscriptionId SubscribeRecords(driver::RecordObserver observer) override;
@@ -120,6 +122,7 @@ class FakeCoordinator final : public driver::Coordinator {
   driver::SubscriptionId next_subscription_ = 1;
   driver::ClusterLocks::Rollouts rollouts_;
   driver::ClusterLocks locks_;
+  driver::DrainList drains_;
   std::map<driver::SubscriptionId, std::pair<std::string, driver::RolloutObserver>> observers_;
   std::map<driver::SubscriptionId, driver::RecordObserver> record_observers_;
 };

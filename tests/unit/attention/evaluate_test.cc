@@ -210,6 +210,15 @@ TEST_F(AttentionTest, ADrainedHostNeedsAttentionOnlyOnceItsHoldIsOverdue) {
   EXPECT_FALSE(First().dismissible());
 }
 
+TEST_F(AttentionTest, ADrainExplainsOnlyTheContainersOfAServiceThatItHolds) {
+  logs_.spec.service.emplace();
+  SetRollout("ROLLING", "drain {host: 'h3' clusters: 'logs' state: DRAIN_STATE_DRAINED}");
+  for (int i = 0; i < 2; ++i) Check(minutes(3), "red", 2);
+  EXPECT_EQ(Kinds(), "");
+  Check(minutes(3), "red", 1);
+  EXPECT_EQ(Kinds(), "cluster_red!");
+}
+
 TEST_F(AttentionTest, OpenCampaigns) {
   SetCampaign("STOPPED", "FAILED");
   EXPECT_EQ(Kinds(), "campaign_stopped");

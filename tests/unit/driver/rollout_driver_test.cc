@@ -67,6 +67,23 @@ TEST_F(RolloutDriverTest, CommitsBeforeItActs) {
   EXPECT_EQ(store_.LoadRollout(id_)->phase, rollout::Phase::kChecking);
 }
 
+TEST_F(RolloutDriverTest, ARefusedRolloutEndsTheOthersOfItsDrainAtOnce) {
+  rollout::Plan first = HealthyPlan();
+  first.request.drain = rollout::DrainRequest{.host = "h1", .rollouts = {id_.str(), "0badcafe"}};
+  rollout::Plan second = first;
+  second.id = PlanId("0badcafe");
+  second.spec.name = second.request.cluster = "logs";
+  for (rollout::MemberSpec& member : second.spec.members) member.project = "logs";
+  ASSERT_TRUE(store_.SavePlan(second).ok());
+  ASSERT_TRUE(Start(first).ok());
+  EXPECT_THAT(Message(driver_->CheckIdle(second.spec)), HasSubstr("host h1 is in maintenance"));
+
+  const rollout::Observed no_agents{effects_.performed.front().id, {}};
+  ASSERT_TRUE(driver_->Handle(id_, {kStart, no_agents}).ok());
+  EXPECT_THAT(driver_->Active(), IsEmpty());
+  EXPECT_THAT(store_.LoadRollout(RolloutId("0badcafe"))->reason, HasSubstr("is not connected"));
+}
+
 TEST_F(RolloutDriverTest, APendingUndoSurvivesARestartAndPassesToTheNextRollout) {
   const auto plan = std::make_shared<const rollout::Plan>(HealthyPlan());
   ASSERT_TRUE(store_.SavePlan(*plan).ok());
