@@ -17,7 +17,8 @@ endforeach()
 # The real programs, Prometheus and a browser on the mock fleet.
 if(TARGET drover-web)
   drover_page_test(end_to_end web end_to_end_test)
-  set_tests_properties(web_end_to_end PROPERTIES TIMEOUT 900 ENVIRONMENT "DROVER_BIN=$<TARGET_FILE_DIR:drover-web>")
+  drover_page_test(drain web drain_test)
+  set_tests_properties(web_end_to_end web_drain PROPERTIES TIMEOUT 900 ENVIRONMENT "DROVER_BIN=$<TARGET_FILE_DIR:drover-web>")
 endif()
 
 # The page before the lab's fleet.

@@ -58,11 +58,11 @@ class Receiver(ThreadingHTTPServer):
 class Deployment(contextlib.ExitStack):
     """`close` stops everything that was started."""
 
-    def __init__(self):
+    def __init__(self, clusters: int = CLUSTERS):
         super().__init__()
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="drover-e2e-")))
         # No two clusters share a host, so all can roll at once.
-        self.stage = Stage(self.directory, CLUSTERS, 3 * CLUSTERS)
+        self.stage = Stage(self.directory, clusters, 3 * clusters)
         self.enter_context(self.stage.silent)
         self.receiver = self.enter_context(Receiver())
         self.callback(self.receiver.shutdown)

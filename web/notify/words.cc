@@ -85,6 +85,7 @@ std::string NameOf(const pb::Campaign& campaign) {
   std::string who = campaign.cluster();
   if (who.empty()) who = campaign.selector().empty() ? "all clusters" : campaign.selector();
   return who + ": campaign " + campaign.id() +
+         (campaign.host_action().empty() ? "" : " (" + campaign.host_action() + " of hosts)") +
          (campaign.to_version().empty() ? "" : " to " + campaign.to_version());
 }
 
@@ -140,7 +141,10 @@ Notice NoticeOf(const pb::Campaign& campaign, Time now) {
   notice.place = "campaign/" + campaign.id();
   notice.reason = campaign.reason();
   notice.at = now;
-  for (const pb::CampaignCluster& row : campaign.clusters()) notice.related.push_back(row.name());
+  for (const pb::CampaignCluster& row : campaign.clusters()) {
+    // A target's `clusters` would match no host, and hide the campaign.
+    if (campaign.host_action().empty()) notice.related.push_back(row.name());
+  }
   std::string predicate = "is running";
   if (campaign.has_ended_at()) {
     notice.kind = "campaign.ended";

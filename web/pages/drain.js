@@ -1,6 +1,7 @@
 // The drain of a host: its state, what it holds, and how to end it.
+import { ask } from './ask.js';
 import { h } from './dom.js';
-import { now } from './page.js';
+import { call, may, now, page } from './page.js';
 import { ago, command, facts, link, section } from './parts.js';
 import { moment } from './words.js';
 
@@ -25,6 +26,28 @@ export const drainNote = ({ clusters, by, reason, running, detail }) =>
   ]
     .filter(Boolean)
     .join('; ');
+
+/** @param {Api.Drain} drain */
+export const undrainButton = ({ host, state, by }) =>
+  may('FleetService/UndrainHost') &&
+  !['DRAIN_STATE_ACTION', 'DRAIN_STATE_STARTING'].includes(state) &&
+  h(
+    'button',
+    {
+      onclick: () =>
+        ask({
+          title: `Undrain ${host}`,
+          text: `Drover will start the nodes on this host. Make sure that ${by} has finished working on it.`,
+          button: 'Undrain',
+          command: `drover host undrain ${host}`,
+          act: async () => {
+            await call('FleetService/UndrainHost', { host });
+            page.reload();
+          },
+        }),
+    },
+    'Undrain',
+  );
 
 /** @param {Api.Drain} drain */
 export function drainSection(drain) {

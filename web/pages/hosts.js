@@ -1,7 +1,7 @@
 // The fleet's hosts; one of them with its projects, its policy, and cordon.
 import { ask } from './ask.js';
 import { h } from './dom.js';
-import { drainNote, drainSection, drainWord } from './drain.js';
+import { drainNote, drainSection, drainWord, undrainButton } from './drain.js';
 import { byName, limited } from './lists.js';
 import { logLink } from './log.js';
 import { call, collect, may, now, page } from './page.js';
@@ -161,7 +161,7 @@ export function hostScreen(name) {
           ),
         ),
         host.engine_error && h('p', badge('FAILED', host.engine_error)),
-        h('div.actions', cordon(host)),
+        h('div.actions', host.drain && undrainButton(host.drain), cordon(host)),
         host.drain && drainSection(host.drain),
         section(
           'Services',
