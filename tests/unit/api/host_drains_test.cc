@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
+
 #include "controller/api/campaign_draft.h"
 #include "drover/control/v1/fleet.grpc.pb.h"
 #include "tests/unit/api/served.h"

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <utility>
 
 #include "common/base/capabilities.h"
 #include "controller/rollout/control.h"
