@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/unit/web/notify/samples.h"
+#include "web/notify/words.h"
 
 namespace drover::web::notify {
 namespace {
@@ -71,6 +72,17 @@ TEST_F(ObserverTest, WhatEndedWhileItWasAwayIsNewsWhateverItsSequence) {
   later.Restore(observer_.state());
   EXPECT_THAT(Names(later.Look(Seen(Ended(9, pb::ROLLOUT_STATE_SUCCEEDED, kNow + kMinute)), kNow)),
               ElementsAre("rollout.ended"));
+}
+
+TEST(HostCampaignNotice, NamesItsActionAndNoHostAsACluster) {
+  pb::Campaign campaign;
+  campaign.set_id("c1");
+  campaign.set_selector("h1");
+  campaign.set_host_action("reboot");
+  campaign.add_clusters()->set_name("h1");
+  const Notice notice = NoticeOf(campaign, Time());
+  EXPECT_EQ(notice.summary, "h1: campaign c1 (reboot of hosts) is running");
+  EXPECT_THAT(notice.related, IsEmpty());
 }
 
 TEST_F(ObserverTest, ACampaignsHoldIsNotReported) {
