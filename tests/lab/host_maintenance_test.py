@@ -6,11 +6,12 @@ lab host.
 """
 
 import json
+import re
 import subprocess
 import sys
 import unittest
 
-from drover_lab import check, clusters, drover, hosts, images, load, settings, specs
+from drover_lab import check, clusters, drover, hosts, images, load, secured, settings, specs
 from drover_lab.shell import exclusive, run, wait_until, write_file
 
 HOSTS = ["h1", "h2", "h3"]
@@ -18,6 +19,7 @@ VERSION = "2.19.4"
 ACTIONS = """actions:
   reboot: {{run: [/usr/bin/touch, {request}], reboots: true, if_exists: {required}}}
   broken: {{run: [/usr/bin/false]}}
+reach: [9200]
 """
 
 
@@ -75,9 +77,9 @@ class MaintenanceCase(unittest.TestCase):
         drover.cli("cluster", "remove", name, "--yes", check=False)
         clusters.remove(name)
 
-    def add_cluster(self, name, on, restart, per_host=1, offset=0):
+    def add_cluster(self, name, on, restart, per_host=1, offset=0, repository="opensearch"):
         self.addCleanup(self.remove, name)
-        clusters.bring_up(name, VERSION, on, per_host, "200m", "plain", offset)
+        clusters.bring_up(name, VERSION, on, per_host, "200m", "plain", offset, repository)
         clusters.seed(name, 1, 2, 1, 200)
         for host in on:
             ids = hosts.docker(host, "ps", "--quiet", "--filter", f"label=com.docker.compose.project={name}").split()
@@ -165,6 +167,42 @@ class LongOneHostTest(MaintenanceCase):
         campaign = query("status")["campaigns"]["campaigns"][0]["id"]
         self.assertIn("broken on h1 failed", cli("rollout", "show", campaign))
         cli("rollout", "abort", campaign, "--yes")
+
+
+class LongClosedPortsTest(MaintenanceCase):
+    """Security is on, and REST goes through the agents."""
+
+    def test_a_reboot_with_pending_edits_and_a_removed_container(self):
+        secured.ensure([VERSION])
+        self.add_cluster("closed", HOSTS, "no", repository="opensearch-security")
+        file = settings.LAB / "clusters/closed.yaml"
+        text = re.sub("endpoints: .*", "endpoints: {via: agents, scheme: https, port: 9200}", file.read_text(encoding="utf-8"))
+        write_file(file, re.sub("tls: .*", "tls: {trust: agent}", text))
+        cli("cluster", "apply", file)
+        self.reboot_with_pending_edits("h1")
+
+        cli("host", "drain", "h3", "--yes")
+        hosts.docker("h3", "rm", *hosts.docker("h3", "ps", "--all", "--quiet").split())
+        self.assertIn("its container no longer exists", cli("host", "undrain", "h3", code=5))
+        self.assertEqual(running("h3"), set())
+        cli("host", "undrain", "h3")
+        self.expect_intact("closed", 3)
+
+    def reboot_with_pending_edits(self, host):
+        (container,) = running(host)
+        hosts.docker(host, "exec", container, "touch", "/usr/share/opensearch/config/synonyms.txt")
+        compose = next((hosts.folder(host) / "projects/closed").glob("*compose.y*ml"))
+        before = compose.read_text(encoding="utf-8")
+        self.assertIn(f":{VERSION}", before)
+        write_file(compose, before.replace(f":{VERSION}", ":2.19.9"))
+        request = hosts.folder(host) / "reboot-requested"
+        with subprocess.Popen(command("host", "reboot", host, "--always", "--yes", "--timeout", "10m")) as campaign:
+            wait_until("the reboot request", lambda: request.exists() or campaign.poll() is not None, 600, 0.5)
+            request.unlink()
+            self.assertEqual(running(host), set())
+            reboot(host)
+        self.assertEqual((campaign.returncode, running(host)), (0, {container}))
+        write_file(compose, before)
 
 
 if __name__ == "__main__":
