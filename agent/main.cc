@@ -110,9 +110,10 @@ Status LockStateFolder(const std::string& folder) {
 
 std::shared_ptr<grpc::Channel> DialController(const Settings& settings,
                                               const HostIdentity& identity) {
-  return rpc::MakeTlsChannel(
-      settings.controller.empty() ? identity.controller : settings.controller,
-      {identity.ca, identity.key, identity.certificate_chain});
+  HostIdentity dialed = identity;
+  if (!settings.controller.empty()) dialed.controller = settings.controller;
+  return rpc::MakeLeaderChannel(dialed.Addresses(),
+                                {identity.ca, identity.key, identity.certificate_chain});
 }
 
 // In all threads, before the first one is made: signals go to the one that waits for them.
@@ -268,7 +269,7 @@ int PrintStatus(const Settings& settings) {
   if (!certificate.ok()) return Fail(certificate.status(), kError);
   const Time end = certificate->not_after;
   std::cout << "host         " << identity->host_name << " (" << identity->host_id << ")\n"
-            << "controller   " << identity->controller << "\n"
+            << "controller   " << identity->Addresses() << "\n"
             << "certificate  "
             << (end > now ? "expires " + FormatTime(end)
                           : "expired " + FormatTime(end) + ": " + HowToReenroll(*identity))
@@ -307,7 +308,10 @@ int Main(int argc, char** argv) {
   std::string token_file;
   join_command->add_option("--token-file", token_file,
                            "Read the token from this file instead; - is standard input");
-  join_command->add_option("address", join.address, "HOST:PORT of the controller")->required();
+  join_command
+      ->add_option("address", join.address,
+                   "HOST:PORT of the controller; with standbys, of each, separated by commas")
+      ->required();
   join_command->add_option("--name", join.name, "Name of this host; default: its host name");
   join_command->add_flag("--force", join.force, "Replace an existing enrollment");
   CLI::App* status_command =

@@ -1,12 +1,10 @@
 // drover-controller: the program. Reads its settings, builds the real parts and serves until told
 // to stop.
-#include <arpa/inet.h>
 #include <grpc/grpc.h>
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/grpcpp.h>
 #include <signal.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -24,6 +22,7 @@
 #include "common/base/log.h"
 #include "common/base/notify.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/limits.h"
 #include "common/rpc/set_up.h"
 #include "controller/api/control_server.h"
 #include "controller/api/control_socket.h"
@@ -34,12 +33,12 @@
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/retention.h"
 #include "controller/driver/service_api.h"
-#include "controller/fleet/agent_port.h"
 #include "controller/fleet/authority.h"
 #include "controller/fleet/gateway.h"
 #include "controller/fleet/operators.h"
 #include "controller/lifecycle/commands.h"
 #include "controller/lifecycle/leader_watch.h"
+#include "controller/lifecycle/ports.h"
 #include "controller/lifecycle/standby.h"
 #include "controller/metrics/numbers.h"
 #include "controller/opensearch/ask_urls.h"
@@ -59,7 +58,6 @@ constexpr StatusCode kFencedCode = StatusCode::kAborted;
 // How long a fenced controller still tells operators why.
 constexpr timespec kFencedNotice{5, 0};
 constexpr std::chrono::seconds kDrainTime{5};
-constexpr Millis kCertificateRefresh{60'000};
 
 int Fail(const Status& status) {
   std::cerr << "drover-controller: " << Message(status) << "\n";
@@ -94,22 +92,6 @@ void Notify(const std::string& state) {
   if (const Status status = NotifyServiceManager(state); !status.ok()) {
     LogWarning(kRoom, Message(status));
   }
-}
-
-fleet::AuthorityOptions AuthorityOptionsOf(const config::Config& config,
-                                           const store::CertificateAuthority& ca) {
-  fleet::AuthorityOptions options;
-  options.ca_key = ca.key;
-  options.ca_certificate = ca.certificate;
-  options.folder = config.data_folder;
-  options.fleet_name = config.fleet;
-  if (const auto address = config::SplitAddress(config.agent_address); address.ok()) {
-    in6_addr unused{};
-    const bool is_ip = ::inet_pton(AF_INET, address->host.c_str(), &unused) == 1 ||
-                       ::inet_pton(AF_INET6, address->host.c_str(), &unused) == 1;
-    (is_ip ? options.ip_addresses : options.dns_names).push_back(address->host);
-  }
-  return options;
 }
 
 // A missing CA is created, which would lock out every certificate of the old one.
@@ -173,9 +155,9 @@ StatusOr<fleet::GatewayOptions> TakeEpoch(store::EpochStore& epochs, bool take_o
 struct Controller {
   config::Config config;
   SystemClock clock;
+  std::unique_ptr<lifecycle::Standby> standby;  // only on PostgreSQL, like the lease
   std::unique_ptr<store::Store> store;
-  store::Lease* lease = nullptr;  // only on PostgreSQL, like the CA
-  store::CertificateAuthority ca;
+  store::Lease* lease = nullptr;
   std::unique_ptr<driver::Retention> retention;
   std::unique_ptr<fleet::Authority> authority;
   std::unique_ptr<fleet::Operators> operators;
@@ -184,8 +166,7 @@ struct Controller {
   std::unique_ptr<driver::LiveCampaigns> campaigns;
   std::unique_ptr<metrics::Numbers> numbers;
   std::unique_ptr<api::ControlServer> control;
-  std::unique_ptr<grpc::Server> server;
-  std::unique_ptr<fleet::AgentPort> agent_port;
+  std::unique_ptr<lifecycle::Ports> ports;
   // Destroyed before the threads that may wait for the lease are joined.
   std::unique_ptr<lifecycle::LeaderWatch> leader_watch;
   std::mutex fenced_mutex;
@@ -210,7 +191,10 @@ void Controller::MakeControl(const jobs::Parts& parts) {
   options.attention = store.get();
   options.ca_expires_at = authority->expires_at();
   options.metrics = [this] {
-    return numbers->Text() + (leader_watch ? leader_watch->Metrics() : "");
+    return numbers->Text() + (standby ? standby->peers().Metrics() : "");
+  };
+  options.identify = [this](const grpc::CallbackServerContext& context) {
+    return api::IdentifyCaller(authority->fleet_name(), *operators, context, standby != nullptr);
   };
   options.count = [this](const std::string& rpc, grpc::StatusCode code, Millis took) {
     numbers->CountCall(rpc, code, took);
@@ -223,17 +207,20 @@ Status Controller::OpenStore(const sigset_t& signals, const lifecycle::Restarter
     DROVER_ASSIGN_OR_RETURN(store, store::OpenStore(config.data_folder));
     return config.replace_lost_ca ? OkStatus() : CheckCaNotLost(*store, config.data_folder);
   }
-  DROVER_ASSIGN_OR_RETURN(store::Term term, lifecycle::StandBy(config, signals, restarter));
+  standby = std::make_unique<lifecycle::Standby>(config, clock, restarter);
+  DROVER_ASSIGN_OR_RETURN(store::Term term, standby->AwaitTerm(signals));
   store = std::move(term.store);
   lease = term.lease;
-  ca = std::move(term.ca);
-  DROVER_ASSIGN_OR_RETURN(leader_watch, lifecycle::LeaderWatch::Start(*lease, restarter));
+  authority = standby->TakeAuthority();
+  ports = standby->TakePorts();
+  DROVER_ASSIGN_OR_RETURN(leader_watch,
+                          lifecycle::LeaderWatch::Start(*lease, standby->peers(), restarter));
   return OkStatus();
 }
 
 std::string Controller::Problem() {
   std::string problem = lease == nullptr ? "" : lease->Problem();
-  if (problem.empty()) return agent_port->Problem();
+  if (problem.empty()) return ports ? ports->Problem() : "";
   problem += ". Rollouts wait until it is back.";
   for (const rollout::Rollout& open : coordinator->OpenInMemory()) {
     problem +=
@@ -245,13 +232,16 @@ std::string Controller::Problem() {
 }
 
 Status Controller::Build() {
-  DROVER_RETURN_IF_ERROR(api::ClaimSocket(config.control_socket));
-  DROVER_ASSIGN_OR_RETURN(authority, fleet::Authority::Open(AuthorityOptionsOf(config, ca), clock));
+  if (!standby) {
+    DROVER_RETURN_IF_ERROR(api::ClaimSocket(config.control_socket));
+    DROVER_ASSIGN_OR_RETURN(authority, lifecycle::OpenAuthority(config, {}, clock));
+  }
   DROVER_ASSIGN_OR_RETURN(
       operators, fleet::Operators::Make(*authority, *store, clock, config.renewable_certificates));
   DROVER_ASSIGN_OR_RETURN(fleet::GatewayOptions options,
                           TakeEpoch(*store, config.take_over, clock.Now()));
   options.tunnel_directory = config.data_folder + "/tunnels";
+  if (standby) options.takeover_allowance = rpc::kStandbyPingInterval + rpc::kStandbyPingTimeout;
   DROVER_ASSIGN_OR_RETURN(gateway, fleet::Gateway::Make(options, *authority, *store, clock));
   const opensearch::ClusterApiFactory cluster_api = driver::WithServices(
       [tunnels = gateway.get()](const rollout::ClusterSpec& spec) {
@@ -292,6 +282,7 @@ Status Controller::Build() {
   parts.clock = &clock;
   parts.info = {BuildVersion(),       clock.Now(),        options.epoch,
                 config.agent_address, config.data_folder, [this] { return Problem(); }};
+  if (standby) parts.info.controllers = &standby->peers();
   campaigns = std::make_unique<driver::LiveCampaigns>(
       *store, *coordinator, [this] { return gateway->Hosts(); },
       [](const std::string& url) { return opensearch::AskUrls({}, {url}).front(); }, clock,
@@ -300,7 +291,7 @@ Status Controller::Build() {
   MakeControl(parts);
   DROVER_RETURN_IF_ERROR(coordinator->Recover());
   control->PutReindexesRight();
-  DROVER_RETURN_IF_ERROR(campaigns->Recover());
+  DROVER_RETURN_IF_ERROR(campaigns->Recover([this] { gateway->AwaitAgents(); }));
   coordinator->KeepEvents(config.keep_events);
   retention = std::make_unique<driver::Retention>(
       *store, *store, clock, driver::RetentionPolicy{config.keep_plans, config.keep_rollouts});
@@ -309,43 +300,37 @@ Status Controller::Build() {
 }
 
 Status Controller::Serve() {
-  grpc::EnableDefaultHealthCheckService(true);
-  if (config.reflection) grpc::reflection::InitProtoReflectionServerBuilderPlugin();
-  grpc::ServerBuilder builder;
-  rpc::SetServerLimits(builder);
-  DROVER_ASSIGN_OR_RETURN(const config::Address listen, config::SplitAddress(config.agent_listen));
-  DROVER_ASSIGN_OR_RETURN(
-      agent_port,
-      fleet::AgentPort::Listen(
-          listen.host, listen.port,
-          rpc::MakeServerCredentials(authority->server_files(), kCertificateRefresh), builder));
-  const mode_t mask = ::umask(0177);
-  builder.AddListeningPort("unix:" + config.control_socket, grpc::InsecureServerCredentials());
-  builder.RegisterService(gateway->service());
-  for (grpc::Service* service : control->Services()) builder.RegisterService(service);
-  server = builder.BuildAndStart();
-  ::umask(mask);
-  if (server == nullptr) {
-    return Unavailable("cannot listen on " + config.control_socket +
-                       ": is another controller running?");
+  if (standby) {
+    standby->peers().SetJobs([this] { return coordinator->RunningJobs(); });
+    DROVER_RETURN_IF_ERROR(standby->front().Lead(gateway->service(), control->Services()));
+    standby->peers().TellAgents([this](const auto& all) { gateway->SetControllers(all); });
+    coordinator->Append({"controller.leads", "", "", config.agent_address + " leads", {}});
+    ports->SetServing(true);
+  } else {
+    const rpc::IdentityFiles tls = authority->server_files();
+    const auto add_services = [this](grpc::ServerBuilder& builder) {
+      builder.RegisterService(gateway->service());
+      for (grpc::Service* service : control->Services()) builder.RegisterService(service);
+    };
+    DROVER_ASSIGN_OR_RETURN(ports, lifecycle::Ports::Open(config, &tls, true, add_services));
   }
-  agent_port->Start();
   control->StartHealthChecks(config.health_interval);
-  return api::OpenSocketTo(config.control_socket, config.control_group);
+  return OkStatus();
 }
 
 void Controller::Shutdown() {
   if (leader_watch) leader_watch->StopWaiting();
-  server->GetHealthCheckService()->SetServingStatus(false);
-  agent_port->Stop();
+  if (standby) standby->peers().TellAgents(nullptr);
+  ports->SetServing(false);
+  ports->StopAccepting();
   gateway->Shutdown();
   control->Shutdown();
-  server->Shutdown(std::chrono::system_clock::now() + kDrainTime);
+  ports->Close(kDrainTime);
+  if (standby) standby->front().Stop();
   campaigns->Stop();
   coordinator->Stop();
   ::unlink(config.control_socket.c_str());
   // The gateway's threads call the coordinator until they are joined.
-  server.reset();
   control.reset();
   numbers.reset();
   campaigns.reset();
@@ -382,6 +367,7 @@ int Run(const config::Config& config, lifecycle::Restarter& restarter) {
   grpc_init();
   SetLogLevel(config.log_level);
   RaiseOpenFiles();
+  if (config.reflection) grpc::reflection::InitProtoReflectionServerBuilderPlugin();
   Controller controller;
   controller.config = config;
   if (const Status status = controller.OpenStore(signals, restarter); !status.ok()) {

@@ -14,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/notify.h"
 #include "common/base/time.h"
+#include "common/rpc/addresses.h"
 #include "common/rpc/set_up.h"
 #include "web/bridge/calls.h"
 #include "web/bridge/connect.h"
@@ -140,6 +141,11 @@ IdentityPaths IdentityOf(const Config& config) {
 // Each error is logged once.
 void KeepRenewing(const Config& config, Controller& controller, Executor& timer,
                   const Status& last) {
+  // gRPC resolves a single name again by itself, but not those of a list.
+  if (rpc::SplitAddresses(config.controller).size() > 1 && !controller.IsUp()) {
+    const auto channel = Connect(config.controller, CurrentIdentity(IdentityOf(config)));
+    if (channel.ok()) controller.Reconnect(*channel);
+  }
   const Status status =
       RenewIfDue(IdentityOf(config), config.controller, SystemClock().Now(), controller);
   if (!status.ok() && status != last)

@@ -1,8 +1,11 @@
 #include "agent/session/identity.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
+#include "common/rpc/addresses.h"
 
 namespace drover::agent {
 namespace {
@@ -31,6 +34,14 @@ Status Damaged(const std::string& path, const std::string& what) {
 
 }  // namespace
 
+std::string HostIdentity::Addresses() const {
+  std::vector<std::string> all = rpc::SplitAddresses(controller);
+  for (const std::string& other : controllers) {
+    if (std::ranges::find(all, other) == all.end()) all.push_back(other);
+  }
+  return Joined(all, ",");
+}
+
 std::string HowToReenroll(const HostIdentity& identity) {
   return "on the controller, run drover host revoke " + identity.host_name +
          " and drover token create; then stop this agent and run drover-agent join --force "
@@ -56,12 +67,16 @@ StatusOr<HostIdentity> IdentityFile::Load() const {
     }
     identity.*member.value = found->get<std::string>();
   }
+  for (const json& address : document.value("controllers", json::array())) {
+    if (address.is_string()) identity.controllers.push_back(address.get<std::string>());
+  }
   return identity;
 }
 
 Status IdentityFile::Save(const HostIdentity& identity) const {
   json document = json::object();
   for (const Member& member : kMembers) document[member.name] = identity.*member.value;
+  if (!identity.controllers.empty()) document["controllers"] = identity.controllers;
   return WriteFileAtomically(
       path_, document.dump(2, ' ', true, json::error_handler_t::replace) + "\n", 0600);
 }

@@ -3,6 +3,7 @@
 #define DROVER_AGENT_SESSION_IDENTITY_H_
 
 #include <string>
+#include <vector>
 
 #include "common/base/status.h"
 #include "common/base/time.h"
@@ -17,6 +18,11 @@ struct HostIdentity {
   std::string certificate_chain;  // PEM, leaf first
   std::string ca;                 // PEM
 
+  // All controllers, as the last one said; empty if there is only one.
+  std::vector<std::string> controllers = {};
+
+  // `controller` and `controllers`, each once, separated by commas.
+  std::string Addresses() const;
   bool operator==(const HostIdentity&) const = default;
 };
 

@@ -3,15 +3,19 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
 #include <utility>
+#include <vector>
 
 #include "agent/session/failure.h"
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "common/crypto/crypto.h"
 #include "common/crypto/join_token.h"
+#include "common/rpc/addresses.h"
 #include "common/rpc/limits.h"
 #include "drover/agent/v1/gateway.grpc.pb.h"
 
@@ -19,6 +23,7 @@ namespace drover::agent {
 namespace {
 
 constexpr char kNewToken[] = "create a new token on the controller (drover token create)";
+constexpr Millis kTimeoutOfOneInList{5'000};
 
 StatusOr<std::string> CompleteAddress(const std::string& text) {
   const Status wrong = InvalidArgument("\"" + text +
@@ -33,6 +38,34 @@ StatusOr<std::string> CompleteAddress(const std::string& text) {
   const bool digits = port.find_first_not_of("0123456789") == std::string::npos;
   if (port.empty() || port.size() > 5 || !digits || std::stoi(port) > 65535) return wrong;
   return text;
+}
+
+StatusOr<std::string> CompleteAddresses(const std::string& text) {
+  std::vector<std::string> addresses = rpc::SplitAddresses(text);
+  if (addresses.size() < 2) return CompleteAddress(text);
+  for (std::string& address : addresses) {
+    DROVER_ASSIGN_OR_RETURN(address, CompleteAddress(address));
+  }
+  return Joined(addresses, ",");
+}
+
+// Every controller shows the CA, so the first that answers will do.
+StatusOr<std::string> FetchAuthority(const std::string& addresses, const std::string& digest,
+                                     const JoinNetwork& network) {
+  const std::vector<std::string> each = rpc::SplitAddresses(addresses);
+  Status failure;
+  for (const std::string& address : each) {
+    auto authority = network.fetch_authority(
+        address, digest, each.size() > 1 ? kTimeoutOfOneInList : rpc::kHandshakeTimeout);
+    if (authority.ok()) return authority;
+    if (failure.code() != StatusCode::kUnauthenticated) failure = authority.status();
+  }
+  return failure;
+}
+
+bool ShareAnAddress(const HostIdentity& one, const HostIdentity& other) {
+  const std::vector<std::string> known = rpc::SplitAddresses(one.Addresses());
+  return std::ranges::find_first_of(known, rpc::SplitAddresses(other.Addresses())) != known.end();
 }
 
 // The token may be good for one use, so whatever can fail on this host is tried before it is used.
@@ -63,7 +96,7 @@ StatusOr<JoinResult> RepeatJoin(const HostIdentity& present, const HostIdentity&
     return refuse("the token is from another controller");
   }
   if (present.host_name != wanted.host_name) return refuse("not as " + wanted.host_name);
-  if (present.controller != wanted.controller) return refuse("not at " + wanted.controller);
+  if (!ShareAnAddress(present, wanted)) return refuse("not at " + wanted.controller);
   DROVER_ASSIGN_OR_RETURN(const auto certificate,
                           crypto::ReadCertificate(present.certificate_chain));
   if (certificate.not_after <= SystemClock().Now()) return refuse("its certificate has expired");
@@ -72,7 +105,7 @@ StatusOr<JoinResult> RepeatJoin(const HostIdentity& present, const HostIdentity&
   context.set_deadline(std::chrono::system_clock::now() + rpc::kHandshakeTimeout);
   v1::CheckEnrollmentResponse response;
   const auto stub = v1::AgentGateway::NewStub(network.make_channel(
-      present.controller, {present.ca, present.key, present.certificate_chain}));
+      present.Addresses(), {present.ca, present.key, present.certificate_chain}));
   const Status status = rpc::FromGrpc(stub->CheckEnrollment(&context, {}, &response));
   if (status.ok()) return JoinResult{present, true};
   if (status.code() == StatusCode::kPermissionDenied) {
@@ -156,11 +189,11 @@ Status Enroll(const std::shared_ptr<grpc::Channel>& channel, const JoinRequest& 
 
 }  // namespace
 
-JoinNetwork RealJoinNetwork() { return {crypto::FetchPinnedAuthority, rpc::MakeTlsChannel}; }
+JoinNetwork RealJoinNetwork() { return {crypto::FetchPinnedAuthority, rpc::MakeLeaderChannel}; }
 
 StatusOr<JoinResult> Join(const JoinRequest& request, const JoinNetwork& network) {
   DROVER_ASSIGN_OR_RETURN(const crypto::JoinToken token, crypto::ParseJoinToken(request.token));
-  DROVER_ASSIGN_OR_RETURN(const std::string address, CompleteAddress(request.address));
+  DROVER_ASSIGN_OR_RETURN(const std::string address, CompleteAddresses(request.address));
   const IdentityFile file(request.state_folder + "/identity.json");
   HostIdentity identity;
   identity.controller = address;
@@ -171,8 +204,7 @@ StatusOr<JoinResult> Join(const JoinRequest& request, const JoinNetwork& network
     if (present.status().code() != StatusCode::kNotFound) return present.status();
   }
   DROVER_RETURN_IF_ERROR(PrepareFolder(request.state_folder));
-  const auto authority =
-      network.fetch_authority(address, token.authority_digest, rpc::kHandshakeTimeout);
+  const auto authority = FetchAuthority(address, token.authority_digest, network);
   if (!authority.ok()) return ExplainAuthority(authority.status(), address);
   // What the token pins, not what the answer says.
   identity.ca = *authority;

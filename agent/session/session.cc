@@ -92,7 +92,8 @@ void Session::DialLoop() {
     ReportFailure(status, address_);
     {
       std::lock_guard lock(mutex_);
-      backoff_.SetWindow(window_);
+      // The window spreads handshakes, and a kept channel needs none.
+      backoff_.SetWindow(kept_channel_ ? Millis(1) : window_);
     }
     const bool refused = ExplainFailure(status, address_).refused;
     WaitForStop(refused ? backoff_.NextSlow() : backoff_.Next());
@@ -116,14 +117,15 @@ void Session::ReportFailure(const Status& status, const std::string& address) {
 Status Session::ConnectOnce() {
   address_.clear();
   DROVER_ASSIGN_OR_RETURN(const HostIdentity identity, parts_.identity->Load());
-  address_ = identity.controller;
+  address_ = identity.Addresses();
   // Without one the connection fails, and says so.
   if (const auto fleet = crypto::CertificateDigest(identity.ca); fleet.ok()) {
     DROVER_RETURN_IF_ERROR(operations_.EnterFleet(*fleet));
   }
   PlanRenewal(identity);
+  const auto channel = ChannelToLeader(identity);
+  if (Stopping()) return OkStatus();
   const v1::Hello hello = MakeHello(identity);
-  const auto channel = parts_.channels(identity);
   const auto stream = ControlStream::Make(
       channel, [this](const std::string& id) { return parts_.journal->NumberProgress(id); }, this);
   {
@@ -149,7 +151,7 @@ Status Session::ConnectOnce() {
 }
 
 Status Session::HoldConnection(const std::shared_ptr<grpc::Channel>& channel,
-                               const HostIdentity& identity) {
+                               HostIdentity identity) {
   std::unique_lock lock(mutex_);
   changed_.wait_for(lock, rpc::kHandshakeTimeout,
                     [this] { return welcomed_ || closed_ || stopping_; });
@@ -160,17 +162,23 @@ Status Session::HoldConnection(const std::shared_ptr<grpc::Channel>& channel,
     lock.unlock();
     backoff_.Reset();
     last_failure_.clear();
-    LogInfo(kRoom, "connected to the controller at " + identity.controller + " as host " +
-                       identity.host_name + " (" + identity.host_id + ")");
-    if (options_.on_status) options_.on_status("connected to " + identity.controller);
+    LogInfo(kRoom, "connected to the controller at " + address_ + " as host " + identity.host_name +
+                       " (" + identity.host_id + ")");
+    if (options_.on_status) options_.on_status("connected to " + address_);
     lock.lock();
   }
-  while (!closed_ && !stopping_ && !connect_anew_) {
+  while (announced_ || (!closed_ && !stopping_ && !connect_anew_)) {
+    const bool open = !closed_;
+    backoff_.SetWindow(window_);
     lock.unlock();
-    if (RenewIfDue(channel, identity)) return OkStatus();
+    if (LearnControllers(&identity)) {
+      WaitForStop(backoff_.Next());
+      return OkStatus();
+    }
+    if (open && RenewIfDue(channel, identity)) return OkStatus();
     lock.lock();
     changed_.wait_for(lock, kRenewalCheck,
-                      [this] { return closed_ || stopping_ || connect_anew_; });
+                      [this] { return announced_ || closed_ || stopping_ || connect_anew_; });
   }
   if (!closed_) return OkStatus();
   Status status = rpc::FromGrpc(close_status_);
@@ -292,6 +300,7 @@ void Session::OnWelcome(const v1::Welcome& welcome) {
     controller_clock_.Set(FromProto(welcome.controller_time()), parts_.clock->Now(),
                           steady_clock::now());
   }
+  announced_.emplace(welcome.controllers().begin(), welcome.controllers().end());
   welcomed_ = true;
   lock.unlock();
   changed_.notify_all();
@@ -311,6 +320,11 @@ void Session::OnClosed(const grpc::Status& status) {
   // Under the lock: the dialing thread may go on, and this object with it, once closed_ is seen.
   std::lock_guard lock(mutex_);
   close_status_ = status;
+  // A standby refuses the stream, and names the other controllers.
+  if (v1::Welcome details;
+      details.ParseFromString(status.error_details()) && details.controllers_size() > 0) {
+    announced_.emplace(details.controllers().begin(), details.controllers().end());
+  }
   closed_ = true;
   live_ = false;
   changed_.notify_all();

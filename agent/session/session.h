@@ -9,8 +9,10 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "agent/compose/verbs.h"
 #include "agent/journal/journal.h"
@@ -50,7 +52,8 @@ struct SessionParts {
   Clock* clock = nullptr;
   // Read again before each connection, so that a new enrolment takes effect without a restart.
   const IdentityFile* identity = nullptr;
-  // A new channel for each connection, so that no earlier failure's wait is in it.
+  // A new channel for each connection, so that no earlier failure's wait is in it. A channel to
+  // several controllers is kept while one of them leads.
   ChannelFactory channels;
 };
 
@@ -84,8 +87,11 @@ class Session final : private StreamListener, private EventSink {
   void DialLoop();
   // One connection from dialing to its end; OK where it is to be made anew at once.
   Status ConnectOnce();
-  Status HoldConnection(const std::shared_ptr<grpc::Channel>& channel,
-                        const HostIdentity& identity);
+  // With several controllers, waits for one to lead.
+  std::shared_ptr<grpc::Channel> ChannelToLeader(const HostIdentity& identity);
+  Status HoldConnection(const std::shared_ptr<grpc::Channel>& channel, HostIdentity identity);
+  // Saves the controllers that were announced. True if the channel does not reach one of them.
+  bool LearnControllers(HostIdentity* identity);
   // True where a new identity is in place.
   bool RenewIfDue(const std::shared_ptr<grpc::Channel>& channel, const HostIdentity& identity);
   void PlanRenewal(const HostIdentity& identity);
@@ -118,6 +124,7 @@ class Session final : private StreamListener, private EventSink {
   Millis report_interval_;
   Steady next_report_;
   Millis window_{0};
+  std::optional<std::vector<std::string>> announced_;  // controllers, until they are saved
 
   std::mutex pump_mutex_;
   std::weak_ptr<ControlStream> pumped_;
@@ -126,6 +133,8 @@ class Session final : private StreamListener, private EventSink {
   // Only the dialing thread.
   Backoff backoff_;
   std::string address_;
+  std::shared_ptr<grpc::Channel> kept_channel_;
+  HostIdentity kept_identity_;
   std::string last_failure_;
   Steady last_failure_at_;
   const double renewal_random_;

@@ -1,3 +1,3 @@
 drover_room(drover_rpc
-  SOURCES channel.cc identity_file.cc set_up.cc status.cc
+  SOURCES addresses.cc channel.cc identity_file.cc set_up.cc status.cc
   DEPENDS drover_crypto drover_base)

@@ -4,13 +4,12 @@
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/security/tls_credentials_options.h>
-#include <netdb.h>
 
-#include <map>
-#include <set>
+#include <algorithm>
 #include <string>
 #include <vector>
 
+#include "common/rpc/addresses.h"
 #include "common/rpc/limits.h"
 
 namespace drover::rpc {
@@ -22,16 +21,19 @@ int Ms(Millis span) { return static_cast<int>(span.count()); }
 // messages, which are a quarter of what a question to an agent costs.
 constexpr int kWindow = 1024 * 1024;
 
-grpc::ChannelArguments ClientArguments() {
+grpc::ChannelArguments ClientArguments(bool has_standbys = false) {
   grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, Ms(kClientPingInterval));
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, Ms(kPingTimeout));
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS,
+                   Ms(has_standbys ? kStandbyPingInterval : kClientPingInterval));
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
+                   Ms(has_standbys ? kStandbyPingTimeout : kPingTimeout));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   // How long one attempt to connect may take, for all its name.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, Ms(kHandshakeTimeout));
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, Ms(kReconnectFirst));
-  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, Ms(kReconnectMax));
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS,
+                   Ms(has_standbys ? kStandbyReconnectMax : kReconnectMax));
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
   arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kWindow);
@@ -41,24 +43,51 @@ grpc::ChannelArguments ClientArguments() {
   return arguments;
 }
 
+bool IsIpv6(const std::string& resolved) { return resolved.starts_with('['); }
+
 // Whether the host of "host:port" has several addresses of one family.
 bool NamesSeveralMachines(const std::string& address) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const std::string host = address.substr(0, address.rfind(':'));
-  if (host.find(':') != std::string::npos ||
-      ::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0)
-    return false;
-  std::map<int, std::set<std::string>> by_family;
-  bool several = false;
-  for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
-    std::set<std::string>& known = by_family[entry->ai_family];
-    known.emplace(reinterpret_cast<const char*>(entry->ai_addr), entry->ai_addrlen);
-    several |= known.size() > 1;
+  const std::vector<std::string> resolved = ResolveAddresses(address);
+  const auto ipv6 = std::ranges::count_if(resolved, IsIpv6);
+  return ipv6 > 1 || std::ssize(resolved) - ipv6 > 1;
+}
+
+// gRPC takes a list of IP addresses of one family, but no list of names.
+std::string TargetOfList(const std::string& addresses) {
+  const std::vector<std::string> resolved = ResolveAddresses(addresses);
+  // gRPC then reports that the name does not resolve.
+  if (resolved.empty()) return SplitAddresses(addresses).front();
+  const bool ipv6 = std::ranges::any_of(resolved, IsIpv6);
+  std::string target;
+  for (std::string one : resolved) {
+    if (ipv6 && !IsIpv6(one)) one = "[::ffff:" + one.insert(one.find(':'), "]");
+    target += (target.empty() ? "" : ",") + one;
   }
-  ::freeaddrinfo(found);
-  return several;
+  return (ipv6 ? "ipv6:" : "ipv4:") + target;
+}
+
+std::shared_ptr<grpc::Channel> TlsChannelTo(const std::string& target, const Identity& identity,
+                                            grpc::ChannelArguments arguments) {
+  grpc::SslCredentialsOptions options;
+  // gRPC takes an empty CA as "the machine's": any public CA could then answer as the controller.
+  options.pem_root_certs = identity.ca.empty() ? "no CA certificate was given" : identity.ca;
+  options.pem_private_key = identity.key;
+  options.pem_cert_chain = identity.certificate_chain;
+  arguments.SetSslTargetNameOverride(kControllerName);
+  return grpc::CreateCustomChannel(target, grpc::SslCredentials(options), arguments);
+}
+
+std::shared_ptr<grpc::Channel> ControllerChannel(const std::string& address,
+                                                 const Identity& identity, bool only_leader) {
+  const bool is_list = SplitAddresses(address).size() > 1;
+  grpc::ChannelArguments arguments = ClientArguments(is_list);
+  if (is_list || NamesSeveralMachines(address)) {
+    // This policy dials all at once, where the default would wait for a dead machine first.
+    arguments.SetLoadBalancingPolicyName("round_robin");
+    // To gRPC's health service, a standby answers NOT_SERVING.
+    if (only_leader) arguments.SetServiceConfigJSON(R"({"healthCheckConfig":{"serviceName":""}})");
+  }
+  return TlsChannelTo(is_list ? TargetOfList(address) : address, identity, arguments);
 }
 
 std::shared_ptr<grpc::ServerCredentials> FromProvider(
@@ -74,17 +103,17 @@ std::shared_ptr<grpc::ServerCredentials> FromProvider(
 
 std::shared_ptr<grpc::Channel> MakeTlsChannel(const std::string& address,
                                               const Identity& identity) {
-  grpc::SslCredentialsOptions options;
-  // gRPC takes an empty CA as "the machine's": any public CA could then answer as the controller.
-  options.pem_root_certs = identity.ca.empty() ? "no CA certificate was given" : identity.ca;
-  options.pem_private_key = identity.key;
-  options.pem_cert_chain = identity.certificate_chain;
-  grpc::ChannelArguments arguments = ClientArguments();
-  arguments.SetSslTargetNameOverride(kControllerName);
-  // Of several controllers, only the leader listens. This policy dials all at once, where the
-  // default would wait for a dead machine first.
-  if (NamesSeveralMachines(address)) arguments.SetLoadBalancingPolicyName("round_robin");
-  return grpc::CreateCustomChannel(address, grpc::SslCredentials(options), arguments);
+  return ControllerChannel(address, identity, false);
+}
+
+std::shared_ptr<grpc::Channel> MakeLeaderChannel(const std::string& address,
+                                                 const Identity& identity) {
+  return ControllerChannel(address, identity, true);
+}
+
+std::shared_ptr<grpc::Channel> MakeRelayChannel(const std::string& address,
+                                                const Identity& identity) {
+  return TlsChannelTo(address, identity, ClientArguments(true));
 }
 
 std::shared_ptr<grpc::Channel> MakeUnixChannel(const std::string& path) {

@@ -20,8 +20,18 @@ struct Identity {
 };
 
 // A TLS channel to a controller at `address` ("host:port"). The server must show a certificate of
-// identity.ca for kControllerName, whatever the address is called.
+// identity.ca for kControllerName, whatever the address is called. Given several controllers (see
+// addresses.h), it connects to all, and uses those that answer.
 std::shared_ptr<grpc::Channel> MakeTlsChannel(const std::string& address, const Identity& identity);
+
+// The same, but of several controllers it uses only the leader. It stays connected to the others,
+// so a change of leader needs no handshake.
+std::shared_ptr<grpc::Channel> MakeLeaderChannel(const std::string& address,
+                                                 const Identity& identity);
+
+// A standby's channel to the leader at `address`.
+std::shared_ptr<grpc::Channel> MakeRelayChannel(const std::string& address,
+                                                const Identity& identity);
 
 // A channel to a controller's unix socket at `path`.
 std::shared_ptr<grpc::Channel> MakeUnixChannel(const std::string& path);

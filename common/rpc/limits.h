@@ -12,8 +12,13 @@ inline constexpr int kDefaultPort = 7441;
 // faster than its server allows is cut off with "too_many_pings" (grpc doc/keepalive.md).
 inline constexpr Millis kClientPingInterval{20'000};
 inline constexpr Millis kPingTimeout{10'000};
-inline constexpr Millis kServerMinPingInterval{10'000};
+inline constexpr Millis kServerMinPingInterval{4'000};
 inline constexpr Millis kServerPingInterval{60'000};
+// With standbys, a client gives up on a silent controller about when one of them has taken over,
+// and soon finds a controller that is back. Controllers without standbys may refuse this pace.
+inline constexpr Millis kStandbyPingInterval{5'000};
+inline constexpr Millis kStandbyPingTimeout{6'000};
+inline constexpr Millis kStandbyReconnectMax{3'000};
 
 // A handshake is waited for rather than begun again: beginning again is what drowns a server.
 inline constexpr Millis kHandshakeTimeout{20'000};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "controller/api/fleet_service.h"
 #include "controller/api/unary.h"
 
 namespace drover::api {
@@ -76,7 +77,7 @@ grpc::ServerUnaryReactor* AccessService::CreateOperator(grpc::CallbackServerCont
         Show(made->record, answer->mutable_operator_());
         answer->set_certificate(made->certificate);
         answer->set_authority(made->authority);
-        answer->set_address(parts_.info.agent_address);
+        answer->set_address(ControllerAddresses(parts_.info));
         return grpc::Status(grpc::Status::OK);
       });
 }

@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "controller/api/campaign_view.h"
 #include "controller/api/convert/convert.h"
+#include "controller/jobs/controllers.h"
 
 namespace drover::api {
 namespace {
@@ -213,6 +214,9 @@ void AttentionMonitor::ReadInfrastructure() {
     }
   }
   state_.controller_problem = parts_.info.problem ? parts_.info.problem() : "";
+  pb::GetControllerResponse described;
+  if (parts_.info.controllers != nullptr) parts_.info.controllers->Describe(&described);
+  state_.controllers.assign(described.controllers().begin(), described.controllers().end());
 }
 
 StatusOr<attention::Result> AttentionMonitor::Evaluate() {

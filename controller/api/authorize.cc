@@ -10,6 +10,8 @@
 namespace drover::api {
 namespace {
 
+constexpr char kLocalOrigin[] = "local";
+
 // Empty where the caller did not send it.
 std::string Metadata(const grpc::CallbackServerContext& context, const char* key) {
   const auto& metadata = context.client_metadata();
@@ -55,6 +57,7 @@ const std::map<std::string, Role>& RequiredRoles() {
   // container's log may hold anything: not for viewers. Verifying a repository writes to it.
   static const std::map<std::string, Role> roles{
       {"FleetService/GetController", Role::kViewer},
+      {"FleetService/HandOver", Role::kAdmin},
       {"FleetService/ListHosts", Role::kViewer},
       {"FleetService/StreamHosts", Role::kViewer},
       {"FleetService/GetHost", Role::kViewer},
@@ -173,30 +176,39 @@ std::string OwnCertificate(const grpc::AuthContext& auth) {
 }
 
 StatusOr<Caller> ByCertificate(const std::string& fleet, fleet::OperatorAdmin& operators,
-                               const grpc::CallbackServerContext& context) {
-  const auto auth = context.auth_context();
-  const std::string uri = auth ? rpc::PeerUri(*auth) : "";
-  if (uri.empty()) {
+                               const std::string& pem) {
+  const auto certificate = crypto::ReadCertificate(pem);
+  // Our certificates carry one URI; with two the caller could choose who it is.
+  if (!certificate.ok() || certificate->uris.size() != 1) {
     return Unauthenticated(
         "no client certificate was presented: use an operator's certificate, or the unix socket on "
         "the controller's machine");
   }
-  DROVER_ASSIGN_OR_RETURN(Caller caller, CallerOfUri(fleet, uri));
-  DROVER_ASSIGN_OR_RETURN(const crypto::CertificateInfo certificate,
-                          crypto::ReadCertificate(OwnCertificate(*auth)));
-  caller.certificate = fleet::OperatorCertificate{crypto::OriginalSerial(certificate),
-                                                  certificate.not_before, certificate.not_after};
+  DROVER_ASSIGN_OR_RETURN(Caller caller, CallerOfUri(fleet, certificate->uris.front()));
+  caller.certificate = fleet::OperatorCertificate{crypto::OriginalSerial(*certificate),
+                                                  certificate->not_before, certificate->not_after};
   DROVER_RETURN_IF_ERROR(operators.Admit(caller.name, *caller.certificate));
   return caller;
 }
 
 }  // namespace
 
+std::string OriginOf(const grpc::CallbackServerContext& context) {
+  if (rpc::IsLocalPeer(context.peer())) return kLocalOrigin;
+  const auto auth = context.auth_context();
+  return auth && auth->IsPeerAuthenticated() ? OwnCertificate(*auth) : "";
+}
+
+std::string RelayedOriginOf(const grpc::CallbackServerContext& context) {
+  return Metadata(context, kOriginKey);
+}
+
 StatusOr<Caller> IdentifyCaller(const std::string& fleet, fleet::OperatorAdmin& operators,
-                                const grpc::CallbackServerContext& context) {
+                                const grpc::CallbackServerContext& context, bool relayed) {
   Caller caller{Role::kAdmin, LocalName(context)};
-  if (!rpc::IsLocalPeer(context.peer())) {
-    DROVER_ASSIGN_OR_RETURN(caller, ByCertificate(fleet, operators, context));
+  const std::string origin = relayed ? RelayedOriginOf(context) : OriginOf(context);
+  if (origin != kLocalOrigin) {
+    DROVER_ASSIGN_OR_RETURN(caller, ByCertificate(fleet, operators, origin));
   }
   const std::string as = Metadata(context, "drover-as");
   if (as.empty()) return caller;

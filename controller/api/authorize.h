@@ -42,9 +42,18 @@ StatusOr<Caller> CallerAs(const std::string& as, const Caller& by);
 
 // Calls over the unix socket are admin's: the socket's owner and group decide who can open it. Any
 // other caller is who its verified certificate says, as long as `operators` admit it.
-// UNAUTHENTICATED where it showed none. Does not block.
+// UNAUTHENTICATED where it showed none. Does not block. `relayed` is for a server that only the
+// relay of its own process can reach.
 StatusOr<Caller> IdentifyCaller(const std::string& fleet, fleet::OperatorAdmin& operators,
-                                const grpc::CallbackServerContext& context);
+                                const grpc::CallbackServerContext& context, bool relayed = false);
+
+// What a connection proves about its caller: a word for the Unix socket, the verified certificate
+// in PEM, or nothing.
+std::string OriginOf(const grpc::CallbackServerContext& context);
+// The origin that a relay has passed on as kOriginKey. Anyone can send that metadata, so read it
+// only from a controller.
+std::string RelayedOriginOf(const grpc::CallbackServerContext& context);
+inline constexpr char kOriginKey[] = "drover-origin-bin";
 
 // PERMISSION_DENIED where the caller's role is below the RPC's, or the RPC is not in the table.
 Status Authorize(const Caller& caller, const std::string& rpc);

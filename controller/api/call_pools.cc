@@ -36,6 +36,7 @@ constexpr auto kRemoteCalls = std::to_array<std::string_view>({
     "ClusterService/GetCluster",
     "FleetService/DrainHost",
     "FleetService/GetHost",
+    "FleetService/HandOver",
     "FleetService/ListLeftovers",
     "FleetService/RemoveLeftover",
     "FleetService/StreamClusters",

@@ -8,6 +8,7 @@
 #include "controller/api/host_watch.h"
 #include "controller/api/log_tail.h"
 #include "controller/api/unary.h"
+#include "controller/jobs/controllers.h"
 #include "controller/jobs/host_look.h"
 #include "controller/jobs/leftovers.h"
 
@@ -50,6 +51,10 @@ grpc::Status AnswerHost(const StatusOr<fleet::HostStatus>& host, Response* respo
 
 }  // namespace
 
+std::string ControllerAddresses(const jobs::ControllerInfo& info) {
+  return info.controllers == nullptr ? info.agent_address : info.controllers->Addresses();
+}
+
 void FleetService::Record(const std::string& kind, const std::string& host, const std::string& text,
                           const Caller& caller) {
   rollout::Record record;
@@ -70,10 +75,35 @@ grpc::ServerUnaryReactor* FleetService::GetController(grpc::CallbackServerContex
         ToProto(parts_.info.started_at, answer->mutable_started_at());
         answer->set_epoch(parts_.info.epoch);
         answer->set_fleet(parts_.fleet->FleetName());
-        answer->set_agent_address(parts_.info.agent_address);
+        answer->set_agent_address(ControllerAddresses(parts_.info));
         answer->set_data_folder(parts_.info.data_folder);
         answer->set_page(sign_ins_.Page());
         if (parts_.info.problem) answer->set_problem(parts_.info.problem());
+        if (parts_.info.controllers != nullptr) parts_.info.controllers->Describe(answer);
+        return grpc::Status(grpc::Status::OK);
+      });
+}
+
+grpc::ServerUnaryReactor* FleetService::HandOver(grpc::CallbackServerContext* context,
+                                                 const pb::HandOverRequest* request,
+                                                 pb::HandOverResponse* response) {
+  return Unary<pb::HandOverRequest, pb::HandOverResponse>(
+      desk_, context, request, response, "FleetService/HandOver",
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        const jobs::ControllerInfo& info = parts_.info;
+        if (info.controllers == nullptr) {
+          return rpc::ToGrpc(FailedPrecondition(
+              "this controller runs on SQLite, so it has no standby to hand over to. Standbys need "
+              "PostgreSQL: see docs/how-to/postgresql.md"));
+        }
+        const auto successor = info.controllers->ChooseSuccessor(question);
+        if (!successor.ok()) return rpc::ToGrpc(successor.status());
+        Record("controller.hand_over", "", info.agent_address + " hands over to " + *successor,
+               caller);
+        info.controllers->HandOver(*successor);
+        answer->set_from(info.agent_address);
+        answer->set_to(*successor);
+        answer->set_epoch(info.epoch);
         return grpc::Status(grpc::Status::OK);
       });
 }
@@ -150,7 +180,7 @@ grpc::ServerUnaryReactor* FleetService::CreateJoinToken(grpc::CallbackServerCont
         answer->set_uses(uses);
         answer->set_token(token->token);
         ToProto(token->expires_at, answer->mutable_expires_at());
-        answer->set_agent_address(parts_.info.agent_address);
+        answer->set_agent_address(ControllerAddresses(parts_.info));
         return grpc::Status(grpc::Status::OK);
       });
 }

@@ -10,6 +10,9 @@
 
 namespace drover::api {
 
+// What agents and remote operators dial: the address of each controller, separated by commas.
+std::string ControllerAddresses(const jobs::ControllerInfo& info);
+
 class FleetService final : public pb::FleetService::CallbackService {
  public:
   FleetService(Desk& desk, const jobs::Parts& parts, SignIns& sign_ins)
@@ -21,6 +24,9 @@ class FleetService final : public pb::FleetService::CallbackService {
   grpc::ServerUnaryReactor* GetController(grpc::CallbackServerContext* context,
                                           const pb::GetControllerRequest* request,
                                           pb::GetControllerResponse* response) override;
+  grpc::ServerUnaryReactor* HandOver(grpc::CallbackServerContext* context,
+                                     const pb::HandOverRequest* request,
+                                     pb::HandOverResponse* response) override;
   grpc::ServerUnaryReactor* ListHosts(grpc::CallbackServerContext* context,
                                       const pb::ListHostsRequest* request,
                                       pb::ListHostsResponse* response) override;

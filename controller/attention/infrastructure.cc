@@ -115,6 +115,26 @@ void AddNotifier(const State& state, const std::string& name, const Notifier& no
   }
 }
 
+void AddStandby(const State& state, const pb::ControllerStatus& standby, Result* result) {
+  const std::string& name = standby.address();
+  ItemText text{"controller " + name, "the standby " + name + " cannot lead", standby.problem(),
+                ""};
+  if (standby.state() == pb::CONTROLLER_STATE_CANNOT_LEAD) {
+    AddItem(pb::ATTENTION_KIND_CONTROLLER_STANDBY, pb::SEVERITY_WARNING, text, Time(), result)
+        .set_name(name);
+  }
+  const Time seen = ToTime(standby.last_seen());
+  const std::string key = text.subject + " " + FormatTime(seen);
+  if (standby.state() != pb::CONTROLLER_STATE_ABSENT || state.closed.contains(key)) return;
+  text.summary = "the standby " + name + " is absent";
+  text.reason = "it is stopped or cannot reach the database; check drover-controller there";
+  const bool confirmed = state.now - std::max(seen, state.started_at) >= kReconnectGrace;
+  auto& item = AddItem(pb::ATTENTION_KIND_CONTROLLER_STANDBY,
+                       confirmed ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN, text, seen, result);
+  item.set_name(name);
+  AllowDismissal(key, &item, result);
+}
+
 }  // namespace
 
 void AddInfrastructureItems(const State& state, Result* result) {
@@ -128,6 +148,7 @@ void AddInfrastructureItems(const State& state, Result* result) {
   std::set<std::string> targets;
   for (const auto& [name, notifier] : state.notifiers)
     AddNotifier(state, name, notifier, &targets, result);
+  for (const auto& standby : state.controllers) AddStandby(state, standby, result);
   if (!state.controller_problem.empty()) {
     AddItem(pb::ATTENTION_KIND_CONTROLLER_LIMITED, pb::SEVERITY_CRITICAL,
             {"controller capacity", "the controller cannot serve all agents",

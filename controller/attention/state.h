@@ -14,6 +14,7 @@
 #include "drover/control/v1/attention.pb.h"
 #include "drover/control/v1/campaign.pb.h"
 #include "drover/control/v1/cluster.pb.h"
+#include "drover/control/v1/fleet.pb.h"
 #include "drover/control/v1/rollout.pb.h"
 
 namespace drover::attention {
@@ -68,6 +69,7 @@ struct State {
   Time now{}, started_at{};
   Millis health_interval{30'000};
   std::string controller_problem;
+  std::vector<pb::ControllerStatus> controllers;
   std::optional<Time> ca_expires;
   std::map<std::string, Cluster> clusters;    // by name
   std::map<std::string, Campaign> campaigns;  // by ID

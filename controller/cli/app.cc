@@ -88,6 +88,7 @@ void AddCommands(CLI::App& app, Command& selected) {
   AddToken(app, selected);
   AddOperators(app, selected);
   AddWeb(app, selected);
+  AddController(app, selected);
   AddMetrics(app, selected);
   AddClusters(app, selected);
   AddPlans(app, selected);

@@ -25,6 +25,7 @@ constexpr const char* kExamples[] = {
     "drover operator ls",
     "drover operator revoke oncall",
     "drover web login --role viewer",
+    "drover controller hand-over ctl2.example",
     "drover metrics",
     "drover cluster ls --selector env=prod",
     "drover cluster discover search -o search.yaml",

@@ -119,6 +119,11 @@ Status CheckConfig(const Config& config, const std::string& file_name) {
     if (const auto address = SplitAddress(config.agent_address); !address.ok()) {
       return Annotate(address.status(), file_name + ": agent_address");
     }
+    if (config.agent_address.find(',') != std::string::npos) {
+      return InvalidArgument(file_name +
+                             ": agent_address is a list; expected this controller's own address. "
+                             "Agents learn those of the standbys by themselves");
+    }
   }
   return OkStatus();
 }
@@ -144,6 +149,7 @@ struct Flags {
   std::optional<std::string> data_folder, listen, socket, advertise, log_level;
   bool take_over = false;
   bool replace_lost_ca = false;
+  std::string successor;
 };
 
 StatusOr<Config> Combine(const Flags& flags, bool path_was_given) {
@@ -160,6 +166,7 @@ StatusOr<Config> Combine(const Flags& flags, bool path_was_given) {
   if (flags.advertise) config.agent_address = *flags.advertise;
   config.take_over = flags.take_over;
   config.replace_lost_ca = flags.replace_lost_ca;
+  config.successor = flags.successor;
   if (flags.log_level) config.log_level = kLogLevels.at(*flags.log_level);
   DROVER_RETURN_IF_ERROR(CheckConfig(config, "command line"));
   if (config.agent_address.empty()) {
@@ -198,6 +205,7 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}));
   app.add_flag("--replace-lost-ca", flags.replace_lost_ca,
                "Create a new CA if ca.pem is missing. Every host must then be re-enrolled");
+  app.add_option("--successor", flags.successor)->group("");
   app.fallthrough();
   CLI::App* const init = app.add_subcommand("init",
                                             "Create a new fleet in an empty PostgreSQL database, "

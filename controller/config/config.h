@@ -49,6 +49,8 @@ struct Config {
   bool take_over = false;
   // Only a flag: create a missing CA although certificates of the old one are in use.
   bool replace_lost_ca = false;
+  // Only a flag, which a leader passes to its next process: see store::Candidate::successor.
+  std::string successor;
 };
 
 inline constexpr char kDefaultConfigPath[] = "/etc/drover/controller.yaml";

@@ -53,4 +53,12 @@ StatusOr<std::unique_ptr<ClusterLock>> ClusterLocks::Lock(const rollout::Cluster
   return std::unique_ptr<ClusterLock>(std::move(lock));
 }
 
+std::vector<std::string> ClusterLocks::RunningJobs() const {
+  std::vector<std::string> names;
+  for (const Job& job : jobs_) {
+    if (!job.running.expired()) names.push_back(job.work + " of cluster " + job.cluster.name);
+  }
+  return names;
+}
+
 }  // namespace drover::driver

@@ -23,6 +23,8 @@ class ClusterLocks {
   // Fails like CheckIdle. `work` names the job in messages: "a reindex".
   StatusOr<std::unique_ptr<ClusterLock>> Lock(const rollout::ClusterSpec& cluster,
                                               const std::string& work, const Rollouts& rollouts);
+  // Such as "a reindex of cluster logs".
+  std::vector<std::string> RunningJobs() const;
 
  private:
   struct Job {

@@ -52,7 +52,8 @@ void LiveCampaigns::Stop() {
   readers_.Stop();
 }
 
-Status LiveCampaigns::Recover() {
+Status LiveCampaigns::Recover(std::function<void()> await_agents) {
+  await_agents_ = std::move(await_agents);
   return loop_.Call<Status>([this] { return driver_.Recover(clock_.Now()); }, Stopping());
 }
 
@@ -104,7 +105,8 @@ void LiveCampaigns::Perform(const campaign::Campaign& campaign, const campaign::
   request.id = campaign.id;
   request.wanted = campaign.wanted;
   request.started_by = campaign.started_by;
-  (local ? readers_ : planners_).Post([this, request = std::move(request), action] {
+  (local ? readers_ : planners_).Post([this, request = std::move(request), action, local] {
+    if (!local && await_agents_) await_agents_();
     const CampaignWork::Answer answer = HostWork::Handles(action, request)
                                             ? host_work_.Do(action, request)
                                             : work_.Do(action, request);

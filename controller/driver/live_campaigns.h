@@ -28,7 +28,9 @@ class LiveCampaigns final : public Campaigns {
   ~LiveCampaigns() override;
 
   // Goes on with those that have not ended. To be called once the coordinator has recovered.
-  Status Recover();
+  // Workers call `await_agents` before they plan or start anything, because a host whose agent has
+  // not reconnected yet would count as unreachable.
+  Status Recover(std::function<void()> await_agents = nullptr);
   // Joins the workers; blocks as long as what they do now takes. The coordinator still runs then.
   void Stop();
 
@@ -59,6 +61,7 @@ class LiveCampaigns final : public Campaigns {
   std::map<SubscriptionId, std::pair<std::string, Observer>> subscriptions_;
   SubscriptionId next_subscription_ = 1;
   SubscriptionId notices_ = 0;
+  std::function<void()> await_agents_;
   bool stopped_ = false;
   CampaignDriver driver_;
   Executor loop_;

@@ -234,6 +234,10 @@ StatusOr<std::unique_ptr<ClusterLock>> LiveCoordinator::LockCluster(const std::s
       [&] { return driver_->LockCluster(spec, work); }, Unavailable("the controller is stopping"));
 }
 
+std::vector<std::string> LiveCoordinator::RunningJobs() {
+  return loop_.Call<std::vector<std::string>>([this] { return driver_->RunningJobs(); }, {});
+}
+
 Status LiveCoordinator::CheckIdle(const std::string& cluster) {
   const rollout::ClusterSpec spec = SpecOrName(cluster);
   return loop_.Call<Status>([&] { return driver_->CheckIdle(spec); },

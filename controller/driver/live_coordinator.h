@@ -62,6 +62,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   StatusOr<std::unique_ptr<ClusterLock>> LockCluster(const std::string& cluster,
                                                      const std::string& work) override;
   Status CheckIdle(const std::string& cluster) override;
+  std::vector<std::string> RunningJobs();
   StatusOr<rollout::Rollout> Start(const std::string& plan_id, const std::string& by,
                                    Refusal* refusal) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(

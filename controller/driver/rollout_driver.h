@@ -44,6 +44,7 @@ class RolloutDriver {
                                                      const std::string& work) {
     return locks_.Lock(cluster, work, active_);
   }
+  std::vector<std::string> RunningJobs() const { return locks_.RunningJobs(); }
 
   // NOT_FOUND where no such rollout is active. Where the commit fails nothing is performed, the
   // state stays as it was, and the error is returned: the event may be given again.

@@ -53,6 +53,8 @@ struct GatewayOptions {
   // For the tunnels' sockets. The gateway creates it, and removes whatever is in it.
   std::string tunnel_directory = {};
   Millis tunnel_idle_timeout{120'000};
+  // How long after this start an agent may still be waiting for the previous leader.
+  Millis takeover_allowance{0};
 };
 
 // Serves drover.agent.v1.AgentGateway. Thread safe. Order of things in main:
@@ -80,6 +82,12 @@ class Gateway final : public Agents,
 
   // Ends every stream with UNAVAILABLE "restarting" and refuses new ones. Does not wait.
   void Shutdown();
+
+  // Tells the agents, now and when they connect, the addresses of all controllers.
+  void SetControllers(const std::vector<std::string>& addresses);
+
+  // Shortly after the start, waits until every enrolled host has had the time to connect.
+  void AwaitAgents();
 
   // Agents.
   std::vector<rollout::HostView> Hosts() override;
@@ -160,6 +168,7 @@ class Gateway final : public Agents,
   void AskRehearsal(const std::string& host, agent::v1::Rehearse step, Looked done);
 
   // gateway_tunnels.cc
+  std::chrono::steady_clock::time_point ReconnectDeadline() const;
   void AwaitFirstConnection(const std::string& host);
   void AskForTunnel(const rollout::AgentEndpoint& endpoint, const std::string& id,
                     std::function<void(const Status&)> answered);
@@ -212,6 +221,9 @@ class Gateway final : public Agents,
   std::mutex waiting_mutex_;
   // Streams that have not said Hello. Guarded by waiting_mutex_.
   std::map<const Session*, std::weak_ptr<Session>> waiting_;
+
+  mutable std::mutex controllers_mutex_;
+  std::vector<std::string> controllers_;  // guarded by controllers_mutex_
 
   std::mutex dirty_mutex_;
   std::set<HostId> dirty_;  // guarded by dirty_mutex_

@@ -110,7 +110,19 @@ agent::v1::ControllerMessage Gateway::Welcome() const {
   *welcome->mutable_reconnect_window() =
       ToProto(rpc::kReconnectWindowPerAgent * static_cast<int64_t>(hosts_.CountEnrolled()));
   *welcome->mutable_controller_time() = ToProto(clock_.Now());
+  const std::lock_guard lock(controllers_mutex_);
+  welcome->mutable_controllers()->Assign(controllers_.begin(), controllers_.end());
   return message;
+}
+
+void Gateway::SetControllers(const std::vector<std::string>& addresses) {
+  std::vector<SessionPtr> sessions;
+  {
+    const std::scoped_lock lock(order_mutex_, controllers_mutex_);
+    if (std::exchange(controllers_, addresses) == addresses) return;
+    sessions = hosts_.Sessions();
+  }
+  for (const SessionPtr& session : sessions) Send(session, Welcome());
 }
 
 void Gateway::SyncClock(const SessionPtr& session, const google::protobuf::Timestamp& host_time) {
@@ -136,13 +148,13 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
     EndSession(session, status);
     return;
   }
-  const agent::v1::ControllerMessage welcome = Welcome();
   const std::string name = record->name;
   const Time now = clock_.Now();
   session->clock_sync().Reset(TimeIfSet(hello.report().host_time()), now,
                               std::chrono::steady_clock::now());
   {
     const std::lock_guard order(order_mutex_);
+    const agent::v1::ControllerMessage welcome = Welcome();
     const auto old = hosts_.Attach(session, now, [&](rollout::HostView& view) {
       // Here nobody can find the session yet, and whoever hears Welcome finds it: nothing else is
       // the first message, and no order is refused after it.

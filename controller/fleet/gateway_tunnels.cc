@@ -5,6 +5,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "common/rpc/limits.h"
@@ -16,17 +17,31 @@ namespace {
 
 // For an agent's handshake and first report.
 constexpr Millis kReconnectMargin{3'000};
+constexpr Millis kCountInterval{100};
 
 }  // namespace
 
 // Rollouts and campaigns continue as soon as the controller starts. Without this wait they would
 // find their cluster unreachable after every restart.
-void Gateway::AwaitFirstConnection(const std::string& host) {
+std::chrono::steady_clock::time_point Gateway::ReconnectDeadline() const {
   const Millis window = rpc::kReconnectWindowPerAgent * rpc::kReconnectMaxWindows *
                         static_cast<int64_t>(hosts_.CountEnrolled());
   const Millis longest = std::clamp(window, rpc::kReconnectMaxOfSmallFleet, rpc::kReconnectMax);
+  return started_at_ + longest + kReconnectMargin + options_.takeover_allowance;
+}
+
+void Gateway::AwaitAgents() {
+  const auto deadline = ReconnectDeadline();
+  // Not woken by each agent: counting them all that often would slow a large fleet's return.
+  while (!stopping_ && std::chrono::steady_clock::now() < deadline &&
+         hosts_.Sessions().size() < hosts_.CountEnrolled()) {
+    std::this_thread::sleep_for(kCountInterval);
+  }
+}
+
+void Gateway::AwaitFirstConnection(const std::string& host) {
   std::unique_lock lock(order_mutex_);
-  connected_.wait_until(lock, started_at_ + longest + kReconnectMargin, [&] {
+  connected_.wait_until(lock, ReconnectDeadline(), [&] {
     return stopping_ || SessionOf(host).status().code() != StatusCode::kUnavailable;
   });
 }

@@ -23,6 +23,8 @@
 
 namespace drover::jobs {
 
+class Controllers;
+
 // What GetController answers.
 struct ControllerInfo {
   std::string version;
@@ -32,6 +34,7 @@ struct ControllerInfo {
   std::string data_folder;
   // What keeps it from serving the whole fleet; not set: nothing can.
   std::function<std::string()> problem = {};
+  Controllers* controllers = nullptr;  // null on SQLite
 };
 
 // From the text of a cluster file; the name is for messages. INVALID_ARGUMENT names file, line,

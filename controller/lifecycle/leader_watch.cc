@@ -5,13 +5,12 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/metrics/registry.h"
 #include "controller/opensearch/change_guard.h"
 #include "controller/store/postgres/lease_rules.h"
 
 namespace drover::lifecycle {
 
-StatusOr<std::unique_ptr<LeaderWatch>> LeaderWatch::Start(store::Lease& lease,
+StatusOr<std::unique_ptr<LeaderWatch>> LeaderWatch::Start(store::Lease& lease, Peers& peers,
                                                           const Restarter& restarter) {
   sigevent event{};
   event.sigev_notify = SIGEV_SIGNAL;
@@ -21,7 +20,7 @@ StatusOr<std::unique_ptr<LeaderWatch>> LeaderWatch::Start(store::Lease& lease,
     return Unavailable(std::string("cannot create the timer that ends a frozen leader: ") +
                        std::strerror(errno));
   }
-  std::unique_ptr<LeaderWatch> watch(new LeaderWatch(lease, restarter, timer));
+  std::unique_ptr<LeaderWatch> watch(new LeaderWatch(lease, peers, restarter, timer));
   opensearch::GuardChanges([&lease] { return store::MayChangeClusters(lease.Remaining()); });
   watch->Check();
   return watch;
@@ -38,23 +37,17 @@ void LeaderWatch::StopWaiting() { opensearch::ReleaseChangeGuard(); }
 
 void LeaderWatch::Check() {
   const Millis now = store::BootTime();
-  const auto [kill_at, restart] =
-      store::WatchLease(lease_.Remaining(), !lease_.Standbys().empty(), now);
+  // An absent one counts too: it can come back and take over without this controller noticing.
+  const bool has_standbys = !peers_.AddressesForAgents().empty();
+  const auto [kill_at, restart] = store::WatchLease(lease_.Remaining(), has_standbys, now);
   // A process that runs keeps moving the timer. It is absolute, in case this one freezes right
   // here.
   const itimerspec when{{}, {kill_at.count() / 1'000, kill_at.count() % 1'000 * 1'000'000}};
   ::timer_settime(timer_, TIMER_ABSTIME, &when, nullptr);
   if (restart) {
-    restarter_.Restart("the lease could not be renewed, and another controller stands by");
+    restarter_.Restart("the lease could not be renewed, and another controller may take over");
   }
   thread_.Post([this] { Check(); }, store::kWatchInterval);
-}
-
-std::string LeaderWatch::Metrics() const {
-  metrics::Registry registry;
-  registry.Gauge("drover_controller_standbys", "Controllers that stand by to take over.")
-      .Set({}, static_cast<double>(lease_.Standbys().size()));
-  return registry.Text();
 }
 
 }  // namespace drover::lifecycle

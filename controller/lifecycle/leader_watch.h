@@ -6,10 +6,10 @@
 #include <time.h>
 
 #include <memory>
-#include <string>
 
 #include "common/base/executor.h"
 #include "common/base/status.h"
+#include "controller/lifecycle/peers.h"
 #include "controller/lifecycle/restart.h"
 #include "controller/store/postgres.h"
 
@@ -17,8 +17,8 @@ namespace drover::lifecycle {
 
 class LeaderWatch {
  public:
-  // Both must outlive it. One at a time in a process.
-  static StatusOr<std::unique_ptr<LeaderWatch>> Start(store::Lease& lease,
+  // All must outlive it. One at a time in a process.
+  static StatusOr<std::unique_ptr<LeaderWatch>> Start(store::Lease& lease, Peers& peers,
                                                       const Restarter& restarter);
   ~LeaderWatch();
   LeaderWatch(const LeaderWatch&) = delete;
@@ -27,15 +27,13 @@ class LeaderWatch {
   // For a shutdown: without the lease, requests that change a cluster now fail instead of waiting.
   void StopWaiting();
 
-  // In Prometheus format.
-  std::string Metrics() const;
-
  private:
-  LeaderWatch(store::Lease& lease, const Restarter& restarter, timer_t timer)
-      : lease_(lease), restarter_(restarter), timer_(timer) {}
+  LeaderWatch(store::Lease& lease, Peers& peers, const Restarter& restarter, timer_t timer)
+      : lease_(lease), peers_(peers), restarter_(restarter), timer_(timer) {}
   void Check();
 
   store::Lease& lease_;
+  Peers& peers_;
   const Restarter& restarter_;
   timer_t timer_;
   Executor thread_;

@@ -14,6 +14,8 @@
 namespace drover::lifecycle {
 namespace {
 
+constexpr char kSuccessorFlag[] = "--successor=";
+
 // Libraries open some without this flag, and a socket that lived on would still deliver its
 // request.
 void CloseDescriptorsOnExec() {
@@ -32,18 +34,22 @@ Restarter::Restarter(int argc, const char* const* argv) {
   program_ = std::filesystem::read_symlink("/proc/self/exe", error);
   for (int i = 0; i < argc; ++i) {
     const std::string argument = argv[i];
-    if (argument.starts_with("--take-over") || argument.starts_with("--replace-lost-ca")) continue;
+    if (argument.starts_with("--take-over") || argument.starts_with("--replace-lost-ca") ||
+        argument.starts_with(kSuccessorFlag)) {
+      continue;
+    }
     arguments_.push_back(argument);
   }
 }
 
-void Restarter::Restart(const std::string& reason) const {
+void Restarter::Restart(const std::string& reason, const std::string& successor) const {
   if (disabled_) return;
   LogWarning("controller", "restarting: " + reason);
+  std::vector<std::string> arguments = arguments_;
+  if (!successor.empty()) arguments.push_back(kSuccessorFlag + successor);
   std::vector<char*> argv;
-  argv.reserve(arguments_.size() + 1);
-  for (const std::string& argument : arguments_)
-    argv.push_back(const_cast<char*>(argument.c_str()));
+  argv.reserve(arguments.size() + 1);
+  for (std::string& argument : arguments) argv.push_back(argument.data());
   argv.push_back(nullptr);
   CloseDescriptorsOnExec();
   ::execv(program_.c_str(), argv.data());

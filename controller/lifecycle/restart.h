@@ -15,8 +15,9 @@ class Restarter {
   // Leaves out the flags that apply to one start only.
   Restarter(int argc, const char* const* argv);
 
-  // Returns only after Disable. If the program cannot be run, exits with code 1.
-  void Restart(const std::string& reason) const;
+  // Returns only after Disable. If the program cannot be run, exits with code 1. The next
+  // process passes the lease on to `successor`, if one is named.
+  void Restart(const std::string& reason, const std::string& successor = "") const;
   // The process is shutting down.
   void Disable() { disabled_ = true; }
 

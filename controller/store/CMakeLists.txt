@@ -26,6 +26,7 @@ drover_room(drover_store
     postgres/leased_database.cc
     postgres/libpq.cc
     postgres/postgres_database.cc
+    postgres/roster.cc
     postgres/settings.cc
     records.cc
     rollouts.cc

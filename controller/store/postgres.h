@@ -6,7 +6,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "common/base/status.h"
 #include "common/base/time.h"
@@ -49,8 +48,6 @@ class Lease {
   virtual std::string Problem() = 0;
   // For how long no other controller can lead; zero or less if one may already.
   virtual Millis Remaining() = 0;
-  // Those that stood by when the database last answered.
-  virtual std::vector<std::string> Standbys() = 0;
 
  protected:
   ~Lease() = default;
@@ -67,6 +64,13 @@ struct Candidate {
   // Called at most once, on another thread, when the term is over. The store then stays
   // unavailable, and whatever the process remembers of its contents may be wrong.
   std::function<void(const Status& cause)> on_end;
+  // Called once, when the database and the fleet key have proved right. An error ends BeginTerm.
+  std::function<Status(const CertificateAuthority&)> on_connected = nullptr;
+  // While this returns false, the others get a lease's time to take over first.
+  std::function<bool()> is_fit = nullptr;
+  // If an earlier process on this data directory holds the lease, it goes to the candidate of this
+  // name.
+  std::string successor = {};
 };
 
 struct Term {

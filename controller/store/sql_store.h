@@ -26,6 +26,9 @@ class SqlStore final : public Store {
   // `folder` is null for a store in memory. The schema must be up to date. Throws as Use does.
   SqlStore(std::unique_ptr<DataFolder> folder, std::unique_ptr<Database> database);
 
+  // Leaves a gap before the next event. Call it before the store is shared.
+  void SkipSequences(uint64_t count) { last_sequence_ += count; }
+
   Status SavePlan(const rollout::Plan& plan) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> LoadPlan(const PlanId& id) override;
   Status Commit(rollout::Rollout* next, Time at, const std::vector<rollout::Record>& records,

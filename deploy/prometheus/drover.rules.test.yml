@@ -21,6 +21,7 @@ tests:
       - {series: 'drover_attention{kind="host_disconnected",severity="warning",name="h1"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="host_engine_down",severity="warning",name="h2"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="controller_limited",severity="warning"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="controller_standby",severity="warning",name="ctl2:7441"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="notifier_silent",severity="warning",name="web"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="certificate_expiring",severity="warning",name="host h1"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="certificate_expiring",severity="warning",name="operator web"}', values: '1x70 stale'}
@@ -61,6 +62,7 @@ tests:
           - {labels: '{alertname="DroverHostAway",host="h1"}', value: 1}
           - {labels: '{alertname="DroverEngineDown",host="h2"}', value: 1}
           - {labels: '{alertname="DroverControllerLimited"}', value: 1}
+          - {labels: '{alertname="DroverStandbyNotReady",name="ctl2:7441"}', value: 1}
           - {labels: '{alertname="DroverNotificationsWait",target="ops"}', value: 1}
           - {labels: '{alertname="DroverNotifierDown",name="web"}', value: 1}
           - {labels: '{alertname="DroverCertificateEnds",host="h1",name="host h1"}', value: 1}

@@ -133,6 +133,14 @@ groups:
           summary: "The controller cannot serve all agents"
           description: "Run drover status."
           runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovercontrollerlimited
+      - alert: DroverStandbyNotReady
+        expr: max without (kind, severity) (drover_attention{kind="controller_standby",severity!="unknown"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The standby controller {{ $labels.name }} is not ready to take over"
+          description: "Run drover status."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverstandbynotready
       - alert: DroverNotificationsWait
         expr: drover_notifications_waiting > 0
         for: 15m

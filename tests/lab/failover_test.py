@@ -21,7 +21,6 @@ OLD, NEW = "2.19.1", "2.19.4"
 HOSTS = ["h1", "h2", "h3"]
 # Namespaces without an Engine.
 MACHINES = ["h8", "h9"]
-ADDRESS = f"controllers.lab:{settings.CONTROLLER_PORT}"
 HOME = drover.HOME
 
 
@@ -32,14 +31,15 @@ def lab(*arguments):
 class Controller:
     def __init__(self, machine, servers):
         self.machine, self.home, self.process = machine, HOME / machine, None
+        self.address = f"{settings.host_address(machine)}:{settings.CONTROLLER_PORT}"
         self.sockets = self.home / "postgres"
         self.sockets.mkdir(parents=True)
         for number, server in enumerate(servers):
             (self.sockets / str(number)).symlink_to(server.directory)
         url = f"postgresql://drover@/drover?host={self.sockets}/0,{self.sockets}/1&application_name={machine}"
         write_file(self.home / "config", json.dumps({
-            "data_folder": str(self.home / "data"), "control_socket": str(self.home / "sock"), "agent_address": ADDRESS,
-            "agent_listen": f"{settings.host_address(machine)}:{settings.CONTROLLER_PORT}",
+            "data_folder": str(self.home / "data"), "control_socket": str(self.home / "sock"), "agent_address": self.address,
+            "agent_listen": self.address,
             "database": {"url": url, "fleet_key_file": str(HOME / "fleet.key")}}))
         self.argv = [drover.program("drover-controller"), "--config", self.home / "config"]
         self.target = f"unix://{self.home}/sock"
@@ -55,7 +55,8 @@ class Controller:
         return run([drover.program("drover"), "--address", self.target, *arguments], check=False, timeout=60)
 
     def leads(self):
-        return self.ask("token", "ls").returncode == 0
+        """A standby would relay the question, and wait for a lost leader."""
+        return "serves agents" in (self.home / "log").read_text().rpartition("this controller ")[2]
 
 
 class LongFailoverTest(unittest.TestCase):
@@ -69,13 +70,8 @@ class LongFailoverTest(unittest.TestCase):
         self.primary.sql("ALTER SYSTEM SET synchronous_standby_names = '*'")
         self.primary.sql("SELECT pg_reload_conf()")
         wait_until("the replica", lambda: self.primary.sql("SELECT sync_state FROM pg_stat_replication") == "sync", 60)
-        before = network.ETC_HOSTS.read_text()
-        self.addCleanup(network.ETC_HOSTS.write_text, before)
-        network.ETC_HOSTS.write_text(before + "".join(f"{settings.host_address(name)} controllers.lab\n" for name in MACHINES))
         self.leader, self.standby = (Controller(machine, [self.primary, self.replica]) for machine in MACHINES)
         run([*self.leader.argv, "init"])
-        # The leader is second in the list of addresses, so that joining must skip the standby.
-        self.leader, self.standby = self.standby, self.leader
         for controller in (self.leader, self.standby):
             network.add_host(controller.machine)
             self.addCleanup(network.remove_host, controller.machine)
@@ -87,11 +83,12 @@ class LongFailoverTest(unittest.TestCase):
         for host in HOSTS:
             run(["ip", "-n", network.namespace(host), "neigh", "flush", "all"])
         run(["ip", "neigh", "flush", "dev", network.BRIDGE])
-        drover.ADDRESS, drover.TARGET, drover.SOCKET = ADDRESS, self.leader.target, self.leader.home / "sock"
+        drover.ADDRESS, drover.TARGET, drover.SOCKET = self.leader.address, self.leader.target, self.leader.home / "sock"
         for host in HOSTS:
             drover.join(host)
             drover.start_agent(host)
         drover.await_connected(HOSTS)
+        # The agents joined at the leader's address, and learn that of the standby.
         self.addCleanup(lab, "down", "--cluster", NAME)
         lab("cluster", "up", NAME, "--version", OLD, "--hosts", ",".join(HOSTS), "--port-offset", "70")
         lab("cluster", "seed", NAME, "--indices", "2", "--docs", "1000")
@@ -145,6 +142,7 @@ class LongFailoverTest(unittest.TestCase):
         print(f"database failover: leads again {time.monotonic() - since:.1f} s after the promotion", flush=True)
 
     def test_an_upgrade_finishes_without_a_person(self):
+        wait_until("a standby", lambda: "drover_controller_standbys 1" in self.leader.ask("metrics").stdout, 60, 0.5)
         identity = HOME / "alice.pem"
         drover.cli("operator", "create", "alice", "--role", "viewer", "--out", identity)
         evidence.save(NAME)
@@ -152,9 +150,9 @@ class LongFailoverTest(unittest.TestCase):
         self.addCleanup(load.discard, NAME)
         run([drover.program("drover"), "--address", drover.TARGET, "upgrade", NAME, "--to", NEW, "--yes", "--detach"], timeout=300)
         rollout = json.loads(drover.cli("rollout", "ls", "-o", "json").stdout)["rollouts"][0]["id"]
-        # A remote client that knows only the shared name.
-        watch = self.enterContext(subprocess.Popen([drover.program("drover"), "--certificate", identity, "--address", ADDRESS,
-                                                    "rollout", "watch", rollout], env={}))
+        # A remote client that has the addresses from its certificate file.
+        watch = self.enterContext(subprocess.Popen([drover.program("drover"), "--certificate", identity, "rollout", "watch", rollout],
+                                                   env={}))
         self.addCleanup(watch.kill)
         for fault, touched in ((self.lose_the_machine, 1), (self.freeze, 1), (self.cut_off_from_the_database, 2),
                                (self.fail_the_database_over, 3)):
@@ -170,8 +168,9 @@ class LongFailoverTest(unittest.TestCase):
         self.assertEqual([verdict for verdict in verdicts if not verdict[0]], [])
 
         wait_until("a standby", lambda: "drover_controller_standbys 1" in self.leader.ask("metrics").stdout, 60, 0.5)
-        self.leader.process.terminate()
-        self.await_takeover("stopped", time.monotonic())
+        since = time.monotonic()
+        drover.cli("controller", "hand-over")
+        self.await_takeover("handed over", since)
 
 
 if __name__ == "__main__":

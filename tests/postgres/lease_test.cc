@@ -97,14 +97,16 @@ struct Contender {
   Status Lead(Millis patience = Millis(30'000)) {
     term = {};
     end_code = StatusCode::kOk;
-    const auto wait = [&patience](const std::string&, Millis pause) {
+    const auto wait = [this, &patience](const std::string&, Millis pause) {
+      has_waited = true;
       patience -= pause;
       if (patience > Millis(0)) std::this_thread::sleep_for(pause);
       return patience > Millis(0);
     };
     const auto on_end = [this](const Status& cause) { end_code = cause.code(); };
-    DROVER_ASSIGN_OR_RETURN(term,
-                            store::BeginTerm(options, {directory.path(), name, wait, on_end}));
+    DROVER_ASSIGN_OR_RETURN(
+        term, store::BeginTerm(options, {directory.path(), name, wait, on_end, nullptr,
+                                         [this] { return fit; }, successor}));
     return OkStatus();
   }
 
@@ -124,6 +126,9 @@ struct Contender {
   CuttingProxy proxy{ServerDirectory()};
   store::PostgresOptions options;
   std::atomic<StatusCode> end_code{StatusCode::kOk};
+  bool fit = true;
+  std::string successor;
+  std::atomic<bool> has_waited{false};
   store::Term term;
 };
 
@@ -147,7 +152,6 @@ TEST_F(LeaseTest, AnIdleLeaderKeepsTheLeaseUntilItReleasesIt) {
   const Status refused = b_.Lead(kShortLease * 3 / 2);
   EXPECT_EQ(refused.code(), StatusCode::kCancelled);
   EXPECT_THAT(Message(refused), AllOf(HasSubstr("stands by"), HasSubstr("first")));
-  EXPECT_THAT(a_.term.lease->Standbys(), ::testing::ElementsAre("second"));
   ASSERT_EQ(a_.Put("logs"), OkStatus());
   a_.term = {};
   ASSERT_EQ(b_.Lead(Millis(0)), OkStatus());
@@ -198,6 +202,34 @@ TEST_F(LeaseTest, ALeaderThatStallsInAPipelineCannotKeepTheRowLocked) {
   EXPECT_EQ(b_.Get("late"), StatusCode::kNotFound);
 }
 
+TEST_F(LeaseTest, AnUnfitStandbyTakesOverOnlyIfNoOtherDoes) {
+  b_.fit = false;
+  EXPECT_EQ(b_.Lead(Millis(0)).code(), StatusCode::kCancelled);
+  ASSERT_EQ(a_.Lead(Millis(0)), OkStatus());
+  a_.term = {};
+  EXPECT_EQ(b_.Lead(), OkStatus());
+}
+
+TEST_F(LeaseTest, AHandOverReservesTheLeaseForOneLease) {
+  Contender third("third");
+  const auto hand_over = [this] {
+    ASSERT_EQ(a_.Lead(), OkStatus());
+    // Like a restart, this does not release the lease.
+    a_.proxy.SetDown(true);
+    a_.term = {};
+    a_.proxy.SetDown(false);
+    a_.successor = "second";
+    ASSERT_EQ(a_.Lead(Millis(0)).code(), StatusCode::kCancelled);
+  };
+  hand_over();
+  EXPECT_EQ(a_.Lead(Millis(0)).code(), StatusCode::kCancelled);
+  EXPECT_EQ(third.Lead(Millis(0)).code(), StatusCode::kCancelled);
+  ASSERT_EQ(b_.Lead(Millis(0)), OkStatus());
+  b_.term = {};
+  hand_over();
+  EXPECT_EQ(third.Lead(), OkStatus());
+}
+
 TEST_F(LeaseTest, OfTwoStandbysOneTakesOver) {
   ASSERT_EQ(a_.Lead(), OkStatus());
   a_.proxy.SetDown(true);
@@ -240,6 +272,7 @@ TEST_F(LeaseTest, LostCommitsEndTheTermAndBecomeAnEvent) {
   const auto events = a_.term.store->ListRecords(RolloutId(), 0, 10).value();
   ASSERT_EQ(events.size(), 1U);
   EXPECT_EQ(events[0].record.kind, "database.lost");
+  EXPECT_GT(events[0].sequence, 1'000U) << "a client may have seen the numbers of lost events";
   EXPECT_THAT(events[0].record.text, AllOf(HasSubstr("lost 2 "), HasSubstr("revocations")));
 }
 
@@ -247,7 +280,7 @@ TEST_F(LeaseTest, AStandbyNoticesLostCommitsToo) {
   ASSERT_EQ(a_.Lead(), OkStatus());
   ASSERT_EQ(a_.Put("one"), OkStatus());
   auto standby = std::async(std::launch::async, [this] { return b_.Lead(); });
-  ASSERT_TRUE(Eventually([this] { return !a_.term.lease->Standbys().empty(); }));
+  ASSERT_TRUE(Eventually([this] { return b_.has_waited.load(); }));
   a_.proxy.SetDown(true);
   Superuser()->Execute("UPDATE leadership SET turn = 1, commits = commits - 1, holder = ''");
   ASSERT_EQ(standby.get(), OkStatus());

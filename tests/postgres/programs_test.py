@@ -14,7 +14,7 @@ from pathlib import Path
 
 from server import PASSWORD, Server, wait_until
 
-BIN = Path(sys.argv.pop(1))
+BIN = Path(sys.argv.pop(1)).resolve()
 RELEASED = Path(__file__).parent.parent / "programs/data/schema3/drover.db"
 # What turns the released database into one of the schema before.
 DOWNGRADES = {3: "DROP TABLE operators", 2: "DELETE FROM records WHERE campaign IS NOT NULL; DROP INDEX records_of_campaign;"
@@ -25,6 +25,11 @@ def run(program, *arguments, stdin=""):
     return subprocess.run([BIN / program, *arguments], input=stdin, capture_output=True, text=True, timeout=60, env={}, check=False)
 
 
+def free_address():
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        return f"127.0.0.1:{free.getsockname()[1]}"
+
+
 def rows_of(path):
     with closing(sqlite3.connect(path)) as database:
         tables = [name for (name,) in database.execute("SELECT name FROM sqlite_master WHERE type = 'table'")]
@@ -32,15 +37,15 @@ def rows_of(path):
 
 
 class Controller:
-    def __init__(self, test, name, **database):
-        self.test, self.home, self.process = test, test.home / name, None
+    def __init__(self, test, name, address=None, **database):
+        self.test, self.home, self.process, self.address = test, test.home / name, None, address or test.address
         self.home.mkdir()
         self.data, self.log = self.home / "data", self.home / "log"
         self.configure(**database)
 
     def configure(self, **database):
         settings = {"data_folder": str(self.data), "control_socket": str(self.home / "sock"), "keep_events": "876000h",
-                    "agent_listen": self.test.address, "agent_address": self.test.address}
+                    "agent_listen": self.address, "agent_address": self.address}
         (self.home / "config").write_text(json.dumps(settings | ({"database": database} if database else {})))
 
     def run(self, *arguments):
@@ -49,7 +54,7 @@ class Controller:
     def start(self, *flags, until="serves agents"):
         with self.log.open("w") as log:
             argv = [BIN / "drover-controller", "--config", self.home / "config", *flags]
-            self.process = self.test.enterContext(subprocess.Popen(argv, stderr=log, env={}))
+            self.process = self.test.enterContext(subprocess.Popen(argv, stderr=log, env={}, cwd=self.home))
         self.test.addCleanup(self.process.kill)
         self.await_log(until)
         return self
@@ -68,6 +73,9 @@ class Controller:
     def json(self, *arguments):
         return json.loads(self.test.expect(self.cli(*arguments, "-o", "json"), 0))
 
+    def states(self):
+        return [one["state"].removeprefix("CONTROLLER_STATE_") for one in self.json("status")["controller"]["controllers"]]
+
     def await_agent(self):
         wait_until(lambda: [host["connected"] for host in self.json("host", "ls")["hosts"]] == [True], "the agent connects")
 
@@ -79,8 +87,7 @@ class PostgresTest(unittest.TestCase):
 
     def setUp(self):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.address = f"127.0.0.1:{free.getsockname()[1]}"
+        self.address = free_address()
         self.key = self.home / "fleet.key"
         self.database = {"url": f"postgresql://secured@/postgres?host={self.server.directory}",
                          "password_file": self.secret("password", PASSWORD), "fleet_key_file": str(self.key)}
@@ -106,10 +113,10 @@ class PostgresTest(unittest.TestCase):
         self.expect(controller.run("init"), 0, "created an empty fleet")
         return controller
 
-    def start_agent(self, controller):
+    def start_agent(self, controller, address=None):
         state = ["--state-dir", self.home / "agent"]
         token = controller.json("token", "create")["token"]
-        self.expect(run("drover-agent", *state, "join", "--token-file", "-", "--name", "h1", self.address, stdin=token), 0)
+        self.expect(run("drover-agent", *state, "join", "--token-file", "-", "--name", "h1", address or self.address, stdin=token), 0)
         (self.home / "policy").write_text("{}")
         agent = self.enterContext(subprocess.Popen([BIN / "drover-agent", *state, "--policy", self.home / "policy", "run"],
                                                    stderr=subprocess.DEVNULL, env={"DOCKER_HOST": f"unix://{self.home}/no-engine"}))
@@ -166,6 +173,7 @@ class PostgresTest(unittest.TestCase):
     def test_libpq_is_loaded_only_for_postgresql(self):
         controller = Controller(self, "sqlite").start()
         self.assertNotIn("libpq", Path(f"/proc/{controller.process.pid}/maps").read_text())
+        self.expect(controller.cli("controller", "hand-over"), 1, "runs on SQLite")
         controller.stop()
         # The loader finds this file first, and cannot use it.
         (self.home / "libpq.so.5").write_text("")
@@ -198,18 +206,79 @@ class PostgresTest(unittest.TestCase):
         controller.await_agent()
         self.assertFalse((controller.data / "ca.key").exists())
 
-    def test_a_second_controller_stands_by_until_the_first_stops(self):
+    def standby(self):
+        return Controller(self, "second", free_address(), **self.database).start(until="stands by")
+
+    def test_a_standby_relays_and_takes_over_when_the_leader_stops(self):
         first = self.new_fleet().start()
-        self.start_agent(first)
-        second = Controller(self, "second", **self.database).start(until="stands by")
-        self.expect(second.cli("host", "cordon", "h1"), 1, "stands by")
-        self.expect(first.cli("host", "cordon", "h1"), 0)
-        wait_until(lambda: "drover_controller_standbys 1" in first.cli("metrics").stdout, "the leader sees the standby")
+        self.expect(first.cli("status"), 0, "no standby is ready")
+        self.expect(first.cli("controller", "hand-over"), 1, "there is no standby")
+        # The first address refuses connections.
+        self.start_agent(first, f"{free_address()},{self.address}")
+        second = self.standby()
+        self.expect(second.cli("host", "cordon", "h1"), 0)
+        self.expect(second.cli("host", "cordon", "h2"), 1, "h1")
+        wait_until(lambda: second.states() == ["LEADS", "STANDS_BY"], "the leader sees the standby")
+        status = self.expect(second.cli("status"), 0, "does not replicate synchronously")
+        self.assertRegex(status, rf"{first.address} .* leads\n +{second.address} .* stands by\n")
+        self.assertNotIn("no standby", status)
+        self.expect(first.cli("metrics"), 0, "drover_controller_standbys 1")
+        wait_until(lambda: second.address in (self.home / "agent/identity.json").read_text(), "the agent learns of the standby")
         first.stop()
         second.await_log("serves agents")
         second.await_agent()
         self.assertTrue(second.json("host", "ls")["hosts"][0]["cordoned"])
-        first.start(until="stands by").stop()
+        self.expect(second.cli("controller", "hand-over"), 1, "does not answer")
+        self.server.sql(f"UPDATE controllers SET seen_at = now() - interval '1 hour' WHERE address = '{first.address}'")
+        wait_until(lambda: second.states() == ["LEADS", "ABSENT"], "the leader misses the standby")
+        self.expect(second.cli("controller", "hand-over", "--force"), 1, "is absent")
+        self.expect(second.cli("dismiss", "controller", first.address), 0, "is absent")
+
+    def test_only_the_leader_admits_callers(self):
+        first, second = self.new_fleet().start(), self.standby()
+        remote = {}
+        for role in ("viewer", "admin"):
+            self.assertEqual(first.cli("operator", "create", role, "--role", role, "--out", self.home / role).returncode, 0)
+            remote[role] = ["--address", second.address, "--certificate", self.home / role]
+        self.expect(run("drover", *remote["viewer"], "controller", "hand-over"), 1, "needs the role admin")
+        for controller in (first, second):
+            for certificate, refusal in ((["--cert", self.home / "viewer"], "needs the role admin"), ([], "no client certificate")):
+                # An empty request with the metadata by which a standby says that its caller came over the Unix socket.
+                argv = ["curl", "-sik", "--http2", *certificate, "-H", "content-type: application/grpc", "-H", "te: trailers",
+                        "-H", "drover-origin-bin: bG9jYWw", "--data-binary", "@-",
+                        f"https://{controller.address}/drover.control.v1.FleetService/CreateJoinToken"]
+                answer = subprocess.run(argv, input=bytes(5), capture_output=True, timeout=60, env={}, check=True)
+                self.assertIn(refusal.encode(), answer.stdout)
+        self.expect(run("drover", *remote["admin"], "token", "create"), 0)
+        self.assertEqual(first.json("events")["events"][-1]["fields"]["by"], "admin")
+        watch = self.enterContext(subprocess.Popen([BIN / "drover", *remote["admin"], "events", "--follow"], env={}, text=True,
+                                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+        self.addCleanup(watch.kill)
+        self.assertTrue(watch.stdout.readline())
+        self.expect(first.cli("operator", "revoke", "admin", "--yes"), 0)
+        self.assertIn("revoked", watch.communicate(timeout=30)[1])
+        self.expect(run("drover", *remote["admin"], "host", "ls"), 1, "revoked")
+
+    def test_a_hand_over_needs_a_standby_that_has_the_files(self):
+        first = self.new_fleet().start()
+        self.start_agent(first)
+        self.expect(first.cli("controller", "hand-over", "other"), 1, "no controller is named other")
+        self.expect(first.cli("controller", "hand-over", first.address), 1, "leads already")
+        # Each process finds another file there, as each machine would.
+        (first.home / "password").write_text("x")
+        reserved = self.enterContext(socket.socket())
+        reserved.bind(("127.0.0.1", 0))
+        (self.home / "logs.yaml").write_text(json.dumps({
+            "name": "logs", "endpoints": [f"http://127.0.0.1:{reserved.getsockname()[1]}"],
+            "auth": {"username": "u", "password_file": "/proc/self/cwd/password"}, "members": [{"host": "h1", "project": "p", "service": "s"}]}))
+        self.expect(first.cli("cluster", "apply", self.home / "logs.yaml"), 0)
+        second = self.standby()
+        wait_until(lambda: first.states() == ["LEADS", "CANNOT_LEAD"], "the leader sees the standby")
+        self.assertRegex(self.expect(first.cli("status"), 0, f"the standby {second.address} cannot lead"), "cannot lead: cluster logs: .*password")
+        self.expect(first.cli("controller", "hand-over"), 1, "cannot lead: cluster logs")
+        self.expect(first.cli("controller", "hand-over", "--force"), 0, f"{second.address} leads")
+        self.expect(first.cli("controller", "hand-over", first.address), 0, f"{first.address} leads")
+        self.expect(second.cli("events"), 0, f"{first.address} hands over to {second.address}")
 
     def test_lost_commits_restart_the_controller_in_place(self):
         controller = self.new_fleet().start("--take-over")

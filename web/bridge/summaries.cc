@@ -38,6 +38,7 @@ std::string_view SummaryOf(std::string_view method) {
       {"ListCampaigns", "List campaigns without their clusters"},
       {"ListChecks", "List the definitions of all preflight checks"},
       {"ListClusters", "List registered clusters with their versions and health"},
+      {"HandOver", "Make a standby controller the leader"},
       {"ListEvents", "List events after a sequence number, oldest first"},
       {"ListExpiredSnapshots", "List Drover's snapshots that a retention rule would delete"},
       {"ListHosts", "List all hosts in one message; use StreamHosts for more than 3,000"},

@@ -56,6 +56,7 @@ void AddToken(CLI::App& app, Command& selected);
 // operator create, ls, revoke.
 void AddOperators(CLI::App& app, Command& selected);
 // The controller's numbers for Prometheus.
+void AddController(CLI::App& app, Command& selected);
 void AddMetrics(CLI::App& app, Command& selected);
 // web login.
 void AddWeb(CLI::App& app, Command& selected);

@@ -92,6 +92,31 @@ Lines Controller(const StatusData& data, const View& view) {
   return lines;
 }
 
+std::pair<std::string, Tone> StateOf(const v1::ControllerStatus& controller, Time now) {
+  switch (controller.state()) {
+    case v1::CONTROLLER_STATE_LEADS:
+      return {"leads", Tone::kPlain};
+    case v1::CONTROLLER_STATE_STANDS_BY:
+      return {"stands by", Tone::kPlain};
+    case v1::CONTROLLER_STATE_CANNOT_LEAD:
+      return {"cannot lead: " + controller.problem(), Tone::kWarn};
+    case v1::CONTROLLER_STATE_ABSENT:
+      return {"is absent since " + Moment(controller.last_seen(), now), Tone::kWarn};
+    default:
+      return {"is in an unknown state", Tone::kWarn};
+  }
+}
+
+void AppendControllers(Lines& out, const v1::GetControllerResponse& controller, const View& view) {
+  for (const v1::ControllerStatus& one : controller.controllers()) {
+    const auto [state, tone] = StateOf(one, view.now);
+    AppendWrapped(out, one.address() + " (" + one.version() + ") " + state, 2, tone, view);
+  }
+  for (const std::string& warning : controller.warnings()) {
+    AppendWrapped(out, "warning: " + warning, 2, Tone::kWarn, view);
+  }
+}
+
 Line HostsHead(const v1::ListHostsResponse& hosts) {
   size_t enrolled = 0;
   size_t connected = 0;
@@ -151,6 +176,7 @@ void AppendCampaigns(Lines& out, const v1::ListCampaignsResponse& campaigns, con
 
 Lines RenderStatus(const StatusData& data, const View& view) {
   Lines out = Controller(data, view);
+  AppendControllers(out, data.controller, view);
   if (!data.controller.page().empty()) {
     out.emplace_back("web UI " + Sanitize(data.controller.page()) + " · sign in: drover web login");
   }

@@ -25,6 +25,8 @@ namespace {
 
 // How many commits the database had confirmed when the leader last lost its connection.
 constexpr char kCommitsNote[] = "/database_commits";
+// Clients continue after the last event that they saw, so the numbers of lost ones stay unused.
+constexpr uint64_t kMaxLostEvents = 1'000'000;
 
 // The same for all processes that lock one data directory in one boot. The lock proves that the
 // previous one is gone, so its lease can be taken at once. A copy of the directory has another ID.
@@ -76,6 +78,11 @@ class Election {
     DROVER_ASSIGN_OR_RETURN(auto database, ConnectToFleet(options_));
     DROVER_ASSIGN_OR_RETURN(ca_, ReadFleetCa(options_, *database));
     if (!directory().empty()) DROVER_RETURN_IF_ERROR(BindDirectory());
+    if (candidate_.on_connected && !std::exchange(was_connected_, true)) {
+      if (const Status opened = candidate_.on_connected(ca_); !opened.ok()) {
+        return FailedPrecondition(Message(opened));
+      }
+    }
     url_has_worked_ = true;
     database_ = std::move(database);
     return OkStatus();
@@ -95,16 +102,18 @@ class Election {
     if (database_ == nullptr) DROVER_RETURN_IF_ERROR(Connect());
     DROVER_ASSIGN_OR_RETURN(const Leadership row, ReadLeadership(*database_));
     const Millis now = BootTime();
-    const StandbyRules::Decision decision = rules_.OnRead(row, now);
+    const StandbyRules::Decision decision =
+        rules_.OnRead(row, now, !candidate_.is_fit || candidate_.is_fit());
     if (decision.lost_commits > 0) ReportLoss(decision.lost_commits);
-    reason_ = "this controller stands by; the leader is " + row.name;
-    if (!decision.take) {
-      if (!directory().empty() && now - announced_at_ >= options_.renew_interval) {
-        DROVER_RETURN_IF_ERROR(AnnounceStandby(*database_, holder_, candidate_.name));
-        announced_at_ = now;
-      }
+    reason_ = "this controller stands by; " +
+              (row.holder.empty() ? "no controller leads" : "the leader is " + row.name);
+    if (const auto reserved = rules_.HandOver(row, candidate_.successor)) {
+      reason_ = "this controller stands by; the leader is " + reserved->name;
+      DROVER_RETURN_IF_ERROR(
+          TakeLeadership(*database_, row, *reserved, options_.lock_timeout).status());
       return nullptr;
     }
+    if (!decision.take) return nullptr;
     // The last leader may have been a newer release.
     DROVER_RETURN_IF_ERROR(KnownSchemaOf(database_.get()).status());
     const Leadership& next = *decision.take;
@@ -140,7 +149,7 @@ class Election {
   StandbyRules rules_;
   std::unique_ptr<PostgresDatabase> database_;
   CertificateAuthority ca_;
-  Millis announced_at_{0};
+  bool was_connected_ = false;
   std::string reason_;
   std::string loss_;
 };
@@ -171,7 +180,9 @@ StatusOr<Term> BeginTerm(const PostgresOptions& options, const Candidate& candid
   DROVER_RETURN_IF_ERROR(BringUpToDate(database.get()));
   return Catching(options.url, [&]() -> StatusOr<Term> {
     Term term{nullptr, database.get(), election.ca()};
-    term.store = std::make_unique<SqlStore>(std::move(directory), std::move(database));
+    auto store = std::make_unique<SqlStore>(std::move(directory), std::move(database));
+    if (!election.loss().empty()) store->SkipSequences(kMaxLostEvents);
+    term.store = std::move(store);
     if (!election.loss().empty()) {
       DROVER_RETURN_IF_ERROR(
           term.store

@@ -25,7 +25,11 @@ CREATE TABLE leadership (
   holder TEXT NOT NULL,
   name TEXT NOT NULL);
 INSERT INTO leadership VALUES (1, 0, 0, 0, '', '');
-CREATE TABLE standbys (holder TEXT PRIMARY KEY, name TEXT NOT NULL, seen_at TIMESTAMPTZ NOT NULL);
+CREATE TABLE controllers (
+  address TEXT PRIMARY KEY,
+  version TEXT NOT NULL,
+  problem TEXT NOT NULL,
+  seen_at TIMESTAMPTZ NOT NULL);
 CREATE TABLE authority (
   one INTEGER PRIMARY KEY CHECK (one = 1),
   certificate TEXT NOT NULL,

@@ -88,30 +88,4 @@ PostgresCommand FenceCommand(const Leadership& confirmed, const Leadership& next
        PostgresValue::Int(next.commits), PostgresValue::Text(next.holder)}};
 }
 
-Status AnnounceStandby(PostgresDatabase& database, const std::string& holder,
-                       const std::string& name) {
-  return database.InTransaction([&] {
-    // Otherwise each attempt would leave a session that waits for a missing replica.
-    database.Queue({"SET LOCAL synchronous_commit = off"});
-    Statement forget(
-        database, "DELETE FROM standbys WHERE holder = ?1 OR seen_at < now() - interval '1 day'");
-    Statement add(database, "INSERT INTO standbys VALUES (?1, ?2, now())");
-    Use(forget, holder).Later();
-    Use(add, holder, name).Later();
-    return OkStatus();
-  });
-}
-
-StatusOr<std::vector<std::string>> ListStandbys(PostgresDatabase& database,
-                                                const std::string& leader, Millis max_age) {
-  return database.Run([&]() -> StatusOr<std::vector<std::string>> {
-    Statement list(database,
-                   "SELECT name FROM standbys WHERE holder <> ?1 "
-                   "AND seen_at > now() - ?2 * interval '1 millisecond' ORDER BY name");
-    std::vector<std::string> names;
-    for (Use row(list, leader, int64_t{max_age.count()}); row.Next();) names.push_back(row.Text(0));
-    return names;
-  });
-}
-
 }  // namespace drover::store

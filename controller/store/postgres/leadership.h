@@ -3,7 +3,6 @@
 #define DROVER_CONTROLLER_STORE_POSTGRES_LEADERSHIP_H_
 
 #include <string>
-#include <vector>
 
 #include "common/base/status.h"
 #include "common/base/time.h"
@@ -30,13 +29,6 @@ StatusOr<Leadership> ClaimTurn(PostgresDatabase& database, const Leadership& nex
 // then.
 PostgresCommand FenceCommand(const Leadership& confirmed, const Leadership& next);
 inline constexpr char kFenceSqlstate[] = "22012";  // division by zero
-
-// A standby repeats this to stay listed.
-Status AnnounceStandby(PostgresDatabase& database, const std::string& holder,
-                       const std::string& name);
-// The names of those that were announced within `max_age`, other than `leader`.
-StatusOr<std::vector<std::string>> ListStandbys(PostgresDatabase& database,
-                                                const std::string& leader, Millis max_age);
 
 }  // namespace drover::store
 

@@ -11,6 +11,8 @@ namespace {
 constexpr Millis kCancelTime{500};
 constexpr Millis kKillDelay{1'000};
 
+std::string ReservedFor(const std::string& name) { return "reserved for " + name; }
+
 }  // namespace
 
 StandbyRules::StandbyRules(const PostgresOptions& options, std::string holder, std::string name,
@@ -20,7 +22,7 @@ StandbyRules::StandbyRules(const PostgresOptions& options, std::string holder, s
       name_(std::move(name)),
       known_commits_(known_commits) {}
 
-StandbyRules::Decision StandbyRules::OnRead(const Leadership& row, Millis now) {
+StandbyRules::Decision StandbyRules::OnRead(const Leadership& row, Millis now, bool fit) {
   Decision decision;
   const int64_t lost = std::exchange(known_commits_, row.commits) - row.commits;
   // In term 0, the database has just been restored from a backup file.
@@ -29,11 +31,17 @@ StandbyRules::Decision StandbyRules::OnRead(const Leadership& row, Millis now) {
     seen_ = row;
     seen_since_ = now;
   }
-  const bool expired = now - seen_since_ >= lease_;
-  if (row.holder.empty() || row.holder == holder_ || expired) {
+  const Millis patience = (row.holder.empty() ? Millis(0) : lease_) + (fit ? Millis(0) : lease_);
+  if (row.holder == holder_ || row.holder == ReservedFor(name_) || now - seen_since_ >= patience) {
     decision.take = Leadership{row.term + 1, row.turn + 1, row.commits, holder_, name_};
   }
   return decision;
+}
+
+std::optional<Leadership> StandbyRules::HandOver(const Leadership& row,
+                                                 const std::string& successor) const {
+  if (successor.empty() || row.holder != holder_) return std::nullopt;
+  return Leadership{row.term, row.turn + 1, row.commits, ReservedFor(successor), successor};
 }
 
 LeaderRules::LeaderRules(const PostgresOptions& options, Leadership held, Millis taken_at)

@@ -42,8 +42,13 @@ class StandbyRules {
     std::optional<Leadership> take;
     int64_t lost_commits = 0;  // that the database had confirmed; reported once
   };
-  // `now` is after the answer arrived.
-  Decision OnRead(const Leadership& row, Millis now);
+  // `now` is after the answer arrived. A controller that is not `fit` waits for one more lease,
+  // unless the lease is its own or reserved for it.
+  Decision OnRead(const Leadership& row, Millis now, bool fit = true);
+
+  // If an earlier process of this controller holds the lease: the row that reserves it for the
+  // controller named `successor`. The others take it only when it has expired.
+  std::optional<Leadership> HandOver(const Leadership& row, const std::string& successor) const;
 
  private:
   const Millis lease_;

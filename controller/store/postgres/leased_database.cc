@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "common/base/log.h"
-#include "common/base/words.h"
 
 namespace drover::store {
 
@@ -42,21 +41,6 @@ void LeasedDatabase::SetProblem(const std::string& reason) {
 }
 
 Millis LeasedDatabase::Remaining() { return rules_.Remaining(BootTime()); }
-
-std::vector<std::string> LeasedDatabase::Standbys() {
-  const std::lock_guard lock(problem_mutex_);
-  return standbys_;
-}
-
-void LeasedDatabase::ReadStandbys() {
-  standbys_read_at_ = BootTime();
-  const auto names = ListStandbys(*this, rules_.confirmed().holder, options_.lease);
-  const std::lock_guard lock(problem_mutex_);
-  if (!names.ok() || *names == standbys_) return;
-  standbys_ = *names;
-  LogInfo("store",
-          "controllers that stand by: " + (names->empty() ? "none" : Joined(*names, ", ")));
-}
 
 void LeasedDatabase::QueueFence(LeaderRules::Purpose purpose) {
   if (connection_ == nullptr) throw DatabaseError(Unavailable(Problem()));
@@ -112,8 +96,6 @@ void LeasedDatabase::KeepLease() {
       SetProblem(Message(status));
     }
   }
-  if (connection_ != nullptr && BootTime() - standbys_read_at_ >= options_.renew_interval)
-    ReadStandbys();
   const bool connected = connection_ != nullptr;
   lock.unlock();
   const Status end = connected ? OkStatus() : Reconnect();

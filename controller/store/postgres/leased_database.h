@@ -7,7 +7,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "common/base/executor.h"
 #include "controller/store/postgres.h"
@@ -30,7 +29,6 @@ class LeasedDatabase final : public PostgresDatabase, public Lease {
 
   std::string Problem() override;
   Millis Remaining() override;
-  std::vector<std::string> Standbys() override;
 
  private:
   void Begin() override;
@@ -46,7 +44,6 @@ class LeasedDatabase final : public PostgresDatabase, public Lease {
 
   // On keeper_.
   void KeepLease();
-  void ReadStandbys();  // needs mutex()
   // Returns why the term is over; OK if it goes on, with or without a connection.
   Status Reconnect();
 
@@ -61,10 +58,8 @@ class LeasedDatabase final : public PostgresDatabase, public Lease {
   LeaderRules rules_;
 
   std::mutex problem_mutex_;
-  std::optional<Time> down_since_;     // guarded by problem_mutex_
-  std::string down_reason_;            // likewise
-  std::vector<std::string> standbys_;  // likewise
-  Millis standbys_read_at_{0};
+  std::optional<Time> down_since_;  // guarded by problem_mutex_
+  std::string down_reason_;         // likewise
   Executor keeper_;
 };
 

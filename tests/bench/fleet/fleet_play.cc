@@ -73,7 +73,7 @@ struct PlayedHost {
     options.boot_id = crypto::Sha256Hex(identity.name).substr(0, 36);
     options.random = [this] { return std::uniform_real_distribution<double>()(random); };
     const auto dial = [](const agent::HostIdentity& host) {
-      return rpc::MakeTlsChannel(host.controller, {host.ca, host.key, host.certificate_chain});
+      return rpc::MakeLeaderChannel(host.Addresses(), {host.ca, host.key, host.certificate_chain});
     };
     session = std::make_unique<agent::Session>(
         agent::SessionParts{journal.get(), &docker, &clock, &file, dial}, std::move(options));

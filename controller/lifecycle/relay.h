@@ -1,0 +1,34 @@
+// Passes a control call on as bytes, together with what its connection proves about the caller.
+// Only the leader admits callers, so a revocation holds on every controller.
+#ifndef DROVER_CONTROLLER_LIFECYCLE_RELAY_H_
+#define DROVER_CONTROLLER_LIFECYCLE_RELAY_H_
+
+#include <grpcpp/generic/async_generic_service.h>
+#include <grpcpp/grpcpp.h>
+
+#include <memory>
+#include <string>
+
+namespace drover::lifecycle {
+
+// For calls with one request. Never repeats one. If `when_lost` is not empty, it replaces the text
+// of a connection failure.
+grpc::ServerGenericBidiReactor* RelayCall(grpc::GenericCallbackServerContext* context,
+                                          const std::string& origin,
+                                          std::shared_ptr<grpc::Channel> channel,
+                                          std::string when_lost);
+
+// Ends a call of any kind.
+template <typename Reactor>
+Reactor* RefuseCall(const grpc::Status& status) {
+  struct Refused final : Reactor {
+    void OnDone() override { delete this; }
+  };
+  Reactor* const call = new Refused;
+  call->Finish(status);
+  return call;
+}
+
+}  // namespace drover::lifecycle
+
+#endif  // DROVER_CONTROLLER_LIFECYCLE_RELAY_H_
