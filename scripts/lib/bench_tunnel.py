@@ -6,6 +6,8 @@ import re
 import statistics
 import sys
 import time
+from collections.abc import Callable
+from pathlib import Path
 from subprocess import run
 from typing import TextIO
 
@@ -14,7 +16,6 @@ from bench_roll import BIN, FROM, HOME, HOSTS, NAME, TO, check_versions, fresh_c
 
 LIMIT = 1.05
 DIRECT, AGENTS = "direct", "through the agents"
-BEGIN, END = "<!-- tunnel -->\n", "<!-- /tunnel -->\n"
 
 
 def roll(way: str, log: TextIO) -> float:
@@ -31,6 +32,11 @@ def roll(way: str, log: TextIO) -> float:
                 policy.write("reach: [9200]\n")
     file = HOME / f"{NAME}-measured.yaml"
     file.write_text(text, encoding="utf-8")
+    return timed_upgrade(file, log)
+
+
+def timed_upgrade(file: Path, log: TextIO) -> float:
+    """Applies the cluster file, and upgrades the cluster."""
     drover = [str(BIN / "drover"), "--address", f"unix://{HOME}/drover/control.sock"]
     run([*drover, "cluster", "apply", str(file)], stdout=log, stderr=log, check=True)
     began = time.monotonic()
@@ -42,34 +48,34 @@ def roll(way: str, log: TextIO) -> float:
     return seconds
 
 
-def measure(runs: int, log: TextIO) -> dict[str, list[float]]:
-    """The times of each way. The order alternates, so that neither always has the warmer machine."""
-    seconds: dict[str, list[float]] = {DIRECT: [], AGENTS: []}
-    lab("images", FROM, TO, log=log)
-    for number in range(1, runs + 1):
-        for way in (DIRECT, AGENTS) if number % 2 else (AGENTS, DIRECT):
-            seconds[way].append(roll(way, log))
-            say(f"run {number} of {runs}: {way} {seconds[way][-1]} s")
-    return seconds
-
-
-def main() -> int:
-    """Prints the JSON and the table; returns 1 if the limit was exceeded."""
-    arguments = option_parser("tunnel", runs=3).parse_args()
+def compare(name: str, ways: tuple[str, str], one_roll: Callable[[str, TextIO], float], head: str) -> int:
+    """Prints the JSON and the table; returns 1 if the second way exceeds the limit."""
+    arguments = option_parser(name, runs=3).parse_args()
+    seconds: dict[str, list[float]] = {way: [] for way in ways}
     with open(arguments.log, "a", encoding="utf-8") as log:
-        seconds = measure(arguments.runs, log)
+        lab("images", FROM, TO, log=log)
+        for number in range(1, arguments.runs + 1):
+            # The order alternates, so that neither always has the warmer machine.
+            for way in ways if number % 2 else reversed(ways):
+                seconds[way].append(one_roll(way, log))
+                say(f"run {number} of {arguments.runs}: {way} {seconds[way][-1]} s")
         lab("down", log=log)
     medians = {way: statistics.median(times) for way, times in seconds.items()}
-    ratio = medians[AGENTS] / medians[DIRECT]
+    ratio = medians[ways[1]] / medians[ways[0]]
     text = table([*((f"{way}, seconds", f"{median:.1f}", "", True) for way, median in medians.items()),
-                  (f"{AGENTS} / {DIRECT}", f"{ratio:.2f}", f"≤ {LIMIT}", ratio <= LIMIT)])
+                  (f"{ways[1]} / {ways[0]}", f"{ratio:.2f}", f"≤ {LIMIT}", ratio <= LIMIT)])
     print(json.dumps(seconds, indent=1))
     print(text)
     if arguments.record:
-        head = ("## REST through the agents (`scripts/bench tunnel`)\n\n"
-                "The upgrade of `scripts/bench roll`, with a list of endpoints and with `endpoints: {via: agents}`.")
-        put_part(BEGIN, END, head, f"median of {arguments.runs}", text)
+        put_part(f"<!-- {name} -->\n", f"<!-- /{name} -->\n", head, f"median of {arguments.runs}", text)
     return 0 if ratio <= LIMIT else 1
+
+
+def main() -> int:
+    """See compare."""
+    return compare("tunnel", (DIRECT, AGENTS), roll,
+                   "## REST through the agents (`scripts/bench tunnel`)\n\n"
+                   "The upgrade of `scripts/bench roll`, with a list of endpoints and with `endpoints: {via: agents}`.")
 
 
 if __name__ == "__main__":

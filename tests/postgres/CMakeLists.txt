@@ -1,4 +1,4 @@
-# Each of the two tests starts one server for all its cases.
+# Each test starts one server for all its cases.
 set(contract ${PROJECT_SOURCE_DIR}/tests/contract)
 add_executable(drover_postgres_test cutting_proxy.cc lease_test.cc
   ${contract}/campaign_contract.cc ${contract}/store_contract.cc ${contract}/token_contract.cc)
@@ -7,5 +7,6 @@ target_link_libraries(drover_postgres_test PRIVATE drover_options drover_store d
 add_test(NAME postgres_store
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/server.py $<TARGET_FILE:drover_postgres_test>)
 add_test(NAME postgres_programs COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${PROJECT_BINARY_DIR}/bin)
+add_test(NAME postgres_takeover COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py ${PROJECT_BINARY_DIR}/bin)
 set_tests_properties(postgres_store PROPERTIES LABELS contract TIMEOUT 600)
-set_tests_properties(postgres_programs PROPERTIES LABELS unit TIMEOUT 600)
+set_tests_properties(postgres_programs postgres_takeover PROPERTIES LABELS unit TIMEOUT 600)

@@ -12,7 +12,7 @@ from pathlib import Path
 # The role `secured` needs a password. Neither it nor `drover` is a superuser.
 PASSWORD = "p4ss w/ord:@secret"
 ACCESS = "local all secured scram-sha-256\nlocal all all trust\nlocal replication all trust\n"
-SETTINGS = "listen_addresses = ''\nfsync = off\nshared_buffers = 16MB\nautovacuum = off\njit = off\n"
+SETTINGS = "listen_addresses = ''\nshared_buffers = 16MB\nautovacuum = off\njit = off\n"
 
 
 def program(name):
@@ -32,9 +32,9 @@ def wait_until(condition, what, seconds=60):
 
 
 class Server:
-    """With `primary`, a streaming replica of it."""
+    """With `primary`, a streaming replica of it. Only a `durable` one waits for the disk."""
 
-    def __init__(self, primary=None):
+    def __init__(self, primary=None, durable=False):
         self.temporary = tempfile.TemporaryDirectory(prefix="drover-pg-")
         self.directory = Path(self.temporary.name)
         self.data = self.directory / "data"
@@ -50,7 +50,7 @@ class Server:
         else:
             self.run("initdb", "-D", self.data, "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync")
             (self.data / "pg_hba.conf").write_text(ACCESS)
-            (self.data / "postgresql.conf").write_text(SETTINGS)
+            (self.data / "postgresql.conf").write_text(SETTINGS + ("" if durable else "fsync = off\n"))
         self.start()
         if not primary:
             self.sql(f"CREATE ROLE drover LOGIN; CREATE ROLE secured LOGIN PASSWORD '{PASSWORD}'")

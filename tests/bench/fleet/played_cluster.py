@@ -69,9 +69,13 @@ class PlayedCluster:
         self.settings: dict[str, dict[str, str]] = {"persistent": {}, "transient": {}}
         self.repositories: dict[str, Json] = {"backups": {"type": "s3", "settings": {"bucket": "backups"}}}
         self.snapshots: dict[tuple[str, str], Json] = {}
+        self.history: list[tuple[str, str]] = []
 
     def follow(self, words: list[str]) -> None:
-        """`up PROJECT NODE VERSION` or `down PROJECT NODE`."""
+        """`up PROJECT NODE VERSION`, `down PROJECT NODE`, or the part of a hook in place of `down`."""
+        self.history.append((words[0], words[2]))
+        if words[0] not in ("up", "down"):
+            return
         node = self.nodes[words[2]]
         node.joined = time.time() + JOINS if words[0] == "up" else None
         node.version = words[3] if words[0] == "up" else node.version

@@ -195,6 +195,9 @@ pb::OperationEnd PlayedDocker::Run(const pb::StartOperation& order, const Progre
     Up(order.project(), member, verb.up_service(), &end);
   } else if (verb.has_copy_volume()) {
     end.mutable_copy_volume()->set_copy("/var/lib/drover-agent/" + verb.copy_volume().name());
+  } else if (verb.has_run_hook()) {
+    tell_(pb::HookPart_Name(verb.run_hook().part()) + " " + order.project() + " " + member.node);
+    end.mutable_run_hook();
   } else if (verb.has_start_former()) {
     const std::string& id = verb.start_former().container_id();
     if (!member.containers.contains(id)) {
@@ -224,6 +227,10 @@ pb::HostReport PlayedDocker::Report() {
   pb::HostReport report = Machine(clock_.Now());
   const std::lock_guard lock(mutex_);
   for (const auto& [name, member] : members_) *report.add_projects() = member.project;
+  pb::Hook* const hook = report.add_hooks();
+  hook->set_name("lb");
+  hook->set_has_undo(true);
+  hook->mutable_timeout()->set_seconds(60);
   return report;
 }
 

@@ -90,6 +90,8 @@ def start_controller(clock_shift: int = 0) -> None:
     DATA.mkdir(parents=True, exist_ok=True, mode=0o700)
     argv = [program("drover-controller"), "--data-folder", DATA, "--listen", ADDRESS, "--socket", SOCKET,
             "--advertise", ADDRESS]
+    if (HOME / "controller.yaml").exists():
+        argv += ["--config", HOME / "controller.yaml"]
     log = HOME / "controller.log"
     child = spawn(argv, log, _shifted(clock_shift) if clock_shift else None)
     wait_until("the controller", lambda: child.poll() is not None or _answers(), 30, hint=f"see {log}")
