@@ -15,6 +15,7 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
+#include "controller/fleet/standby_gateway.h"
 #include "controller/lifecycle/peers.h"
 
 namespace drover::lifecycle {
@@ -39,18 +40,16 @@ class Front final : private grpc::CallbackGenericService {
   void Stop();
 
  private:
-  class AgentService;
-
   grpc::ServerGenericBidiReactor* CreateReactor(
       grpc::GenericCallbackServerContext* context) override;
   // Needs mutex_.
   StatusOr<std::shared_ptr<grpc::Channel>> ChannelToLeader();
-  grpc::Status AgentRefusal();
+  fleet::StandbyGateway::Refusal AgentRefusal();
 
   const std::string own_address_;
   const std::string fleet_;
   Peers* const peers_;
-  const std::unique_ptr<AgentService> agents_;
+  fleet::StandbyGateway agents_;
   std::unique_ptr<grpc::Server> control_server_;
 
   std::mutex mutex_;

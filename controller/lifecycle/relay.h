@@ -18,17 +18,6 @@ grpc::ServerGenericBidiReactor* RelayCall(grpc::GenericCallbackServerContext* co
                                           std::shared_ptr<grpc::Channel> channel,
                                           std::string when_lost);
 
-// Ends a call of any kind.
-template <typename Reactor>
-Reactor* RefuseCall(const grpc::Status& status) {
-  struct Refused final : Reactor {
-    void OnDone() override { delete this; }
-  };
-  Reactor* const call = new Refused;
-  call->Finish(status);
-  return call;
-}
-
 }  // namespace drover::lifecycle
 
 #endif  // DROVER_CONTROLLER_LIFECYCLE_RELAY_H_

@@ -72,7 +72,8 @@ const std::vector<Room> kRooms = {
       "controller/fleet/agent_port.h", "controller/fleet/identity.h", "controller/api/authorize.h",
       "controller/api/control_socket.h", "controller/clusterfile/", "controller/jobs/controllers.h",
       "controller/opensearch/change_guard.h", "controller/opensearch/connection_settings.h",
-      "controller/rollout/planning/cluster_spec.h", "drover/agent/", "google/", "grpc"}},
+      "controller/rollout/planning/cluster_spec.h", "controller/fleet/standby_gateway.h", "google/",
+      "grpc"}},
     // x509_vfy.h: the numbers by which curl reports why a certificate was refused.
     {"controller/opensearch",
      {"common/base/", "common/tunnel/protocol.h", "controller/fleet/tunnels.h",

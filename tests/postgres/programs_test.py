@@ -266,17 +266,21 @@ class PostgresTest(unittest.TestCase):
         self.expect(first.cli("controller", "hand-over", first.address), 1, "leads already")
         # Each process finds another file there, as each machine would.
         (first.home / "password").write_text("x")
-        reserved = self.enterContext(socket.socket())
-        reserved.bind(("127.0.0.1", 0))
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         (self.home / "logs.yaml").write_text(json.dumps({
-            "name": "logs", "endpoints": [f"http://127.0.0.1:{reserved.getsockname()[1]}"],
+            "name": "logs", "endpoints": [f"http://127.0.0.1:{silent.getsockname()[1]}"],
             "auth": {"username": "u", "password_file": "/proc/self/cwd/password"}, "members": [{"host": "h1", "project": "p", "service": "s"}]}))
         self.expect(first.cli("cluster", "apply", self.home / "logs.yaml"), 0)
         second = self.standby()
-        wait_until(lambda: first.states() == ["LEADS", "CANNOT_LEAD"], "the leader sees the standby")
-        self.assertRegex(self.expect(first.cli("status"), 0, f"the standby {second.address} cannot lead"), "cannot lead: cluster logs: .*password")
+        wait_until(lambda: f'kind="controller_standby",severity="warning",cluster="",name="{second.address}"' in first.cli("metrics").stdout,
+                   "the leader sees the standby")
         self.expect(first.cli("controller", "hand-over"), 1, "cannot lead: cluster logs")
+        job = self.enterContext(subprocess.Popen([BIN / "drover", "--address", f"unix://{second.home}/sock", "snapshot", "prove", "logs",
+                                                  "nightly"], env={}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        self.addCleanup(job.kill)
+        wait_until(lambda: "would end a test restore of cluster logs" in first.cli("controller", "hand-over").stderr, "the job starts")
         self.expect(first.cli("controller", "hand-over", "--force"), 0, f"{second.address} leads")
+        self.assertEqual(job.wait(30), 1)
         self.expect(first.cli("controller", "hand-over", first.address), 0, f"{first.address} leads")
         self.expect(second.cli("events"), 0, f"{first.address} hands over to {second.address}")
 
