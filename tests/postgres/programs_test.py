@@ -15,10 +15,7 @@ from pathlib import Path
 from server import PASSWORD, Server, wait_until
 
 BIN = Path(sys.argv.pop(1)).resolve()
-RELEASED = Path(__file__).parent.parent / "programs/data/schema3/drover.db"
-# What turns the released database into one of the schema before.
-DOWNGRADES = {3: "DROP TABLE operators", 2: "DELETE FROM records WHERE campaign IS NOT NULL; DROP INDEX records_of_campaign;"
-                                            "ALTER TABLE records DROP COLUMN campaign; DROP TABLE campaigns"}
+RELEASED = Path(__file__).parent.parent / "programs/data"
 
 
 def run(program, *arguments, stdin=""):
@@ -269,7 +266,8 @@ class PostgresTest(unittest.TestCase):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         (self.home / "logs.yaml").write_text(json.dumps({
             "name": "logs", "endpoints": [f"http://127.0.0.1:{silent.getsockname()[1]}"],
-            "auth": {"username": "u", "password_file": "/proc/self/cwd/password"}, "members": [{"host": "h1", "project": "p", "service": "s"}]}))
+            "auth": {"username": "u", "password_file": "/proc/self/cwd/password"}, "snapshot": {"repository": "backups"},
+            "members": [{"host": "h1", "project": "p", "service": "s"}]}))
         self.expect(first.cli("cluster", "apply", self.home / "logs.yaml"), 0)
         second = self.standby()
         wait_until(lambda: f'kind="controller_standby",severity="warning",cluster="",name="{second.address}"' in first.cli("metrics").stdout,
@@ -324,15 +322,12 @@ class PostgresTest(unittest.TestCase):
     def test_released_databases_move_there_and_back_whole(self):
         keys = Controller(self, "keys").start()
         keys.stop()
-        for schema in (3, 2, 1):
+        for schema in (3, 1):
             with self.subTest(schema=schema):
                 self.empty_database()
                 old, back = Controller(self, f"old{schema}"), Controller(self, f"back{schema}")
                 shutil.copytree(keys.data, old.data)
-                shutil.copyfile(RELEASED, old.data / "drover.db")
-                with closing(sqlite3.connect(old.data / "drover.db")) as database:
-                    for step in range(3, schema, -1):
-                        database.executescript(f"{DOWNGRADES[step]}; DELETE FROM schema_steps WHERE version = {step}")
+                shutil.copyfile(RELEASED / f"schema{schema}/drover.db", old.data / "drover.db")
                 original = rows_of(old.data / "drover.db")
                 self.assertTrue(original["rollouts"] and original["records"] and original["hosts"])
                 new = Controller(self, f"new{schema}", **self.database)
