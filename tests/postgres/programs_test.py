@@ -30,7 +30,9 @@ def free_address():
 def rows_of(path):
     with closing(sqlite3.connect(path)) as database:
         tables = [name for (name,) in database.execute("SELECT name FROM sqlite_master WHERE type = 'table'")]
-        return {table: set(database.execute(f"SELECT * FROM {table}")) for table in tables}
+        rows = {table: set(database.execute(f"SELECT * FROM {table}")) for table in tables}
+    # A restore lets join tokens expire.
+    return rows | {"tokens": {row[:2] + row[3:] for row in rows["tokens"]}}
 
 
 class Controller:
