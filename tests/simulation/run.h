@@ -1,4 +1,4 @@
-// One run in progress; what simulation.cc and run_faults.cc share.
+// One run in progress; what simulation.cc and run_*.cc share.
 #ifndef DROVER_TESTS_SIMULATION_RUN_H_
 #define DROVER_TESTS_SIMULATION_RUN_H_
 
@@ -10,6 +10,7 @@
 #include "controller/store/store.h"
 #include "tests/simulation/sim_controller.h"
 #include "tests/simulation/simulation.h"
+#include "tests/simulation/standbys/group.h"
 
 namespace drover::simulation {
 
@@ -46,7 +47,8 @@ class Simulation {
                 promises_,
                 [this](const std::string& line) { Tell(line); },
                 SpecOf(scenario).windows},
-        first_("controller", around_, StoreFor(scenario)) {
+        first_(scenario.standbys.controllers > 0 ? ControllerName(0) : "controller", around_,
+               StoreFor(scenario)) {
     rest_.via_agents = scenario.via_agents;
     if (scenario.shared) {
       file_ = std::make_shared<SimFile>();
@@ -88,8 +90,21 @@ class Simulation {
   bool ChangedOnce(const SimHost& host, bool* edited) const;
   void CheckFileIsSaid(const SimHost& host, const std::string& outcome);
   void CheckEnd();
+
+  // run_standbys.cc
+  void StartStandbys();
+  SimController& Member(size_t index) { return index == 0 ? first_ : *others_[index - 1]; }
+  // An operator's command, at a controller that answers.
+  void Command(rollout::Request request);
+  void AfterEventWithStandbys();
+  void ForgetCommits(int commits);
+
+  bool HasFaults() const { return !scenario_.faults.empty() || !scenario_.standbys.faults.empty(); }
+  // A controller has continued from an older state.
+  bool Restored() const { return second_ != nullptr || forgot_; }
   // The one that is in charge: it has the highest epoch.
   SimController& Active() {
+    if (group_) return Member(group_->Newest());
     const bool second =
         second_ && !second_->stopped() && (first_.stopped() || second_->epoch() > first_.epoch());
     return second ? *second_ : first_;
@@ -130,6 +145,15 @@ class Simulation {
   // Where a copy of the data folder is started elsewhere.
   std::unique_ptr<store::Store> copy_;
   std::unique_ptr<SimController> second_;
+  // Controllers that share the store of the first.
+  std::unique_ptr<ControllerGroup> group_;
+  std::vector<std::unique_ptr<SimController>> others_;
+  bool told_paused_ = false, told_aborted_ = false, forgot_ = false;
+  struct Replicated {
+    store::Leadership row;
+    rollout::Rollout rollout;
+  };
+  std::vector<Replicated> replicated_;  // states that a failover may go back to
   std::shared_ptr<const rollout::Plan> plan_;
   bool calm_ = false, judged_ = false, outlived_ = false;
   int resumes_ = 0, looks_stuck_ = 0, looks_leaderless_ = 0;

@@ -13,7 +13,7 @@ using rollout::Phase;
 void Simulation::CheckFormers() {
   const rollout::Rollout& rollout = Active().rollout();
   const bool rests = rollout.phase == Phase::kPaused || Ended();
-  if (!Begun() || !rests || second_ || scenario_.full_stop || scenario_.undo > 0) return;
+  if (!Begun() || !rests || Restored() || scenario_.full_stop || scenario_.undo > 0) return;
   std::string outcome;
   for (const std::string& line : rollout.outcome) outcome += line + "\n";
   for (const auto& each : hosts_) {
@@ -73,7 +73,7 @@ void Simulation::CheckFileIsSaid(const SimHost& host, const std::string& outcome
   // What the other tool does after the last observation cannot be said.
   const bool changes =
       std::ranges::count(scenario_.faults, FaultKind::kFileChanges, &Fault::kind) > 0;
-  if (!scenario_.shared || changes || !ahead || unseen || second_ || refused) return;
+  if (!scenario_.shared || changes || !ahead || unseen || Restored() || refused) return;
   const bool said = outcome.find("the file of " + host.node()) != std::string::npos ||
                     outcome.find(host.node() + " on h1") != std::string::npos;
   if (!said)
@@ -85,7 +85,7 @@ void Simulation::CheckEnd() {
   const rollout::Rollout& rollout = Active().rollout();
   const std::string state = Name(rollout.phase);
   if (!Ended()) promises_.Violated("the run is over and the rollout is " + state);
-  if (scenario_.faults.empty() && scenario_.undo == 0) CheckUndisturbed();
+  if (scenario_.faults.empty() && scenario_.undo == 0 && !forgot_) CheckUndisturbed();
   if (scenario_.undo > 0) CheckUndo();
   promises_.hooks().CheckEnd(rollout);
   // A controller that runs on beside a newer one, until it is fenced, may freeze after that has
@@ -117,9 +117,10 @@ void Simulation::CheckEnd() {
     // Why it could not be helped, and not only that it is old or does not run.
     const std::string name =
         std::string(kCompanionService) + "@" + each->name() + " on " + each->name();
-    const bool explained = outcome.find(name + " could not be started") != std::string::npos ||
-                           outcome.find(name + " was left as it is") != std::string::npos ||
-                           (second_ && outcome.find(name + " does not run") != std::string::npos);
+    const bool explained =
+        outcome.find(name + " could not be started") != std::string::npos ||
+        outcome.find(name + " was left as it is") != std::string::npos ||
+        (Restored() && outcome.find(name + " does not run") != std::string::npos);
     if (companion != nullptr && companion->stopped_by_verb() && !outlived_ && !explained) {
       promises_.Violated("ended as " + state + " and " + name + " was left stopped, unsaid");
     }

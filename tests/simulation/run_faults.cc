@@ -6,6 +6,7 @@
 namespace drover::simulation {
 
 void Simulation::ScheduleFaults() {
+  if (group_) group_->ArmFaults();
   for (const Fault& fault : scenario_.faults) {
     switch (fault.kind) {
       case FaultKind::kControllerDiesBeforeCommit:
@@ -53,16 +54,16 @@ void Simulation::Begin(const Fault& fault) {
       return RestoreBackup();
     case FaultKind::kPause:
       if (!Begun()) return;  // what was there before is not disturbed
-      return Active().Ask(rollout::Request::kPause);
+      return Command(rollout::Request::kPause);
     case FaultKind::kResume:
       if (!Begun()) return;
-      return Active().Ask(rollout::Request::kResume);
+      return Command(rollout::Request::kResume);
     case FaultKind::kAbort:
       if (!Begun()) return;
-      return Active().Ask(rollout::Request::kAbort);
+      return Command(rollout::Request::kAbort);
     case FaultKind::kApprove:
       if (!Begun()) return;
-      return Active().Ask(rollout::Request::kApprove);
+      return Command(rollout::Request::kApprove);
     default:
       return BeginFault(around_, agent(fault), fault);
   }

@@ -65,7 +65,7 @@ void Simulation::CheckUndo() {
   if (scenario_.undo == 1 && cluster_.Lost() > 0) {
     promises_.Violated("a rollback of tier 1 lost " + std::to_string(cluster_.Lost()) + " shards");
   }
-  if (!scenario_.faults.empty()) return;
+  if (!scenario_.faults.empty() || forgot_) return;
   if (phase != Phase::kRolledBack) {
     promises_.Violated("undisturbed and not ROLLED_BACK but " + Name(phase) + ": " +
                        Active().rollout().reason);

@@ -181,6 +181,33 @@ void ChooseHooks(Scenario* scenario) {
     scenario->faults.push_back(MakeFault(FaultKind::kAbort, scenario->members, random));
 }
 
+void ChooseStandbys(Scenario* scenario) {
+  Random random(scenario->seed * 0xd1342543de82ef95ULL + 37);
+  // These are controllers with a database of their own.
+  std::erase_if(scenario->faults, [](const Fault& fault) {
+    return fault.kind == FaultKind::kSecondController || fault.kind == FaultKind::kRestoredBackup;
+  });
+  scenario->standbys = DrawStandbys(random, 1);
+  // The rollout must then finish as if nothing had happened.
+  if (random.Chance(25)) return scenario->faults.clear();
+  for (const LeaseFault& near : scenario->standbys.faults) {
+    if (near.trigger != LeaseFault::Trigger::kTime || !random.Chance(40)) continue;
+    constexpr std::array kCommands = {FaultKind::kPause, FaultKind::kAbort, FaultKind::kResume};
+    Fault command;
+    command.kind = kCommands[static_cast<size_t>(random.Below(3))];
+    command.at = near.at + (random.Chance(50) ? Millis(1) : random.Between(-500, 15'000));
+    scenario->faults.push_back(command);
+  }
+}
+
+void ChooseLostCommits(Scenario* scenario) {
+  Random random(scenario->seed * 0xd1342543de82ef95ULL + 41);
+  scenario->standbys.faults.push_back({.kind = LeaseFault::Kind::kCommitsForgotten,
+                                       .at = Millis(random.Below(kRunMs)),
+                                       .lasts = random.Between(1'000, 30'000),
+                                       .forgotten = 1 + random.Below(40)});
+}
+
 Fault MakeFault(FaultKind kind, int members, Random& random) {
   Fault fault;
   fault.kind = kind;
@@ -280,7 +307,7 @@ std::string Describe(const Scenario& scenario) {
   if (scenario.waits_for_approval) text += ", waits for an approval";
   if (scenario.undo > 0) text += ", undone by tier " + std::to_string(scenario.undo);
   for (const Fault& fault : scenario.faults) text += "\n  " + Describe(fault);
-  return text;
+  return text + Describe(scenario.standbys);
 }
 
 }  // namespace drover::simulation

@@ -8,6 +8,7 @@
 
 #include "common/base/time.h"
 #include "tests/simulation/random.h"
+#include "tests/simulation/standbys/setup.h"
 
 namespace drover::simulation {
 
@@ -123,6 +124,7 @@ struct Scenario {
   bool waits_for_window = false, waits_for_approval = false;
   bool hooks = false;  // kSimHooks
   std::vector<Fault> faults;
+  StandbySetup standbys = {};
 };
 
 // The same seed, the same scenario.
@@ -133,6 +135,12 @@ void ChooseImageMode(Scenario* scenario);
 
 // Gives the cluster hooks, which may fail for a while.
 void ChooseHooks(Scenario* scenario);
+
+// Two or three controllers share the database, and have faults of their own.
+void ChooseStandbys(Scenario* scenario);
+
+// After ChooseStandbys: the database also fails over to a replica that lacks the last commits.
+void ChooseLostCommits(Scenario* scenario);
 
 // One of that kind, at a time at which a rollout alone is under way.
 Fault MakeFault(FaultKind kind, int members, Random& random);

@@ -17,12 +17,18 @@ constexpr Millis kCommitRetry{1'000};
 SimController::SimController(std::string name, const Surroundings& around, store::Store& store)
     : SimReach(std::move(name), around),
       epochs_(store),
-      store_(store,
-             [this](const rollout::Rollout& rollout) { around_.promises.OnCommitted(rollout); }) {}
+      shared_(
+          std::make_shared<Shared>(Shared{SimStore(store, [this](const rollout::Rollout& rollout) {
+            around_.promises.OnCommitted(rollout);
+          })})) {}
+
+SimController::SimController(std::string name, SimController& first)
+    : SimReach(std::move(name), first.around_), epochs_(first.epochs_), shared_(first.shared_) {}
 
 SimController::~SimController() = default;
 
 void SimController::Guard(const std::function<void()>& work) {
+  store_.UseFrom(machine_);
   try {
     work();
   } catch (const ControllerDied&) {
@@ -32,9 +38,8 @@ void SimController::Guard(const std::function<void()>& work) {
 
 void SimController::Start() {
   if (driver_ != nullptr || stopped_) return;
-  // By the clock, as the program does it, in tenths of a second: a run is short.
-  const StatusOr<uint64_t> epoch =
-      epochs_.NextEpoch(static_cast<uint64_t>(ToUnixMillis(around_.schedule.now()) / 100));
+  const StatusOr<uint64_t> epoch = TakeEpoch(epochs_, machine_, around_.schedule.now());
+  if (!epoch.ok() && machine_ != nullptr) return machine_->Crash();
   if (!epoch.ok()) return around_.promises.Violated("no epoch: " + epoch.status().ToString());
   epoch_ = *epoch;
   ++life_;
@@ -54,13 +59,24 @@ void SimController::Start() {
   });
 }
 
-void SimController::Die() {
-  if (driver_ == nullptr) return;
-  around_.tell(name_ + " dies");
+void SimController::BeginTerm() {
+  around_.network.OnControllerDied(this);  // connections from before a reboot
+  Start();
+}
+
+void SimController::EndTerm(bool silently) {
   driver_.reset();
   waiting_.clear();
   ++life_;
+  if (silently) return around_.network.OnControllerSilent(this);
   around_.network.OnControllerDied(this);
+}
+
+void SimController::Die() {
+  if (machine_ != nullptr) return machine_->Crash();
+  if (driver_ == nullptr) return;
+  around_.tell(name_ + " dies");
+  EndTerm(false);
   around_.schedule.After(around_.random.Between(200, 4'000), [this] { Start(); });
 }
 
@@ -68,20 +84,18 @@ void SimController::Stop() {
   stopped_ = true;
   if (driver_ == nullptr) return;
   around_.tell(name_ + " stops for good");
-  driver_.reset();
-  waiting_.clear();
-  ++life_;
-  around_.network.OnControllerDied(this);
+  EndTerm(false);
 }
 
 void SimController::OnFenced() {
+  if (machine_ != nullptr) return machine_->OnFenced();
   around_.tell(name_ + " is fenced");
   around_.promises.OnFenced();
   Stop();
 }
 
 void SimController::Start(const std::shared_ptr<const rollout::Plan>& plan) {
-  if (driver_ == nullptr) return;
+  if (!answers()) return;
   Guard([&] {
     if (store_.SavePlan(*plan).ok()) {
       for (const RolloutId& id : driver_->Active()) {
@@ -96,14 +110,16 @@ void SimController::Start(const std::shared_ptr<const rollout::Plan>& plan) {
   });
 }
 
-void SimController::Ask(rollout::Request request) {
+bool SimController::Ask(rollout::Request request) {
   const RolloutId id = rollout().id;
-  if (driver_ == nullptr || driver_->Find(id) == nullptr) return;
-  if (!rollout::CanAsk(*driver_->Find(id), request).ok()) return;
+  if (!answers() || driver_->Find(id) == nullptr) return false;
+  if (!rollout::CanAsk(*driver_->Find(id), request).ok()) return false;
+  bool done = false;
   Guard([&] {
-    driver_->Handle(id, {around_.schedule.now(), rollout::Asked{request, "operator", ""}})
-        .IgnoreError();
+    done =
+        driver_->Handle(id, {around_.schedule.now(), rollout::Asked{request, "operator", ""}}).ok();
   });
+  return done;
 }
 
 void SimController::Give(EventBody body, std::function<void()> then) {
@@ -115,6 +131,7 @@ void SimController::Give(EventBody body, std::function<void()> then) {
 void SimController::GiveWaiting() {
   Guard([this] {
     while (!waiting_.empty()) {
+      if (Frozen()) return machine_->Run([this] { GiveWaiting(); });
       const Given next = waiting_.front();
       const Status status = driver_->Handle(rollout().id, {around_.schedule.now(), next.body});
       if (!status.ok() && status.code() != StatusCode::kNotFound) {
@@ -130,11 +147,11 @@ void SimController::GiveWaiting() {
 }
 
 void SimController::Perform(const rollout::Rollout&, const rollout::Outstanding& action) {
-  ++actions_;
-  if (die_before_.contains(actions_)) throw ControllerDied{};
+  const int count = ++shared_->actions;
+  if (shared_->die_before.contains(count)) throw ControllerDied{};
   around_.promises.OnAction(store_.committed(), action);
   Act(action);
-  if (die_after_.contains(actions_)) throw ControllerDied{};
+  if (shared_->die_after.contains(count)) throw ControllerDied{};
 }
 
 }  // namespace drover::simulation

@@ -17,11 +17,19 @@
 
 namespace drover::simulation {
 
-class SimController final : public driver::Effects, public SimReach {
+class SimController final : public driver::Effects, public SimReach, public TermWork {
  public:
   // `store` outlives it.
   SimController(std::string name, const Surroundings& around, store::Store& store);
+  // Shares the store of `first`, and its count of actions.
+  SimController(std::string name, SimController& first);
   ~SimController() override;
+
+  // From now on it runs only while that machine leads.
+  void RunOn(ControllerMachine& machine) { machine_ = &machine; }
+  void BeginTerm() override;
+  void EndTerm(bool silently) override;
+  void OnFrozen() override { around_.network.OnControllerSilent(this); }
 
   // Begins a process; it recovers what the store holds.
   void Start();
@@ -33,16 +41,17 @@ class SimController final : public driver::Effects, public SimReach {
     stopped_ = false;
     Start();
   }
-  void DieBeforeAction(int n) { die_before_.insert(n); }
-  void DieAfterAction(int n) { die_after_.insert(n); }
+  void DieBeforeAction(int n) { shared_->die_before.insert(n); }
+  void DieAfterAction(int n) { shared_->die_after.insert(n); }
 
   // What an operator asks; nothing happens where the process is dead or the request makes no sense.
   // A rollback first ends what it undoes.
   void Start(const std::shared_ptr<const rollout::Plan>& plan);
-  void Ask(rollout::Request request);
+  // Returns whether the operator is told that it is done.
+  bool Ask(rollout::Request request);
 
   SimStore& store() { return store_; }
-  int actions() const { return actions_; }
+  int actions() const { return shared_->actions; }
   // The rollout as the store has it; its id is empty before it was begun.
   const rollout::Rollout& rollout() const override { return store_.committed(); }
 
@@ -55,6 +64,12 @@ class SimController final : public driver::Effects, public SimReach {
   void Perform(const rollout::Rollout& rollout, const rollout::Outstanding& action) override;
 
  private:
+  struct Shared {
+    SimStore store;
+    int actions = 0;
+    std::set<int> die_before = {}, die_after = {};
+  };
+
   uint64_t current_life() const override { return life_; }
   // Runs `work`, in which the process may die.
   void Guard(const std::function<void()>& work);
@@ -64,7 +79,8 @@ class SimController final : public driver::Effects, public SimReach {
   void GiveWaiting();
 
   store::EpochStore& epochs_;
-  SimStore store_;
+  const std::shared_ptr<Shared> shared_;
+  SimStore& store_ = shared_->store;
   std::unique_ptr<driver::RolloutDriver> driver_;
   uint64_t epoch_ = 0;
   uint64_t life_ = 0;
@@ -74,8 +90,6 @@ class SimController final : public driver::Effects, public SimReach {
     std::function<void()> then;
   };
   std::deque<Given> waiting_;  // of this process
-  int actions_ = 0;
-  std::set<int> die_before_, die_after_;
 };
 
 }  // namespace drover::simulation

@@ -31,6 +31,7 @@ void SimNetwork::Dial(int host, Millis after) {
     Link& l = link(host);
     l.dialling = false;
     if (l.connected != nullptr) return;
+    if (find_) l.target = find_();
     const bool possible =
         l.up && l.host->up() && l.agent->alive() && l.target != nullptr && l.target->alive();
     if (!possible) return Dial(host, random_.Between(300, 2'000));
@@ -65,6 +66,17 @@ void SimNetwork::Break(int host, Millis notice) {
 void SimNetwork::OnControllerDied(const ControllerPort* controller) {
   for (size_t i = 0; i < links_.size(); ++i) {
     if (links_[i].connected == controller) Break(static_cast<int>(i), Millis(0));
+  }
+}
+
+void SimNetwork::OnControllerSilent(const ControllerPort* controller) {
+  for (int host = 0; host < static_cast<int>(links_.size()); ++host) {
+    if (link(host).connected != controller) continue;
+    schedule_.After(random_.Between(1'000, static_cast<int>(kKeepalive.count())),
+                    [this, host, controller, number = link(host).number] {
+                      if (link(host).number == number && !controller->answers())
+                        Break(host, Millis(0));
+                    });
   }
 }
 

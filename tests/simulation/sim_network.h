@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "tests/simulation/sim_agent.h"
@@ -17,6 +18,7 @@ class ControllerPort {
  public:
   virtual ~ControllerPort() = default;
   virtual bool alive() const = 0;
+  virtual bool answers() const { return alive(); }  // false while it is frozen
   virtual uint64_t epoch() const = 0;
   virtual void OnConnected(int host) = 0;
   virtual void OnLost(int host) = 0;
@@ -32,6 +34,8 @@ class SimNetwork {
   void Add(SimHost& host, SimAgent& agent);
   // The host's agent dials this controller from its next connection on.
   void Point(int host, ControllerPort* controller);
+  // Instead of Point: every agent asks `find` each time that it dials. Null: nobody listens.
+  void FindControllerWith(std::function<ControllerPort*()> find) { find_ = std::move(find); }
   void Connect(int host);
 
   // From a controller; lost where the host is not connected to it.
@@ -48,6 +52,8 @@ class SimNetwork {
 
   void OnAgentDied(int host) { Break(host, Millis(0)); }
   void OnControllerDied(const ControllerPort* controller);
+  // Each of its agents finds that out by keepalive, unless it answers again before.
+  void OnControllerSilent(const ControllerPort* controller);
 
   void SetLink(int host, bool up);
   void SetDoubled(int host, bool doubled) { links_[static_cast<size_t>(host)].doubled = doubled; }
@@ -72,6 +78,7 @@ class SimNetwork {
   Schedule& schedule_;
   Random& random_;
   std::vector<Link> links_;
+  std::function<ControllerPort*()> find_;
 };
 
 }  // namespace drover::simulation

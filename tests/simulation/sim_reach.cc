@@ -13,6 +13,23 @@ constexpr Millis kSnapshotPoll{500};
 }  // namespace
 
 void SimReach::SendRest(SimRest::Call call, SimRest::Reply reply) {
+  if (machine_ == nullptr || (!call.changes && !Frozen())) {
+    return Transmit(std::move(call), std::move(reply));
+  }
+  if (!call.changes) return machine_->Run([this, call, reply] { Transmit(call, reply); });
+  machine_->SendChange([this, call, reply] {
+    Transmit(call, [this, failed = call.failed, reply](const EventBody& body) {
+      reply(machine_->MayChange() ? body : failed("the controller could not renew its lease"));
+    });
+  });
+}
+
+void SimReach::SendOrder(std::function<void()> send) {
+  if (machine_ == nullptr) return send();
+  machine_->SendOrder(std::move(send));
+}
+
+void SimReach::Transmit(SimRest::Call call, SimRest::Reply reply) {
   if (!around_.rest.via_agents) return around_.rest.Send(std::move(call), std::move(reply));
   const auto found = std::ranges::find_if(around_.hosts, [this](const auto& host) {
     return around_.network.IsConnected(this, host->index()) && host->Container().state == "running";
@@ -29,7 +46,7 @@ void SimReach::SendRest(SimRest::Call call, SimRest::Reply reply) {
 
 void SimReach::Answer(uint64_t life, const EventBody& body) {
   if (life != current_life()) return;
-  if (const auto* seen = std::get_if<rollout::Observed>(&body)) {
+  if (const auto* seen = std::get_if<rollout::Observed>(&body); seen != nullptr && !Replaced()) {
     const rollout::ClusterObservation& cluster = seen->world.cluster;
     const rollout::NodeView* elected = cluster.NodeWithId(cluster.manager_node_id);
     around_.promises.OnElectedSeen(elected == nullptr ? "" : elected->name);
@@ -104,8 +121,9 @@ struct SimReach::Performer {
 
   using Execute = std::function<EventBody()>;
   void Send(Execute execute, std::function<EventBody(const std::string&)> failed,
-            bool puts_settings = false) {
+            bool changes = false, bool puts_settings = false) {
     SimRest::Call call;
+    call.changes = changes;
     call.puts_settings = puts_settings;
     call.execute = [execute = std::move(execute)](const SimRest::Reply& reply) {
       reply(execute());
@@ -123,13 +141,13 @@ struct SimReach::Performer {
         [id = id](const std::string& error) -> EventBody {
           return rollout::CallEnded{id, error};
         },
-        puts_settings);
+        true, puts_settings);
   }
 
   void operator()(const rollout::ObserveWorld& observe) {
     Send(
         [&self = self, id = id, observe]() -> EventBody {
-          self.around_.promises.OnObserved();
+          if (!self.Replaced()) self.around_.promises.OnObserved();
           rollout::World world = self.Observe(observe.with_hosts);
           if (observe.with_way_back) {
             world.way_back = self.around_.cluster.Snapshot(self.rollout().SnapshotName());
@@ -141,14 +159,18 @@ struct SimReach::Performer {
         });
   }
   void operator()(const rollout::StartOperation& start) {
-    self.around_.network.Order(&self, self.HostOf(start.order.host, id.str()), start.order);
+    self.SendOrder([&self = self, host = self.HostOf(start.order.host, id.str()),
+                    order = start.order] { self.around_.network.Order(&self, host, order); });
   }
   void operator()(const rollout::CancelOperation& cancel) {
-    self.around_.network.Cancel(&self, self.HostOf(cancel.host, cancel.operation.str()),
-                                cancel.operation);
+    self.SendOrder([&self = self, cancel] {
+      self.around_.network.Cancel(&self, self.HostOf(cancel.host, cancel.operation.str()),
+                                  cancel.operation);
+    });
   }
   void operator()(const rollout::TakeSnapshot& take) {
     SimRest::Call call;
+    call.changes = true;
     call.execute = [&self = self, id = id, take](const SimRest::Reply& reply) {
       self.around_.cluster.BeginSnapshot(take.repository, take.name, !take.parent.empty());
       reply(rollout::SnapshotSeen{id, self.around_.cluster.Snapshot(take.name), ""});
@@ -182,7 +204,8 @@ struct SimReach::Performer {
         },
         [id = id](const std::string& error) -> EventBody {
           return rollout::CallEnded{id, error};
-        });
+        },
+        true);
   }
   void operator()(const rollout::Flush&) {
     Change([](SimCluster&) {});

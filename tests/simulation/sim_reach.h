@@ -10,6 +10,7 @@
 
 #include "tests/simulation/sim_network.h"
 #include "tests/simulation/sim_rest.h"
+#include "tests/simulation/standbys/machine.h"
 
 namespace drover::simulation {
 
@@ -34,6 +35,7 @@ class SimReach : public ControllerPort {
   // The same where the cluster does not answer: its hosts still do.
   rollout::World ObserveDown(bool with_hosts, const std::string& error);
 
+  bool answers() const override { return alive() && !Frozen(); }
   void OnConnected(int host) override;
   void OnLost(int host) override;
   void OnEnd(int host, const OperationId& id, const rollout::OperationEnd& end) override;
@@ -50,14 +52,20 @@ class SimReach : public ControllerPort {
   virtual void Give(rollout::EventBody body, std::function<void()> then = nullptr) = 0;
 
   void Act(const rollout::Outstanding& action);
+  bool Frozen() const { return machine_ != nullptr && machine_->frozen(); }
+  // Another controller has begun a later term.
+  bool Replaced() const { return machine_ != nullptr && !machine_->has_newest_term(); }
 
   const std::string name_;
   Surroundings around_;
+  ControllerMachine* machine_ = nullptr;  // null: the only controller
 
  private:
   struct Performer;
-  // Through the agents, a call needs a running node whose agent stays connected.
   void SendRest(SimRest::Call call, SimRest::Reply reply);
+  // Through the agents, a call needs a running node whose agent stays connected.
+  void Transmit(SimRest::Call call, SimRest::Reply reply);
+  void SendOrder(std::function<void()> send);
   void Answer(uint64_t life, const rollout::EventBody& body);
   void FollowSnapshot(uint64_t life, const rollout::ActionId& id, const std::string& name);
   // The host of that name; of several members on one, the one that the action's id names.

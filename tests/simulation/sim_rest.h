@@ -19,6 +19,7 @@ class SimRest {
 
   struct Call {
     bool needs_manager = true;
+    bool changes = false;  // neither GET nor HEAD
     bool puts_settings = false;
     // At the cluster, when the call arrives; it may answer later.
     std::function<void(Reply)> execute;

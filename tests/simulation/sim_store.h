@@ -6,9 +6,11 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "controller/store/rollout_store.h"
+#include "tests/simulation/standbys/machine.h"
 
 namespace drover::simulation {
 
@@ -24,6 +26,13 @@ class SimStore final : public store::RolloutStore {
   void DieBeforeCommit(int n) { die_before_.insert(n); }
   void DieAfterCommit(int n) { die_after_.insert(n); }
   void SetFull(bool full) { full_ = full; }
+  // Calls now come from that machine, and need its lease. Null: from the only controller.
+  void UseFrom(ControllerMachine* machine) { machine_ = machine; }
+  // The database forgets everything after `earlier`.
+  Status Rewind(rollout::Rollout earlier, Time at) {
+    committed_ = std::move(earlier);
+    return inner_.Commit(&committed_, at, {}, nullptr);
+  }
   int commits() const { return commits_; }
   // The newest state that is durable.
   const rollout::Rollout& committed() const { return committed_; }
@@ -33,28 +42,41 @@ class SimStore final : public store::RolloutStore {
     ++commits_;
     if (die_before_.contains(commits_)) throw ControllerDied{};
     if (full_) return MakeStatus(StatusCode::kResourceExhausted, "database or disk is full");
-    DROVER_RETURN_IF_ERROR(inner_.Commit(next, at, records, new_records));
-    committed_ = *next;
-    on_commit_(committed_);
+    const auto write = [&] { return Write(next, at, records, new_records); };
+    const auto detach = [&]() -> ControllerMachine::Write {
+      return [this, copy = *next, at, records]() mutable {
+        return Write(&copy, at, records, nullptr);
+      };
+    };
+    DROVER_RETURN_IF_ERROR(machine_ == nullptr ? write() : machine_->Commit(write, detach));
     if (die_after_.contains(commits_)) throw ControllerDied{};
     return OkStatus();
   }
 
-  Status SavePlan(const rollout::Plan& plan) override { return inner_.SavePlan(plan); }
+  Status SavePlan(const rollout::Plan& plan) override {
+    if (machine_ == nullptr) return inner_.SavePlan(plan);
+    return machine_->Commit([&] { return inner_.SavePlan(plan); },
+                            [&] { return [this, plan] { return inner_.SavePlan(plan); }; });
+  }
   StatusOr<std::shared_ptr<const rollout::Plan>> LoadPlan(const PlanId& id) override {
+    DROVER_RETURN_IF_ERROR(CheckReadable());
     return inner_.LoadPlan(id);
   }
   StatusOr<rollout::Rollout> LoadRollout(const RolloutId& id) override {
+    DROVER_RETURN_IF_ERROR(CheckReadable());
     return inner_.LoadRollout(id);
   }
   StatusOr<std::vector<rollout::Rollout>> LoadUnfinished() override {
+    DROVER_RETURN_IF_ERROR(CheckReadable());
     return inner_.LoadUnfinished();
   }
   StatusOr<std::vector<rollout::Rollout>> ListRollouts(const std::string& cluster,
                                                        size_t limit) override {
+    DROVER_RETURN_IF_ERROR(CheckReadable());
     return inner_.ListRollouts(cluster, limit);
   }
   StatusOr<std::vector<store::Entry>> FindEntries(const store::EntryQuery& query) override {
+    DROVER_RETURN_IF_ERROR(CheckReadable());
     return inner_.FindEntries(query);
   }
   StatusOr<rollout::History> TimingsOf(const std::string& cluster) override {
@@ -73,8 +95,18 @@ class SimStore final : public store::RolloutStore {
   }
 
  private:
+  Status CheckReadable() { return machine_ == nullptr ? OkStatus() : machine_->CheckReadable(); }
+  Status Write(rollout::Rollout* next, Time at, const std::vector<rollout::Record>& records,
+               std::vector<store::StoredRecord>* new_records) {
+    DROVER_RETURN_IF_ERROR(inner_.Commit(next, at, records, new_records));
+    committed_ = *next;
+    on_commit_(committed_);
+    return OkStatus();
+  }
+
   store::RolloutStore& inner_;
   std::function<void(const rollout::Rollout&)> on_commit_;
+  ControllerMachine* machine_ = nullptr;
   int commits_ = 0;
   bool full_ = false;
   std::set<int> die_before_, die_after_;

@@ -18,6 +18,8 @@ namespace {
 struct Options {
   uint64_t seeds = 10'000, from = 1, keep_going = 0;
   bool campaigns = false, hosts = false, undisturbed = false, history = false, hooks = false;
+  bool standbys = false, lost_commits = false, without_fence = false, without_guard = false;
+  bool damage_only = false;
 };
 
 // What one seed came to.
@@ -26,7 +28,14 @@ struct End {
   bool touched = false;
   std::vector<std::string> history;
   std::string report;  // of one that failed
+  LeaseCounts lease = {};
 };
+
+void Weaken(const Options& options, StandbySetup* setup) {
+  setup->fence = !options.without_fence;
+  setup->guard = !options.without_guard;
+  setup->checks_terms = !options.damage_only;
+}
 
 End RunRollout(uint64_t seed, const Options& options, bool reports) {
   Scenario scenario = MakeScenario(seed);
@@ -35,8 +44,12 @@ End RunRollout(uint64_t seed, const Options& options, bool reports) {
     scenario.seed = seed;
   }
   if (options.hooks) ChooseHooks(&scenario);
+  if (options.standbys) ChooseStandbys(&scenario);
+  if (options.lost_commits) ChooseLostCommits(&scenario);
+  Weaken(options, &scenario.standbys);
   const Outcome outcome = Simulate(scenario, options.history);
-  End end{Name(outcome.phase), outcome.violation, outcome.touched, outcome.history, ""};
+  End end{Name(outcome.phase), outcome.violation, outcome.touched, outcome.history, "",
+          outcome.lease};
   if (reports && !end.violation.empty()) end.report = Report(scenario);
   return end;
 }
@@ -49,9 +62,15 @@ End RunCampaign(uint64_t seed, const Options& options, bool reports) {
     scenario.incidents.clear();
     scenario.no_for = Millis(0);
   }
+  if (options.standbys) ChooseStandbys(&scenario);
+  Weaken(options, &scenario.standbys);
   const CampaignOutcome outcome = SimulateCampaign(scenario, options.history);
-  End end{Name(outcome.campaign.phase), outcome.violation, outcome.touched > 0, outcome.history,
-          ""};
+  End end{Name(outcome.campaign.phase),
+          outcome.violation,
+          outcome.touched > 0,
+          outcome.history,
+          "",
+          outcome.lease};
   if (reports && !end.violation.empty()) end.report = Report(scenario);
   return end;
 }
@@ -68,6 +87,7 @@ End RunHosts(uint64_t seed, const Options& options, bool reports) {
 
 int Run(const Options& options) {
   std::map<std::string, uint64_t> ends;
+  LeaseCounts lease;
   uint64_t runs = 0, failed = 0, touched = 0;
   const auto begin = std::chrono::steady_clock::now();
   for (uint64_t seed = options.from; seed < options.from + options.seeds; ++seed) {
@@ -78,6 +98,7 @@ int Run(const Options& options) {
     for (const std::string& line : end.history) std::cout << "  " << line << "\n";
     ++runs;
     ++ends[end.phase];
+    for (const auto& [name, count] : end.lease) lease[name] += count;
     touched += end.touched ? 1 : 0;
     if (end.violation.empty()) continue;
     ++failed;
@@ -86,6 +107,8 @@ int Run(const Options& options) {
   }
   const double seconds =
       std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
+  for (const auto& [name, count] : lease) std::cout << name << " " << count << "; ";
+  if (!lease.empty()) std::cout << "\n";
   std::cout << runs << " runs, " << failed << " failed, " << touched << " stopped a member, "
             << seconds << " s, " << static_cast<double>(runs) / seconds << " runs/s;";
   for (const auto& [name, count] : ends) std::cout << " " << name << " " << count;
@@ -102,9 +125,24 @@ int main(int argc, char** argv) {
   app.add_option("--seeds", options.seeds, "How many seeds to run");
   app.add_option("--from", options.from, "The first seed");
   app.add_option("--failures", options.keep_going, "Go on until so many seeds have failed");
-  app.add_flag("--campaigns", options.campaigns, "Campaigns over several clusters");
+  auto* campaigns =
+      app.add_flag("--campaigns", options.campaigns, "Campaigns over several clusters");
   app.add_flag("--hooks", options.hooks, "Every rollout has hooks");
-  app.add_flag("--hosts", options.hosts, "Drains and reboots of hosts that clusters share");
+  auto* hosts =
+      app.add_flag("--hosts", options.hosts, "Drains and reboots of hosts that clusters share");
+  auto* standbys =
+      app.add_flag("--standbys", options.standbys, "Two or three controllers share a database")
+          ->excludes(hosts);
+  app.add_flag("--lost-commits", options.lost_commits, "The database forgets its last commits")
+      ->needs(standbys)
+      ->excludes(campaigns);
+  app.add_flag("--without-fence", options.without_fence, "Old terms can commit: runs must fail")
+      ->needs(standbys);
+  app.add_flag("--without-guard", options.without_guard,
+               "Old terms can change clusters: runs must fail")
+      ->needs(standbys);
+  app.add_flag("--damage-only", options.damage_only, "Without the invariants of the lease itself")
+      ->needs(standbys);
   app.add_flag("--undisturbed", options.undisturbed, "Without faults: how fast whole runs are");
   app.add_flag("--history", options.history, "The history of each run, however it ends");
   CLI11_PARSE(app, argc, argv);

@@ -212,7 +212,7 @@ void Simulation::FollowSuggestion(bool gives_up) {
       if (!chosen || (gives_up && request == rollout::Request::kAbort)) chosen = request;
     }
   }
-  if (chosen) return Active().Ask(*chosen);
+  if (chosen) return Command(*chosen);
   if (rollout.phase == Phase::kPaused) {
     promises_.Violated("dead end: paused, and no command is suggested: " + rollout.reason);
   }
@@ -244,7 +244,7 @@ void Simulation::OperatorLooks() {
 }
 
 Outcome Simulation::Run() {
-  first_.Start();
+  scenario_.standbys.controllers > 0 ? StartStandbys() : first_.Start();
   Plan();
   for (int i = 0; i < scenario_.members; ++i) network_.Connect(i);
   if (scenario_.undo > 0) RunOutward();
@@ -257,7 +257,7 @@ Outcome Simulation::Run() {
   // After the end the world runs on until it is calm and what was started has come up.
   std::optional<Time> until;
   while (promises_.violation().empty() && !schedule_.empty()) {
-    if (Ended() && (calm_ || scenario_.faults.empty()) && !until) {
+    if (Ended() && (calm_ || !HasFaults()) && !until) {
       until = schedule_.now() + Millis(180'000);
     }
     if (!Ended()) until.reset();  // the other controller is in charge now
@@ -266,13 +266,14 @@ Outcome Simulation::Run() {
       const Phase reached = scenario_.undo > 0 ? Phase::kRolledBack : Phase::kSucceeded;
       if (Active().rollout().phase == reached) CheckSuccess();
     }
-    if (until && (schedule_.now() > *until || scenario_.faults.empty())) break;
-    if (++events > kMaxEvents || schedule_.now() - begun_ > kEnd) {
+    if (until && (schedule_.now() > *until || !HasFaults())) break;
+    if (++events > kMaxEvents * (group_ ? 2 : 1) || schedule_.now() - begun_ > kEnd) {
       promises_.Violated(
           "the rollout does not come to an end: " + Name(Active().rollout().phase) +
           (Active().rollout().wait ? ", waits for " + Active().rollout().wait->reason : ""));
     }
     schedule_.RunNext();
+    if (group_) AfterEventWithStandbys();
   }
   if (promises_.violation().empty()) CheckEnd();
   outcome_.violation = promises_.violation();
@@ -288,6 +289,7 @@ Outcome Simulation::Run() {
   }
   outcome_.commits = first_.store().commits() - commits_before_;
   outcome_.actions = first_.actions() - actions_before_;
+  if (group_) outcome_.lease = group_->world().counts;
   outcome_.took = schedule_.elapsed();
   for (size_t i = 0; i < agents_.size(); ++i) {
     const int before = writes_before_.empty() ? 0 : writes_before_[i];
@@ -305,16 +307,9 @@ Outcome Simulate(const Scenario& scenario, bool with_history) {
 
 Scenario Shorten(const Scenario& scenario) {
   Scenario shortest = scenario;
-  for (size_t i = 0; i < shortest.faults.size();) {
-    Scenario shorter = shortest;
-    shorter.faults.erase(shorter.faults.begin() + static_cast<std::ptrdiff_t>(i));
-    if (Simulate(shorter).violation.empty()) {
-      ++i;
-    } else {
-      shortest = std::move(shorter);
-      i = 0;
-    }
-  }
+  const auto fails = [](const Scenario& shorter) { return !Simulate(shorter).violation.empty(); };
+  ShortenList(shortest, shortest.faults, fails);
+  ShortenList(shortest, shortest.standbys.faults, fails);
   return shortest;
 }
 

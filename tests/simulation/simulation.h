@@ -3,11 +3,13 @@
 #ifndef DROVER_TESTS_SIMULATION_SIMULATION_H_
 #define DROVER_TESTS_SIMULATION_SIMULATION_H_
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
 #include "controller/rollout/rollout.h"
 #include "tests/simulation/scenario.h"
+#include "tests/simulation/standbys/database.h"
 
 namespace drover::simulation {
 
@@ -31,10 +33,26 @@ struct Outcome {
   std::vector<std::string> members_at;  // version that each node ended at
   std::vector<HostChanges> changes;     // by verbs, a host
   std::vector<std::string> history;     // where it was asked for
+  LeaseCounts lease;                    // with standbys
 };
 
 // The same scenario gives the same outcome.
 Outcome Simulate(const Scenario& scenario, bool with_history = false);
+
+// Removes from `list`, a part of `scenario`, whatever `fails` does not need to stay true.
+template <typename AnyScenario, typename Item, typename Fails>
+void ShortenList(const AnyScenario& scenario, std::vector<Item>& list, Fails fails) {
+  for (size_t i = 0; i < list.size();) {
+    const std::vector<Item> before = list;
+    list.erase(list.begin() + static_cast<std::ptrdiff_t>(i));
+    if (fails(scenario)) {
+      i = 0;
+    } else {
+      list = before;
+      ++i;
+    }
+  }
+}
 
 // The scenario with as few faults as still break a promise; `scenario` breaks one.
 Scenario Shorten(const Scenario& scenario);

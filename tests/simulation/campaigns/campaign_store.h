@@ -24,6 +24,7 @@ class SimCampaignStore final : public store::CampaignStore {
   void DieBeforeCommit(int n) { die_before_.insert(n); }
   void DieAfterCommit(int n) { die_after_.insert(n); }
   void SetFull(bool full) { full_ = full; }
+  void UseFrom(ControllerMachine* machine) { machine_ = machine; }
   // The newest state that is durable; its id is empty before there is one.
   const campaign::Campaign& committed() const { return committed_; }
 
@@ -33,9 +34,13 @@ class SimCampaignStore final : public store::CampaignStore {
     ++commits_;
     if (die_before_.contains(commits_)) throw ControllerDied{};
     if (full_) return MakeStatus(StatusCode::kResourceExhausted, "database or disk is full");
-    DROVER_RETURN_IF_ERROR(inner_.CommitCampaign(next, at, records, new_records));
-    committed_ = *next;
-    on_commit_(committed_);
+    const auto write = [&] { return Write(next, at, records, new_records); };
+    const auto detach = [&]() -> ControllerMachine::Write {
+      return [this, copy = *next, at, records]() mutable {
+        return Write(&copy, at, records, nullptr);
+      };
+    };
+    DROVER_RETURN_IF_ERROR(machine_ == nullptr ? write() : machine_->Commit(write, detach));
     if (die_after_.contains(commits_)) throw ControllerDied{};
     return OkStatus();
   }
@@ -43,6 +48,7 @@ class SimCampaignStore final : public store::CampaignStore {
     return inner_.LoadCampaign(id);
   }
   StatusOr<std::vector<campaign::Campaign>> LoadUnfinishedCampaigns() override {
+    if (machine_ != nullptr) DROVER_RETURN_IF_ERROR(machine_->CheckReadable());
     return inner_.LoadUnfinishedCampaigns();
   }
   StatusOr<std::vector<campaign::Campaign>> ListCampaigns(size_t limit) override {
@@ -50,8 +56,17 @@ class SimCampaignStore final : public store::CampaignStore {
   }
 
  private:
+  Status Write(campaign::Campaign* next, Time at, const std::vector<rollout::Record>& records,
+               std::vector<store::StoredRecord>* new_records) {
+    DROVER_RETURN_IF_ERROR(inner_.CommitCampaign(next, at, records, new_records));
+    committed_ = *next;
+    on_commit_(committed_);
+    return OkStatus();
+  }
+
   store::CampaignStore& inner_;
   const std::function<void(const campaign::Campaign&)> on_commit_;
+  ControllerMachine* machine_ = nullptr;
   int commits_ = 0;
   bool full_ = false;
   std::set<int> die_before_, die_after_;

@@ -52,19 +52,22 @@ Millis LatencyOf(const campaign::Action& action, Random& random) {
 // The process as one cluster and its hosts see it.
 class FleetController::Port final : public SimReach {
  public:
-  Port(FleetController& process, Site& site)
-      : SimReach("controller", site.around()), process_(process), site_(site) {}
+  Port(FleetController& process, Site& site, const rollout::Rollout& newest)
+      : SimReach("controller", site.around()), process_(process), site_(site), rollout_(newest) {}
 
   bool alive() const override { return process_.alive(); }
   uint64_t epoch() const override { return process_.epoch_; }
-  void OnFenced() override { around_.promises.Violated("the only controller is fenced"); }
+  void OnFenced() override {
+    if (machine_ != nullptr) return machine_->OnFenced();
+    around_.promises.Violated("the only controller is fenced");
+  }
+  void RunOn(ControllerMachine& machine) { machine_ = &machine; }
   bool IsConnected() const {
     return std::all_of(around_.hosts.begin(), around_.hosts.end(), [this](const auto& host) {
       return around_.network.IsConnected(this, host->index());
     });
   }
 
-  void SetRollout(const rollout::Rollout& rollout) { rollout_ = rollout; }
   const rollout::Rollout& rollout() const override { return rollout_; }
   using SimReach::Act;
 
@@ -74,7 +77,7 @@ class FleetController::Port final : public SimReach {
 
   FleetController& process_;
   const Site& site_;
-  rollout::Rollout rollout_;
+  const rollout::Rollout& rollout_;
 };
 
 struct FleetController::Life {
@@ -128,19 +131,37 @@ void FleetController::Port::Give(rollout::EventBody body, std::function<void()> 
 FleetController::FleetController(const World& world, store::Store& store)
     : world_(world),
       epochs_(store),
-      rollouts_(store, [this](const rollout::Rollout& rollout) { OnCommitted(rollout); }),
-      campaigns_(store, [this](const auto& campaign) { OnCommitted(campaign); }) {
+      shared_(std::make_shared<Shared>(
+          Shared{SimStore(store, [this](const rollout::Rollout& rollout) { OnCommitted(rollout); }),
+                 SimCampaignStore(store, [this](const auto& campaign) { OnCommitted(campaign); }),
+                 std::vector<rollout::Rollout>(world.sites.size())})) {
   for (const auto& site : world_.sites) {
-    ports_.push_back(std::make_unique<Port>(*this, *site));
+    ports_.push_back(std::make_unique<Port>(*this, *site, shared_->newest[ports_.size()]));
     for (const auto& host : site->around().hosts) {
       site->network().Point(host->index(), ports_.back().get());
     }
   }
 }
 
+FleetController::FleetController(FleetController* first)
+    : world_(first->world_), epochs_(first->epochs_), shared_(first->shared_) {
+  for (const auto& site : world_.sites) {
+    ports_.push_back(std::make_unique<Port>(*this, *site, shared_->newest[ports_.size()]));
+  }
+}
+
 FleetController::~FleetController() = default;
 
+ControllerPort* FleetController::port(size_t site) { return ports_[site].get(); }
+
+void FleetController::RunOn(ControllerMachine& machine) {
+  machine_ = &machine;
+  for (const auto& each : ports_) each->RunOn(machine);
+}
+
 void FleetController::Guard(const std::function<void()>& work) {
+  rollouts_.UseFrom(machine_);
+  campaigns_.UseFrom(machine_);
   try {
     work();
   } catch (const ControllerDied&) {
@@ -150,8 +171,8 @@ void FleetController::Guard(const std::function<void()>& work) {
 
 void FleetController::Start() {
   if (life_ != nullptr) return;
-  const auto epoch =
-      epochs_.NextEpoch(static_cast<uint64_t>(ToUnixMillis(world_.schedule.now()) / 100));
+  const auto epoch = TakeEpoch(epochs_, machine_, world_.schedule.now());
+  if (!epoch.ok() && machine_ != nullptr) return machine_->Crash();
   if (!epoch.ok()) return world_.judge.Violated("no epoch: " + epoch.status().ToString());
   epoch_ = *epoch;
   ++lives_;
@@ -167,15 +188,19 @@ void FleetController::Start() {
   });
 }
 
+void FleetController::EndTerm(bool silently) {
+  life_.reset();
+  if (machine_ == nullptr || machine_->has_newest_term()) world_.gates.OnController(false);
+  ++lives_;
+  if (silently) return OnFrozen();
+  for (size_t i = 0; i < ports_.size(); ++i) world_.sites[i]->network().OnControllerDied(port(i));
+}
+
 void FleetController::Die(Millis downtime) {
+  if (machine_ != nullptr) return machine_->Crash(downtime);
   if (life_ == nullptr) return;
   world_.tell("the controller dies");
-  life_.reset();
-  world_.gates.OnController(false);
-  ++lives_;
-  for (size_t i = 0; i < ports_.size(); ++i) {
-    world_.sites[i]->network().OnControllerDied(ports_[i].get());
-  }
+  EndTerm(false);
   world_.schedule.After(downtime + world_.random.Between(200, 4'000), [this] { Start(); });
 }
 
@@ -198,6 +223,7 @@ void FleetController::Drain(Queue queue) {
   Guard([this, queue] {
     std::deque<Given>& waiting = (*life_).*queue;
     while (!waiting.empty()) {
+      if (Frozen()) return machine_->Run([this, queue] { Drain(queue); });
       const Given next = waiting.front();
       const Status status = next.give();
       const bool done = status.ok() || status.code() == StatusCode::kNotFound;
@@ -226,18 +252,18 @@ const rollout::Rollout& FleetController::rollout(int site) const {
 }
 
 void FleetController::OnCommitted(const campaign::Campaign& campaign) {
-  if (on_commit_) std::exchange(on_commit_, nullptr)();
+  if (shared_->on_commit) std::exchange(shared_->on_commit, nullptr)();
   world_.judge.OnCampaign(campaign);
   world_.gates.OnCampaign(campaign);
 }
 
 void FleetController::OnCommitted(const rollout::Rollout& rollout) {
-  if (on_commit_) std::exchange(on_commit_, nullptr)();
+  if (shared_->on_commit) std::exchange(shared_->on_commit, nullptr)();
   const auto site = static_cast<size_t>(SiteOf(rollout.plan->request.cluster));
   if (ports_[site]->rollout().id != rollout.id) {
     world_.sites[site]->OnRollout(rollout.plan->ChangesImages() ? rollout.plan->Target() : "");
   }
-  ports_[site]->SetRollout(rollout);
+  shared_->newest[site] = rollout;
   world_.sites[site]->promises().OnCommitted(rollout);
   world_.judge.OnRollout(static_cast<int>(site), rollout);
   world_.gates.OnRollout(site, rollout);
@@ -251,13 +277,13 @@ void FleetController::Tell(const std::vector<store::StoredRecord>& records) cons
 }
 
 void FleetController::Perform(const rollout::Rollout& rollout, const rollout::Outstanding& action) {
-  ++actions_;
-  if (die_before_.contains(actions_)) throw ControllerDied{};
+  const int count = ++shared_->actions;
+  if (shared_->die_before.contains(count)) throw ControllerDied{};
   const auto site = static_cast<size_t>(SiteOf(rollout.plan->request.cluster));
   world_.sites[site]->promises().OnAction(ports_[site]->rollout(), action);
   world_.gates.OnAction(site, *rollout.plan, action);
   ports_[site]->Act(action);
-  if (die_after_.contains(actions_)) throw ControllerDied{};
+  if (shared_->die_after.contains(count)) throw ControllerDied{};
 }
 
 // As LiveCampaigns subscribes to it.
@@ -295,6 +321,7 @@ void FleetController::PerformCampaign(const campaign::Campaign& campaign,
 }
 
 void FleetController::Work(const campaign::Campaign& campaign, const campaign::Action& action) {
+  if (Frozen()) return machine_->Run([this, campaign, action] { Work(campaign, action); });
   const auto* plan = std::get_if<campaign::PlanCluster>(&action);
   const bool waits = plan != nullptr && world_.schedule.now() < life_->agents_are_back &&
                      !ports_[plan->cluster]->IsConnected();
@@ -335,16 +362,16 @@ rollout::World FleetController::Look(const std::string& cluster) {
 }
 
 void FleetController::Begin(const campaign::Campaign& campaign) {
-  if (life_ == nullptr) return;
+  if (!Answers()) return;
   Guard([&] { life_->campaigns.Start(campaign, kStarter, world_.schedule.now()).IgnoreError(); });
 }
 
 void FleetController::Ask(const campaign::Asked& asked) {
-  if (life_ == nullptr || this->campaign().id.empty()) return;
+  if (!Answers() || this->campaign().id.empty()) return;
   const auto active = life_->campaigns.active().find(this->campaign().id);
   if (active == life_->campaigns.active().end()) return;
   if (!campaign::CanAsk(active->second, asked).ok()) return;
-  on_commit_ = [&] {
+  shared_->on_commit = [this, asked] {
     world_.judge.OnAsked(asked);
     world_.gates.OnAsked(asked);
   };
@@ -360,18 +387,18 @@ void FleetController::Ask(const campaign::Asked& asked) {
             })
         .IgnoreError();
   });
-  on_commit_ = nullptr;
+  shared_->on_commit = nullptr;
 }
 
 void FleetController::AskRollout(int site, rollout::Request request, bool only_answers) {
-  if (life_ == nullptr || rollout(site).id.str().empty()) return;
+  if (!Answers() || rollout(site).id.str().empty()) return;
   // As the control API does.
   const bool resumes =
       request == rollout::Request::kResume || request == rollout::Request::kApprove;
   if (resumes && !driver::MayResume(rollout(site), world_.schedule.now()).ok()) return;
   rollout::Asked asked{request, "operator", ""};
   asked.only_answers = only_answers;
-  on_commit_ = [&] {
+  shared_->on_commit = [this, site, asked] {
     // A paused rollout keeps its place in the campaign, unless it has failed or was left behind.
     const auto i = static_cast<size_t>(site);
     const bool has_place = !campaign().id.empty() &&
@@ -383,13 +410,13 @@ void FleetController::AskRollout(int site, rollout::Request request, bool only_a
   };
   const std::string id = rollout(site).id.str();
   Guard([&] { life_->coordinator.Ask(id, asked).IgnoreError(); });
-  on_commit_ = nullptr;
+  shared_->on_commit = nullptr;
 }
 
 void FleetController::StartOther(int site, rollout::PlanRequest request) {
   request.cluster = SiteName(site);
   request.accept_downtime = request.accept_no_return = true;
-  if (life_ == nullptr || !life_->coordinator.CheckIdle(request.cluster).ok()) return;
+  if (!Answers() || !life_->coordinator.CheckIdle(request.cluster).ok()) return;
   Guard([&] {
     const auto plan = life_->coordinator.CreatePlan(request, "operator");
     driver::Refusal refusal;

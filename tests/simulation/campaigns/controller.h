@@ -20,7 +20,7 @@
 
 namespace drover::simulation {
 
-class FleetController final : public driver::Effects {
+class FleetController final : public driver::Effects, public TermWork {
  public:
   struct World {
     Schedule& schedule;
@@ -34,7 +34,18 @@ class FleetController final : public driver::Effects {
   };
   // All outlive it.
   FleetController(const World& world, store::Store& store);
+  // Shares the store of `first`, and its count of actions.
+  explicit FleetController(FleetController* first);
   ~FleetController() override;
+
+  // From now on it runs only while that machine leads.
+  void RunOn(ControllerMachine& machine);
+  void BeginTerm() override;
+  void EndTerm(bool silently) override;
+  void OnFrozen() override;
+  ControllerPort* port(size_t site);
+  // A write that arrives late still reports the command that caused it.
+  ControllerMachine::Write WithCommand(ControllerMachine::Write write) const;
 
   // Begins a process; it recovers what the store holds.
   void Start();
@@ -42,8 +53,8 @@ class FleetController final : public driver::Effects {
   void Die(Millis downtime = {});
   bool alive() const { return life_ != nullptr; }
   void SetFull(bool full);
-  void DieBeforeAction(int n) { die_before_.insert(n); }
-  void DieAfterAction(int n) { die_after_.insert(n); }
+  void DieBeforeAction(int n) { shared_->die_before.insert(n); }
+  void DieAfterAction(int n) { shared_->die_after.insert(n); }
   SimStore& rollouts() { return rollouts_; }
   SimCampaignStore& campaigns() { return campaigns_; }
 
@@ -63,12 +74,23 @@ class FleetController final : public driver::Effects {
  private:
   class Port;
   struct Life;
+  struct Shared {
+    SimStore rollouts;
+    SimCampaignStore campaigns;
+    std::vector<rollout::Rollout> newest;  // by site
+    int actions = 0;
+    std::set<int> die_before = {}, die_after = {};
+    // Reports the command that is being handled to the checkers, if it is committed.
+    std::function<void()> on_commit = {};
+  };
   struct Given {
     std::function<Status()> give;
     std::function<void()> then;
   };
   using Queue = std::deque<Given> Life::*;
 
+  bool Frozen() const { return machine_ != nullptr && machine_->frozen(); }
+  bool Answers() const { return alive() && !Frozen(); }
   // Runs `work`, in which the process may die.
   void Guard(const std::function<void()>& work);
   // As driver::EventIntake: where the commit fails the event is given again, and none overtakes
@@ -87,16 +109,14 @@ class FleetController final : public driver::Effects {
 
   World world_;
   store::EpochStore& epochs_;
-  SimStore rollouts_;
-  SimCampaignStore campaigns_;
+  const std::shared_ptr<Shared> shared_;
+  SimStore& rollouts_ = shared_->rollouts;
+  SimCampaignStore& campaigns_ = shared_->campaigns;
+  ControllerMachine* machine_ = nullptr;      // null: the only controller
   std::vector<std::unique_ptr<Port>> ports_;  // like the sites
   std::unique_ptr<Life> life_;
   uint64_t epoch_ = 0;
   uint64_t lives_ = 0;
-  int actions_ = 0;
-  // Reports the command that is being handled to the checkers, if it is committed.
-  std::function<void()> on_commit_;
-  std::set<int> die_before_, die_after_;
 };
 
 }  // namespace drover::simulation

@@ -9,28 +9,28 @@ constexpr int kPatience = 30;  // calls of Act
 }  // namespace
 
 void CampaignOperator::Act() {
-  if (controller_.campaign().id.empty()) return;
+  if (leader_().campaign().id.empty()) return;
   for (int i = 0; i < static_cast<int>(sites_.size()); ++i) FixCluster(i);
-  if (!campaign::HasEnded(controller_.campaign().phase)) FixCampaign();
+  if (!campaign::HasEnded(leader_().campaign().phase)) FixCampaign();
 }
 
 void CampaignOperator::FixCampaign() {
-  const campaign::Campaign now = controller_.campaign();
+  const campaign::Campaign now = leader_().campaign();
   campaign::Asked asked{campaign::Request::kApprove, "operator"};
-  controller_.Ask(asked);
+  leader_().Ask(asked);
   if (now.phase != campaign::Phase::kStopped && now.phase != campaign::Phase::kPaused) return;
   asked.request = campaign::Request::kResume;
   if (resumes_++ < kMaxResumes) {
     asked.retry = random_.Chance(60);
-    return controller_.Ask(asked);
+    return leader_().Ask(asked);
   }
   for (const campaign::ClusterState& cluster : now.clusters) {
     if (cluster.standing != campaign::Standing::kFailed) continue;
     asked.skip = cluster.name;
-    return controller_.Ask(asked);
+    return leader_().Ask(asked);
   }
   asked.request = campaign::Request::kAbort;
-  controller_.Ask(asked);
+  leader_().Ask(asked);
 }
 
 void CampaignOperator::FixCluster(int i) {
@@ -41,12 +41,12 @@ void CampaignOperator::FixCluster(int i) {
     site.around().tell("the operator starts the nodes that are down");
     site.StartByHand();
   }
-  const rollout::Rollout& rollout = controller_.rollout(i);
+  const rollout::Rollout& rollout = leader_().rollout(i);
   if (rollout.id.str().empty()) return;
   restoring_[i] = rollout.phase == rollout::Phase::kRestoring ? restoring_[i] + 1 : 0;
-  if (restoring_[i] > kPatience) controller_.AskRollout(i, rollout::Request::kAbort);
+  if (restoring_[i] > kPatience) leader_().AskRollout(i, rollout::Request::kAbort);
   paused_[i] = rollout.phase == rollout::Phase::kPaused ? paused_[i] + 1 : 0;
-  const campaign::Campaign& campaign = controller_.campaign();
+  const campaign::Campaign& campaign = leader_().campaign();
   if (campaign::HasEnded(campaign.phase) || paused_[i] == 0) return;
   const bool own = rollout.plan->created_by == kStarter;
   if (HasHold(rollout, kFailure) ||
@@ -54,7 +54,7 @@ void CampaignOperator::FixCluster(int i) {
     // The campaign may be waiting for this rollout to finish.
     const bool in_the_way = !own || campaign::Count(campaign, campaign::Standing::kBusy) > 0;
     if (paused_[i] > kPatience && in_the_way) {
-      controller_.AskRollout(i, rollout::Request::kAbort);
+      leader_().AskRollout(i, rollout::Request::kAbort);
     }
     return;
   }
@@ -63,7 +63,7 @@ void CampaignOperator::FixCluster(int i) {
   const rollout::Hold* const rule = FindHold(rollout, kRule);
   if (!own || HasHold(rollout, kOperator) || HasHold(rollout, kNoReturn) ||
       (rule != nullptr && !rule->denied_by.empty())) {
-    controller_.AskRollout(i, rollout::Request::kResume);
+    leader_().AskRollout(i, rollout::Request::kResume);
   }
 }
 

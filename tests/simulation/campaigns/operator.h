@@ -2,7 +2,9 @@
 #ifndef DROVER_TESTS_SIMULATION_CAMPAIGNS_OPERATOR_H_
 #define DROVER_TESTS_SIMULATION_CAMPAIGNS_OPERATOR_H_
 
+#include <functional>
 #include <map>
+#include <utility>
 
 #include "tests/simulation/campaigns/controller.h"
 
@@ -10,9 +12,9 @@ namespace drover::simulation {
 
 class CampaignOperator {
  public:
-  // All outlive it.
-  CampaignOperator(FleetController& controller, Sites& sites, Random& random)
-      : controller_(controller), sites_(sites), random_(random) {}
+  // `leader` returns the controller to ask. The others outlive it.
+  CampaignOperator(std::function<FleetController&()> leader, Sites& sites, Random& random)
+      : leader_(std::move(leader)), sites_(sites), random_(random) {}
 
   // Called at regular intervals.
   void Act();
@@ -21,7 +23,7 @@ class CampaignOperator {
   void FixCluster(int site);
   void FixCampaign();
 
-  FleetController& controller_;
+  const std::function<FleetController&()> leader_;
   Sites& sites_;
   Random& random_;
   int resumes_ = 0;

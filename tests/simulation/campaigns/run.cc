@@ -33,12 +33,17 @@ class CampaignRun {
         controller_({schedule_, random_, sites_, judge_, gates_,
                      [this](const std::string& line) { Tell(line); }, [this] { return Check(); }},
                     StoreFor({})),
-        operator_(controller_, sites_, random_) {}
+        operator_([this]() -> FleetController& { return Dialed(); }, sites_, random_) {}
 
   CampaignOutcome Run();
 
  private:
   Sites MakeSites();
+  void StartStandbys();
+  FleetController& Member(size_t index) { return index == 0 ? controller_ : *others_[index - 1]; }
+  FleetController& Newest() { return Member(group_ ? group_->Newest() : 0); }
+  // The one that an operator reaches.
+  FleetController& Dialed() { return Member(group_ ? group_->Dial().value_or(0) : 0); }
   void Tell(const std::string& line);
   std::string Check() const;
   campaign::Campaign Wanted() const;
@@ -66,6 +71,8 @@ class CampaignRun {
   CampaignJudge judge_;
   GateChecker gates_;
   FleetController controller_;
+  std::unique_ptr<ControllerGroup> group_;  // with standbys
+  std::vector<std::unique_ptr<FleetController>> others_;
   CampaignOperator operator_;
   Millis calm_at_{30'000};
   bool calm_ = false;
@@ -81,6 +88,25 @@ Sites CampaignRun::MakeSites() {
                                            [this](const std::string& line) { Tell(line); }));
   }
   return sites;
+}
+
+void CampaignRun::StartStandbys() {
+  group_ = std::make_unique<ControllerGroup>(LeaseWorld{
+      schedule_, random_, scenario_.standbys, [this](const std::string& line) { Tell(line); },
+      [this](const std::string& text) { judge_.Violated(text); }});
+  for (size_t i = 0; i < static_cast<size_t>(scenario_.standbys.controllers); ++i) {
+    if (i > 0) others_.push_back(std::make_unique<FleetController>(&controller_));
+    Member(i).RunOn(group_->Add(Member(i)));
+  }
+  for (size_t site = 0; site < sites_.size(); ++site) {
+    sites_[site]->network().FindControllerWith([this, site] {
+      const std::optional<size_t> leader = group_->Dial();
+      return leader ? Member(*leader).port(site) : nullptr;
+    });
+  }
+  group_->on_hold = [this](const auto& write) { return controller_.WithCommand(write); };
+  group_->Start();
+  calm_at_ = std::max(calm_at_, group_->ArmFaults());
 }
 
 void CampaignRun::Tell(const std::string& line) {
@@ -123,7 +149,7 @@ void CampaignRun::ScheduleFaults() {
     calm_at_ = std::max(calm_at_, move.at + Millis(1'000));
     schedule_.After(move.at, [this, move] {
       Tell("an operator asks");
-      controller_.Ask(move.asked);
+      Dialed().Ask(move.asked);
     });
   }
   for (const Incident& incident : scenario_.incidents) {
@@ -164,17 +190,17 @@ void CampaignRun::Arrange(const CampaignFault& fault) {
 void CampaignRun::Begin(const CampaignFault& fault) {
   switch (fault.fault.kind) {
     case FaultKind::kControllerDies:
-      return controller_.Die();
+      return Newest().Die();
     case FaultKind::kCommitsFail:
-      return controller_.SetFull(true);
+      return Newest().SetFull(true);
     case FaultKind::kPause:
-      return controller_.AskRollout(fault.site, rollout::Request::kPause);
+      return Dialed().AskRollout(fault.site, rollout::Request::kPause);
     case FaultKind::kResume:
-      return controller_.AskRollout(fault.site, rollout::Request::kResume);
+      return Dialed().AskRollout(fault.site, rollout::Request::kResume);
     case FaultKind::kAbort:
-      return controller_.AskRollout(fault.site, rollout::Request::kAbort);
+      return Dialed().AskRollout(fault.site, rollout::Request::kAbort);
     case FaultKind::kApprove:
-      return controller_.AskRollout(fault.site, rollout::Request::kApprove);
+      return Dialed().AskRollout(fault.site, rollout::Request::kApprove);
     default:
       return sites_[static_cast<size_t>(fault.site)]->Begin(fault.fault);
   }
@@ -190,26 +216,26 @@ void CampaignRun::Begin(const Incident& incident) {
       ++site.jobs;
       return schedule_.After(incident.lasts, [&site] { --site.jobs; });
     case kOtherRollout:
-      return controller_.StartOther(incident.site, Wanted().wanted);
+      return Dialed().StartOther(incident.site, Wanted().wanted);
     case kRed:
       site.Begin({FaultKind::kIndexRed});
       return schedule_.After(incident.lasts, [&site] { site.End({FaultKind::kIndexRed}); });
     case kControllerDown:
-      return controller_.Die(incident.lasts);
+      return Newest().Die(incident.lasts);
     case kPause:
-      return controller_.AskRollout(incident.site, rollout::Request::kPause);
+      return Dialed().AskRollout(incident.site, rollout::Request::kPause);
     case kResume:
-      return controller_.AskRollout(incident.site, rollout::Request::kResume);
+      return Dialed().AskRollout(incident.site, rollout::Request::kResume);
     case kApprove:
-      return controller_.AskRollout(incident.site, rollout::Request::kApprove, true);
+      return Dialed().AskRollout(incident.site, rollout::Request::kApprove, true);
     case kDeny:
-      return controller_.AskRollout(incident.site, rollout::Request::kDeny);
+      return Dialed().AskRollout(incident.site, rollout::Request::kDeny);
   }
 }
 
 void CampaignRun::End(const CampaignFault& fault) {
   Tell("ends: " + SiteName(fault.site) + " " + Describe(fault.fault));
-  if (fault.fault.kind == FaultKind::kCommitsFail) return controller_.SetFull(false);
+  if (fault.fault.kind == FaultKind::kCommitsFail) return Newest().SetFull(false);
   sites_[static_cast<size_t>(fault.site)]->End(fault.fault);
 }
 
@@ -220,7 +246,7 @@ void CampaignRun::Calm() {
 }
 
 void CampaignRun::OperatorStarts() {
-  if (campaign().id.empty()) controller_.Begin(Wanted());
+  if (campaign().id.empty()) Dialed().Begin(Wanted());
   if (campaign().id.empty()) schedule_.After(Millis(1'000), [this] { OperatorStarts(); });
 }
 
@@ -312,7 +338,7 @@ void CampaignRun::CheckEnd() {
 }
 
 CampaignOutcome CampaignRun::Run() {
-  controller_.Start();
+  scenario_.standbys.controllers > 0 ? StartStandbys() : controller_.Start();
   for (const auto& site : sites_) {
     for (const auto& host : site->around().hosts) site->network().Connect(host->index());
   }
@@ -333,6 +359,7 @@ CampaignOutcome CampaignRun::Run() {
   if (Violation().empty()) CheckEnd();
   outcome_.violation = Violation();
   outcome_.campaign = campaign();
+  if (group_) outcome_.lease = group_->world().counts;
   outcome_.took = schedule_.elapsed();
   bool left = !outcome_.violation.empty();
   for (int i = 0; i < static_cast<int>(sites_.size()); ++i) {
@@ -347,22 +374,14 @@ CampaignOutcome CampaignRun::Run() {
 
 // As few faults and moves as still break a promise.
 CampaignScenario Shorten(CampaignScenario shortest) {
-  const auto shorten = [&shortest](auto CampaignScenario::*list) {
-    for (size_t i = 0; i < (shortest.*list).size();) {
-      CampaignScenario shorter = shortest;
-      (shorter.*list).erase((shorter.*list).begin() + static_cast<std::ptrdiff_t>(i));
-      if (SimulateCampaign(shorter).violation.empty()) {
-        ++i;
-      } else {
-        shortest = std::move(shorter);
-        i = 0;
-      }
-    }
+  const auto fails = [](const auto& shorter) {
+    return !SimulateCampaign(shorter).violation.empty();
   };
-  shorten(&CampaignScenario::moves);
-  shorten(&CampaignScenario::faults);
-  shorten(&CampaignScenario::incidents);
-  shorten(&CampaignScenario::moves);
+  ShortenList(shortest, shortest.moves, fails);
+  ShortenList(shortest, shortest.faults, fails);
+  ShortenList(shortest, shortest.incidents, fails);
+  ShortenList(shortest, shortest.standbys.faults, fails);
+  ShortenList(shortest, shortest.moves, fails);
   return shortest;
 }
 

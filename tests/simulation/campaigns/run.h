@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tests/simulation/campaigns/scenario.h"
+#include "tests/simulation/standbys/database.h"
 
 namespace drover::simulation {
 
@@ -17,6 +18,7 @@ struct CampaignOutcome {
   int touched = 0;              // clusters of which a member was stopped
   Millis took{};                // virtual
   std::vector<std::string> history = {};
+  LeaseCounts lease = {};  // with standbys
 };
 
 // The same scenario gives the same outcome.

@@ -159,6 +159,23 @@ CampaignScenario MakeCampaignScenario(uint64_t seed) {
   return scenario;
 }
 
+void ChooseStandbys(CampaignScenario* scenario) {
+  Random random(scenario->seed * 0x5851f42d4c957f2dULL + 23);
+  scenario->standbys = DrawStandbys(random, static_cast<int>(scenario->sites.size()));
+  if (random.Chance(25)) {
+    scenario->faults.clear();
+    scenario->moves.clear();
+    scenario->incidents.clear();
+    return;
+  }
+  for (const LeaseFault& near : scenario->standbys.faults) {
+    if (near.trigger != LeaseFault::Trigger::kTime || !random.Chance(40)) continue;
+    scenario->moves.push_back(DrawMove(*scenario, random));
+    scenario->moves.back().at =
+        near.at + (random.Chance(50) ? Millis(1) : random.Between(-500, 15'000));
+  }
+}
+
 std::string Describe(const CampaignScenario& scenario) {
   std::string text = "seed " + std::to_string(scenario.seed) + ":";
   for (size_t i = 0; i < scenario.sites.size(); ++i) {
@@ -202,7 +219,7 @@ std::string Describe(const CampaignScenario& scenario) {
   for (const Move& move : scenario.moves) {
     text += "\n  an operator asks to " + DescribeAsked(move.asked) + " at " + Seconds(move.at);
   }
-  return text;
+  return text + Describe(scenario.standbys);
 }
 
 }  // namespace drover::simulation

@@ -61,10 +61,14 @@ struct CampaignScenario {
   std::vector<Incident> incidents;
   // A multi-hop upgrade of one named cluster, which waits at the point of no return.
   bool single = false;
+  StandbySetup standbys = {};
 };
 
 // The same seed, the same scenario.
 CampaignScenario MakeCampaignScenario(uint64_t seed);
+
+// Two or three controllers share the database, and have faults of their own.
+void ChooseStandbys(CampaignScenario* scenario);
 
 std::string SiteName(int site);  // "c1"
 // The version that every cluster runs at the end.
