@@ -17,7 +17,7 @@ drover_unity_group(drover_simulation scenario sim_controller sim_file sim_hooks 
 drover_unity_group(drover_simulation standbys/database standbys/group standbys/machine standbys/machine_lease standbys/setup
   run_standbys campaigns/controller_terms)
 drover_unity_group(drover_simulation_test campaigns_test crash_points_test external_files_test found_test hooks_test late_stop_test
-  promises_test)
+  promises_test standbys_test)
 drover_unity_group(common_base_test base/files_test base/selector_test base/status_test base/time_test base/time_zone_test
   base/executor_test base/words_test)
 drover_unity_group(common_crypto_test crypto/certificate_test crypto/hash_test crypto/join_token_test crypto/key_test

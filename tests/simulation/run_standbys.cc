@@ -48,7 +48,9 @@ void Simulation::Command(rollout::Request request) {
 
 void Simulation::AfterEventWithStandbys() {
   const rollout::Rollout& stored = first_.rollout();
-  if (told_paused_ && !HasHold(stored, rollout::PauseCause::kOperator) && !Ended()) {
+  const bool ends = Ended() || (stored.phase == rollout::Phase::kRestoring &&
+                                stored.after_restore != rollout::Phase::kPaused);
+  if (told_paused_ && !HasHold(stored, rollout::PauseCause::kOperator) && !ends) {
     promises_.Violated("the operator was told of a pause, and the rollout has no hold");
   }
   if (told_aborted_ && !IsAborting(stored)) {

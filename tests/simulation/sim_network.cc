@@ -72,7 +72,7 @@ void SimNetwork::OnControllerDied(const ControllerPort* controller) {
 void SimNetwork::OnControllerSilent(const ControllerPort* controller) {
   for (int host = 0; host < static_cast<int>(links_.size()); ++host) {
     if (link(host).connected != controller) continue;
-    schedule_.After(random_.Between(1'000, static_cast<int>(kKeepalive.count())),
+    schedule_.After(random_.Between(6'000, 11'000),
                     [this, host, controller, number = link(host).number] {
                       if (link(host).number == number && !controller->answers())
                         Break(host, Millis(0));

@@ -52,7 +52,8 @@ class SimNetwork {
 
   void OnAgentDied(int host) { Break(host, Millis(0)); }
   void OnControllerDied(const ControllerPort* controller);
-  // Each of its agents finds that out by keepalive, unless it answers again before.
+  // Each of its agents finds that out by the faster keepalive of a fleet with standbys, unless it
+  // answers again before.
   void OnControllerSilent(const ControllerPort* controller);
 
   void SetLink(int host, bool up);

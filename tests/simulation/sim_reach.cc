@@ -9,6 +9,8 @@ namespace {
 using rollout::EventBody;
 
 constexpr Millis kSnapshotPoll{500};
+// After the start of a term, as in Gateway::AwaitFirstConnection.
+constexpr Millis kTunnelWaits{4'500};
 
 }  // namespace
 
@@ -35,6 +37,12 @@ void SimReach::Transmit(SimRest::Call call, SimRest::Reply reply) {
     return around_.network.IsConnected(this, host->index()) && host->Container().state == "running";
   });
   const auto failed = call.failed;
+  if (found == around_.hosts.end() && machine_ != nullptr &&
+      around_.schedule.now() < machine_->term_began() + kTunnelWaits) {
+    return around_.schedule.After(kSnapshotPoll, [this, call, reply, life = current_life()] {
+      if (life == current_life()) SendRest(call, reply);
+    });
+  }
   if (found == around_.hosts.end()) {
     return around_.schedule.After(Millis(5), [failed, reply] { reply(failed("no tunnel")); });
   }

@@ -20,6 +20,7 @@ struct Options {
   bool campaigns = false, hosts = false, undisturbed = false, history = false, hooks = false;
   bool standbys = false, lost_commits = false, without_fence = false, without_guard = false;
   bool damage_only = false;
+  int controllers = 0;
 };
 
 // What one seed came to.
@@ -31,7 +32,8 @@ struct End {
   LeaseCounts lease = {};
 };
 
-void Weaken(const Options& options, StandbySetup* setup) {
+void Adjust(const Options& options, StandbySetup* setup) {
+  if (options.controllers > 0) setup->controllers = options.controllers;
   setup->fence = !options.without_fence;
   setup->guard = !options.without_guard;
   setup->checks_terms = !options.damage_only;
@@ -46,7 +48,7 @@ End RunRollout(uint64_t seed, const Options& options, bool reports) {
   if (options.hooks) ChooseHooks(&scenario);
   if (options.standbys) ChooseStandbys(&scenario);
   if (options.lost_commits) ChooseLostCommits(&scenario);
-  Weaken(options, &scenario.standbys);
+  Adjust(options, &scenario.standbys);
   const Outcome outcome = Simulate(scenario, options.history);
   End end{Name(outcome.phase), outcome.violation, outcome.touched, outcome.history, "",
           outcome.lease};
@@ -63,7 +65,7 @@ End RunCampaign(uint64_t seed, const Options& options, bool reports) {
     scenario.no_for = Millis(0);
   }
   if (options.standbys) ChooseStandbys(&scenario);
-  Weaken(options, &scenario.standbys);
+  Adjust(options, &scenario.standbys);
   const CampaignOutcome outcome = SimulateCampaign(scenario, options.history);
   End end{Name(outcome.campaign.phase),
           outcome.violation,
@@ -133,6 +135,9 @@ int main(int argc, char** argv) {
   auto* standbys =
       app.add_flag("--standbys", options.standbys, "Two or three controllers share a database")
           ->excludes(hosts);
+  app.add_option("--controllers", options.controllers, "Exactly this many, even one")
+      ->needs(standbys)
+      ->check(CLI::Range(1, 3));
   app.add_flag("--lost-commits", options.lost_commits, "The database forgets its last commits")
       ->needs(standbys)
       ->excludes(campaigns);

@@ -185,7 +185,9 @@ void Simulation::Calm() {
 
 // An operator looks whether the hosts are there before the upgrade is started; some do not.
 bool Simulation::OperatorWaits() {
-  if (scenario_.seed % 4 == 1 || schedule_.now() - begun_ > kPatience) return false;
+  // A start without its agents is refused, and a run with lease faults alone must succeed.
+  const bool must = group_ && scenario_.faults.empty();
+  if (!must && (scenario_.seed % 4 == 1 || schedule_.now() - begun_ > kPatience)) return false;
   for (const auto& each : hosts_) {
     if (!network_.IsConnected(&Active(), each->index())) return true;
   }

@@ -323,8 +323,11 @@ void FleetController::PerformCampaign(const campaign::Campaign& campaign,
 void FleetController::Work(const campaign::Campaign& campaign, const campaign::Action& action) {
   if (Frozen()) return machine_->Run([this, campaign, action] { Work(campaign, action); });
   const auto* plan = std::get_if<campaign::PlanCluster>(&action);
-  const bool waits = plan != nullptr && world_.schedule.now() < life_->agents_are_back &&
-                     !ports_[plan->cluster]->IsConnected();
+  const auto is_away = [](const auto& each) { return !each->IsConnected(); };
+  const bool starts = machine_ != nullptr && std::holds_alternative<campaign::StartRollout>(action);
+  const bool waits = world_.schedule.now() < life_->agents_are_back &&
+                     (plan != nullptr ? is_away(ports_[plan->cluster])
+                                      : starts && std::ranges::any_of(ports_, is_away));
   if (waits) {
     return world_.schedule.After(kReconnectLook, [this, life = lives_, campaign, action] {
       if (life == lives_) Work(campaign, action);

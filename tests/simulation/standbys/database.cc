@@ -56,10 +56,4 @@ store::Leadership SimDatabase::Claim(const store::Leadership& next) {
   return row_;
 }
 
-bool SimDatabase::HasStandby(const std::string& leader, Millis max_age) const {
-  return std::ranges::any_of(announced_at_, [&](const auto& entry) {
-    return entry.first != leader && entry.second > world_.schedule.now() - max_age;
-  });
-}
-
 }  // namespace drover::simulation

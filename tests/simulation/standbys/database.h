@@ -63,9 +63,6 @@ class SimDatabase {
   bool Take(const store::Leadership& seen, const store::Leadership& next);
   store::Leadership Claim(const store::Leadership& next);
 
-  void Announce(const std::string& holder) { announced_at_[holder] = world_.schedule.now(); }
-  bool HasStandby(const std::string& leader, Millis max_age) const;
-
  private:
   LeaseWorld& world_;
   store::Leadership row_;
@@ -73,7 +70,6 @@ class SimDatabase {
   Time committed_at_;
   Time down_until_{}, flaky_until_{};
   int run_ = 0;
-  std::map<std::string, Time> announced_at_;
 };
 
 }  // namespace drover::simulation

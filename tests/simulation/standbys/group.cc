@@ -15,7 +15,7 @@ ControllerMachine& ControllerGroup::Add(TermWork& work) {
 void ControllerGroup::Start() {
   machines_.front()->StartProcess();
   for (size_t i = 1; i < machines_.size(); ++i) {
-    // Half of the time, two standbys poll at the same moments.
+    // Often, two standbys poll at the same moments.
     const Millis delay = world_.random.Chance(70) ? Millis(0) : world_.random.Between(1, 400);
     world_.schedule.After(delay, [this, i] { machines_[i]->StartProcess(); });
   }
@@ -31,7 +31,7 @@ Millis ControllerGroup::ArmFaults() {
     end = std::max(end, at + fault.lasts);
     world_.schedule.After(at, [this, fault] {
       const size_t others = machines_.size() - 1;
-      const size_t step = fault.of_standby ? 1 + world_.random.Next() % others : 0;
+      const size_t step = fault.of_standby && others > 0 ? 1 + world_.random.Next() % others : 0;
       Strike(fault, machines_[(Newest() + step) % machines_.size()].get());
     });
   }

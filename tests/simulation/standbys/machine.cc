@@ -38,7 +38,7 @@ void ControllerMachine::EndProcess(const std::string& why, Millis downtime, bool
   if (leads()) work_.EndTerm(silently);
   ++process_;
   leader_.reset();
-  running_ = frozen_ = connected_ = has_standbys_ = clock_lags_ = saw_loss_ = false;
+  running_ = frozen_ = connected_ = clock_lags_ = saw_loss_ = false;
   unsent_changes_ = 0;
   frozen_work_.clear();
   frozen_threads_.clear();

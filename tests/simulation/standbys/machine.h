@@ -43,6 +43,7 @@ class ControllerMachine {
   bool leads() const { return leader_.has_value(); }
   // Its last term; 0 if it had none.
   int64_t term() const { return term_; }
+  Time term_began() const { return term_began_; }
   bool has_newest_term() const { return term_ == database_.row().term; }
 
   // The work of a term calls these.
@@ -129,8 +130,7 @@ class ControllerMachine {
   bool saw_loss_ = false;
   std::optional<store::LeaderRules> leader_;
   uint64_t known_version_ = 0;
-  bool has_standbys_ = false;
-  Millis standbys_read_at_{};
+  Time term_began_{};
   store::WatchDecision watch_;
   int unsent_changes_ = 0;
 };

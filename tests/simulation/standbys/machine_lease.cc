@@ -118,10 +118,7 @@ void ControllerMachine::Poll() {
   read_at_ = Now();
   store::StandbyRules::Decision decision = standby_->OnRead(found_, read_at_);
   saw_loss_ = saw_loss_ || decision.lost_commits > 0;
-  if (!decision.take) {
-    database_.Announce(holder_);
-    return After<&ControllerMachine::Poll>(options_.poll_interval);
-  }
+  if (!decision.take) return After<&ControllerMachine::Poll>(options_.poll_interval);
   wanted_ = *std::move(decision.take);
   if (found_.term == 0) return Take();
   After<&ControllerMachine::Take>(AnswerDelay());
@@ -149,7 +146,7 @@ void ControllerMachine::Lead() {
   world_.tell(name_ + " leads in term " + std::to_string(term_));
   leader_.emplace(options_, wanted_, read_at_);
   known_version_ = database_.version();
-  standbys_read_at_ = Millis(0);
+  term_began_ = world_.schedule.now();
   noted_commits_ = 0;
   if (saw_loss_) ++world_.counts["losses reported"];
   After<&ControllerMachine::KeepLease>(options_.poll_interval);
@@ -160,10 +157,6 @@ void ControllerMachine::Lead() {
 void ControllerMachine::KeepLease() {
   if (connected_ && leader_->RenewalIsDue(Now())) {
     Transact(Purpose::kRenew, nullptr, nullptr).IgnoreError();
-  }
-  if (connected_ && Now() - standbys_read_at_ >= options_.renew_interval) {
-    standbys_read_at_ = Now();
-    if (CheckReadable().ok()) has_standbys_ = database_.HasStandby(holder_, options_.lease);
   }
   if (!connected_ && world_.schedule.now() >= blocked_until_) {
     noted_commits_ = leader_->confirmed().commits;
@@ -193,7 +186,7 @@ void ControllerMachine::Settle() {
 
 void ControllerMachine::Watch() {
   const Millis now = Now();
-  watch_ = store::WatchLease(leader_->Remaining(now), has_standbys_, now);
+  watch_ = store::WatchLease(leader_->Remaining(now), world_.setup.controllers > 1, now);
   if (watch_.restart) return Restart("the lease could not be renewed");
   After<&ControllerMachine::Watch>(store::kWatchInterval);
 }
