@@ -10,6 +10,24 @@
 namespace drover::driver {
 namespace {
 
+// An observation gets older than this while the database is down or the process is frozen. If the
+// repetitions are as old, the cluster is just slow.
+constexpr Millis kMaxObservationAge{5'000};
+constexpr int kMaxRepetitions = 2;
+
+bool MustBeginSoon(const rollout::Outstanding& action) {
+  const auto* start = std::get_if<rollout::StartOperation>(&action.action);
+  return start != nullptr && start->order.begin_by.has_value();
+}
+
+// The outstanding action with that ID, if there is one.
+std::vector<rollout::Outstanding> Asking(const rollout::Rollout& rollout,
+                                         const rollout::ActionId& id) {
+  const auto found = std::ranges::find(rollout.outstanding, id, &rollout::Outstanding::id);
+  if (found == rollout.outstanding.end()) return {};
+  return {*found};
+}
+
 // Progress changes what is shown, and nothing that must survive: it is not worth a commit.
 bool IsPassing(const rollout::Event& event, const rollout::Transition& transition) {
   if (!transition.records.empty() || !transition.actions.empty()) return false;
@@ -108,11 +126,31 @@ Status RolloutDriver::Handle(const RolloutId& id, const rollout::Event& event) {
   return OkStatus();
 }
 
+bool RolloutDriver::ObservesAgain(const rollout::Transition& transition,
+                                  const rollout::Event& event) {
+  const auto* seen = std::get_if<rollout::Observed>(&event.body);
+  if (seen == nullptr || event.at - seen->world.at <= kMaxObservationAge) return false;
+  const rollout::Rollout* before = Find(transition.next.id);
+  const auto repeated = repeated_.find(seen->id);
+  return before != nullptr && !Asking(*before, seen->id).empty() &&
+         (repeated == repeated_.end() || repeated->second < kMaxRepetitions) &&
+         std::ranges::any_of(transition.actions, MustBeginSoon);
+}
+
 Status RolloutDriver::Take(rollout::Transition transition, const rollout::Event& event) {
+  const auto* seen = std::get_if<rollout::Observed>(&event.body);
+  const bool again = seen != nullptr && ObservesAgain(transition, event);
+  if (again) {
+    transition.next = active_.at(transition.next.id);
+    transition.actions = Asking(transition.next, seen->id);
+    transition.records.clear();
+  }
   std::vector<store::StoredRecord> stored;
   if (!IsPassing(event, transition)) {
     DROVER_RETURN_IF_ERROR(store_.Commit(&transition.next, event.at, transition.records, &stored));
   }
+  if (again) ++repeated_[seen->id];
+  if (seen != nullptr && !again) repeated_.erase(seen->id);
   const RolloutId id = transition.next.id;
   const rollout::Rollout& now = active_[id] = std::move(transition.next);
   for (const rollout::Outstanding& action : transition.actions) effects_.Perform(now, action);

@@ -69,6 +69,8 @@ class RolloutDriver {
   void AbortOrphans(const rollout::DrainRequest& drain, Time now);
   Status AskDrain(const rollout::Rollout& target, const rollout::Event& event);
 
+  // If the transition gives an order on the strength of an old observation, observes again instead.
+  bool ObservesAgain(const rollout::Transition& transition, const rollout::Event& event);
   // Commits it, then acts.
   Status Take(rollout::Transition transition, const rollout::Event& event);
 
@@ -77,6 +79,7 @@ class RolloutDriver {
   Observer observer_;
   std::map<RolloutId, rollout::Rollout> active_, undoing_;
   ClusterLocks locks_;
+  std::map<rollout::ActionId, int> repeated_;  // observations, until one is used
 };
 
 }  // namespace drover::driver
