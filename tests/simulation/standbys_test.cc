@@ -53,7 +53,7 @@ TEST(Standbys, RolloutsKeepEveryInvariant) {
     for (const auto& [name, count] : outcome.lease) seen[name] += count;
   }
   for (const char* name : {"takeovers", "lost election", "fenced", "shut out", "guarded", "killed",
-                           "landed", "reconnects", "released", "woke replaced"}) {
+                           "landed", "reconnects", "released", "handed over", "woke replaced"}) {
     EXPECT_GE(seen[name], static_cast<int>(kStandbySeeds / 100)) << name;
   }
 }

@@ -20,7 +20,8 @@ ControllerMachine::ControllerMachine(ControllerGroup& group, std::string name, T
       work_(work),
       name_(std::move(name)),
       clock_speed_(98 + world_.random.Below(5)),
-      clock_offset_(world_.random.Between(100'000, 100'000'000)) {}
+      clock_offset_(world_.random.Between(100'000, 100'000'000)),
+      fit_(group.machines().empty() || world_.random.Chance(85)) {}
 
 Millis ControllerMachine::Now() const {
   return clock_offset_ + world_.schedule.elapsed() * clock_speed_ / 100;
@@ -38,6 +39,7 @@ void ControllerMachine::EndProcess(const std::string& why, Millis downtime, bool
   if (leads()) work_.EndTerm(silently);
   ++process_;
   leader_.reset();
+  successor_.clear();
   running_ = frozen_ = connected_ = clock_lags_ = saw_loss_ = false;
   unsent_changes_ = 0;
   frozen_work_.clear();
@@ -52,8 +54,9 @@ void ControllerMachine::Crash(Millis downtime) {
   if (running_) EndProcess("dies", downtime + world_.random.Between(200, 4'000));
 }
 
-void ControllerMachine::Restart(const std::string& why) {
+void ControllerMachine::Restart(const std::string& why, const std::string& successor) {
   EndProcess("restarts: " + why, world_.random.Between(20, 300));
+  successor_ = successor;
 }
 
 void ControllerMachine::OnFenced() {
@@ -75,7 +78,12 @@ void ControllerMachine::Suffer(const LeaseFault& fault) {
       lost_ = fault.kind == kMachineLost;
       ++boots_;
       return EndProcess("loses its machine", fault.lasts, true);
-    case kHandOver:
+    case kHandOver: {
+      const std::string successor = ControllerName(world_.random.Next() % group_.machines().size());
+      if (leads() && !frozen_ && successor != name_) Restart("it hands over", successor);
+      return;
+    }
+    case kStopped:
       if (!running_ || frozen_) return;
       if (leads() && Transact(Purpose::kRelease, nullptr, nullptr).ok())
         ++world_.counts["released"];

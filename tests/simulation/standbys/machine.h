@@ -73,7 +73,7 @@ class ControllerMachine {
   // machine.cc
   Millis Now() const;
   void EndProcess(const std::string& why, Millis downtime, bool silently = false);
-  void Restart(const std::string& why);
+  void Restart(const std::string& why, const std::string& successor = "");
   void Freeze(const LeaseFault& fault);
   void Wake();
   void AwaitGuard(const Task& send);
@@ -108,6 +108,7 @@ class ControllerMachine {
   // Of the machine.
   const int clock_speed_;  // in percent
   Millis clock_offset_;
+  const bool fit_;  // by its self-check
   int boots_ = 0;
   bool lost_ = false;
   Time cut_off_until_{};
@@ -120,7 +121,7 @@ class ControllerMachine {
   bool running_ = false, frozen_ = false, killable_ = true;
   bool clock_lags_ = false;  // it has stopped since the last renewal
   std::vector<Task> frozen_work_, frozen_threads_;
-  std::string holder_;
+  std::string holder_, successor_;
   bool connected_ = false;
   int server_run_ = 0;
   Time connected_at_{}, blocked_until_{};

@@ -111,13 +111,20 @@ void ControllerMachine::Poll() {
   // A standby that was frozen starts to count again.
   if (Now() - read_at_ > 2 * options_.poll_interval || clock_lags_) connected_at_ = now;
   clock_lags_ = false;
-  if (now - std::max(connected_at_, database_.committed_at()) > kLongestTakeover) {
+  if (now - std::max(connected_at_, database_.committed_at()) > kLongestTakeover * (fit_ ? 1 : 2)) {
     world_.TermViolated(name_ + " does not take over from a silent leader");
   }
   found_ = database_.row();
   read_at_ = Now();
-  store::StandbyRules::Decision decision = standby_->OnRead(found_, read_at_);
+  store::StandbyRules::Decision decision = standby_->OnRead(found_, read_at_, fit_);
   saw_loss_ = saw_loss_ || decision.lost_commits > 0;
+  if (const auto reserved = standby_->HandOver(found_, successor_)) {
+    const auto reserve = [this, seen = found_, next = *reserved] {
+      return database_.Take(seen, next);
+    };
+    if (Exchange(DrawFate(), {}, reserve) == true) ++world_.counts["handed over"];
+    decision.take.reset();
+  }
   if (!decision.take) return After<&ControllerMachine::Poll>(options_.poll_interval);
   wanted_ = *std::move(decision.take);
   if (found_.term == 0) return Take();

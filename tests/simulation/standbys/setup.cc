@@ -55,10 +55,10 @@ StandbySetup DrawStandbys(Random& random, int rollouts) {
 }
 
 std::string Describe(const LeaseFault& fault) {
-  constexpr std::array kNames = {"MachineLost",      "MachineReboots", "HandOver",   "Frozen",
-                                 "FrozenUnkillable", "Suspended",      "CutOff",     "DatabaseDown",
-                                 "DatabaseFlaky",    "CommitLost",     "AnswerLost", "CommitLate",
-                                 "CommitsForgotten"};
+  constexpr std::array kNames = {"MachineLost",  "MachineReboots",   "Stopped",    "HandOver",
+                                 "Frozen",       "FrozenUnkillable", "Suspended",  "CutOff",
+                                 "DatabaseDown", "DatabaseFlaky",    "CommitLost", "AnswerLost",
+                                 "CommitLate",   "CommitsForgotten"};
   constexpr std::array kTriggers = {" at ", " at commit ", " before change ", " before order "};
   std::string text = fault.of_standby ? "standby " : "";
   text += kNames.at(static_cast<size_t>(fault.kind));

@@ -15,7 +15,8 @@ struct LeaseFault {
   enum class Kind : uint8_t {
     kMachineLost,  // for good; the last machine only reboots
     kMachineReboots,
-    kHandOver,          // the service is stopped, and started again after `lasts`
+    kStopped,           // the service, which is started again after `lasts`
+    kHandOver,          // to a named controller, whatever its state
     kFrozen,            // the kernel timer may kill it
     kFrozenUnkillable,  // process 1 of a container
     kSuspended,         // a virtual machine whose clock stops too
