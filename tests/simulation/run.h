@@ -148,6 +148,8 @@ class Simulation {
   // Controllers that share the store of the first.
   std::unique_ptr<ControllerGroup> group_;
   std::vector<std::unique_ptr<SimController>> others_;
+  int pauses_ = 0;  // an operator may need several commands to end one
+  bool paused_ = false;
   bool told_paused_ = false, told_aborted_ = false, forgot_ = false;
   struct Replicated {
     store::Leadership row;

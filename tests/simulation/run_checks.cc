@@ -43,8 +43,8 @@ void Simulation::CheckUndisturbed() {
   const int pauses = (scenario_.waits_for_approval ? 1 : 0) +
                      (scenario_.pause_after_first && !one_batch ? 1 : 0) +
                      (scenario_.major && !scenario_.full_stop ? 1 : 0);
-  if (resumes_ != pauses) {
-    promises_.Violated("undisturbed and paused " + std::to_string(resumes_) + " times");
+  if (const int paused = group_ ? pauses_ : resumes_; paused != pauses) {
+    promises_.Violated("undisturbed and paused " + std::to_string(paused) + " times");
   }
   bool edited = false;
   for (const auto& each : hosts_) {

@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "controller/rollout/control.h"
 #include "tests/simulation/run.h"
@@ -48,6 +49,8 @@ void Simulation::Command(rollout::Request request) {
 
 void Simulation::AfterEventWithStandbys() {
   const rollout::Rollout& stored = first_.rollout();
+  const bool paused = stored.phase == rollout::Phase::kPaused && Begun();
+  if (!std::exchange(paused_, paused) && paused) ++pauses_;
   const bool ends = Ended() || (stored.phase == rollout::Phase::kRestoring &&
                                 stored.after_restore != rollout::Phase::kPaused);
   if (told_paused_ && !HasHold(stored, rollout::PauseCause::kOperator) && !ends) {

@@ -10,7 +10,8 @@ using rollout::EventBody;
 
 constexpr Millis kSnapshotPoll{500};
 // After the start of a term, as in Gateway::AwaitFirstConnection.
-constexpr Millis kTunnelWaits{4'500};
+constexpr Millis kTunnelWaits{15'500};
+constexpr Millis kTunnelRetry{200};
 
 }  // namespace
 
@@ -39,7 +40,7 @@ void SimReach::Transmit(SimRest::Call call, SimRest::Reply reply) {
   const auto failed = call.failed;
   if (found == around_.hosts.end() && machine_ != nullptr &&
       around_.schedule.now() < machine_->term_began() + kTunnelWaits) {
-    return around_.schedule.After(kSnapshotPoll, [this, call, reply, life = current_life()] {
+    return around_.schedule.After(kTunnelRetry, [this, call, reply, life = current_life()] {
       if (life == current_life()) SendRest(call, reply);
     });
   }
