@@ -169,6 +169,27 @@ class PostgresTest(unittest.TestCase):
         self.assertEqual([path.name for path in controller.data.iterdir()], ["lock"])
         self.assertFalse((self.home / "missing").exists())
 
+    def test_a_server_on_tcp_is_verified(self):
+        port = free_address().split(":")[1]
+        server = self.enterContext(Server())
+        for name in ("server", "other"):
+            subprocess.run([*server.prefix, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                            "-subj", "/CN=db.invalid", "-keyout", f"{name}.key", "-out", f"{name}.crt"],
+                           cwd=server.data, capture_output=True, check=True)
+        server.sql("CREATE DATABASE drover OWNER secured")
+        server.crash()
+        with (server.data / "postgresql.conf").open("a") as settings, (server.data / "pg_hba.conf").open("a") as access:
+            settings.write("listen_addresses = '127.0.0.1'\nssl = on\n")
+            access.write("hostssl all secured 127.0.0.1/32 scram-sha-256\n")
+        server.start(port)
+        controller = Controller(self, "first")
+        for host, ca, status, text in (("db.invalid", "other", 1, "certificate verify failed"), ("other.invalid", "server", 1, "does not match"),
+                                       ("db.invalid", "server", 0, "created an empty fleet")):
+            url = f"postgresql://secured@{host}:{port}/drover?hostaddr=127.0.0.1&sslmode=verify-full&sslrootcert={server.data}/{ca}.crt"
+            controller.configure(**self.database | {"url": url})
+            self.expect(controller.run("init"), status, text)
+        self.start_agent(controller.start())
+
     def test_libpq_is_loaded_only_for_postgresql(self):
         controller = Controller(self, "sqlite").start()
         self.assertNotIn("libpq", Path(f"/proc/{controller.process.pid}/maps").read_text())

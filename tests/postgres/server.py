@@ -72,11 +72,11 @@ class Server:
     def sql(self, statement, database="postgres"):
         return self.run("psql", "-XAtq", "-h", self.directory, "-U", "postgres", "-d", database, "-c", statement).stdout.strip()
 
-    def start(self):
+    def start(self, port="5432"):
         with (self.directory / "log").open("a") as log:
-            self.process = subprocess.Popen([*self.prefix, program("postgres"), "-D", self.data, "-k", self.directory],
+            self.process = subprocess.Popen([*self.prefix, program("postgres"), "-D", self.data, "-k", self.directory, "-p", port],
                                             cwd=self.directory, stdout=log, stderr=log, env={"PATH": os.environ["PATH"]})
-        wait_until(lambda: self.run("pg_isready", "-h", self.directory, check=False).returncode == 0, "PostgreSQL starts")
+        wait_until(lambda: self.run("pg_isready", "-h", self.directory, "-p", port, check=False).returncode == 0, "PostgreSQL starts")
 
     def crash(self):
         self.process.send_signal(signal.SIGQUIT)
