@@ -100,6 +100,7 @@ set(CPACK_RPM_SPEC_MORE_DEFINE "%define _build_id_links none\n%define _binary_pa
 set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION
     /usr/lib/systemd /usr/lib/systemd/system /usr/lib/sysusers.d /usr/lib/tmpfiles.d /usr/share/man /usr/share/man/man1)
 set(CPACK_RPM_CONTROLLER_PACKAGE_REQUIRES "systemd, ca-certificates, tzdata")
+set(CPACK_RPM_CONTROLLER_PACKAGE_SUGGESTS "libpq.so.5()(64bit)") # loaded only with the database setting
 set(CPACK_RPM_WEB_PACKAGE_REQUIRES "systemd, ca-certificates")
 
 set(CPACK_COMPONENT_CLI_DESCRIPTION
