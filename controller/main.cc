@@ -17,10 +17,12 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/base/build_version.h"
 #include "common/base/log.h"
 #include "common/base/notify.h"
+#include "common/rpc/addresses.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/limits.h"
 #include "common/rpc/set_up.h"
@@ -149,6 +151,16 @@ StatusOr<fleet::GatewayOptions> TakeEpoch(store::EpochStore& epochs, bool take_o
                                                          history.fenced_by + 1)));
   if (!take_over && !history.restored) options.previous_epoch = history.last;
   return options;
+}
+
+std::vector<std::string> HostsWithOlderAgents(fleet::Gateway& gateway) {
+  std::vector<std::string> names;
+  for (const rollout::HostView& host : gateway.Hosts()) {
+    if (host.connected && std::ranges::count(host.capabilities, rpc::kFollowsLeader) == 0) {
+      names.push_back(host.name);
+    }
+  }
+  return names;
 }
 
 // Everything that runs, in the order it is made; destroyed in the reverse.
@@ -301,7 +313,10 @@ Status Controller::Build() {
 
 Status Controller::Serve() {
   if (standby) {
-    standby->peers().SetJobs([this] { return coordinator->RunningJobs(); });
+    standby->peers().SetObstacles([this] {
+      return lifecycle::Peers::Obstacles{coordinator->RunningJobs(),
+                                         HostsWithOlderAgents(*gateway)};
+    });
     DROVER_RETURN_IF_ERROR(standby->front().Lead(gateway->service(), control->Services()));
     standby->peers().TellAgents([this](const auto& all) { gateway->SetControllers(all); });
     coordinator->Append({"controller.leads", "", "", config.agent_address + " leads", {}});

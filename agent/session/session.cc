@@ -9,6 +9,7 @@
 #include "agent/session/renewal.h"
 #include "common/base/log.h"
 #include "common/crypto/crypto.h"
+#include "common/rpc/addresses.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/limits.h"
 
@@ -222,6 +223,7 @@ bool Session::RenewIfDue(const std::shared_ptr<grpc::Channel>& channel,
 v1::Hello Session::MakeHello(const HostIdentity& identity) {
   v1::Hello hello;
   parts_.verbs->FillHello(&hello);
+  hello.add_capabilities(rpc::kFollowsLeader);
   hello.set_host_name(identity.host_name);
   hello.set_agent_version(options_.agent_version);
   hello.set_boot_id(options_.boot_id);

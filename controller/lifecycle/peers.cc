@@ -34,6 +34,20 @@ bool HasName(const pb::ControllerStatus& controller, const std::string& name) {
   return address == name || address.substr(0, address.rfind(':')) == name;
 }
 
+Status CheckObstacles(const Peers::Obstacles& obstacles) {
+  if (!obstacles.jobs.empty()) {
+    return FailedPrecondition("a hand-over would end " + Joined(obstacles.jobs, ", ") +
+                              ". Wait until that has finished, or add --force");
+  }
+  const std::vector<std::string>& hosts = obstacles.hosts_with_older_agents;
+  if (hosts.empty()) return OkStatus();
+  return FailedPrecondition(
+      "a hand-over would disconnect " + hosts.front() +
+      (hosts.size() > 1 ? " and " + std::to_string(hosts.size() - 1) + " more" : "") +
+      ": agents of older releases know only this controller. Upgrade drover-agent there, or add "
+      "--force");
+}
+
 }  // namespace
 
 Peers::Peers(const store::PostgresOptions& options, std::string own_address,
@@ -176,9 +190,8 @@ Status Peers::CheckSuccessor(const pb::ControllerStatus& standby) const {
 }
 
 StatusOr<std::string> Peers::ChooseSuccessor(const pb::HandOverRequest& request) {
-  if (const auto jobs = running_jobs_(); !jobs.empty() && !request.force()) {
-    return FailedPrecondition("a hand-over would end " + Joined(jobs, ", ") +
-                              ". Wait until that has finished, or add --force");
+  if (!request.force() && !AddressesForAgents().empty()) {
+    DROVER_RETURN_IF_ERROR(CheckObstacles(obstacles_()));
   }
   pb::GetControllerResponse described;
   Describe(&described);

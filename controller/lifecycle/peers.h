@@ -39,11 +39,14 @@ class Peers final : public jobs::Controllers {
   std::vector<std::string> AddressesForAgents();
 
   // For the leader. `tell_agents` gets AddressesForAgents now, and then repeatedly until it is
-  // replaced. `running_jobs` names what a hand-over would end.
+  // replaced.
   void TellAgents(std::function<void(const std::vector<std::string>&)> tell_agents);
-  void SetJobs(std::function<std::vector<std::string>()> running_jobs) {
-    running_jobs_ = std::move(running_jobs);
-  }
+  // What a hand-over would harm.
+  struct Obstacles {
+    std::vector<std::string> jobs;
+    std::vector<std::string> hosts_with_older_agents;
+  };
+  void SetObstacles(std::function<Obstacles()> obstacles) { obstacles_ = std::move(obstacles); }
   std::string Metrics();  // in Prometheus format
 
   std::string Addresses() override;
@@ -61,7 +64,7 @@ class Peers final : public jobs::Controllers {
   const std::string own_address_;
   const rpc::IdentityFiles identity_;
   const Restarter& restarter_;
-  std::function<std::vector<std::string>()> running_jobs_;  // set before the first call
+  std::function<Obstacles()> obstacles_;  // set before the first call
 
   // On thread_.
   store::Roster roster_;
