@@ -11,7 +11,7 @@ from bench_roll import BIN, HOME, HOSTS, NAME, ROOT, fresh_cluster, lab
 from bench_tunnel import compare, timed_upgrade
 
 sys.path.append(str(ROOT / "tests/postgres"))
-from server import Server, wait_until
+from server import Server, wait_until  # type: ignore[import]
 
 SQLITE, POSTGRES = "SQLite", "PostgreSQL"
 
@@ -40,7 +40,8 @@ def roll(way: str, log: TextIO) -> float:
         lab("drover", "up", "--bin", str(BIN), "--hosts", HOSTS, log=log)
         if (HOME / "drover/controller/drover.db").exists() != (way == SQLITE):
             sys.exit(f"bench: the lab's controller does not run on {way}")
-        return timed_upgrade(HOME / "clusters" / f"{NAME}.yaml", log)
+        seconds = timed_upgrade(HOME / "clusters" / f"{NAME}.yaml", log)
+    return seconds
 
 
 if __name__ == "__main__":

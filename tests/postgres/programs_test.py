@@ -183,7 +183,8 @@ class PostgresTest(unittest.TestCase):
             access.write("hostssl all secured 127.0.0.1/32 scram-sha-256\n")
         server.start(port)
         controller = Controller(self, "first")
-        for host, ca, status, text in (("db.invalid", "other", 1, "certificate verify failed"), ("other.invalid", "server", 1, "does not match"),
+        for host, ca, status, text in (("db.invalid", "other", 1, "certificate verify failed"),
+                                       ("other.invalid", "server", 1, "does not match"),
                                        ("db.invalid", "server", 0, "created an empty fleet")):
             url = f"postgresql://secured@{host}:{port}/drover?hostaddr=127.0.0.1&sslmode=verify-full&sslrootcert={server.data}/{ca}.crt"
             controller.configure(**self.database | {"url": url})
@@ -296,8 +297,8 @@ class PostgresTest(unittest.TestCase):
         wait_until(lambda: f'kind="controller_standby",severity="warning",cluster="",name="{second.address}"' in first.cli("metrics").stdout,
                    "the leader sees the standby")
         self.expect(first.cli("controller", "hand-over"), 1, "cannot lead: cluster logs")
-        job = self.enterContext(subprocess.Popen([BIN / "drover", "--address", f"unix://{second.home}/sock", "snapshot", "prove", "logs",
-                                                  "nightly"], env={}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        job = self.enterContext(subprocess.Popen([BIN / "drover", "--address", f"unix://{second.home}/sock", "snapshot", "prove",
+                                                  "logs", "nightly"], env={}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
         self.addCleanup(job.kill)
         wait_until(lambda: "would end a test restore of cluster logs" in first.cli("controller", "hand-over").stderr, "the job starts")
         self.expect(first.cli("controller", "hand-over", "--force"), 0, f"{second.address} leads")

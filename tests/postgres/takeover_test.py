@@ -156,7 +156,8 @@ class TakeoverTest(unittest.TestCase):
         # The campaign's rollout is committed, and in this term the campaign cannot record that.
         self.server.sql(f"""
             CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-              IF EXISTS (SELECT FROM rollouts WHERE cluster = '{self.name(LATER)}') AND (SELECT name FROM leadership) = '{self.second.address}'
+              IF EXISTS (SELECT FROM rollouts WHERE cluster = '{self.name(LATER)}')
+                AND (SELECT name FROM leadership) = '{self.second.address}'
                 THEN RAISE object_not_in_prerequisite_state; END IF;
               RETURN NEW; END $$;
             CREATE TRIGGER refuse BEFORE INSERT OR UPDATE ON campaigns FOR EACH ROW EXECUTE FUNCTION refuse()""", "drover")
@@ -177,7 +178,8 @@ class TakeoverTest(unittest.TestCase):
         self.assertEqual([what for what, _ in self.history(DRAINED)], ["HOOK_PART_RUN", "down", "up", "HOOK_PART_UNDO"])
         self.assertEqual((self.json("rollout", "show", soaking)["state"], self.history(NEXT_WAVE)), ("CAMPAIGN_STATE_SOAKING", []))
         self.assertEqual(self.connected(), hosts)
-        wait_until(lambda: any(held["id"] in json.dumps(notice) and notice["resolved"] for notice in list(receiver.notices)), "drover-web notifies")
+        wait_until(lambda: any(held["id"] in json.dumps(notice) and notice["resolved"] for notice in list(receiver.notices)),
+                   "drover-web notifies")
         with urllib.request.urlopen(f"http://{web}/healthz", timeout=30) as health:
             self.assertEqual(health.status, 200)
 
