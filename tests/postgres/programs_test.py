@@ -294,8 +294,8 @@ class PostgresTest(unittest.TestCase):
             "members": [{"host": "h1", "project": "p", "service": "s"}]}))
         self.expect(first.cli("cluster", "apply", self.home / "logs.yaml"), 0)
         second = self.standby()
-        wait_until(lambda: f'kind="controller_standby",severity="warning",cluster="",name="{second.address}"' in first.cli("metrics").stdout,
-                   "the leader sees the standby")
+        item = f'kind="controller_standby",severity="warning",cluster="",name="{second.address}"'
+        wait_until(lambda: item in first.cli("metrics").stdout, "the leader sees the standby")
         self.expect(first.cli("controller", "hand-over"), 1, "cannot lead: cluster logs")
         job = self.enterContext(subprocess.Popen([BIN / "drover", "--address", f"unix://{second.home}/sock", "snapshot", "prove",
                                                   "logs", "nightly"], env={}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
