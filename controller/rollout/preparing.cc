@@ -268,6 +268,8 @@ void AdvancePrefetching(Engine& e) {
 }
 
 void OnPrefetchingObserved(Engine& e, const World& world) {
+  // The controller may have started in the phase before this one.
+  if (!e.r().progress_at) e.r().progress_at = e.now();
   if (!AwaitsAgents(e, world)) e.steps().check_images(e, world);
 }
 

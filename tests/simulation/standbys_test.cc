@@ -94,6 +94,24 @@ TEST(Standbys, RunsFailWithoutTheGuard) {
               HasSubstr("changes the cluster in term"));
 }
 
+TEST(Standbys, WithoutTheGuardAWokenLeaderChangesTheSettingsOfAFinishedRollout) {
+  Scenario scenario = WithOnly({{.kind = LeaseKind::kFrozenUnkillable,
+                                 .trigger = LeaseTrigger::kChange,
+                                 .count = 3,
+                                 .lasts = Millis(200'000)}});
+  EXPECT_EQ(Simulate(scenario).violation, "");
+  scenario.standbys.guard = scenario.standbys.checks_terms = false;
+  EXPECT_THAT(Simulate(scenario).violation, HasSubstr("the settings are not as before"));
+}
+
+// The snapshot ends right after the takeover, before the last agent has connected.
+TEST(Standbys, TheImageCheckWaitsForAgentsInTheNextPhaseToo) {
+  for (const uint64_t seed : {14'771U, 24'310U}) {
+    const Scenario scenario = WithStandbys(seed);
+    EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
+  }
+}
+
 // With standbys, the leader would restart.
 TEST(Standbys, NoNodeStopsOnAnObservationFromBeforeAnOutage) {
   for (int commit = 1; commit <= 30; ++commit) {
