@@ -114,8 +114,8 @@ TEST(Standbys, TheImageCheckWaitsForAgentsInTheNextPhaseToo) {
 
 // With standbys, the leader would restart.
 TEST(Standbys, NoNodeStopsOnAnObservationFromBeforeAnOutage) {
-  for (int commit = 1; commit <= 30; ++commit) {
-    const Scenario scenario = WithOnly({{.kind = LeaseKind::kCutOff,
+  for (int commit = 10; commit <= 45; ++commit) {
+    const Scenario scenario = WithOnly({{.kind = LeaseKind::kDatabaseDown,
                                          .trigger = LeaseTrigger::kCommit,
                                          .count = commit,
                                          .lasts = Millis(40'000)}},

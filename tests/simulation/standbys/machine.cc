@@ -62,7 +62,7 @@ void ControllerMachine::Restart(const std::string& why, const std::string& succe
 void ControllerMachine::OnFenced() {
   Run([this] {
     const Write record = [] { return OkStatus(); };
-    if (Commit(record, [&record] { return record; }).ok()) {
+    if (Commit(record, [&record]() -> const Write& { return record; }).ok()) {
       world_.TermViolated(name_ + " exits with code 3, and only a person can start it again");
     }
     Restart("an agent has connected to a newer controller");
@@ -190,7 +190,8 @@ StatusOr<uint64_t> TakeEpoch(store::EpochStore& epochs, ControllerMachine* machi
   const ControllerMachine::Write write = [&epochs, at_least] {
     return epochs.NextEpoch(at_least).status();
   };
-  DROVER_RETURN_IF_ERROR(machine->Commit(write, [&write] { return write; }));
+  DROVER_RETURN_IF_ERROR(machine->Commit(
+      write, [&write]() -> const auto& { return write; }));
   DROVER_ASSIGN_OR_RETURN(const store::EpochHistory history, epochs.Epochs());
   return history.last;
 }

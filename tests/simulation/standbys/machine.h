@@ -88,7 +88,7 @@ class ControllerMachine {
   Millis AnswerDelay();
   // Returns nothing, and disconnects, unless the answer arrives.
   template <typename Statement>
-  auto Exchange(Fate fate, Millis lateness, Statement statement)
+  auto Exchange(Fate fate, Millis lateness, const Statement& statement)
       -> std::optional<decltype(statement())>;
   Status Transact(Purpose purpose, const Write& write, const std::function<Write()>& detach);
   void Poll();

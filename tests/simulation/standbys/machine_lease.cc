@@ -42,7 +42,7 @@ Millis ControllerMachine::AnswerDelay() {
 }
 
 template <typename Statement>
-auto ControllerMachine::Exchange(Fate fate, Millis lateness, Statement statement)
+auto ControllerMachine::Exchange(Fate fate, Millis lateness, const Statement& statement)
     -> std::optional<decltype(statement())> {
   if (fate == Fate::kAnswered) return statement();
   if (fate == Fate::kAnswerLost) static_cast<void>(statement());
