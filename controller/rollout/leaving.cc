@@ -92,7 +92,10 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
     for (std::string& line : CompareDocuments(e, world)) lines.push_back(std::move(line));
   }
   const bool kept = e.r().snapshot_done && !e.plan().snapshot.empty();
-  if (kept) lines.push_back("snapshot: " + e.r().SnapshotName() + " is kept");
+  const bool gone = world.way_back && world.way_back->state.empty();
+  if (kept) {
+    lines.push_back("snapshot: " + e.r().SnapshotName() + (gone ? " is missing" : " is kept"));
+  }
   if (!e.r().snapshot.name.empty() && !kept) {
     lines.push_back("snapshot: " + e.plan().snapshot + " is kept");
   }

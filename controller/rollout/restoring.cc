@@ -185,6 +185,7 @@ void AdvanceRestoring(Engine& e) {
               {WaitKind::kObservation});
     ObserveWorld look{true, false};
     look.with_inventory = e.r().after_restore != Phase::kPaused;
+    look.with_way_back = e.r().snapshot_done && !e.plan().snapshot.empty() && !e.plan().undo;
     e.Do(kOwnSlot, "look", look);
   } else {
     End(e);

@@ -62,6 +62,7 @@ TEST(RecheckTest, Issue32NoNodeStopsOnceTheSnapshotIsGone) {
   h.world.way_back.emplace();
   ResumeAndRun(h);
   EXPECT_THAT(h.rollout().reason, HasSubstr("is no longer in repository"));
+  EXPECT_THAT(h.rollout().outcome, ::testing::Contains(::testing::EndsWith(" is missing")));
   EXPECT_EQ(h.Count("StopService os-1"), 0);
 }
 
