@@ -143,7 +143,7 @@ void AddPendingUndo(const pb::Rollout& rollout, bool rests, Time now, Result* re
   const std::string more =
       reasons.size() > 1 ? "; and " + std::to_string(reasons.size() - 1) + " more" : "";
   AddItem(pb::ATTENTION_KIND_ROLLOUT_UNDO, confirmed ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN,
-          TextOf(rollout, " undo", "has not undone its hooks", reasons.back() + more), since,
+          TextOf(rollout, " undo", "has hooks that are not undone", reasons.back() + more), since,
           result);
 }
 

@@ -163,6 +163,12 @@ rollout::World LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& reque
                                                   .request = request,
                                                   .snapshot_base = with_cost,
                                                   .version = version});
+  if (const auto newest = List(request.cluster, 1); newest.ok() && !newest->empty()) {
+    for (const rollout::PendingUndo& undo : newest->front().hooks.pending) {
+      if (undo.unverified && rollout::HasEnded(newest->front().phase))
+        world.unverified_nodes[undo.node] = undo.host;
+    }
+  }
   const auto open = OpenRollouts(store_, request.cluster);
   if (!open.ok()) return world;
   for (const rollout::Rollout& rollout : *open) {

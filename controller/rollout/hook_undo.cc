@@ -276,7 +276,7 @@ std::string DescribePendingUndo(const Rollout& rollout, const PendingUndo& undo)
   if (!undo.error.empty()) return what + " failed and is retried: " + undo.error;
   if (!IsSettled(undo)) return what + " has not finished";
   return what + " has run with DROVER_SERVING=no, and runs again once the node " +
-         (undo.unverified ? "passes its verify hooks in a rollout" : "serves");
+         (undo.unverified ? "passes its verify hooks in a restart or a resumed rollout" : "serves");
 }
 
 void InheritUndo(const Rollout& ended, Rollout* next) {

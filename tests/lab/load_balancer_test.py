@@ -237,6 +237,7 @@ class LongLoadBalancerTest(unittest.TestCase):
         cli("rollout", "abort", NAME)
         wait_until("the abort", lambda: self.rollout()["state"] == "ROLLOUT_STATE_ABORTED", 120, 0.5)
         self.assertIn("passes its verify hooks", cli("rollout", "show", NAME))
+        self.assertIn("os-2 failed a verify hook and is still drained", cli("host", "drain", "h1", "--yes", code=2))
         cli("rollout", "waive-undo", NAME, "--reason", "enabled by hand", "--yes")
         self.assertFalse(self.rollout().get("pending_undo"))
         self.assertEqual(pool()["os-2"], "MAINT")

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 
 #include "common/base/words.h"
 #include "controller/api/convert/rollout_view.h"
@@ -315,6 +316,12 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
       break;
     default:
       AddRunning(rollout, &offer);
+  }
+  std::set<std::string> drained;
+  for (const rollout::PendingUndo& undo : rollout.hooks.pending) {
+    if (!undo.unverified || !HasEnded(rollout.phase) || !drained.insert(undo.node).second) continue;
+    offer.Add("Verifies " + undo.node + " again, and undoes its hooks.",
+              "drover restart " + rollout.plan->spec.name + " --members " + undo.node);
   }
   const bool rests = rollout.phase == Phase::kPaused || HasEnded(rollout.phase);
   if (rests && rollout::CanAsk(rollout, Request::kWaiveUndo).ok()) {

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <set>
 #include <string>
 #include <vector>
@@ -35,6 +36,23 @@ void CheckHooksOn(const HostView& host, const HooksSpec& spec, std::vector<Probl
   }
 }
 
+// The gates count such a node as serving, although clients do not reach it.
+void CheckDrainedNodes(const CheckInput& in, std::vector<Problem>* problems) {
+  const auto& drained = in.world.unverified_nodes;
+  const std::vector<std::string>& named = in.request.members;
+  const auto is_drained = [&drained](const std::string& node) { return drained.contains(node); };
+  if (!named.empty() && std::ranges::all_of(named, is_drained)) return;
+  if (drained.size() >= in.spec.members.size()) return;
+  for (const auto& [node, host] : drained) {
+    if (in.request.drain && in.request.drain->host == host) continue;
+    problems->push_back({node + " failed a verify hook and is still drained",
+                         "verify and return it with drover restart " + in.spec.name +
+                             " --members " + node + ", or return it by hand and run drover " +
+                             "rollout waive-undo " + in.spec.name + " --node " + node +
+                             " --reason TEXT"});
+  }
+}
+
 Finding RunP48(const CheckInput& in) {
   const HooksSpec& hooks = in.spec.hooks;
   if (hooks.empty()) return Pass("the cluster file names no hook");
@@ -50,6 +68,7 @@ Finding RunP48(const CheckInput& in) {
       CheckHooksOn(*host, hooks, &problems);
     }
   }
+  CheckDrainedNodes(in, &problems);
   if (!problems.empty()) return BlockOf(problems);
   if (!away.empty()) return NotChecked("not connected: " + Join(away), "see P23");
   std::vector<std::string> all = hooks.around;
@@ -64,7 +83,7 @@ Check P48() {
       .id = "P48",
       .title = "Hooks",
       .asks = "the hooks of the cluster file; the hooks that each agent reports from its policy",
-      .not_waivable = "the hook would fail; remove it from the cluster file instead",
+      .not_waivable = "the hook would fail, or two nodes would be drained at once",
       .needs_cluster = false,
       .of_services = true,
       .run = &RunP48};

@@ -223,6 +223,8 @@ struct World {
   std::string other_rollout;
   bool other_works = false;       // it is not paused: what is seen of the cluster may be its work
   std::string other_drains = {};  // the host that it drains, if any
+  // Nodes that a failed `verify` hook of an ended rollout keeps drained → their hosts.
+  std::map<std::string, std::string> unverified_nodes = {};
   // Of the certificate that Drover shows to the cluster; nothing where it shows none.
   std::optional<Time> client_certificate_ends;
   // Hosts on which a rollout of another cluster has members down now → "rollout 7f3c9a1e of logs".

@@ -29,5 +29,23 @@ TEST(P48Test, EveryHostMustBeAbleToRunEveryHook) {
   EXPECT_EQ(RunOne("P48", world, spec).verdict, Verdict::kNotChecked);
 }
 
+TEST(P48Test, WhileANodeStaysDrainedOnlyThatNodeMayStop) {
+  World world = HealthyWorld();
+  ClusterSpec spec = HealthySpec();
+  spec.hooks = {{"lb"}, {}};
+  for (HostView& host : world.hosts) {
+    host.capabilities.insert(capability::kHooks);
+    host.hooks = {{"lb", {Millis(1'000), true}}};
+  }
+  world.unverified_nodes = {{"os-3", "h3"}};
+  ExpectBlocks(RunOne("P48", world, spec), "os-3 failed a verify hook and is still drained");
+  PlanRequest restart;
+  restart.kind = Kind::kRestart;
+  restart.members = {"os-3"};
+  ExpectPasses(RunOne("P48", world, spec, restart), "lb");
+  restart.members = {"os-2", "os-3"};
+  ExpectBlocks(RunOne("P48", world, spec, restart), "os-3 failed");
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing
