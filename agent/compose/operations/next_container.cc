@@ -221,11 +221,12 @@ Status KeepsFileImage(const std::string& service, const v1::Kept& kept, const st
 
 Status KeepsImage(const std::string& service, const v1::Kept& kept, const std::string& image_id) {
   if (kept.image_id().empty() || kept.image_id() == image_id) return OkStatus();
-  return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
-                   "A new container of " + service + " would not run the planned image: " +
-                       (kept.image().empty() ? "its tag" : kept.image()) + " is " +
-                       Short(image_id) + " on this host now and was " + Short(kept.image_id()) +
-                       "; the tag has moved: plan again");
+  return VerbError(
+      v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
+      "A new container of " + service +
+          " would not run the planned image: " + (kept.image().empty() ? "its tag" : kept.image()) +
+          " is " + Short(image_id) + " on this host now and was " + Short(kept.image_id()) +
+          "; the tag has moved, or the files name another image: undo that, or plan again");
 }
 
 }  // namespace drover::agent
