@@ -153,6 +153,12 @@ Status CanRelease(const Rollout& rollout, const Asked& asked) {
                               ", not paused; see drover rollout watch " + id);
   }
   if (asked.only_answers) return CanAnswer(rollout);
+  // Somebody may still be working on the host.
+  if (HoldsNodes(rollout)) {
+    const std::string& host = DrainOf(rollout)->host;
+    return FailedPrecondition("rollout " + id + " keeps the nodes on " + host +
+                              " down; when the host is ready, run drover host undrain " + host);
+  }
   if (const Hold* hold = FindHold(rollout, PauseCause::kCampaign); hold != nullptr && !releases) {
     return FailedPrecondition(
         "rollout " + id + " is paused by its campaign; to continue, run drover rollout resume " +

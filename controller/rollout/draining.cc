@@ -337,6 +337,8 @@ void CheckReturnedHost(Engine& e, const World& world) {
 
 void EndWithNodesDone(Engine& e) {
   const std::string& problem = e.r().drain.host_problem;
+  if (e.r().drain.action == ActionState::kFailed)
+    e.r().reason = "the nodes are back, but " + e.r().drain.action_result;
   if (problem.empty()) return e.Enter(Phase::kSucceeded);
   e.r().reason = "the nodes are back, but P23 now blocks every rollout on " + RequestOf(e).host +
                  ": " + problem;

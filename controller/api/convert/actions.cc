@@ -155,8 +155,7 @@ bool CanRollBack(const Rollout& rollout) {
 void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& failed, Offer* offer) {
   const rollout::Asked resume{Request::kResume, "", ""};
   if (HoldsNodes(rollout)) {
-    return offer->Ask(resume,
-                      "Starts the nodes on " + DrainOf(rollout)->host + ", as undrain does.");
+    return offer->Add("Ends the maintenance.", "drover host undrain " + DrainOf(rollout)->host);
   }
   if (const rollout::Hold* hold = FindHold(rollout, PauseCauseOf(rollout))) {
     if (!hold->campaign.empty()) {

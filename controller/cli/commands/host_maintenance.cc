@@ -87,6 +87,7 @@ Exit Undrain(Session& session, const DrainArgs& args) {
 
 Exit AwaitDrained(Session& session, const std::string& host, const std::vector<std::string>& ids) {
   const Exit exit = WatchDrain(session, ids, DrainGoal::kDrained);
+  if (exit == Exit::kWatchEnded) session.Say("to cancel: drover host undrain " + Sanitize(host));
   if (exit != Exit::kOk) return exit;
   v1::Host now;
   if (const grpc::Status status = FetchHost(session, host, &now); !status.ok()) {
@@ -196,7 +197,15 @@ Exit Drain(Session& session, const DrainArgs& args) {
     return session.Fail(status);
   }
   if (host.has_drain()) {
-    if (const std::optional<Exit> exit = Attach(session, host, args.yes)) return *exit;
+    if (const std::optional<Exit> exit = Attach(session, host, args.yes)) {
+      if (*exit == Exit::kOk && !args.duration.empty()) {
+        session.Say(
+            "warning: --for was not applied; to change it, undrain and drain the host again",
+            Tone::kWarn);
+      }
+      return *exit;
+    }
+    if (args.reason.empty()) request.set_reason(host.drain().reason());
   }
   return StartDrain(session, args, request);
 }

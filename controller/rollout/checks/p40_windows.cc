@@ -6,9 +6,17 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kThen[] =
-    "start it then; or add --wait-for-window to take the snapshot now and stop nodes then; or "
-    "start now with --outside-window --reason TEXT";
+// A drain has neither --outside-window nor --wait-for-window.
+std::string StartOutside(const CheckInput& in) {
+  return (in.request.drain ? "--waive P40" : "--outside-window") + std::string(" --reason TEXT");
+}
+
+std::string StartThen(const CheckInput& in) {
+  const std::string early =
+      "or add --wait-for-window to take the snapshot now and stop nodes then; ";
+  return "start it then; " + (in.request.drain ? "" : early) + "or start now with " +
+         StartOutside(in);
+}
 
 std::string Takes(const CheckInput& in) {
   return "the rollout is expected to take " + FormatDuration(in.expected);
@@ -22,18 +30,20 @@ Finding RunP40(const CheckInput& in) {
   const OpenTimes& open = in.world.open;
   if (!open.error.empty()) {
     return Block("the maintenance windows cannot be evaluated: " + open.error,
-                 "fix that, or start now with --outside-window --reason TEXT");
+                 "fix that, or start now with " + StartOutside(in));
   }
   const Time now = in.world.at;
   const OpenTime* const next = NextOpening(open, now, in.expected);
   if (next == nullptr) {
-    const std::string early =
-        in.request.wait_for_window ? "" : "take the snapshot early with --wait-for-window, ";
+    const std::string early = in.request.wait_for_window || in.request.drain
+                                  ? ""
+                                  : "take the snapshot early with --wait-for-window, ";
     return Block(
         Takes(in) + ", and no maintenance window is that long",
         early +
             "add a longer window to the cluster file and run drover cluster apply FILE, or "
-            "start with --outside-window --reason TEXT");
+            "start with " +
+            StartOutside(in));
   }
   if (next->from <= now) return Pass("open until " + next->closes);
   if (in.request.wait_for_window) {
@@ -41,11 +51,11 @@ Finding RunP40(const CheckInput& in) {
   }
   const OpenTime& first = open.times.front();
   if (first.from > now) {
-    return Block("no maintenance window is open; the next one opens " + next->opens, kThen);
+    return Block("no maintenance window is open; the next one opens " + next->opens, StartThen(in));
   }
   return Block(Takes(in) + ", and the maintenance window closes " + first.closes +
                    "; the next one that is long enough opens " + next->opens,
-               kThen);
+               StartThen(in));
 }
 
 }  // namespace

@@ -178,6 +178,17 @@ TEST(Drains, HeldNodesWaitLongForAPeersHooksButNotForItsGate) {
   EXPECT_THAT(h.rollout().reason, HasSubstr("waited too long for the stop gate of rollout 2"));
 }
 
+TEST(Drains, AResumeDoesNotStartTheNodesOfAnExpiredDrain) {
+  Harness h(DrainPlan());
+  BeginDrain(h);
+  h.Advance(std::chrono::hours(2));
+  RunDrainFor(h, minutes(2));
+  ASSERT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_THAT(Message(CanAsk(h.rollout(), Request::kResume)), HasSubstr("host undrain h2"));
+  EndDrain(h);
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded);
+}
+
 TEST(Drains, ALongWaitForAPeerTakesNoSecondSnapshot) {
   Harness h(DrainPlan());
   h.world.drain.not_safe = "rollout 2";
