@@ -40,6 +40,16 @@ bool AnySkipped(const Engine& e) {
                      [](const MemberState& m) { return m.skipped; });
 }
 
+// These run the target, but the operator has skipped them after a `verify` hook failed.
+std::string UnverifiedNodes(const Engine& e) {
+  std::vector<int> nodes;
+  for (int i = 0; i < e.members() && !e.plan().spec.hooks.verify.empty(); ++i) {
+    const MemberState& m = e.member(i);
+    if (m.skipped && m.failure && m.failure->step >= MemberStep::kThaw) nodes.push_back(i);
+  }
+  return NamesOf(e, nodes);
+}
+
 // Of a cluster that was filled from its snapshot: what did not come back, closed indexes too, whose
 // documents nobody counts.
 void AddMissing(Engine& e, const World& world) {
@@ -195,6 +205,10 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   const std::string left = CompanionsLeft(e);
   if (!left.empty()) e.r().outcome.push_back("companions left as they were (skipped): " + left);
   AddUndone(e);
+  if (const std::string unverified = UnverifiedNodes(e); versions.empty() && !unverified.empty()) {
+    e.r().reason = "these nodes were skipped, and have not passed the verify hooks: " + unverified;
+    return e.Enter(Phase::kFailed);
+  }
   if (versions.empty() && left.empty()) {
     CheckReturnedHost(e, seen.world);
     return e.plan().undo ? e.Enter(Phase::kRolledBack) : EndWithNodesDone(e);

@@ -3,6 +3,7 @@
 #include "controller/rollout/hooks.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace drover::rollout {
@@ -164,6 +165,20 @@ bool IsAboutToStop(const Engine& e, int i) {
   return step == MemberStep::kFreeze || (step == MemberStep::kStop && e.plan().StopsAll());
 }
 
+// Nodes that failed a `verify` hook stay drained, and the other gates count them as serving.
+std::string WhyNoNodeWouldServe(const Engine& e, const std::vector<int>& batch) {
+  if (e.plan().undo || e.plan().StopsAll()) return "";
+  std::set<std::string> drained;
+  for (const PendingUndo& undo : e.r().hooks.pending) {
+    if (undo.unverified) drained.insert(undo.node);
+  }
+  std::set<std::string> out = drained;
+  for (int i : batch) out.insert(e.planned(i).name);
+  const bool takes_last = !drained.empty() && out.size() > drained.size() &&
+                          out.size() >= e.plan().members.size() + e.plan().others.size();
+  return takes_last ? "every other node has failed a verify hook and is still drained" : "";
+}
+
 }  // namespace
 
 bool OnHookEvent(Engine& e, const EventBody& event) {
@@ -230,7 +245,9 @@ bool RunsHooksAtGate(Engine& e, const std::vector<int>& nodes) {
 
 bool HooksAllowStop(StopGate& gate) {
   Engine& e = gate.e;
-  if (std::string blocking = BlockingUndo(e); !blocking.empty()) {
+  std::string blocking = BlockingUndo(e);
+  if (blocking.empty()) blocking = WhyNoNodeWouldServe(e, gate.batch);
+  if (!blocking.empty()) {
     GateVerdict verdict;
     verdict.holds = false;
     verdict.reasons = {std::move(blocking)};

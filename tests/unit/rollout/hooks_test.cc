@@ -127,6 +127,23 @@ TEST_F(HooksTest, ANodeThatFailsVerificationKeepsRunningButStaysOut) {
   EXPECT_EQ(h_.rollout().phase, Phase::kSucceeded);
 }
 
+TEST_F(HooksTest, SkippingUnverifiedNodesNeverDrainsTheLastOneAndFails) {
+  const std::string third = h_.rollout().plan->members[2].name;
+  hosts_.failing = {first_ + " smoke", second_ + " smoke"};
+  Start();
+  for (const std::string& node : {first_, second_}) {
+    h_.Give(Asked{Request::kResume, "test", "", node});
+    hosts_.RunFor(std::chrono::minutes(5));
+  }
+  hosts_.RunFor(std::chrono::hours(1));
+  EXPECT_THAT(h_.rollout().reason, HasSubstr("every other node has failed a verify hook"));
+  EXPECT_THAT(hosts_.done[third], IsEmpty());
+  h_.Give(Asked{Request::kWaiveUndo, "test", "enabled by hand", first_});
+  Ask(Request::kResume);
+  EXPECT_EQ(h_.rollout().phase, Phase::kFailed);
+  EXPECT_THAT(h_.rollout().reason, HasSubstr("have not passed the verify hooks"));
+}
+
 TEST_F(HooksTest, AFailingUndoHoldsBackTheNextBatchUntilItIsWaived) {
   hosts_.failing = {first_ + " lb undo yes"};
   Start();
