@@ -193,6 +193,13 @@ StatusOr<std::string> Peers::ChooseSuccessor(const pb::HandOverRequest& request)
   if (!request.force() && !AddressesForAgents().empty()) {
     DROVER_RETURN_IF_ERROR(CheckObstacles(obstacles_()));
   }
+  // A standby may have started since the last poll.
+  thread_.Call<bool>(
+      [this] {
+        Refresh();
+        return true;
+      },
+      false);
   pb::GetControllerResponse described;
   Describe(&described);
   std::vector<std::string> refusals;
