@@ -75,6 +75,24 @@ bool IsPlanned(const Engine& e, const std::string& host, const std::string& proj
   return false;
 }
 
+// The Engine of a node that was not rolled back does not answer, so its file could not be read.
+void AddUnreadNeighbours(const Engine& e, int i, std::vector<std::string>* lines) {
+  const PlannedMember& member = e.planned(i);
+  if (e.member(i).step == MemberStep::kDone) return;
+  for (const std::string& service : member.along) {
+    if (IsPlanned(e, member.host, member.project, service)) continue;
+    PlannedMember neighbour;
+    neighbour.name = service;
+    for (const PlannedMember& other : e.plan().others) {
+      const bool beside = other.host == member.host && other.project == member.project;
+      if (beside && other.service == service) neighbour.name = other.name;
+    }
+    if (IsSaid(*lines, Beginning(neighbour))) continue;
+    lines->push_back(Beginning(neighbour) + "could not be read, and may still name " +
+                     member.from_image + "; check it before you run `docker compose up` there");
+  }
+}
+
 // A rollback is of the upgraded members alone. What shares their file and was never upgraded is
 // ahead as long as one of them stays as it is.
 void AddNeighboursAhead(const Engine& e, const World& world, std::vector<std::string>* lines) {
@@ -82,6 +100,7 @@ void AddNeighboursAhead(const Engine& e, const World& world, std::vector<std::st
   for (int i = 0; i < e.members(); ++i) {
     const PlannedMember& member = e.planned(i);
     const ServiceView* own = world.Service(member.host, member.project, member.service);
+    if (own == nullptr) AddUnreadNeighbours(e, i, lines);
     if (own == nullptr || !own->container || own->container->image != own->image) continue;
     for (const std::string& name : member.along) {
       const ServiceView* service = world.Service(member.host, member.project, name);

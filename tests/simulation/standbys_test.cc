@@ -135,5 +135,11 @@ TEST(Standbys, OnlyAMachineWhoseClockStopsSendsAChangeAfterItsTerm) {
   }
 }
 
+TEST(Standbys, AnAbortedRollbackNamesASharedFileThatItCannotRead) {
+  Scenario scenario = MakeScenario(110290);
+  ChooseStandbys(&scenario);
+  EXPECT_EQ(Simulate(scenario).violation, "");
+}
+
 }  // namespace
 }  // namespace drover::simulation
