@@ -62,24 +62,33 @@ std::vector<int> ThoseThatMay(const Engine& e, const std::vector<int>& stopping,
 }
 
 // Each stop of the elected cluster manager costs an election: whoever that is by now goes last of
-// those that are left. True where another batch takes the place of this one.
+// those that are left, and on its own. True if other nodes take the place of these.
 bool PutsOffElected(Engine& e, const std::vector<int>& stopping,
                     const ClusterObservation& cluster) {
   const auto elected = std::find_if(stopping.begin(), stopping.end(), [&](int i) {
     const NodeView* node = NodeOf(e, i, cluster.nodes);
     return node != nullptr && node->id == cluster.manager_node_id;
   });
+  if (elected == stopping.end()) return false;
   const std::vector<int> left = BatchesLeft(e);
-  if (elected == stopping.end() || left.empty()) return false;
+  const std::vector<int> own = MembersLeft(e, e.r().batch);
+  std::vector<int> others = own;
+  std::erase(others, *elected);
+  // A drained host goes down as a whole.
+  if (left.empty() && (others.empty() || e.plan().request.drain)) return false;
   std::string order;
   for (const int batch : left) order += NamesOf(e, MembersLeft(e, batch)) + ", ";
   const std::string& name = e.planned(*elected).name;
-  order += NamesOf(e, stopping);
+  order += (others.empty() ? "" : NamesOf(e, others) + ", ") + name;
   e.Say("rollout.order",
         name + " is the elected cluster manager by now and goes last; the order is " + order,
         kOwnSlot, {{"elected", name}, {"order", order}});
   for (int i : stopping) e.EnterStep(i, MemberStep::kPending);
-  TakeUp(e, left.front());
+  if (left.empty()) {
+    WorkOnlyOn(e, own, others);
+  } else {
+    TakeUp(e, left.front());
+  }
   return true;
 }
 

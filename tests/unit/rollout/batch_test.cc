@@ -69,6 +69,19 @@ Plan PlanOfTwo(const std::vector<std::string>& pause_after = {}) {
   return PlanOf(5, 2, pause_after);
 }
 
+TEST(BatchTest, ANodeThatIsElectedLaterLeavesItsBatch) {
+  for (const MemberStep step : {MemberStep::kPending, MemberStep::kFlush}) {
+    Harness h(PlanOfTwo(), FiveNodes());
+    h.Ask(Request::kStart);
+    h.Run([&] { return h.rollout().phase == Phase::kRolling && h.state("os-4").step == step; });
+    h.world.cluster.manager_node_id = "id-4";
+    h.Run();
+    EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+    EXPECT_EQ(h.most_down, 1u);
+    EXPECT_EQ(h.verbs().back(), "UpService os-4");
+  }
+}
+
 TEST(BatchTest, TwoThatShareNoShardGoTogether) {
   Harness h(PlanOfTwo(), FiveNodes());
   h.Ask(Request::kStart);
