@@ -72,6 +72,17 @@ bool OwesWhatIsUnsure(Engine& e) {
   return owes;
 }
 
+std::string SnapshotLine(const std::string& name, const World& world) {
+  const std::string start = "snapshot: " + name;
+  if (!world.way_back) {
+    const std::string& why =
+        world.way_back_error.empty() ? world.cluster_error : world.way_back_error;
+    return start + " was not deleted; its state was not checked" + (why.empty() ? "" : ": " + why);
+  }
+  if (world.way_back->state.empty()) return start + " is missing";
+  return start + (IsWhole(*world.way_back) ? " is kept" : " is " + world.way_back->state);
+}
+
 void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   for (int i = 0; i < e.slots(); ++i) {
     if (const std::string& fate = e.member(i).restoring.fate; !fate.empty()) lines.push_back(fate);
@@ -91,13 +102,10 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   } else if (compares && world.cluster_error.empty()) {
     for (std::string& line : CompareDocuments(e, world)) lines.push_back(std::move(line));
   }
-  const bool kept = e.r().snapshot_done && !e.plan().snapshot.empty();
-  const bool gone = world.way_back && world.way_back->state.empty();
-  if (kept) {
-    lines.push_back("snapshot: " + e.r().SnapshotName() + (gone ? " is missing" : " is kept"));
-  }
-  if (!e.r().snapshot.name.empty() && !kept) {
-    lines.push_back("snapshot: " + e.plan().snapshot + " is kept");
+  if (e.r().snapshot_done && !e.plan().snapshot.empty()) {
+    lines.push_back(SnapshotLine(e.r().SnapshotName(), world));
+  } else if (!e.r().snapshot.name.empty()) {  // its refresh did not finish
+    lines.push_back(SnapshotLine(e.plan().snapshot, {}));
   }
   lines.insert(lines.end(), e.r().outcome.begin(), e.r().outcome.end());
   e.r().outcome = std::move(lines);

@@ -57,6 +57,21 @@ TEST(RecheckTest, AContainerThatCannotBeComparedIsNotStopped) {
   EXPECT_EQ(h.Count("StopService os-1"), 0);
 }
 
+TEST(RecheckTest, OnlyASnapshotThatWasSeenIsCalledKept) {
+  Harness seen = PausedRoll();
+  seen.world.way_back.emplace().state = "SUCCESS";
+  seen.Ask(Request::kAbort);
+  seen.Run();
+  EXPECT_THAT(seen.rollout().outcome, ::testing::Contains("snapshot: drover-7f3c9a1e is kept"));
+
+  Harness unread = PausedRoll();
+  unread.world.way_back_error = "access denied";
+  unread.Ask(Request::kAbort);
+  unread.Run();
+  EXPECT_THAT(unread.rollout().outcome,
+              ::testing::Contains(HasSubstr("its state was not checked: access denied")));
+}
+
 TEST(RecheckTest, Issue32NoNodeStopsOnceTheSnapshotIsGone) {
   Harness h = PausedRoll();
   h.world.way_back.emplace();

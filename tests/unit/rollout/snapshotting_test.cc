@@ -170,7 +170,8 @@ TEST(SnapshotRefreshTest, AnAbortDeletesOnlyTheUnfinishedOne) {
   h.Ask(Request::kAbort);
   h.Run();
   EXPECT_EQ(deleted, (std::vector<DeleteSnapshot>{{"backups-drover-7f3c9a1e", name, false}}));
-  EXPECT_THAT(h.rollout().outcome, Contains("snapshot: drover-7f3c9a1e is kept"));
+  EXPECT_THAT(h.rollout().outcome,
+              Contains(StartsWith("snapshot: drover-7f3c9a1e was not deleted")));
 }
 
 TEST(SnapshotRefreshTest, NoneIsTakenOnceANodeRunsTheNewVersion) {
