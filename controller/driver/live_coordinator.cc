@@ -11,6 +11,7 @@
 #include "controller/driver/open_times.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
+#include "controller/rollout/hook_undo.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/services.h"
@@ -152,9 +153,10 @@ StatusOr<rollout::World> LiveCoordinator::Observe(const std::string& cluster) {
   return observer_.Observe(spec, {.hosts = true, .repository = false, .reconnected = true});
 }
 
-rollout::World LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& request,
-                                               const rollout::ClusterSpec& spec, bool with_cost,
-                                               std::optional<rollout::Version> version) {
+StatusOr<rollout::World> LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& request,
+                                                         const rollout::ClusterSpec& spec,
+                                                         bool with_cost,
+                                                         std::optional<rollout::Version> version) {
   rollout::World world = observer_.Observe(spec, {.settled = true,
                                                   .reconnected = true,
                                                   .images = true,
@@ -163,15 +165,14 @@ rollout::World LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& reque
                                                   .request = request,
                                                   .snapshot_base = with_cost,
                                                   .version = version});
-  if (const auto newest = List(request.cluster, 1); newest.ok() && !newest->empty()) {
-    for (const rollout::PendingUndo& undo : newest->front().hooks.pending) {
-      if (undo.unverified && rollout::HasEnded(newest->front().phase))
-        world.unverified_nodes[undo.node] = undo.host;
+  if (!spec.hooks.empty()) {
+    DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, 1));
+    if (!newest.empty() && rollout::HasEnded(newest.front().phase)) {
+      world.unverified_nodes = rollout::NodesLeftDrained(newest.front());
     }
   }
-  const auto open = OpenRollouts(store_, request.cluster);
-  if (!open.ok()) return world;
-  for (const rollout::Rollout& rollout : *open) {
+  DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(store_, request.cluster));
+  for (const rollout::Rollout& rollout : open) {
     world.other_rollout = rollout.id.str();
     const auto& drain = rollout.plan->request.drain;
     if (drain) world.other_drains = drain->host;
@@ -191,7 +192,8 @@ StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
     DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(wanted));
     return std::move(plan.checks);
   }
-  return rollout::RunChecks(wanted, spec, ObserveForPlan(wanted, spec, false));
+  DROVER_ASSIGN_OR_RETURN(const rollout::World world, ObserveForPlan(wanted, spec, false));
+  return rollout::RunChecks(wanted, spec, world);
 }
 
 StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wanted) {
@@ -210,8 +212,8 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
         request, spec, observer_.Observe(spec, {.repository = false, .reconnected = true}));
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(request.cluster));
-  const rollout::World world =
-      ObserveForPlan(request, spec, !request.adopt && !request.own_backup, version);
+  const bool with_cost = !request.adopt && !request.own_backup;
+  DROVER_ASSIGN_OR_RETURN(const auto world, ObserveForPlan(request, spec, with_cost, version));
   return rollout::MakePlan(PlanId(NewId()), request, spec, world, history);
 }
 

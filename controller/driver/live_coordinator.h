@@ -90,9 +90,9 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   void OnFenced(const fleet::Fenced& fenced) override;
 
  private:
-  rollout::World ObserveForPlan(const rollout::PlanRequest& request,
-                                const rollout::ClusterSpec& spec, bool with_cost,
-                                std::optional<rollout::Version> version = std::nullopt);
+  StatusOr<rollout::World> ObserveForPlan(const rollout::PlanRequest& request,
+                                          const rollout::ClusterSpec& spec, bool with_cost,
+                                          std::optional<rollout::Version> version = std::nullopt);
   // Has only the name if the cluster's file is missing or invalid.
   rollout::ClusterSpec SpecOrName(const std::string& cluster) const;
   StatusOr<RolloutId> Resolve(const std::string& reference) const;

@@ -279,6 +279,14 @@ std::string DescribePendingUndo(const Rollout& rollout, const PendingUndo& undo)
          (undo.unverified ? "passes its verify hooks in a restart or a resumed rollout" : "serves");
 }
 
+std::map<std::string, std::string> NodesLeftDrained(const Rollout& rollout) {
+  std::map<std::string, std::string> nodes;
+  for (const PendingUndo& undo : rollout.hooks.pending) {
+    if (undo.unverified) nodes[undo.node] = undo.host;
+  }
+  return nodes;
+}
+
 void InheritUndo(const Rollout& ended, Rollout* next) {
   for (PendingUndo undo : ended.hooks.pending) {
     undo.serving.reset();

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_HOOK_UNDO_H_
 #define DROVER_CONTROLLER_ROLLOUT_HOOK_UNDO_H_
 
+#include <map>
 #include <string>
 
 #include "common/base/status.h"
@@ -15,6 +16,9 @@ inline bool HasPendingUndo(const Rollout& rollout) { return !rollout.hooks.pendi
 
 // "the undo of hook lb for os-2 on h2 waits for the host's agent".
 std::string DescribePendingUndo(const Rollout& rollout, const PendingUndo& undo);
+
+// Nodes that stay drained because a `verify` hook has failed → their hosts.
+std::map<std::string, std::string> NodesLeftDrained(const Rollout& rollout);
 
 Status CanWaiveUndo(const Rollout& rollout, const Asked& asked);
 

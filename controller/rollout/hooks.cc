@@ -3,8 +3,9 @@
 #include "controller/rollout/hooks.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
+
+#include "controller/rollout/hook_undo.h"
 
 namespace drover::rollout {
 namespace {
@@ -168,12 +169,9 @@ bool IsAboutToStop(const Engine& e, int i) {
 // Nodes that failed a `verify` hook stay drained, and the other gates count them as serving.
 std::string WhyNoNodeWouldServe(const Engine& e, const std::vector<int>& batch) {
   if (e.plan().undo || e.plan().StopsAll()) return "";
-  std::set<std::string> drained;
-  for (const PendingUndo& undo : e.r().hooks.pending) {
-    if (undo.unverified) drained.insert(undo.node);
-  }
-  std::set<std::string> out = drained;
-  for (int i : batch) out.insert(e.planned(i).name);
+  const auto drained = NodesLeftDrained(e.r());
+  auto out = drained;
+  for (int i : batch) out.emplace(e.planned(i).name, e.planned(i).host);
   const bool takes_last = !drained.empty() && out.size() > drained.size() &&
                           out.size() >= e.plan().members.size() + e.plan().others.size();
   return takes_last ? "every other node has failed a verify hook and is still drained" : "";

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <cctype>
-#include <set>
 
 #include "common/base/words.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain_peers.h"
 #include "controller/rollout/holds.h"
+#include "controller/rollout/hook_undo.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -316,11 +316,10 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
     default:
       AddRunning(rollout, &offer);
   }
-  std::set<std::string> drained;
-  for (const rollout::PendingUndo& undo : rollout.hooks.pending) {
-    if (!undo.unverified || !HasEnded(rollout.phase) || !drained.insert(undo.node).second) continue;
-    offer.Add("Verifies " + undo.node + " again, and undoes its hooks.",
-              "drover restart " + rollout.plan->spec.name + " --members " + undo.node);
+  for (const auto& [node, host] : rollout::NodesLeftDrained(rollout)) {
+    if (!HasEnded(rollout.phase)) break;
+    offer.Add("Verifies " + node + " again, and undoes its hooks.",
+              "drover restart " + rollout.plan->spec.name + " --members " + node);
   }
   const bool rests = rollout.phase == Phase::kPaused || HasEnded(rollout.phase);
   if (rests && rollout::CanAsk(rollout, Request::kWaiveUndo).ok()) {
