@@ -48,7 +48,7 @@ export function waits(rollout) {
 /** @type {Record<string, string>} */
 const STEPS = {
   PENDING: 'waiting for its turn',
-  FREEZE: 'disabling replica allocation',
+  FREEZE: 'preparing to stop',
   FLUSH: 'flushing',
   STOP: 'stopping',
   LEFT: 'leaving the cluster',
@@ -57,7 +57,7 @@ const STEPS = {
   UP: 'starting',
   JOINED: 'joining the cluster',
   THAW: 're-enabling replica allocation',
-  RECOVERED: 'recovering shards',
+  RECOVERED: 'recovering',
 };
 
 /** @param {Api.MemberFailure} failure */

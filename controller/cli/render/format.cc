@@ -142,7 +142,7 @@ std::string StepWord(v1::MemberState state) {
     case v1::MEMBER_STATE_PENDING:
       return "waiting to stop";
     case v1::MEMBER_STATE_FREEZE:
-      return "disabling replica allocation";
+      return "preparing to stop";
     case v1::MEMBER_STATE_FLUSH:
       return "flushing";
     case v1::MEMBER_STATE_STOP:
@@ -162,7 +162,7 @@ std::string StepWord(v1::MemberState state) {
     case v1::MEMBER_STATE_THAW:
       return "re-enabling replica allocation";
     case v1::MEMBER_STATE_RECOVERED:
-      return "recovering shards";
+      return "recovering";
     default:
       return "in state " + Word(v1::MemberState_Name(state), "MEMBER_STATE_");
   }

@@ -112,7 +112,9 @@ Status SelectMembers(const std::vector<std::string>& names, Plan* plan) {
   if (names.empty() && !listed) return OkStatus();
   std::string known;
   for (const PlannedMember& member : plan->members) {
-    known += (known.empty() ? "" : ", ") + member.name;
+    const bool absent = member.node_id.empty() && !plan->OfService();
+    known +=
+        (known.empty() ? "" : ", ") + member.name + (absent ? " (not in the cluster now)" : "");
   }
   for (const std::string& name : names) {
     const bool found = std::any_of(plan->members.begin(), plan->members.end(),
