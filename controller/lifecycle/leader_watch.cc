@@ -21,7 +21,8 @@ StatusOr<std::unique_ptr<LeaderWatch>> LeaderWatch::Start(store::Lease& lease, P
                        std::strerror(errno));
   }
   std::unique_ptr<LeaderWatch> watch(new LeaderWatch(lease, peers, restarter, timer));
-  opensearch::GuardChanges([&lease] { return store::MayChangeClusters(lease.Remaining()); });
+  opensearch::GuardChanges(
+      [self = watch.get()] { return store::BootTime() < self->change_until_.load(); });
   watch->Check();
   return watch;
 }
@@ -39,11 +40,13 @@ void LeaderWatch::Check() {
   const Millis now = store::BootTime();
   // An absent one counts too: it can come back and take over without this controller noticing.
   const bool has_standbys = !peers_.AddressesForAgents().empty();
-  const auto [kill_at, restart] = store::WatchLease(lease_.Remaining(), has_standbys, now);
+  const auto [kill_at, change_until, restart] =
+      store::WatchLease(lease_.Remaining(), has_standbys, now);
   // A process that runs keeps moving the timer. It is absolute, in case this one freezes right
   // here.
   const itimerspec when{{}, {kill_at.count() / 1'000, kill_at.count() % 1'000 * 1'000'000}};
   ::timer_settime(timer_, TIMER_ABSTIME, &when, nullptr);
+  change_until_ = change_until;
   if (restart) {
     restarter_.Restart("the lease could not be renewed, and another controller may take over");
   }

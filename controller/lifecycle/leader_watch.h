@@ -5,6 +5,7 @@
 
 #include <time.h>
 
+#include <atomic>
 #include <memory>
 
 #include "common/base/executor.h"
@@ -36,6 +37,7 @@ class LeaderWatch {
   Peers& peers_;
   const Restarter& restarter_;
   timer_t timer_;
+  std::atomic<Millis> change_until_{};
   Executor thread_;
 };
 

@@ -84,13 +84,12 @@ Status LeaderRules::OnClaimed(const Leadership& found) {
   return OkStatus();
 }
 
-bool MayChangeClusters(Millis remaining) { return remaining > Millis(0); }
-
 WatchDecision WatchLease(Millis remaining, bool has_standbys, Millis now) {
   static const Millis acting_limit = PostgresOptions().acting_limit();
   const bool may_be_sending = remaining > -kCancelTime;
   return {.kill_at =
               now + kKillDelay + (may_be_sending ? std::max(remaining, Millis(0)) : acting_limit),
+          .change_until = now + remaining,
           // Agents stay with the controller that they are connected to.
           .restart = !may_be_sending && has_standbys};
 }

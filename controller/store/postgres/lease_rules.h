@@ -89,12 +89,12 @@ class LeaderRules {
   std::atomic<Millis> renewed_at_;
 };
 
-// Whether a request that changes a cluster may start or continue.
-bool MayChangeClusters(Millis remaining);
-
 // What the leader's watch does, every kWatchInterval.
 struct WatchDecision {
-  Millis kill_at{0};     // the kernel kills the process then, unless a later decision moves it
+  Millis kill_at{0};  // the kernel kills the process then, unless a later decision moves it
+  // Requests that change a cluster may start or continue until then. So a renewal counts only once
+  // the timer is set for it.
+  Millis change_until{0};
   bool restart = false;  // as a standby
 };
 inline constexpr Millis kWatchInterval{200};

@@ -151,7 +151,7 @@ void ControllerMachine::SendOrder(Task send) {
 }
 
 bool ControllerMachine::MayChange() const {
-  return !world_.setup.guard || (leader_ && store::MayChangeClusters(leader_->Remaining(Now())));
+  return !world_.setup.guard || (leader_ && Now() < watch_.change_until);
 }
 
 // A process can freeze after it has passed the guard. Only the kernel timer helps then, so the
