@@ -30,6 +30,7 @@
 #include "controller/fleet/queries.h"
 #include "controller/fleet/rehearsal_hosts.h"
 #include "controller/fleet/session.h"
+#include "controller/fleet/shared_identities.h"
 #include "controller/fleet/token_bucket.h"
 #include "controller/fleet/tunnel_hub.h"
 #include "controller/fleet/tunnels.h"
@@ -210,6 +211,7 @@ class Gateway final : public Agents,
   Clock& clock_;
   AgentListener* listener_ = nullptr;
   HostTable hosts_;
+  SharedIdentities shared_identities_;
   TokenBucket enrolments_, renewals_;
   std::atomic<bool> stopping_{false};
   std::atomic<bool> fenced_{false};

@@ -18,6 +18,14 @@ std::optional<Time> TimeIfSet(const google::protobuf::Timestamp& time) {
   return FromProto(time);
 }
 
+Status SharedIdentityError(const std::string& host) {
+  return FailedPrecondition(
+      "several machines use the identity of host " + host +
+      ", so none is admitted. On each copy, stop drover-agent and run drover-agent join --force "
+      "--name NEW-NAME. The remaining machine is admitted after " +
+      FormatDuration(SharedIdentities::kQuietTime));
+}
+
 }  // namespace
 
 Gateway::SessionPtr Gateway::Connect(grpc::CallbackServerContext* context) {
@@ -150,6 +158,16 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
   }
   const std::string name = record->name;
   const Time now = clock_.Now();
+  // Neither machine is admitted, because an order could reach the wrong one.
+  const auto use = shared_identities_.OnHello(record->id.str(), hello.boot_id(), now);
+  if (use != SharedIdentities::Use::kExclusive) {
+    const Status shared = SharedIdentityError(name);
+    if (use == SharedIdentities::Use::kNewlyShared) LogError("fleet", Message(shared));
+    EndSession(session, shared);
+    const auto other = hosts_.FindById(session->host());
+    if (other && other->session != nullptr) EndSession(other->session, shared);
+    return;
+  }
   session->clock_sync().Reset(TimeIfSet(hello.report().host_time()), now,
                               std::chrono::steady_clock::now());
   {

@@ -194,6 +194,34 @@ TEST_F(StreamTest, SecondConnectionReplacesTheFirst) {
   EXPECT_TRUE(gateway_->Hosts().at(0).connected);
 }
 
+TEST_F(StreamTest, MachinesThatShareAnIdentityAreRefusedUntilOneIsLeft) {
+  const rpc::Identity identity = EnrollHost("h1");
+  const auto hello = [&](const std::string& boot_id) {
+    auto agent = std::make_unique<FakeAgent>(Address(), identity);
+    pb::AgentMessage message;
+    message.mutable_hello()->set_boot_id(boot_id);
+    EXPECT_TRUE(agent->Send(message));
+    return agent;
+  };
+  // Reboots and reconnections are not copies.
+  for (const char* boot_id : {"first", "second", "second", "original"}) {
+    EXPECT_TRUE(hello(boot_id)->Read().has_welcome()) << boot_id;
+  }
+  const auto copy = hello("copy");
+  ASSERT_TRUE(copy->Read().has_welcome());
+  const std::string refusal = hello("original")->WaitForEnd().error_message();
+  EXPECT_TRUE(refusal.starts_with("several machines use the identity of host h1")) << refusal;
+  EXPECT_EQ(copy->WaitForEnd().error_message(), refusal);
+
+  const Millis step = SharedIdentities::kQuietTime * 2 / 3;
+  for (const char* boot_id : {"copy", "original", "original"}) {
+    clock_.Move(step);
+    EXPECT_EQ(hello(boot_id)->WaitForEnd().error_message(), refusal) << boot_id;
+  }
+  clock_.Move(step);
+  EXPECT_TRUE(hello("original")->Read().has_welcome());
+}
+
 TEST_F(StreamTest, LostHostKeepsItsLastReportAndItsTimeIsStored) {
   const auto agent = ConnectHost("h1");
   EXPECT_TRUE(agent->Close().ok());
