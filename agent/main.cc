@@ -21,6 +21,7 @@
 #include "agent/journal/journal.h"
 #include "agent/local/inspect.h"
 #include "agent/local/takeover.h"
+#include "agent/policy/policy.h"
 #include "agent/session/identity.h"
 #include "agent/session/join.h"
 #include "agent/session/session.h"
@@ -203,6 +204,19 @@ int RunInspect(const std::string& path) {
   return 0;
 }
 
+int RunCheckPolicy(const std::string& path) {
+  const StatusOr<std::string> text = ReadFile(path);
+  const StatusOr<Policy> policy = text.ok() ? Policy::Parse(*text, path) : text.status();
+  if (!policy.ok()) return Fail(policy.status(), kRefused);
+  for (const std::string& line : policy->Summary()) std::cout << line << "\n";
+  return 0;
+}
+
+// Later errors would print the argument.
+std::string RefuseMisplacedToken(const std::string& argument) {
+  return argument.starts_with("DROVER-1-") ? "this is a join token; pass it with --token" : "";
+}
+
 int RunJoin(JoinRequest request, const std::string& token_file, const Settings& settings) {
   if (token_file == "-") {
     std::getline(std::cin, request.token);
@@ -306,16 +320,22 @@ int Main(int argc, char** argv) {
   join_command->add_option("--token", join.token, "DROVER-1-…, from drover token create")
       ->envname("DROVER_JOIN_TOKEN");
   std::string token_file;
-  join_command->add_option("--token-file", token_file,
-                           "Read the token from this file instead; - is standard input");
+  join_command
+      ->add_option("--token-file", token_file,
+                   "Read the token from this file instead; - is standard input")
+      ->check(RefuseMisplacedToken);
   join_command
       ->add_option("address", join.address,
                    "HOST:PORT of the controller; with standbys, of each, separated by commas")
+      ->check(RefuseMisplacedToken)
       ->required();
   join_command->add_option("--name", join.name, "Name of this host; default: its host name");
   join_command->add_flag("--force", join.force, "Replace an existing enrollment");
   CLI::App* status_command =
       app.add_subcommand("status", "Show this host's enrollment and unfinished operations");
+  CLI::App* check_command = app.add_subcommand(
+      "check-policy", "Check the contents of the host policy, and print what it allows");
+  check_command->footer("Example:\n  drover-agent --policy new-agent.yaml check-policy");
   std::string project_path;
   CLI::App* inspect_command = app.add_subcommand(
       "inspect", "Print, as JSON, what a policy must allow for the Compose project at a path");
@@ -334,6 +354,7 @@ int Main(int argc, char** argv) {
   UseLogLevel(settings.log_level);
   if (join_command->parsed()) return RunJoin(std::move(join), token_file, settings);
   if (inspect_command->parsed()) return RunInspect(project_path);
+  if (check_command->parsed()) return RunCheckPolicy(settings.policy_path);
   if (status_command->parsed()) return PrintStatus(settings);
   return Run(settings, BuildVersion());
 }

@@ -9,7 +9,8 @@ bool Has(const std::string& text, const char* part) { return text.find(part) != 
 std::string ExplainUnavailable(const std::string& text, const std::string& address) {
   const std::string where = "the controller at " + address;
   if (Has(text, kConnectionLost)) return "lost the connection to " + where;
-  if (Has(text, "backend unhealthy")) return "none of the controllers at " + address + " leads";
+  if (Has(text, "backend unhealthy"))
+    return "none of the controllers at " + address + " leads; drover status lists all controllers";
   if (Has(text, "stands by")) return where + " does not lead";
   if (Has(text, "CERTIFICATE_VERIFY_FAILED") || Has(text, "certificate verify failed") ||
       Has(text, "Hostname Verification") || Has(text, "Peer name")) {

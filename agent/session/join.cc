@@ -85,21 +85,30 @@ Status PrepareFolder(const std::string& folder) {
 // A join of a host that is enrolled. It does not use the token.
 StatusOr<JoinResult> RepeatJoin(const HostIdentity& present, const HostIdentity& wanted,
                                 const std::string& authority_digest, const JoinNetwork& network) {
-  const auto refuse = [&](const std::string& but) {
-    return FailedPrecondition(
-        "this host is enrolled already, as " + present.host_name + " (" + present.host_id +
-        ") of the controller at " + present.controller + ", but " + but +
-        ": to re-enroll it, revoke it there if it is still listed (drover host revoke " +
-        present.host_id + ") and add --force");
+  const auto refuse = [&](const std::string& but, const std::string& advice) {
+    return FailedPrecondition("this host is enrolled already, as " + present.host_name + " (" +
+                              present.host_id + ") of the controller at " + present.controller +
+                              ", but " + but + ": " + advice);
   };
+  const std::string reenroll =
+      "to re-enroll it, add --force. Unless this machine is a copy of that host, first revoke it "
+      "there if it is still listed (drover host revoke " +
+      present.host_id + ")";
   if (crypto::CertificateDigest(present.ca).value_or("") != authority_digest) {
-    return refuse("the token is from another controller");
+    return refuse("the token is from another controller", reenroll);
   }
-  if (present.host_name != wanted.host_name) return refuse("not as " + wanted.host_name);
-  if (!ShareAnAddress(present, wanted)) return refuse("not at " + wanted.controller);
+  if (present.host_name != wanted.host_name) return refuse("not as " + wanted.host_name, reenroll);
+  if (!ShareAnAddress(present, wanted)) {
+    return refuse(
+        "not at " + wanted.controller,
+        "use the address that it joined at, or if the controller has moved, add --controller " +
+            wanted.controller + " to drover-agent run in its service");
+  }
   DROVER_ASSIGN_OR_RETURN(const auto certificate,
                           crypto::ReadCertificate(present.certificate_chain));
-  if (certificate.not_after <= SystemClock().Now()) return refuse("its certificate has expired");
+  if (certificate.not_after <= SystemClock().Now()) {
+    return refuse("its certificate has expired", reenroll);
+  }
 
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + rpc::kHandshakeTimeout);

@@ -109,6 +109,19 @@ class JoinTokensTest(unittest.TestCase):
         self.expect(self.join(token, "h1"), 0, "warning")
         self.assertEqual((self.home / "h1/identity.json").read_bytes(), identity)
 
+    def test_a_token_in_the_wrong_place_is_not_printed(self):
+        token = self.token("create")["token"]
+        for arguments in ([token, "localhost:1"], ["--token-file", token, "localhost:1"]):
+            result = run("drover-agent", "--state-dir", self.home / "h1", "join", *arguments)
+            self.expect(result, 2, "pass it with --token")
+            self.assertNotIn(token, result.stdout + result.stderr)
+
+    def test_a_policy_can_be_checked_before_it_is_installed(self):
+        policy = self.home / "new.yaml"
+        for text, status, printed in (("project_roots: [/srv]", 0, "/srv"), ("project_root: [/srv]", 2, "unknown key")):
+            policy.write_text(text)
+            self.expect(run("drover-agent", "--policy", policy, "check-policy"), status, printed)
+
     def test_a_join_that_could_not_save_its_identity_can_be_repeated(self):
         token = self.token("create")
         obstacle = self.home / "h1/identity.json"

@@ -18,6 +18,18 @@
   ansible.builtin.import_tasks: install.yml
   when: drover_agent_package != ''
 
+- name: Look for the agent
+  ansible.builtin.command: drover-agent --version
+  register: drover_agent_version
+  check_mode: false
+  changed_when: false
+  failed_when: false
+
+- name: Require the agent
+  ansible.builtin.fail:
+    msg: drover-agent is not installed. Set drover_agent_package to its .deb or .rpm file.
+  when: drover_agent_version.rc != 0 and drover_agent_package == ''
+
 # The agent rereads it without a restart.
 - name: Write the policy
   ansible.builtin.copy:
@@ -26,6 +38,7 @@
     owner: root
     group: root
     mode: "0644"
+    validate: drover-agent --policy %s check-policy
 
 # Ansible would put an environment variable on a command line, so the token goes through stdin.
 - name: Join the controller
@@ -44,7 +57,9 @@
 
 - name: Report a failed join
   ansible.builtin.fail:
-    msg: "{{ drover_agent_join.stderr or drover_agent_join.msg }}"
+    msg: >-
+      {{ drover_agent_join.stderr or drover_agent_join.msg }}
+      {{ '(This role never adds --force: run drover-agent join on the host.)' if '--force' in drover_agent_join.stderr else '' }}
   when: drover_agent_join.rc | default(0) != 0
 
 - name: Start the agent
@@ -52,3 +67,4 @@
     name: drover-agent
     enabled: true
     state: started
+  when: drover_agent_version.rc == 0 or not ansible_check_mode
