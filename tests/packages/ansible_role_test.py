@@ -12,7 +12,6 @@ from drover_lab import check, hosts, mirror, settings
 from drover_lab.shell import exclusive, run
 from machine import copy, sh, wait_for
 
-ROOT = Path(__file__).resolve().parents[2]
 POLICY = {"project_roots": ["/srv"], "images": ["docker.io/opensearchproject/opensearch"], "verbs": "all"}
 AGENT_STATE = "systemctl show -P MainPID drover-agent; sha256sum /var/lib/drover-agent/identity.json"
 
@@ -33,22 +32,23 @@ class AnsibleRoleTest(unittest.TestCase):
         for package in Path(sys.argv[1]).glob("drover*.deb"):
             copy(package, "/packages")
         copy(ansible_archive(), "/ansible.tar")
-        copy(ROOT / "deploy/ansible", "/ansible")
         sh("tar -C / --skip-old-files -xf /ansible.tar; apt-get install -y ./drover_*.deb ./drover-controller_*.deb")
         sh("systemctl start drover-controller")
         self.token = json.loads(sh("drover token create --uses 3 -o json"))["token"]
 
-    def play(self, token, *, changed, error=""):
-        host = {"ansible_connection": "local", "ansible_pipelining": True, "drover_agent_policy": POLICY,
+    def play(self, token, *, changed, error="", policy=POLICY, options=""):
+        host = {"ansible_connection": "local", "ansible_pipelining": True, "drover_agent_policy": policy,
                 "drover_agent_controller": f"{machine.DNS_NAME}:7441", "drover_agent_package": sh("ls /packages/drover-agent_*.deb")}
         sh(f"echo '{json.dumps({'drover_agents': {'hosts': {'search-1': host}}})}' > /hosts.json")
-        output = sh(f"LC_ALL=C.UTF-8 DROVER_JOIN_TOKEN={token} ansible-playbook -vvv -i /hosts.json /ansible/agents.yml 2>&1 || true")
+        output = sh(f"LC_ALL=C.UTF-8 DROVER_JOIN_TOKEN={token} ansible-playbook -vvv {options} -i /hosts.json "
+                    "/usr/share/drover/ansible/agents.yml 2>&1 || true")
         self.assertEqual(re.findall(r"changed=(\d+) .* failed=(\d+)", output), [(str(changed), "1" if error else "0")], output[-3000:])
         self.assertIn(error, output)
         self.assertNotIn(self.token, output + sh("journalctl"))
 
     def test_installs_joins_and_then_changes_nothing(self):
         self.play("", changed=0, error="This host is not enrolled")
+        self.play(self.token, changed=2, options="--check")
         self.play(self.token, changed=5)
         wait_for("drover host ls | grep -w connected", "search-1")
         self.assertIn(POLICY["images"][0], sh("drover host show search-1"))
@@ -56,6 +56,7 @@ class AnsibleRoleTest(unittest.TestCase):
 
         self.play(self.token, changed=0)
         self.play("", changed=0)
+        self.play("", changed=0, policy={"project_root": ["/srv"]}, error="unknown key")
         self.assertEqual(sh(AGENT_STATE), before)
         self.assertIn("1/3", sh("drover token ls"))
 

@@ -55,9 +55,17 @@ def check_documentation(prefix):
     expect(f"grep ^======== {prefix}/share/doc/drover/NOTICES", "grpc", "openssl", "glibc", "Apache-2.0")
 
 
+def check_units_stay_off(reinstall):
+    sh("systemctl disable --now drover-controller; systemctl mask --now drover-agent drover-web")
+    sh(reinstall)
+    sh(f"! systemctl is-active {SERVICES} && ! systemctl is-enabled drover-controller")
+    sh(f"systemctl unmask {SERVICES}; systemctl enable --now {SERVICES}")
+
+
 def check_removal(command):
     sh(f"{command} {PROGRAMS}")
     sh(f"! systemctl is-active {SERVICES}")
+    sh("! ls /etc/systemd/system/*.wants | grep drover")
     sh("test ! -e /usr/bin/drover-controller; test -f /var/lib/drover/drover.db; test -f /var/lib/drover-agent/identity.json")
 
 
@@ -72,18 +80,26 @@ def deb(options):
         cluster.start()
         cluster.register()
         cluster.upgrade()
+    check_units_stay_off("apt-get install -y --reinstall ./drover*.deb")
+    sh(f"apt-get remove -y {PROGRAMS}; apt-get install -y ./drover*.deb")
+    wait_for("drover host ls", "connected")
     check_removal("apt-get purge -y")
 
 
 def archive(options):
     sh("apt-get install -y libcurl4 ca-certificates tzdata")
-    sh(documented("archive"))
+    sh("umask 077\n" + documented("archive"))
     join_and_start_web()
     check_running(options)
     check_documentation("/usr/local")
     cluster.start()
     cluster.register(system_ca=True)
     cluster.upgrade()
+    expect("apt-get install -y -o Dpkg::Options::=--force-confold ./drover*.deb 2>&1", "runs instead of this package")
+    sh(documented("remove-archive"))
+    sh(f"! find /usr/local -type f | grep -i drover && systemctl enable --now {SERVICES}")
+    wait_for("drover host ls", "connected")
+    expect("ps -o args= -C drover-agent", "/usr/bin/drover-agent")
 
 
 def unpacked(options):
@@ -138,6 +154,8 @@ def rpm(options):
     join_and_start_web()
     sh("rpm --reinstall --nodeps drover*.rpm")
     check_running(options)
+    check_units_stay_off("rpm --reinstall --nodeps drover*.rpm")
+    check_running(options)
     expect("cat /etc/drover/agent.yaml", '"verbs": "all"')
     check_removal("rpm --erase")
 
@@ -185,6 +203,10 @@ def containers(options):
     check_running(options)
     cluster.start()
     cluster.register("/opt/drover/controller", "100")
+    sh(documented("backup"))
+    sh("cd /opt/drover; docker compose down --volumes")
+    sh(documented("restore"))
+    check_running(options)
     cluster.upgrade()
 
 

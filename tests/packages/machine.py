@@ -21,7 +21,7 @@ SYSTEM = "systemd dbus procps libnss-myhostname docker.io docker-compose"
 INSTALLED = {12: SYSTEM, 13: f"{SYSTEM} docker-cli"}
 COMMON = "ca-certificates tzdata curl man-db"
 # Earlier packages depend on Debian 12's shared libraries.
-AVAILABLE = {12: f"{COMMON} libgrpc++1.51 libyaml-cpp0.7 libtcmalloc-minimal4", 13: f"{COMMON} rpm"}
+AVAILABLE = {12: f"{COMMON} libgrpc++1.51 libyaml-cpp0.7 libtcmalloc-minimal4", 13: f"{COMMON} rpm libpq5"}
 
 
 def minimal_root(release):
