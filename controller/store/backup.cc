@@ -205,6 +205,9 @@ Status BackUp(const std::string& folder, const std::vector<std::string>& side_fi
   const std::string source = folder + "/" + kDatabaseName;
   std::error_code error;
   if (fs::file_size(source, error) == 0 || error) {
+    if (error == std::errc::permission_denied) {
+      return PermissionDenied("cannot read " + source + ": run this as root or as the user drover");
+    }
     return NotFound("there is no database " + source + ": nothing to back up");
   }
   DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> made, NewBackupFile(file, force));

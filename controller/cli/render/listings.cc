@@ -82,11 +82,14 @@ Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, con
       AppendWrapped(notes, Sanitize(host.name()) + " " + DescribeDrain(host.drain(), view), 0,
                     Tone::kWarn, view);
     }
+    if (!host.engine_error().empty()) {
+      AppendWrapped(notes, Sanitize(host.name() + ": " + host.engine_error()), 0, Tone::kBad, view);
+    }
     table.Add({Line(Sanitize(host.name()), Tone::kBold), HostState(host),
                Line(host.connected() ? "now" : Ago(host.last_seen(), view.now)),
                Line(Sanitize(host.agent_version())),
                host.engine_error().empty() ? Line(Sanitize(host.engine_version()))
-                                           : Line(Sanitize(host.engine_error()), Tone::kBad),
+                                           : Line("unreachable", Tone::kBad),
                Line(Sanitize(Compose(host))), Line(Disk(host)),
                Line(std::to_string(host.projects_size()))});
   }
