@@ -10,6 +10,11 @@ target_link_libraries(drover_shared_runtime INTERFACE
   absl::status absl::statusor absl::synchronization absl::time absl::strings
   SQLiteCpp SQLite::SQLite3 yaml-cpp xxhash OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
 
+add_library(drover_tsan_grpc OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/support/tsan_grpc.cc)
+if(DROVER_SANITIZER STREQUAL thread)
+  target_link_libraries(drover_shared_runtime INTERFACE drover_tsan_grpc $<TARGET_OBJECTS:drover_tsan_grpc>)
+endif()
+
 function(drover_find_archives result)
   set(paths "")
   foreach(name IN LISTS ARGN)

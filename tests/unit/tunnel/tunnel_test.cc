@@ -30,8 +30,14 @@ RestRequest Once() {
   return {.method = "POST", .path = "/once", .body = "{}", .repeatable = false};
 }
 
+// Without pipes: tunnels have none, and a sanitizer can open some at any time.
 long OpenDescriptors() {
-  return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
+  long count = 0;
+  std::error_code closed;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+    count += entry.is_fifo(closed) ? 0 : 1;
+  }
+  return count;
 }
 
 TEST_F(TunnelTest, CarriesLargeBodiesBothWaysOverOneKeptConnection) {
