@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -179,6 +180,8 @@ struct Controller {
   std::unique_ptr<metrics::Numbers> numbers;
   std::unique_ptr<api::ControlServer> control;
   std::unique_ptr<lifecycle::Ports> ports;
+  // For calls, which can arrive before `ports` is assigned.
+  std::atomic<lifecycle::Ports*> serving_ports = nullptr;
   // Destroyed before the threads that may wait for the lease are joined.
   std::unique_ptr<lifecycle::LeaderWatch> leader_watch;
   std::mutex fenced_mutex;
@@ -187,6 +190,7 @@ struct Controller {
   Status OpenStore(const sigset_t& signals, const lifecycle::Restarter& restarter);
   Status Build();
   std::string Problem();
+  std::string CommitProblem() const;
   void MakeControl(const jobs::Parts& parts);
   Status Serve();
   void Shutdown();
@@ -230,10 +234,20 @@ Status Controller::OpenStore(const sigset_t& signals, const lifecycle::Restarter
   return OkStatus();
 }
 
+std::string Controller::CommitProblem() const {
+  const std::string problem = coordinator->CommitProblem();
+  return problem.empty() && campaigns ? campaigns->CommitProblem() : problem;
+}
+
 std::string Controller::Problem() {
   std::string problem = lease == nullptr ? "" : lease->Problem();
-  if (problem.empty()) return ports ? ports->Problem() : "";
-  problem += ". Rollouts wait until it is back.";
+  if (!problem.empty()) {
+    problem += ". Rollouts wait until it is back.";
+  } else if (const std::string refusal = CommitProblem(); !refusal.empty()) {
+    problem = "the database refuses changes (" + refusal + "). Rollouts wait until that is fixed.";
+  } else {
+    return serving_ports == nullptr ? "" : serving_ports.load()->Problem();
+  }
   for (const rollout::Rollout& open : coordinator->OpenInMemory()) {
     problem +=
         " Rollout " + open.id.str() + " of " + open.plan->request.cluster + " is " +
@@ -314,8 +328,8 @@ Status Controller::Build() {
 Status Controller::Serve() {
   if (standby) {
     standby->peers().SetObstacles([this] {
-      return lifecycle::Peers::Obstacles{coordinator->RunningJobs(),
-                                         HostsWithOlderAgents(*gateway)};
+      return lifecycle::Peers::Obstacles{coordinator->RunningJobs(), HostsWithOlderAgents(*gateway),
+                                         CommitProblem()};
     });
     DROVER_RETURN_IF_ERROR(standby->front().Lead(gateway->service(), control->Services()));
     standby->peers().TellAgents([this](const auto& all) { gateway->SetControllers(all); });
@@ -329,6 +343,7 @@ Status Controller::Serve() {
     };
     DROVER_ASSIGN_OR_RETURN(ports, lifecycle::Ports::Open(config, &tls, true, add_services));
   }
+  serving_ports = ports.get();
   control->StartHealthChecks(config.health_interval);
   return OkStatus();
 }

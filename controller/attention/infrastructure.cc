@@ -119,7 +119,11 @@ void AddStandby(const State& state, const pb::ControllerStatus& standby, Result*
   const std::string& name = standby.address();
   ItemText text{"controller " + name, "the standby " + name + " cannot lead", standby.problem(),
                 ""};
-  if (standby.state() == pb::CONTROLLER_STATE_CANNOT_LEAD) {
+  if (standby.state() == pb::CONTROLLER_STATE_LEADS) {
+    text.summary = "the leader " + name + " failed its self-check";
+    text.reason += "; fix that, or hand over to a standby";
+  }
+  if (!standby.problem().empty()) {
     AddItem(pb::ATTENTION_KIND_CONTROLLER_STANDBY, pb::SEVERITY_WARNING, text, Time(), result)
         .set_name(name);
   }
@@ -150,8 +154,11 @@ void AddInfrastructureItems(const State& state, Result* result) {
     AddNotifier(state, name, notifier, &targets, result);
   for (const auto& standby : state.controllers) AddStandby(state, standby, result);
   if (!state.controller_problem.empty()) {
+    const bool of_database = state.controller_problem.starts_with("the database ");
     AddItem(pb::ATTENTION_KIND_CONTROLLER_LIMITED, pb::SEVERITY_CRITICAL,
-            {"controller capacity", "the controller cannot serve all agents",
+            {"controller capacity",
+             of_database ? "the controller cannot write to its database"
+                         : "the controller cannot serve all agents",
              state.controller_problem, ""},
             Time(), result);
   }

@@ -5,13 +5,15 @@
 
 #include <deque>
 #include <functional>
+#include <mutex>
+#include <string>
 
 #include "common/base/executor.h"
 #include "common/base/status.h"
 
 namespace drover::driver {
 
-// Used on the loop only.
+// Used on the loop only, except Problem.
 class EventIntake {
  public:
   // Gives one event to the driver. OK and NOT_FOUND: it is done with (a rollout that has ended
@@ -24,6 +26,8 @@ class EventIntake {
 
   void Take(Give give);
   size_t waiting() const { return waiting_.size(); }
+  // Why an event has failed to be committed several times in a row; empty if none has.
+  std::string Problem() const;
 
  private:
   void Drain();
@@ -31,6 +35,9 @@ class EventIntake {
   Executor& loop_;
   Millis retry_;
   std::deque<Give> waiting_;
+  int failures_ = 0;
+  mutable std::mutex mutex_;
+  std::string problem_;  // guarded by mutex_
 };
 
 }  // namespace drover::driver

@@ -41,6 +41,8 @@ class LiveCampaigns final : public Campaigns {
   SubscriptionId Subscribe(const std::string& id, Observer observer) override;
   void Unsubscribe(SubscriptionId id) override;
 
+  std::string CommitProblem() const { return intake_.Problem(); }
+
  private:
   // On the loop.
   void Perform(const campaign::Campaign& campaign, const campaign::Action& action);

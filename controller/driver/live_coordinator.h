@@ -89,6 +89,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   // From here on no rollout takes a step and no action begins; what is under way may still end.
   void OnFenced(const fleet::Fenced& fenced) override;
 
+  std::string CommitProblem() const { return intake_.Problem(); }
+
  private:
   StatusOr<rollout::World> ObserveForPlan(const rollout::PlanRequest& request,
                                           const rollout::ClusterSpec& spec, bool with_cost,

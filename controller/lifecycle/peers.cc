@@ -34,7 +34,23 @@ bool HasName(const pb::ControllerStatus& controller, const std::string& name) {
   return address == name || address.substr(0, address.rfind(':')) == name;
 }
 
+// What the leader lacks and a standby has, or what is wrong with the leader itself.
+std::string ProblemOfLeader(const store::RosterView& view, const std::string& address,
+                            Millis lease) {
+  const std::string own = ProblemsOf(view, address);
+  if (!own.starts_with(kClusterProblem)) return ProblemsBeyond(own, "");
+  for (const store::RosterEntry& other : view.controllers) {
+    std::string lacks = ProblemsBeyond(own, other.problem);
+    if (other.silent_for < lease && !lacks.empty()) return lacks;
+  }
+  return "";
+}
+
 Status CheckObstacles(const Peers::Obstacles& obstacles) {
+  if (!obstacles.commit_problem.empty()) {
+    return FailedPrecondition("the database refuses changes (" + obstacles.commit_problem +
+                              "), so the next leader may not start. Fix that, or add --force");
+  }
   if (!obstacles.jobs.empty()) {
     return FailedPrecondition("a hand-over would end " + Joined(obstacles.jobs, ", ") +
                               ". Wait until that has finished, or add --force");
@@ -77,10 +93,21 @@ StatusOr<store::RosterView> Peers::ReportAndRead() {
       return files.status();
     }
     own_problems_ = files.ok() ? self_check_.Run(*files) : Message(files.status()) + "\n";
+    if (roster_.IsPasswordRefused()) {
+      own_problems_.insert(0, "the database refuses new connections of " + own_address_ +
+                                  ": correct database.password_file there\n");
+    }
     next_check_ = now + kSelfCheckInterval;
   }
   if (now >= next_report_) {
-    DROVER_RETURN_IF_ERROR(roster_.Report({own_address_, BuildVersion(), own_problems_}));
+    std::string problems = own_problems_;
+    if (now < address_shared_until_) {
+      problems.insert(0, "several controllers have the agent_address " + own_address_ +
+                             ": give each its own\n");
+    }
+    DROVER_ASSIGN_OR_RETURN(const bool shared,
+                            roster_.Report({own_address_, BuildVersion(), problems}));
+    if (shared) address_shared_until_ = now + options_.lease;
     next_report_ = now + options_.renew_interval;
   }
   return roster_.Read();
@@ -141,6 +168,7 @@ void Peers::Describe(pb::GetControllerResponse* response) {
   leader->set_address(own_address_);
   leader->set_version(BuildVersion());
   leader->set_state(pb::CONTROLLER_STATE_LEADS);
+  if (is_current) leader->set_problem(ProblemOfLeader(view_, own_address_, options_.lease));
   for (const store::RosterEntry& entry : view_.controllers) {
     if (entry.address == own_address_) continue;
     pb::ControllerStatus* const other = response->add_controllers();

@@ -45,6 +45,7 @@ class Peers final : public jobs::Controllers {
   struct Obstacles {
     std::vector<std::string> jobs;
     std::vector<std::string> hosts_with_older_agents;
+    std::string commit_problem;
   };
   void SetObstacles(std::function<Obstacles()> obstacles) { obstacles_ = std::move(obstacles); }
   std::string Metrics();  // in Prometheus format
@@ -72,6 +73,7 @@ class Peers final : public jobs::Controllers {
   std::string own_problems_;
   Millis next_check_{0};
   Millis next_report_{0};
+  Millis address_shared_until_{0};
 
   std::mutex mutex_;
   store::RosterView view_;  // guarded by mutex_, like read_at_

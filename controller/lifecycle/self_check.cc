@@ -31,7 +31,7 @@ std::string SelfCheck::Run(const std::map<std::string, std::string>& files_by_cl
     if (spec.ok()) parsed_.emplace(file, spec);
     const Status status = CheckLocalFiles(spec);
     if (status.ok()) continue;
-    std::string line = "cluster " + name + ": " + Message(status);
+    std::string line = kClusterProblem + name + ": " + Message(status);
     std::ranges::replace(line, '\n', ' ');
     problems += line + "\n";
   }

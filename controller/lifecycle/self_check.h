@@ -10,6 +10,9 @@
 
 namespace drover::lifecycle {
 
+// Each of SelfCheck's lines begins with this.
+inline constexpr char kClusterProblem[] = "cluster ";
+
 // Not thread safe.
 class SelfCheck {
  public:

@@ -40,17 +40,23 @@ class Roster {
   Roster(const Roster&) = delete;
   Roster& operator=(const Roster&) = delete;
 
-  // Also forgets the controllers that have not reported for a week.
-  Status Report(const RosterEntry& own);
+  // Returns whether another controller has reported under this address since the last call. Also
+  // forgets the controllers that have not reported for a week.
+  StatusOr<bool> Report(const RosterEntry& own);
   StatusOr<RosterView> Read();
   // By the cluster's name. FAILED_PRECONDITION if the schema is too new for this program.
   StatusOr<std::map<std::string, std::string>> ClusterFiles();
+  // Tries a new connection: open ones outlast a change of the password.
+  bool IsPasswordRefused() const;
+  // By `drover-controller backup --move`.
+  StatusOr<bool> HasFleetMoved();
 
  private:
   Status Connect();
 
   const PostgresOptions options_;
   std::unique_ptr<PostgresDatabase> database_;
+  int64_t reported_at_ = 0;  // in microseconds, by the database's clock
 };
 
 }  // namespace drover::store

@@ -130,7 +130,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "The controller cannot serve all agents"
+          summary: "The controller cannot serve all agents, or cannot write to its database"
           description: "Run drover status."
           runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#drovercontrollerlimited
       - alert: DroverStandbyNotReady

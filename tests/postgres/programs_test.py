@@ -303,8 +303,24 @@ class PostgresTest(unittest.TestCase):
         wait_until(lambda: "would end a test restore of cluster logs" in first.cli("controller", "hand-over").stderr, "the job starts")
         self.expect(first.cli("controller", "hand-over", "--force"), 0, f"{second.address} leads")
         self.assertEqual(job.wait(30), 1)
+        wait_until(lambda: item in second.cli("metrics").stdout, "the problem stays listed")
         self.expect(first.cli("controller", "hand-over", first.address), 0, f"{first.address} leads")
         self.expect(second.cli("events"), 0, f"{first.address} hands over to {second.address}")
+
+    def test_the_self_check_finds_an_old_password_and_a_shared_address(self):
+        first = self.new_fleet().start()
+        second = self.standby()
+        third = Controller(self, "third", free_address(), **self.database)
+        settings = json.loads((third.home / "config").read_text())
+        (third.home / "config").write_text(json.dumps(settings | {"agent_address": second.address}))
+        third.start(until="stands by")
+        wait_until(lambda: first.states() == ["LEADS", "CANNOT_LEAD"], "the shared address is noticed")
+        self.expect(first.cli("controller", "hand-over"), 1, "several controllers have the agent_address")
+        third.stop()
+        self.secret("password", "outdated")
+        for one in (first, second):
+            wait_until(lambda one=one: f"refuses new connections of {one.address}" in first.cli("status", "-o", "json").stdout, "the check")
+        self.expect(first.cli("status"), 0, "failed its self-check")
 
     def test_lost_commits_restart_the_controller_in_place(self):
         controller = self.new_fleet().start("--take-over")
@@ -335,6 +351,8 @@ class PostgresTest(unittest.TestCase):
         new.stop()
         self.expect(new.run("backup", "--move", back), 0)
         self.expect(new.run(), 3, "was moved")
+        self.expect(new.run("backup", self.home / "stale"), 1, "was moved")
+        self.expect(new.run("backup", "--move", self.home / "again"), 0)
         new.configure()
         self.expect(new.run(), 1, "belongs to a controller on PostgreSQL")
 

@@ -165,7 +165,9 @@ class TakeoverTest(unittest.TestCase):
         wait_until(lambda: self.rollouts(LATER), "the campaign starts a rollout")
         self.assertEqual(self.json("rollout", "show", later)["clusters"][0]["standing"], "CLUSTER_STANDING_STARTING")
         self.ok("rollout", "approve", held["id"])
-        self.assertIn(f"{self.first.address} leads", self.ok("controller", "hand-over"))
+        wait_until(lambda: "cannot write to its database" in self.ok("status"), "status reports the refused commit")
+        self.assertIn("refuses changes", self.second.cli("controller", "hand-over").stderr)
+        self.assertIn(f"{self.first.address} leads", self.ok("controller", "hand-over", "--force"))
 
         # After a restart of the controller, a rollout stays in FINISHING until no earlier request can arrive any more.
         for number in (HELD, ROLLING, SOAKING, LATER, DRAINED):

@@ -159,9 +159,9 @@ StatusOr<std::unique_ptr<DataFolder>> LockForPostgres(const std::string& directo
   if (!IsFile(directory + "/drover.db")) return DataFolder::Take(directory);
   return FailedPrecondition(
       "the configuration names a PostgreSQL database, but the data directory " + directory +
-      " holds a SQLite one. Remove the database setting, or move the fleet: drover-controller "
-      "backup "
-      "--move FILE without the setting, then restore FILE with it, then move the directory aside");
+      " holds a SQLite one. For a standby or a new fleet, move the directory aside. To bring its "
+      "fleet along, first run drover-controller backup --move FILE without the database setting, "
+      "then restore FILE with it");
 }
 
 }  // namespace

@@ -17,9 +17,22 @@ Status Roster::Connect() {
   return OkStatus();
 }
 
-Status Roster::Report(const RosterEntry& own) {
+bool Roster::IsPasswordRefused() const {
+  return PostgresDatabase::Connect(options_).status().code() == StatusCode::kUnauthenticated;
+}
+
+StatusOr<bool> Roster::HasFleetMoved() {
   DROVER_RETURN_IF_ERROR(Connect());
-  return database_->InTransaction([&] {
+  return database_->Run([&]() -> StatusOr<bool> {
+    Statement moved(*database_, "SELECT 1 FROM counters WHERE name = 'moved'");
+    return Use(moved).Next();
+  });
+}
+
+StatusOr<bool> Roster::Report(const RosterEntry& own) {
+  DROVER_RETURN_IF_ERROR(Connect());
+  bool overwritten = false;
+  const Status reported = database_->InTransaction([&] {
     // Otherwise each attempt would leave a session that waits for a missing replica.
     database_->Queue({"SET LOCAL synchronous_commit = off"});
     Statement put(*database_,
@@ -28,10 +41,20 @@ Status Roster::Report(const RosterEntry& own) {
     Statement forget(*database_,
                      "DELETE FROM controllers WHERE address IN (SELECT address FROM controllers "
                      "WHERE seen_at < now() - interval '7 days' FOR UPDATE SKIP LOCKED)");
+    Statement times(*database_,
+                    "SELECT (extract(epoch FROM now()) * 1e6)::bigint, "
+                    "coalesce(max(extract(epoch FROM seen_at) * 1e6), 0)::bigint FROM controllers "
+                    "WHERE address = ?1");
+    if (Use row(times, own.address); row.Next()) {
+      overwritten = reported_at_ != 0 && row.Int(1) > reported_at_;
+      reported_at_ = row.Int(0);
+    }
     Use(put, own.address, own.version, own.problem).Later();
     Use(forget).Later();
     return OkStatus();
   });
+  DROVER_RETURN_IF_ERROR(reported);
+  return overwritten;
 }
 
 StatusOr<RosterView> Roster::Read() {

@@ -37,6 +37,28 @@ TEST(EventIntakeTest, AFullDiskLosesNoEventAndKeepsTheirOrder) {
   EXPECT_EQ(loop.Call<size_t>([&] { return intake.waiting(); }, 9), 0u);
 }
 
+TEST(EventIntakeTest, OnlyRepeatedFailuresAreAProblemAndOnlyWhileTheyLast) {
+  Executor loop;
+  EventIntake intake(loop, Millis(1));
+  std::string problems;
+  std::promise<void> done;
+  int full = 4;
+  loop.Post([&] {
+    intake.Take([&]() -> Status {
+      problems += intake.Problem() + ",";
+      return --full > 0 ? Unavailable("full") : OkStatus();
+    });
+    intake.Take([&] {
+      problems += intake.Problem();
+      done.set_value();
+      return OkStatus();
+    });
+  });
+  done.get_future().wait();
+  loop.Stop();
+  EXPECT_EQ(problems, ",,,full,");
+}
+
 TEST(EventIntakeTest, AControllerThatActsNoMoreKeepsNothing) {
   Executor loop;
   EventIntake intake(loop, Millis(1));
