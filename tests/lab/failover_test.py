@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Two controllers on PostgreSQL fail in four ways during one upgrade under load. Usage: failover_test.py BIN_DIRECTORY."""
+"""Two controllers on PostgreSQL fail during an upgrade and a host reboot, under load. Usage: failover_test.py BIN_DIRECTORY [TEST...]."""
 
 import json
 import signal
@@ -9,9 +9,10 @@ import time
 import unittest
 from pathlib import Path
 
-from drover_lab import check, drover, evidence, hosts, images, load, network, settings, summary
+from drover_lab import check, clusters, drover, evidence, hosts, images, load, network, settings, summary
 from drover_lab.engine import entered
 from drover_lab.shell import exclusive, run, wait_until, write_file
+from host_maintenance_test import running, set_actions
 
 sys.path.append(str(Path(__file__).parent.parent / "postgres"))
 from server import Server
@@ -19,8 +20,6 @@ from server import Server
 NAME = "failover"
 OLD, NEW = "2.19.1", "2.19.4"
 HOSTS = ["h1", "h2", "h3"]
-# Namespaces without an Engine.
-MACHINES = ["h8", "h9"]
 HOME = drover.HOME
 
 
@@ -59,7 +58,10 @@ class Controller:
         return "serves agents" in (self.home / "log").read_text().rpartition("this controller ")[2]
 
 
-class LongFailoverTest(unittest.TestCase):
+class FailoverCase(unittest.TestCase):
+    # Namespaces without an Engine.
+    machines = ("h8", "h9")
+
     def setUp(self):
         drover.down()
         self.addCleanup(drover.down)
@@ -70,11 +72,12 @@ class LongFailoverTest(unittest.TestCase):
         self.primary.sql("ALTER SYSTEM SET synchronous_standby_names = '*'")
         self.primary.sql("SELECT pg_reload_conf()")
         wait_until("the replica", lambda: self.primary.sql("SELECT sync_state FROM pg_stat_replication") == "sync", 60)
-        self.leader, self.standby = (Controller(machine, [self.primary, self.replica]) for machine in MACHINES)
+        self.leader, self.standby = (Controller(machine, [self.primary, self.replica]) for machine in self.machines)
         run([*self.leader.argv, "init"])
         for controller in (self.leader, self.standby):
-            network.add_host(controller.machine)
-            self.addCleanup(network.remove_host, controller.machine)
+            if controller.machine not in HOSTS:
+                network.add_host(controller.machine)
+                self.addCleanup(network.remove_host, controller.machine)
             controller.start()
             self.addCleanup(controller.kill)
             self.addCleanup(lambda log=controller.home / "log": print(log.read_text()))
@@ -94,9 +97,6 @@ class LongFailoverTest(unittest.TestCase):
         lab("cluster", "seed", NAME, "--indices", "2", "--docs", "1000")
         drover.cli("cluster", "apply", settings.LAB / f"clusters/{NAME}.yaml")
 
-    def touched_nodes(self):
-        return sum(OLD not in hosts.docker(host, "ps", "--filter", f"name={NAME}", "--format", "{{.Image}}") for host in HOSTS)
-
     def await_takeover(self, what, since):
         wait_until("the takeover", self.standby.leads, 60, 0.3)
         led = time.monotonic()
@@ -104,6 +104,11 @@ class LongFailoverTest(unittest.TestCase):
         drover.TARGET, drover.SOCKET = self.leader.target, self.leader.home / "sock"
         drover.await_connected(HOSTS)
         print(f"{what}: new leader after {led - since:.1f} s, all agents after {time.monotonic() - since:.1f} s", flush=True)
+
+
+class LongUpgradeTest(FailoverCase):
+    def touched_nodes(self):
+        return sum(OLD not in hosts.docker(host, "ps", "--filter", f"name={NAME}", "--format", "{{.Image}}") for host in HOSTS)
 
     def lose_the_machine(self):
         """Its packets vanish, as if it had lost power."""
@@ -171,6 +176,38 @@ class LongFailoverTest(unittest.TestCase):
         since = time.monotonic()
         drover.cli("controller", "hand-over")
         self.await_takeover("handed over", since)
+
+
+class LongRebootTest(FailoverCase):
+    machines = ("h3", "h9")
+
+    def test_the_leader_reboots_its_own_machine(self):
+        wait_until("a standby", lambda: "drover_controller_standbys 1" in self.leader.ask("metrics").stdout, 60, 0.5)
+        set_actions("h3", True)
+        request, required = (hosts.folder("h3") / name for name in ("reboot-requested", "reboot-required"))
+        write_file(required, "")
+        before = {host: running(host) for host in HOSTS}
+        lab("load", "start", NAME, "--rate", "5")
+        self.addCleanup(load.discard, NAME)
+        command = self.enterContext(subprocess.Popen([drover.program("drover"), "--address", self.standby.target, "host", "reboot", "h3",
+                                                      "--yes"], env={}))
+        self.addCleanup(command.kill)
+        wait_until("the reboot request", lambda: request.exists() or command.poll() is not None, 600, 0.5)
+        request.unlink()
+        required.unlink()
+        since = time.monotonic()
+        hosts.reboot("h3")
+        drover.start_agent("h3")
+        self.await_takeover("rebooted", since)
+
+        self.assertEqual(command.wait(600), 0)
+        self.assertFalse(request.exists(), "the host was rebooted twice")
+        self.assertEqual({host: running(host) for host in HOSTS}, before)
+        counts = load.stop(NAME)
+        self.assertEqual((counts["lost"], counts["red"], counts["verified"]), (0, 0, counts["acknowledged"]))
+        status = clusters.status(NAME)
+        self.assertEqual((status["health"]["status"], len(status["nodes"])), ("green", 3))
+        self.assertNotIn("cluster.routing", json.dumps(status["settings"]))
 
 
 if __name__ == "__main__":
