@@ -128,7 +128,7 @@ class Exchange {
     Set(CURLOPT_PROTOCOLS_STR, "smtp,smtps");
     // A password never goes unencrypted.
     const bool secret = !outgoing_.password.empty();
-    curl_usessl tls = outgoing_.starttls == StartTls::kOff ? CURLUSESSL_NONE : CURLUSESSL_TRY;
+    long tls = outgoing_.starttls == StartTls::kOff ? CURLUSESSL_NONE : CURLUSESSL_TRY;
     if (secret || outgoing_.starttls == StartTls::kRequired) tls = CURLUSESSL_ALL;
     Set(CURLOPT_USE_SSL, static_cast<long>(tls));
     if (secret) {
