@@ -20,6 +20,7 @@ void SetUpGrpcClient() {
   // Other sources in nsswitch.conf are modules of the host's glibc, which crash a static program.
   __nss_configure_lookup("hosts", "files dns");
   __nss_configure_lookup("services", "files");
+  __nss_configure_lookup("passwd", "files");
 }
 
 }  // namespace drover::rpc

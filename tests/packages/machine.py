@@ -17,7 +17,7 @@ NAME = "package-check"
 # Known only to the DNS server of the machine's Docker network.
 DNS_NAME = "controller.example"
 SUITES = {12: "bookworm", 13: "trixie"}
-SYSTEM = "systemd dbus procps libnss-myhostname docker.io docker-compose"
+SYSTEM = "systemd dbus procps libnss-myhostname libnss-systemd docker.io docker-compose"
 INSTALLED = {12: SYSTEM, 13: f"{SYSTEM} docker-cli"}
 COMMON = "ca-certificates tzdata curl man-db"
 # Earlier packages depend on Debian 12's shared libraries.
