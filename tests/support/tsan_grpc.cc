@@ -4,9 +4,15 @@
 #include <absl/synchronization/mutex.h>
 #include <dlfcn.h>
 #include <grpc/grpc.h>
-#include <sanitizer/tsan_interface.h>
 
 #include <cstring>
+
+// TSan's interface. Its header comes only with the runtime, which clang-tidy does without.
+// NOLINTBEGIN(bugprone-reserved-identifier)
+extern "C" void __tsan_acquire(void* address);
+extern "C" void __tsan_release(void* address);
+extern "C" const char* __tsan_default_suppressions();
+// NOLINTEND(bugprone-reserved-identifier)
 
 namespace {
 
@@ -20,7 +26,7 @@ void SynchronizeWithGrpc() {
 template <typename Function>
 Function* Wrapped(auto wrapper) {
   void* address = nullptr;
-  std::memcpy(&address, &wrapper, sizeof(address));
+  std::memcpy(static_cast<void*>(&address), static_cast<const void*>(&wrapper), sizeof(address));
   Dl_info symbol{};
   dladdr(address, &symbol);
   return reinterpret_cast<Function*>(dlsym(RTLD_NEXT, symbol.dli_sname));
@@ -29,7 +35,7 @@ Function* Wrapped(auto wrapper) {
 }  // namespace
 
 // The libraries' own calls of memcpy, free and so on.
-extern "C" const char* __tsan_default_suppressions() {
+const char* __tsan_default_suppressions() {
   return "called_from_lib:libgrpc.so\n"
          "called_from_lib:libgrpc++.so\n"
          "called_from_lib:libgpr.so\n"

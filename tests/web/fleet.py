@@ -94,7 +94,7 @@ def campaign(now: float) -> dict:
     for i in range(200):
         word = standing.get(i, "WAITING")
         counts[word.lower()] = counts.get(word.lower(), 0) + 1
-        cluster = {"name": f"shop-{i + 1:03}", "wave": 1 if i < 1 else 2 if i < 21 else 3 if i < 101 else 4,
+        cluster: dict = {"name": f"shop-{i + 1:03}", "wave": 1 if i < 1 else 2 if i < 21 else 3 if i < 101 else 4,
                    "standing": f"CLUSTER_STANDING_{word}", "from_version": "2.17.1", "reason": reasons.get(word, ""),
                    "since": stamp(now - 3600 + i * 40)}  # fmt: skip
         if word in ("ROLLING", "FAILED"):
