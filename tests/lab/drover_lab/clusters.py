@@ -1,6 +1,7 @@
 """OpenSearch clusters: brought up, looked at, filled, removed."""
 
 import json
+import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 from . import distribution, hosts, load, projects, registry, secured, settings, specs
@@ -18,6 +19,9 @@ def bring_up(name, version, host_list, per_host, heap, style, offset, repository
     if not registry.has(repository, version):
         raise LabError(f"the registry has no image {repository}:{version}: run `lab images {version}`, with --security for "
                        "the one with the security plugin, --distribution for the near-official one, or `lab tag`")
+    disk = shutil.disk_usage(settings.LAB)
+    if disk.free < 0.15 * disk.total:
+        raise LabError(f"less than 15% of the disk of {settings.LAB} is free, so OpenSearch would allocate no replicas: free some space")
     with exclusive("clusters"):
         if name in (s.name for s in specs.all_specs()):
             raise LabError(f"the lab has a cluster {name!r} already: remove it with `lab down --cluster {name}`")
