@@ -51,12 +51,14 @@ def of_host(host: str) -> Release:
     return OLDEST if host in ("h2", settings.BUILDER) else MIDDLE
 
 
-def install() -> None:
+def install(*, with_newest: bool = True) -> None:
     """Fetches what the cache lacks. Debian's unstable suite may be broken on any day; the lab then runs without it."""
     NEWEST.root.parent.mkdir(parents=True, exist_ok=True)
     _install(OLDEST)
     _install(MIDDLE)
     _install_compose_v1()
+    if not with_newest:
+        return
     try:
         _install(NEWEST)
     except LabError as error:

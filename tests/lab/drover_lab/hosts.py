@@ -55,7 +55,7 @@ def bring_up(count: int, compose_v1: str) -> None:
     LAB.mkdir(parents=True, exist_ok=True)
     network.set_up()
     registry.start()
-    docker_releases.install()
+    docker_releases.install(with_newest=not folder("h1").exists())
     wanted = [f"h{i}" for i in range(1, count + 1)]
     for host in wanted:
         release = docker_releases.MIDDLE if host == "h2" else docker_releases.of_host(host)
@@ -68,7 +68,7 @@ def bring_up_builder() -> None:
     LAB.mkdir(parents=True, exist_ok=True)
     network.set_up()
     registry.start()
-    docker_releases.install()
+    docker_releases.install(with_newest=not folder("h1").exists())
     _write_environment(BUILDER, None)
     start([BUILDER])
 
