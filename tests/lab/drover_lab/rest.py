@@ -30,6 +30,7 @@ def connect(endpoint: str, timeout: float, access=None) -> http.client.HTTPConne
     if where.scheme == "http":
         return http.client.HTTPConnection(where.hostname, where.port, timeout=timeout)
     context = ssl.create_default_context(cafile=access.ca)
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Python 3.13 rejects a CA without keyUsage, as many clusters have
     context.check_hostname = access.check_hostname
     return http.client.HTTPSConnection(where.hostname, where.port, timeout=timeout, context=context)
 
