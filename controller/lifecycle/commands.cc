@@ -12,7 +12,6 @@
 #include "controller/store/backup.h"
 #include "controller/store/backup_note.h"
 #include "controller/store/postgres.h"
-#include "controller/store/roster.h"
 
 namespace drover::lifecycle {
 namespace {
@@ -48,17 +47,11 @@ StatusOr<std::unique_ptr<store::Store>> HoldStore(const config::Config& config) 
 Status WriteBackupFile(const config::CommandLine& command) {
   const config::Config& config = command.config;
   if (config.database) {
-    const store::PostgresOptions options = PostgresOptionsOf(*config.database);
-    // If that cannot be read, BackUp says why.
-    if (!command.move && store::Roster(options).HasFleetMoved().value_or(false)) {
-      return FailedPrecondition(
-          "the fleet was moved out of " + options.url +
-          ", so back it up where it runs now. For another copy of the old state, add --move");
-    }
-    return store::BackUp(options, command.file, command.force);
+    return store::BackUp(PostgresOptionsOf(*config.database), command.file, command.force,
+                         command.move);
   }
-  DROVER_RETURN_IF_ERROR(
-      store::BackUp(config.data_folder, fleet::AuthorityFiles(), command.file, command.force));
+  DROVER_RETURN_IF_ERROR(store::BackUp(config.data_folder, fleet::AuthorityFiles(), command.file,
+                                       command.force, command.move));
   // For the metrics of the controller that runs; the backup is good without it.
   if (const Status noted = store::NoteBackup(config.data_folder, SystemClock().Now());
       !noted.ok()) {

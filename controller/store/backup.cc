@@ -198,10 +198,22 @@ Status WriteBackup(const std::string& source, const std::string& folder,
   return CheckWhole(to, source);
 }
 
+// A scheduled backup that was left behind would replace good backups with the old state.
+Status RefuseMovedFleet(const std::string& copy, const std::string& source) {
+  return Catching(copy, [&]() -> Status {
+    const SQLite::Database rows(copy, SQLite::OPEN_READONLY);
+    SQLite::Statement moved(rows, "SELECT 1 FROM counters WHERE name = 'moved'");
+    if (!moved.executeStep()) return OkStatus();
+    return FailedPrecondition(
+        "the fleet was moved out of " + source +
+        ", so back it up where it runs now. For another copy of the old state, add --move");
+  });
+}
+
 }  // namespace
 
 Status BackUp(const std::string& folder, const std::vector<std::string>& side_files,
-              const std::string& file, bool force) {
+              const std::string& file, bool force, bool move) {
   const std::string source = folder + "/" + kDatabaseName;
   std::error_code error;
   if (fs::file_size(source, error) == 0 || error) {
@@ -213,6 +225,7 @@ Status BackUp(const std::string& folder, const std::vector<std::string>& side_fi
   DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> made, NewBackupFile(file, force));
   DROVER_RETURN_IF_ERROR(
       Catching(source, [&] { return WriteBackup(source, folder, side_files, made->path()); }));
+  if (!move) DROVER_RETURN_IF_ERROR(RefuseMovedFleet(made->path(), folder));
   return made->GiveName(force);
 }
 
@@ -238,12 +251,13 @@ Status Restore(const std::string& file, const std::string& folder) {
   });
 }
 
-Status BackUp(const PostgresOptions& source, const std::string& file, bool force) {
+Status BackUp(const PostgresOptions& source, const std::string& file, bool force, bool move) {
   DROVER_ASSIGN_OR_RETURN(const auto from, ConnectToFleet(source));
   from->AllowSlowAnswers();
   DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<NewFile> made, NewBackupFile(file, force));
   DROVER_RETURN_IF_ERROR(
       Catching(file, [&] { return WritePostgresBackup(source, *from, made->path()); }));
+  if (!move) DROVER_RETURN_IF_ERROR(RefuseMovedFleet(made->path(), source.url));
   DROVER_RETURN_IF_ERROR(made->GiveName(force));
   const Status noted = from->Run([&] {
     from->Execute("UPDATE backups SET last_ms = unixepoch() * 1000");

@@ -16,10 +16,11 @@ namespace drover::store {
 // table side_files: where they hold keys, so does the backup.
 //
 // ALREADY_EXISTS where `file` is there and `force` is not set; NOT_FOUND where there is no database
-// or a side file is missing; DATA_LOSS where what was read is damaged. After an error nothing of
-// the backup is left, and an older file of that name is as it was.
+// or a side file is missing; DATA_LOSS where what was read is damaged; FAILED_PRECONDITION where
+// the fleet was moved out of the database and `move` is not set. After an error nothing of the
+// backup is left, and an older file of that name is as it was.
 Status BackUp(const std::string& folder, const std::vector<std::string>& side_files,
-              const std::string& file, bool force);
+              const std::string& file, bool force, bool move = false);
 
 // Makes the data folder `folder` from a backup; the next start on it commands the agents.
 // FAILED_PRECONDITION where `folder` is not empty, or `file` is no backup or one of a newer
@@ -29,7 +30,8 @@ Status Restore(const std::string& file, const std::string& folder);
 
 // The same file from PostgreSQL, of one point in time, with the side files ca.key and ca.pem. Notes
 // the backup in the database.
-Status BackUp(const PostgresOptions& source, const std::string& file, bool force);
+Status BackUp(const PostgresOptions& source, const std::string& file, bool force,
+              bool move = false);
 
 // Fills an empty PostgreSQL database in one transaction, and creates the fleet key if its file is
 // missing. The schema stays that of the backup until a controller starts.

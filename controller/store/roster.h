@@ -48,8 +48,6 @@ class Roster {
   StatusOr<std::map<std::string, std::string>> ClusterFiles();
   // Tries a new connection: open ones outlast a change of the password.
   bool IsPasswordRefused() const;
-  // By `drover-controller backup --move`.
-  StatusOr<bool> HasFleetMoved();
 
  private:
   Status Connect();

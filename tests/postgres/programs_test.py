@@ -339,6 +339,7 @@ class PostgresTest(unittest.TestCase):
         old.stop()
         self.expect(old.run("backup", "--move", there), 0)
         self.expect(old.run(), 3, "was moved")
+        self.expect(old.run("backup", self.home / "stale"), 1, "was moved")
         old.configure(**self.database)
         self.expect(old.run(), 1, "holds a SQLite one")
         self.expect(old.run("init"), 1, "holds a fleet")

@@ -21,14 +21,6 @@ bool Roster::IsPasswordRefused() const {
   return PostgresDatabase::Connect(options_).status().code() == StatusCode::kUnauthenticated;
 }
 
-StatusOr<bool> Roster::HasFleetMoved() {
-  DROVER_RETURN_IF_ERROR(Connect());
-  return database_->Run([&]() -> StatusOr<bool> {
-    Statement moved(*database_, "SELECT 1 FROM counters WHERE name = 'moved'");
-    return Use(moved).Next();
-  });
-}
-
 StatusOr<bool> Roster::Report(const RosterEntry& own) {
   DROVER_RETURN_IF_ERROR(Connect());
   bool overwritten = false;
