@@ -80,7 +80,9 @@ std::string SnapshotLine(const std::string& name, const World& world) {
     return start + " was not deleted; its state was not checked" + (why.empty() ? "" : ": " + why);
   }
   if (world.way_back->state.empty()) return start + " is missing";
-  return start + (IsWhole(*world.way_back) ? " is kept" : " is " + world.way_back->state);
+  if (IsWhole(*world.way_back)) return start + " is kept";
+  return start + " is not a usable backup: its state is " + world.way_back->state + ", with " +
+         std::to_string(world.way_back->shards_failed) + " failed shards";
 }
 
 void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {

@@ -64,6 +64,14 @@ TEST(RecheckTest, OnlyASnapshotThatWasSeenIsCalledKept) {
   seen.Run();
   EXPECT_THAT(seen.rollout().outcome, ::testing::Contains("snapshot: drover-7f3c9a1e is kept"));
 
+  Harness partial = PausedRoll();
+  partial.world.way_back.emplace().state = "SUCCESS";
+  partial.world.way_back->shards_failed = 2;
+  partial.Ask(Request::kAbort);
+  partial.Run();
+  EXPECT_THAT(partial.rollout().outcome,
+              ::testing::Contains(HasSubstr("usable backup: its state is SUCCESS, with 2 failed")));
+
   Harness unread = PausedRoll();
   unread.world.way_back_error = "access denied";
   unread.Ask(Request::kAbort);
