@@ -21,7 +21,7 @@
 #include "agent/journal/journal.h"
 #include "agent/local/inspect.h"
 #include "agent/local/takeover.h"
-#include "agent/policy/policy.h"
+#include "agent/policy/policy_file.h"
 #include "agent/session/identity.h"
 #include "agent/session/join.h"
 #include "agent/session/session.h"
@@ -33,6 +33,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "common/crypto/crypto.h"
+#include "common/crypto/join_token.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/set_up.h"
 
@@ -205,8 +206,7 @@ int RunInspect(const std::string& path) {
 }
 
 int RunCheckPolicy(const std::string& path) {
-  const StatusOr<std::string> text = ReadFile(path);
-  const StatusOr<Policy> policy = text.ok() ? Policy::Parse(*text, path) : text.status();
+  const StatusOr<Policy> policy = ReadPolicy(path);
   if (!policy.ok()) return Fail(policy.status(), kRefused);
   for (const std::string& line : policy->Summary()) std::cout << line << "\n";
   return 0;
@@ -214,7 +214,7 @@ int RunCheckPolicy(const std::string& path) {
 
 // Later errors would print the argument.
 std::string RefuseMisplacedToken(const std::string& argument) {
-  return argument.starts_with("DROVER-1-") ? "this is a join token; pass it with --token" : "";
+  return crypto::LooksLikeJoinToken(argument) ? "this is a join token; pass it with --token" : "";
 }
 
 int RunJoin(JoinRequest request, const std::string& token_file, const Settings& settings) {

@@ -14,6 +14,12 @@ constexpr size_t kMaxPolicyBytes = 256 * 1024;
 
 }  // namespace
 
+StatusOr<Policy> ReadPolicy(const std::string& path) {
+  const StatusOr<std::string> text = ReadFile(path, kMaxPolicyBytes);
+  if (!text.ok()) return text.status();
+  return Policy::Parse(*text, path);
+}
+
 struct PolicyFile::Seen {
   bool exists = false;
   dev_t device = 0;
@@ -64,9 +70,7 @@ std::shared_ptr<const Policy> PolicyFile::Load(const Seen& seen) const {
                 " must be owned by root and not writable by others; run chown root " + path_ +
                 " and chmod 644 " + path_);
   }
-  const StatusOr<std::string> text = ReadFile(path_, kMaxPolicyBytes);
-  if (!text.ok()) return deny("This host allows nothing: " + Message(text.status()));
-  StatusOr<Policy> policy = Policy::Parse(*text, path_);
+  StatusOr<Policy> policy = ReadPolicy(path_);
   if (!policy.ok()) return deny("This host allows nothing: " + Message(policy.status()));
   return std::make_shared<const Policy>(std::move(policy).value());
 }

@@ -10,6 +10,9 @@
 
 namespace drover::agent {
 
+// Checks the contents alone, not who owns the file.
+StatusOr<Policy> ReadPolicy(const std::string& path);
+
 // Thread safe.
 class PolicyFile {
  public:

@@ -40,10 +40,12 @@ std::string FormatJoinToken(const JoinToken& token) {
   return kPrefix + token.authority_digest + "-" + token.secret;
 }
 
+bool LooksLikeJoinToken(const std::string& text) { return Trim(text).starts_with(kPrefix); }
+
 StatusOr<JoinToken> ParseJoinToken(const std::string& text) {
   const std::string trimmed = Trim(text);
   if (trimmed.empty()) return Wrong("is empty");
-  if (trimmed.compare(0, kPrefixSize, kPrefix) != 0) return Wrong("does not begin with DROVER-1-");
+  if (!LooksLikeJoinToken(trimmed)) return Wrong("does not begin with DROVER-1-");
   const size_t dash = trimmed.find('-', kPrefixSize);
   if (dash == std::string::npos) return Wrong("ends before its secret");
   JoinToken token{trimmed.substr(kPrefixSize, dash - kPrefixSize), trimmed.substr(dash + 1)};

@@ -21,6 +21,9 @@ JoinToken NewJoinToken(const std::string& authority_digest);
 
 std::string FormatJoinToken(const JoinToken& token);
 
+// Also true for a token that is damaged or cut off.
+bool LooksLikeJoinToken(const std::string& text);
+
 // White space around `text` is left out, as pasting brings it. INVALID_ARGUMENT says which part is
 // wrong, never the text itself.
 StatusOr<JoinToken> ParseJoinToken(const std::string& text);
