@@ -10,7 +10,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/lab"))
 
-from drover_lab import settings, specs  # type: ignore[import]  # noqa: E402
+from drover_lab import settings, specs  # noqa: E402
 
 INDEXES = [f"bulk-{number}" for number in range(5)]
 DOCUMENT_BYTES, BULK_DOCUMENTS = 100_000, 50

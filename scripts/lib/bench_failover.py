@@ -14,8 +14,8 @@ from bench_options import option_parser, positive
 from bench_roll import ROOT, machine, put_part, say, table
 
 sys.path += [str(ROOT / "tests/bench/fleet"), str(ROOT / "tests/postgres")]
-from server import Server, wait_until  # type: ignore[import]
-from standbys import LEADS, Controller, FleetWithStandby  # type: ignore[import]
+from server import Server, wait_until
+from standbys import LEADS, Controller, FleetWithStandby
 
 BEGIN, END = "<!-- failover -->\n", "<!-- /failover -->\n"
 TAKEOVER, HAND_OVER = "the leader's machine is lost", "`drover controller hand-over`"

@@ -16,9 +16,9 @@ from bench_roll import BIN, FROM, ROOT, TO, put_part, table
 
 sys.path.insert(0, str(ROOT / "tests/bench/fleet"))
 
-from large_cluster import NODES, LargeCluster  # type: ignore[import]  # noqa: E402
-from operate import Stage  # type: ignore[import]  # noqa: E402
-from rest import listen  # type: ignore[import]  # noqa: E402
+from large_cluster import NODES, LargeCluster  # noqa: E402
+from operate import Stage  # noqa: E402
+from rest import listen  # noqa: E402
 
 NAME = "large"
 LIMIT_KB_PER_SECOND, LIMIT_MB = 200, 300

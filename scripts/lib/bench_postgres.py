@@ -11,7 +11,7 @@ from bench_roll import BIN, HOME, HOSTS, NAME, ROOT, fresh_cluster, lab
 from bench_tunnel import compare, timed_upgrade
 
 sys.path.append(str(ROOT / "tests/postgres"))
-from server import Server, wait_until  # type: ignore[import]
+from server import Server, wait_until
 
 SQLITE, POSTGRES = "SQLite", "PostgreSQL"
 

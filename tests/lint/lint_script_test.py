@@ -8,7 +8,8 @@ import unittest
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
-COPIED = ["scripts/lint", "scripts/lib/clang_tidy.py", ".clang-tidy", "ruff.toml", "tests/web/biome.json", "tests/web/tsconfig.json"]
+COPIED = ["scripts/lint", "scripts/lib/clang_tidy.py", "scripts/lib/mypy.ini", ".clang-tidy", "ruff.toml", "tests/web/biome.json",
+          "tests/web/tsconfig.json"]
 LINKED = ["build/tools", "tests/web/node_modules", "tests/web/protos.py"]
 OLD_HEADER = "inline int* Old() { return 0; }\n#define HALF(x) (1.0 * ((x) / 2))\n#define SAME(x) (x)\n"
 UNTYPED_PYTHON = "def same(x):\n    return x\n"
