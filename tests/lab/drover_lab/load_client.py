@@ -107,7 +107,7 @@ class Client:
 
     def call(self, method: str, path: str, body=None, expect_missing: bool = False):
         """The decoded answer, or None for 404 where that is expected. Refused when all retries failed."""
-        tried, reason = set(), ""
+        tried, reasons = set(), []
         for attempt in range(MAX_RETRIES + 1):
             if attempt:
                 self._counters.add("retried")
@@ -118,17 +118,17 @@ class Client:
             except (OSError, http.client.HTTPException) as e:
                 self._drop(endpoint)
                 self._pool.failed(endpoint)
-                reason = f"{endpoint}: {type(e).__name__} {e}"
+                reasons.append(f"{endpoint}: {type(e).__name__} {e}")
                 continue
             self._pool.worked(endpoint)
             if status < 300:
                 return json.loads(text)
             if status == 404 and expect_missing:
                 return None
-            reason = f"{endpoint} answered {status}: {text[:200]}"
+            reasons.append(f"{endpoint} answered {status}: {text[:200]}")
             if status not in RETRY_STATUSES:
                 break
-        raise Refused(f"{method} {path}: {reason}")
+        raise Refused(f"{method} {path}: {'; '.join(reasons)}")
 
     def _once(self, endpoint: str, method: str, path: str, body):
         connection = self._connections.get(endpoint)
