@@ -130,7 +130,7 @@ class Exchange {
     const bool secret = !outgoing_.password.empty();
     long tls = outgoing_.starttls == StartTls::kOff ? CURLUSESSL_NONE : CURLUSESSL_TRY;
     if (secret || outgoing_.starttls == StartTls::kRequired) tls = CURLUSESSL_ALL;
-    Set(CURLOPT_USE_SSL, static_cast<long>(tls));
+    Set(CURLOPT_USE_SSL, tls);
     if (secret) {
       Set(CURLOPT_USERNAME, outgoing_.user.c_str());
       Set(CURLOPT_PASSWORD, outgoing_.password.c_str());

@@ -316,10 +316,11 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
     default:
       AddRunning(rollout, &offer);
   }
-  for (const auto& [node, host] : rollout::NodesLeftDrained(rollout)) {
-    if (!HasEnded(rollout.phase)) break;
-    offer.Add("Verifies " + node + " again, and undoes its hooks.",
-              "drover restart " + rollout.plan->spec.name + " --members " + node);
+  if (HasEnded(rollout.phase)) {
+    for (const auto& [node, host] : rollout::NodesLeftDrained(rollout)) {
+      offer.Add("Verifies " + node + " again, and undoes its hooks.",
+                "drover restart " + rollout.plan->spec.name + " --members " + node);
+    }
   }
   const bool rests = rollout.phase == Phase::kPaused || HasEnded(rollout.phase);
   if (rests && rollout::CanAsk(rollout, Request::kWaiveUndo).ok()) {
