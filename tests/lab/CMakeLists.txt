@@ -10,7 +10,8 @@ set_tests_properties(lab_down PROPERTIES LABELS "lab;lab-all" FIXTURES_CLEANUP l
 
 add_test(NAME lab_scenario_unit COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/scenario_unit_test.py)
 add_test(NAME lab_walk_unit COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/walk_unit_test.py)
-set_tests_properties(lab_scenario_unit lab_walk_unit PROPERTIES LABELS unit TIMEOUT 60)
+add_test(NAME lab_load_tls_unit COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/load_tls_test.py)
+set_tests_properties(lab_scenario_unit lab_walk_unit lab_load_tls_unit PROPERTIES LABELS unit TIMEOUT 60)
 
 # drover_lab_script(NAME LABEL SCRIPT ARGUMENTS...): a lab case in Python.
 function(drover_lab_script name label script)

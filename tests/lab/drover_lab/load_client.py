@@ -102,8 +102,7 @@ class Client:
         return self
 
     def __exit__(self, *_) -> None:
-        for endpoint in list(self._connections):
-            self._drop(endpoint)
+        self._close_all()
 
     def call(self, method: str, path: str, body=None, expect_missing: bool = False):
         """The decoded answer, or None for 404 where that is expected. Refused when all retries failed."""
@@ -116,7 +115,8 @@ class Client:
             try:
                 status, text = self._once(endpoint, method, path, body)
             except (OSError, http.client.HTTPException) as e:
-                self._drop(endpoint)
+                # With OpenSSL 3.4 or later, Python repeats this error on the thread's other open connections (CPython #148594).
+                self._close_all()
                 self._pool.failed(endpoint)
                 reasons.append(f"{endpoint}: {type(e).__name__} {e}")
                 continue
@@ -141,10 +141,9 @@ class Client:
         answer = connection.getresponse()
         return answer.status, answer.read().decode("utf-8", "replace")
 
-    def _drop(self, endpoint: str) -> None:
-        connection = self._connections.pop(endpoint, None)
-        if connection:
-            connection.close()
+    def _close_all(self) -> None:
+        while self._connections:
+            self._connections.popitem()[1].close()
 
 
 class Load:
