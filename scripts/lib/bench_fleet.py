@@ -204,12 +204,12 @@ def measure(hosts: int, folder: Path) -> dict[str, float]:
 
 def rows(found: dict[str, float], hosts: int) -> list[tuple[str, str, str, bool]]:
     """(what, figure, limit, kept)."""
-    table = (("all connected, dialling at once", "connected", "s"), ("CPU of the controller for each of them", "connect cpu", "ms"),
-             ("memory for each", "memory", "KB"), ("`drover host ls`", "host ls", "s"), ("`drover status`", "status", "s"),
-             ("`drover cluster discover`", "cluster discover", "s"), ("CPU of the controller for it", "cluster discover cpu", "s"),
-             ("a question over an agent, p99", "question alone", "ms"), ("the same beside a loop of `discover`", "question", "ms"),
-             ("all back after kill -9", "back", "s"), ("CPU of the controller for each of them", "cpu", "ms"),
-             ("all hosts lost at once: written down after", "lost", "s"), ("commits for that", "commits", ""))
+    table = (("All agents connect at once", "connected", "s"), ("CPU per connection", "connect cpu", "ms"),
+             ("Memory per agent", "memory", "KB"), ("`drover host ls`", "host ls", "s"), ("`drover status`", "status", "s"),
+             ("`drover cluster discover`", "cluster discover", "s"), ("CPU for `discover`", "cluster discover cpu", "s"),
+             ("Agent query, p99", "question alone", "ms"), ("Agent query during repeated `discover`, p99", "question", "ms"),
+             ("All agents reconnect after SIGKILL", "back", "s"), ("CPU per reconnection", "cpu", "ms"),
+             ("Recording the loss of all hosts", "lost", "s"), ("Commits for that", "commits", ""))
     per_agent = ("memory", "cpu")
     # One for all that are lost within 100 ms.
     limits = LIMITS | {"commits": math.ceil(found["lost"] * 10) + 1}
@@ -231,9 +231,8 @@ def table_of(found: dict[str, float], hosts: int) -> str:
 def record(text: str) -> None:
     """Puts its part into docs/reference/benchmarks.md, in place of the one from before."""
     head = ("## One controller, many agents (`scripts/bench fleet`)\n\n"
-            "The agents are played by one process on the controller's own machine: each has its connection, certificate, report and\n"
-            "answers, and none has Docker. Times have the players' work in them, CPU is the controller's alone. The nodes of the played\n"
-            "hosts are not asked by `discover`.")
+            "One process on the controller's machine runs mock agents, each with its own connection, certificate and reports, but without\n"
+            "Docker. Durations include that process's work; CPU and memory are the controller's only. `discover` does not query the mock nodes.")
     put_part(BEGIN, END, head, "one run", text)
 
 
