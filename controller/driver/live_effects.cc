@@ -83,10 +83,15 @@ rollout::ContainerSeen SeenAfresh(const StatusOr<rollout::ProjectView>& project,
                                   const std::string& service) {
   rollout::ContainerSeen seen;
   const rollout::ServiceView* found = project.ok() ? project->Service(service) : nullptr;
-  if (found == nullptr) return seen;
-  seen.connected = project->error.empty() || found->container;
-  seen.container = found->container;
-  seen.file_image = found->image;
+  if (found != nullptr) {
+    seen.connected = project->error.empty() || found->container;
+    seen.container = found->container;
+    seen.file_image = found->image;
+  }
+  if (seen.connected) return seen;
+  seen.engine_down = fleet::IsEngineDown(project.status());
+  seen.error = project.ok() ? project->error : Message(project.status());
+  if (seen.error.empty()) seen.error = "its Compose project has no service " + service;
   return seen;
 }
 

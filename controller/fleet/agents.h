@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/cord.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/rollout/planning/operation.h"
@@ -67,6 +68,18 @@ struct ProjectQuestion {
   std::map<std::string, std::string> wanted_images = {};
   std::vector<std::string> compared_services = {};  // whose whole container is compared
 };
+
+// A query is UNAVAILABLE both when the agent is not connected and when the agent cannot reach its
+// Docker Engine. A payload marks the second case.
+inline constexpr char kEngineDownPayload[] = "drover/engine-down";
+inline Status EngineDown(const std::string& message) {
+  Status status = Unavailable(message);
+  status.SetPayload(kEngineDownPayload, absl::Cord());
+  return status;
+}
+inline bool IsEngineDown(const Status& status) {
+  return status.GetPayload(kEngineDownPayload).has_value();
+}
 
 // Thread safe; no call blocks.
 class Agents {

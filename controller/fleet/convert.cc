@@ -4,6 +4,7 @@
 
 #include <utility>
 #include "common/base/capabilities.h"
+#include "controller/fleet/agents.h"
 #include "controller/fleet/comparison.h"
 
 namespace drover::fleet {
@@ -265,7 +266,6 @@ StatusCode CodeOf(pb::OperationErrorCode code) {
       return StatusCode::kNotFound;
     case pb::OPERATION_ERROR_CODE_POLICY_DENIED:
       return StatusCode::kPermissionDenied;
-    case pb::OPERATION_ERROR_CODE_ENGINE_DOWN:
     case pb::OPERATION_ERROR_CODE_REGISTRY_UNREACHABLE:
       return StatusCode::kUnavailable;
     case pb::OPERATION_ERROR_CODE_INVALID_PROJECT:
@@ -389,7 +389,9 @@ rollout::ProjectView FromProto(const pb::Project& project, Millis clock_offset) 
 }
 
 Status ErrorOf(const pb::OperationError& error, const std::string& host) {
-  return MakeStatus(CodeOf(error.code()), "host " + host + ": " + error.message());
+  const std::string message = "host " + host + ": " + error.message();
+  if (error.code() == pb::OPERATION_ERROR_CODE_ENGINE_DOWN) return EngineDown(message);
+  return MakeStatus(CodeOf(error.code()), message);
 }
 
 void ApplyHello(const pb::Hello& hello, rollout::HostView* view) {

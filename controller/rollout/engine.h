@@ -252,6 +252,8 @@ std::string CompanionsLeft(const Engine& e);
 // failing.cc: what is done about a failed member before the rollout pauses
 void AdvanceFailed(Engine& e, int i);
 void OnFailedLog(Engine& e, int i, const LogSeen& seen);
+// For an inspection that failed: "its container could not be inspected (…)".
+std::string NotInspected(const ContainerSeen& seen);
 void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen);
 void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end);
 // Sets new_image where `container` is of the new image and has run.
@@ -363,6 +365,8 @@ void AddFilesAhead(Engine& e, const World& world, std::vector<std::string>* line
 
 // leaving.cc: what a rollout leaves behind, from what is seen
 void OnRestoringObserved(Engine& e, const World& world);
+// A line for each stopped member or companion: it was started again, or why it was not.
+void AddRestartResults(Engine& e, std::vector<std::string>* lines);
 // A line of versions and one for each member that is not in the cluster or differs.
 std::vector<std::string> WhoRunsWhat(const Engine& e, const World& world);
 

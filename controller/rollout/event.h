@@ -95,6 +95,8 @@ struct ContainerSeen {
   std::optional<ContainerView> container;
   std::string no_answer = {};   // why ReadContainer::url did not answer 200; empty: it did
   std::string file_image = {};  // what its Compose files name; only if it was read fresh
+  std::string error = {};       // why a fresh read failed
+  bool engine_down = false;     // the agent answered, and cannot reach its Docker Engine
 };
 struct LogSeen {
   ActionId id;

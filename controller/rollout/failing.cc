@@ -149,15 +149,19 @@ void OnFailedLog(Engine& e, int i, const LogSeen& seen) {
   if (m.failure->aftermath == Aftermath::kLog) m.failure->aftermath = Aftermath::kLook;
 }
 
+std::string NotInspected(const ContainerSeen& seen) {
+  if (seen.error.empty()) return "its agent does not answer";
+  return "its container could not be inspected (" + seen.error + ")";
+}
+
 void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   if (!seen.connected) {
     if (++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
     m.ConfirmNewImage();
-    return Settle(e, i,
-                  m.NewImageRan()
-                      ? "its agent does not answer, so Drover assumes that the new image has run"
-                      : "its agent does not answer");
+    const char* assumption =
+        m.NewImageRan() ? ", so Drover assumes that the new image has run" : "";
+    return Settle(e, i, NotInspected(seen) + assumption);
   }
   if (!e.IsCompanion(i)) DecideWhetherItRan(e, i, seen.container);
   // What RESTORING starts again. A container of a restart that was made and does not serve would

@@ -81,14 +81,11 @@ std::string SnapshotLine(const std::string& name, const World& world) {
   }
   if (world.way_back->state.empty()) return start + " is missing";
   if (IsWhole(*world.way_back)) return start + " is kept";
-  return start + " is not a usable backup: its state is " + world.way_back->state + ", with " +
-         std::to_string(world.way_back->shards_failed) + " failed shards";
+  return start + " is not a usable backup: its state is " + DescribeState(*world.way_back);
 }
 
 void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
-  for (int i = 0; i < e.slots(); ++i) {
-    if (const std::string& fate = e.member(i).restoring.fate; !fate.empty()) lines.push_back(fate);
-  }
+  AddRestartResults(e, &lines);
   if (const std::string left = CompanionsLeft(e); !left.empty() && e.r().batch > 0) {
     lines.push_back("companions that were not upgraded to " + e.plan().Target() + ": " + left);
   }
@@ -115,6 +112,12 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
 }
 
 }  // namespace
+
+void AddRestartResults(Engine& e, std::vector<std::string>* lines) {
+  for (int i = 0; i < e.slots(); ++i) {
+    if (const std::string& fate = e.member(i).restoring.fate; !fate.empty()) lines->push_back(fate);
+  }
+}
 
 std::vector<std::string> WhoRunsWhat(const Engine& e, const World& world) {
   std::vector<std::string> lines;

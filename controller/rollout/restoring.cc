@@ -86,6 +86,7 @@ void OnRefused(Engine& e, const std::string& error) {
       if (!e.member(i).restoring.awaited) continue;
       GiveUpOn(e, i, "was started again; the cluster does not say whether it has joined");
     }
+    AddRestartResults(e, &e.r().outcome);
     e.Drop(kClockSlot);
     End(e);
     return TryDebtLater(e);

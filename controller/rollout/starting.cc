@@ -110,10 +110,22 @@ void OrderStart(Engine& e, int i) {
   }
 }
 
-// Its agent does not answer in time.
+// Retries until RESTORING is overdue; LeaveBusy then gives up.
+void RetryWhileEngineIsDown(Engine& e, int i, const std::string& error) {
+  e.WaitFor(i, "the Docker Engine of " + e.planned(i).host + ": " + error, OverdueAt(e),
+            {WaitKind::kEngine});
+  e.RetryLater(i, kRetryDelay);
+}
+
+std::string WhyOverdue(Engine& e, int i) {
+  if (e.Lost(e.planned(i).host)) return "its agent is not connected";
+  if (WaitsFor(e.member(i).wait, WaitKind::kEngine)) return "its Docker Engine does not answer";
+  return "its agent did not answer in time";
+}
+
+// Its agent or its Docker Engine does not answer in time.
 void LeaveBusy(Engine& e, int i) {
-  const std::string why =
-      e.Lost(e.planned(i).host) ? "its agent is not connected" : "its agent did not answer in time";
+  const std::string why = WhyOverdue(e, i);
   const auto& all = e.r().outstanding;
   const bool of_file = std::any_of(all.begin(), all.end(), [i](const Outstanding& o) {
     const auto* start = std::get_if<StartOperation>(&o.action);
@@ -284,9 +296,7 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
   const bool starts = e.IsCompanion(i) ? e.r().after_restore != Phase::kPaused : StartsAgain(e, m);
   if (!starts || GivesUpFormer(e, i, order.verb, end)) return;
   if (end.error == OperationErrorCode::kEngineDown) {
-    e.WaitFor(i, "the Docker Engine of " + order.host + ": " + end.message, OverdueAt(e),
-              {WaitKind::kEngine});
-    return e.RetryLater(i, kRetryDelay);
+    return RetryWhileEngineIsDown(e, i, end.message);
   }
   // Files that another tool owns may be reverted at any time.
   const bool hopeless =
@@ -339,6 +349,8 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
 void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   if (!m.restoring.awaited) {  // the look before a start
+    if (seen.engine_down) return RetryWhileEngineIsDown(e, i, seen.error);
+    if (WaitsFor(m.wait, WaitKind::kEngine)) m.wait.reset();
     if (seen.connected) {
       m.restoring.examined = true;
       if (ReturnsToOldImage(e, i, seen)) return;
@@ -358,7 +370,7 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
     if (++m.attempts < kMaxAttempts || e.r().after_restore != Phase::kPaused) {
       return e.RetryLater(i, kRetryDelay);
     }
-    if (!m.NewImageRan()) return GiveUpOn(e, i, "was left as it is: its agent does not answer");
+    if (!m.NewImageRan()) return GiveUpOn(e, i, "was left as it is: " + NotInspected(seen));
     m.ConfirmNewImage();
     return;
   }

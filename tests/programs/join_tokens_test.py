@@ -118,7 +118,11 @@ class JoinTokensTest(unittest.TestCase):
 
     def test_a_policy_can_be_checked_before_it_is_installed(self):
         policy = self.home / "new.yaml"
-        for text, status, printed in (("project_roots: [/srv]", 0, "/srv"), ("project_root: [/srv]", 2, "unknown key")):
+        for text, status, printed in (
+            ("project_roots: [/srv]", 0, "/srv"),
+            ("project_root: [/srv]", 2, "unknown key"),
+            ("project_roots: [/srv]\n#" + "x" * 256 * 1024, 2, "longer than"),
+        ):
             policy.write_text(text)
             self.expect(run("drover-agent", "--policy", policy, "check-policy"), status, printed)
 

@@ -50,6 +50,7 @@ class SimHost {
   const std::string& service() const { return service_; }
   int index() const { return index_; }
   bool up() const { return up_; }
+  bool engine_up() const { return engine_up_; }
   // How much longer everything takes.
   int slowness() const { return slow_ ? 6 : 1; }
 

@@ -287,8 +287,10 @@ struct SimReach::Performer {
     seen.id = id;
     const SimHost& at = *self.around_.hosts[static_cast<size_t>(host)];
     // A configuration that does not resolve hides no container.
-    seen.connected = self.around_.network.IsConnected(&self, host) &&
-                     !(read.fresh && at.Project().services.empty());
+    const bool answers = self.around_.network.IsConnected(&self, host);
+    seen.engine_down = answers && read.fresh && !at.engine_up();
+    if (seen.engine_down) seen.error = "cannot connect to the Engine";
+    seen.connected = answers && !seen.engine_down;
     const bool of_companion = read.service == kCompanionService && at.companion() != nullptr;
     seen.container = of_companion ? at.companion()->Container() : at.Container();
     if (read.fresh && !of_companion) seen.file_image = at.file_image();

@@ -135,6 +135,11 @@ TEST(Standbys, OnlyAMachineWhoseClockStopsSendsAChangeAfterItsTerm) {
   }
 }
 
+TEST(Standbys, AStoppedNodeStartsAgainAfterADockerEngineOutage) {
+  const Scenario scenario = WithStandbys(561'607);
+  EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
+}
+
 TEST(Standbys, AnAbortedRollbackNamesASharedFileThatItCannotRead) {
   Scenario scenario = MakeScenario(110290);
   ChooseStandbys(&scenario);

@@ -6,6 +6,7 @@
 
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/paths.h"
+#include "controller/rollout/planning/restore.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -37,12 +38,7 @@ std::string JoinedWords(const std::vector<std::string>& words) {
 std::string MiB(uint64_t bytes) { return std::to_string(bytes / kMiB) + " MiB"; }
 
 Status CheckSnapshot(const SnapshotView& snapshot, const Version& to) {
-  if (snapshot.state != "SUCCESS" || snapshot.shards_failed != 0) {
-    return FailedPrecondition(
-        "snapshot " + snapshot.name + " is " + snapshot.state + " with " +
-        std::to_string(snapshot.shards_failed) +
-        " failed shards, so it is not a complete backup. Use a snapshot in state SUCCESS");
-  }
+  DROVER_RETURN_IF_ERROR(CheckWhole(snapshot));
   const std::optional<Version> taken = ParseVersion(snapshot.version);
   if (!taken)
     return FailedPrecondition("the version of snapshot " + snapshot.name + " is not known");

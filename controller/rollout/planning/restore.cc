@@ -194,6 +194,16 @@ bool IsWhole(const SnapshotView& snapshot) {
   return snapshot.state == "SUCCESS" && snapshot.shards_failed == 0;
 }
 
+std::string DescribeState(const SnapshotView& snapshot) {
+  return snapshot.state + " with " + std::to_string(snapshot.shards_failed) + " failed shards";
+}
+
+Status CheckWhole(const SnapshotView& snapshot) {
+  if (IsWhole(snapshot)) return OkStatus();
+  return FailedPrecondition("snapshot " + snapshot.name + " is " + DescribeState(snapshot) +
+                            ", so it is not a complete backup. Use a snapshot in state SUCCESS");
+}
+
 bool NeedsAdmin(const std::string& index) {
   return index == ".opendistro_security" || index.starts_with(".plugins-security");
 }
@@ -259,12 +269,7 @@ StatusOr<Refill> PlanRefill(const RestoreSnapshot& order, const SnapshotView& sn
 StatusOr<RestorePlan> PlanRestore(const RestoreRequest& request, const SnapshotView& snapshot,
                                   const ClusterObservation& cluster) {
   DROVER_RETURN_IF_ERROR(CheckPrefix(request.prefix));
-  if (!IsWhole(snapshot)) {
-    return FailedPrecondition(
-        "snapshot " + snapshot.name + " is " + snapshot.state + " with " +
-        std::to_string(snapshot.shards_failed) +
-        " failed shards, so it is not a complete backup. Use a snapshot in state SUCCESS");
-  }
+  DROVER_RETURN_IF_ERROR(CheckWhole(snapshot));
   DROVER_RETURN_IF_ERROR(CheckVersions(snapshot, cluster));
   std::set<std::string> present;
   for (const IndexView& index : cluster.indices) present.insert(index.name);

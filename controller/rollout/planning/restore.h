@@ -25,6 +25,10 @@ std::vector<std::string> MayBeKeptForAdmin(const SnapshotView& snapshot,
 
 // Finished, with every shard: only then is a snapshot a backup.
 bool IsWhole(const SnapshotView& snapshot);
+// "PARTIAL with 2 failed shards"
+std::string DescribeState(const SnapshotView& snapshot);
+// Refuses a snapshot that is not whole.
+Status CheckWhole(const SnapshotView& snapshot);
 
 // What plugins log by the day and write again at once where it is deleted.
 bool IsPluginLog(const std::string& index);

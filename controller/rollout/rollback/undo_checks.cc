@@ -135,9 +135,8 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
       "restore the files of " + where + "; without the snapshot there is no tier 3";
   if (world.way_back->state.empty()) return Block(what + " is gone from " + where, remedy);
   if (!IsWhole(*world.way_back)) {
-    return Block(what + " in " + where + " is " + world.way_back->state + " with " +
-                     std::to_string(world.way_back->shards_failed) +
-                     " failed shards: that is not a usable backup",
+    return Block(what + " in " + where + " is " + DescribeState(*world.way_back) +
+                     ": that is not a usable backup",
                  remedy);
   }
   return Warn(plan.undo->loss, "continue only if you accept this loss");

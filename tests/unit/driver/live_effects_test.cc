@@ -36,6 +36,18 @@ TEST(SeenAfresh, AndItSaysNothingOfOneThatItDoesNotShow) {
   EXPECT_FALSE(SeenAfresh(Unavailable("no answer in time"), "opensearch").connected);
 }
 
+TEST(SeenAfresh, ReportsWhyTheInspectionFailed) {
+  const auto engine = SeenAfresh(fleet::EngineDown("connection refused"), "opensearch");
+  EXPECT_TRUE(engine.engine_down);
+  EXPECT_EQ(engine.error, "connection refused");
+  EXPECT_FALSE(SeenAfresh(Unavailable("not connected"), "opensearch").engine_down);
+  const auto project = SeenAfresh(Answer("variable is not set", false), "opensearch");
+  EXPECT_FALSE(project.engine_down);
+  EXPECT_EQ(project.error, "variable is not set");
+  EXPECT_EQ(SeenAfresh(Answer("", true), "other").error,
+            "its Compose project has no service other");
+}
+
 TEST(SeenAfresh, WhereItResolvesNoContainerIsAnAnswer) {
   const rollout::ContainerSeen seen = SeenAfresh(Answer("", false), "opensearch");
   EXPECT_TRUE(seen.connected);

@@ -96,6 +96,21 @@ TEST_F(QueryTest, ErrorsOfTheHostComeBack) {
   EXPECT_EQ(Message(errors_.Get()), "host h1: no project search here");
 }
 
+TEST_F(QueryTest, AStoppedEngineDiffersFromADisconnectedAgent) {
+  const auto agent = ConnectHost("h1");
+  Inspect();
+  pb::AgentMessage answer;
+  answer.mutable_query_result()->set_query_id(agent->Read().query().query_id());
+  answer.mutable_query_result()->mutable_error()->set_code(pb::OPERATION_ERROR_CODE_ENGINE_DOWN);
+  ASSERT_TRUE(agent->Send(answer));
+  EXPECT_EQ(errors_.Get(0).code(), StatusCode::kUnavailable);
+  EXPECT_TRUE(IsEngineDown(errors_.Get(0)));
+  Inspect();
+  ASSERT_TRUE(gateway_->RevokeHost("h1").ok());
+  EXPECT_EQ(errors_.Get(1).code(), StatusCode::kUnavailable);
+  EXPECT_FALSE(IsEngineDown(errors_.Get(1)));
+}
+
 TEST_F(QueryTest, SilenceEndsInDeadlineExceededAndALateAnswerIsDropped) {
   const auto agent = ConnectHost("h1");
   Inspect(Millis(30));
