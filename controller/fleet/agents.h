@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/cord.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/rollout/planning/operation.h"
@@ -74,7 +73,7 @@ struct ProjectQuestion {
 inline constexpr char kEngineDownPayload[] = "drover/engine-down";
 inline Status EngineDown(const std::string& message) {
   Status status = Unavailable(message);
-  status.SetPayload(kEngineDownPayload, absl::Cord());
+  status.SetPayload(kEngineDownPayload, {});
   return status;
 }
 inline bool IsEngineDown(const Status& status) {

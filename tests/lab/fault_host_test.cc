@@ -19,6 +19,7 @@ class HostFaultTest : public FaultTest {
   // The Engine forgets its events when it ends: its containers' stops are not counted.
   static constexpr int kNotCounted = -1;
   static constexpr int kPaused = 5;
+  static constexpr int kAborted = 7;
 
   // The host whose member enters this step next; empty, and a failure, where none does.
   std::string AwaitHostAt(const std::string& step) {
@@ -173,6 +174,29 @@ TEST_F(LongHostFaultTest, TheHostsCableIsOutInTheMiddleOfStopAndUp) {
 TEST_F(LongHostFaultTest, DockerdIsStoppedOnTheMembersOwnHost) { EndTheMembersEngine("stop"); }
 
 TEST_F(LongHostFaultTest, DockerdIsKilledOnTheMembersOwnHost) { EndTheMembersEngine("kill"); }
+
+TEST_F(LongHostFaultTest, AnAbortWaitsForDockerdAndStartsTheStoppedNode) {
+  ASSERT_NO_FATAL_FAILURE(Begin());
+  const std::string host = AwaitHostAt("STOP");
+  ASSERT_FALSE(host.empty());
+  MustLab({"host", "stop", "--engine-only", host});
+  EXPECT_EQ(Drover({"rollout", "abort", id()}).exit_code, 0);
+  WaitUntil(
+      "the abort to report that it waits for the Engine",
+      [&] {
+        return Show()["state"] == "ROLLOUT_STATE_RESTORING" &&
+               WaitsFor("the Docker Engine of " + host);
+      },
+      Millis(120'000));
+  std::cout << "RESTORING " << Show()["members"].dump() << "\n";
+  MustLab({"host", "start", host});
+
+  EXPECT_EQ(AwaitEnd(), kAborted);
+  std::map<std::string, int> stops = {{"os-1", 0}, {"os-2", 0}, {"os-3", 0}};
+  stops[MemberOn(host)] = kNotCounted;
+  ExpectKept(stops);
+  EXPECT_TRUE(IsWhole());
+}
 
 TEST_F(LongHostFaultTest, DockerdIsAwayOnAnotherHost) {
   ASSERT_NO_FATAL_FAILURE(Begin());

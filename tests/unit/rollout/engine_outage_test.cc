@@ -31,7 +31,10 @@ class EngineOutageTest : public ::testing::Test {
           .id = action.id, .container = {}, .error = "refused", .engine_down = engine_down};
     };
     h.Ask(Request::kStart);
-    h.Run([this] { return WaitsFor(h.state("os-2").wait, WaitKind::kEngine); });
+    h.Run([this] {
+      return h.rollout().phase == Phase::kPaused ||
+             WaitsFor(h.state("os-2").wait, WaitKind::kEngine);
+    });
   }
 
   testing::Harness h;

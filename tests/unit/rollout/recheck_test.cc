@@ -70,7 +70,7 @@ TEST(RecheckTest, OnlyASnapshotThatWasSeenIsCalledKept) {
   partial.Ask(Request::kAbort);
   partial.Run();
   EXPECT_THAT(partial.rollout().outcome,
-              ::testing::Contains(HasSubstr("usable backup: its state is SUCCESS, with 2 failed")));
+              ::testing::Contains(HasSubstr("usable backup: its state is SUCCESS with 2 failed")));
 
   Harness unread = PausedRoll();
   unread.world.way_back_error = "access denied";
