@@ -6,6 +6,7 @@
 #include "common/base/log.h"
 #include "controller/rollout/hook_undo.h"
 #include "controller/rollout/host_locks.h"
+#include "controller/rollout/missed_time.h"
 
 namespace drover::driver {
 namespace {
@@ -164,8 +165,10 @@ Status RolloutDriver::Take(rollout::Transition transition, const rollout::Event&
 
 // What was observed gets the hosts that other rollouts have: right before the step, so that no two
 // see one free.
-StatusOr<rollout::Transition> RolloutDriver::Step(const rollout::Rollout& rollout,
+StatusOr<rollout::Transition> RolloutDriver::Step(const rollout::Rollout& stored,
                                                   const rollout::Event& event) const {
+  const auto restarted = rollout::RestartTimeoutsAfterOutage(stored, event.at);
+  const rollout::Rollout& rollout = restarted ? *restarted : stored;
   if (!std::holds_alternative<rollout::Observed>(event.body)) return rollout::Step(rollout, event);
   std::vector<const rollout::Rollout*> others;
   for (const auto& [id, other] : active_) {

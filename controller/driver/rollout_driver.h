@@ -58,7 +58,7 @@ class RolloutDriver {
 
  private:
   Status RecoverPendingUndo(Time now);
-  StatusOr<rollout::Transition> Step(const rollout::Rollout& rollout,
+  StatusOr<rollout::Transition> Step(const rollout::Rollout& stored,
                                      const rollout::Event& event) const;
   Status Begin(const std::shared_ptr<const rollout::Plan>& plan, const std::string& by, Time now);
 

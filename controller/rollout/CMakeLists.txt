@@ -89,6 +89,7 @@ drover_room(drover_rollout
     leaving.cc
     majors.cc
     members.cc
+    missed_time.cc
     names.cc
     opening.cc
     pausing.cc

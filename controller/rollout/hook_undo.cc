@@ -187,6 +187,8 @@ bool AwaitsUndo(Engine& e) {
   return true;
 }
 
+bool HasUntriedUndo(const Engine& e) { return FirstUntriedUndo(e) != nullptr; }
+
 std::string BlockingUndo(const Engine& e) {
   const PendingUndo* undo = FirstBlockingUndo(e);
   return undo == nullptr ? "" : DescribePendingUndo(e.r(), *undo);

@@ -235,6 +235,8 @@ bool AwaitsHooks(Engine& e, const std::vector<int>& batch) {
 
 bool RunsHooksAtGate(Engine& e, const std::vector<int>& nodes) {
   if (e.plan().spec.hooks.around.empty()) return false;
+  // An undo can become due while the gate is observed. No hook runs again before it was tried.
+  if (AnyAtStage(e, nodes, HookStage::kNone) && HasUntriedUndo(e)) return true;
   for (int i : nodes) {
     if (HooksOf(e, i).stage == HookStage::kNone) HooksOf(e, i) = {HookStage::kRunning};
   }

@@ -30,6 +30,8 @@ bool BeginsVerification(Engine& e, const std::vector<int>& batch);
 void AdvanceUndo(Engine& e);
 // True while the rollout waits for an undo: in FINISHING for its success, otherwise for one try.
 bool AwaitsUndo(Engine& e);
+// Whether an undo of this rollout is due, can be ordered and has not ended once.
+bool HasUntriedUndo(const Engine& e);
 // What keeps the next node from stopping; empty if nothing does.
 std::string BlockingUndo(const Engine& e);
 void OnUndoEnded(Engine& e, const OperationOrder& order, const OperationEnd& end);

@@ -140,6 +140,16 @@ TEST(Standbys, AStoppedNodeStartsAgainAfterADockerEngineOutage) {
   EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
 }
 
+TEST(Standbys, TheTimeThatALeaderWasFrozenDoesNotCountAsAStall) {
+  const Scenario scenario = WithStandbys(800'497);
+  EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
+}
+
+TEST(Standbys, AHookOfANodeThatIsFoundDownIsUndoneBeforeItRunsAgain) {
+  const Scenario scenario = WithStandbys(853'852);
+  EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
+}
+
 TEST(Standbys, AnAbortedRollbackNamesASharedFileThatItCannotRead) {
   Scenario scenario = MakeScenario(110290);
   ChooseStandbys(&scenario);
