@@ -218,9 +218,6 @@ Status Peers::CheckSuccessor(const pb::ControllerStatus& standby) const {
 }
 
 StatusOr<std::string> Peers::ChooseSuccessor(const pb::HandOverRequest& request) {
-  if (!request.force() && !AddressesForAgents().empty()) {
-    DROVER_RETURN_IF_ERROR(CheckObstacles(obstacles_()));
-  }
   // A standby may have started since the last poll.
   thread_.Call<bool>(
       [this] {
@@ -228,6 +225,9 @@ StatusOr<std::string> Peers::ChooseSuccessor(const pb::HandOverRequest& request)
         return true;
       },
       false);
+  if (!request.force() && !AddressesForAgents().empty()) {
+    DROVER_RETURN_IF_ERROR(CheckObstacles(obstacles_()));
+  }
   pb::GetControllerResponse described;
   Describe(&described);
   std::vector<std::string> refusals;

@@ -2,7 +2,8 @@
 set(contract ${PROJECT_SOURCE_DIR}/tests/contract)
 add_executable(drover_postgres_test cutting_proxy.cc lease_test.cc
   ${contract}/campaign_contract.cc ${contract}/store_contract.cc ${contract}/token_contract.cc)
-target_link_libraries(drover_postgres_test PRIVATE drover_options drover_store drover_shared_runtime GTest::gmock GTest::gtest_main)
+target_link_libraries(drover_postgres_test PRIVATE drover_options drover_lifecycle drover_store drover_shared_runtime
+  drover_build_version GTest::gmock GTest::gtest_main)
 
 add_test(NAME postgres_store
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/server.py $<TARGET_FILE:drover_postgres_test>)

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/lifecycle/peers.h"
 #include "controller/store/backup.h"
 #include "controller/store/postgres.h"
 #include "controller/store/postgres/postgres_database.h"
@@ -395,6 +396,19 @@ TEST_F(LeaseTest, ABackupIsOnePointInTimeWhileTheLeaderCommits) {
 TEST_F(LeaseTest, AChangedCaIsRefused) {
   Superuser()->Execute("UPDATE authority SET certificate = 'another'");
   EXPECT_EQ(a_.Lead().code(), StatusCode::kDataLoss);
+}
+
+TEST(HandOver, ChecksObstaclesIfTheStandbyStartedAfterTheLastPoll) {
+  ASSERT_TRUE(NewFleet().ok());
+  store::PostgresOptions options = OptionsVia(ServerDirectory());
+  options.poll_interval = std::chrono::hours(1);
+  const char* const program = "drover-controller";
+  const lifecycle::Restarter restarter(1, &program);
+  lifecycle::Peers leader(options, "127.0.0.1:1", {}, restarter);
+  leader.SetObstacles([] { return lifecycle::Peers::Obstacles{{}, {"h1"}, ""}; });
+  ASSERT_TRUE(store::Roster(options).Report({"127.0.0.1:2", "test", ""}).ok());
+
+  EXPECT_THAT(Message(leader.ChooseSuccessor({}).status()), HasSubstr("would disconnect h1"));
 }
 
 }  // namespace
