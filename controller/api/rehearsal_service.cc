@@ -9,6 +9,7 @@
 #include "controller/jobs/await.h"
 #include "controller/jobs/messages.h"
 #include "controller/opensearch/upgrade_snapshots.h"
+#include "controller/rollout/planning/restore.h"
 
 namespace drover::api {
 namespace {
@@ -37,7 +38,7 @@ StatusOr<rollout::SnapshotView> ChooseSnapshot(ClusterAtHand& cluster, const std
                           opensearch::ListAllSnapshots(*cluster.api, cluster.repository()));
   const rollout::SnapshotView* newest = nullptr;
   for (const rollout::SnapshotView& snapshot : all.snapshots) {
-    if (snapshot.state != "SUCCESS" || snapshot.shards_failed != 0) continue;
+    if (!rollout::IsWhole(snapshot)) continue;
     if (newest == nullptr || snapshot.ended_at >= newest->ended_at) newest = &snapshot;
   }
   if (newest != nullptr) return *newest;

@@ -180,6 +180,9 @@ void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const O
 void OnMemberHealth(Engine& e, int i, const HealthSeen& seen);
 void OnMemberNodes(Engine& e, int i, const NodesSeen& seen);
 void OnMemberContainer(Engine& e, int i, const ContainerSeen& seen);
+// Shows `until` as the end of the wait; the caller enforces it.
+void RetryWhileEngineIsDown(Engine& e, int i, const std::string& error, Time until,
+                            Millis delay = kRetryDelay);
 // The member's container is looked at again once its agent is there; `what_for`: "to see why …".
 void AwaitAgent(Engine& e, int i, const std::string& what_for);
 void FailMember(Engine& e, int i, const std::string& reason, const std::string& evidence);

@@ -30,9 +30,7 @@ std::vector<std::string> BatchNames(const Engine& e) {
 bool AwaitsEngine(Engine& e, int i, const OperationEnd& end) {
   if (end.error != OperationErrorCode::kEngineDown) return false;
   if (e.Expired(i, e.rules().join_timeout)) return false;
-  e.WaitFor(i, "the Docker Engine of " + e.planned(i).host + ": " + end.message,
-            e.ProgressSince(i) + e.rules().join_timeout, {WaitKind::kEngine});
-  e.RetryLater(i, kRetryDelay);
+  RetryWhileEngineIsDown(e, i, end.message, e.ProgressSince(i) + e.rules().join_timeout);
   return true;
 }
 
@@ -66,9 +64,8 @@ bool ReturnsToGate(Engine& e, int i, const OperationEnd& end) {
         i);
   GoBackToGate(e, i);
   if (down) {
-    e.WaitFor(i, "the Docker Engine of " + e.planned(i).host + ": " + end.message,
-              e.now() + kEngineRetry * (limit - m.late_stops), {WaitKind::kEngine});
-    e.RetryLater(i, kEngineRetry);
+    RetryWhileEngineIsDown(e, i, end.message, e.now() + kEngineRetry * (limit - m.late_stops),
+                           kEngineRetry);
   }
   return true;
 }
@@ -304,6 +301,12 @@ void OnMemberHealth(Engine& e, int i, const HealthSeen& seen) {
 void OnMemberNodes(Engine& e, int i, const NodesSeen& seen) {
   if (e.member(i).step == MemberStep::kLeft) OnLeftNodes(e, i, seen);
   if (e.member(i).step == MemberStep::kJoined) OnJoinNodes(e, i, seen);
+}
+
+void RetryWhileEngineIsDown(Engine& e, int i, const std::string& error, Time until, Millis delay) {
+  e.WaitFor(i, "the Docker Engine of " + e.planned(i).host + ": " + error, until,
+            {WaitKind::kEngine});
+  e.RetryLater(i, delay);
 }
 
 void OnMemberContainer(Engine& e, int i, const ContainerSeen& seen) {

@@ -110,13 +110,6 @@ void OrderStart(Engine& e, int i) {
   }
 }
 
-// Retries until RESTORING is overdue; LeaveBusy then gives up.
-void RetryWhileEngineIsDown(Engine& e, int i, const std::string& error) {
-  e.WaitFor(i, "the Docker Engine of " + e.planned(i).host + ": " + error, OverdueAt(e),
-            {WaitKind::kEngine});
-  e.RetryLater(i, kRetryDelay);
-}
-
 std::string WhyOverdue(Engine& e, int i) {
   if (e.Lost(e.planned(i).host)) return "its agent is not connected";
   if (WaitsFor(e.member(i).wait, WaitKind::kEngine)) return "its Docker Engine does not answer";
@@ -296,7 +289,7 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
   const bool starts = e.IsCompanion(i) ? e.r().after_restore != Phase::kPaused : StartsAgain(e, m);
   if (!starts || GivesUpFormer(e, i, order.verb, end)) return;
   if (end.error == OperationErrorCode::kEngineDown) {
-    return RetryWhileEngineIsDown(e, i, end.message);
+    return RetryWhileEngineIsDown(e, i, end.message, OverdueAt(e));
   }
   // Files that another tool owns may be reverted at any time.
   const bool hopeless =
@@ -349,7 +342,7 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
 void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   if (!m.restoring.awaited) {  // the look before a start
-    if (seen.engine_down) return RetryWhileEngineIsDown(e, i, seen.error);
+    if (seen.engine_down) return RetryWhileEngineIsDown(e, i, seen.error, OverdueAt(e));
     if (WaitsFor(m.wait, WaitKind::kEngine)) m.wait.reset();
     if (seen.connected) {
       m.restoring.examined = true;
