@@ -16,7 +16,8 @@ option(DROVER_BUILD_TESTS "Build the tests" ON)
 set(DROVER_SANITIZER "" CACHE STRING "Value for -fsanitize=, empty for none")
 
 # Line tables are what a stack trace needs; full debug information costs a third of the build.
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
+# Most code waits for a disk or a network, and compiles a quarter faster at -O1. drover_optimize() names the rest.
+set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1 -DNDEBUG")
 
 # Where CMAKE_UNITY_BUILD is on (the release preset), so many files of a room are compiled as one and read their headers
 # once. -Wshadow would compare names of different files there; the other presets have it.
@@ -29,6 +30,9 @@ if(DROVER_CCACHE)
       ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
       ${DROVER_CCACHE})
 endif()
+
+# A unity file includes its sources by absolute path. Without this, __FILE__ would differ between clones.
+add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 
 add_library(drover_options INTERFACE)
 target_compile_options(drover_options INTERFACE

@@ -13,6 +13,13 @@ function(drover_room name)
   endif()
 endfunction()
 
+# drover_optimize(TARGETS...): -O2 in a release, for code whose speed the benchmarks or the simulator depend on.
+function(drover_optimize)
+  foreach(target IN LISTS ARGN)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O2>)
+  endforeach()
+endfunction()
+
 # drover_program(NAME static|portable|shared SOURCES... DEPENDS rooms...)
 function(drover_program name runtime)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPENDS" ${ARGN})

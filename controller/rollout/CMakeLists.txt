@@ -124,3 +124,4 @@ drover_room(drover_rollout
     wait.cc
     waits.cc
   DEPENDS drover_planning drover_base)
+drover_optimize(drover_planning drover_rollout)

@@ -35,3 +35,4 @@ drover_room(drover_store
     vitals.cc
   DEPENDS drover_campaign drover_rollout drover_base
   PRIVATE_DEPENDS drover_crypto drover_store_proto ${CMAKE_DL_LIBS})
+drover_optimize(drover_store)

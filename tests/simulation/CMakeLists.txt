@@ -10,6 +10,8 @@ add_library(drover_simulation STATIC
 target_link_libraries(drover_simulation PUBLIC drover_convert drover_driver drover_opensearch drover_store drover_rollout drover_base
                       PRIVATE drover_options)
 
+drover_optimize(drover_simulation)
+
 add_executable(drover_simulate simulate_main.cc)
 target_link_libraries(drover_simulate PRIVATE drover_options drover_simulation
                       drover_shared_runtime CLI11::CLI11 ${DROVER_TCMALLOC})
