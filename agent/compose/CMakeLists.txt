@@ -16,6 +16,7 @@ drover_room(drover_compose
     operations/examine.cc
     operations/field_differences.cc
     operations/find_processes.cc
+    operations/guarded_compose.cc
     operations/hook_records.cc
     operations/hook_runner.cc
     operations/host_processes.cc
@@ -42,6 +43,7 @@ drover_room(drover_compose
     project/cli_credentials.cc
     project/compose_cli.cc
     project/compose_config.cc
+    project/compose_environment.cc
     project/container_place.cc
     project/discovery.cc
     project/operator_environment.cc

@@ -10,6 +10,7 @@
 #include "agent/compose/operations/container_dialer.h"
 #include "agent/compose/operations/hook_runner.h"
 #include "agent/compose/project/compose_cli.h"
+#include "agent/compose/project/compose_environment.h"
 #include "agent/compose/wire_time.h"
 
 namespace drover::agent {
@@ -22,9 +23,9 @@ class OwningVerbs final : public HostVerbs {
       : policy_(options.policy_path),
         engine_(MakeEngineClient(socket)),
         compose_(&runner_, socket, engine_.get()),
-        verbs_(
-            {engine_.get(), &compose_, &policy_, &clock_, options.state_dir, ProcessEnvironment()}),
-        catalog_(engine_.get(), &compose_, &policy_, ProcessEnvironment()),
+        verbs_({engine_.get(), &compose_, &policy_, &clock_, options.state_dir,
+                InheritedEnvironment()}),
+        catalog_(engine_.get(), &compose_, &policy_, InheritedEnvironment()),
         dialer_(engine_.get(), &catalog_, &policy_),
         hooks_({.runner = &runner_,
                 .policy = &policy_,

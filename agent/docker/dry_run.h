@@ -24,6 +24,8 @@ class DryRun {
   // Nothing if the request only reads and can go to the Engine.
   std::optional<HttpAnswer> Answer(const HttpRequest& request);
   StatusOr<ContainerPreview> Preview() const;
+  // The ID of the container that it has created, if any.
+  const std::string& stand_in() const { return preview_.stand_in; }
 
  private:
   HttpAnswer Write(const HttpRequest& request);

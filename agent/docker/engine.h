@@ -200,14 +200,18 @@ struct GuardRules {
   std::function<Status(const std::string& id)> may_start;
   // If set, no request changes anything, and every image is taken to be the one with this ID.
   std::string dry_run_image = {};
+  // Only containers with all of these labels may be created or changed.
+  std::map<std::string, std::string> labels = {};
 };
 
 // The socket is there for as long as this lives.
 class EngineGuard {
  public:
   virtual ~EngineGuard() = default;
-  // Why a container was not started; OK where none was refused. Thread safe.
+  // Why a request was refused, or in a dry run would be; OK if none was. Thread safe.
   virtual Status refusal() const = 0;
+  // Whether any request has arrived. Thread safe.
+  virtual bool used() const = 0;
   // The result of a dry run. NOT_FOUND if the command created no container. Thread safe.
   virtual StatusOr<ContainerPreview> preview() const = 0;
 };

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/write.hpp>
@@ -17,6 +18,7 @@
 #include "agent/docker/dry_run.h"
 #include "agent/docker/engine_http.h"
 #include "agent/docker/engine_json.h"
+#include "agent/docker/guard_scope.h"
 
 namespace drover::agent {
 namespace {
@@ -50,7 +52,7 @@ class Gate {
   }
 
   bool NeedsBody(const std::string& method, const std::string& target) const {
-    return dry_run_ || ReadGuardedCall(method, target).kind == GuardedCall::Kind::kDisconnect;
+    return dry_run_ || ScopeNeedsBody({method, target, {}});
   }
 
   const std::string& engine_socket() const { return engine_socket_; }
@@ -58,11 +60,18 @@ class Gate {
   // The answer to a request that does not reach the Engine as it is; empty: it does.
   std::string Answer(const std::string& method, const std::string& target,
                      const std::string& body) {
+    used_ = true;
+    const HttpRequest request{method, target, {}, body};
+    const Status scope = CheckScope(request, rules_, dry_run_ ? dry_run_->stand_in() : "", engine_);
+    const bool missing = scope.code() == StatusCode::kNotFound;
+    if (!scope.ok() && !missing) Refuse(scope);
+    // A dry run continues, to find out what the refused request was for.
     if (dry_run_) {
       const std::lock_guard<std::mutex> lock(mutex_);
-      const std::optional<HttpAnswer> answer = dry_run_->Answer({method, target, {}, body});
+      const std::optional<HttpAnswer> answer = dry_run_->Answer(request);
       return answer ? Reply(answer->status_code, answer->body) : "";
     }
+    if (!scope.ok()) return Reply(missing ? 404 : 403, ErrorJson(Message(scope)));
     const GuardedCall call = ReadGuardedCall(method, target);
     const bool kept = !rules_.keep.empty() && IsKept(call.container);
     if (kept && gone_) return Reply(404, ErrorJson("No such container: " + call.container));
@@ -89,6 +98,8 @@ class Gate {
     return "";
   }
 
+  bool used() const { return used_; }
+
   Status refusal() const {
     const std::lock_guard<std::mutex> lock(mutex_);
     return refusal_;
@@ -100,12 +111,17 @@ class Gate {
   }
 
  private:
-  std::string KeepNetwork() {
+  void Refuse(const Status& reason) {
     const std::lock_guard<std::mutex> lock(mutex_);
-    refusal_ = FailedPrecondition(
+    refusal_.Update(reason);
+  }
+
+  std::string KeepNetwork() {
+    const Status reason = FailedPrecondition(
         "Compose would recreate a network and disconnect the old container; revert the change "
         "under networks in the Compose file");
-    return Reply(403, ErrorJson(Message(refusal_)));
+    Refuse(reason);
+    return Reply(403, ErrorJson(Message(reason)));
   }
 
   bool IsKept(const std::string& named) {
@@ -126,8 +142,7 @@ class Gate {
     if (!rules_.may_start) return "";
     const Status allowed = rules_.may_start(named);
     if (allowed.ok()) return "";
-    const std::lock_guard<std::mutex> lock(mutex_);
-    refusal_ = allowed;
+    Refuse(allowed);
     return Reply(409, ErrorJson(Message(allowed)));
   }
 
@@ -145,6 +160,7 @@ class Gate {
   Engine* const engine_;
   const GuardRules rules_;
   bool gone_ = false;
+  std::atomic<bool> used_ = false;
   mutable std::mutex mutex_;
   Status refusal_;
   std::optional<DryRun> dry_run_;
@@ -277,6 +293,7 @@ class SocketGuard final : public EngineGuard {
   }
 
   Status refusal() const override { return gate_.refusal(); }
+  bool used() const override { return gate_.used(); }
   StatusOr<ContainerPreview> preview() const override { return gate_.preview(); }
 
  private:

@@ -303,6 +303,11 @@ StatusOr<std::string> ParseConnected(const std::string& text) {
                              [](const json& object) { return Text(object, "Container"); });
 }
 
+StatusOr<std::map<std::string, std::string>> ParseRequestedLabels(const std::string& text) {
+  return Parsed<std::map<std::string, std::string>>(
+      text, "a new container", [](const json& object) { return TextMap(object, "Labels"); });
+}
+
 StatusOr<std::string> ParseCreated(const std::string& text) {
   return Parsed<std::string>(text, "a new container",
                              [](const json& object) { return Text(object, "Id"); });

@@ -44,6 +44,8 @@ StatusOr<ImageDetail> ParseImage(const std::string& json);
 StatusOr<std::vector<std::string>> ParseImageTags(const std::string& text);
 // The container that a request to connect or disconnect names.
 StatusOr<std::string> ParseConnected(const std::string& json);
+// The labels in the body of POST /containers/create.
+StatusOr<std::map<std::string, std::string>> ParseRequestedLabels(const std::string& text);
 // The id in the answer to POST /containers/create.
 StatusOr<std::string> ParseCreated(const std::string& json);
 // The body of POST /containers/create for a container that is never started.

@@ -11,6 +11,7 @@
 
 #include "agent/compose/editing/traced_image.h"
 #include "agent/compose/operations/find_processes.h"
+#include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/container_place.h"
 #include "agent/compose/project/discovery.h"
 #include "agent/docker/image_reference.h"
@@ -99,7 +100,7 @@ void AddNeeds(const ContainerSummary& container, const ContainerDetail& detail, 
   const std::string directory = ResolvePath(place.working_dir).value_or(place.working_dir);
   needs.roots.insert(directory);
   // The running agent reports files that it cannot read.
-  const StatusOr<ProjectFiles> files = LoadProjectFiles(place, ProcessEnvironment());
+  const StatusOr<ProjectFiles> files = LoadProjectFiles(place, InheritedEnvironment());
   if (!files.ok()) return;
   needs.AddImage(ResolveImage(*files, service).value_or(""));
   for (const ProjectFile& file : files->files) {

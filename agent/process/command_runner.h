@@ -26,6 +26,9 @@ struct Command {
   std::string working_dir;
   // `environment` is all that the program gets.
   bool clean_environment = false;
+  // Files or sockets in whose place the program finds /dev/null. Without the privilege to create a
+  // mount namespace, it runs with them in reach.
+  std::vector<std::string> hidden_paths = {};
 };
 
 enum class OutputStream { kOut, kErr };

@@ -1,7 +1,9 @@
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/mount.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -11,6 +13,8 @@
 #include <cerrno>
 #include <cstring>
 #include <map>
+#include <system_error>
+#include <thread>
 
 #include "agent/process/command_runner.h"
 
@@ -195,6 +199,30 @@ class SpawnSetup {
   posix_spawnattr_t attributes_;
 };
 
+// Moves the calling thread to a mount namespace in which `paths` are covered, if it may.
+void HidePaths(const std::vector<std::string>& paths) {
+  if (::unshare(CLONE_NEWNS) != 0) return;
+  // Otherwise the mounts below would propagate to the host.
+  if (::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0) return;
+  for (const std::string& path : paths)
+    ::mount("/dev/null", path.c_str(), nullptr, MS_BIND, nullptr);
+}
+
+StatusOr<pid_t> SpawnCommand(const Command& command, int out, int err) {
+  if (command.hidden_paths.empty()) return SpawnSetup().Spawn(command, out, err);
+  // posix_spawn cannot create a namespace, but the child inherits that of its thread.
+  StatusOr<pid_t> pid;
+  try {
+    std::thread([&] {
+      HidePaths(command.hidden_paths);
+      pid = SpawnSetup().Spawn(command, out, err);
+    }).join();
+  } catch (const std::system_error& error) {
+    return SystemError("Could not run " + command.argv[0], error.code().value());
+  }
+  return pid;
+}
+
 // A running child: waits for its output and its end, signals its group.
 class Child {
  public:
@@ -321,8 +349,7 @@ StatusOr<CommandResult> PosixCommandRunner::Run(const Command& command, const Ru
   Fd err_write;
   DROVER_RETURN_IF_ERROR(OpenPipe(&out.fd(), &out_write));
   DROVER_RETURN_IF_ERROR(OpenPipe(&err.fd(), &err_write));
-  SpawnSetup setup;
-  DROVER_ASSIGN_OR_RETURN(const pid_t pid, setup.Spawn(command, out_write.get(), err_write.get()));
+  DROVER_ASSIGN_OR_RETURN(const pid_t pid, SpawnCommand(command, out_write.get(), err_write.get()));
   out_write.Reset();
   err_write.Reset();
   if (options.on_start) options.on_start(pid);

@@ -10,6 +10,7 @@
 #include "agent/compose/project/discovery.h"
 #include "agent/compose/project/operator_environment.h"
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/project/shell_variables.h"
 #include "agent/docker/container_fields.h"
 #include "common/base/words.h"
 
@@ -103,6 +104,37 @@ void DescribeManualRecreate(ProjectPlace place, Compose* compose, v1::ManualRecr
   for (const std::string& name : place.exported) manual->add_shell_variables(ValidUtf8(name));
 }
 
+StatusOr<std::set<std::string>> ContainerIds(Engine* engine, const std::string& project,
+                                             const std::string& service) {
+  DROVER_ASSIGN_OR_RETURN(const std::vector<ContainerSummary> containers,
+                          engine->ListContainers({std::string(kProjectLabel) + "=" + project,
+                                                  std::string(kServiceLabel) + "=" + service}));
+  std::set<std::string> ids;
+  for (const ContainerSummary& container : containers) {
+    if (IsServiceContainer(container.labels)) ids.insert(container.id);
+  }
+  return ids;
+}
+
+// Services in the network namespace of `service` are recreated with it.
+Status CheckVariables(Engine* engine, const ReadWay& way, const ResolvedConfig& config,
+                      const std::string& service) {
+  for (const auto& [name, resolved] : config.services) {
+    if (name != service && resolved.network_mode != "service:" + service) continue;
+    DROVER_ASSIGN_OR_RETURN(const auto ids, ContainerIds(engine, way.place.name, name));
+    if (ids.empty()) continue;
+    DROVER_ASSIGN_OR_RETURN(const ContainerDetail container,
+                            engine->InspectContainer(*ids.begin()));
+    const std::set<std::string> withheld = WithheldVariables(*way.files, name, container);
+    if (withheld.empty()) continue;
+    return FailedPrecondition(
+        "the service " + name + " needs " + ListInWords({withheld.begin(), withheld.end()}) +
+        ", which Drover does not pass on because it would configure Compose itself; write the "
+        "value in the Compose file, or rename the variable");
+  }
+  return OkStatus();
+}
+
 }  // namespace
 
 void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& view,
@@ -144,26 +176,54 @@ void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& v
   DescribeManualRecreate(way->place, parts_.compose, comparison.mutable_manual_recreate());
 }
 
+StatusOr<ContainerPreview> ComposeVerbs::DryRunUp(const ReadWay& way, const std::string& service,
+                                                  const Guarded& guarded,
+                                                  const RunOptions& options) {
+  DROVER_ASSIGN_OR_RETURN(const auto before, ContainerIds(parts_.engine, way.place.name, service));
+  // It always fails: the guard refuses whatever follows the creation.
+  const auto result =
+      parts_.compose->Up(way.place, {service, true, false, guarded.socket}, options);
+  DROVER_ASSIGN_OR_RETURN(const auto after, ContainerIds(parts_.engine, way.place.name, service));
+  if (before != after) {
+    return FailedPrecondition(
+        "its container was replaced during the dry run of Compose. Unless someone else did that, "
+        "this host's Compose ignores the socket that Drover gives it: check the node, and install "
+        "Docker's own Compose plugin");
+  }
+  Status failure = FailureOf("the dry run of Compose for " + service, result);
+  if (!result.ok() || result->timed_out || result->canceled) return failure;
+  if (!guarded.guard->used()) {
+    return FailedPrecondition(
+        "Compose sent no request to Drover's socket in the dry run" +
+        (failure.ok()
+             ? ", so it may have used the Engine directly; install Docker's own Compose plugin"
+             : ": " + Message(failure)));
+  }
+  StatusOr<ContainerPreview> next = guarded.guard->preview();
+  // To recreate a network, Compose first stops the containers on it.
+  if (next.ok() && !next->removed_network.empty()) return next;
+  DROVER_RETURN_IF_ERROR(guarded.guard->refusal());
+  if (next.status().code() == StatusCode::kNotFound) DROVER_RETURN_IF_ERROR(failure);
+  return next;
+}
+
 Status ComposeVerbs::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,
                                      const ContainerDetail& container, const RunOptions& options,
                                      v1::Service* service) {
   const std::string& name = service->name();
   DROVER_ASSIGN_OR_RETURN(const auto config, catalog_.Resolve(way.place, *way.files, options));
+  DROVER_RETURN_IF_ERROR(RefuseHostProgram(*config, name));
+  if (const Status needs = CheckVariables(parts_.engine, way, *config, name); !needs.ok())
+    service->mutable_comparison()->add_gaps(ValidUtf8(Message(needs)));
   GuardRules dry;
-  dry.socket_path = NextGuardSocket();
   dry.dry_run_image = container.image_id;
   // The containerd image store deletes an image that loses its last tag, even one in use.
   if (parts_.engine->InspectImage(container.image_id).status().code() == StatusCode::kNotFound) {
     const auto successor = parts_.engine->InspectImage(container.image);
     if (successor.ok()) dry.dry_run_image = successor->id;
   }
-  DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<EngineGuard> guard, parts_.engine->Guard(dry));
-  // It always fails: the guard refuses whatever follows the creation.
-  const auto result = parts_.compose->Up(way.place, {name, true, false, dry.socket_path}, options);
-  StatusOr<ContainerPreview> next = guard->preview();
-  if (!result.ok() || result->timed_out || next.status().code() == StatusCode::kNotFound) {
-    DROVER_RETURN_IF_ERROR(FailureOf("the dry run of Compose for " + name, result));
-  }
+  DROVER_ASSIGN_OR_RETURN(const Guarded guarded, GuardService(way.place.name, name, dry));
+  StatusOr<ContainerPreview> next = DryRunUp(way, name, guarded, options);
   DROVER_RETURN_IF_ERROR(next.status());
   if (!next->removed_network.empty()) {
     v1::Difference& difference = *service->add_differences();

@@ -76,6 +76,21 @@ class ComposeVerbs final : public HostVerbs {
     SteadyTime deadline;
   };
 
+  // An open guard, and the socket that Compose is given.
+  struct Guarded {
+    std::unique_ptr<EngineGuard> guard;
+    std::string socket;
+  };
+
+  // guarded_compose.cc. Adds the socket and the service's labels to `rules`.
+  StatusOr<Guarded> GuardService(const std::string& project, const std::string& service,
+                                 GuardRules rules);
+  // The guard's refusal, or else the command's failure.
+  Status FailureOf(const std::string& what, const Guarded& guarded,
+                   const StatusOr<CommandResult>& result);
+  Status GuardedUp(const Prepared& prepared, UpRequest request, const GuardRules& rules,
+                   const RunOptions& options);
+
   StatusOr<Prepared> Prepare(const v1::StartOperation& order);
   Status CheckArguments(const v1::StartOperation& order);
   Status CheckService(const Prepared& prepared, const std::string& service);
@@ -206,7 +221,8 @@ class ComposeVerbs final : public HostVerbs {
   Status CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,
                          const ContainerDetail& container, const RunOptions& options,
                          v1::Service* service);
-  std::string NextGuardSocket();
+  StatusOr<ContainerPreview> DryRunUp(const ReadWay& way, const std::string& service,
+                                      const Guarded& guarded, const RunOptions& options);
   StatusOr<v1::Project> InspectProject(const v1::InspectProject& query, Millis limit);
   StatusOr<v1::FoundProcesses> Search(const v1::FindProcesses& query);
   StatusOr<v1::LogTail> ReadLogTail(const v1::TailLog& query);
@@ -245,6 +261,9 @@ class ComposeVerbs final : public HostVerbs {
   bool watched_before_ = false;
   bool engine_lost_ = false;
 };
+
+// INVALID_PROJECT if Compose would run a program for the service, which no guard can contain.
+Status RefuseHostProgram(const ResolvedConfig& config, const std::string& service);
 
 // Fills `to` with what the Engine says of a container.
 void FillContainer(const ContainerDetail& detail, v1::Container* to);

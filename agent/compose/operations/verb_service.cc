@@ -67,6 +67,7 @@ Status ComposeVerbs::ComesBack(const Job& job, const Prepared& prepared, const s
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail now, parts_.engine->InspectContainer(id));
   DROVER_ASSIGN_OR_RETURN(const auto config,
                           catalog_.Resolve(prepared.place, prepared.files, OptionsOf(job)));
+  DROVER_RETURN_IF_ERROR(RefuseHostProgram(*config, verb.service()));
   mounted_.Remember(now);
   DROVER_RETURN_IF_ERROR(RecordDataDirectories(parts_.state_dir, mounted_, now, verb.kept()));
   const auto next = config->services.find(verb.service());
@@ -102,6 +103,8 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Stop(const Job& job, const Prepared& pr
     return end;
   }
   if (verb.has_kept()) DROVER_RETURN_IF_ERROR(ComesBack(job, prepared, found->id));
+  DROVER_ASSIGN_OR_RETURN(const Guarded guarded,
+                          GuardService(prepared.place.name, verb.service(), {}));
   const Time since = parts_.clock->Now();
   // Not at all where the system has no thread to spare.
   const std::future<void> beside = std::async([&] { ForeseeImage(job, prepared); });
@@ -111,9 +114,9 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Stop(const Job& job, const Prepared& pr
   const int64_t seconds =
       verb.has_timeout() ? Seconds(true, WireSpan(StopTime(job, prepared))) : -1;
   const StatusOr<CommandResult> result =
-      parts_.compose->Stop(prepared.place, verb.service(), seconds, options);
+      parts_.compose->Stop(prepared.place, verb.service(), seconds, guarded.socket, options);
   const std::string passed_on = relay.Finish();
-  DROVER_RETURN_IF_ERROR(FailureOf("compose stop for " + verb.service(), result));
+  DROVER_RETURN_IF_ERROR(FailureOf("compose stop for " + verb.service(), guarded, result));
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail stopped,
                           parts_.engine->InspectContainer(found->id));
   if (Runs(stopped.state)) {

@@ -52,15 +52,10 @@ Status ComposeVerbs::MayStart(const v1::UpService& verb,
   return KeepsPlaces(verb.service(), mounted_.Of(*before).mounts, next.mounts, verb.kept().paths());
 }
 
-std::string ComposeVerbs::NextGuardSocket() {
-  return parts_.state_dir + "/engine-" + std::to_string(next_guard_.fetch_add(1)) + ".sock";
-}
-
 Status ComposeVerbs::UpByCompose(const Job& job, const Prepared& prepared,
                                  const std::optional<ContainerDetail>& before) {
   const v1::UpService& verb = job.order.verb().up_service();
   GuardRules rules;
-  rules.socket_path = NextGuardSocket();
   if (before) {
     rules.keep = before->id;
     rules.aside = NameAside(before->name);
@@ -70,17 +65,9 @@ Status ComposeVerbs::UpByCompose(const Job& job, const Prepared& prepared,
   rules.pulls = BuildFileOf(prepared.files, verb.service()).empty() &&
                 parts_.engine->InspectImage(image).status().code() == StatusCode::kNotFound;
   rules.may_start = [&](const std::string& id) { return MayStart(verb, before, id); };
-  DROVER_ASSIGN_OR_RETURN(const std::unique_ptr<EngineGuard> guard, parts_.engine->Guard(rules));
   RunOptions options = OptionsOf(job);
   options.on_line = TellingLines(job.progress);
-  const StatusOr<CommandResult> result = parts_.compose->Up(
-      prepared.place, {verb.service(), verb.recreate(), rules.pulls, rules.socket_path}, options);
-  if (const Status refusal = guard->refusal(); !refusal.ok()) {
-    return refusal.code() == StatusCode::kFailedPrecondition
-               ? AsVerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, refusal)
-               : refusal;
-  }
-  return FailureOf("compose up for " + verb.service(), result);
+  return GuardedUp(prepared, {verb.service(), verb.recreate(), rules.pulls}, rules, options);
 }
 
 // Services in the network of the container `former` have none any more: it is gone, or was stopped.
@@ -93,10 +80,9 @@ std::string ComposeVerbs::BringNeighbours(const Job& job, const Prepared& prepar
     if (!neighbour.ok() || neighbour->network_mode != "container:" + former) continue;
     if (neighbour->state != "running" && neighbour->state != "restarting") continue;
     const std::string name = Label(container.labels, kServiceLabel);
-    const Status status =
-        former == now ? parts_.engine->RestartContainer(container.id, kNeighbourGrace)
-                      : FailureOf("compose up for " + name,
-                                  parts_.compose->Up(prepared.place, {name, true}, OptionsOf(job)));
+    const Status status = former == now
+                              ? parts_.engine->RestartContainer(container.id, kNeighbourGrace)
+                              : GuardedUp(prepared, {name, true}, {}, OptionsOf(job));
     done += (done.empty() ? "" : "; ") + name + ", which shares its network namespace, " +
             (status.ok() ? "was recreated" : "could not be recreated: " + Message(status));
   }

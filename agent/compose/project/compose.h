@@ -47,9 +47,11 @@ class Compose {
   virtual StatusOr<CommandResult> Config(const ProjectPlace& project,
                                          const std::vector<std::string>& profiles,
                                          const RunOptions& options) = 0;
-  // `timeout_seconds` below zero leaves the service's own grace period.
+  // `timeout_seconds` below zero leaves the service's own grace period. `engine_socket` is as in
+  // UpRequest.
   virtual StatusOr<CommandResult> Stop(const ProjectPlace& project, const std::string& service,
-                                       int64_t timeout_seconds, const RunOptions& options) = 0;
+                                       int64_t timeout_seconds, const std::string& engine_socket,
+                                       const RunOptions& options) = 0;
   virtual StatusOr<CommandResult> Up(const ProjectPlace& project, const UpRequest& request,
                                      const RunOptions& options) = 0;
   // The command line with which a person does the same as Up, without the service. Runs nothing.

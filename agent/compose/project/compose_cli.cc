@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "agent/compose/project/accounts.h"
+#include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/operator_environment.h"
 
 namespace drover::agent {
@@ -17,6 +18,8 @@ constexpr Millis kAskTimeout{60'000};
 constexpr int kFirstEngineWithoutV1 = 26;
 // Exit statuses: of a shell, and of `docker` where it refuses its arguments; Compose has others.
 constexpr int kNoProgram = 127, kDockerFailed = 125;
+constexpr char kDefaultEngineSocket[] = "/var/run/docker.sock";
+constexpr char kNoEngineSocket[] = "/dev/null";
 
 // "2.26.1" in "v2.26.1\n" or "docker-compose version 1.29.2, build unknown".
 std::string FirstVersion(const std::string& text) {
@@ -64,6 +67,42 @@ std::vector<std::string> UpVerb(const ComposeSpelling& spelling, bool pull) {
   return verb;
 }
 
+// Drover's own variables replace those in `environment`, which in turn override env files.
+Command DockerCommand(std::vector<std::string> argv, const std::string& engine_socket,
+                      Variables::Environment environment = InheritedEnvironment()) {
+  environment["DOCKER_HOST"] = "unix://" + engine_socket;
+  environment["COMPOSE_REMOVE_ORPHANS"] = "false";
+  Command command;
+  command.argv = std::move(argv);
+  command.environment.assign(environment.begin(), environment.end());
+  command.clean_environment = true;
+  return command;
+}
+
+Command ProjectCommand(const ProjectPlace& project, std::vector<std::string> argv,
+                       const std::string& engine_socket) {
+  const Variables::Environment inherited = InheritedEnvironment();
+  Command command =
+      DockerCommand(std::move(argv), engine_socket, OperatorEnvironment(project, inherited));
+  command.working_dir = project.started_in.empty() ? project.working_dir : project.started_in;
+  const StatusOr<ProjectFiles> files = LoadProjectFiles(project, inherited);
+  const auto mentioned = [&files](const std::string& name) {
+    return files.ok() && std::ranges::any_of(files->files, [&name](const ProjectFile& file) {
+             return file.text.find(name) != std::string::npos;
+           });
+  };
+  for (const char* name : kLoaderVariables) {
+    if (!files.ok() || mentioned(name)) command.environment.emplace_back(name, "");
+  }
+  // Compose would interpolate the variable into the files. The option selects the Engine too, and
+  // takes precedence over env files and contexts, but not every wrapper of Compose accepts it.
+  if (mentioned("DOCKER_HOST")) {
+    std::erase_if(command.environment, [](const auto& one) { return one.first == "DOCKER_HOST"; });
+    command.argv.insert(command.argv.begin() + 1, {"--host", "unix://" + engine_socket});
+  }
+  return command;
+}
+
 }  // namespace
 
 ComposeCli::ComposeCli(CommandRunner* runner, std::string engine_socket, Engine* engine)
@@ -71,10 +110,8 @@ ComposeCli::ComposeCli(CommandRunner* runner, std::string engine_socket, Engine*
 
 std::optional<ComposeSpelling> ComposeCli::Ask(const std::vector<std::string>& argv,
                                                bool* answered) {
-  Command command;
-  command.argv = argv;
+  Command command = DockerCommand(argv, engine_socket_);
   command.argv.insert(command.argv.end(), {"version", "--short"});
-  command.environment.emplace_back("DOCKER_HOST", "unix://" + engine_socket_);
   RunOptions options;
   options.deadline = std::chrono::steady_clock::now() + kAskTimeout;
   const StatusOr<CommandResult> result = runner_->Run(command, options);
@@ -147,12 +184,9 @@ StatusOr<CommandResult> ComposeCli::Run(const ProjectPlace& project,
                                         const std::vector<std::string>& verb,
                                         const RunOptions& options,
                                         const std::string& engine_socket) {
-  Command command;
-  command.argv = CommandLine(project, spelling, verb);
-  command.working_dir = project.started_in.empty() ? project.working_dir : project.started_in;
-  command.environment.emplace_back(
-      "DOCKER_HOST", "unix://" + (engine_socket.empty() ? engine_socket_ : engine_socket));
-  for (const auto& variable : OperatorVariables(project)) command.environment.push_back(variable);
+  Command command = ProjectCommand(project, CommandLine(project, spelling, verb),
+                                   engine_socket.empty() ? engine_socket_ : engine_socket);
+  if (!engine_socket.empty()) command.hidden_paths = {engine_socket_, kDefaultEngineSocket};
   StatusOr<CommandResult> result = runner_->Run(command, options);
   // Compose may have been replaced or removed since it was asked for its version.
   const bool no_plugin =
@@ -173,16 +207,17 @@ StatusOr<CommandResult> ComposeCli::Config(const ProjectPlace& project,
   std::vector<std::string> words;
   for (const std::string& profile : profiles) words.insert(words.end(), {"--profile", profile});
   words.insert(words.end(), verb.begin(), verb.end());
-  return Run(project, spelling, words, options);
+  return Run(project, spelling, words, options, kNoEngineSocket);
 }
 
 StatusOr<CommandResult> ComposeCli::Stop(const ProjectPlace& project, const std::string& service,
-                                         int64_t timeout_seconds, const RunOptions& options) {
+                                         int64_t timeout_seconds, const std::string& engine_socket,
+                                         const RunOptions& options) {
   DROVER_ASSIGN_OR_RETURN(const ComposeSpelling spelling, Choose(project));
   std::vector<std::string> verb = {"stop"};
   if (timeout_seconds >= 0) verb.insert(verb.end(), {"-t", std::to_string(timeout_seconds)});
   verb.push_back(service);
-  return Run(project, spelling, verb, options);
+  return Run(project, spelling, verb, options, engine_socket);
 }
 
 StatusOr<CommandResult> ComposeCli::Up(const ProjectPlace& project, const UpRequest& request,
@@ -209,11 +244,9 @@ StatusOr<CommandResult> ComposeCli::Down(const ProjectPlace& project, int64_t ti
 
 StatusOr<CommandResult> ComposeCli::Pull(const std::string& image, const std::string& platform,
                                          const RunOptions& options) {
-  Command command;
-  command.argv = {"docker", "pull"};
+  Command command = DockerCommand({"docker", "pull"}, engine_socket_);
   if (!platform.empty()) command.argv.push_back("--platform=" + platform);
   command.argv.push_back(image);
-  command.environment.emplace_back("DOCKER_HOST", "unix://" + engine_socket_);
   return runner_->Run(command, options);
 }
 

@@ -14,9 +14,8 @@ namespace drover::agent {
 
 class ComposeCli final : public Compose {
  public:
-  // `runner` and `engine` outlive this. `engine_socket` becomes DOCKER_HOST of every command, so
-  // that the CLI and the Engine client speak to the same Engine. `engine` says what v1 may do
-  // there; null: everything.
+  // `runner` and `engine` outlive this. `engine_socket` is the Engine client's, so that both use
+  // the same Engine. `engine` says what v1 may do there; null: everything.
   ComposeCli(CommandRunner* runner, std::string engine_socket, Engine* engine = nullptr);
 
   std::vector<ComposeSpelling> Spellings() override;
@@ -25,7 +24,8 @@ class ComposeCli final : public Compose {
                                  const std::vector<std::string>& profiles,
                                  const RunOptions& options) override;
   StatusOr<CommandResult> Stop(const ProjectPlace& project, const std::string& service,
-                               int64_t timeout_seconds, const RunOptions& options) override;
+                               int64_t timeout_seconds, const std::string& engine_socket,
+                               const RunOptions& options) override;
   StatusOr<CommandResult> Up(const ProjectPlace& project, const UpRequest& request,
                              const RunOptions& options) override;
   StatusOr<std::vector<std::string>> UpCommand(const ProjectPlace& project) override;
@@ -38,6 +38,7 @@ class ComposeCli final : public Compose {
   // The plugin, unless v1 made the project's containers, is here and can still replace them: their
   // names and hashes differ.
   StatusOr<ComposeSpelling> Choose(const ProjectPlace& project);
+  // The Engine's own socket is hidden from a command that gets another `engine_socket`.
   StatusOr<CommandResult> Run(const ProjectPlace& project, const ComposeSpelling& spelling,
                               const std::vector<std::string>& verb, const RunOptions& options,
                               const std::string& engine_socket = "");

@@ -152,6 +152,22 @@ std::map<std::string, std::string> ReadVolumes(const json& volumes, const std::s
   return names;
 }
 
+// With --no-deps, Compose skips the providers of dependencies, but still sets up their models.
+std::string HostProgram(const json& services, const std::string& service) {
+  if (!Field(services.at(service), "provider").is_null()) return "provider";
+  std::set<std::string> seen = {service};
+  for (std::vector<std::string> pending = {service}; !pending.empty();) {
+    const json next = Field(services, pending.back().c_str());
+    pending.pop_back();
+    if (!Field(next, "models").empty()) return "models";
+    const json dependencies = Map(Field(next, "depends_on"));
+    for (const auto& [name, condition] : dependencies.items()) {
+      if (seen.insert(name).second) pending.push_back(name);
+    }
+  }
+  return "";
+}
+
 std::string DefaultImage(const std::string& project, const std::string& service, bool v2) {
   std::string image = project + (v2 ? "-" : "_") + service;
   for (char& c : image) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
@@ -204,6 +220,7 @@ StatusOr<ResolvedConfig> ParseComposeConfig(const std::string& text, const std::
     const json services = Map(Field(root, "services"));
     for (const auto& [key, service] : services.items()) {
       ResolvedService& resolved = config.services[key] = ReadService(service, names);
+      resolved.host_program = HostProgram(services, key);
       resolved.built = !Field(service, "build").is_null();
       if (resolved.built && resolved.image.empty())
         resolved.image = DefaultImage(name, key, is_json);

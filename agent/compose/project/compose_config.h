@@ -27,6 +27,8 @@ struct ResolvedService {
   std::vector<ContainerMount> mounts;
   bool takes_volumes_from_others = false;  // volumes_from
   std::set<std::string> configs;           // where its configs and secrets are in the container
+  // The attribute for which `up --no-deps` runs a program on the host; empty if there is none.
+  std::string host_program;
 };
 
 struct ResolvedConfig {

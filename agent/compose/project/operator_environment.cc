@@ -1,11 +1,11 @@
 #include "agent/compose/project/operator_environment.h"
 
-#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <set>
 #include <system_error>
 
+#include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/yaml_lookup.h"
 #include "agent/policy/policy.h"
 
@@ -113,23 +113,17 @@ bool RefersToHome(const ProjectFiles& files) {
 
 }  // namespace
 
-std::vector<std::pair<std::string, std::string>> OperatorVariables(const ProjectPlace& place) {
-  const std::string own = AgentHome();
-  std::vector<std::pair<std::string, std::string>> result = {
-      {"PWD", place.started_in.empty() ? place.working_dir : place.started_in},
-      {"HOME", place.home.empty() ? own : place.home}};
-  const char* config = std::getenv("DOCKER_CONFIG");
-  if (!place.home.empty() && (config == nullptr || *config == '\0')) {
-    result.emplace_back("DOCKER_CONFIG", own + "/.docker");
-  }
-  result.insert(result.end(), place.shell.begin(), place.shell.end());
-  return result;
-}
-
 Variables::Environment OperatorEnvironment(const ProjectPlace& place,
                                            const Variables::Environment& environment) {
   Variables::Environment result = environment;
-  for (const auto& [name, value] : OperatorVariables(place)) result[name] = value;
+  for (const auto& [name, value] : place.shell) {
+    if (!IsReservedVariable(name)) result[name] = value;
+  }
+  const std::string own = AgentHome();
+  result["PWD"] = place.started_in.empty() ? place.working_dir : place.started_in;
+  result["HOME"] = place.home.empty() ? own : place.home;
+  if (!place.home.empty() && result["DOCKER_CONFIG"].empty())
+    result["DOCKER_CONFIG"] = own + "/.docker";
   return result;
 }
 

@@ -4,7 +4,6 @@
 #define DROVER_AGENT_COMPOSE_PROJECT_OPERATOR_ENVIRONMENT_H_
 
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "agent/compose/project/accounts.h"
@@ -14,11 +13,8 @@
 
 namespace drover::agent {
 
-// What a command of `place` has beside the agent's own environment. The docker CLI finds its
-// credentials and plugins where it would have found them without.
-std::vector<std::pair<std::string, std::string>> OperatorVariables(const ProjectPlace& place);
-
-// `environment` with those.
+// `environment` with PWD, HOME and the shell variables of `place`, except reserved ones. The docker
+// CLI still finds the agent's credentials and plugins.
 Variables::Environment OperatorEnvironment(const ProjectPlace& place,
                                            const Variables::Environment& environment);
 

@@ -1,10 +1,12 @@
 #include "agent/compose/project/shell_variables.h"
 
+#include <algorithm>
 #include <cctype>
 #include <optional>
 #include <set>
 #include <sstream>
 
+#include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/yaml_lookup.h"
 
 namespace drover::agent {
@@ -133,8 +135,11 @@ struct UnsetUses {
   void Add(const FileGroup& group, const YAML::Node& service) {
     for (const auto& [name, text] : EntriesOf(Merged(service, "environment"))) {
       const std::string variable = OnlyReference(text);
-      if (IsUnset(group.variables, variable))
+      if (IsUnset(group.variables, variable)) {
         entries[name] = {variable, Resolved(group.variables, text)};
+      } else if (std::ranges::count(kLoaderVariables, variable) > 0) {
+        entries[name] = {variable, ""};
+      }
     }
     for (const auto& [target, source] : SourcesOf(group, service)) {
       const std::optional<RequiredPrefix> prefix = RequiredPrefixOf(source);
@@ -214,6 +219,15 @@ Values ShellVariables(const ProjectFiles& files, const std::string& service,
     found[entry.variable] = value->second;
   }
   return found;
+}
+
+std::set<std::string> WithheldVariables(const ProjectFiles& files, const std::string& service,
+                                        const ContainerDetail& container) {
+  std::set<std::string> names;
+  ShellVariables(
+      files, service, [&container] { return container; }, &names);
+  std::erase_if(names, [](const std::string& name) { return !IsReservedVariable(name); });
+  return names;
 }
 
 }  // namespace drover::agent

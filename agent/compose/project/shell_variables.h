@@ -17,12 +17,17 @@ namespace drover::agent {
 // - stand alone behind an environment entry (`PASSWORD=${ADMIN_PASSWORD}`, a name without a value);
 //   the values may be secrets; or
 // - are required, and begin the source of a bind mount, secret or config (`${CERTS:?}/ca.pem`).
-// `inspect` is called only if the service has such an entry. `exported` gets those that the shell
-// must have set, because their value is not a default.
+// OperatorEnvironment drops the reserved ones. `inspect` is called only if the service has such an
+// entry. `exported` gets those that the shell must have set, because their value is not a default.
 std::map<std::string, std::string> ShellVariables(const ProjectFiles& files,
                                                   const std::string& service,
                                                   const std::function<ContainerDetail()>& inspect,
                                                   std::set<std::string>* exported);
+
+// The reserved variables (compose_environment.h) that the service was started with, and that
+// Compose will not get from Drover. A variable that has its default is not among them.
+std::set<std::string> WithheldVariables(const ProjectFiles& files, const std::string& service,
+                                        const ContainerDetail& container);
 
 // The variable that no file sets and that is all that the tag of the service's image lacks, with
 // its value in `image()`. Empty if it has a default, or is used for anything but images: an edit

@@ -41,14 +41,19 @@ std::vector<std::string> AllVerbs(const std::string& plugin, const std::string& 
   FakeCommandRunner runner(Host(plugin, standalone));
   ComposeCli compose(&runner, "/run/x.sock");
   EXPECT_TRUE(compose.Config(place, {}, {}).ok());
-  EXPECT_TRUE(compose.Stop(place, "os1", 30, {}).ok());
-  EXPECT_TRUE(compose.Stop(place, "os1", -1, {}).ok());
+  EXPECT_TRUE(compose.Stop(place, "os1", 30, "", {}).ok());
+  EXPECT_TRUE(compose.Stop(place, "os1", -1, "", {}).ok());
   EXPECT_TRUE(compose.Up(place, {"os1", false, true}, {}).ok());
   EXPECT_TRUE(compose.Up(place, {"os1", true, true}, {}).ok());
   EXPECT_TRUE(compose.Down(place, 5, {}).ok());
   for (const Command& command : runner.commands()) {
-    EXPECT_EQ(command.environment.at(0).first, "DOCKER_HOST");
-    EXPECT_EQ(command.environment.at(0).second, "unix:///run/x.sock");
+    // `config` needs no Engine.
+    const bool config = std::ranges::count(command.argv, "config") > 0;
+    EXPECT_THAT(command.environment,
+                testing::IsSupersetOf({testing::Pair("DOCKER_HOST", config ? "unix:///dev/null"
+                                                                           : "unix:///run/x.sock"),
+                                       testing::Pair("COMPOSE_REMOVE_ORPHANS", "false")}));
+    EXPECT_TRUE(command.clean_environment);
   }
   std::vector<std::string> lines = runner.lines();
   lines.erase(lines.begin(), lines.begin() + 2);
@@ -214,7 +219,7 @@ TEST(ComposeCli, RunsInTheFolderAndWithTheHomeOfWhoeverStartedTheProject) {
   // Credentials and plugins are the agent's.
   EXPECT_EQ(environment["DOCKER_CONFIG"], "/root/.docker");
   setenv("DOCKER_CONFIG", "/etc/docker-cli", 1);
-  EXPECT_EQ(EnvironmentOf(place).count("DOCKER_CONFIG"), 0u);
+  EXPECT_EQ(EnvironmentOf(place)["DOCKER_CONFIG"], "/etc/docker-cli");
   unsetenv("DOCKER_CONFIG");
 }
 

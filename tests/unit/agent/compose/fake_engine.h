@@ -42,6 +42,7 @@ class FakeEngine final : public Engine {
   Status start_result;                          // not OK: how starts end
   std::optional<GuardRules> guarded;            // while a guard is open
   Status refusal;
+  bool guard_used = true;
   std::vector<std::string> restarted;
   std::map<std::string, std::vector<std::string>> contents;       // reference → paths in it
   std::map<std::string, StatusOr<std::string>> registry_digests;  // any other is not known
@@ -291,6 +292,7 @@ class FakeEngine final : public Engine {
     FakeGuard& operator=(const FakeGuard&) = delete;
     ~FakeGuard() override { engine_->guarded.reset(); }
     Status refusal() const override { return engine_->refusal; }
+    bool used() const override { return engine_->guard_used; }
     StatusOr<ContainerPreview> preview() const override { return engine_->previewed; }
 
    private:

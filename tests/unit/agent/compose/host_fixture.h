@@ -156,7 +156,10 @@ class HostTest : public testing::Test {
   std::string said_;
   // What the next stop or up does beside its normal effect.
   std::function<StatusOr<CommandResult>(const std::string& line)> instead_;
-  std::string config_image_;  // what config says instead of the truth
+  std::function<CommandResult()> instead_of_up_;
+  nlohmann::json config_patch_ =
+      nlohmann::json::object();  // merged into what config says of services
+  std::string config_image_;     // what config says instead of the truth
   std::string up_leaves_ = "running";
   std::vector<ContainerMount> next_mounts_;  // of the container that the next `up` makes
 
@@ -177,6 +180,7 @@ class HostTest : public testing::Test {
       clock_.now += Millis(900);
     }
     if (line.find("yaml up") != std::string::npos) {
+      if (instead_of_up_) return instead_of_up_();
       const Status replaced = engine_.Replace("c1", NextContainer(), up_leaves_);
       if (!replaced.ok()) {
         return Printed("", 1, "Error response from daemon: " + Message(replaced) + "\n");
@@ -212,6 +216,7 @@ class HostTest : public testing::Test {
     if (!config_image_.empty()) services["os1"]["image"] = config_image_;
     services["os1"]["hostname"] = "node1";
     services["os1"]["environment"] = {{"node.name", "n1"}, {"PASSWORD", "x"}};
+    services.merge_patch(config_patch_);
     return Printed(nlohmann::json{{"services", services}}.dump());
   }
 };

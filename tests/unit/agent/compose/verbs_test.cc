@@ -237,7 +237,7 @@ TEST_F(Verbs, BringsAServiceUp) {
 
 // Seen in the lab: each Compose has words of its own for an Engine that went away.
 TEST_F(Verbs, AnEngineThatGoesAwayIsNotTheProjectsFault) {
-  instead_ = [this](const std::string&) {
+  instead_of_up_ = [this] {
     engine_.down = Unavailable("no such file");
     return Printed("", 1, "Traceback: ConnectionResetError\n");
   };
@@ -248,7 +248,7 @@ TEST_F(Verbs, AnEngineThatGoesAwayIsNotTheProjectsFault) {
 
 // Seen in the lab: dockerd, killed in the middle of a start, came back with the port taken.
 TEST_F(Verbs, APortThatIsTakenSaysByWhomItMayBe) {
-  instead_ = [](const std::string&) {
+  instead_of_up_ = [] {
     return Printed("", 1, "Bind for 10.77.0.11:9310 failed: port is already allocated\n");
   };
   const v1::OperationEnd end = Run(UpOrder());

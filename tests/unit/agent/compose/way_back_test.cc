@@ -108,8 +108,7 @@ TEST_F(WayBackTest, ANewContainerWithOtherDataIsNotStartedAndTheOldOneServes) {
 }
 
 TEST_F(WayBackTest, WhateverComposeSaysTheOldContainerServesAgain) {
-  instead_ = [this](const std::string& line) -> StatusOr<CommandResult> {
-    if (line.find("yaml up") == std::string::npos) return CommandResult();
+  instead_of_up_ = [this] {
     engine_.containers[0].state = "exited";
     return Printed("", 1, "network lab_default declared as external, but could not be found\n");
   };

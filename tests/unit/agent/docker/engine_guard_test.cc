@@ -142,6 +142,78 @@ TEST_F(EngineGuardTest, TheKeptContainerKeepsItsNetworks) {
   EXPECT_EQ(Ask("POST", "/v1.41/networks/n/disconnect", R"({"Container":"new"})").status_code, 200);
 }
 
+class ScopedGuardTest : public EngineGuardTest {
+ protected:
+  ScopedGuardTest() {
+    const auto add = [this](const std::string& id, const std::string& labels) {
+      server_.Set("GET /v1.41/containers/" + id + "/json",
+                  {200,
+                   {R"({"Id":")" + id + R"(","Name":"/)" + id + R"(","Config":{"Labels":)" +
+                    labels + "}}"}});
+    };
+    add("own", kOwnLabels);
+    add("app", R"({"project":"p","service":"app"})");
+    add("namesake", R"({"project":"q","service":"os1"})");
+    rules_.labels = {{"project", "p"}, {"service", "os1"}};
+  }
+
+  static constexpr char kOwnLabels[] = R"({"number":"1","project":"p","service":"os1"})";
+  const std::string own_creation_ = std::string(R"({"Labels":)") + kOwnLabels + "}";
+};
+
+TEST_F(ScopedGuardTest, NothingButTheServiceIsChanged) {
+  Open();
+  EXPECT_FALSE(guard_->used());
+  const std::vector<HttpRequest> refused = {
+      {"POST", "/v1.41/containers/app/stop?t=1", {}},
+      {"DELETE", "/v1.41/containers/app?force=1", {}},
+      {"POST", "/v1.41/containers/app/start", {}},
+      {"POST", "/v1.41/containers/app/exec", {}, "{}"},
+      {"POST", "/v1.41/containers/namesake/kill", {}},
+      {"POST", "/v1.41/networks/n/disconnect", {}, R"({"Container":"app"})"},
+      {"POST", "/v1.41/networks/n/connect", {}, R"({"Container":"app"})"},
+      {"POST", "/v1.41/containers/create", {}, R"({"Labels":{"project":"p","service":"app"}})"},
+      {"POST", "/v1.41/containers/prune", {}},
+      {"DELETE", "/v1.41/images/os:1", {}}};
+  for (const HttpRequest& request : refused)
+    EXPECT_EQ(Ask(request.method, request.target, request.json).status_code, 403) << request.target;
+  EXPECT_EQ(Ask("POST", "/v1.41/containers/absent/stop").status_code, 404);
+  EXPECT_THAT(server_.Requests(), Each(StartsWith("GET")));
+  EXPECT_THAT(Message(guard_->refusal()), HasSubstr("stop the container app"));
+  EXPECT_TRUE(guard_->used());
+}
+
+TEST_F(ScopedGuardTest, TheServiceItselfIsChanged) {
+  Open();
+  for (const std::string path : {"/containers/own/stop", "/containers/create", "/exec/1/start",
+                                 "/networks/create", "/volumes/create"}) {
+    server_.Set("POST /v1.41" + path, {204, {}});
+    EXPECT_EQ(Ask("POST", "/v1.41" + path, own_creation_).status_code, 204) << path;
+  }
+  EXPECT_TRUE(guard_->refusal().ok());
+}
+
+TEST_F(ScopedGuardTest, NoContainerGetsThePathOfTheGuard) {
+  Open();
+  const std::string body =
+      R"({"Env":["A=unix://)" + rules_.socket_path + R"("],)" + own_creation_.substr(1);
+  EXPECT_EQ(Ask("POST", "/v1.41/containers/create", body).status_code, 403);
+  EXPECT_THAT(Message(guard_->refusal()), HasSubstr("DOCKER_HOST"));
+}
+
+TEST_F(ScopedGuardTest, ADryRunReportsAnAttemptOnAnotherService) {
+  server_.Set("POST /v1.41/containers/create", {201, {R"({"Id":"new"})"}});
+  rules_.dry_run_image = "sha256:abc";
+  Open();
+  Ask("POST", "/v1.41/containers/create", own_creation_);
+  Ask("POST", "/v1.41/containers/own/stop");
+  Ask("POST", "/v1.41/containers/new/start");
+  EXPECT_TRUE(guard_->refusal().ok());
+  Ask("DELETE", "/v1.41/containers/app");
+  EXPECT_THAT(Message(guard_->refusal()), HasSubstr("remove the container app"));
+  EXPECT_THAT(server_.Requests(), Each(Not(StartsWith("DELETE"))));
+}
+
 TEST_F(EngineGuardTest, ADryRunOnlyCreatesAndRemovesItsStandIn) {
   server_.Set("POST /v1.41/containers/create", {201, {R"({"Id":"new"})"}});
   rules_.dry_run_image = "sha256:abc";

@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
+#include <sched.h>
 #include <signal.h>
+#include <sys/mount.h>
 #include <unistd.h>
 
 #include <fstream>
@@ -20,6 +22,23 @@ CommandResult RunOk(const Command& command, const RunOptions& options = {}) {
   StatusOr<CommandResult> result = runner.Run(command, options);
   EXPECT_TRUE(result.ok()) << result.status();
   return result.ok() ? *result : CommandResult();
+}
+
+TEST(PosixCommandRunner, HidesPathsFromTheProgramAloneWhereTheKernelAllows) {
+  bool allowed = false;
+  std::thread([&allowed] {
+    allowed =
+        unshare(CLONE_NEWNS) == 0 && mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0;
+  }).join();
+  const std::string path = testing::TempDir() + "hidden-" + std::to_string(getpid());
+  std::ofstream(path) << "text";
+  Command command{{"/bin/cat", path}, {}, ""};
+  command.hidden_paths = {path + "-absent", path};
+  const CommandResult result = RunOk(command);
+  EXPECT_TRUE(result.ok());
+  EXPECT_EQ(result.out, allowed ? "" : "text");
+  EXPECT_EQ(RunOk({command.argv, {}, ""}).out, "text");
+  unlink(path.c_str());
 }
 
 TEST(PosixCommandRunner, ReturnsOutputAndStatus) {
