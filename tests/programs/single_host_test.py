@@ -169,6 +169,14 @@ class SingleHostTest(unittest.TestCase):
         (self.home / "agent.yaml").write_text("project_roots: [/srv/mine]\n")
         self.assertIn("project roots: /srv/mine", self.summary())
 
+    def test_the_agent_does_not_keep_the_docker_configuration_of_an_earlier_command(self):
+        self.use_state()
+        self.host(DOCKER_CONFIG=str(self.home / "alice"))
+        self.assertIn("DOCKER_CONFIG", Path(f"/proc/{self.pid('agent')}/environ").read_text())
+        self.host()
+        self.wait_for(lambda: self.pid("agent"))
+        self.assertNotIn("DOCKER_CONFIG", Path(f"/proc/{self.pid('agent')}/environ").read_text())
+
     def summary(self):
         return self.expect(["--local", "host", "show", "localhost"], 0)
 

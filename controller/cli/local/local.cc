@@ -239,6 +239,8 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
       StartAndConnect(env, mode.state, variables,
                       awaits_report ? inspection.Projects() : std::set<std::string>()));
   Session session(env, options, connection.get(), &mode);
+  if (const std::string config = DescribeDockerConfig(env, variables); !config.empty())
+    session.Say(config, Tone::kDim);
   if (owners_policy && !path.empty()) session.Say("host policy " + *owners_policy, Tone::kDim);
   const bool asks_all = app.got_subcommand("status") || app.got_subcommand("leftovers") ||
                         (app.got_subcommand("cluster") && command.name() == "ls") ||

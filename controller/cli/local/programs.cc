@@ -19,6 +19,7 @@ constexpr char kUsualPath[] =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin";
 constexpr char kDefaultEngine[] = "unix:///var/run/docker.sock";
 constexpr char kVariablesFile[] = "environment";
+constexpr char kRolloutConfigFile[] = "rollout-docker-config";
 
 std::string SearchPath(const Environment& env) {
   const std::string own = env.variable("PATH");
@@ -97,11 +98,14 @@ StatusOr<ProcessVariables> ChildVariables(const Environment& env, const LocalSta
   if (std::string config = DockerConfigOfSudoUser(env); !config.empty()) {
     variables.emplace("DOCKER_CONFIG", std::move(config));
   }
+  if (std::string config = ReadFile(state.Path(kRolloutConfigFile)).value_or(""); !config.empty()) {
+    variables.emplace("DOCKER_CONFIG", std::move(config));
+  }
   variables["DROVER_AGENT_POLICY"] = OwnersPolicy(env).value_or(state.Policy());
   const ProcessVariables saved = SavedVariables(state);
-  variables.insert(saved.begin(), saved.end());
-  const std::string& engine = variables.emplace("DOCKER_HOST", kDefaultEngine).first->second;
   const auto before = saved.find("DOCKER_HOST");
+  if (before != saved.end()) variables.insert(*before);
+  const std::string& engine = variables.emplace("DOCKER_HOST", kDefaultEngine).first->second;
   if (before == saved.end() || IsSameEngine(before->second, engine)) return variables;
   return FailedPrecondition(state.directory + " holds the rollouts of the Docker Engine at " +
                             before->second + ", but DOCKER_HOST is " + engine +
@@ -127,6 +131,23 @@ ProcessVariables SavedVariables(const LocalState& state) {
     if (equals != std::string::npos) variables[line.substr(0, equals)] = line.substr(equals + 1);
   }
   return variables;
+}
+
+void TrackDockerConfig(const LocalState& state, bool rollout_open) {
+  const std::string path = state.Path(kRolloutConfigFile);
+  if (!rollout_open) {
+    ::unlink(path.c_str());
+  } else if (!IsFile(path)) {
+    WriteFileAtomically(path, SavedVariables(state)["DOCKER_CONFIG"], 0600).IgnoreError();
+  }
+}
+
+std::string DescribeDockerConfig(const Environment& env, const ProcessVariables& variables) {
+  const auto config = variables.find("DOCKER_CONFIG");
+  if (config == variables.end() || !env.variable("DOCKER_CONFIG").empty()) return "";
+  return "Docker logins and plugins from " + config->second +
+         (DockerConfigOfSudoUser(env).empty() ? ", with which the open rollout began"
+                                              : ", of user " + env.variable("SUDO_USER"));
 }
 
 }  // namespace drover::cli::local

@@ -207,6 +207,13 @@ class Supervisor {
     return agent_.Start(arguments, variables);
   }
 
+  StatusOr<std::vector<OpenWork>> ObserveWork() {
+    if (connection_ == nullptr) return Unavailable("");
+    StatusOr<std::vector<OpenWork>> work = ListOpenWork(*connection_);
+    if (work.ok()) TrackDockerConfig(state_, !work->empty());
+    return work;
+  }
+
   // Once it returns true, new commands wait until this process has exited.
   bool HasBeenIdle() {
     const auto now = steady_clock::now();
@@ -214,11 +221,12 @@ class Supervisor {
     if (!no_clients.ok()) {
       // Also stops if the state directory was deleted.
       if (no_clients.status().code() != StatusCode::kAlreadyExists) return true;
+      ObserveWork().IgnoreError();
       last_used_ = now;
       return false;
     }
     if (IsFile(state_.ActiveMarker())) {
-      const auto work = connection_ == nullptr ? Unavailable("") : ListOpenWork(*connection_);
+      const auto work = ObserveWork();
       if (work.ok()) last_used_ = now;
       if (work.ok() && work->empty()) ForgetRollouts();
       // Without an answer the marker stays, but a controller that cannot start is given up.
@@ -272,6 +280,8 @@ Exit Supervise(Environment& env) {
     LogError(kLogName, Message(variables.status()));
     return Exit::kError;
   }
+  // The agent gets that of the latest command.
+  variables->erase("DOCKER_CONFIG");
   // The caller's umask must not decide the modes of the files that the agent restores.
   ::umask(022);
   WriteFileAtomically(state.Path("supervisor.pid"), std::to_string(::getpid()) + "\n", 0600)

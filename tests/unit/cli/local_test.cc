@@ -142,6 +142,32 @@ TEST_F(LocalPartsTest, TheAgentGetsAFixedEnvironmentAndKeepsItsEngine) {
   EXPECT_THAT(Message(ChildVariables(env_, state_).status()), HasSubstr("unix:///a.sock"));
 }
 
+TEST_F(LocalPartsTest, ADockerConfigurationLastsOnlyWhileItsRolloutIsOpen) {
+  const auto run = [this](const std::string& config) {
+    variables_["DOCKER_CONFIG"] = config;
+    ProcessVariables variables = *ChildVariables(env_, state_);
+    EXPECT_TRUE(SaveVariables(state_, variables).ok());
+    return variables["DOCKER_CONFIG"];
+  };
+  run("/home/alice/.docker");
+  EXPECT_EQ(run(""), "");
+
+  run("/home/alice/.docker");
+  TrackDockerConfig(state_, true);
+  EXPECT_EQ(run("/home/bob/.docker"), "/home/bob/.docker");
+  TrackDockerConfig(state_, true);
+  EXPECT_EQ(run(""), "/home/alice/.docker");
+  EXPECT_THAT(DescribeDockerConfig(env_, *ChildVariables(env_, state_)),
+              HasSubstr("/home/alice/.docker, with which the open rollout began"));
+  TrackDockerConfig(state_, false);
+  EXPECT_EQ(run(""), "");
+
+  TrackDockerConfig(state_, true);
+  run("/home/bob/.docker");
+  TrackDockerConfig(state_, true);
+  EXPECT_EQ(run(""), "") << "root began this rollout";
+}
+
 TEST_F(LocalPartsTest, MistakesAreRefusedBeforeAnythingStarts) {
   const std::map<std::vector<std::string>, std::string> cases = {
       {{"upgrade", "/srv/my search", "--to", "2.19.4"},
