@@ -21,6 +21,8 @@ function(drover_lab_script name label script)
 endfunction()
 
 drover_lab_script(lab_isolation lab isolation_test.py)
+drover_lab_script(lab_neighbors lab neighbors_test.py ${PROJECT_BINARY_DIR}/bin NewestTest)
+drover_lab_script(lab_neighbors_older lab-all neighbors_test.py ${PROJECT_BINARY_DIR}/bin LongOlderTest)
 drover_lab_script(lab_closed_ports lab closed_ports_test.py ${PROJECT_BINARY_DIR}/bin PlainTest)
 foreach(name Plain Secured Canary)
   drover_lab_script(lab_closed_ports_${name} lab-all closed_ports_test.py ${PROJECT_BINARY_DIR}/bin Long${name}Test)

@@ -118,7 +118,8 @@ def start_agent(host: str) -> None:
         return
     argv = [program("drover-agent"), "--state-dir", state_folder(host), "--policy", policy_path(host), "run"]
     environment = hosts.environment(host) | {"DROVER_AGENT_BOOT_ID_FILE": str(hosts.boot_id_file(host))}
-    spawn(entered(network.namespace_path(host), argv), agent_log(host), environment)
+    child = spawn(hosts.as_packaged(host, argv), agent_log(host), environment)
+    wait_until(f"the agent of {host}", lambda: child.poll() is not None or _agent_pids(host), 30, every=0.01)
 
 
 def end_agent(host: str, patience: float) -> None:

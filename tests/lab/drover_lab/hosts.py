@@ -1,7 +1,7 @@
 """Docker hosts: one dockerd per network namespace, each with a folder of its own at $LAB/hosts/hI.
 
 A host's folder holds data/ (images, volumes), run/ (socket, pid), bin/ and docker-config/ (what an agent on that host
-finds), env (the environment of such an agent, KEY=VALUE lines) and projects/ (its Compose projects).
+finds), env (the environment of a shell there, KEY=VALUE lines) and projects/ (its Compose projects).
 """
 
 import os
@@ -14,8 +14,8 @@ from pathlib import Path
 from . import docker_releases, network, processes, registry, settings
 from .docker_releases import COMPOSE_V1
 from .engine import DOCKER, Engine, closed_environment, entered, is_part, remove_cgroups, unmount_below
-from .settings import BUILDER, HOSTS, LAB
-from .shell import LabError, run, say, write_file
+from .settings import BUILDER, HOSTS, LAB, SNAPSHOTS
+from .shell import LabError, exclusive, run, say, succeeds, write_file
 
 
 def folder(host: str) -> Path:
@@ -135,12 +135,28 @@ def remove_all() -> None:
     with ThreadPoolExecutor(max_workers=8) as pool:
         list(pool.map(remove, sorted(found)))
     remove_cgroups()
+    unmount_below(SNAPSHOTS)
 
 
 def environment(host: str) -> dict:
     """This process's environment with the host's Docker settings in place of its own."""
     own = {k: v for k, v in closed_environment().items() if not k.startswith(("DOCKER_", "COMPOSE_"))}
     return own | host_variables(host)
+
+
+def as_packaged(host: str, argv) -> list:
+    """argv, run on the host as a packaged agent is: without DOCKER_HOST, and with the Engine at the default socket.
+
+    That takes a mount namespace with its own /run. Of later mounts it sees those below a shared one.
+    """
+    with exclusive("mounts"):
+        if not succeeds(["mountpoint", "--quiet", SNAPSHOTS]):
+            SNAPSHOTS.mkdir(parents=True, exist_ok=True)
+            run(["mount", "--rbind", "--make-shared", SNAPSHOTS, SNAPSHOTS])
+    script = ('/bin/mount -n -t tmpfs -o mode=755 run /run && /bin/ln -s "$0/docker.sock" "$0/docker.pid" /run && '
+              'unset DOCKER_HOST && exec "$@"')
+    return entered(network.namespace_path(host), ["/usr/bin/unshare", "--mount", "--propagation", "slave", "--",
+                                                  "/bin/sh", "-c", script, engine(host).socket.parent, *argv])
 
 
 def host_variables(host: str) -> dict:

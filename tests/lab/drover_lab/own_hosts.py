@@ -15,8 +15,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import drover, hosts, network, processes, specs
-from .engine import entered
+from . import drover, hosts, processes, specs
 from .shell import LabError, say
 
 BLOCK = re.compile(r"<!-- own-hosts: (controller|host) -->\n```[a-z]*\n(.*?)```", re.DOTALL)
@@ -104,7 +103,7 @@ def _on_host(host: str, line: str, agents: list) -> None:
     words = shlex.split(_fill(line))
     words[0] = str(drover.program(words[0]))
     named = ["/usr/bin/unshare", "--uts", "--", "/bin/sh", "-c", 'hostname "$0" && exec "$@"', host, *words]
-    argv = [str(a) for a in entered(network.namespace_path(host), named)]
+    argv = hosts.as_packaged(host, named)
     environment["PATH"] += ":/usr/bin:/bin"
     if words[1:2] == ["run"]:
         log = open(drover.agent_log(host), "ab")
