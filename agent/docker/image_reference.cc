@@ -1,6 +1,6 @@
 #include "agent/docker/image_reference.h"
 
-#include <regex>
+#include <re2/re2.h>
 
 namespace drover::agent {
 namespace {
@@ -8,22 +8,21 @@ namespace {
 constexpr size_t kMaxReference = 512;
 
 // distribution/reference/regexp.go, less the upper-case hosts that nobody uses.
-const std::regex& NamePattern() {
-  static const std::regex pattern(
+const RE2& NamePattern() {
+  static const RE2 pattern(
       "(?:[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?(?::[0-9]+)?/)?"
-      "[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*)*",
-      std::regex::optimize);
+      "[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*)*");
   return pattern;
 }
 
 bool IsTag(const std::string& text) {
-  static const std::regex pattern("[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}");
-  return std::regex_match(text, pattern);
+  static const RE2 pattern("[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}");
+  return RE2::FullMatch(text, pattern);
 }
 
 bool IsDigest(const std::string& text) {
-  static const std::regex pattern("sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128}");
-  return std::regex_match(text, pattern);
+  static const RE2 pattern("sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128}");
+  return RE2::FullMatch(text, pattern);
 }
 
 }  // namespace
@@ -73,7 +72,7 @@ StatusOr<ImageReference> ParseImageReference(const std::string& text) {
     rest.resize(colon);
     if (!IsTag(result.tag)) return bad("its tag is empty or contains an invalid character");
   }
-  if (!std::regex_match(rest, NamePattern())) return bad("its repository name is invalid");
+  if (!RE2::FullMatch(rest, NamePattern())) return bad("its repository name is invalid");
   result.name = rest;
   const std::string repository = NormalizeRepository(rest);
   const size_t first = repository.find('/');

@@ -1,6 +1,7 @@
 #include "agent/docker/image_store.h"
 
-#include <regex>
+#include <re2/re2.h>
+
 #include <sstream>
 
 namespace drover::agent {
@@ -10,11 +11,10 @@ constexpr char kDefaultRoot[] = "/var/lib/containerd";
 
 // `root = "…"` of a TOML file, above its first table.
 std::string RootIn(const std::string& config) {
-  static const std::regex entry("\\s*root\\s*=\\s*[\"']([^\"']+)[\"'].*", std::regex::optimize);
+  static const RE2 entry("\\s*root\\s*=\\s*[\"']([^\"']+)[\"'].*", RE2::Latin1);
   std::istringstream lines(config);
   for (std::string line; std::getline(lines, line) && line.rfind('[', 0) != 0;) {
-    std::smatch match;
-    if (std::regex_match(line, match, entry)) return match[1];
+    if (std::string root; RE2::FullMatch(line, entry, &root)) return root;
   }
   return kDefaultRoot;
 }

@@ -1,5 +1,6 @@
 #include "agent/policy/hooks.h"
 
+#include <re2/re2.h>
 #include <sys/stat.h>
 #include <yaml-cpp/yaml.h>
 
@@ -7,7 +8,6 @@
 #include <chrono>
 #include <filesystem>
 #include <optional>
-#include <regex>
 #include <set>
 #include <system_error>
 
@@ -47,7 +47,7 @@ struct HookEntry {
   }
 
   Status ReadText(const char* pattern, const std::string& expected, std::string* text) const {
-    if (!value.IsScalar() || !std::regex_match(value.Scalar(), std::regex(pattern))) {
+    if (!value.IsScalar() || !RE2::FullMatch(value.Scalar(), RE2(pattern, RE2::Latin1))) {
       return Wrong(expected);
     }
     *text = value.Scalar();
@@ -59,7 +59,8 @@ struct HookEntry {
     if (key == "undo") return ReadCommand(&hook->undo);
     if (key == "if") return ReadCommand(&hook->condition);
     if (key == "reboots") return yaml::ReadBool(path, value, name, &hook->reboots);
-    if (key == "if_exists") return ReadText("/.{0,1000}", "an absolute path", &hook->if_exists);
+    if (key == "if_exists")
+      return ReadText("/[^\r\n]{0,1000}", "an absolute path", &hook->if_exists);
     if (key == "user") return ReadText("\\w[\\w.-]{0,31}", "a user name", &hook->user);
     if (key == "unit") {
       return ReadText("\\w[\\w:.@-]{0,200}\\.service", "a name such as upgrade-docker.service",
@@ -156,8 +157,8 @@ StatusOr<Hooks> ParseHooks(const std::string& path, const std::string& section,
 }
 
 bool IsHookName(const std::string& name) {
-  static const std::regex kPattern("[a-z0-9][a-z0-9_-]{0,62}");
-  return std::regex_match(name, kPattern);
+  static const RE2 kPattern("[a-z0-9][a-z0-9_-]{0,62}");
+  return RE2::FullMatch(name, kPattern);
 }
 
 Status CheckProgram(const std::string& program, uid_t owner) {

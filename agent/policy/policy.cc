@@ -1,13 +1,13 @@
 #include "agent/policy/policy.h"
 
 #include <fnmatch.h>
+#include <re2/re2.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
 #include <climits>
 #include <cstdlib>
 #include <optional>
-#include <regex>
 
 #include "agent/docker/image_reference.h"
 #include "common/yaml/yaml_file.h"
@@ -36,15 +36,15 @@ std::string Join(const std::vector<std::string>& words) {
 }
 
 bool IsPattern(const std::string& text) {
-  static const std::regex pattern("[A-Za-z0-9*][A-Za-z0-9._:/*-]*");
-  return std::regex_match(text, pattern);
+  static const RE2 pattern("[A-Za-z0-9*][A-Za-z0-9._:/*-]*");
+  return RE2::FullMatch(text, pattern);
 }
 
 bool IsAbsolute(const std::string& text) { return !text.empty() && text[0] == '/'; }
 
 bool IsPort(const std::string& text) {
-  static const std::regex pattern("[1-9][0-9]{0,4}");
-  return std::regex_match(text, pattern) && std::stoi(text) <= UINT16_MAX;
+  static const RE2 pattern("[1-9][0-9]{0,4}");
+  return RE2::FullMatch(text, pattern) && std::stoi(text) <= UINT16_MAX;
 }
 
 bool IsVerbOrAll(const std::string& text) {
@@ -272,13 +272,13 @@ bool LiesUnder(const std::string& path, const std::string& root) {
 }
 
 bool IsProjectName(const std::string& name) {
-  static const std::regex pattern("[a-z0-9][a-z0-9_-]{0,127}");
-  return std::regex_match(name, pattern);
+  static const RE2 pattern("[a-z0-9][a-z0-9_-]{0,127}");
+  return RE2::FullMatch(name, pattern);
 }
 
 bool IsServiceName(const std::string& name) {
-  static const std::regex pattern("[a-zA-Z0-9._][a-zA-Z0-9._-]{0,127}");
-  return std::regex_match(name, pattern);
+  static const RE2 pattern("[a-zA-Z0-9._][a-zA-Z0-9._-]{0,127}");
+  return RE2::FullMatch(name, pattern);
 }
 
 }  // namespace drover::agent

@@ -1,12 +1,12 @@
 #include "agent/compose/operations/hook_runner.h"
 
+#include <re2/re2.h>
 #include <signal.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <regex>
 #include <sstream>
 #include <thread>
 #include <utility>
@@ -31,8 +31,8 @@ constexpr int kExitBySignal = 128;
 constexpr char kSeenRunning[] = "running";
 
 bool IsHookValue(const std::string& value) {
-  static const std::regex kPattern("[A-Za-z0-9._][A-Za-z0-9._@-]{0,252}");
-  return value.size() < 256 && std::regex_match(value, kPattern);
+  static const RE2 kPattern("[A-Za-z0-9._][A-Za-z0-9._@-]{0,252}");
+  return value.size() < 256 && RE2::FullMatch(value, kPattern);
 }
 
 std::string DescribeHook(const v1::RunHook& verb) {

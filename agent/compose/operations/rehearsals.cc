@@ -1,7 +1,8 @@
 #include "agent/compose/operations/rehearsals.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
-#include <regex>
 #include <thread>
 #include <utility>
 
@@ -42,10 +43,10 @@ Status NotKnown(const std::string& id) {
 }
 
 Status CheckCall(const v1::CallRehearsal& call) {
-  static const std::regex methods("GET|HEAD|POST|PUT|DELETE");
+  static const RE2 methods("GET|HEAD|POST|PUT|DELETE");
   const auto is_odd = [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; };
   const std::string& path = call.path();
-  const bool good = std::regex_match(call.method(), methods) && path.starts_with('/') &&
+  const bool good = RE2::FullMatch(call.method(), methods) && path.starts_with('/') &&
                     std::none_of(path.begin(), path.end(), is_odd);
   return good ? OkStatus() : InvalidArgument("The request to the rehearsal container is invalid");
 }
@@ -112,12 +113,12 @@ StatusOr<v1::Rehearsed> Rehearsals::Answer(const v1::Rehearse& query) {
 }
 
 Status Rehearsals::CheckOrder(const std::string& id, const v1::StartRehearsal& order) const {
-  static const std::regex ids("[a-z0-9]{1,40}");
-  static const std::regex names("[A-Za-z_][A-Za-z0-9_.]{0,199}");
-  if (!std::regex_match(id, ids))
+  static const RE2 ids("[a-z0-9]{1,40}");
+  static const RE2 names("[A-Za-z_][A-Za-z0-9_.]{0,199}");
+  if (!RE2::FullMatch(id, ids))
     return InvalidArgument("\"" + id.substr(0, 40) + "\" is not a valid ID");
   for (const auto& [name, value] : order.environment()) {
-    if (!std::regex_match(name, names) || value.find('\0') != std::string::npos) {
+    if (!RE2::FullMatch(name, names) || value.find('\0') != std::string::npos) {
       return InvalidArgument("\"" + name.substr(0, 200) + "\" is not a valid variable name");
     }
   }

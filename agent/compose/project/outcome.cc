@@ -1,8 +1,9 @@
 #include "agent/compose/project/outcome.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <cctype>
-#include <regex>
 
 #include "absl/strings/cord.h"
 #include "agent/compose/project/accounts.h"
@@ -135,11 +136,12 @@ std::string ValidUtf8(const std::string& bytes) {
 }
 
 std::string ShowableLine(const std::string& line) {
-  static const std::regex named(
-      "([A-Za-z0-9_.-]*(?:pass|secret|token|credential|private_key|apikey|api_key)"
+  // Latin-1, because the line need not be valid UTF-8.
+  static const RE2 named(
+      "(?i)([A-Za-z0-9_.-]*(?:pass|secret|token|credential|private_key|apikey|api_key)"
       "[A-Za-z0-9_.-]*[\"']?\\s*[=:]\\s*)(\\S+)",
-      std::regex::icase | std::regex::optimize);
-  static const std::regex in_url("://[^/@ ]*@", std::regex::optimize);
+      RE2::Latin1);
+  static const RE2 in_url("://[^/@ ]*@", RE2::Latin1);
   std::string shown;
   for (const char c : line.substr(0, rpc::kMaxErrorLineBytes)) {
     shown += static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? ' ' : c;
@@ -147,8 +149,9 @@ std::string ShowableLine(const std::string& line) {
   const size_t first = shown.find_first_not_of(' ');
   if (first == std::string::npos) return "";
   shown = shown.substr(first, shown.find_last_not_of(' ') - first + 1);
-  shown = std::regex_replace(shown, named, "$1***");
-  return ValidUtf8(std::regex_replace(shown, in_url, "://***@"));
+  RE2::GlobalReplace(&shown, named, "\\1***");
+  RE2::GlobalReplace(&shown, in_url, "://***@");
+  return ValidUtf8(shown);
 }
 
 std::vector<std::string> LastLines(const CommandResult& result) {
