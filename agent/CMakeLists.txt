@@ -7,4 +7,4 @@ endforeach()
 drover_program(drover-agent static
   SOURCES main.cc
   DEPENDS drover_agent_local drover_session drover_journal drover_compose drover_volumes drover_docker drover_policy drover_process
-          drover_rpc drover_crypto drover_agent_proto drover_base)
+          drover_args drover_rpc drover_crypto drover_agent_proto drover_base)

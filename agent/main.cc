@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -25,6 +24,7 @@
 #include "agent/session/identity.h"
 #include "agent/session/join.h"
 #include "agent/session/session.h"
+#include "common/args/arg_parser.h"
 #include "common/base/build_version.h"
 #include "common/base/files.h"
 #include "common/base/local_state.h"
@@ -294,7 +294,7 @@ int PrintStatus(const Settings& settings) {
 int Main(int argc, char** argv) {
   Settings settings;
   JoinRequest join;
-  CLI::App app("Run Compose operations on this Docker host for a Drover controller");
+  ArgParser app("Run Compose operations on this Docker host for a Drover controller");
   app.set_version_flag("--version", std::string("drover-agent ") + BuildVersion());
   app.fallthrough();
   app.add_option("--state-dir", settings.state_folder,
@@ -309,14 +309,14 @@ int Main(int argc, char** argv) {
       ->envname("DROVER_AGENT_BOOT_ID_FILE");
   app.add_option("--log-level", settings.log_level, "debug, info, warning or error")
       ->envname("DROVER_LOG_LEVEL")
-      ->check(CLI::IsMember({"debug", "info", "warning", "error"}))
+      ->OneOf({"debug", "info", "warning", "error"})
       ->capture_default_str();
   app.require_subcommand(0, 1);
-  CLI::App* run_command =
+  ArgParser* run_command =
       app.add_subcommand("run", "Connect to the controller and run its operations (default)");
   run_command->add_option("--controller", settings.controller,
                           "HOST:PORT of the controller, if it has moved since this host joined");
-  CLI::App* join_command = app.add_subcommand("join", "Enroll this host with a join token");
+  ArgParser* join_command = app.add_subcommand("join", "Enroll this host with a join token");
   join_command->add_option("--token", join.token, "DROVER-1-…, from drover token create")
       ->envname("DROVER_JOIN_TOKEN");
   std::string token_file;
@@ -331,13 +331,13 @@ int Main(int argc, char** argv) {
       ->required();
   join_command->add_option("--name", join.name, "Name of this host; default: its host name");
   join_command->add_flag("--force", join.force, "Replace an existing enrollment");
-  CLI::App* status_command =
+  ArgParser* status_command =
       app.add_subcommand("status", "Show this host's enrollment and unfinished operations");
-  CLI::App* check_command = app.add_subcommand(
+  ArgParser* check_command = app.add_subcommand(
       "check-policy", "Check the contents of the host policy, and print what it allows");
   check_command->footer("Example:\n  drover-agent --policy new-agent.yaml check-policy");
   std::string project_path;
-  CLI::App* inspect_command = app.add_subcommand(
+  ArgParser* inspect_command = app.add_subcommand(
       "inspect", "Print, as JSON, what a policy must allow for the Compose project at a path");
   inspect_command->add_option("path", project_path, "Directory or Compose file")->required();
   inspect_command->footer("Example:\n  drover-agent inspect /srv/search");
@@ -346,11 +346,7 @@ int Main(int argc, char** argv) {
   join_command->footer(
       "Example:\n  drover-agent join --token-file token.txt controller.example:7441");
   status_command->footer("Example:\n  drover-agent status");
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : kRefused;
-  }
+  if (const auto status = app.ParseOrExplain(argc, argv, kRefused)) return *status;
   UseLogLevel(settings.log_level);
   if (join_command->parsed()) return RunJoin(std::move(join), token_file, settings);
   if (inspect_command->parsed()) return RunInspect(project_path);

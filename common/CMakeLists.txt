@@ -1,4 +1,5 @@
 add_subdirectory(base)
+add_subdirectory(args)
 add_subdirectory(crypto)
 add_subdirectory(rpc)
 add_subdirectory(metrics)

@@ -10,7 +10,7 @@ drover_room(drover_web_signin SOURCES signin/door.cc signin/person.cc signin/ses
   DEPENDS drover_crypto drover_base)
 drover_room(drover_web_config
   SOURCES config/command_line.cc config/config.cc config/notify.cc config/reader.cc config/secret.cc
-  DEPENDS drover_base drover_yaml)
+  DEPENDS drover_args drover_base drover_yaml)
 drover_room(drover_web_notify
   SOURCES
     notify/asking.cc notify/curl_sender.cc notify/follower.cc notify/mail.cc notify/memory.cc notify/notice.cc

@@ -12,6 +12,6 @@ drover_room(drover_cli
     commands/controller.cc commands/host_maintenance.cc commands/token.cc
     local/calls.cc local/cluster_file.cc local/hints.cc local/local.cc local/login.cc local/planning.cc local/policy.cc
     local/process.cc local/programs.cc local/project.cc local/registry.cc local/startup.cc local/supervisor.cc
-  DEPENDS drover_control_proto drover_rpc drover_crypto drover_base drover_yaml)
+  DEPENDS drover_args drover_control_proto drover_rpc drover_crypto drover_base drover_yaml)
 
 drover_program(drover static SOURCES main.cc DEPENDS drover_cli)

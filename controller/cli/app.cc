@@ -1,6 +1,5 @@
 #include "controller/cli/app.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -25,7 +24,7 @@ struct LocalArgs {
   std::string shell;
 };
 
-void AddGlobals(CLI::App& app, GlobalOptions& options) {
+void AddGlobals(ArgParser& app, GlobalOptions& options) {
   app.add_option("--context", options.context, "Use this controller from contexts.yaml")
       ->type_name("CONTEXT");
   app.add_option("--address", options.address, "Controller address: unix:///path or host:port")
@@ -34,27 +33,24 @@ void AddGlobals(CLI::App& app, GlobalOptions& options) {
   app.add_option("--certificate", options.certificate, "Client certificate (PEM), for host:port")
       ->type_name("FILE");
   app.add_option("--key", options.key, "Client key (PEM), for host:port")->type_name("FILE");
-  app.add_option_function<std::string>(
+  app.add_option_function(
          "-o,--output",
-         [&options](const std::string& name) {
+         [&options](const std::string& name) -> std::string {
            const auto found = kFormats.find(name);
            if (found == kFormats.end()) {
-             throw CLI::ValidationError(
-                 "--output",
-                 "`" + name + "` is not an output format; expected table, json, yaml or ndjson");
+             return "`" + name + "` is not an output format; expected table, json, yaml or ndjson";
            }
            options.format = found->second;
+           return "";
          },
          "table (default), json, yaml; ndjson for events and watches")
       ->type_name("FORMAT");
-  app.add_option_function<std::string>(
+  app.add_option_function(
          "--timeout",
-         [&options](const std::string& text) {
+         [&options](const std::string& text) -> std::string {
            options.timeout = ParseDuration(text);
-           if (!options.timeout || options.timeout->count() == 0) {
-             throw CLI::ValidationError(
-                 "--timeout", "`" + text + "` is not a duration; for example 30s, 15m, 1h30m");
-           }
+           if (options.timeout && options.timeout->count() != 0) return "";
+           return "`" + text + "` is not a duration; for example 30s, 15m, 1h30m";
          },
          "Time limit for a request or a watch")
       ->type_name("DURATION");
@@ -74,15 +70,14 @@ Exit PrintCompletion(Session& session, const LocalArgs& args) {
   return Exit::kOk;
 }
 
-template <typename Args>
-void OnRunLocally(CLI::App* sub, Command& selected, std::shared_ptr<Args> args,
-                  Exit (*run)(Session&, const Args&)) {
-  OnRun(sub, selected, args, run);
-  // Only one of a command's callbacks is kept, so the mark goes before the parsing callback.
-  sub->preparse_callback([&selected](size_t) { selected.local = true; });
+void OnRunLocally(ArgParser* sub, Command& selected, const std::shared_ptr<LocalArgs>& args,
+                  Exit (*run)(Session&, const LocalArgs&)) {
+  sub->callback([&selected, args, run] {
+    selected = {[args, run](Session& session) { return run(session, *args); }, /*local=*/true};
+  });
 }
 
-void AddCommands(CLI::App& app, Command& selected) {
+void AddCommands(ArgParser& app, Command& selected) {
   AddStatus(app, selected);
   AddHosts(app, selected);
   AddToken(app, selected);
@@ -100,43 +95,36 @@ void AddCommands(CLI::App& app, Command& selected) {
   AddEvents(app, selected);
   AddLogs(app, selected);
   auto args = std::make_shared<LocalArgs>();
-  CLI::App* sub = app.add_subcommand("completion", "Print a shell completion script");
+  ArgParser* sub = app.add_subcommand("completion", "Print a shell completion script");
   AddName(sub, "shell", args->shell, "SHELL", "bash, zsh or fish");
   OnRunLocally(sub, selected, args, &PrintCompletion);
   OnRunLocally(app.add_subcommand("version", "Print the version"), selected, args, &PrintVersion);
 }
 
 // Scripts pass --yes without knowing which commands ask.
-void AcceptYesEverywhere(CLI::App& app) {
-  const auto commands = app.get_subcommands([](CLI::App*) { return true; });
-  for (CLI::App* command : commands) AcceptYesEverywhere(*command);
-  if (commands.empty() && app.get_option_no_throw("--yes") == nullptr) {
-    app.add_flag("-y,--yes")->group("");
+void AcceptYesEverywhere(ArgParser& app) {
+  const auto commands = app.Subcommands();
+  for (ArgParser* command : commands) AcceptYesEverywhere(*command);
+  if (commands.empty() && app.get_option("--yes") == nullptr) {
+    app.add_flag("-y,--yes")->Hide();
   }
 }
 
-void AddExamples(CLI::App& app, const std::string& command) {
+void AddExamples(ArgParser& app, const std::string& command) {
   app.footer(ExampleFooter(command));
-  for (CLI::App* sub : app.get_subcommands([](CLI::App*) { return true; })) {
+  for (ArgParser* sub : app.Subcommands()) {
     AddExamples(*sub, command + " " + sub->get_name());
   }
 }
 
-// The deepest command that was named, to know which names could have been meant below it.
-CLI::App* Deepest(CLI::App& app) {
-  CLI::App* at = &app;
-  while (!at->get_subcommands().empty()) at = at->get_subcommands().front();
-  return at;
-}
-
-std::string UnknownOption(const CLI::App& app, const CLI::App& at) {
+std::string UnknownOption(const ArgParser& app, const ArgParser& at) {
   std::vector<std::string> known;
-  for (const CLI::App* one : {&at, &app}) {
-    for (const CLI::Option* option : one->get_options()) {
-      for (const std::string& name : option->get_lnames()) known.push_back("--" + name);
+  for (const ArgParser* one : {&at, &app}) {
+    for (const ArgOption* option : one->Options()) {
+      for (const std::string& name : option->LongNames()) known.push_back(name);
     }
   }
-  for (const std::string& word : app.remaining(true)) {
+  for (const std::string& word : app.Unused()) {
     if (word.size() < 2 || word[0] != '-') continue;
     const std::string option = word.substr(0, word.find('='));
     const std::string nearest = Nearest(option, known);
@@ -146,14 +134,14 @@ std::string UnknownOption(const CLI::App& app, const CLI::App& at) {
   return "";
 }
 
-std::string Suggestion(CLI::App& app) {
-  const CLI::App* at = Deepest(app);
+std::string Suggestion(ArgParser& app) {
+  const ArgParser* at = &app.Innermost();
   std::vector<std::string> known;
-  for (const CLI::App* sub : at->get_subcommands([](const CLI::App*) { return true; })) {
+  for (const ArgParser* sub : at->Subcommands()) {
     known.push_back(sub->get_name());
   }
   if (known.empty()) return UnknownOption(app, *at);
-  for (const std::string& word : app.remaining(true)) {
+  for (const std::string& word : app.Unused()) {
     if (word.empty() || word[0] == '-') continue;
     std::string text = "unknown command `" + word + "`";
     const std::string nearest = Nearest(word, known);
@@ -165,32 +153,32 @@ std::string Suggestion(CLI::App& app) {
   return UnknownOption(app, *at);
 }
 
-Exit ExplainParseError(CLI::App& app, const CLI::ParseError& error, Environment& env) {
-  if (error.get_exit_code() == 0) {
-    app.exit(error, *env.out, *env.err);
+Exit ExplainParseError(ArgParser& app, const ParseStop& stop, Environment& env) {
+  if (stop.kind == ParseStop::Kind::kHelpOrVersion) {
+    *env.out << stop.text;
     return Exit::kOk;
   }
   const std::string suggestion = Suggestion(app);
-  const CLI::App* at = Deepest(app);
+  const ArgParser* at = &app.Innermost();
   // `drover`, or `drover cluster`: what there is below it is the question.
-  const bool lacks_something = dynamic_cast<const CLI::RequiredError*>(&error) != nullptr;
-  if (suggestion.empty() && lacks_something && at->get_require_subcommand_min() > 0) {
+  const bool lacks_something = stop.kind == ParseStop::Kind::kMissingArgument;
+  if (suggestion.empty() && lacks_something && at->RequiresSubcommand()) {
     *env.err << at->help();
     return Exit::kError;
   }
   std::string command = "drover";
-  for (const CLI::App* sub = &app; sub != at;) {
-    sub = sub->get_subcommands().front();
+  for (const ArgParser* sub = &app; sub != at;) {
+    sub = sub->ParsedSubcommand();
     command += " " + sub->get_name();
   }
-  *env.err << "error: " << (suggestion.empty() ? error.what() : suggestion) << "\n"
+  *env.err << "error: " << (suggestion.empty() ? stop.text : suggestion) << "\n"
            << "see: " << command << " --help\n";
   return Exit::kError;
 }
 
-std::unique_ptr<CLI::App> MakeApp(GlobalOptions& options, Command& selected,
-                                  const std::string& version) {
-  auto app = std::make_unique<CLI::App>(
+std::unique_ptr<ArgParser> MakeApp(GlobalOptions& options, Command& selected,
+                                   const std::string& version) {
+  auto app = std::make_unique<ArgParser>(
       "Upgrade and restart OpenSearch clusters that run on Docker Compose", "drover");
   // Global options may stand anywhere on the line.
   app->fallthrough();
@@ -209,7 +197,7 @@ Exit CompleteWords(std::vector<std::string> words, Environment& env) {
   if (!words.empty() && words.front() == "--") words.erase(words.begin());
   GlobalOptions options;
   Command unused;
-  const std::unique_ptr<CLI::App> app = MakeApp(options, unused, "");
+  const std::unique_ptr<ArgParser> app = MakeApp(options, unused, "");
   // The line being typed may choose the controller.
   for (size_t i = 0; i + 2 < words.size(); ++i) {
     if (words[i] == "--address") options.address = words[i + 1];
@@ -259,13 +247,8 @@ Exit Run(const std::vector<std::string>& arguments, Environment& env) {
   }
   GlobalOptions options;
   Command selected;
-  const std::unique_ptr<CLI::App> app = MakeApp(options, selected, env.version);
-  try {
-    // CLI11 takes them last first.
-    app->parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));
-  } catch (const CLI::ParseError& error) {
-    return ExplainParseError(*app, error, env);
-  }
+  const std::unique_ptr<ArgParser> app = MakeApp(options, selected, env.version);
+  if (const auto stop = app->Parse(arguments)) return ExplainParseError(*app, *stop, env);
   Session offline(env, options, nullptr);
   const Status out_file = CheckOutFile(arguments);
   if (!out_file.ok()) return offline.Fail(out_file);

@@ -51,12 +51,10 @@ end
 complete -c drover -a '(__drover_complete)'
 )";
 
-CLI::Option* FindOption(CLI::App& app, CLI::App& root, const std::string& name) {
-  CLI::Option* option = app.get_option_no_throw(name);
-  return option != nullptr ? option : root.get_option_no_throw(name);
+ArgOption* FindOption(ArgParser& app, ArgParser& root, const std::string& name) {
+  ArgOption* option = app.get_option(name);
+  return option != nullptr ? option : root.get_option(name);
 }
-
-bool TakesValue(const CLI::Option* option) { return option->get_items_expected_max() > 0; }
 
 void AddMatching(std::vector<std::string>& out, const std::vector<std::string>& words,
                  const std::string& begin) {
@@ -65,26 +63,19 @@ void AddMatching(std::vector<std::string>& out, const std::vector<std::string>& 
   }
 }
 
-std::vector<std::string> OptionNames(const CLI::App& app) {
+std::vector<std::string> OptionNames(const ArgParser& app) {
   std::vector<std::string> names;
-  for (const CLI::Option* option : app.get_options()) {
-    if (option->get_group().empty()) continue;  // taken, and not offered
-    for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
+  for (const ArgOption* option : app.Options()) {
+    if (option->IsHidden()) continue;
+    for (const std::string& name : option->LongNames()) names.push_back(name);
   }
   return names;
 }
 
-std::vector<std::string> SubcommandNames(const CLI::App& app) {
+std::vector<std::string> SubcommandNames(const ArgParser& app) {
   std::vector<std::string> names;
-  for (const CLI::App* sub : app.get_subcommands([](const CLI::App*) { return true; })) {
-    if (!sub->get_group().empty()) names.push_back(sub->get_name());
-  }
+  for (const ArgParser* sub : app.Subcommands()) names.push_back(sub->get_name());
   return names;
-}
-
-CLI::App* FindSubcommand(CLI::App& app, const std::string& name) {
-  const auto found = app.get_subcommands([&](CLI::App* sub) { return sub->get_name() == name; });
-  return found.empty() ? nullptr : found.front();
 }
 
 // What can follow the last comma of `begin`, each behind what stands before it.
@@ -94,11 +85,9 @@ std::vector<std::string> NextConditions(const std::string& begin, std::vector<st
   return labels;
 }
 
-std::vector<std::string> ValuesOf(const CLI::Option& option, const std::vector<std::string>& before,
+std::vector<std::string> ValuesOf(const ArgOption& option, const std::vector<std::string>& before,
                                   const std::string& begin, const NameSource& names) {
-  // CLI11 writes validators behind the name: "STRATEGY:{rolling,full}".
-  const std::string full = option.get_type_name();
-  const std::string type = full.substr(0, full.find(':'));
+  const std::string type = option.TypeName();
   if (type == "FORMAT") return {"table", "json", "yaml", "ndjson"};
   if (type == "STRATEGY") return {"rolling", "full"};
   if (type == "ROLE") return {"viewer", "operator", "admin"};
@@ -109,22 +98,22 @@ std::vector<std::string> ValuesOf(const CLI::Option& option, const std::vector<s
 
 // Where the typed words have led to.
 struct Position {
-  CLI::App* app;
+  ArgParser* app;
   std::vector<std::string> positionals;
   // The option whose value comes next, if any.
-  CLI::Option* awaited = nullptr;
+  ArgOption* awaited = nullptr;
 };
 
-Position Walk(CLI::App& root, const std::vector<std::string>& words) {
+Position Walk(ArgParser& root, const std::vector<std::string>& words) {
   Position at{&root, {}, nullptr};
   for (size_t i = 0; i + 1 < words.size(); ++i) {
     const std::string& word = words[i];
     if (at.awaited != nullptr) {
       at.awaited = nullptr;
     } else if (word.size() > 1 && word[0] == '-') {
-      CLI::Option* option = FindOption(*at.app, root, word);
-      if (option != nullptr && TakesValue(option)) at.awaited = option;
-    } else if (CLI::App* sub = FindSubcommand(*at.app, word);
+      ArgOption* option = FindOption(*at.app, root, word);
+      if (option != nullptr && option->TakesValue()) at.awaited = option;
+    } else if (ArgParser* sub = at.app->get_subcommand(word);
                sub != nullptr && at.positionals.empty()) {
       at.app = sub;
     } else {
@@ -220,7 +209,7 @@ StatusOr<std::string> CompletionScript(const std::string& shell) {
   return InvalidArgument("no completion for `" + shell + "`; expected bash, zsh or fish");
 }
 
-std::vector<std::string> Complete(CLI::App& app, const std::vector<std::string>& words,
+std::vector<std::string> Complete(ArgParser& app, const std::vector<std::string>& words,
                                   const NameSource& names) {
   std::vector<std::string> out;
   const std::string begin = words.empty() ? "" : words.back();
@@ -235,8 +224,8 @@ std::vector<std::string> Complete(CLI::App& app, const std::vector<std::string>&
   } else {
     AddMatching(out, SubcommandNames(*at.app), begin);
     size_t position = 0;
-    for (const CLI::Option* option : at.app->get_options()) {
-      if (!option->get_positional() || position++ != at.positionals.size()) continue;
+    for (const ArgOption* option : at.app->Options()) {
+      if (!option->IsPositional() || position++ != at.positionals.size()) continue;
       AddMatching(out, ValuesOf(*option, at.positionals, begin, names), begin);
     }
   }

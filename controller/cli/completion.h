@@ -2,11 +2,11 @@
 #ifndef DROVER_CONTROLLER_CLI_COMPLETION_H_
 #define DROVER_CONTROLLER_CLI_COMPLETION_H_
 
-#include <CLI/CLI.hpp>
 #include <functional>
 #include <string>
 #include <vector>
 
+#include "common/args/arg_parser.h"
 #include "common/base/status.h"
 #include "controller/cli/connection.h"
 
@@ -20,7 +20,7 @@ using NameSource = std::function<std::vector<std::string>(const std::string& typ
                                                           const std::vector<std::string>& before)>;
 
 // Candidates for the last of `words`, which may be empty; the words before it are whole.
-std::vector<std::string> Complete(CLI::App& app, const std::vector<std::string>& words,
+std::vector<std::string> Complete(ArgParser& app, const std::vector<std::string>& words,
                                   const NameSource& names);
 
 // Asks the controller, at most half a second in all; nothing on any error.

@@ -3,10 +3,10 @@
 #include <unistd.h>
 #include <yaml-cpp/yaml.h>
 
-#include <CLI/CLI.hpp>
 #include <iostream>
 #include <map>
 
+#include "common/args/arg_parser.h"
 #include "common/base/files.h"
 #include "common/yaml/yaml_file.h"
 
@@ -188,10 +188,10 @@ StatusOr<Config> ParseConfig(const std::string& text, const std::string& file_na
 CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string& version) {
   CommandLine out;
   Flags flags;
-  CLI::App app("Run the Drover controller, which stores rollouts and directs agents and clusters",
-               "drover-controller");
+  ArgParser app("Run the Drover controller, which stores rollouts and directs agents and clusters",
+                "drover-controller");
   app.set_version_flag("--version", "drover-controller " + version);
-  const CLI::Option* path =
+  const ArgOption* path =
       app.add_option("--config", flags.config_path, "Configuration file")->capture_default_str();
   app.add_option("--data-folder", flags.data_folder,
                  "Directory for the database, certificate authority (CA) and keys");
@@ -202,16 +202,16 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
                "Take the agents over from a controller that ran since this one stopped. Use this "
                "only if that controller is permanently gone");
   app.add_option("--log-level", flags.log_level, "debug, info, warning or error")
-      ->check(CLI::IsMember({"debug", "info", "warning", "error"}));
+      ->OneOf({"debug", "info", "warning", "error"});
   app.add_flag("--replace-lost-ca", flags.replace_lost_ca,
                "Create a new CA if ca.pem is missing. Every host must then be re-enrolled");
-  app.add_option("--successor", flags.successor)->group("");
+  app.add_option("--successor", flags.successor)->Hide();
   app.fallthrough();
-  CLI::App* const init = app.add_subcommand("init",
-                                            "Create a new fleet in an empty PostgreSQL database, "
-                                            "and the fleet key. Not needed with SQLite.");
+  ArgParser* const init = app.add_subcommand("init",
+                                             "Create a new fleet in an empty PostgreSQL database, "
+                                             "and the fleet key. Not needed with SQLite.");
   init->footer("Example:\n  drover-controller init");
-  CLI::App* const backup = app.add_subcommand(
+  ArgParser* const backup = app.add_subcommand(
       "backup",
       "Back up the controller to one file, whether or not it is running. Keep the file secret: it "
       "contains the CA key, which can issue agent and operator certificates.");
@@ -220,7 +220,7 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
   backup->add_flag("--move", out.move,
                    "Move the fleet: require that no controller runs, and let none start on this "
                    "database afterwards");
-  CLI::App* const restore =
+  ArgParser* const restore =
       app.add_subcommand("restore",
                          "Restore a backup into an empty data directory, or the configured "
                          "PostgreSQL database. Stop the old controller "
@@ -230,13 +230,8 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
   backup->footer("Example:\n  drover-controller backup /srv/backups/drover.backup");
   restore->footer("Example:\n  drover-controller restore /srv/backups/drover.backup");
   app.require_subcommand(0, 1);
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& e) {
-    const int code = app.exit(e);
-    out.exit_code = code == 0 ? 0 : 2;
-    return out;
-  }
+  out.exit_code = app.ParseOrExplain(argc, argv, 2);
+  if (out.exit_code) return out;
   if (init->parsed()) out.command = Command::kInit;
   if (backup->parsed()) out.command = Command::kBackUp;
   if (restore->parsed()) out.command = Command::kRestore;

@@ -26,6 +26,7 @@ struct Room {
 
 const std::vector<Room> kRooms = {
     {"common/base", {"absl/"}},
+    {"common/args", {"CLI/"}},
     {"common/crypto", {"common/base/", "openssl/"}},
     {"common/rpc",
      {"common/base/", "common/crypto/", "grpc", "google/", "absl/synchronization/", "nss.h"}},
@@ -62,7 +63,7 @@ const std::vector<Room> kRooms = {
      {"common/base/", "common/metrics/", "controller/rollout/planning/", "drover/control/"}},
     {"controller/clusterfile",
      {"common/base/", "common/yaml/", "controller/rollout/", "yaml-cpp/"}},
-    {"controller/config", {"common/base/", "common/yaml/", "CLI/", "yaml-cpp/"}},
+    {"controller/config", {"common/base/", "common/args/", "common/yaml/", "yaml-cpp/"}},
     {"controller/store",
      {"common/base/", "controller/rollout/", "controller/campaign/", "drover/store/",
       "common/crypto/", "boost/preprocessor/", "google/protobuf/", "SQLiteCpp/", "sqlite3.h",
@@ -99,8 +100,7 @@ const std::vector<Room> kRooms = {
      {"common/", "controller/rollout/", "controller/campaign/", "controller/store/",
       "controller/opensearch/", "controller/driver/", "controller/fleet/", "controller/jobs/",
       "controller/attention/", "drover/control/", "google/", "grpc"}},
-    {"controller/cli",
-     {"common/", "drover/control/", "google/", "grpc", "CLI/", "nlohmann/", "yaml-cpp/"}},
+    {"controller/cli", {"common/", "drover/control/", "google/", "grpc", "nlohmann/", "yaml-cpp/"}},
     // Strangers reach this one: it knows nothing that would be worth reaching.
     {"web/server", {"common/base/", "boost/", "zlib.h"}},
     {"web/bridge",
@@ -108,7 +108,8 @@ const std::vector<Room> kRooms = {
       "nlohmann/"}},
     {"web/signin", {"common/base/", "common/crypto/"}},
     // web/notify/settings.h is plain data.
-    {"web/config", {"common/base/", "web/notify/settings.h", "common/yaml/", "CLI/", "yaml-cpp/"}},
+    {"web/config",
+     {"common/base/", "web/notify/settings.h", "common/yaml/", "common/args/", "yaml-cpp/"}},
     {"web/notify",
      {"common/base/", "common/crypto/", "common/metrics/", "web/bridge/", "drover/control/",
       "google/", "grpc", "curl/", "nlohmann/"}},
@@ -141,9 +142,7 @@ const std::vector<Library> kLibraries = {
       "web/server/connection.h", "web/server/server.cc"}},
     {"zlib.h", {"web/server/pages.cc"}},
     {"openssl/", {"common/crypto/", "controller/opensearch/"}},
-    {"CLI/",
-     {"agent/main.cc", "controller/cli/", "controller/config/", "controller/main.cc",
-      "web/config/"}},
+    {"CLI/", {"common/args/arg_parser.cc"}},
     {"agent/", {"agent/"}},
     {"controller/", {"controller/"}},
     {"drover/agent/", {"agent/", "controller/fleet/"}},

@@ -1,6 +1,6 @@
-#include <CLI/CLI.hpp>
 #include <iostream>
 
+#include "common/args/arg_parser.h"
 #include "common/base/files.h"
 #include "web/config/config.h"
 
@@ -11,24 +11,20 @@ CommandLine ReadCommandLine(int argc, const char* const* argv, const std::string
   CommandLine out;
   std::string path = kDefaultConfigPath;
   bool sign_out_all = false;
-  CLI::App app("Serve Drover's web UI, HTTP API and metrics", "drover-web");
+  ArgParser app("Serve Drover's web UI, HTTP API and metrics", "drover-web");
   app.set_version_flag("--version", "drover-web " + version);
-  const CLI::Option* named =
+  const ArgOption* named =
       app.add_option("--config", path, "Configuration file")->capture_default_str();
   app.add_flag("--sign-out-all", sign_out_all, "Sign all users out of the web UI, and exit");
-  const CLI::Option* test =
+  const ArgOption* test =
       app.add_option("--test-notify", out.target,
                      "Send a test notification to this target, print the response, and exit");
   app.add_option("--pages", out.pages,
                  "Serve the web UI's files from this directory, for development")
-      ->check(CLI::ExistingDirectory);
+      ->ExistingDirectory();
   app.footer("Example:\n  drover-web --config /etc/drover/web.yaml");
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& e) {
-    out.exit_code = app.exit(e) == 0 ? 0 : 2;
-    return out;
-  }
+  out.exit_code = app.ParseOrExplain(argc, argv, 2);
+  if (out.exit_code) return out;
   if (sign_out_all) out.command = Command::kSignOutAll;
   if (test->count() > 0) out.command = Command::kTestNotify;
   const StatusOr<std::string> text = ReadFile(path);

@@ -88,7 +88,7 @@ Exit Begun(Session& session, CampaignStub& stub, const v1::Campaign& campaign, b
 
 }  // namespace
 
-void AddSeveral(CLI::App* sub, SeveralArgs& args) {
+void AddSeveral(ArgParser* sub, SeveralArgs& args) {
   AddChoice(sub, args.choice);
   sub->add_option("--waves", args.wave.waves,
                   "Wave sizes of a campaign, such as 1,10%,rest, or a waves file")

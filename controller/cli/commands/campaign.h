@@ -16,7 +16,7 @@ struct SeveralArgs : PlanArgs {
   WaveArgs wave;
 };
 // --selector, --all and what goes with them.
-void AddSeveral(CLI::App* sub, SeveralArgs& args);
+void AddSeveral(ArgParser* sub, SeveralArgs& args);
 
 // Confirms, starts, watches.
 Exit StartCampaign(Session& session, const SeveralArgs& args);

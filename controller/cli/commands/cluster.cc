@@ -292,14 +292,14 @@ Exit Remove(Session& session, const ClusterArgs& args) {
 }
 
 // As `upgrade` has them, so that the checks are those of the plan.
-void AddHow(CLI::App* sub, ClusterArgs& args) {
+void AddHow(ArgParser* sub, ClusterArgs& args) {
   AddWaive(sub, args.waive);
   sub->add_option("--strategy", args.strategy, "rolling (default) or full")
-      ->check(CLI::IsMember({"rolling", "full"}))
+      ->OneOf({"rolling", "full"})
       ->type_name("STRATEGY");
   sub->add_flag("--accept-downtime", args.accept_downtime,
                 "Allow downtime while the only cluster manager restarts");
-  CLI::Option* const reason = sub->get_option("--reason");
+  ArgOption* const reason = sub->get_option("--reason");
   reason->remove_needs(sub->get_option("--waive"));
   sub->add_option("--own-backup", args.own_backup,
                   "Name of an external backup to rely on instead of a snapshot")
@@ -316,11 +316,11 @@ grpc::Status FindCluster(Session& session, const std::string& name) {
   return session.Call(session.connection().clusters(), &Clusters::GetCluster, request, response);
 }
 
-void AddClusters(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("cluster", "Register, inspect and check clusters");
+void AddClusters(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand("cluster", "Register, inspect and check clusters");
   group->require_subcommand(1);
   auto args = std::make_shared<ClusterArgs>();
-  CLI::App* sub =
+  ArgParser* sub =
       group->add_subcommand("discover", "Generate a cluster file from the running containers");
   sub->add_option("name", args->name, "Only this cluster");
   sub->add_option("-o,--out", args->file, "Write the cluster file to this path")->type_name("FILE");

@@ -4,12 +4,12 @@
 #ifndef DROVER_CONTROLLER_CLI_COMMANDS_COMMANDS_H_
 #define DROVER_CONTROLLER_CLI_COMMANDS_COMMANDS_H_
 
-#include <CLI/CLI.hpp>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "common/args/arg_parser.h"
 #include "controller/cli/session.h"
 
 namespace drover::cli {
@@ -25,7 +25,7 @@ struct NoArgs {};
 
 // `args` is where the options of `sub` are parsed to.
 template <typename Args>
-void OnRun(CLI::App* sub, Command& selected, std::shared_ptr<Args> args,
+void OnRun(ArgParser* sub, Command& selected, std::shared_ptr<Args> args,
            Exit (*run)(Session&, const Args&)) {
   sub->callback([&selected, args, run] {
     selected.run = [args, run](Session& session) { return run(session, *args); };
@@ -33,8 +33,8 @@ void OnRun(CLI::App* sub, Command& selected, std::shared_ptr<Args> args,
 }
 
 // A required positional.
-inline CLI::Option* AddName(CLI::App* sub, const std::string& name, std::string& value,
-                            const std::string& type, const std::string& what) {
+inline ArgOption* AddName(ArgParser* sub, const std::string& name, std::string& value,
+                          const std::string& type, const std::string& what) {
   return sub->add_option(name, value, what)->type_name(type)->required();
 }
 
@@ -43,24 +43,24 @@ struct WaiveArgs {
   std::vector<std::string> checks;
   std::string reason;
 };
-void AddWaive(CLI::App* sub, WaiveArgs& args);
+void AddWaive(ArgParser* sub, WaiveArgs& args);
 
 // An error where the controller knows no cluster of that name; for commands that ask first.
 grpc::Status FindCluster(Session& session, const std::string& name);
 
-void AddStatus(CLI::App& app, Command& selected);
-void AddHosts(CLI::App& app, Command& selected);
+void AddStatus(ArgParser& app, Command& selected);
+void AddHosts(ArgParser& app, Command& selected);
 // drain, undrain, reboot, run: parts of `drover host`.
-void AddHostMaintenance(CLI::App& hosts, Command& selected);
-void AddToken(CLI::App& app, Command& selected);
+void AddHostMaintenance(ArgParser& hosts, Command& selected);
+void AddToken(ArgParser& app, Command& selected);
 // operator create, ls, revoke.
-void AddOperators(CLI::App& app, Command& selected);
+void AddOperators(ArgParser& app, Command& selected);
 // The controller's numbers for Prometheus.
-void AddController(CLI::App& app, Command& selected);
-void AddMetrics(CLI::App& app, Command& selected);
+void AddController(ArgParser& app, Command& selected);
+void AddMetrics(ArgParser& app, Command& selected);
 // web login.
-void AddWeb(CLI::App& app, Command& selected);
-void AddClusters(CLI::App& app, Command& selected);
+void AddWeb(ArgParser& app, Command& selected);
+void AddClusters(ArgParser& app, Command& selected);
 // Of `rollout rollback`.
 struct RollBackArgs {
   std::string id;
@@ -73,18 +73,18 @@ struct RollBackArgs {
 };
 Exit RollBack(Session& session, const RollBackArgs& args);
 // plan, apply, upgrade, restart.
-void AddPlans(CLI::App& app, Command& selected);
+void AddPlans(ArgParser& app, Command& selected);
 // `drover cluster adopt`: a plan as well.
-void AddAdopt(CLI::App& clusters, Command& selected);
-void AddIndexes(CLI::App& app, Command& selected);
-void AddRollouts(CLI::App& app, Command& selected);
-void AddSnapshots(CLI::App& app, Command& selected);
+void AddAdopt(ArgParser& clusters, Command& selected);
+void AddIndexes(ArgParser& app, Command& selected);
+void AddRollouts(ArgParser& app, Command& selected);
+void AddSnapshots(ArgParser& app, Command& selected);
 // restore, prove, delete, prune: parts of `drover snapshot`.
-void AddRestores(CLI::App& snapshots, Command& selected);
-void AddLeftovers(CLI::App& app, Command& selected);
-void AddRehearsals(CLI::App& app, Command& selected);
-void AddEvents(CLI::App& app, Command& selected);
-void AddLogs(CLI::App& app, Command& selected);
+void AddRestores(ArgParser& snapshots, Command& selected);
+void AddLeftovers(ArgParser& app, Command& selected);
+void AddRehearsals(ArgParser& app, Command& selected);
+void AddEvents(ArgParser& app, Command& selected);
+void AddLogs(ArgParser& app, Command& selected);
 
 }  // namespace drover::cli
 

@@ -64,11 +64,11 @@ Exit RunHandOver(Session& session, const HandOverArgs& args) {
 
 }  // namespace
 
-void AddController(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("controller", "Manage controllers that share a database");
+void AddController(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand("controller", "Manage controllers that share a database");
   group->require_subcommand(1);
   const auto args = std::make_shared<HandOverArgs>();
-  CLI::App* sub = group->add_subcommand("hand-over", "Make a standby the leader, and wait for it");
+  ArgParser* sub = group->add_subcommand("hand-over", "Make a standby the leader, and wait for it");
   sub->add_option("name", args->to, "The standby, as drover status lists it (default: any)")
       ->type_name("NAME");
   sub->add_flag("--force", args->force,

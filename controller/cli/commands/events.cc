@@ -86,9 +86,9 @@ Exit RunEvents(Session& session, const EventArgs& args) {
 
 }  // namespace
 
-void AddEvents(CLI::App& app, Command& selected) {
+void AddEvents(ArgParser& app, Command& selected) {
   auto args = std::make_shared<EventArgs>();
-  CLI::App* sub = app.add_subcommand("events", "List events, oldest first");
+  ArgParser* sub = app.add_subcommand("events", "List events, oldest first");
   sub->add_option("--rollout", args->rollout, "Only events of this rollout")->type_name("ROLLOUT");
   sub->add_option("--since", args->since, "Only events after this sequence number")->type_name("N");
   sub->add_flag("-f,--follow", args->follow, "Keep printing new events");

@@ -78,10 +78,10 @@ Exit Revoke(Session& session, const HostArgs& args) {
                 " is revoked: it was disconnected and its certificate is no longer accepted");
 }
 
-CLI::App* AddOne(CLI::App* group, Command& selected, const std::string& name,
-                 const std::string& what, Exit (*run)(Session&, const HostArgs&), bool asks) {
+ArgParser* AddOne(ArgParser* group, Command& selected, const std::string& name,
+                  const std::string& what, Exit (*run)(Session&, const HostArgs&), bool asks) {
   auto args = std::make_shared<HostArgs>();
-  CLI::App* sub = group->add_subcommand(name, what);
+  ArgParser* sub = group->add_subcommand(name, what);
   AddName(sub, "host", args->host, "HOST", "Host name or ID");
   if (asks) sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, run);
@@ -90,11 +90,11 @@ CLI::App* AddOne(CLI::App* group, Command& selected, const std::string& name,
 
 }  // namespace
 
-void AddHosts(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("host", "Manage enrolled hosts");
+void AddHosts(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand("host", "Manage enrolled hosts");
   group->require_subcommand(1);
   const auto list = std::make_shared<HostArgs>();
-  CLI::App* ls = group->add_subcommand("ls", "List hosts");
+  ArgParser* ls = group->add_subcommand("ls", "List hosts");
   ls->add_flag("--all", list->all, "Include revoked hosts in the table; JSON always has them");
   OnRun(ls, selected, list, &List);
   AddOne(group, selected, "show", "Show a host and its Compose projects", &ShowOne, false);

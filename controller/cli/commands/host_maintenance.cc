@@ -239,7 +239,7 @@ Exit RunHostAction(Session& session, const HostActionArgs& args) {
 }
 
 // `action` is empty if the command line names it.
-void AddHostAction(CLI::App* sub, Command& selected, const std::string& action) {
+void AddHostAction(ArgParser* sub, Command& selected, const std::string& action) {
   const auto args = std::make_shared<HostActionArgs>();
   args->action = action;
   if (action.empty()) AddName(sub, "action", args->action, "ACTION", "Action in the host policy");
@@ -251,7 +251,7 @@ void AddHostAction(CLI::App* sub, Command& selected, const std::string& action) 
       ->description("Stop the campaign if more hosts than this fail (default 0)");
   sub->get_option("--max-unreachable")
       ->description("Stop the campaign if more hosts than this are unreachable (default 5%)");
-  CLI::Option* always =
+  ArgOption* always =
       sub->add_flag("--always", args->always, "Also on hosts whose policy says it is not needed");
   sub->add_option("--booted-before", args->booted_before,
                   "Only on hosts that booted before this time, whatever their policy says")
@@ -267,12 +267,12 @@ void AddHostAction(CLI::App* sub, Command& selected, const std::string& action) 
 
 }  // namespace
 
-void AddHostMaintenance(CLI::App& hosts, Command& selected) {
+void AddHostMaintenance(ArgParser& hosts, Command& selected) {
   auto args = std::make_shared<DrainArgs>();
-  CLI::App* sub =
+  ArgParser* sub =
       hosts.add_subcommand("drain", "Stop all nodes on a host safely, and keep them down");
   AddName(sub, "host", args->host, "HOST", "Host name or ID");
-  CLI::Option* reason =
+  ArgOption* reason =
       sub->add_option("--reason", args->reason, "Reason to record and show")->type_name("TEXT");
   sub->add_option("--for", args->duration, "Alert if the host is drained for longer (default 1h)")
       ->type_name("TIME");

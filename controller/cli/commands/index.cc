@@ -90,11 +90,11 @@ Exit Reindex(Session& session, const IndexArgs& args) {
 
 }  // namespace
 
-void AddIndexes(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("index", "List and reindex a cluster's indexes");
+void AddIndexes(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand("index", "List and reindex a cluster's indexes");
   group->require_subcommand(1);
   auto args = std::make_shared<IndexArgs>();
-  CLI::App* sub = group->add_subcommand("ls", "List indexes and the version that created each");
+  ArgParser* sub = group->add_subcommand("ls", "List indexes and the version that created each");
   AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
   sub->add_option("--too-old-for", args->too_old_for, "Only indexes that this version cannot open")
       ->type_name("VERSION");

@@ -124,25 +124,25 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
 
 }  // namespace
 
-void AddLeftovers(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand(
+void AddLeftovers(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand(
       "leftovers", "List the volume backups, data and snapshots that rollouts retained");
   auto args = std::make_shared<LeftoverArgs>();
   group->add_option("cluster", args->cluster, "Only this cluster")->type_name("CLUSTER");
   // Called after the subcommand's own callback where one was typed.
   group->callback([&selected, group, args] {
-    if (!group->get_subcommands().empty()) return;
+    if (group->ParsedSubcommand() != nullptr) return;
     selected.run = [args](Session& session) { return List(session, *args); };
   });
   args = std::make_shared<LeftoverArgs>();
-  CLI::App* sub =
+  ArgParser* sub =
       group->add_subcommand("remove", "Remove a volume backup or retained data from a host");
   AddName(sub, "place", args->place, "HOST/PROJECT/SERVICE", "Service that the data belongs to");
   AddName(sub, "name", args->name, "NAME", "Name shown by drover leftovers");
   sub->add_option(
          "--kind", args->kind,
          "copy (volume backup), volume (retained data) or image, if several have that name")
-      ->check(CLI::IsMember({"copy", "volume", "image"}))
+      ->OneOf({"copy", "volume", "image"})
       ->type_name("KIND");
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Remove);

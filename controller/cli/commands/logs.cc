@@ -62,13 +62,13 @@ Exit RunLogs(Session& session, const LogArgs& args) {
 
 }  // namespace
 
-void AddLogs(CLI::App& app, Command& selected) {
+void AddLogs(ArgParser& app, Command& selected) {
   auto args = std::make_shared<LogArgs>();
-  CLI::App* sub = app.add_subcommand("logs", "Print a service's container log");
+  ArgParser* sub = app.add_subcommand("logs", "Print a service's container log");
   AddName(sub, "service", args->service, "SERVICE", "HOST/PROJECT/SERVICE");
   sub->add_option("-n,--tail", args->tail,
                   "Number of lines to show from the end of the log (default 100)")
-      ->check(CLI::Range(1, 1000))
+      ->InRange(1, 1000)
       ->type_name("N");
   sub->add_flag("-f,--follow", args->follow, "Keep printing new lines");
   OnRun(sub, selected, args, &RunLogs);

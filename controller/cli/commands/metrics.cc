@@ -21,8 +21,8 @@ Exit PrintMetrics(Session& session, const MetricsArgs&) {
 
 }  // namespace
 
-void AddMetrics(CLI::App& app, Command& selected) {
-  CLI::App* sub =
+void AddMetrics(ArgParser& app, Command& selected) {
+  ArgParser* sub =
       app.add_subcommand("metrics", "Print the controller's metrics in Prometheus format");
   OnRun(sub, selected, std::make_shared<MetricsArgs>(), &PrintMetrics);
 }

@@ -2,8 +2,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
-
 #include "common/base/files.h"
 #include "common/crypto/crypto.h"
 #include "common/rpc/identity_file.h"
@@ -147,11 +145,11 @@ Exit Login(Session& session, const LoginArgs& args) {
 
 }  // namespace
 
-void AddOperators(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("operator", "Manage client certificates for remote access");
+void AddOperators(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand("operator", "Manage client certificates for remote access");
   group->require_subcommand(1);
   auto args = std::make_shared<OperatorArgs>();
-  CLI::App* create =
+  ArgParser* create =
       group->add_subcommand("create", "Create a key and a client certificate in one file");
   AddName(create, "name", args->name, "NAME", "User name");
   create->add_option("--role", args->role, "viewer, operator or admin")
@@ -163,17 +161,17 @@ void AddOperators(CLI::App& app, Command& selected) {
   OnRun(create, selected, args, &Create);
   OnRun(group->add_subcommand("ls", "List certificates, including expired and revoked ones"),
         selected, std::make_shared<NoArgs>(), &List);
-  CLI::App* revoke = group->add_subcommand("revoke", "Revoke a user's certificate");
+  ArgParser* revoke = group->add_subcommand("revoke", "Revoke a user's certificate");
   AddName(revoke, "name", args->name, "OPERATOR", "Whose");
   revoke->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(revoke, selected, args, &Revoke);
 }
 
-void AddWeb(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("web", "Access the web UI");
+void AddWeb(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand("web", "Access the web UI");
   group->require_subcommand(1);
   auto args = std::make_shared<LoginArgs>();
-  CLI::App* login =
+  ArgParser* login =
       group->add_subcommand("login", "Print a single-use sign-in link for the web UI");
   login->add_option("--as", args->name, "User to sign in (default: you)")->type_name("NAME");
   login

@@ -259,9 +259,10 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   return Exit::kOk;
 }
 
-void AddPlans(CLI::App& app, Command& selected) {
+void AddPlans(ArgParser& app, Command& selected) {
   auto args = std::make_shared<PlanArgs>();
-  CLI::App* sub = app.add_subcommand("plan", "Plan an upgrade without changing anything (dry run)");
+  ArgParser* sub =
+      app.add_subcommand("plan", "Plan an upgrade without changing anything (dry run)");
   AddTarget(sub, *args);
   AddOutsideWindow(sub, *args);
   sub->get_option("name")->required(false);
@@ -295,7 +296,7 @@ void AddPlans(CLI::App& app, Command& selected) {
   sub->add_option("--image", several->image, "Full reference of another image of the same version")
       ->type_name("REF");
   // Taken as before, and not offered: there is only one.
-  AddStrategy(sub, *several)->group("");
+  AddStrategy(sub, *several)->Hide();
   AddExceptions(sub, *several);
   AddOutsideWindow(sub, *several);
   AddDowntime(sub, *several);
@@ -303,10 +304,10 @@ void AddPlans(CLI::App& app, Command& selected) {
   OnRun(sub, selected, several, &Roll);
 }
 
-void AddAdopt(CLI::App& clusters, Command& selected) {
+void AddAdopt(ArgParser& clusters, Command& selected) {
   auto args = std::make_shared<PlanArgs>();
   args->adopt = true;
-  CLI::App* sub =
+  ArgParser* sub =
       clusters.add_subcommand("adopt", "Continue an upgrade whose controller is permanently lost");
   AddName(sub, "name", args->cluster, "CLUSTER", "Cluster name");
   sub->add_option("--to", args->to,

@@ -24,7 +24,7 @@ bool IsVersion(const std::string& text) {
 }
 
 // After AddWaive.
-void AddOwnBackup(CLI::App* sub, PlanArgs& args) {
+void AddOwnBackup(ArgParser* sub, PlanArgs& args) {
   sub->add_option(kOwnBackup, args.own_backup,
                   "Rely on this external backup instead of a snapshot; Drover cannot restore it")
       ->type_name("NAME")
@@ -110,33 +110,33 @@ std::string UpgradeCommand(const PlanArgs& args) {
   return command;
 }
 
-void AddDowntime(CLI::App* sub, PlanArgs& args) {
+void AddDowntime(ArgParser* sub, PlanArgs& args) {
   sub->add_flag("--accept-downtime", args.accept_downtime,
                 "Allow downtime while the only cluster manager restarts");
 }
 
-CLI::Option* AddStrategy(CLI::App* sub, PlanArgs& args) {
+ArgOption* AddStrategy(ArgParser* sub, PlanArgs& args) {
   return sub
       ->add_option("--strategy", args.strategy,
                    "rolling (default), or full: a full-cluster restart with an offline backup of "
                    "each volume")
-      ->check(CLI::IsMember({"rolling", "full"}))
+      ->OneOf({"rolling", "full"})
       ->type_name("STRATEGY");
 }
 
-void AddExceptions(CLI::App* sub, PlanArgs& args) {
+void AddExceptions(ArgParser* sub, PlanArgs& args) {
   AddWaive(sub, args.waive);
   AddOwnBackup(sub, args);
 }
 
-void AddOutsideWindow(CLI::App* sub, PlanArgs& args) {
+void AddOutsideWindow(ArgParser* sub, PlanArgs& args) {
   sub->add_flag(kOutsideWindow, args.outside_window,
                 "Start even if the rollout does not fit into an open maintenance window")
       ->needs(sub->get_option("--reason"));
   sub->add_flag("--wait-for-window", args.wait_for_window,
                 "Take the snapshot and pull the images now, and stop nodes in the next "
                 "maintenance window")
-      ->excludes(kOutsideWindow);
+      ->excludes(sub->get_option(kOutsideWindow));
 }
 
 const v1::CheckResult* ClosedWindow(const v1::Plan& plan) {
@@ -146,7 +146,7 @@ const v1::CheckResult* ClosedWindow(const v1::Plan& plan) {
   return closed == plan.checks().end() ? nullptr : &*closed;
 }
 
-void AddSelector(CLI::App* sub, std::string& selector) {
+void AddSelector(ArgParser* sub, std::string& selector) {
   sub->add_option("--selector", selector,
                   "Select clusters by label: env=prod,region!=us; also: ring in (a,b), ring notin "
                   "(a), ring, !ring")
@@ -156,14 +156,14 @@ void AddSelector(CLI::App* sub, std::string& selector) {
       });
 }
 
-void AddChoice(CLI::App* sub, Choice& choice) {
+void AddChoice(ArgParser* sub, Choice& choice) {
   AddSelector(sub, choice.selector);
   sub->add_flag("--all", choice.all, "Select all clusters");
 }
 
-void AddTarget(CLI::App* sub, PlanArgs& args) {
+void AddTarget(ArgParser* sub, PlanArgs& args) {
   AddName(sub, "name", args.cluster, "CLUSTER", "Cluster name");
-  CLI::Option* const to =
+  ArgOption* const to =
       sub->add_option("--to", args.to, "Target version")->type_name("VERSION")->required();
   sub->add_flag_callback(
          "--from-files",
@@ -176,9 +176,7 @@ void AddTarget(CLI::App* sub, PlanArgs& args) {
       ->trigger_on_parse();
   sub->add_option("--via", args.via, "Intermediate version to upgrade to first; can be repeated")
       ->type_name("VERSION")
-      ->expected(1)
-      ->allow_extra_args(false)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+      ->Repeatable();
   sub->add_flag("--accept-no-return", args.accept_no_return,
                 "Do not pause before the last node of the old major version stops");
   sub->add_flag("--one-hop", args.one_hop, "Refuse an upgrade that needs an intermediate version");
@@ -191,25 +189,27 @@ void AddTarget(CLI::App* sub, PlanArgs& args) {
   AddDowntime(sub, args);
 }
 
-void AddStart(CLI::App* sub, PlanArgs& args) {
+void AddStart(ArgParser* sub, PlanArgs& args) {
   sub->add_flag("-y,--yes", args.yes, "Do not ask for confirmation");
   sub->add_flag("--detach", args.detach, "Start the rollout without watching it");
 }
 
-void AddWaive(CLI::App* sub, WaiveArgs& args) {
-  CLI::Option* const waive =
+void AddWaive(ArgParser* sub, WaiveArgs& args) {
+  ArgOption* const waive =
       sub->add_option("--waive", args.checks, "Continue even if this check blocks; can be repeated")
           ->type_name("CHECK")
           ->allow_extra_args(false);
-  CLI::Option* const reason =
+  ArgOption* const reason =
       sub->add_option("--reason", args.reason, "Justification to record")->type_name("TEXT");
   waive->needs(reason);
-  sub->parse_complete_callback([sub, waive, reason] {
-    const CLI::Option* const own = sub->get_option_no_throw(kOwnBackup);
-    const CLI::Option* const outside = sub->get_option_no_throw(kOutsideWindow);
-    if (reason->count() == 0 || waive->count() > 0 || (own != nullptr && own->count() > 0)) return;
-    if (outside != nullptr && outside->count() > 0) return;
-    throw CLI::RequiresError("--reason", own == nullptr ? "--waive" : "--waive or --own-backup");
+  sub->Validate([sub, waive, reason]() -> std::string {
+    const ArgOption* const own = sub->get_option(kOwnBackup);
+    const ArgOption* const outside = sub->get_option(kOutsideWindow);
+    if (reason->count() == 0 || waive->count() > 0 || (own != nullptr && own->count() > 0))
+      return "";
+    if (outside != nullptr && outside->count() > 0) return "";
+    return own == nullptr ? "--reason requires --waive"
+                          : "--reason requires --waive or --own-backup";
   });
 }
 

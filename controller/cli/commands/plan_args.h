@@ -67,17 +67,17 @@ std::string TargetOptions(const PlanArgs& args);
 std::string UpgradeCommand(const PlanArgs& args);
 
 // The options, each function a group of them.
-void AddSelector(CLI::App* sub, std::string& selector);
+void AddSelector(ArgParser* sub, std::string& selector);
 // --selector and --all.
-void AddChoice(CLI::App* sub, Choice& choice);
-void AddTarget(CLI::App* sub, PlanArgs& args);
-CLI::Option* AddStrategy(CLI::App* sub, PlanArgs& args);
+void AddChoice(ArgParser* sub, Choice& choice);
+void AddTarget(ArgParser* sub, PlanArgs& args);
+ArgOption* AddStrategy(ArgParser* sub, PlanArgs& args);
 // --waive, --own-backup and their --reason.
-void AddExceptions(CLI::App* sub, PlanArgs& args);
+void AddExceptions(ArgParser* sub, PlanArgs& args);
 // After AddExceptions.
-void AddOutsideWindow(CLI::App* sub, PlanArgs& args);
-void AddDowntime(CLI::App* sub, PlanArgs& args);
-void AddStart(CLI::App* sub, PlanArgs& args);
+void AddOutsideWindow(ArgParser* sub, PlanArgs& args);
+void AddDowntime(ArgParser* sub, PlanArgs& args);
+void AddStart(ArgParser* sub, PlanArgs& args);
 
 }  // namespace drover::cli
 

@@ -90,9 +90,9 @@ Exit Rehearse(Session& session, const RehearseArgs& args) {
 
 }  // namespace
 
-void AddRehearsals(CLI::App& app, Command& selected) {
+void AddRehearsals(ArgParser& app, Command& selected) {
   auto args = std::make_shared<RehearseArgs>();
-  CLI::App* sub = app.add_subcommand(
+  ArgParser* sub = app.add_subcommand(
       "rehearse",
       "Test an upgrade by restoring a snapshot into a temporary node of the target version");
   AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
@@ -113,7 +113,7 @@ void AddRehearsals(CLI::App& app, Command& selected) {
   auto* const sample =
       sub->add_option("--sample", args->sample,
                       "Number of indexes of each kind to restore, smallest first (default 2)")
-          ->check(CLI::Range(1, 1000));
+          ->InRange(1, 1000);
   auto* const all = sub->add_flag("--all-indices", args->all, "Restore all indexes");
   indices->excludes(sample);
   indices->excludes(all);

@@ -214,10 +214,10 @@ Exit Prune(Session& session, const DeleteArgs& args) {
   return DeleteNamed(session, args, names);
 }
 
-CLI::App* AddRestore(CLI::App& group, Command& selected, const std::string& name,
-                     const std::string& what, Exit (*run)(Session&, const RestoreArgs&),
-                     const std::shared_ptr<RestoreArgs>& args) {
-  CLI::App* sub = group.add_subcommand(name, what);
+ArgParser* AddRestore(ArgParser& group, Command& selected, const std::string& name,
+                      const std::string& what, Exit (*run)(Session&, const RestoreArgs&),
+                      const std::shared_ptr<RestoreArgs>& args) {
+  ArgParser* sub = group.add_subcommand(name, what);
   AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
   AddName(sub, "snapshot", args->name, "SNAPSHOT", "Snapshot name");
   OnRun(sub, selected, args, run);
@@ -226,9 +226,9 @@ CLI::App* AddRestore(CLI::App& group, Command& selected, const std::string& name
 
 }  // namespace
 
-void AddRestores(CLI::App& group, Command& selected) {
+void AddRestores(ArgParser& group, Command& selected) {
   auto restore = std::make_shared<RestoreArgs>();
-  CLI::App* sub =
+  ArgParser* sub =
       AddRestore(group, selected, "restore", "Restore indexes from a snapshot", &Restore, restore);
   sub->add_option("indices", restore->indices,
                   "Index names (default: all that are missing from the cluster)")
@@ -246,7 +246,7 @@ void AddRestores(CLI::App& group, Command& selected) {
                    "documents and delete them",
                    &Prove, restore);
   sub->add_option("--sample", restore->sample, "Number of indexes to restore (default 3)")
-      ->check(CLI::Range(1, 100));
+      ->InRange(1, 100);
 
   auto removal = std::make_shared<DeleteArgs>();
   sub = group.add_subcommand("delete", "Delete snapshots");
@@ -260,7 +260,7 @@ void AddRestores(CLI::App& group, Command& selected) {
   AddName(sub, "cluster", removal->cluster, "CLUSTER", "Cluster name");
   sub->add_option("--keep", removal->keep,
                   "Number of most recent successful snapshots to keep (default 5)")
-      ->check(CLI::Range(1, 10'000));
+      ->InRange(1, 10'000);
   sub->add_option("--older-than", removal->age, "Only delete snapshots older than this")
       ->type_name("DURATION");
   sub->add_flag("-y,--yes", removal->yes, "Do not ask for confirmation");

@@ -203,16 +203,16 @@ Exit WaiveUndo(Session& session, const RolloutArgs& args) {
                       {Line("rollout " + Sanitize(rollout.id()) + ": the undo is waived")});
 }
 
-CLI::App* AddOne(CLI::App* group, Command& selected, std::shared_ptr<RolloutArgs> args,
-                 const std::string& name, const std::string& what,
-                 Exit (*run)(Session&, const RolloutArgs&)) {
-  CLI::App* sub = group->add_subcommand(name, what);
+ArgParser* AddOne(ArgParser* group, Command& selected, std::shared_ptr<RolloutArgs> args,
+                  const std::string& name, const std::string& what,
+                  Exit (*run)(Session&, const RolloutArgs&)) {
+  ArgParser* sub = group->add_subcommand(name, what);
   AddName(sub, "id", args->id, "ROLLOUT", "Rollout ID, ID prefix or cluster name");
   OnRun(sub, selected, args, run);
   return sub;
 }
 
-void AddRollBackOptions(CLI::App* sub, Command& selected,
+void AddRollBackOptions(ArgParser* sub, Command& selected,
                         const std::shared_ptr<RollBackArgs>& back) {
   AddWaive(sub, back->waive);
   sub->add_flag("--plan", back->plan_only, "Only print the plan; start it later with drover apply");
@@ -221,16 +221,16 @@ void AddRollBackOptions(CLI::App* sub, Command& selected,
   OnRun(sub, selected, back, &RollBack);
 }
 
-void AddRevert(CLI::App* group, Command& selected) {
+void AddRevert(ArgParser* group, Command& selected) {
   auto args = std::make_shared<RollBackArgs>();
   args->revert = true;
-  CLI::App* sub =
+  ArgParser* sub =
       group->add_subcommand("revert", "Return to the data and version from before a rollback");
   AddName(sub, "id", args->id, "ROLLOUT", "Rollback ID, ID prefix or cluster name");
   AddRollBackOptions(sub, selected, args);
 }
 
-void AddNow(CLI::App* sub, RolloutArgs& args) {
+void AddNow(ArgParser* sub, RolloutArgs& args) {
   sub->add_flag(
       "--now", args.now,
       "For a campaign: also pause clusters that have already stopped a node, at their next batch");
@@ -238,13 +238,13 @@ void AddNow(CLI::App* sub, RolloutArgs& args) {
 
 }  // namespace
 
-void AddRollouts(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("rollout", "Inspect and manage rollouts and campaigns");
+void AddRollouts(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand("rollout", "Inspect and manage rollouts and campaigns");
   group->require_subcommand(1);
   auto args = std::make_shared<RolloutArgs>();
   AddRolloutList(group, selected);
   AddOne(group, selected, args, "show", "Show a rollout's progress", &ShowOne);
-  CLI::App* sub =
+  ArgParser* sub =
       AddOne(group, selected, args, "watch", "Follow a rollout until it finishes", &WatchOne);
   sub->add_option("--since", args->since, "Only events after this sequence number")->type_name("N");
   sub->add_flag("--through-pauses", args->through_pauses,
@@ -259,10 +259,10 @@ void AddRollouts(CLI::App& app, Command& selected) {
       ->type_name("NODE");
   sub->add_flag("--retry", args->retry,
                 "For a campaign: retry failed, unreachable and blocked clusters");
-  CLI::Option* const outside =
+  ArgOption* const outside =
       sub->add_flag("--outside-window", args->outside_window,
                     "Stop the first node even if no maintenance window is open");
-  CLI::Option* const reason = sub->add_option("--reason", args->reason, "Justification to record");
+  ArgOption* const reason = sub->add_option("--reason", args->reason, "Justification to record");
   outside->needs(reason->type_name("TEXT"));
   reason->needs(outside);
   sub->add_flag("-w,--watch", args->watch, "Watch the rollout afterwards");
@@ -294,13 +294,13 @@ void AddRollouts(CLI::App& app, Command& selected) {
   const auto not_empty = [](const std::string& name) -> std::string {
     return name.empty() ? "expected a cluster name" : "";
   };
-  CLI::Option* const cluster =
+  ArgOption* const cluster =
       sub->add_option("--cluster", args->cluster, "In a campaign, approve only this cluster")
           ->type_name("CLUSTER")
           ->check(not_empty);
   sub->add_option("--wave", args->wave, "In a campaign, approve only the start of this wave")
       ->type_name("N")
-      ->check(CLI::Range(1, 10'000).description(""))
+      ->InUnlistedRange(1, 10'000)
       ->excludes(cluster);
   sub = group->add_subcommand("skip",
                               "Leave a cluster out of a campaign, without resuming the campaign");

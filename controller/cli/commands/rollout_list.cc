@@ -138,9 +138,9 @@ Exit RunRolloutList(Session& session, const RolloutListArgs& args) {
 
 }  // namespace
 
-void AddRolloutList(CLI::App* group, Command& selected) {
+void AddRolloutList(ArgParser* group, Command& selected) {
   auto args = std::make_shared<RolloutListArgs>();
-  CLI::App* sub = group->add_subcommand("ls", "List open and recent rollouts and campaigns");
+  ArgParser* sub = group->add_subcommand("ls", "List open and recent rollouts and campaigns");
   sub->add_option("--cluster", args->cluster, "List only rollouts of this cluster")
       ->type_name("CLUSTER");
   sub->add_option("--state", args->states,
@@ -148,10 +148,10 @@ void AddRolloutList(CLI::App* group, Command& selected) {
                   "selects all unfinished rollouts and campaigns")
       ->type_name("STATE")
       ->delimiter(',');
-  CLI::Option* limit = sub->add_option("--limit", args->limit,
-                                       "Entries per page (default 50); open ones are always listed")
-                           ->type_name("N")
-                           ->check(CLI::Range(1U, kLargestListPage).description(""));
+  ArgOption* limit = sub->add_option("--limit", args->limit,
+                                     "Entries per page (default 50); open ones are always listed")
+                         ->type_name("N")
+                         ->InUnlistedRange(1, kLargestListPage);
   sub->add_flag("--all", args->all, "List the whole history")->excludes(limit);
   sub->add_option("--page-token", args->page_token, "Continue from the previous page")
       ->type_name("TOKEN");

@@ -6,7 +6,7 @@
 
 namespace drover::cli {
 
-void AddRolloutList(CLI::App* group, Command& selected);
+void AddRolloutList(ArgParser* group, Command& selected);
 
 }  // namespace drover::cli
 

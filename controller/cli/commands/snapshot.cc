@@ -133,13 +133,13 @@ Exit SetUp(Session& session, const SnapshotArgs& args) {
 
 }  // namespace
 
-void AddSnapshots(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("snapshot", "Manage a cluster's snapshots");
+void AddSnapshots(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand("snapshot", "Manage a cluster's snapshots");
   group->require_subcommand(1);
   auto args = std::make_shared<SnapshotArgs>();
   const auto add = [&](const std::string& name, const std::string& what,
                        Exit (*run)(Session&, const SnapshotArgs&)) {
-    CLI::App* sub = group->add_subcommand(name, what);
+    ArgParser* sub = group->add_subcommand(name, what);
     AddName(sub, "cluster", args->cluster, "CLUSTER", "Cluster name");
     OnRun(sub, selected, args, run);
     return sub;
@@ -147,16 +147,16 @@ void AddSnapshots(CLI::App& app, Command& selected) {
   add("create", "Take a snapshot of the whole cluster", &Create)
       ->add_option("--name", args->name, "Snapshot name (default drover-<time>)");
   add("ls", "List the snapshots in the cluster's repository", &List);
-  CLI::App* show = add("show", "Show a snapshot", &ShowOne);
+  ArgParser* show = add("show", "Show a snapshot", &ShowOne);
   AddName(show, "snapshot", args->name, "SNAPSHOT", "Snapshot name");
   add("verify", "Register the repository if needed, and verify that every node can access it",
       &Verify);
-  CLI::App* setup = add(
+  ArgParser* setup = add(
       "setup", "Print the configuration changes needed to set up a snapshot repository", &SetUp);
   setup
       ->add_option("--type", args->type,
                    "fs (shared directory) or s3 (bucket); detected by default")
-      ->check(CLI::IsMember({"fs", "s3"}))
+      ->OneOf({"fs", "s3"})
       ->type_name("TYPE");
   setup->add_option("--place", args->place, "Directory on the hosts, or bucket name")
       ->type_name("PLACE");

@@ -98,8 +98,8 @@ Exit RunDismiss(Session& session, const DismissArgs& args) {
 
 }  // namespace
 
-void AddStatus(CLI::App& app, Command& selected) {
-  CLI::App* sub =
+void AddStatus(ArgParser& app, Command& selected) {
+  ArgParser* sub =
       app.add_subcommand("status", "Show what needs attention, hosts, clusters and open rollouts");
   OnRun(sub, selected, std::make_shared<NoArgs>(), &RunStatus);
   const auto args = std::make_shared<DismissArgs>();

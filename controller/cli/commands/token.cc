@@ -120,21 +120,21 @@ Exit RevokeToken(Session& session, const TokenArgs& args) {
 
 }  // namespace
 
-void AddToken(CLI::App& app, Command& selected) {
-  CLI::App* group = app.add_subcommand("token", "Manage join tokens for hosts");
+void AddToken(ArgParser& app, Command& selected) {
+  ArgParser* group = app.add_subcommand("token", "Manage join tokens for hosts");
   group->require_subcommand(1);
   auto args = std::make_shared<TokenArgs>();
-  CLI::App* create =
+  ArgParser* create =
       group->add_subcommand("create", "Create a token and print the join command to run on a host");
   create->add_option("--ttl", args->ttl, "Validity period, 1m to 168h (default 1h)")
       ->type_name("DURATION");
   create->add_option("--uses", args->uses, "How many hosts can join, 1 to 10000 (default 1)")
       ->type_name("N");
   OnRun(create, selected, args, &CreateToken);
-  CLI::App* list = group->add_subcommand("ls", "List active join tokens");
+  ArgParser* list = group->add_subcommand("ls", "List active join tokens");
   list->add_flag("--all", args->all, "Include used, expired and revoked tokens");
   OnRun(list, selected, args, &ListTokens);
-  CLI::App* revoke = group->add_subcommand("revoke", "Refuse further joins with a token");
+  ArgParser* revoke = group->add_subcommand("revoke", "Refuse further joins with a token");
   AddName(revoke, "id", args->id, "ID", "The token's ID, from drover token ls");
   OnRun(revoke, selected, args, &RevokeToken);
 }

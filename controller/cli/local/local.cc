@@ -32,27 +32,25 @@ constexpr Millis kNodeStartPoll{1'000};
 // The parsed command, such as `cluster check`.
 class Invocation {
  public:
-  explicit Invocation(const CLI::App& app) : command_(&app) {
-    while (!command_->get_subcommands().empty()) command_ = command_->get_subcommands().front();
-  }
+  explicit Invocation(const ArgParser& app) : command_(&app.Innermost()) {}
 
   const std::string& name() const { return command_->get_name(); }
   bool Has(const std::string& option) const { return Find(option) != nullptr; }
   std::string Value(const std::string& option) const {
-    return Has(option) ? Find(option)->results().back() : "";
+    return Has(option) ? Find(option)->LastValue() : "";
   }
 
   // The positional argument with this type name, such as CLUSTER.
   std::string Positional(const std::string& type) const {
-    for (const CLI::Option* option : command_->get_options()) {
-      if (option->get_positional() && option->count() > 0 && option->get_type_name() == type) {
-        return option->results().back();
+    for (const ArgOption* option : command_->Options()) {
+      if (option->IsPositional() && option->count() > 0 && option->TypeName() == type) {
+        return option->LastValue();
       }
     }
     return "";
   }
 
-  bool TakesPath() const { return command_->get_option_no_throw("--cluster-file") != nullptr; }
+  bool TakesPath() const { return command_->get_option("--cluster-file") != nullptr; }
 
   // Empty unless a path stands in place of the cluster's name, which cannot look like one.
   std::string Path() const {
@@ -65,12 +63,12 @@ class Invocation {
   }
 
  private:
-  const CLI::Option* Find(const std::string& name) const {
-    const CLI::Option* option = command_->get_option_no_throw(name);
+  const ArgOption* Find(const std::string& name) const {
+    const ArgOption* option = command_->get_option(name);
     return option != nullptr && option->count() > 0 ? option : nullptr;
   }
 
-  const CLI::App* command_;
+  const ArgParser* command_;
 };
 
 Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
@@ -221,7 +219,7 @@ StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
   return inspection;
 }
 
-StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const CLI::App& app,
+StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const ArgParser& app,
                           Mode& mode, const std::function<Exit(Session&)>& run) {
   const Invocation command(app);
   const std::string path = command.Path();
@@ -242,9 +240,9 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   if (const std::string config = DescribeDockerConfig(env, variables); !config.empty())
     session.Say(config, Tone::kDim);
   if (owners_policy && !path.empty()) session.Say("host policy " + *owners_policy, Tone::kDim);
-  const bool asks_all = app.got_subcommand("status") || app.got_subcommand("leftovers") ||
-                        (app.got_subcommand("cluster") && command.name() == "ls") ||
-                        command.TakesPath();
+  const std::string& group = app.ParsedSubcommand()->get_name();
+  const bool asks_all = group == "status" || group == "leftovers" ||
+                        (group == "cluster" && command.name() == "ls") || command.TakesPath();
   DROVER_ASSIGN_OR_RETURN(const std::optional<ClusterFile> file,
                           path.empty() ? PrepareNamedCluster(session, command, asks_all)
                                        : PrepareProject(session, inspection));
@@ -258,7 +256,7 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
 
 }  // namespace
 
-void AddOptions(CLI::App& app, GlobalOptions& options) {
+void AddOptions(ArgParser& app, GlobalOptions& options) {
   app.add_flag("--local", options.local,
                "Single-host mode: use this host's own controller, and start it if needed");
   app.add_option("--user", options.user, "OpenSearch user, in single-host mode (default admin)")
@@ -266,12 +264,12 @@ void AddOptions(CLI::App& app, GlobalOptions& options) {
   app.add_option("--password-file", options.password_file,
                  "File with that user's password; - is standard input")
       ->type_name("FILE");
-  for (CLI::App* command :
+  for (ArgParser* command :
        {app.get_subcommand("upgrade"), app.get_subcommand("plan"), app.get_subcommand("restart"),
         app.get_subcommand("cluster")->get_subcommand("check")}) {
     command->get_option("name")->description(
         "Cluster name, or the path of a Compose project on this host, such as .");
-    CLI::Option* const cluster =
+    ArgOption* const cluster =
         command
             ->add_option("--cluster", options.cluster,
                          "With a path: the cluster or one of its services, if several run there")
@@ -284,7 +282,7 @@ void AddOptions(CLI::App& app, GlobalOptions& options) {
   }
 }
 
-std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, const CLI::App& app,
+std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, const ArgParser& app,
                                const std::vector<std::string>& arguments,
                                const std::function<Exit(Session&)>& run) {
   const Invocation command(app);
@@ -303,7 +301,7 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
     if (!status.ok()) return plain.Fail(status);
   }
   std::set<std::string> commands;
-  for (const CLI::App* one : app.get_subcommands([](const CLI::App*) { return true; })) {
+  for (const ArgParser* one : app.Subcommands()) {
     commands.insert(one->get_name());
   }
   const LocalState state = StateOf(env);

@@ -2,22 +2,22 @@
 #ifndef DROVER_CONTROLLER_CLI_LOCAL_LOCAL_H_
 #define DROVER_CONTROLLER_CLI_LOCAL_LOCAL_H_
 
-#include <CLI/CLI.hpp>
 #include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "common/args/arg_parser.h"
 #include "controller/cli/session.h"
 
 namespace drover::cli::local {
 
 // To be called once `app` has its commands.
-void AddOptions(CLI::App& app, GlobalOptions& options);
+void AddOptions(ArgParser& app, GlobalOptions& options);
 
 // Runs `run` in single-host mode if the parsed command line has --local, or a path in place of a
 // cluster name. Returns nothing if it is for a fleet.
-std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, const CLI::App& app,
+std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, const ArgParser& app,
                                const std::vector<std::string>& arguments,
                                const std::function<Exit(Session&)>& run);
 

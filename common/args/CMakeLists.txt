@@ -1,0 +1,1 @@
+drover_room(drover_args SOURCES arg_parser.cc)
