@@ -19,7 +19,7 @@ drover_unity_group(drover_simulation standbys/database standbys/group standbys/m
 drover_unity_group(drover_simulation_test campaigns_test crash_points_test external_files_test found_test hooks_test late_stop_test
   promises_test standbys_test)
 drover_unity_group(common_base_test base/files_test base/selector_test base/status_test base/time_test base/time_zone_test
-  base/executor_test base/words_test)
+  base/executor_test base/log_test base/words_test)
 drover_unity_group(common_crypto_test crypto/certificate_test crypto/hash_test crypto/join_token_test crypto/key_test
   crypto/pinning_test)
 drover_unity_group(docker_test container_test engine_guard_test engine_json_test fake_engine_server image_reference_test

@@ -1,44 +1,32 @@
 #include "common/base/log.h"
 
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstdio>
 
-#include <memory>
+#include "absl/time/time.h"
 
 namespace drover {
 namespace {
 
-spdlog::level::level_enum ToSpdlog(LogLevel level) {
-  switch (level) {
-    case LogLevel::kDebug:
-      return spdlog::level::debug;
-    case LogLevel::kInfo:
-      return spdlog::level::info;
-    case LogLevel::kWarning:
-      return spdlog::level::warn;
-    case LogLevel::kError:
-      return spdlog::level::err;
-  }
-  return spdlog::level::info;
-}
+// In the order of LogLevel.
+constexpr std::array<const char*, 4> kLevelNames = {"debug", "info", "warning", "error"};
 
-spdlog::logger& Logger() {
-  static const std::shared_ptr<spdlog::logger> logger = [] {
-    auto sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
-    auto made = std::make_shared<spdlog::logger>("drover", std::move(sink));
-    made->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l %v", spdlog::pattern_time_type::utc);
-    made->flush_on(spdlog::level::debug);
-    return made;
-  }();
-  return *logger;
-}
+std::atomic<LogLevel> lowest_level = LogLevel::kInfo;
 
 }  // namespace
 
-void SetLogLevel(LogLevel level) { Logger().set_level(ToSpdlog(level)); }
+void SetLogLevel(LogLevel level) { lowest_level = level; }
 
 void Log(LogLevel level, const std::string& room, const std::string& text) {
-  Logger().log(ToSpdlog(level), "{}: {}", room, text);
+  if (level < lowest_level) return;
+  const absl::Time now = absl::FromChrono(std::chrono::system_clock::now());
+  const std::string line = absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ ", now, absl::UTCTimeZone()) +
+                           kLevelNames.at(static_cast<size_t>(level)) + " " + room + ": " + text +
+                           "\n";
+  // One call, which locks the stream, so that the lines of two threads do not mix.
+  std::fwrite(line.data(), 1, line.size(), stderr);
 }
 
 }  // namespace drover

@@ -1,8 +1,9 @@
 #include "common/base/time_zone.h"
 
+#include <re2/re2.h>
+
 #include <cstdlib>
 #include <filesystem>
-#include <regex>
 #include <sstream>
 
 #include "absl/time/civil_time.h"
@@ -21,8 +22,8 @@ std::string Database() {
 
 // Abseil would open any path.
 bool IsName(const std::string& text) {
-  static const std::regex form("[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*");
-  return text.size() <= 64 && std::regex_match(text, form);
+  static const RE2 form("[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*");
+  return text.size() <= 64 && RE2::FullMatch(text, form);
 }
 
 }  // namespace

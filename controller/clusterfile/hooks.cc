@@ -1,6 +1,7 @@
 #include "controller/clusterfile/hooks.h"
 
-#include <regex>
+#include <re2/re2.h>
+
 #include <set>
 #include <string>
 #include <vector>
@@ -8,7 +9,7 @@
 namespace drover::clusterfile {
 
 rollout::HooksSpec ReadHooks(const YAML::Node& node, Problems& problems) {
-  static const std::regex kName("[a-z0-9][a-z0-9_-]{0,62}");
+  static const RE2 kName("[a-z0-9][a-z0-9_-]{0,62}");
   const std::string expected = "the name of a hook in the hosts' agent.yaml, such as lb";
   rollout::HooksSpec hooks;
   std::set<std::string> seen;
@@ -20,7 +21,7 @@ rollout::HooksSpec ReadHooks(const YAML::Node& node, Problems& problems) {
             const std::string name = ReadText(item, what, expected, problems);
             if (name.empty()) continue;
             // It is not quoted: a command in its place may have a secret in it.
-            if (name.size() > 100 || !std::regex_match(name, kName)) {
+            if (name.size() > 100 || !RE2::FullMatch(name, kName)) {
               problems.Add(item.Mark(), what + " has an invalid name; expected " + expected);
             } else if (!seen.insert(name).second) {
               problems.Add(item.Mark(), "hooks names " + name + " twice; list each hook once");

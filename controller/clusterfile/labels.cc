@@ -1,9 +1,10 @@
 #include "controller/clusterfile/labels.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <regex>
 
 #include "common/base/selector.h"
 #include "controller/clusterfile/keys.h"
@@ -44,8 +45,8 @@ std::string TakenFor(const std::string& text) {
   if (std::find(kBooleans.begin(), kBooleans.end(), small) != kBooleans.end()) {
     return "the boolean";
   }
-  static const std::regex number(R"(0x[0-9a-f]+|0o[0-7]+|[0-9][0-9_]*(\.[0-9]*)?(e[-+]?[0-9]+)?)");
-  return std::regex_match(small, number) ? "the number" : "";
+  static const RE2 number(R"(0x[0-9a-f]+|0o[0-7]+|[0-9][0-9_]*(\.[0-9]*)?(e[-+]?[0-9]+)?)");
+  return RE2::FullMatch(small, number) ? "the number" : "";
 }
 
 std::map<std::string, std::string> ReadLabels(const YAML::Node& node, Problems& problems) {

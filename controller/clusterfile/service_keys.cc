@@ -1,6 +1,6 @@
 #include "controller/clusterfile/service_keys.h"
 
-#include <regex>
+#include <re2/re2.h>
 
 namespace drover::clusterfile {
 namespace {
@@ -14,9 +14,9 @@ std::string UrlProblem(const std::string& url) {
     return "health.url: a URL must not contain a user or password; use auth: {username: …, "
            "password_file: …}";
   }
-  static const std::regex form(
+  static const RE2 form(
       R"(https?://(\{host\}|\{address\}|[A-Za-z0-9][A-Za-z0-9._-]*|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[!-~]*)?)");
-  if (url.size() <= kLongest && std::regex_match(url, form)) return "";
+  if (url.size() <= kLongest && RE2::FullMatch(url, form)) return "";
   return "health.url is \"" + url.substr(0, kLongest) +
          "\"; expected an address such as http://{host}:4900/list";
 }

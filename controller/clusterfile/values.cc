@@ -1,8 +1,9 @@
 #include "controller/clusterfile/values.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <cctype>
-#include <regex>
 
 namespace drover::clusterfile {
 namespace {
@@ -12,8 +13,8 @@ constexpr size_t kLongestUrl = 300;
 }  // namespace
 
 std::string NameProblem(const std::string& name) {
-  static const std::regex form("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
-  if (std::regex_match(name, form)) return "";
+  static const RE2 form("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
+  if (RE2::FullMatch(name, form)) return "";
   return "expected letters, digits, \"-\", \"_\" and \".\", at most 64, a letter or digit first";
 }
 
@@ -24,18 +25,20 @@ std::string EndpointProblem(const std::string& url) {
   if (url.find('@') != std::string::npos) {
     return "a URL must not contain a user or password; use auth: {username: …, password_file: …}";
   }
-  static const std::regex form(
-      "(https?)://([A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?|\\[[0-9A-Fa-f:.]+\\])(:([0-9]{1,5}))?"
-      "((/([A-Za-z0-9._~-]|%[0-9A-F]{2})+)*)/?",
-      std::regex::icase);
-  std::smatch parts;
-  if (!std::regex_match(url, parts, form)) return expected;
-  const std::string path = parts[6].str() + "/";
+  // In UTF-8, (?i) would also take the Kelvin sign for a k.
+  static const RE2 form(
+      "(?i)https?://(?:[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?|\\[[0-9a-f:.]+\\])(?::([0-9]{1,5}))?"
+      "((?:/(?:[a-z0-9._~-]|%[0-9a-f]{2})+)*)/?",
+      RE2::Latin1);
+  std::string port_text;
+  std::string path;
+  if (!RE2::FullMatch(url, form, &port_text, &path)) return expected;
+  path += "/";
   if (path.find("/./") != std::string::npos || path.find("/../") != std::string::npos) {
     return "expected a path without . or ..";
   }
-  if (!parts[5].matched) return "";
-  const int port = std::stoi(parts[5].str());
+  if (port_text.empty()) return "";
+  const int port = std::stoi(port_text);
   return port >= 1 && port <= 65535 ? "" : "expected a port from 1 to 65535";
 }
 

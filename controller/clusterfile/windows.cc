@@ -1,8 +1,9 @@
 #include "controller/clusterfile/windows.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <optional>
-#include <regex>
 
 #include "common/base/time_zone.h"
 #include "controller/clusterfile/keys.h"
@@ -41,11 +42,11 @@ std::vector<int> ReadDays(const YAML::Node& node, const std::string& what, Probl
 int ReadClock(const YAML::Node& node, const std::string& what, int last, Problems& problems) {
   const std::string expected = "a time such as \"22:00\"";
   const std::string text = ReadText(node, what, expected, problems);
-  static const std::regex form("([0-9]{1,2}):([0-5][0-9])");
-  std::smatch parts;
-  if (std::regex_match(text, parts, form)) {
-    const int minutes = std::stoi(parts[1].str()) * 60 + std::stoi(parts[2].str());
-    if (minutes <= last) return minutes;
+  static const RE2 form("([0-9]{1,2}):([0-5][0-9])");
+  int hour = 0;
+  int minute = 0;
+  if (RE2::FullMatch(text, form, &hour, &minute) && hour * 60 + minute <= last) {
+    return hour * 60 + minute;
   }
   if (!text.empty()) problems.Add(node.Mark(), what + " is \"" + text + "\"; expected " + expected);
   return kNoTime;

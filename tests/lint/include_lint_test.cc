@@ -125,7 +125,6 @@ struct Library {
 };
 
 const std::vector<Library> kLibraries = {
-    {"spdlog/", {"common/base/log.cc"}},
     {"nlohmann/",
      {"agent/docker/", "agent/compose/", "agent/volumes/", "agent/session/", "agent/local/",
       "controller/opensearch/", "controller/cli/", "web/bridge/", "web/notify/"}},
@@ -221,8 +220,7 @@ std::vector<std::string> Walls(const SourceFile& file) {
       findings.push_back(at + "the engine is pure");
     }
     if (room == nullptr || IsStandard(include.path) || IsSystem(include.path)) continue;
-    if (include.path.starts_with(room->folder + "/") || include.path.starts_with("spdlog/"))
-      continue;
+    if (include.path.starts_with(room->folder + "/") || include.path == "re2/re2.h") continue;
     if (!StartsWithAny(include.path, room->may_know)) {
       findings.push_back(at + room->folder + " must not know it");
     }
@@ -305,9 +303,9 @@ TEST(IncludeLintTest, BreachesAreFound) {
               Contains(HasSubstr("must not know")));
   EXPECT_THAT(walls("controller/cli/x.cc", "drover/store/v1/plan.pb.h"),
               Contains(HasSubstr("only some rooms")));
-  EXPECT_THAT(walls("common/base/files.cc", "spdlog/spdlog.h"),
+  EXPECT_THAT(walls("controller/cli/app.cc", "CLI/CLI.hpp"),
               Contains(HasSubstr("only some rooms")));
-  EXPECT_THAT(walls("common/base/log.cc", "spdlog/spdlog.h"), IsEmpty());
+  EXPECT_THAT(walls("common/args/arg_parser.cc", "CLI/CLI.hpp"), IsEmpty());
   EXPECT_THAT(walls("agent/main.cc", "controller/rollout/planning/plan.h"),
               Contains(HasSubstr("only some rooms")));
   EXPECT_THAT(walls("controller/main.cc", "curl/curl.h"), Contains(HasSubstr("only some rooms")));

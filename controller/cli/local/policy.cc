@@ -1,8 +1,8 @@
 #include "controller/cli/local/policy.h"
 
-#include <yaml-cpp/yaml.h>
+#include <re2/re2.h>
 
-#include <regex>
+#include <yaml-cpp/yaml.h>
 
 #include "common/base/files.h"
 #include "common/yaml/yaml_file.h"
@@ -14,7 +14,7 @@ void Grants::AddImage(const std::string& reference) {
   const size_t tag = name.find(':', name.rfind('/') + 1);
   if (tag != std::string::npos) name.erase(tag);
   // One malformed entry would make the agent refuse everything.
-  if (std::regex_match(name, std::regex("[A-Za-z0-9][A-Za-z0-9._:/-]{0,254}"))) images.insert(name);
+  if (RE2::FullMatch(name, "[A-Za-z0-9][A-Za-z0-9._:/-]{0,254}")) images.insert(name);
 }
 
 std::optional<std::string> OwnersPolicy(const Environment& env) {
