@@ -147,6 +147,10 @@ ArgOption* ArgParser::add_option(string_view name, std::vector<string>& values, 
   return Wrap(app_->add_option(string(name), values, string(help)));
 }
 
+ArgOption* ArgParser::add_option(string_view name, std::optional<string>& value, string_view help) {
+  return Wrap(app_->add_option(string(name), value, string(help)));
+}
+
 ArgOption* ArgParser::add_option(string_view name, int& value, string_view help) {
   return Wrap(app_->add_option(string(name), value, string(help)));
 }

@@ -89,6 +89,8 @@ class ArgParser {
   ArgOption* add_option(std::string_view name, std::string& value, std::string_view help = "");
   ArgOption* add_option(std::string_view name, std::vector<std::string>& values,
                         std::string_view help);
+  ArgOption* add_option(std::string_view name, std::optional<std::string>& value,
+                        std::string_view help);
   ArgOption* add_option(std::string_view name, int& value, std::string_view help);
   ArgOption* add_option(std::string_view name, uint32_t& value, std::string_view help);
   ArgOption* add_option(std::string_view name, uint64_t& value, std::string_view help);
