@@ -44,9 +44,13 @@ drover_room(drover_api
     restores.cc
     rollout_service.cc
     rollout_watch.cc
+    rpcs.cc
+    service.cc
     sign_ins.cc
     snapshot_removal.cc
     snapshot_service.cc
     snapshots.cc
+    stream.cc
+    unary.cc
   DEPENDS drover_attention drover_jobs drover_driver drover_convert drover_opensearch drover_campaign drover_rollout drover_rpc drover_crypto drover_control_proto
           drover_base)

@@ -52,11 +52,8 @@ void AccessService::Record(const std::string& kind, const std::string& text, con
   parts_.coordinator->Append(record);
 }
 
-grpc::ServerUnaryReactor* AccessService::CreateOperator(grpc::CallbackServerContext* context,
-                                                        const pb::CreateOperatorRequest* request,
-                                                        pb::CreateOperatorResponse* response) {
+Handler AccessService::CreateOperator() {
   return Unary<pb::CreateOperatorRequest, pb::CreateOperatorResponse>(
-      desk_, context, request, response, "AccessService/CreateOperator",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const std::optional<Role> role = Wanted(question.role());
         if (!role) {
@@ -82,22 +79,16 @@ grpc::ServerUnaryReactor* AccessService::CreateOperator(grpc::CallbackServerCont
       });
 }
 
-grpc::ServerUnaryReactor* AccessService::ListOperators(grpc::CallbackServerContext* context,
-                                                       const pb::ListOperatorsRequest* request,
-                                                       pb::ListOperatorsResponse* response) {
+Handler AccessService::ListOperators() {
   return Unary<pb::ListOperatorsRequest, pb::ListOperatorsResponse>(
-      desk_, context, request, response, "AccessService/ListOperators",
       [this](const Caller&, const auto&, auto* answer) {
         for (const auto& known : operators_.List()) Show(known, answer->add_operators());
         return grpc::Status(grpc::Status::OK);
       });
 }
 
-grpc::ServerUnaryReactor* AccessService::RevokeOperator(grpc::CallbackServerContext* context,
-                                                        const pb::RevokeOperatorRequest* request,
-                                                        pb::RevokeOperatorResponse* response) {
+Handler AccessService::RevokeOperator() {
   return Unary<pb::RevokeOperatorRequest, pb::RevokeOperatorResponse>(
-      desk_, context, request, response, "AccessService/RevokeOperator",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto revoked = operators_.Revoke(question.name());
         if (!revoked.ok()) return rpc::ToGrpc(revoked.status());
@@ -109,11 +100,8 @@ grpc::ServerUnaryReactor* AccessService::RevokeOperator(grpc::CallbackServerCont
       });
 }
 
-grpc::ServerUnaryReactor* AccessService::RenewOperator(grpc::CallbackServerContext* context,
-                                                       const pb::RenewOperatorRequest* request,
-                                                       pb::RenewOperatorResponse* response) {
+Handler AccessService::RenewOperator() {
   return Unary<pb::RenewOperatorRequest, pb::RenewOperatorResponse>(
-      desk_, context, request, response, "AccessService/RenewOperator",
       [this](const Caller& caller, const auto& question, auto* answer) {
         if (!caller.certificate) {
           return rpc::ToGrpc(FailedPrecondition(
@@ -128,11 +116,8 @@ grpc::ServerUnaryReactor* AccessService::RenewOperator(grpc::CallbackServerConte
       });
 }
 
-grpc::ServerUnaryReactor* AccessService::GetCaller(grpc::CallbackServerContext* context,
-                                                   const pb::GetCallerRequest* request,
-                                                   pb::GetCallerResponse* response) {
+Handler AccessService::GetCaller() {
   return Unary<pb::GetCallerRequest, pb::GetCallerResponse>(
-      desk_, context, request, response, "AccessService/GetCaller",
       [this](const Caller& caller, const auto&, auto* answer) {
         answer->set_name(caller.Person());
         answer->set_role(Shown(caller.role));
@@ -145,11 +130,8 @@ grpc::ServerUnaryReactor* AccessService::GetCaller(grpc::CallbackServerContext* 
       });
 }
 
-grpc::ServerUnaryReactor* AccessService::CreateSignIn(grpc::CallbackServerContext* context,
-                                                      const pb::CreateSignInRequest* request,
-                                                      pb::CreateSignInResponse* response) {
+Handler AccessService::CreateSignIn() {
   return Unary<pb::CreateSignInRequest, pb::CreateSignInResponse>(
-      desk_, context, request, response, "AccessService/CreateSignIn",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const std::string name = question.name().empty() ? caller.Person() : question.name();
         const auto made = sign_ins_.Create(name, Wanted(question.role()), caller);
@@ -164,11 +146,8 @@ grpc::ServerUnaryReactor* AccessService::CreateSignIn(grpc::CallbackServerContex
       });
 }
 
-grpc::ServerUnaryReactor* AccessService::RedeemSignIn(grpc::CallbackServerContext* context,
-                                                      const pb::RedeemSignInRequest* request,
-                                                      pb::RedeemSignInResponse* response) {
+Handler AccessService::RedeemSignIn() {
   return Unary<pb::RedeemSignInRequest, pb::RedeemSignInResponse>(
-      desk_, context, request, response, "AccessService/RedeemSignIn",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto who = sign_ins_.Redeem(question.code(), caller);
         if (!who.ok()) return rpc::ToGrpc(who.status());
@@ -179,11 +158,8 @@ grpc::ServerUnaryReactor* AccessService::RedeemSignIn(grpc::CallbackServerContex
       });
 }
 
-grpc::ServerUnaryReactor* AccessService::AnnouncePage(grpc::CallbackServerContext* context,
-                                                      const pb::AnnouncePageRequest* request,
-                                                      pb::AnnouncePageResponse* response) {
+Handler AccessService::AnnouncePage() {
   return Unary<pb::AnnouncePageRequest, pb::AnnouncePageResponse>(
-      desk_, context, request, response, "AccessService/AnnouncePage",
       [this](const Caller& caller, const auto& question, auto* answer) {
         // A renewed certificate counts once it is in use: the reply with it may have been lost.
         if (caller.certificate) {

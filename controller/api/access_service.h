@@ -4,45 +4,29 @@
 #include <string>
 
 #include "controller/api/convert/convert.h"
-#include "controller/api/desk.h"
+#include "controller/api/service.h"
 #include "controller/api/sign_ins.h"
 #include "controller/fleet/operator_admin.h"
 #include "controller/jobs/parts.h"
-#include "drover/control/v1/access.grpc.pb.h"
+#include "drover/control/v1/access.pb.h"
 
 namespace drover::api {
 
-class AccessService final : public pb::AccessService::CallbackService {
+class AccessService final : public Service {
  public:
   // All outlive the service.
   AccessService(Desk& desk, const jobs::Parts& parts, fleet::OperatorAdmin& operators,
                 SignIns& sign_ins)
       : desk_(desk), parts_(parts), operators_(operators), sign_ins_(sign_ins) {}
 
-  grpc::ServerUnaryReactor* CreateOperator(grpc::CallbackServerContext* context,
-                                           const pb::CreateOperatorRequest* request,
-                                           pb::CreateOperatorResponse* response) override;
-  grpc::ServerUnaryReactor* ListOperators(grpc::CallbackServerContext* context,
-                                          const pb::ListOperatorsRequest* request,
-                                          pb::ListOperatorsResponse* response) override;
-  grpc::ServerUnaryReactor* RevokeOperator(grpc::CallbackServerContext* context,
-                                           const pb::RevokeOperatorRequest* request,
-                                           pb::RevokeOperatorResponse* response) override;
-  grpc::ServerUnaryReactor* RenewOperator(grpc::CallbackServerContext* context,
-                                          const pb::RenewOperatorRequest* request,
-                                          pb::RenewOperatorResponse* response) override;
-  grpc::ServerUnaryReactor* GetCaller(grpc::CallbackServerContext* context,
-                                      const pb::GetCallerRequest* request,
-                                      pb::GetCallerResponse* response) override;
-  grpc::ServerUnaryReactor* CreateSignIn(grpc::CallbackServerContext* context,
-                                         const pb::CreateSignInRequest* request,
-                                         pb::CreateSignInResponse* response) override;
-  grpc::ServerUnaryReactor* RedeemSignIn(grpc::CallbackServerContext* context,
-                                         const pb::RedeemSignInRequest* request,
-                                         pb::RedeemSignInResponse* response) override;
-  grpc::ServerUnaryReactor* AnnouncePage(grpc::CallbackServerContext* context,
-                                         const pb::AnnouncePageRequest* request,
-                                         pb::AnnouncePageResponse* response) override;
+  Handler CreateOperator();
+  Handler ListOperators();
+  Handler RevokeOperator();
+  Handler RenewOperator();
+  Handler GetCaller();
+  Handler CreateSignIn();
+  Handler RedeemSignIn();
+  Handler AnnouncePage();
 
  private:
   // A line of the fleet's history: who did what.

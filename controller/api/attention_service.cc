@@ -71,21 +71,15 @@ void AttachAttention(const pb::GetAttentionResponse& list, pb::ListClustersRespo
   }
 }
 
-grpc::ServerUnaryReactor* AttentionService::GetAttention(grpc::CallbackServerContext* context,
-                                                         const pb::GetAttentionRequest* request,
-                                                         pb::GetAttentionResponse* response) {
+Handler AttentionService::GetAttention() {
   return Unary<pb::GetAttentionRequest, pb::GetAttentionResponse>(
-      desk_, context, request, response, "AttentionService/GetAttention",
       [this](const Caller&, const auto& question, auto* answer) {
         return rpc::ToGrpc(AttentionPage(monitor_, question, answer));
       });
 }
 
-grpc::ServerUnaryReactor* AttentionService::DismissAttention(
-    grpc::CallbackServerContext* context, const pb::DismissAttentionRequest* request,
-    pb::DismissAttentionResponse* response) {
+Handler AttentionService::DismissAttention() {
   return Unary<pb::DismissAttentionRequest, pb::DismissAttentionResponse>(
-      desk_, context, request, response, "AttentionService/DismissAttention",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto item = monitor_.Dismiss(question.subject());
         if (!item.ok()) return rpc::ToGrpc(item.status());
@@ -99,11 +93,8 @@ grpc::ServerUnaryReactor* AttentionService::DismissAttention(
       });
 }
 
-grpc::ServerUnaryReactor* AttentionService::ReportNotifier(grpc::CallbackServerContext* context,
-                                                           const pb::ReportNotifierRequest* request,
-                                                           pb::ReportNotifierResponse* response) {
+Handler AttentionService::ReportNotifier() {
   return Unary<pb::ReportNotifierRequest, pb::ReportNotifierResponse>(
-      desk_, context, request, response, "AttentionService/ReportNotifier",
       [this](const Caller& caller, const auto& question, auto*) {
         const Status valid = CheckNotifierReport(caller, question);
         return rpc::ToGrpc(valid.ok() ? monitor_.Report(caller.name, question) : valid);

@@ -6,6 +6,7 @@
 #include "common/crypto/crypto.h"
 #include "common/crypto/renewal.h"
 #include "common/rpc/channel.h"
+#include "controller/api/rpcs.h"
 
 namespace drover::api {
 namespace {
@@ -53,86 +54,11 @@ std::string Name(Role role) {
 }
 
 const std::map<std::string, Role>& RequiredRoles() {
-  // A cluster file names files of this machine (passwords) and where they are sent: admin. A
-  // container's log may hold anything: not for viewers. Verifying a repository writes to it.
-  static const std::map<std::string, Role> roles{
-      {"FleetService/GetController", Role::kViewer},
-      {"FleetService/HandOver", Role::kAdmin},
-      {"FleetService/ListHosts", Role::kViewer},
-      {"FleetService/StreamHosts", Role::kViewer},
-      {"FleetService/GetHost", Role::kViewer},
-      {"FleetService/WatchHosts", Role::kViewer},
-      {"FleetService/CreateJoinToken", Role::kAdmin},
-      {"FleetService/ListJoinTokens", Role::kAdmin},
-      {"FleetService/RevokeJoinToken", Role::kAdmin},
-      {"FleetService/RevokeHost", Role::kAdmin},
-      {"FleetService/CordonHost", Role::kOperator},
-      {"FleetService/UncordonHost", Role::kOperator},
-      {"FleetService/DrainHost", Role::kOperator},
-      {"FleetService/UndrainHost", Role::kOperator},
-      {"FleetService/TailLog", Role::kOperator},
-      {"FleetService/ListLeftovers", Role::kViewer},
-      // As of snapshots: it may be the last way back.
-      {"FleetService/RemoveLeftover", Role::kAdmin},
-      {"FleetService/StreamClusters", Role::kOperator},
-      {"ClusterService/DiscoverClusters", Role::kOperator},
-      {"ClusterService/ApplyCluster", Role::kAdmin},
-      {"ClusterService/RemoveCluster", Role::kAdmin},
-      {"ClusterService/GetCluster", Role::kViewer},
-      {"ClusterService/ListClusters", Role::kViewer},
-      {"ClusterService/CheckCluster", Role::kOperator},
-      {"ClusterService/CheckClusters", Role::kOperator},
-      {"ClusterService/ListChecks", Role::kViewer},
-      {"CampaignService/StartCampaign", Role::kOperator},
-      {"CampaignService/GetCampaign", Role::kViewer},
-      {"CampaignService/ListCampaigns", Role::kViewer},
-      {"CampaignService/WatchCampaign", Role::kViewer},
-      {"CampaignService/AskCampaign", Role::kOperator},
-      {"RolloutService/CreatePlan", Role::kOperator},
-      {"RolloutService/GetPlan", Role::kViewer},
-      {"RolloutService/StartRollout", Role::kOperator},
-      {"RolloutService/GetRollout", Role::kViewer},
-      {"RolloutService/ListRollouts", Role::kViewer},
-      {"RolloutService/WatchRollout", Role::kViewer},
-      {"RolloutService/PauseRollout", Role::kOperator},
-      {"RolloutService/ResumeRollout", Role::kOperator},
-      {"RolloutService/AbortRollout", Role::kOperator},
-      {"RolloutService/ApproveRollout", Role::kOperator},
-      {"RolloutService/DenyRollout", Role::kOperator},
-      {"RolloutService/CloseRollout", Role::kAdmin},
-      {"RolloutService/WaiveUndo", Role::kAdmin},
-      {"RolloutService/RollBackRollout", Role::kAdmin},
-      {"RolloutService/WaiveCheck", Role::kAdmin},
-      {"IndexService/ListIndexes", Role::kViewer},
-      // Old indexes are deleted.
-      {"IndexService/ReindexIndexes", Role::kAdmin},
-      {"SnapshotService/CreateSnapshot", Role::kOperator},
-      {"SnapshotService/GetSnapshot", Role::kViewer},
-      {"SnapshotService/ListSnapshots", Role::kViewer},
-      {"SnapshotService/PrepareRepository", Role::kViewer},
-      {"SnapshotService/VerifyRepository", Role::kOperator},
-      {"SnapshotService/ListExpiredSnapshots", Role::kViewer},
-      {"SnapshotService/DeleteSnapshots", Role::kAdmin},
-      {"SnapshotService/PlanRestore", Role::kOperator},
-      {"SnapshotService/RestoreSnapshot", Role::kAdmin},
-      {"SnapshotService/ProveSnapshot", Role::kOperator},
-      {"RehearsalService/Rehearse", Role::kOperator},
-      // Whoever has an operator's certificate has its role.
-      {"AccessService/CreateOperator", Role::kAdmin},
-      {"AccessService/ListOperators", Role::kViewer},
-      {"AccessService/RevokeOperator", Role::kAdmin},
-      {"AccessService/GetCaller", Role::kViewer},
-      {"AccessService/CreateSignIn", Role::kViewer},
-      {"AccessService/RedeemSignIn", Role::kViewer},
-      {"AccessService/AnnouncePage", Role::kViewer},
-      {"AccessService/RenewOperator", Role::kViewer},
-      {"AttentionService/GetAttention", Role::kViewer},
-      {"AttentionService/DismissAttention", Role::kOperator},
-      {"AttentionService/ReportNotifier", Role::kViewer},
-      {"MetricsService/GetMetrics", Role::kViewer},
-      {"EventService/ListEvents", Role::kViewer},
-      {"EventService/WatchEvents", Role::kViewer},
-  };
+  static const std::map<std::string, Role> roles = [] {
+    std::map<std::string, Role> all;
+    for (const Rpc& rpc : Rpcs()) all.emplace(rpc.name, rpc.role);
+    return all;
+  }();
   return roles;
 }
 

@@ -28,7 +28,7 @@ struct Caller {
   const std::string& Person() const { return person.empty() ? name : person; }
 };
 
-// RPC → the least role, the one place where it is written. Keys are "RolloutService/StartRollout".
+// RPC → the least role, from Rpcs(). Keys are "RolloutService/StartRollout".
 const std::map<std::string, Role>& RequiredRoles();
 
 // The operator that a certificate's URI SAN names: spiffe://<fleet>/{viewer,operator,admin}/<name>.

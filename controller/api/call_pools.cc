@@ -1,9 +1,9 @@
 #include "controller/api/call_pools.h"
 
-#include <algorithm>
-#include <array>
-#include <string_view>
+#include <map>
 #include <utility>
+
+#include "controller/api/rpcs.h"
 
 namespace drover::api {
 namespace {
@@ -15,39 +15,14 @@ constexpr size_t kThreadsPerCluster = 8;
 // Per pool. Further calls are refused.
 constexpr size_t kMaxQueuedCalls = 10'000;
 
-// These lists hold prefixes of RPC names. All other calls are local.
-constexpr auto kCommandCalls = std::to_array<std::string_view>({
-    "CampaignService/AskCampaign",
-    "FleetService/UndrainHost",
-    "RolloutService/AbortRollout",
-    "RolloutService/CloseRollout",
-    "RolloutService/WaiveUndo",
-    "RolloutService/PauseRollout",
-});
-// They wait a few seconds at most, for health checks that all callers share.
-constexpr auto kStatusCalls = std::to_array<std::string_view>({
-    "AttentionService/GetAttention",
-    "ClusterService/ListClusters",
-});
-constexpr auto kRemoteCalls = std::to_array<std::string_view>({
-    "CampaignService/StartCampaign",
-    "ClusterService/CheckCluster",
-    "ClusterService/DiscoverClusters",
-    "ClusterService/GetCluster",
-    "FleetService/DrainHost",
-    "FleetService/GetHost",
-    "FleetService/HandOver",
-    "FleetService/ListLeftovers",
-    "FleetService/RemoveLeftover",
-    "FleetService/StreamClusters",
-    "FleetService/TailLog",
-    "IndexService/",
-    "RehearsalService/",
-    "RolloutService/CreatePlan",
-    "RolloutService/RollBackRollout",
-    "RolloutService/StartRollout",
-    "SnapshotService/",
-});
+Pool PoolOf(const std::string& name) {
+  static const std::map<std::string, Pool> pools = [] {
+    std::map<std::string, Pool> all;
+    for (const Rpc& rpc : Rpcs()) all.emplace(rpc.name, rpc.pool);
+    return all;
+  }();
+  return pools.at(name);
+}
 
 }  // namespace
 
@@ -58,16 +33,27 @@ CallPools::CallPools()
       remote_(kBlockingThreads, kMaxQueuedCalls, kThreadsPerCluster) {}
 
 bool CallPools::Post(const std::string& rpc, Executor::Task task, const std::string& cluster) {
-  const auto matches = [&rpc](std::string_view prefix) { return rpc.starts_with(prefix); };
-  if (std::ranges::any_of(kCommandCalls, matches)) return commands_.Post(std::move(task));
-  if (std::ranges::any_of(kStatusCalls, matches)) return status_.Post(std::move(task));
-  if (std::ranges::none_of(kRemoteCalls, matches)) return local_.Post(std::move(task));
+  const Pool pool = PoolOf(rpc);
+  if (pool == Pool::kCommand) return commands_.Post(std::move(task));
+  if (pool == Pool::kStatus) return status_.Post(std::move(task));
+  if (pool == Pool::kLocal) return local_.Post(std::move(task));
   if (cluster.empty()) return remote_.Post(std::move(task));
   return remote_.PostKeyed(cluster, std::move(task));
 }
 
 void CallPools::Shutdown() {
   for (Executor* pool : {&commands_, &local_, &status_, &remote_}) pool->Shutdown();
+}
+
+std::string RequestedCluster(const google::protobuf::Message& request) {
+  for (const char* name : {"cluster", "name"}) {
+    const auto* const field = request.GetDescriptor()->FindFieldByName(name);
+    if (field != nullptr && !field->is_repeated() &&
+        field->cpp_type() == google::protobuf::FieldDescriptor::CPPTYPE_STRING) {
+      return request.GetReflection()->GetString(request, field);
+    }
+  }
+  return "";
 }
 
 }  // namespace drover::api

@@ -2,11 +2,20 @@
 #ifndef DROVER_CONTROLLER_API_CALL_POOLS_H_
 #define DROVER_CONTROLLER_API_CALL_POOLS_H_
 
+#include <google/protobuf/message.h>
+
 #include <string>
 
 #include "common/base/executor.h"
 
 namespace drover::api {
+
+enum class Pool {
+  kCommand,  // pause, abort and the like, which must get through when all else is busy
+  kLocal,    // uses only memory and the database
+  kStatus,   // waits a few seconds at most, for health checks that all callers share
+  kRemote,   // waits on clusters or hosts
+};
 
 // Thread safe.
 class CallPools {
@@ -33,16 +42,7 @@ class CallPools {
 };
 
 // The cluster that a request names, or an empty string. ClusterService calls the field `name`.
-template <typename Request>
-std::string RequestedCluster(const Request& request) {
-  if constexpr (requires { std::string(request.cluster()); }) {
-    return request.cluster();
-  } else if constexpr (requires { request.name(); }) {
-    return request.name();
-  } else {
-    return "";
-  }
-}
+std::string RequestedCluster(const google::protobuf::Message& request);
 
 }  // namespace drover::api
 

@@ -91,11 +91,8 @@ void CampaignService::Show(const campaign::Campaign& campaign, pb::Campaign* out
     ToProto(parts_, campaign, cluster, out->add_clusters());
 }
 
-grpc::ServerUnaryReactor* CampaignService::StartCampaign(grpc::CallbackServerContext* context,
-                                                         const pb::StartCampaignRequest* request,
-                                                         pb::StartCampaignResponse* response) {
+Handler CampaignService::StartCampaign() {
   return Unary<pb::StartCampaignRequest, pb::StartCampaignResponse>(
-      desk_, context, request, response, "CampaignService/StartCampaign",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto observe = [&](const std::vector<jobs::ClusterToLookAt>& clusters) {
           return looks_.At(
@@ -119,11 +116,8 @@ grpc::ServerUnaryReactor* CampaignService::StartCampaign(grpc::CallbackServerCon
       });
 }
 
-grpc::ServerUnaryReactor* CampaignService::GetCampaign(grpc::CallbackServerContext* context,
-                                                       const pb::GetCampaignRequest* request,
-                                                       pb::GetCampaignResponse* response) {
+Handler CampaignService::GetCampaign() {
   return Unary<pb::GetCampaignRequest, pb::GetCampaignResponse>(
-      desk_, context, request, response, "CampaignService/GetCampaign",
       [this](const Caller&, const auto& question, auto* answer) {
         const auto id = jobs::CampaignId(parts_, question.id());
         if (!id.ok()) return rpc::ToGrpc(id.status());
@@ -134,11 +128,8 @@ grpc::ServerUnaryReactor* CampaignService::GetCampaign(grpc::CallbackServerConte
       });
 }
 
-grpc::ServerUnaryReactor* CampaignService::ListCampaigns(grpc::CallbackServerContext* context,
-                                                         const pb::ListCampaignsRequest* request,
-                                                         pb::ListCampaignsResponse* response) {
+Handler CampaignService::ListCampaigns() {
   return Unary<pb::ListCampaignsRequest, pb::ListCampaignsResponse>(
-      desk_, context, request, response, "CampaignService/ListCampaigns",
       [this](const Caller&, const auto& question, auto* answer) {
         const auto load = [this](const std::string& id, pb::Campaign* out) -> Status {
           DROVER_ASSIGN_OR_RETURN(const auto campaign, campaigns_.Get(id));
@@ -150,20 +141,15 @@ grpc::ServerUnaryReactor* CampaignService::ListCampaigns(grpc::CallbackServerCon
       });
 }
 
-grpc::ServerWriteReactor<pb::WatchCampaignResponse>* CampaignService::WatchCampaign(
-    grpc::CallbackServerContext* context, const pb::WatchCampaignRequest* request) {
+Handler CampaignService::WatchCampaign() {
   return Streaming<pb::WatchCampaignRequest, pb::WatchCampaignResponse>(
-      desk_, context, request, "CampaignService/WatchCampaign",
       [this](const Caller&, const pb::WatchCampaignRequest& question, const auto& stream) {
         return MakeCampaignWatch(parts_, campaigns_, question, stream);
       });
 }
 
-grpc::ServerUnaryReactor* CampaignService::AskCampaign(grpc::CallbackServerContext* context,
-                                                       const pb::AskCampaignRequest* request,
-                                                       pb::AskCampaignResponse* response) {
+Handler CampaignService::AskCampaign() {
   return Unary<pb::AskCampaignRequest, pb::AskCampaignResponse>(
-      desk_, context, request, response, "CampaignService/AskCampaign",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto asked = ReadAsked(caller, question);
         if (!asked.ok()) return rpc::ToGrpc(asked.status());

@@ -3,42 +3,31 @@
 
 #include <mutex>
 
-#include "controller/api/desk.h"
+#include "controller/api/service.h"
 #include "controller/driver/campaigns.h"
 #include "controller/jobs/cluster_looks.h"
 #include "controller/jobs/parts.h"
-#include "drover/control/v1/campaign.grpc.pb.h"
+#include "drover/control/v1/campaign.pb.h"
 
 namespace drover::api {
 
 namespace pb = drover::control::v1;
 
-class CampaignService final : public pb::CampaignService::CallbackService {
+class CampaignService final : public Service {
  public:
   // All must outlive the service.
-  CampaignService(Desk& desk, const jobs::Parts& parts, driver::Campaigns& campaigns,
-                  jobs::ClusterLooks& looks)
-      : desk_(desk), parts_(parts), campaigns_(campaigns), looks_(looks) {}
+  CampaignService(const jobs::Parts& parts, driver::Campaigns& campaigns, jobs::ClusterLooks& looks)
+      : parts_(parts), campaigns_(campaigns), looks_(looks) {}
 
-  grpc::ServerUnaryReactor* StartCampaign(grpc::CallbackServerContext* context,
-                                          const pb::StartCampaignRequest* request,
-                                          pb::StartCampaignResponse* response) override;
-  grpc::ServerUnaryReactor* GetCampaign(grpc::CallbackServerContext* context,
-                                        const pb::GetCampaignRequest* request,
-                                        pb::GetCampaignResponse* response) override;
-  grpc::ServerUnaryReactor* ListCampaigns(grpc::CallbackServerContext* context,
-                                          const pb::ListCampaignsRequest* request,
-                                          pb::ListCampaignsResponse* response) override;
-  grpc::ServerWriteReactor<pb::WatchCampaignResponse>* WatchCampaign(
-      grpc::CallbackServerContext* context, const pb::WatchCampaignRequest* request) override;
-  grpc::ServerUnaryReactor* AskCampaign(grpc::CallbackServerContext* context,
-                                        const pb::AskCampaignRequest* request,
-                                        pb::AskCampaignResponse* response) override;
+  Handler StartCampaign();
+  Handler GetCampaign();
+  Handler ListCampaigns();
+  Handler WatchCampaign();
+  Handler AskCampaign();
 
  private:
   void Show(const campaign::Campaign& campaign, pb::Campaign* out) const;
 
-  Desk& desk_;
   const jobs::Parts& parts_;
   driver::Campaigns& campaigns_;
   jobs::ClusterLooks& looks_;

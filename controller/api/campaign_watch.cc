@@ -70,7 +70,7 @@ class CampaignWatch final : public jobs::Source<pb::WatchCampaignResponse> {
 
 StatusOr<std::unique_ptr<jobs::Source<pb::WatchCampaignResponse>>> MakeCampaignWatch(
     const jobs::Parts& parts, driver::Campaigns& campaigns, const pb::WatchCampaignRequest& request,
-    const std::shared_ptr<Stream<pb::WatchCampaignResponse>>& stream) {
+    const std::shared_ptr<Stream>& stream) {
   DROVER_ASSIGN_OR_RETURN(const std::string id, jobs::CampaignId(parts, request.id()));
   const driver::SubscriptionId subscription =
       campaigns.Subscribe(id, [stream](const auto&, const auto&) { stream->Poke(); });

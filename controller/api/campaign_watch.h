@@ -13,10 +13,9 @@ namespace drover::api {
 
 // Messages of WatchCampaign: the newest state with the rows that changed, and all events.
 StatusOr<std::unique_ptr<jobs::Source<drover::control::v1::WatchCampaignResponse>>>
-MakeCampaignWatch(
-    const jobs::Parts& parts, driver::Campaigns& campaigns,
-    const drover::control::v1::WatchCampaignRequest& request,
-    const std::shared_ptr<Stream<drover::control::v1::WatchCampaignResponse>>& stream);
+MakeCampaignWatch(const jobs::Parts& parts, driver::Campaigns& campaigns,
+                  const drover::control::v1::WatchCampaignRequest& request,
+                  const std::shared_ptr<Stream>& stream);
 
 }  // namespace drover::api
 

@@ -71,12 +71,8 @@ rollout::PlanRequest PlanRequestOf(const pb::CheckClusterRequest& request, const
 
 }  // namespace
 
-ClusterService::ClusterService(Desk& desk, const jobs::Parts& parts, Millis look_timeout)
-    : desk_(desk),
-      parts_(parts),
-      looks_(parts),
-      look_timeout_(look_timeout),
-      discovery_(parts, kMaxSurveys) {}
+ClusterService::ClusterService(const jobs::Parts& parts, Millis look_timeout)
+    : parts_(parts), looks_(parts), look_timeout_(look_timeout), discovery_(parts, kMaxSurveys) {}
 
 void ClusterService::Shutdown() {
   looks_.Shutdown();
@@ -224,7 +220,7 @@ Status ClusterService::List(const pb::ListClustersRequest& request,
 
 StatusOr<std::unique_ptr<jobs::Source<pb::CheckClustersResponse>>> ClusterService::CheckSeveral(
     const Caller& caller, const pb::CheckClustersRequest& request,
-    const std::shared_ptr<Outlooks::Answers>& stream) {
+    const std::shared_ptr<Stream>& stream) {
   if (request.selector().empty() != request.all()) {
     return InvalidArgument("no clusters are selected: expected either a selector or `all`");
   }
@@ -242,81 +238,58 @@ StatusOr<std::unique_ptr<jobs::Source<pb::CheckClustersResponse>>> ClusterServic
   return outlooks_.Begin(clusters, wanted, stream);
 }
 
-grpc::ServerUnaryReactor* ClusterService::DiscoverClusters(
-    grpc::CallbackServerContext* context, const pb::DiscoverClustersRequest* request,
-    pb::DiscoverClustersResponse* response) {
+Handler ClusterService::DiscoverClusters() {
   return Unary<pb::DiscoverClustersRequest, pb::DiscoverClustersResponse>(
-      desk_, context, request, response, "ClusterService/DiscoverClusters",
       [this](const Caller&, const auto&, auto* answer) {
         discovery_.Run(answer);
         return grpc::Status(grpc::Status::OK);
       });
 }
 
-grpc::ServerUnaryReactor* ClusterService::ApplyCluster(grpc::CallbackServerContext* context,
-                                                       const pb::ApplyClusterRequest* request,
-                                                       pb::ApplyClusterResponse* response) {
+Handler ClusterService::ApplyCluster() {
   return Unary<pb::ApplyClusterRequest, pb::ApplyClusterResponse>(
-      desk_, context, request, response, "ClusterService/ApplyCluster",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return rpc::ToGrpc(Apply(caller, question, answer));
       });
 }
 
-grpc::ServerUnaryReactor* ClusterService::GetCluster(grpc::CallbackServerContext* context,
-                                                     const pb::GetClusterRequest* request,
-                                                     pb::GetClusterResponse* response) {
+Handler ClusterService::GetCluster() {
   return Unary<pb::GetClusterRequest, pb::GetClusterResponse>(
-      desk_, context, request, response, "ClusterService/GetCluster",
       [this](const Caller&, const auto& question, auto* answer) {
         return rpc::ToGrpc(Get(question.name(), answer->mutable_cluster()));
       });
 }
 
-grpc::ServerUnaryReactor* ClusterService::ListClusters(grpc::CallbackServerContext* context,
-                                                       const pb::ListClustersRequest* request,
-                                                       pb::ListClustersResponse* response) {
+Handler ClusterService::ListClusters() {
   return Unary<pb::ListClustersRequest, pb::ListClustersResponse>(
-      desk_, context, request, response, "ClusterService/ListClusters",
       [this](const Caller&, const auto& question, auto* answer) {
         return rpc::ToGrpc(List(question, answer));
       });
 }
 
-grpc::ServerUnaryReactor* ClusterService::RemoveCluster(grpc::CallbackServerContext* context,
-                                                        const pb::RemoveClusterRequest* request,
-                                                        pb::RemoveClusterResponse* response) {
+Handler ClusterService::RemoveCluster() {
   return Unary<pb::RemoveClusterRequest, pb::RemoveClusterResponse>(
-      desk_, context, request, response, "ClusterService/RemoveCluster",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return Remove(caller, question.name(), answer->mutable_cluster());
       });
 }
 
-grpc::ServerUnaryReactor* ClusterService::CheckCluster(grpc::CallbackServerContext* context,
-                                                       const pb::CheckClusterRequest* request,
-                                                       pb::CheckClusterResponse* response) {
+Handler ClusterService::CheckCluster() {
   return Unary<pb::CheckClusterRequest, pb::CheckClusterResponse>(
-      desk_, context, request, response, "ClusterService/CheckCluster",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return Check(caller, question, answer);
       });
 }
 
-grpc::ServerWriteReactor<pb::CheckClustersResponse>* ClusterService::CheckClusters(
-    grpc::CallbackServerContext* context, const pb::CheckClustersRequest* request) {
+Handler ClusterService::CheckClusters() {
   return Streaming<pb::CheckClustersRequest, pb::CheckClustersResponse>(
-      desk_, context, request, "ClusterService/CheckClusters",
       [this](const Caller& caller, const auto& question, const auto& stream) {
         return CheckSeveral(caller, question, stream);
       });
 }
 
-grpc::ServerUnaryReactor* ClusterService::ListChecks(grpc::CallbackServerContext* context,
-                                                     const pb::ListChecksRequest* request,
-                                                     pb::ListChecksResponse* response) {
+Handler ClusterService::ListChecks() {
   return Unary<pb::ListChecksRequest, pb::ListChecksResponse>(
-      desk_, context, request, response, "ClusterService/ListChecks",
       [](const Caller&, const auto&, auto* answer) {
         for (const auto& check : rollout::CheckDefinitions()) {
           pb::CheckDefinition* const to = answer->add_checks();

@@ -6,19 +6,19 @@
 #include <string>
 
 #include "controller/api/convert/convert.h"
-#include "controller/api/desk.h"
 #include "controller/api/outlooks.h"
+#include "controller/api/service.h"
 #include "controller/jobs/cluster_looks.h"
 #include "controller/jobs/discovery.h"
 #include "controller/jobs/parts.h"
-#include "drover/control/v1/cluster.grpc.pb.h"
+#include "drover/control/v1/cluster.pb.h"
 
 namespace drover::api {
 
-class ClusterService final : public pb::ClusterService::CallbackService {
+class ClusterService final : public Service {
  public:
   // `look_timeout` is how long a cluster may take to answer before it is listed without its state.
-  ClusterService(Desk& desk, const jobs::Parts& parts, Millis look_timeout = Millis(3'000));
+  explicit ClusterService(const jobs::Parts& parts, Millis look_timeout = Millis(3'000));
 
   void Shutdown();
   jobs::ClusterLooks& looks() { return looks_; }
@@ -27,29 +27,14 @@ class ClusterService final : public pb::ClusterService::CallbackService {
   // `annotate` completes each list of observed clusters. Set it before the first call.
   void AnnotateLists(const Annotator& annotate) { annotate_ = annotate; }
 
-  grpc::ServerUnaryReactor* DiscoverClusters(grpc::CallbackServerContext* context,
-                                             const pb::DiscoverClustersRequest* request,
-                                             pb::DiscoverClustersResponse* response) override;
-  grpc::ServerUnaryReactor* ApplyCluster(grpc::CallbackServerContext* context,
-                                         const pb::ApplyClusterRequest* request,
-                                         pb::ApplyClusterResponse* response) override;
-  grpc::ServerUnaryReactor* GetCluster(grpc::CallbackServerContext* context,
-                                       const pb::GetClusterRequest* request,
-                                       pb::GetClusterResponse* response) override;
-  grpc::ServerUnaryReactor* ListClusters(grpc::CallbackServerContext* context,
-                                         const pb::ListClustersRequest* request,
-                                         pb::ListClustersResponse* response) override;
-  grpc::ServerUnaryReactor* RemoveCluster(grpc::CallbackServerContext* context,
-                                          const pb::RemoveClusterRequest* request,
-                                          pb::RemoveClusterResponse* response) override;
-  grpc::ServerUnaryReactor* CheckCluster(grpc::CallbackServerContext* context,
-                                         const pb::CheckClusterRequest* request,
-                                         pb::CheckClusterResponse* response) override;
-  grpc::ServerWriteReactor<pb::CheckClustersResponse>* CheckClusters(
-      grpc::CallbackServerContext* context, const pb::CheckClustersRequest* request) override;
-  grpc::ServerUnaryReactor* ListChecks(grpc::CallbackServerContext* context,
-                                       const pb::ListChecksRequest* request,
-                                       pb::ListChecksResponse* response) override;
+  Handler DiscoverClusters();
+  Handler ApplyCluster();
+  Handler GetCluster();
+  Handler ListClusters();
+  Handler RemoveCluster();
+  Handler CheckCluster();
+  Handler CheckClusters();
+  Handler ListChecks();
 
  private:
   Status Apply(const Caller& caller, const pb::ApplyClusterRequest& request,
@@ -61,12 +46,11 @@ class ClusterService final : public pb::ClusterService::CallbackService {
   Status List(const pb::ListClustersRequest& request, pb::ListClustersResponse* response);
   StatusOr<std::unique_ptr<jobs::Source<pb::CheckClustersResponse>>> CheckSeveral(
       const Caller& caller, const pb::CheckClustersRequest& request,
-      const std::shared_ptr<Outlooks::Answers>& stream);
+      const std::shared_ptr<Stream>& stream);
   std::vector<std::string> OtherNames(const rollout::ClusterSpec& spec);
   // Id of the cluster's rollout that has not ended; empty where there is none.
   std::string ActiveRollout(const std::string& cluster);
 
-  Desk& desk_;
   const jobs::Parts& parts_;
   jobs::ClusterLooks looks_;
   Outlooks outlooks_{parts_, looks_};

@@ -36,7 +36,7 @@ struct ControlServer::Rooms {
              options.count),
         access(desk, parts, operators, sign_ins),
         monitor(parts, operators, options),
-        metrics(desk, [this, others = options.metrics]() -> StatusOr<std::string> {
+        metrics([this, others = options.metrics]() -> StatusOr<std::string> {
           DROVER_ASSIGN_OR_RETURN(const std::string text, monitor.Metrics());
           return (others ? others() : "") + text;
         }) {
@@ -47,8 +47,24 @@ struct ControlServer::Rooms {
       if (list.ok()) AttachAttention(*list, response);
       return list.status();
     });
-    if (options.campaigns != nullptr)
-      campaigns.emplace(desk, parts, *options.campaigns, clusters.looks());
+    Serve(fleet, "FleetService");
+    Serve(clusters, "ClusterService");
+    Serve(rollouts, "RolloutService");
+    Serve(snapshots, "SnapshotService");
+    Serve(events, "EventService");
+    Serve(indexes, "IndexService");
+    Serve(rehearsals, "RehearsalService");
+    Serve(access, "AccessService");
+    Serve(metrics, "MetricsService");
+    Serve(attention, "AttentionService");
+    if (options.campaigns != nullptr) {
+      Serve(campaigns.emplace(parts, *options.campaigns, clusters.looks()), "CampaignService");
+    }
+  }
+
+  void Serve(Service& service, const std::string& name) {
+    service.AddRpcs(desk, name);
+    services.push_back(&service);
   }
 
   const jobs::Parts parts;
@@ -56,17 +72,18 @@ struct ControlServer::Rooms {
   SignIns sign_ins{*parts.clock};
   AccessService access;
   AttentionMonitor monitor;
-  AttentionService attention{desk, parts, monitor};
-  FleetService fleet{desk, parts, sign_ins};
-  ClusterService clusters{desk, parts};
-  RolloutService rollouts{desk, parts};
+  AttentionService attention{parts, monitor};
+  FleetService fleet{parts, sign_ins};
+  ClusterService clusters{parts};
+  RolloutService rollouts{parts};
   jobs::ReindexCare care{desk.pools().remote(), parts};
   IndexService indexes{desk, parts, care};
   SnapshotService snapshots{desk, parts};
   RehearsalService rehearsals{desk, parts};
-  EventService events{desk, parts};
+  EventService events{parts};
   MetricsService metrics;
   std::optional<CampaignService> campaigns;
+  std::vector<grpc::Service*> services;
 };
 
 ControlServer::ControlServer(const jobs::Parts& parts, fleet::OperatorAdmin& operators,
@@ -75,14 +92,7 @@ ControlServer::ControlServer(const jobs::Parts& parts, fleet::OperatorAdmin& ope
 
 ControlServer::~ControlServer() { Shutdown(); }
 
-std::vector<grpc::Service*> ControlServer::Services() {
-  std::vector<grpc::Service*> services = {&rooms_->fleet,      &rooms_->clusters, &rooms_->rollouts,
-                                          &rooms_->snapshots,  &rooms_->events,   &rooms_->indexes,
-                                          &rooms_->rehearsals, &rooms_->access,   &rooms_->metrics};
-  services.push_back(&rooms_->attention);
-  if (rooms_->campaigns) services.push_back(&*rooms_->campaigns);
-  return services;
-}
+std::vector<grpc::Service*> ControlServer::Services() { return rooms_->services; }
 
 void ControlServer::PutReindexesRight() { rooms_->care.LookAtAll(); }
 

@@ -31,7 +31,7 @@ class EventSource final : public jobs::Source<pb::WatchEventsResponse> {
   EventSource(const jobs::Parts& parts, RolloutId rollout, uint64_t since)
       : parts_(parts), rollout_(std::move(rollout)), cursor_(since) {}
 
-  void Subscribe(const std::shared_ptr<Stream<pb::WatchEventsResponse>>& stream) {
+  void Subscribe(const std::shared_ptr<Stream>& stream) {
     subscription_ = parts_.coordinator->SubscribeRecords(
         [stream](const store::StoredRecord&) { stream->Poke(); });
   }
@@ -77,21 +77,16 @@ grpc::Status List(const jobs::Parts& parts, const pb::ListEventsRequest& request
 
 }  // namespace
 
-grpc::ServerUnaryReactor* EventService::ListEvents(grpc::CallbackServerContext* context,
-                                                   const pb::ListEventsRequest* request,
-                                                   pb::ListEventsResponse* response) {
+Handler EventService::ListEvents() {
   return Unary<pb::ListEventsRequest, pb::ListEventsResponse>(
-      desk_, context, request, response, "EventService/ListEvents",
       [this](const Caller&, const auto& question, auto* answer) {
         return List(parts_, question, answer);
       });
 }
 
-grpc::ServerWriteReactor<pb::WatchEventsResponse>* EventService::WatchEvents(
-    grpc::CallbackServerContext* context, const pb::WatchEventsRequest* request) {
+Handler EventService::WatchEvents() {
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::WatchEventsResponse>>>;
   return Streaming<pb::WatchEventsRequest, pb::WatchEventsResponse>(
-      desk_, context, request, "EventService/WatchEvents",
       [this](const Caller&, const pb::WatchEventsRequest& question, const auto& stream) -> Made {
         DROVER_ASSIGN_OR_RETURN(const RolloutId rollout, Resolve(parts_, question.rollout_id()));
         auto source = std::make_unique<EventSource>(parts_, rollout, question.since_sequence());

@@ -65,11 +65,8 @@ void FleetService::Record(const std::string& kind, const std::string& host, cons
   parts_.coordinator->Append(record);
 }
 
-grpc::ServerUnaryReactor* FleetService::GetController(grpc::CallbackServerContext* context,
-                                                      const pb::GetControllerRequest* request,
-                                                      pb::GetControllerResponse* response) {
+Handler FleetService::GetController() {
   return Unary<pb::GetControllerRequest, pb::GetControllerResponse>(
-      desk_, context, request, response, "FleetService/GetController",
       [this](const Caller&, const auto&, auto* answer) {
         answer->set_version(parts_.info.version);
         ToProto(parts_.info.started_at, answer->mutable_started_at());
@@ -84,11 +81,8 @@ grpc::ServerUnaryReactor* FleetService::GetController(grpc::CallbackServerContex
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::HandOver(grpc::CallbackServerContext* context,
-                                                 const pb::HandOverRequest* request,
-                                                 pb::HandOverResponse* response) {
+Handler FleetService::HandOver() {
   return Unary<pb::HandOverRequest, pb::HandOverResponse>(
-      desk_, context, request, response, "FleetService/HandOver",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const jobs::ControllerInfo& info = parts_.info;
         if (info.controllers == nullptr) {
@@ -108,11 +102,8 @@ grpc::ServerUnaryReactor* FleetService::HandOver(grpc::CallbackServerContext* co
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::ListHosts(grpc::CallbackServerContext* context,
-                                                  const pb::ListHostsRequest* request,
-                                                  pb::ListHostsResponse* response) {
+Handler FleetService::ListHosts() {
   return Unary<pb::ListHostsRequest, pb::ListHostsResponse>(
-      desk_, context, request, response, "FleetService/ListHosts",
       [this](const Caller&, const auto&, auto* answer) {
         const OpenDrains drains(parts_);
         for (const auto& host : parts_.fleet->ListHosts()) {
@@ -124,21 +115,16 @@ grpc::ServerUnaryReactor* FleetService::ListHosts(grpc::CallbackServerContext* c
       });
 }
 
-grpc::ServerWriteReactor<pb::StreamHostsResponse>* FleetService::StreamHosts(
-    grpc::CallbackServerContext* context, const pb::StreamHostsRequest* request) {
+Handler FleetService::StreamHosts() {
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::StreamHostsResponse>>>;
   return Streaming<pb::StreamHostsRequest, pb::StreamHostsResponse>(
-      desk_, context, request, "FleetService/StreamHosts",
       [this](const Caller&, const pb::StreamHostsRequest& question, const auto&) -> Made {
         return MakeHostList(*parts_.fleet, OpenDrains(parts_), question.brief());
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::GetHost(grpc::CallbackServerContext* context,
-                                                const pb::GetHostRequest* request,
-                                                pb::GetHostResponse* response) {
+Handler FleetService::GetHost() {
   return Unary<pb::GetHostRequest, pb::GetHostResponse>(
-      desk_, context, request, response, "FleetService/GetHost",
       [this](const Caller&, const auto& question, auto* answer) {
         auto host = parts_.fleet->GetHost(question.host());
         if (host.ok()) jobs::LookAfresh(*parts_.agents, kLookLimit, &host->view);
@@ -147,21 +133,16 @@ grpc::ServerUnaryReactor* FleetService::GetHost(grpc::CallbackServerContext* con
       });
 }
 
-grpc::ServerWriteReactor<pb::WatchHostsResponse>* FleetService::WatchHosts(
-    grpc::CallbackServerContext* context, const pb::WatchHostsRequest* request) {
+Handler FleetService::WatchHosts() {
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::WatchHostsResponse>>>;
   return Streaming<pb::WatchHostsRequest, pb::WatchHostsResponse>(
-      desk_, context, request, "FleetService/WatchHosts",
       [this](const Caller&, const auto&, const auto& stream) -> Made {
         return MakeHostWatch(parts_, stream);
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::CreateJoinToken(grpc::CallbackServerContext* context,
-                                                        const pb::CreateJoinTokenRequest* request,
-                                                        pb::CreateJoinTokenResponse* response) {
+Handler FleetService::CreateJoinToken() {
   return Unary<pb::CreateJoinTokenRequest, pb::CreateJoinTokenResponse>(
-      desk_, context, request, response, "FleetService/CreateJoinToken",
       [this](const Caller& caller, const auto& question, auto* answer) {
         if (question.has_ttl() && FromProto(question.ttl()) <= Millis(0)) {
           return rpc::ToGrpc(
@@ -185,11 +166,8 @@ grpc::ServerUnaryReactor* FleetService::CreateJoinToken(grpc::CallbackServerCont
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::ListJoinTokens(grpc::CallbackServerContext* context,
-                                                       const pb::ListJoinTokensRequest* request,
-                                                       pb::ListJoinTokensResponse* response) {
+Handler FleetService::ListJoinTokens() {
   return Unary<pb::ListJoinTokensRequest, pb::ListJoinTokensResponse>(
-      desk_, context, request, response, "FleetService/ListJoinTokens",
       [this](const Caller&, const auto& question, auto* answer) {
         const auto tokens = parts_.fleet->ListTokens();
         if (!tokens.ok()) return rpc::ToGrpc(tokens.status());
@@ -213,11 +191,8 @@ grpc::ServerUnaryReactor* FleetService::ListJoinTokens(grpc::CallbackServerConte
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::RevokeJoinToken(grpc::CallbackServerContext* context,
-                                                        const pb::RevokeJoinTokenRequest* request,
-                                                        pb::RevokeJoinTokenResponse* response) {
+Handler FleetService::RevokeJoinToken() {
   return Unary<pb::RevokeJoinTokenRequest, pb::RevokeJoinTokenResponse>(
-      desk_, context, request, response, "FleetService/RevokeJoinToken",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto token = parts_.fleet->RevokeToken(question.id());
         if (!token.ok()) return rpc::ToGrpc(token.status());
@@ -227,11 +202,8 @@ grpc::ServerUnaryReactor* FleetService::RevokeJoinToken(grpc::CallbackServerCont
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::RevokeHost(grpc::CallbackServerContext* context,
-                                                   const pb::RevokeHostRequest* request,
-                                                   pb::RevokeHostResponse* response) {
+Handler FleetService::RevokeHost() {
   return Unary<pb::RevokeHostRequest, pb::RevokeHostResponse>(
-      desk_, context, request, response, "FleetService/RevokeHost",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto host = parts_.fleet->RevokeHost(question.host());
         if (host.ok()) {
@@ -243,11 +215,8 @@ grpc::ServerUnaryReactor* FleetService::RevokeHost(grpc::CallbackServerContext* 
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::CordonHost(grpc::CallbackServerContext* context,
-                                                   const pb::CordonHostRequest* request,
-                                                   pb::CordonHostResponse* response) {
+Handler FleetService::CordonHost() {
   return Unary<pb::CordonHostRequest, pb::CordonHostResponse>(
-      desk_, context, request, response, "FleetService/CordonHost",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto host = parts_.fleet->CordonHost(question.host());
         if (host.ok()) {
@@ -258,11 +227,8 @@ grpc::ServerUnaryReactor* FleetService::CordonHost(grpc::CallbackServerContext* 
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::UncordonHost(grpc::CallbackServerContext* context,
-                                                     const pb::UncordonHostRequest* request,
-                                                     pb::UncordonHostResponse* response) {
+Handler FleetService::UncordonHost() {
   return Unary<pb::UncordonHostRequest, pb::UncordonHostResponse>(
-      desk_, context, request, response, "FleetService/UncordonHost",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto host = parts_.fleet->UncordonHost(question.host());
         if (host.ok()) {
@@ -273,61 +239,45 @@ grpc::ServerUnaryReactor* FleetService::UncordonHost(grpc::CallbackServerContext
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::DrainHost(grpc::CallbackServerContext* context,
-                                                  const pb::DrainHostRequest* request,
-                                                  pb::DrainHostResponse* response) {
+Handler FleetService::DrainHost() {
   return Unary<pb::DrainHostRequest, pb::DrainHostResponse>(
-      desk_, context, request, response, "FleetService/DrainHost",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return api::DrainHost(parts_, caller, question, answer);
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::UndrainHost(grpc::CallbackServerContext* context,
-                                                    const pb::UndrainHostRequest* request,
-                                                    pb::UndrainHostResponse* response) {
+Handler FleetService::UndrainHost() {
   return Unary<pb::UndrainHostRequest, pb::UndrainHostResponse>(
-      desk_, context, request, response, "FleetService/UndrainHost",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return rpc::ToGrpc(api::UndrainHost(parts_, caller, question, answer));
       });
 }
 
-grpc::ServerWriteReactor<pb::TailLogResponse>* FleetService::TailLog(
-    grpc::CallbackServerContext* context, const pb::TailLogRequest* request) {
+Handler FleetService::TailLog() {
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::TailLogResponse>>>;
   return Streaming<pb::TailLogRequest, pb::TailLogResponse>(
-      desk_, context, request, "FleetService/TailLog",
       [this](const Caller&, const pb::TailLogRequest& question, const auto& stream) -> Made {
         return MakeLogTail(*parts_.fleet, *parts_.agents, question, stream);
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::ListLeftovers(grpc::CallbackServerContext* context,
-                                                      const pb::ListLeftoversRequest* request,
-                                                      pb::ListLeftoversResponse* response) {
+Handler FleetService::ListLeftovers() {
   return Unary<pb::ListLeftoversRequest, pb::ListLeftoversResponse>(
-      desk_, context, request, response, "FleetService/ListLeftovers",
       [this](const Caller&, const auto& question, auto* answer) {
         return rpc::ToGrpc(jobs::ListLeftovers(parts_, question.cluster(), answer));
       });
 }
 
-grpc::ServerUnaryReactor* FleetService::RemoveLeftover(grpc::CallbackServerContext* context,
-                                                       const pb::RemoveLeftoverRequest* request,
-                                                       pb::RemoveLeftoverResponse* response) {
+Handler FleetService::RemoveLeftover() {
   return Unary<pb::RemoveLeftoverRequest, pb::RemoveLeftoverResponse>(
-      desk_, context, request, response, "FleetService/RemoveLeftover",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return jobs::RemoveLeftover(parts_, caller.name, Name(caller.role), question, answer);
       });
 }
 
-grpc::ServerWriteReactor<pb::StreamClustersResponse>* FleetService::StreamClusters(
-    grpc::CallbackServerContext* context, const pb::StreamClustersRequest* request) {
+Handler FleetService::StreamClusters() {
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::StreamClustersResponse>>>;
   return Streaming<pb::StreamClustersRequest, pb::StreamClustersResponse>(
-      desk_, context, request, "FleetService/StreamClusters",
       [this](const Caller& caller, const auto& asked, const auto&) -> Made {
         // Like a cluster file, a login makes the controller read a file and send it.
         if (asked.has_login())

@@ -67,7 +67,7 @@ class HostWatch final : public jobs::Source<pb::WatchHostsResponse> {
 }  // namespace
 
 std::unique_ptr<jobs::Source<pb::WatchHostsResponse>> MakeHostWatch(
-    const jobs::Parts& parts, const std::shared_ptr<Stream<pb::WatchHostsResponse>>& stream) {
+    const jobs::Parts& parts, const std::shared_ptr<Stream>& stream) {
   fleet::FleetAdmin& fleet = *parts.fleet;
   auto changed = std::make_shared<Changed>();
   const int64_t subscription = fleet.Subscribe([changed, stream](const fleet::HostStatus& host) {

@@ -12,7 +12,7 @@ namespace drover::api {
 // First every host, then each that changes, without an end. Of a host that changes faster than it
 // is read only the newest state is sent. `parts` must outlive the source.
 std::unique_ptr<jobs::Source<pb::WatchHostsResponse>> MakeHostWatch(
-    const jobs::Parts& parts, const std::shared_ptr<Stream<pb::WatchHostsResponse>>& stream);
+    const jobs::Parts& parts, const std::shared_ptr<Stream>& stream);
 
 }  // namespace drover::api
 

@@ -53,22 +53,16 @@ Status List(const jobs::Parts& parts, const pb::ListIndexesRequest& request,
 
 }  // namespace
 
-grpc::ServerUnaryReactor* IndexService::ListIndexes(grpc::CallbackServerContext* context,
-                                                    const pb::ListIndexesRequest* request,
-                                                    pb::ListIndexesResponse* response) {
+Handler IndexService::ListIndexes() {
   return Unary<pb::ListIndexesRequest, pb::ListIndexesResponse>(
-      desk_, context, request, response, "IndexService/ListIndexes",
       [this](const Caller&, const auto& question, auto* answer) {
         return rpc::ToGrpc(List(parts_, question, answer));
       });
 }
 
-grpc::ServerWriteReactor<pb::ReindexIndexesResponse>* IndexService::ReindexIndexes(
-    grpc::CallbackServerContext* context, const pb::ReindexIndexesRequest* request) {
-  using Response = pb::ReindexIndexesResponse;
-  using Made = StatusOr<std::unique_ptr<jobs::Source<Response>>>;
-  return Streaming<pb::ReindexIndexesRequest, Response>(
-      desk_, context, request, "IndexService/ReindexIndexes",
+Handler IndexService::ReindexIndexes() {
+  using Made = StatusOr<std::unique_ptr<jobs::Source<pb::ReindexIndexesResponse>>>;
+  return Streaming<pb::ReindexIndexesRequest, pb::ReindexIndexesResponse>(
       [this](const Caller& caller, const auto& question, const auto& stream) -> Made {
         const std::vector<std::string> indexes(question.indexes().begin(),
                                                question.indexes().end());

@@ -2,25 +2,22 @@
 #define DROVER_CONTROLLER_API_INDEX_SERVICE_H_
 
 #include "controller/api/convert/convert.h"
-#include "controller/api/desk.h"
+#include "controller/api/service.h"
 #include "controller/jobs/parts.h"
 #include "controller/jobs/reindex_care.h"
-#include "drover/control/v1/index.grpc.pb.h"
+#include "drover/control/v1/index.pb.h"
 
 namespace drover::api {
 
-class IndexService final : public pb::IndexService::CallbackService {
+class IndexService final : public Service {
  public:
   // `poll` is how often a copy that runs is looked at.
   IndexService(Desk& desk, const jobs::Parts& parts, jobs::ReindexCare& care,
                Millis poll = Millis(1'000))
       : desk_(desk), parts_(parts), care_(care), poll_(poll) {}
 
-  grpc::ServerUnaryReactor* ListIndexes(grpc::CallbackServerContext* context,
-                                        const pb::ListIndexesRequest* request,
-                                        pb::ListIndexesResponse* response) override;
-  grpc::ServerWriteReactor<pb::ReindexIndexesResponse>* ReindexIndexes(
-      grpc::CallbackServerContext* context, const pb::ReindexIndexesRequest* request) override;
+  Handler ListIndexes();
+  Handler ReindexIndexes();
 
  private:
   Desk& desk_;

@@ -124,7 +124,7 @@ StatusOr<std::string> FindHost(fleet::FleetAdmin& fleet, const pb::TailLogReques
 
 StatusOr<std::unique_ptr<jobs::Source<pb::TailLogResponse>>> MakeLogTail(
     fleet::FleetAdmin& fleet, fleet::Agents& agents, const pb::TailLogRequest& request,
-    const std::shared_ptr<Stream<pb::TailLogResponse>>& stream) {
+    const std::shared_ptr<Stream>& stream) {
   DROVER_ASSIGN_OR_RETURN(const std::string host, FindHost(fleet, request));
   const int lines = request.lines() == 0
                         ? kLinesDefault

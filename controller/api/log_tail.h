@@ -16,7 +16,7 @@ namespace drover::api {
 // `fleet` and `agents` must outlive the source.
 StatusOr<std::unique_ptr<jobs::Source<pb::TailLogResponse>>> MakeLogTail(
     fleet::FleetAdmin& fleet, fleet::Agents& agents, const pb::TailLogRequest& request,
-    const std::shared_ptr<Stream<pb::TailLogResponse>>& stream);
+    const std::shared_ptr<Stream>& stream);
 
 }  // namespace drover::api
 

@@ -6,11 +6,8 @@ namespace drover::api {
 
 namespace pb = drover::control::v1;
 
-grpc::ServerUnaryReactor* MetricsService::GetMetrics(grpc::CallbackServerContext* context,
-                                                     const pb::GetMetricsRequest* request,
-                                                     pb::GetMetricsResponse* response) {
+Handler MetricsService::GetMetrics() {
   return Unary<pb::GetMetricsRequest, pb::GetMetricsResponse>(
-      desk_, context, request, response, "MetricsService/GetMetrics",
       [this](const Caller&, const auto&, auto* answer) {
         StatusOr<std::string> text = text_();
         if (text.ok()) answer->set_text(std::move(*text));

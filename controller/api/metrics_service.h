@@ -5,23 +5,18 @@
 #include <string>
 #include <utility>
 
-#include "controller/api/desk.h"
-#include "drover/control/v1/metrics.grpc.pb.h"
+#include "controller/api/service.h"
+#include "drover/control/v1/metrics.pb.h"
 
 namespace drover::api {
 
-class MetricsService final : public drover::control::v1::MetricsService::CallbackService {
+class MetricsService final : public Service {
  public:
-  // `desk` outlives the service.
-  MetricsService(Desk& desk, std::function<StatusOr<std::string>()> text)
-      : desk_(desk), text_(std::move(text)) {}
+  explicit MetricsService(std::function<StatusOr<std::string>()> text) : text_(std::move(text)) {}
 
-  grpc::ServerUnaryReactor* GetMetrics(grpc::CallbackServerContext* context,
-                                       const drover::control::v1::GetMetricsRequest* request,
-                                       drover::control::v1::GetMetricsResponse* response) override;
+  Handler GetMetrics();
 
  private:
-  Desk& desk_;
   const std::function<StatusOr<std::string>()> text_;
 };
 

@@ -19,7 +19,7 @@ constexpr size_t kMaxWaiting = 10'000;
 // One call: what is known and not sent yet.
 class Outlooks::Run {
  public:
-  Run(size_t clusters, rollout::PlanRequest wanted, std::shared_ptr<Answers> stream)
+  Run(size_t clusters, rollout::PlanRequest wanted, std::shared_ptr<Stream> stream)
       : clusters_(clusters), wanted_(std::move(wanted)), stream_(std::move(stream)) {}
 
   const rollout::PlanRequest& wanted() const { return wanted_; }
@@ -58,7 +58,7 @@ class Outlooks::Run {
  private:
   const size_t clusters_;
   const rollout::PlanRequest wanted_;
-  const std::shared_ptr<Answers> stream_;
+  const std::shared_ptr<Stream> stream_;
   std::atomic<bool> left_{false};
   std::mutex mutex_;
   std::vector<pb::ClusterOutlook> fresh_;
@@ -100,7 +100,7 @@ void Outlooks::LookAt(const std::shared_ptr<Run>& run, const jobs::KnownCluster&
 
 std::unique_ptr<jobs::Source<pb::CheckClustersResponse>> Outlooks::Begin(
     const std::vector<jobs::KnownCluster>& clusters, const rollout::PlanRequest& wanted,
-    const std::shared_ptr<Answers>& stream) {
+    const std::shared_ptr<Stream>& stream) {
   class Reader final : public jobs::Source<pb::CheckClustersResponse> {
    public:
     explicit Reader(std::shared_ptr<Run> run) : run_(std::move(run)) {}

@@ -19,8 +19,6 @@ namespace pb = drover::control::v1;
 // Thread safe.
 class Outlooks {
  public:
-  using Answers = Stream<pb::CheckClustersResponse>;
-
   // Both must outlive this object; `looks` is shut down first.
   Outlooks(const jobs::Parts& parts, jobs::ClusterLooks& looks);
 
@@ -28,7 +26,7 @@ class Outlooks {
   // Once nobody reads any more, no further look begins.
   std::unique_ptr<jobs::Source<pb::CheckClustersResponse>> Begin(
       const std::vector<jobs::KnownCluster>& clusters, const rollout::PlanRequest& wanted,
-      const std::shared_ptr<Answers>& stream);
+      const std::shared_ptr<Stream>& stream);
 
   void Shutdown();
 

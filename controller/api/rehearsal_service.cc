@@ -120,9 +120,9 @@ StatusOr<rollout::RehearsalPlan> RehearsalService::Plan(const std::string& id,
   return allowed;
 }
 
-RehearsalService::Made RehearsalService::Begin(
-    const Caller& caller, const pb::RehearseRequest& request,
-    const std::shared_ptr<Stream<pb::RehearseResponse>>& stream) {
+RehearsalService::Made RehearsalService::Begin(const Caller& caller,
+                                               const pb::RehearseRequest& request,
+                                               const std::shared_ptr<Stream>& stream) {
   auto hold = parts_.coordinator->LockCluster(request.cluster(), "a rehearsal");
   if (!hold.ok()) {
     stream->Stop(jobs::ClusterBusy(hold.status()));
@@ -159,10 +159,8 @@ RehearsalService::Made RehearsalService::Begin(
       std::move(*hold), limits_, later);
 }
 
-grpc::ServerWriteReactor<pb::RehearseResponse>* RehearsalService::Rehearse(
-    grpc::CallbackServerContext* context, const pb::RehearseRequest* request) {
+Handler RehearsalService::Rehearse() {
   return Streaming<pb::RehearseRequest, pb::RehearseResponse>(
-      desk_, context, request, "RehearsalService/Rehearse",
       [this](const Caller& caller, const auto& question, const auto& stream) -> Made {
         return Begin(caller, question, stream);
       });

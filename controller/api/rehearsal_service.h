@@ -3,23 +3,22 @@
 
 #include <optional>
 
-#include "controller/api/desk.h"
+#include "controller/api/service.h"
 #include "controller/api/stream.h"
 #include "controller/jobs/parts.h"
 #include "controller/jobs/rehearsal_run.h"
-#include "drover/control/v1/rehearsal.grpc.pb.h"
+#include "drover/control/v1/rehearsal.pb.h"
 
 namespace drover::api {
 
 namespace pb = drover::control::v1;
 
-class RehearsalService final : public pb::RehearsalService::CallbackService {
+class RehearsalService final : public Service {
  public:
   RehearsalService(Desk& desk, const jobs::Parts& parts, const jobs::RehearsalLimits& limits = {})
       : desk_(desk), parts_(parts), limits_(limits) {}
 
-  grpc::ServerWriteReactor<pb::RehearseResponse>* Rehearse(
-      grpc::CallbackServerContext* context, const pb::RehearseRequest* request) override;
+  Handler Rehearse();
 
  private:
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::RehearseResponse>>>;
@@ -29,7 +28,7 @@ class RehearsalService final : public pb::RehearsalService::CallbackService {
   StatusOr<rollout::RehearsalPlan> Plan(const std::string& id, const pb::RehearseRequest& request,
                                         std::optional<grpc::Status>* refusal);
   Made Begin(const Caller& caller, const pb::RehearseRequest& request,
-             const std::shared_ptr<Stream<pb::RehearseResponse>>& stream);
+             const std::shared_ptr<Stream>& stream);
 
   Desk& desk_;
   const jobs::Parts& parts_;

@@ -95,9 +95,11 @@ StatusOr<jobs::RestoreRun::Order> MakeOrder(const pb::ProveSnapshotRequest& requ
 }
 
 template <typename Request, typename Response>
-StatusOr<std::unique_ptr<jobs::Source<Response>>> BeginAny(
-    Desk& desk, const jobs::Parts& parts, const Caller& caller, const Request& request, Millis poll,
-    const std::string& work, const std::shared_ptr<Stream<Response>>& stream) {
+StatusOr<std::unique_ptr<jobs::Source<Response>>> BeginAny(Desk& desk, const jobs::Parts& parts,
+                                                           const Caller& caller,
+                                                           const Request& request, Millis poll,
+                                                           const std::string& work,
+                                                           const std::shared_ptr<Stream>& stream) {
   const std::string label = work == "proof" ? "a test restore" : "a restore";
   auto hold = parts.coordinator->LockCluster(request.cluster(), label);
   if (!hold.ok()) {
@@ -154,16 +156,14 @@ grpc::Status Preview(const jobs::Parts& parts, const pb::PlanRestoreRequest& req
 
 StatusOr<std::unique_ptr<jobs::Source<pb::RestoreSnapshotResponse>>> BeginRun(
     Desk& desk, const jobs::Parts& parts, const Caller& caller,
-    const pb::RestoreSnapshotRequest& request, Millis poll,
-    const std::shared_ptr<Stream<pb::RestoreSnapshotResponse>>& stream) {
+    const pb::RestoreSnapshotRequest& request, Millis poll, const std::shared_ptr<Stream>& stream) {
   return BeginAny<pb::RestoreSnapshotRequest, pb::RestoreSnapshotResponse>(
       desk, parts, caller, request, poll, "restore", stream);
 }
 
 StatusOr<std::unique_ptr<jobs::Source<pb::ProveSnapshotResponse>>> BeginRun(
     Desk& desk, const jobs::Parts& parts, const Caller& caller,
-    const pb::ProveSnapshotRequest& request, Millis poll,
-    const std::shared_ptr<Stream<pb::ProveSnapshotResponse>>& stream) {
+    const pb::ProveSnapshotRequest& request, Millis poll, const std::shared_ptr<Stream>& stream) {
   return BeginAny<pb::ProveSnapshotRequest, pb::ProveSnapshotResponse>(desk, parts, caller, request,
                                                                        poll, "proof", stream);
 }

@@ -21,12 +21,10 @@ grpc::Status Preview(const jobs::Parts& parts, const pb::PlanRestoreRequest& req
 // Blocks while it looks at the cluster.
 StatusOr<std::unique_ptr<jobs::Source<pb::RestoreSnapshotResponse>>> BeginRun(
     Desk& desk, const jobs::Parts& parts, const Caller& caller,
-    const pb::RestoreSnapshotRequest& request, Millis poll,
-    const std::shared_ptr<Stream<pb::RestoreSnapshotResponse>>& stream);
+    const pb::RestoreSnapshotRequest& request, Millis poll, const std::shared_ptr<Stream>& stream);
 StatusOr<std::unique_ptr<jobs::Source<pb::ProveSnapshotResponse>>> BeginRun(
     Desk& desk, const jobs::Parts& parts, const Caller& caller,
-    const pb::ProveSnapshotRequest& request, Millis poll,
-    const std::shared_ptr<Stream<pb::ProveSnapshotResponse>>& stream);
+    const pb::ProveSnapshotRequest& request, Millis poll, const std::shared_ptr<Stream>& stream);
 
 }  // namespace drover::api
 

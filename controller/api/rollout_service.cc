@@ -120,11 +120,8 @@ grpc::Status NotYet(const std::string& what) { return {grpc::StatusCode::UNIMPLE
 
 }  // namespace
 
-grpc::ServerUnaryReactor* RolloutService::CreatePlan(grpc::CallbackServerContext* context,
-                                                     const pb::CreatePlanRequest* request,
-                                                     pb::CreatePlanResponse* response) {
+Handler RolloutService::CreatePlan() {
   return Unary<pb::CreatePlanRequest, pb::CreatePlanResponse>(
-      desk_, context, request, response, "RolloutService/CreatePlan",
       [this](const Caller& caller, const auto& question, auto* answer) {
         if (question.cluster().empty()) {
           return rpc::ToGrpc(InvalidArgument("the cluster's name is missing"));
@@ -138,11 +135,8 @@ grpc::ServerUnaryReactor* RolloutService::CreatePlan(grpc::CallbackServerContext
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::GetPlan(grpc::CallbackServerContext* context,
-                                                  const pb::GetPlanRequest* request,
-                                                  pb::GetPlanResponse* response) {
+Handler RolloutService::GetPlan() {
   return Unary<pb::GetPlanRequest, pb::GetPlanResponse>(
-      desk_, context, request, response, "RolloutService/GetPlan",
       [this](const Caller&, const auto& question, auto* answer) {
         const auto plan = parts_.coordinator->GetPlan(question.id());
         if (!plan.ok()) return rpc::ToGrpc(plan.status());
@@ -153,11 +147,8 @@ grpc::ServerUnaryReactor* RolloutService::GetPlan(grpc::CallbackServerContext* c
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::StartRollout(grpc::CallbackServerContext* context,
-                                                       const pb::StartRolloutRequest* request,
-                                                       pb::StartRolloutResponse* response) {
+Handler RolloutService::StartRollout() {
   return Unary<pb::StartRolloutRequest, pb::StartRolloutResponse>(
-      desk_, context, request, response, "RolloutService/StartRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
         driver::Refusal refusal;
         const auto rollout = parts_.coordinator->Start(question.plan_id(), caller.name, &refusal);
@@ -166,11 +157,8 @@ grpc::ServerUnaryReactor* RolloutService::StartRollout(grpc::CallbackServerConte
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::GetRollout(grpc::CallbackServerContext* context,
-                                                     const pb::GetRolloutRequest* request,
-                                                     pb::GetRolloutResponse* response) {
+Handler RolloutService::GetRollout() {
   return Unary<pb::GetRolloutRequest, pb::GetRolloutResponse>(
-      desk_, context, request, response, "RolloutService/GetRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto rollout = parts_.coordinator->Get(question.id());
         if (!rollout.ok()) return rpc::ToGrpc(rollout.status());
@@ -180,40 +168,29 @@ grpc::ServerUnaryReactor* RolloutService::GetRollout(grpc::CallbackServerContext
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::ListRollouts(grpc::CallbackServerContext* context,
-                                                       const pb::ListRolloutsRequest* request,
-                                                       pb::ListRolloutsResponse* response) {
+Handler RolloutService::ListRollouts() {
   return Unary<pb::ListRolloutsRequest, pb::ListRolloutsResponse>(
-      desk_, context, request, response, "RolloutService/ListRollouts",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return rpc::ToGrpc(ListRolloutPage(parts_, caller, question, answer));
       });
 }
 
-grpc::ServerWriteReactor<pb::WatchRolloutResponse>* RolloutService::WatchRollout(
-    grpc::CallbackServerContext* context, const pb::WatchRolloutRequest* request) {
+Handler RolloutService::WatchRollout() {
   return Streaming<pb::WatchRolloutRequest, pb::WatchRolloutResponse>(
-      desk_, context, request, "RolloutService/WatchRollout",
       [this](const Caller& caller, const pb::WatchRolloutRequest& question, const auto& stream) {
         return MakeRolloutWatch(parts_, caller, question.id(), question.since_sequence(), stream);
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::PauseRollout(grpc::CallbackServerContext* context,
-                                                       const pb::PauseRolloutRequest* request,
-                                                       pb::PauseRolloutResponse* response) {
+Handler RolloutService::PauseRollout() {
   return Unary<pb::PauseRolloutRequest, pb::PauseRolloutResponse>(
-      desk_, context, request, response, "RolloutService/PauseRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return Ask(parts_, caller, rollout::Request::kPause, "", question, answer);
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::ResumeRollout(grpc::CallbackServerContext* context,
-                                                        const pb::ResumeRolloutRequest* request,
-                                                        pb::ResumeRolloutResponse* response) {
+Handler RolloutService::ResumeRollout() {
   return Unary<pb::ResumeRolloutRequest, pb::ResumeRolloutResponse>(
-      desk_, context, request, response, "RolloutService/ResumeRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const Status may = CheckResume(parts_, caller, question);
         if (!may.ok()) return rpc::ToGrpc(may);
@@ -223,31 +200,22 @@ grpc::ServerUnaryReactor* RolloutService::ResumeRollout(grpc::CallbackServerCont
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::AbortRollout(grpc::CallbackServerContext* context,
-                                                       const pb::AbortRolloutRequest* request,
-                                                       pb::AbortRolloutResponse* response) {
+Handler RolloutService::AbortRollout() {
   return Unary<pb::AbortRolloutRequest, pb::AbortRolloutResponse>(
-      desk_, context, request, response, "RolloutService/AbortRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return Ask(parts_, caller, rollout::Request::kAbort, question.reason(), question, answer);
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::CloseRollout(grpc::CallbackServerContext* context,
-                                                       const pb::CloseRolloutRequest* request,
-                                                       pb::CloseRolloutResponse* response) {
+Handler RolloutService::CloseRollout() {
   return Unary<pb::CloseRolloutRequest, pb::CloseRolloutResponse>(
-      desk_, context, request, response, "RolloutService/CloseRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return Ask(parts_, caller, rollout::Request::kClose, question.reason(), question, answer);
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::WaiveUndo(grpc::CallbackServerContext* context,
-                                                    const pb::WaiveUndoRequest* request,
-                                                    pb::WaiveUndoResponse* response) {
+Handler RolloutService::WaiveUndo() {
   return Unary<pb::WaiveUndoRequest, pb::WaiveUndoResponse>(
-      desk_, context, request, response, "RolloutService/WaiveUndo",
       [this](const Caller& caller, const auto& question, auto* answer) {
         if (question.reason().empty())
           return rpc::ToGrpc(InvalidArgument("waiving an undo needs a reason: --reason TEXT"));
@@ -257,11 +225,8 @@ grpc::ServerUnaryReactor* RolloutService::WaiveUndo(grpc::CallbackServerContext*
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::ApproveRollout(grpc::CallbackServerContext* context,
-                                                         const pb::ApproveRolloutRequest* request,
-                                                         pb::ApproveRolloutResponse* response) {
+Handler RolloutService::ApproveRollout() {
   return Unary<pb::ApproveRolloutRequest, pb::ApproveRolloutResponse>(
-      desk_, context, request, response, "RolloutService/ApproveRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
         Status may = CheckApprover(question.by());
         if (may.ok()) may = CheckWindow(parts_, question.id());
@@ -271,11 +236,8 @@ grpc::ServerUnaryReactor* RolloutService::ApproveRollout(grpc::CallbackServerCon
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::DenyRollout(grpc::CallbackServerContext* context,
-                                                      const pb::DenyRolloutRequest* request,
-                                                      pb::DenyRolloutResponse* response) {
+Handler RolloutService::DenyRollout() {
   return Unary<pb::DenyRolloutRequest, pb::DenyRolloutResponse>(
-      desk_, context, request, response, "RolloutService/DenyRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
         if (const Status valid = CheckApprover(question.by()); !valid.ok())
           return rpc::ToGrpc(valid);
@@ -285,11 +247,8 @@ grpc::ServerUnaryReactor* RolloutService::DenyRollout(grpc::CallbackServerContex
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::RollBackRollout(grpc::CallbackServerContext* context,
-                                                          const pb::RollBackRolloutRequest* request,
-                                                          pb::RollBackRolloutResponse* response) {
+Handler RolloutService::RollBackRollout() {
   return Unary<pb::RollBackRolloutRequest, pb::RollBackRolloutResponse>(
-      desk_, context, request, response, "RolloutService/RollBackRollout",
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto undone = parts_.coordinator->Get(question.id());
         if (!undone.ok()) return rpc::ToGrpc(undone.status());
@@ -313,11 +272,8 @@ grpc::ServerUnaryReactor* RolloutService::RollBackRollout(grpc::CallbackServerCo
       });
 }
 
-grpc::ServerUnaryReactor* RolloutService::WaiveCheck(grpc::CallbackServerContext* context,
-                                                     const pb::WaiveCheckRequest* request,
-                                                     pb::WaiveCheckResponse* response) {
+Handler RolloutService::WaiveCheck() {
   return Unary<pb::WaiveCheckRequest, pb::WaiveCheckResponse>(
-      desk_, context, request, response, "RolloutService/WaiveCheck",
       [](const Caller&, const auto& question, auto*) {
         const std::string check = question.check_id().empty() ? "ID" : question.check_id();
         return NotYet(

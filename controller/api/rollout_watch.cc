@@ -63,7 +63,7 @@ class RolloutWatch final : public jobs::Source<pb::WatchRolloutResponse> {
 
 StatusOr<std::unique_ptr<jobs::Source<pb::WatchRolloutResponse>>> MakeRolloutWatch(
     const jobs::Parts& parts, const Caller& caller, const std::string& id, uint64_t since,
-    const std::shared_ptr<Stream<pb::WatchRolloutResponse>>& stream) {
+    const std::shared_ptr<Stream>& stream) {
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout found, parts.coordinator->Get(id));
   auto newest = std::make_shared<Newest>();
   newest->rollout = found;

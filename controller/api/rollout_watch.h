@@ -15,7 +15,7 @@ namespace drover::api {
 // the source. NOT_FOUND where there is no such rollout.
 StatusOr<std::unique_ptr<jobs::Source<pb::WatchRolloutResponse>>> MakeRolloutWatch(
     const jobs::Parts& parts, const Caller& caller, const std::string& id, uint64_t since,
-    const std::shared_ptr<Stream<pb::WatchRolloutResponse>>& stream);
+    const std::shared_ptr<Stream>& stream);
 
 }  // namespace drover::api
 

@@ -64,11 +64,9 @@ Status Verify(ClusterAtHand& cluster, pb::VerifyRepositoryResponse* response) {
 
 }  // namespace
 
-grpc::ServerWriteReactor<pb::CreateSnapshotResponse>* SnapshotService::CreateSnapshot(
-    grpc::CallbackServerContext* context, const pb::CreateSnapshotRequest* request) {
+Handler SnapshotService::CreateSnapshot() {
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::CreateSnapshotResponse>>>;
   return Streaming<pb::CreateSnapshotRequest, pb::CreateSnapshotResponse>(
-      desk_, context, request, "SnapshotService/CreateSnapshot",
       [this](const Caller&, const auto& question, const auto& stream) -> Made {
         DROVER_ASSIGN_OR_RETURN(ClusterAtHand cluster, OpenCluster(parts_, question.cluster()));
         const std::string name =
@@ -77,31 +75,22 @@ grpc::ServerWriteReactor<pb::CreateSnapshotResponse>* SnapshotService::CreateSna
       });
 }
 
-grpc::ServerUnaryReactor* SnapshotService::GetSnapshot(grpc::CallbackServerContext* context,
-                                                       const pb::GetSnapshotRequest* request,
-                                                       pb::GetSnapshotResponse* response) {
+Handler SnapshotService::GetSnapshot() {
   return Unary<pb::GetSnapshotRequest, pb::GetSnapshotResponse>(
-      desk_, context, request, response, "SnapshotService/GetSnapshot",
       [this](const Caller&, const auto& question, auto* answer) {
         return rpc::ToGrpc(Get(parts_, question, answer->mutable_snapshot()));
       });
 }
 
-grpc::ServerUnaryReactor* SnapshotService::ListSnapshots(grpc::CallbackServerContext* context,
-                                                         const pb::ListSnapshotsRequest* request,
-                                                         pb::ListSnapshotsResponse* response) {
+Handler SnapshotService::ListSnapshots() {
   return Unary<pb::ListSnapshotsRequest, pb::ListSnapshotsResponse>(
-      desk_, context, request, response, "SnapshotService/ListSnapshots",
       [this](const Caller&, const auto& question, auto* answer) {
         return rpc::ToGrpc(List(parts_, question.cluster(), answer));
       });
 }
 
-grpc::ServerUnaryReactor* SnapshotService::PrepareRepository(
-    grpc::CallbackServerContext* context, const pb::PrepareRepositoryRequest* request,
-    pb::PrepareRepositoryResponse* response) {
+Handler SnapshotService::PrepareRepository() {
   return Unary<pb::PrepareRepositoryRequest, pb::PrepareRepositoryResponse>(
-      desk_, context, request, response, "SnapshotService/PrepareRepository",
       [this](const Caller& caller, const auto& question, auto* answer) {
         // To prove that they can, nodes write to what is registered.
         const bool verify = Authorize(caller, "SnapshotService/VerifyRepository").ok();
@@ -109,11 +98,8 @@ grpc::ServerUnaryReactor* SnapshotService::PrepareRepository(
       });
 }
 
-grpc::ServerUnaryReactor* SnapshotService::VerifyRepository(
-    grpc::CallbackServerContext* context, const pb::VerifyRepositoryRequest* request,
-    pb::VerifyRepositoryResponse* response) {
+Handler SnapshotService::VerifyRepository() {
   return Unary<pb::VerifyRepositoryRequest, pb::VerifyRepositoryResponse>(
-      desk_, context, request, response, "SnapshotService/VerifyRepository",
       [this](const Caller&, const auto& question, auto* answer) {
         auto cluster = OpenCluster(parts_, question.cluster());
         if (!cluster.ok()) return rpc::ToGrpc(cluster.status());
@@ -121,51 +107,38 @@ grpc::ServerUnaryReactor* SnapshotService::VerifyRepository(
       });
 }
 
-grpc::ServerUnaryReactor* SnapshotService::ListExpiredSnapshots(
-    grpc::CallbackServerContext* context, const pb::ListExpiredSnapshotsRequest* request,
-    pb::ListExpiredSnapshotsResponse* response) {
+Handler SnapshotService::ListExpiredSnapshots() {
   return Unary<pb::ListExpiredSnapshotsRequest, pb::ListExpiredSnapshotsResponse>(
-      desk_, context, request, response, "SnapshotService/ListExpiredSnapshots",
       [this](const Caller&, const auto& question, auto* answer) {
         return rpc::ToGrpc(api::ListExpiredSnapshots(parts_, question, answer));
       });
 }
 
-grpc::ServerUnaryReactor* SnapshotService::DeleteSnapshots(
-    grpc::CallbackServerContext* context, const pb::DeleteSnapshotsRequest* request,
-    pb::DeleteSnapshotsResponse* response) {
+Handler SnapshotService::DeleteSnapshots() {
   return Unary<pb::DeleteSnapshotsRequest, pb::DeleteSnapshotsResponse>(
-      desk_, context, request, response, "SnapshotService/DeleteSnapshots",
       [this](const Caller& caller, const auto& question, auto* answer) {
         return api::DeleteSnapshots(parts_, caller, question, answer);
       });
 }
 
-grpc::ServerUnaryReactor* SnapshotService::PlanRestore(grpc::CallbackServerContext* context,
-                                                       const pb::PlanRestoreRequest* request,
-                                                       pb::PlanRestoreResponse* response) {
+Handler SnapshotService::PlanRestore() {
   return Unary<pb::PlanRestoreRequest, pb::PlanRestoreResponse>(
-      desk_, context, request, response, "SnapshotService/PlanRestore",
       [this](const Caller&, const auto& question, auto* answer) {
         return Preview(parts_, question, answer);
       });
 }
 
-grpc::ServerWriteReactor<pb::RestoreSnapshotResponse>* SnapshotService::RestoreSnapshot(
-    grpc::CallbackServerContext* context, const pb::RestoreSnapshotRequest* request) {
+Handler SnapshotService::RestoreSnapshot() {
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::RestoreSnapshotResponse>>>;
   return Streaming<pb::RestoreSnapshotRequest, pb::RestoreSnapshotResponse>(
-      desk_, context, request, "SnapshotService/RestoreSnapshot",
       [this](const Caller& caller, const auto& question, const auto& stream) -> Made {
         return BeginRun(desk_, parts_, caller, question, poll_, stream);
       });
 }
 
-grpc::ServerWriteReactor<pb::ProveSnapshotResponse>* SnapshotService::ProveSnapshot(
-    grpc::CallbackServerContext* context, const pb::ProveSnapshotRequest* request) {
+Handler SnapshotService::ProveSnapshot() {
   using Made = StatusOr<std::unique_ptr<jobs::Source<pb::ProveSnapshotResponse>>>;
   return Streaming<pb::ProveSnapshotRequest, pb::ProveSnapshotResponse>(
-      desk_, context, request, "SnapshotService/ProveSnapshot",
       [this](const Caller& caller, const auto& question, const auto& stream) -> Made {
         return BeginRun(desk_, parts_, caller, question, poll_, stream);
       });

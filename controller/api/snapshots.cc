@@ -18,7 +18,7 @@ class SnapshotFollower final : public jobs::Source<pb::CreateSnapshotResponse> {
   using Ticks = std::chrono::steady_clock;
 
   SnapshotFollower(Desk& desk, ClusterAtHand cluster, std::string name, Millis poll,
-                   std::weak_ptr<Stream<pb::CreateSnapshotResponse>> stream)
+                   std::weak_ptr<Stream> stream)
       : desk_(desk),
         cluster_(std::move(cluster)),
         name_(std::move(name)),
@@ -87,7 +87,7 @@ class SnapshotFollower final : public jobs::Source<pb::CreateSnapshotResponse> {
   const ClusterAtHand cluster_;
   const std::string name_;
   const Millis poll_;
-  const std::weak_ptr<Stream<pb::CreateSnapshotResponse>> stream_;
+  const std::weak_ptr<Stream> stream_;
   Ticks::time_point next_{};
   Ticks::time_point moved_at_{};
   int failures_ = 0;
@@ -157,7 +157,7 @@ StatusOr<rollout::RepositoryView> EnsureRepository(ClusterAtHand& cluster, bool*
 
 StatusOr<std::unique_ptr<jobs::Source<pb::CreateSnapshotResponse>>> BeginSnapshot(
     Desk& desk, ClusterAtHand cluster, const std::string& name, Millis poll,
-    const std::shared_ptr<Stream<pb::CreateSnapshotResponse>>& stream) {
+    const std::shared_ptr<Stream>& stream) {
   const auto repository = EnsureRepository(cluster);
   if (!repository.ok()) return repository.status();
   DROVER_RETURN_IF_ERROR(cluster.api->BeginSnapshot(cluster.repository(), name));

@@ -41,7 +41,7 @@ StatusOr<rollout::RepositoryView> EnsureRepository(ClusterAtHand& cluster,
 // after SUCCESS, FAILED_PRECONDITION after any other end. Blocks while it begins.
 StatusOr<std::unique_ptr<jobs::Source<pb::CreateSnapshotResponse>>> BeginSnapshot(
     Desk& desk, ClusterAtHand cluster, const std::string& name, Millis poll,
-    const std::shared_ptr<Stream<pb::CreateSnapshotResponse>>& stream);
+    const std::shared_ptr<Stream>& stream);
 
 }  // namespace drover::api
 

@@ -106,10 +106,10 @@ std::string KeyOf(const MethodDescriptor& method) {
   return method.service()->name() + "/" + method.name();
 }
 
-// Calls with an empty request and returns how it ended. A stream that should let the caller in is
+// Sends the request and returns how it ended. A stream that should let the caller in is
 // cancelled at once.
 grpc::Status Call(grpc::GenericStub& stub, const MethodDescriptor& method, const std::string& role,
-                  bool let_in) {
+                  bool let_in, const std::string& request = "") {
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(10));
   if (!role.empty()) context.AddMetadata("test-role", role);
@@ -124,8 +124,8 @@ grpc::Status Call(grpc::GenericStub& stub, const MethodDescriptor& method, const
   };
   call->StartCall(nullptr);
   next();
-  const grpc::Slice nothing;
-  call->WriteLast(grpc::ByteBuffer(&nothing, 1), grpc::WriteOptions(), nullptr);
+  const grpc::Slice bytes(request);
+  call->WriteLast(grpc::ByteBuffer(&bytes, 1), grpc::WriteOptions(), nullptr);
   next();
   // A stream that was let in may have nothing to say for ever.
   if (method.server_streaming() && let_in) context.TryCancel();
@@ -171,6 +171,19 @@ TEST(AuthorizeWalkTest, EveryHandlerLetsInJustItsRoles) {
         << key;
     EXPECT_EQ(Call(stub, *method, "agent", false).error_code(), grpc::StatusCode::PERMISSION_DENIED)
         << key;
+  }
+}
+
+TEST(AuthorizeWalkTest, AMalformedRequestIsRefusedAfterItsCaller) {
+  Served served(/*identify_by_metadata=*/true);
+  grpc::GenericStub stub(served.channel);
+  for (const MethodDescriptor* method : AllMethods()) {
+    EXPECT_EQ(Call(stub, *method, "admin", false, "\xff").error_code(),
+              grpc::StatusCode::INVALID_ARGUMENT)
+        << KeyOf(*method);
+    EXPECT_EQ(Call(stub, *method, "", false, "\xff").error_code(),
+              grpc::StatusCode::UNAUTHENTICATED)
+        << KeyOf(*method);
   }
 }
 

@@ -213,8 +213,8 @@ TEST(OutlooksAloneTest, EightAreLookedAtSideBySideAndNoneOnceTheReaderHasLeft) {
   Outlooks outlooks(parts, looks);
   rollout::PlanRequest wanted;
   wanted.to_version = kTarget;
-  const auto source = outlooks.Begin(
-      known, wanted, std::make_shared<Outlooks::Answers>(desk, "ClusterService/CheckClusters"));
+  const auto source =
+      outlooks.Begin(known, wanted, std::make_shared<Stream>(desk, "ClusterService/CheckClusters"));
   EXPECT_TRUE(Eventually([&] { return begun == 8; }));
   source->Close();
   go_on = true;
