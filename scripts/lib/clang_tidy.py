@@ -1,14 +1,26 @@
 """Runs clang-tidy for scripts/lint, and reports only findings in the given files. Paths are relative to the source root."""
 
+import contextlib
+import functools
+import hashlib
 import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import tempfile
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+PROGRAM = "clang-tidy-22"
+SETTINGS = Path(".clang-tidy")
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "drover/clang-tidy")
+KEEP_SECONDS = 30 * 24 * 3600
+# What the compiler's -H prints for each header.
+HEADER = re.compile(r"^\.+ (.+)\n", re.MULTILINE)
+STARTED = time.time()
 FINDING = re.compile(r"^(?=(?:\S.*:\d+:\d+: )?(?:error|warning): )", re.MULTILINE)
 LOCATION = re.compile(r"(.+?):(\d+):(\d+): ")
 MACRO = re.compile(r"^(.+?):\d+:\d+: note: expanded from macro '(\w+)'", re.MULTILINE)
@@ -45,9 +57,74 @@ def counts(finding: str, files: set[Path]) -> bool:
     return not any(code.startswith(name.encode()) and Path(origin).resolve() not in files for origin, name in MACRO.findall(finding))
 
 
-def findings_of(unit: Path, flags: list[str], files: set[Path]) -> list[str]:
-    command: list[str | Path] = ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", unit, "--", *flags]
+@functools.cache
+def digest(path: str | Path) -> str:
+    """Empty for a file that cannot be read."""
+    try:
+        return hashlib.sha256(Path(path).read_bytes()).hexdigest()
+    except OSError:
+        return ""
+
+
+@functools.cache
+def program_identity() -> str:
+    return subprocess.check_output([PROGRAM, "--version"], text=True) + digest(shutil.which(PROGRAM) or "")
+
+
+def portable(text: str, unit: Path) -> str:
+    """Without the source root, so that clones share the cache."""
+    return text.replace(str(unit.absolute()), "\0unit").replace(str(Path.cwd()), "\0root")
+
+
+def local(text: str, unit: Path) -> str:
+    return text.replace("\0unit", str(unit.absolute())).replace("\0root", str(Path.cwd()))
+
+
+def store(entry: Path, result: dict[str, object]) -> None:
+    """In one step, because another run may be reading. Without a writable cache, linting is only slower."""
+    with contextlib.suppress(OSError):
+        CACHE.mkdir(parents=True, exist_ok=True)
+        with tempfile.NamedTemporaryFile("w", dir=CACHE, delete=False) as file:
+            json.dump(result, file)
+        Path(file.name).replace(entry)
+
+
+def run_cached(unit: Path, flags: list[str]) -> subprocess.CompletedProcess[str]:
+    """Reuses a result while the program, its settings, the flags, the file and every header that it read have the same content.
+
+    `unit` is a path in the source tree, or the absolute path of a temporary file whose name does not matter.
+    """
+    command = [PROGRAM, "--quiet", f"--config-file={SETTINGS}", str(unit.absolute()), "--", "-H", *flags]
+    source = unit.read_bytes()
+    name = "" if unit.is_absolute() else str(unit)
+    key = [program_identity(), digest(SETTINGS), name, hashlib.sha256(source).hexdigest(), *(portable(word, unit) for word in command)]
+    entry = CACHE / hashlib.sha256(json.dumps(key).encode()).hexdigest()
+    with contextlib.suppress(OSError, ValueError):
+        cached = json.loads(entry.read_bytes())
+        if all(digest(local(path, unit)) == content for path, content in cached["headers"].items()):
+            entry.touch()
+            return subprocess.CompletedProcess(command, cached["status"], local(cached["output"], unit), "")
+
     done = subprocess.run(command, capture_output=True, text=True, check=False)
+    headers = set(HEADER.findall(done.stderr))
+    done.stderr = HEADER.sub("", done.stderr)
+    # A missing header may appear later, and a file that was edited meanwhile may not be the one that was checked.
+    complete = (done.returncode == 0 or (done.returncode == 1 and done.stdout)) and "file not found" not in done.stdout
+    if complete and unit.read_bytes() == source and all(Path(path).stat().st_ctime < STARTED for path in [str(SETTINGS), *headers]):
+        contents = {portable(path, unit): digest(path) for path in headers}
+        store(entry, {"headers": contents, "status": done.returncode, "output": portable(done.stdout, unit)})
+    return done
+
+
+def remove_unused_results() -> None:
+    for entry in CACHE.glob("*"):
+        with contextlib.suppress(OSError):
+            if entry.stat().st_mtime < STARTED - KEEP_SECONDS:
+                entry.unlink()
+
+
+def findings_of(unit: Path, flags: list[str], files: set[Path]) -> list[str]:
+    done = run_cached(unit, flags)
     findings = FINDING.split(done.stdout)[1:]
     if done.returncode != 0 and not (done.returncode == 1 and findings):
         return [f"{unit}: clang-tidy exited with status {done.returncode}\n{done.stderr}"]
@@ -76,9 +153,11 @@ def findings_of_batch(batch: list[Path], flags: list[str], files: set[Path]) -> 
     return findings_of_batch(batch[:middle], flags, files) + findings_of_batch(batch[middle:], flags, files)
 
 
-def check(files: list[Path], build: Path) -> bool:
+def check(files: list[Path], build: Path, generate: bool) -> bool:
     """Prints the findings; True if there are none."""
-    prepare(build)
+    if generate:
+        prepare(build)
+    remove_unused_results()
     flags, resolved = compiler_flags(build), {file.resolve() for file in files}
     # Parsing is the expensive part, so a header is checked with a file that includes it, if there is one.
     included = {Path(name) for file in files for name in INCLUDE.findall(file.read_text(encoding="utf-8"))}

@@ -1,6 +1,7 @@
 """scripts/lint with the real linters, in a small repository that has no history."""
 
 import json
+import os
 import shutil
 import subprocess
 import tempfile
@@ -19,6 +20,7 @@ UNTYPED_JS = "export const same = (x) => x;\n"
 class LintScriptTest(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="drover-lint-")))
+        self.environment = os.environ | {"XDG_CACHE_HOME": self.enterContext(tempfile.TemporaryDirectory(prefix="drover-cache-"))}
         subprocess.run(["git", "init", "--quiet", self.root], check=True)
         unity = {"file": "unity_0_cxx.cxx", "command": f'c++ -DNAME=\\"x\\" -I{self.root} -std=c++20 -c unity_0_cxx.cxx'}
         self.write({name: (SOURCE / name).read_text() for name in COPIED})
@@ -34,7 +36,8 @@ class LintScriptTest(unittest.TestCase):
             (self.root / name).write_text(text)
 
     def lint(self, status, *arguments):
-        done = subprocess.run(["/usr/bin/python3", "scripts/lint", *arguments], cwd=self.root, capture_output=True, text=True)
+        command = ["/usr/bin/python3", "scripts/lint", *arguments]
+        done = subprocess.run(command, cwd=self.root, env=self.environment, capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -82,6 +85,56 @@ class LintScriptTest(unittest.TestCase):
         self.assertIn("clang-tidy ok", self.lint(0))
         self.write({"common/a.cc": "int a;\n", "common/b.cc": "namespace n { int b; }\nusing n::b;\n"})
         self.assertRegex(self.lint(1, "common"), r"common/b.cc:2:.*misc-unused-using-decls")
+
+    def count_clang_tidy(self):
+        """Puts a wrapper in front of clang-tidy, and returns a function that gives the number of checks since its last call."""
+        wrapper = self.root / ".git/bin/clang-tidy-22"
+        calls = wrapper.with_name("calls")
+        self.write({wrapper: f'#!/bin/sh\n[ "$1" = --version ] || echo >> {calls}\nexec {shutil.which(wrapper.name)} "$@"\n', calls: ""})
+        wrapper.chmod(0o755)
+        self.environment["PATH"] = f"{wrapper.parent}:{os.environ['PATH']}"
+
+        def count():
+            lines = calls.read_text().count("\n")
+            calls.write_text("")
+            return lines
+
+        return count
+
+    def test_clang_tidy_runs_again_only_if_one_of_its_inputs_changes(self):
+        checks = self.count_clang_tidy()
+        self.write({"common/new.cc": '#include "common/old.h"\nPointer p = 0;\n', "common/old.h": '#include "common/deep.inc"\n'})
+        self.assertIn("file not found", self.lint(1))
+        self.write({"common/deep.inc": "using Pointer = long;\n"})
+        self.lint(0)
+        self.assertEqual(checks(), 2)
+        self.lint(0)
+        self.assertEqual(checks(), 0)
+        self.write({"common/deep.inc": "using Pointer = int*;\n"})
+        self.assertEqual(self.lint(1), self.lint(1))
+        self.assertEqual(checks(), 1)
+        for name, old, new in [
+            ("common/new.cc", "p = 0", "q = 0"),
+            (".clang-tidy", "misc-unused-*,", ""),
+            ("build/other/compile_commands.json", "-std=c++20", "-std=c++17"),
+            (".git/bin/clang-tidy-22", "exec ", "exec  "),
+        ]:
+            with self.subTest(name):
+                self.write({name: (self.root / name).read_text().replace(old, new)})
+                self.assertIn("modernize-use-nullptr", self.lint(1))
+                self.assertEqual(checks(), 1)
+
+    def test_another_clone_uses_the_cache_and_reports_its_own_paths(self):
+        self.write({"common/a.cc": '#include "common/old.h"\n', "common/b.cc": "int* p = 0;\n"})
+        checks = self.count_clang_tidy()
+        self.lint(1)
+        self.assertEqual(checks(), 3)
+        first, self.root = self.root, Path(self.enterContext(tempfile.TemporaryDirectory(prefix="drover-lint-")), "clone")
+        shutil.copytree(first, self.root, symlinks=True)
+        database = "build/other/compile_commands.json"
+        self.write({database: (first / database).read_text().replace(str(first), str(self.root))})
+        self.assertIn(f"{self.root}/common/b.cc:1:", self.lint(1))
+        self.assertEqual(checks(), 0)
 
     def test_a_missing_tool_or_file_is_an_error(self):
         self.write({"tests/new.py": ""})
