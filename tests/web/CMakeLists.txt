@@ -1,4 +1,4 @@
-# The page in headless Chromium, before a made-up fleet: behind a stand-in for drover-web, and behind drover-web itself.
+# The page in headless Chromium, served by drover-web, with a mock fleet.
 # Where Chromium or another of their tools is not installed they are skipped and say so.
 function(drover_page_test name label script)
   add_test(NAME web_${name} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py)
@@ -7,11 +7,8 @@ endfunction()
 
 drover_page_test(lint lint lint)
 foreach(suite look steer live overview plan)
-  drover_page_test(${suite} web ${suite}_test)
-  if(TARGET drover-web)
-    drover_page_test(${suite}_served web ${suite}_test)
-    set_tests_properties(web_${suite}_served PROPERTIES ENVIRONMENT "DROVER_WEB=$<TARGET_FILE:drover-web>")
-  endif()
+  drover_page_test(${suite}_served web ${suite}_test)
+  set_tests_properties(web_${suite}_served PROPERTIES ENVIRONMENT "DROVER_WEB=$<TARGET_FILE:drover-web>")
 endforeach()
 
 # The real programs, Prometheus and a browser on the mock fleet.
