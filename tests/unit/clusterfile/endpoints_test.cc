@@ -58,6 +58,8 @@ TEST(EndpointsTest, RefusesWhatCannotWork) {
       {"endpoints: ['agent+http://h1/p/s:9200']", "expected http://HOST:PORT"},
       {"endpoints: ['http://h/a/../b']", "without . or .."},
       {"endpoints: ['http://h/a?b']", "expected http://HOST:PORT"},
+      {"endpoints: ['http://\u212a:9200']", "expected http://HOST:PORT"},
+      {"endpoints: ['HTTP://H:0/%2f']", "expected a port from 1 to 65535"},
       {direct + "tls: {trust: agent}", "3:14: tls.trust: agent requires endpoints: {via: agents}"},
       {direct + "tls: {server_name: '{host}'}", "placeholders require"},
       {via + "tls: {trust: all}", "expected agent"},
