@@ -82,3 +82,15 @@ drover_unity_group(web_test proxy_test client config_notify_test config_test fak
   server_test signin_test site_test walk_test)
 drover_unity_group(web_notify_test notify/asking_test notify/sender_test)
 drover_unity_group(golden_test cli_backup_golden_test cli_batches_golden_test cli_fixtures cli_golden_test cli_rollout_fixtures)
+if(TARGET drover_lab_test)
+  drover_unity_group(drover_lab_test drift_test endpoint_test own_hosts_test reindex_test campaign_test refusal_test)
+  drover_unity_group(drover_lab_test batches_test companion_test copies_test damage_test dead_ends_test enrolment_test
+    many_clusters_test restore_end_test)
+  drover_unity_group(drover_lab_test fault_adopt_test fault_clock_test fault_host_test fault_member_test remedy_test
+    restart_test snapshot_test)
+  drover_unity_group(drover_lab_test full_stop_test hops_test major_test programs_test roll_test rollback_test same_again_test
+    service_test)
+  drover_unity_group(drover_lab_test fault_kill_test fault_prepare_test refusal_more_test rehearse_test small_cluster_test
+    snapshot_trouble_test)
+  drover_unity_group(drover_lab_fixture fault_fixture roll_fixture way_back_fixture)
+endif()

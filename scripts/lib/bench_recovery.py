@@ -12,7 +12,7 @@ from pathlib import Path
 
 from bench_roll import BIN, put_part
 
-CASE = [BIN / "drover_lab_fault_kill_test", "--gtest_filter=ControllerKillTest.AtEachStepOfOneUpgrade"]
+CASE = [BIN / "drover_lab_test", "--gtest_filter=ControllerKillTest.AtEachStepOfOneUpgrade"]
 LIMIT_MS = 5000
 BEGIN, END = "<!-- recovery -->\n", "<!-- /recovery -->\n"
 

@@ -11,7 +11,6 @@ namespace {
 
 constexpr char kVersion[] = "2.19.1";
 constexpr char kNext[] = "2.19.4";
-constexpr int kPaused = 5;
 
 class BatchesTest : public RollTest {
  protected:

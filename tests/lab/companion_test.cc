@@ -11,7 +11,6 @@ namespace {
 using testing::AllOf;
 using testing::HasSubstr;
 
-constexpr int kPaused = 5;
 constexpr char kFrom[] = "2.17.1";
 constexpr char kTo[] = "2.19.1";
 constexpr char kBroken[] = "2.19.1-broken";

@@ -12,8 +12,6 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-constexpr int kRefused = 2;
-
 class CopiesTest : public RollTest {
  protected:
   // More lines in the environment of the host's service.

@@ -11,8 +11,6 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr int kRefused = 2;
-
 class LongDamageTest : public RollTest {
  protected:
   // `drover upgrade` ends with the exit code of a refusal, names the check, and changes nothing.

@@ -10,9 +10,6 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr int kRefused = 2;
-constexpr int kPaused = 5;
-constexpr int kAborted = 7;
 constexpr char kImage[] = "registry.lab:5000/opensearch:";
 
 class MemberFaultTest : public FaultTest {

@@ -13,8 +13,6 @@ using std::filesystem::perms;
 using testing::AnyOf;
 using testing::HasSubstr;
 
-constexpr int kFailed = 4;
-
 class PrepareFaultTest : public FaultTest {
  protected:
   void SetUp() override {

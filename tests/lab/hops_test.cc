@@ -11,8 +11,6 @@ namespace {
 using testing::AllOf;
 using testing::HasSubstr;
 
-constexpr int kPaused = 5;
-
 class LongHopsTest : public RollTest {
  protected:
   // How many of the members run that version.

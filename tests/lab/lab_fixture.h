@@ -22,6 +22,12 @@ using nlohmann::json;
 using Arguments = std::vector<std::string>;
 using Variables = std::vector<std::pair<std::string, std::string>>;
 
+// Exit codes of `drover`.
+constexpr int kRefused = 2;
+constexpr int kFailed = 4;
+constexpr int kPaused = 5;
+constexpr int kAborted = 7;
+
 // How a command ended, and what it printed.
 struct Outcome {
   std::string command;

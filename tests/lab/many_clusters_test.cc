@@ -13,7 +13,6 @@ using testing::HasSubstr;
 
 constexpr char kCluster[] = "steady";
 constexpr int kUnreachable = 8;
-constexpr int kRefused = 2;
 
 class ManyClustersTest : public LabTest {
  protected:

@@ -17,7 +17,6 @@ using testing::HasSubstr;
 
 constexpr char kHost[] = "h1";
 constexpr char kHub[] = "opensearchproject/opensearch";
-constexpr int kRefused = 2;
 
 std::string Files() { return std::string(DROVER_SOURCE_DIR) + "/../shared/cases/compose/"; }
 

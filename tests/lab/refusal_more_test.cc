@@ -11,7 +11,6 @@ namespace {
 using testing::AllOf;
 using testing::HasSubstr;
 
-constexpr int kRefused = 2;
 constexpr char kImage[] = "registry.lab:5000/opensearch:";
 
 class LongRefusalMoreTest : public RollTest {};

@@ -13,7 +13,6 @@ using testing::AllOf;
 using testing::HasSubstr;
 
 constexpr char kCluster[] = "steady";
-constexpr char kRefused = 2;
 
 class RefusalTest : public LabTest {
  protected:

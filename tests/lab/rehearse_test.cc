@@ -14,9 +14,6 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-constexpr int kRefused = 2;
-constexpr int kAborted = 7;
-
 class RehearseTest : public RollTest {
  protected:
   RehearseTest() {

@@ -12,7 +12,6 @@ namespace {
 using testing::AllOf;
 using testing::HasSubstr;
 
-constexpr int kPaused = 5;
 constexpr char kVersion[] = "2.19.1";
 constexpr char kSetting[] = "node.attr.generation";
 

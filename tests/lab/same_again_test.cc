@@ -10,8 +10,6 @@ namespace {
 using testing::AllOf;
 using testing::HasSubstr;
 
-constexpr int kRefused = 2;
-constexpr int kPaused = 5;
 constexpr char kVersion[] = "2.19.1";
 constexpr char kData[] = ":/usr/share/opensearch/data";
 

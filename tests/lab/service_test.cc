@@ -18,7 +18,6 @@ constexpr char kImage[] = "registry.lab:5000/opensearch-dashboards";
 constexpr char kFrom[] = "2.17.1";
 constexpr char kTo[] = "2.19.1";
 constexpr char kBroken[] = "2.19.2";
-constexpr int kPaused = 5;
 
 class ServiceTest : public LabTest {
  protected:

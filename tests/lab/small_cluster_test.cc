@@ -14,7 +14,6 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-constexpr int kRefused = 2;
 constexpr char kFrom[] = "2.17.1";
 constexpr char kTo[] = "2.19.1";
 constexpr Millis kToTheVote{300'000};

@@ -22,7 +22,6 @@ using testing::HasSubstr;
 constexpr char kName[] = "trouble";
 constexpr char kOld[] = "2.17.1";
 constexpr char kNew[] = "2.19.1";
-constexpr int kFailed = 4;
 constexpr unsigned kNodeUser = 1000;
 // Slow enough that what a case does lands in the middle of the snapshot.
 constexpr char kRepository[] =
