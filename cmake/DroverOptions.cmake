@@ -19,9 +19,13 @@ set(DROVER_SANITIZER "" CACHE STRING "Value for -fsanitize=, empty for none")
 # Most code waits for a disk or a network, and compiles a quarter faster at -O1. drover_optimize() names the rest.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1 -DNDEBUG")
 
+# GCC compiles faster at -Og than at -O0, because it emits less code. Its flow analysis is then too weak for this warning.
+set(DROVER_FAST_COMPILE "$<IF:$<CXX_COMPILER_ID:GNU>,-Og;-Wno-maybe-uninitialized,-O0>")
+option(DROVER_FAST_REBUILD "Compile the modules with the flags of the tests (the preset module)" OFF)
+
 # Where CMAKE_UNITY_BUILD is on (the release preset), so many files of a room are compiled as one and read their headers
 # once. -Wshadow would compare names of different files there; the other presets have it.
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 12 CACHE STRING "Files that are compiled as one")
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 24)
 
 # Paths below the source folder are cached relative to it, so that a second clone finds everything.
 find_program(DROVER_CCACHE ccache)

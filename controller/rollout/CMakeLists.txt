@@ -125,3 +125,5 @@ drover_room(drover_rollout
     waits.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
+# Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.
+set_target_properties(drover_rollout PROPERTIES UNITY_BUILD_BATCH_SIZE 12)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from bench_roll import ROOT, machine, put_part, say
 
-LIMIT = 0.6
+LIMIT = 0.55
 BEGIN, END = "<!-- build -->\n", "<!-- /build -->\n"
 
 
@@ -37,7 +37,7 @@ def cpu_seconds(commit: str, folder: Path, log) -> float:
 def main() -> int:
     """Measures and prints; 1 where the limit was not kept."""
     parser = argparse.ArgumentParser(prog="scripts/bench build")
-    parser.add_argument("--against", default="8696344", help="the commit to compare with")
+    parser.add_argument("--against", default="2683992", help="the commit to compare with")
     parser.add_argument("--record", action="store_true")
     parser.add_argument("--log", required=True)
     arguments = parser.parse_args()
