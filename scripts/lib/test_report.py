@@ -13,6 +13,7 @@ from pathlib import Path
 ALLOWED_SKIPS = Path(__file__).resolve().parents[2] / "tests/allowed_skips.txt"
 UNLISTED = "skipped, which counts as failed"
 RETRIED = "failed, then passed"
+SLOWEST = 20
 
 
 def may_skip(name: str) -> bool:
@@ -87,9 +88,10 @@ def count(build: Path) -> int:
         print(f"test: no report of a part: {e}", file=sys.stderr)
         print("0 passed, 1 failed, 0 skipped")
         return 1
-    if longest := sorted(serial, key=lambda case: -case[2])[:5]:
-        print(f"test: {sum(took for _, _, took, _ in serial) / 60:.0f} min in lab and browser; longest: "
-              + ", ".join(f"{name} {took:.0f} s" for name, _, took, _ in longest), file=sys.stderr)
+    if serial:
+        print(f"test: {sum(took for _, _, took, _ in serial) / 60:.0f} min in lab and browser; the slowest cases:", file=sys.stderr)
+        for name, _, took, _ in sorted(cases, key=lambda case: -case[2])[:SLOWEST]:
+            print(f"{took:7.0f} s  {name}", file=sys.stderr)
     for name, result, _, _ in cases:
         if result == UNLISTED:
             print(f"test: {name} was skipped: make it run, or give the reason in tests/allowed_skips.txt", file=sys.stderr)

@@ -1,6 +1,7 @@
 """.ci/run and scripts/test with the real ctest and planted tests. Installing, building and the lab are replaced by fakes."""
 
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -11,12 +12,17 @@ SOURCE = Path(__file__).resolve().parents[2]
 FAILS_ONCE = "test -e tried || { touch tried; exit 1; }"
 
 
+def wait_for(file):
+    return f"timeout 20 sh -c 'until test -e {file}; do sleep 0.02; done'"
+
+
 class TestScriptTest(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="drover-test-")))
         for directory in (".ci", "scripts"):
-            shutil.copytree(SOURCE / directory, self.root / directory, ignore=shutil.ignore_patterns("__pycache__", "setup", "build"))
-        for fake in ("scripts/setup", "scripts/build", "tests/lab/lab", "bin/git"):
+            faked = shutil.ignore_patterns("__pycache__", "setup", "build", "lint")
+            shutil.copytree(SOURCE / directory, self.root / directory, ignore=faked)
+        for fake in ("scripts/setup", "scripts/build", "scripts/lint", "tests/lab/lab", "bin/git"):
             self.append(fake, f'#!/bin/sh\necho {fake} "$@" >> calls\n').chmod(0o755)
         self.append("scripts/lib/steps.sh", "hold_lab() { echo hold_lab >> calls; }\ndemo_is_up() { false; }\n")
         shutil.copy(SOURCE / "tests/allowed_skips.txt", self.root / "tests")
@@ -83,6 +89,50 @@ class TestScriptTest(unittest.TestCase):
     def test_quick_does_not_use_the_lab(self):
         self.expect("scripts/test --quick", 0, "2 passed, 0 failed, 0 skipped")
         self.assertNotRegex((self.root / "calls").read_text(), "lab|setup all")
+
+    def test_images_and_linters_run_during_the_build_and_end_before_the_tests(self):
+        # Each waits for the other side, so a sequence would time out.
+        self.append("scripts/build", f'[ "$2" != all ] || {{ {wait_for("linting")} && {wait_for("imaging")} && touch built; }}\n')
+        self.append("scripts/lint", f"touch linting; {wait_for('built')}; touch linted\n")
+        self.append("tests/lab/lab", f'[ "$1" != images ] || {{ touch imaging; {wait_for("built")}; }}\n')
+        self.plant("After", "unit", "test -e ../../linted && grep -q 'lab down' ../../calls")
+        self.expect(".ci/run", 0, "4 passed, 0 failed, 0 skipped")
+
+    def test_a_failure_beside_the_build_leaves_the_verdict_to_the_tests(self):
+        self.append("scripts/lint", "exit 1\n")
+        self.append("tests/lab/lab", '[ "$1" = check ]\n')
+        self.expect(".ci/run", 0, "3 passed, 0 failed, 0 skipped")
+
+    def test_no_images_are_built_where_no_engine_can_run(self):
+        self.append("tests/lab/lab", "exit 77\n")
+        self.expect("scripts/test", 0, "3 passed, 0 failed, 0 skipped")
+        self.assertNotIn("images", (self.root / "calls").read_text())
+
+    def test_a_failed_build_stops_what_runs_beside_it(self):
+        self.append("scripts/lint", "exec flock held sh -c 'touch linting; sleep 60'\n")
+        self.append("scripts/build", f'[ "$2" != all ] || {{ {wait_for("linting")}; echo broken; exit 1; }}\n')
+        self.expect("scripts/test --quick", 1, "broken")
+        subprocess.run(["flock", "--wait", "20", self.root / "held", "true"], check=True)
+
+    def test_the_twenty_slowest_cases_are_listed(self):
+        for number in range(25):
+            self.plant(f"Fast{number}", "unit", "true")
+        self.plant("Slow", "unit", "sleep 1")
+        listed = re.findall(r"^ +\d+ s  (.+)$", self.expect(".ci/run", 0, "29 passed, 0 failed, 0 skipped"), re.MULTILINE)
+        self.assertEqual(len(listed), 20)
+        self.assertIn("Slow", listed)
+
+    def test_a_module_builds_and_runs_only_its_own_tests(self):
+        self.append("tests/unit/agent/journal/CMakeLists.txt", "")
+        self.plant("Own", "unit", "true", "module/tests/unit/agent/journal")
+        self.plant("Other", "unit", "false", "module/tests/unit/store")
+        self.expect("scripts/test --module agent/journal", 0, "1 passed, 0 failed, 0 skipped")
+        calls = [line for line in (self.root / "calls").read_text().splitlines() if "git" not in line]
+        self.assertEqual(calls, ["scripts/setup build", "scripts/build module tests/unit/agent/journal/all"])
+        self.plant("Broken", "unit", "false", "module/tests/unit/agent/journal")
+        self.expect("scripts/test --module tests/unit/agent/journal/", 1, "1 passed, 1 failed, 0 skipped")
+        for wrong in ("", "absent", "../unit/agent/journal"):
+            self.expect(f"scripts/test --module {wrong}", 2, "--module needs one of: agent/journal")
 
     def test_one_sanitizer_does_not_hide_the_other(self):
         self.plant("Same", "unit", "false", "asan")
