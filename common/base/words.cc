@@ -22,7 +22,17 @@ std::string ShellWord(const std::string& text) {
   });
   if (plain && !text.empty()) return text;
   std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  for (const char c : text) {
+    if (c == '\'') {
+      quoted += "'\\''";
+    } else if ((c > 0 && c < ' ') || c == '\x7f') {
+      // Output drops escape sequences, which could take the closing quote with them.
+      const auto digit = [c](int shift) { return static_cast<char>('0' + ((c >> shift) & 7)); };
+      quoted += std::string("'$'\\") + digit(6) + digit(3) + digit(0) + "''";
+    } else {
+      quoted += c;
+    }
+  }
   return quoted + "'";
 }
 

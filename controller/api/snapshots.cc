@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 
@@ -62,14 +63,13 @@ class SnapshotFollower final : public jobs::Source<pb::CreateSnapshotResponse> {
   }
 
   grpc::Status Stalled(Millis limit) const {
-    const std::string& cluster = cluster_.spec.name;
+    const std::string arguments = ShellArguments({cluster_.spec.name, name_});
     return {grpc::StatusCode::FAILED_PRECONDITION,
             "snapshot " + name_ + " made no progress for " + FormatDuration(limit) +
                 " (rules.snapshot_stall): " + std::to_string(last_.shards_done) + " of " +
                 std::to_string(last_.shards_total) +
-                " shards are done. It may still be running: drover snapshot show " + cluster + " " +
-                name_ + " shows its state, drover snapshot delete " + cluster + " " + name_ +
-                " cancels it"};
+                " shards are done. It may still be running: drover snapshot show " + arguments +
+                " shows its state, drover snapshot delete " + arguments + " cancels it"};
   }
 
   grpc::Status Lost(const Status& status) const {

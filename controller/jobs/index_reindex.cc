@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "common/base/quoting.h"
+
 namespace drover::jobs {
 namespace {
 
@@ -78,7 +80,7 @@ Status IndexReindex::DoAfter(ReindexStep step, const rollout::ReindexView& view)
       return DoIfPossible(api_.AttachPolicy(index_, view.record->policy),
                           "its policy " + view.record->policy +
                               " is not attached; do that by hand (POST _plugins/_ism/add/" +
-                              index_ + ")");
+                              UrlWord(index_) + ")");
     case ReindexStep::kClose:
       return api_.Close(index_);
     case ReindexStep::kDeleteTemporary:

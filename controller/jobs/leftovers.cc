@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/quoting.h"
 #include "common/rpc/channel.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/opensearch/upgrade_snapshots.h"
@@ -191,7 +192,7 @@ Status NoRolloutUses(const Parts& parts, const pb::RemoveLeftoverRequest& reques
 Status CheckRequest(const pb::RemoveLeftoverRequest& request) {
   if (request.kind() == pb::LEFTOVER_KIND_SNAPSHOT) {
     return InvalidArgument("a snapshot is deleted with drover snapshot delete CLUSTER " +
-                           request.name());
+                           ShellArguments({request.name()}));
   }
   if (request.kind() == pb::LEFTOVER_KIND_UNSPECIFIED || request.host().empty() ||
       request.project().empty() || request.service().empty() || request.name().empty()) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/quoting.h"
 #include "common/rpc/channel.h"
 #include "controller/jobs/messages.h"
 
@@ -261,8 +262,8 @@ Found RehearsalRun::GlobalState(pb::RehearseResponse* message) {
   }
   for (const std::string& setting : *archived) {
     Note("setting " + setting, order_.plan.version + " does not know it, and archives it",
-         "remove it before the upgrade: PUT _cluster/settings {\"persistent\":{\"" + setting +
-             "\":null}}",
+         "remove it before the upgrade: PUT _cluster/settings {\"persistent\":{" +
+             JsonString(setting) + ":null}}",
          message);
   }
   message->set_text("the cluster's settings and templates were read");

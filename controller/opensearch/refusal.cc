@@ -1,5 +1,7 @@
 #include "controller/opensearch/refusal.h"
 
+#include "common/base/quoting.h"
+
 namespace drover::opensearch {
 namespace {
 
@@ -41,13 +43,13 @@ std::string RemedyOfBlock(const std::string& reason) {
   const std::string index = Between(reason, "index [", "]");
   for (const Block& block : kIndexBlocks) {
     if (index.empty() || reason.find(block.mark) == std::string::npos) continue;
-    return kWho + index + "/_settings {\"" + block.setting + "\": null}";
+    return kWho + UrlWord(index) + "/_settings {\"" + block.setting + "\": null}";
   }
   if (reason.find("flood-stage watermark") != std::string::npos) {
     return "free disk space on its nodes: the cluster then removes the block automatically";
   }
   if (!index.empty() && reason.find("/4/index closed") != std::string::npos) {
-    return "the index is closed: POST " + index + "/_open";
+    return "the index is closed: POST " + UrlWord(index) + "/_open";
   }
   return "this is a block, not a missing permission: remove the cluster or index block first";
 }

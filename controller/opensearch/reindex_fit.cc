@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/quoting.h"
 #include "controller/opensearch/json_access.h"
 #include "controller/opensearch/reindex_body.h"
 #include "controller/rollout/planning/paths.h"
@@ -147,7 +148,8 @@ std::vector<std::string> WhyNotCopied(const std::string& index, const json& meta
     if (found == settings.end()) continue;
     if (obstacle.value != nullptr && found->second != obstacle.value) continue;
     std::string text = obstacle.why;
-    if (const size_t at = text.find("INDEX"); at != std::string::npos) text.replace(at, 5, index);
+    if (const size_t at = text.find("INDEX"); at != std::string::npos)
+      text.replace(at, 5, UrlWord(index));
     why.push_back(text + " (" + obstacle.setting + ")");
   }
   if (const std::string source = ValueIn(settings, "index.ingestion_source.type");

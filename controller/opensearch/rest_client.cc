@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/quoting.h"
 #include "controller/opensearch/json_access.h"
 #include "controller/opensearch/parse_nodes.h"
 #include "controller/opensearch/refusal.h"
@@ -64,21 +65,7 @@ std::string QuotedBody(const std::string& body) {
 
 }  // namespace
 
-std::string Escape(const std::string& name) {
-  std::string escaped;
-  for (const char c : name) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '_' || c == '.' || c == '~';
-    if (plain) {
-      escaped += c;
-      continue;
-    }
-    char hex[4];
-    std::snprintf(hex, sizeof(hex), "%%%02X", static_cast<unsigned char>(c));
-    escaped += hex;
-  }
-  return escaped;
-}
+std::string Escape(const std::string& name) { return UrlWord(name); }
 
 std::string FailureReason(const RestAnswer& answer) {
   const nlohmann::json body = ParseJson(answer.body);

@@ -1,4 +1,5 @@
 #include "controller/rollout/closing.h"
+#include "common/base/quoting.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
@@ -22,14 +23,16 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
   }
   for (const std::string& policy : rollout.cleanup.policies()) {
     if (rollout.cleanup.policies_stopped() || rollout.settle_until) {
-      requests.push_back("POST _plugins/_sm/policies/" + policy + "/_start");
+      requests.push_back("POST _plugins/_sm/policies/" + UrlWord(policy) + "/_start");
     }
   }
   const Plan& plan = *rollout.plan;
   if (rollout.snapshot.started_at && !rollout.snapshot_done) {
     const DeleteSnapshot removal = SnapshotRemoval(rollout);
-    requests.push_back("DELETE _snapshot/" + removal.repository + "/" + removal.name);
-    if (removal.with_repository) requests.push_back("DELETE _snapshot/" + removal.repository);
+    requests.push_back("DELETE _snapshot/" + UrlWord(removal.repository) + "/" +
+                       UrlWord(removal.name));
+    if (removal.with_repository)
+      requests.push_back("DELETE _snapshot/" + UrlWord(removal.repository));
   }
   if (!plan.undo || plan.undo->tier != 3 || !NewImageRan(rollout) ||
       rollout.finishing.metadata_restored) {

@@ -17,11 +17,14 @@ const KINDS = {
 const placeOf = ({ host, project, service, path }) =>
   host ? [host, project, service].join('/') : `repository ${path}`;
 
+/** After `--` if it would be read as an option. @param {string} name */
+const lastArgument = (name) => (name.startsWith('-') ? '-- ' : '') + quoted(name);
+
 /** @param {Api.Leftover} leftover */
 const removal = (leftover) =>
   leftover.kind === 'LEFTOVER_KIND_SNAPSHOT'
-    ? `drover snapshot delete ${quoted(leftover.cluster)} ${quoted(leftover.name)}`
-    : `drover leftovers remove ${quoted(placeOf(leftover))} ${quoted(leftover.name)}`;
+    ? `drover snapshot delete ${quoted(leftover.cluster)} ${lastArgument(leftover.name)}`
+    : `drover leftovers remove ${quoted(placeOf(leftover))} ${lastArgument(leftover.name)}`;
 
 /** @returns {import('./page.js').Screen} */
 export function leftoversScreen() {

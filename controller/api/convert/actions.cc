@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
@@ -70,7 +71,8 @@ class Offer {
     action.set_kind(KindOf(asked));
     action.set_call(CallOf(asked.request));
     action.set_member(asked.skip.empty() ? member : asked.skip);
-    if (!asked.skip.empty()) action.set_command(action.command() + " --skip " + asked.skip);
+    if (!asked.skip.empty())
+      action.set_command(action.command() + " " + ShellOption("--skip", asked.skip));
     actions_.push_back(action);
   }
 
@@ -319,7 +321,7 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
   if (HasEnded(rollout.phase)) {
     for (const auto& [node, host] : rollout::NodesLeftDrained(rollout)) {
       offer.Add("Verifies " + node + " again, and undoes its hooks.",
-                "drover restart " + rollout.plan->spec.name + " --members " + node);
+                "drover restart " + rollout.plan->spec.name + " " + ShellOption("--members", node));
     }
   }
   const bool rests = rollout.phase == Phase::kPaused || HasEnded(rollout.phase);

@@ -1,5 +1,7 @@
 #include <chrono>
 
+#include "common/base/quoting.h"
+#include "common/base/words.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/progress.h"
 #include "controller/cli/render/format.h"
@@ -36,12 +38,6 @@ std::string HowFarOf(const v1::ReindexIndexesResponse& step) {
          std::to_string(step.documents_total()) + " documents";
 }
 
-std::string Words(const std::vector<std::string>& names) {
-  std::string words;
-  for (const std::string& name : names) words += " " + name;
-  return words;
-}
-
 Exit Follow(Session& session, const IndexArgs& args) {
   grpc::ClientContext context;
   session.SetDeadline(context);
@@ -68,7 +64,7 @@ Exit Follow(Session& session, const IndexArgs& args) {
         "no data is lost: the index ends up either unchanged or fully reindexed. The controller "
         "finishes any remaining cleanup and reports it in drover events. To retry: drover index "
         "reindex " +
-        args.cluster + Words(args.names) + (args.keep_old ? " --keep-old" : ""));
+        args.cluster + (args.keep_old ? " --keep-old " : " ") + ShellArguments(args.names));
   }
   return exit;
 }
@@ -80,7 +76,7 @@ Exit Reindex(Session& session, const IndexArgs& args) {
       "Each index is copied to a temporary index, verified, and recreated under its original name. "
       "Writes to it are rejected until then. Searches keep working, except briefly while the name "
       "is switched. Its ISM policy restarts, so index ages count from now.");
-  if (!session.Confirm("\nreindex" + Words(args.names) + " of " + args.cluster + " now?",
+  if (!session.Confirm("\nreindex " + Joined(args.names, " ") + " of " + args.cluster + " now?",
                        args.yes)) {
     session.Say("not started: nothing was changed");
     return Exit::kError;

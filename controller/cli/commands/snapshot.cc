@@ -1,5 +1,6 @@
 #include <vector>
 
+#include "common/base/quoting.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/progress.h"
 #include "controller/cli/render/format.h"
@@ -28,7 +29,7 @@ Exit Left(Session& session, const SnapshotArgs& args, const v1::Snapshot& last) 
   } else {
     const std::string name = Sanitize(last.name());
     session.Say("detached: snapshot " + name + " is still running; drover snapshot show " +
-                args.cluster + " " + name + " shows its progress");
+                ShellArguments({args.cluster, name}) + " shows its progress");
   }
   return Exit::kWatchEnded;
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/files.h"
+#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/login.h"
@@ -98,7 +99,7 @@ StatusOr<Found> ChooseFound(const Discovery& discovery, const std::string& choic
     std::vector<std::string> services;
     services.reserve(found.file.members.size());
     for (const ServiceRef& member : found.file.members) services.push_back(member.service);
-    list += "\n  --cluster " + found.file.name + "   (project " +
+    list += "\n  " + ShellOption("--cluster", found.file.name) + "   (project " +
             found.file.members.front().project + ": " + Joined(services, ", ") + ")";
   }
   if (chosen.size() == 1) return *chosen.front();

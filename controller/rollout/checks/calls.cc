@@ -1,23 +1,16 @@
 #include "controller/rollout/checks/calls.h"
 
+#include "common/base/quoting.h"
 #include "controller/rollout/planning/agent_endpoint.h"
 
 namespace drover::rollout {
 namespace {
 
-std::string Quoted(const std::string& text) {
-  std::string quoted = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') quoted += '\\';
-    quoted += c;
-  }
-  return quoted + '"';
-}
-
 std::string Object(const SettingValues& settings) {
   std::string text;
   for (const auto& [name, value] : settings) {
-    text += (text.empty() ? "" : ", ") + Quoted(name) + ": " + (value ? Quoted(*value) : "null");
+    text += (text.empty() ? "" : ", ") + JsonString(name) + ": " +
+            (value ? JsonString(*value) : "null");
   }
   return "{" + text + "}";
 }
@@ -25,25 +18,25 @@ std::string Object(const SettingValues& settings) {
 }  // namespace
 
 std::string PutClusterSettings(const std::string& kind, const SettingValues& settings) {
-  return "PUT _cluster/settings {" + Quoted(kind) + ": " + Object(settings) + "}";
+  return "PUT _cluster/settings {" + JsonString(kind) + ": " + Object(settings) + "}";
 }
 
 std::string PutIndexSettings(const std::vector<std::string>& indices,
                              const SettingValues& settings) {
   std::string names;
-  for (const std::string& index : indices) names += (names.empty() ? "" : ",") + index;
+  for (const std::string& index : indices) names += (names.empty() ? "" : ",") + UrlWord(index);
   return "PUT " + names + "/_settings " + Object(settings);
 }
 
 std::string PutRepository(const std::string& name, const std::string& type,
                           const SettingValues& settings) {
-  return "PUT _snapshot/" + name + " {\"type\": " + Quoted(type) +
+  return "PUT _snapshot/" + UrlWord(name) + " {\"type\": " + JsonString(type) +
          ", \"settings\": " + Object(settings) + "}";
 }
 
 std::string CancelCopy(const std::string& index, int shard, const std::string& node) {
-  return "POST _cluster/reroute {\"commands\": [{\"cancel\": {\"index\": " + Quoted(index) +
-         ", \"shard\": " + std::to_string(shard) + ", \"node\": " + Quoted(node) + "}}]}";
+  return "POST _cluster/reroute {\"commands\": [{\"cancel\": {\"index\": " + JsonString(index) +
+         ", \"shard\": " + std::to_string(shard) + ", \"node\": " + JsonString(node) + "}}]}";
 }
 
 std::string HowToSend(const ClusterSpec& spec) {

@@ -192,9 +192,10 @@ std::vector<std::string> ScriptLines(const MovedServices& services) {
   return lines;
 }
 
-// A terminal would not show such a line as it is.
+// A terminal would not show it as it is, and not every shell knows the $'…' that ShellWord writes.
 bool HasControlCharacter(const std::string& line) {
-  return std::ranges::any_of(line, [](unsigned char c) { return c < ' ' || c == '\x7f'; });
+  return line.find("'$'\\") != std::string::npos ||
+         std::ranges::any_of(line, [](unsigned char c) { return c < ' ' || c == '\x7f'; });
 }
 
 }  // namespace

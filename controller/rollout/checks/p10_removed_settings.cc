@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/quoting.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/removed_settings.h"
@@ -125,9 +126,9 @@ Finding RunP10(const CheckInput& in) {
   search.InCluster("persistent", in.world.cluster.persistent_settings);
   search.InCluster("transient", in.world.cluster.transient_settings);
   for (const IndexView& index : in.world.cluster.indices) {
-    search.In(
-        "index " + index.name, index.settings,
-        "reindex to remove the setting: drover index reindex " + in.spec.name + " " + index.name);
+    search.In("index " + index.name, index.settings,
+              "reindex to remove the setting: drover index reindex " + in.spec.name + " " +
+                  ShellArguments({index.name}));
   }
   for (const TemplateView& view : in.world.cluster.templates) {
     search.In("template " + view.name, view.settings,

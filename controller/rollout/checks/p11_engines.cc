@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -66,7 +67,7 @@ Problem ConcernOf(const CheckInput& in, const IndexView& index, const Upgrade& u
       return {index.name +
                   " is a k-NN index whose mapping was not read: 3.x cannot create indexes with the "
                   "nmslib engine",
-              "look for nmslib in GET " + index.name + "/_mapping"};
+              "look for nmslib in GET " + UrlWord(index.name) + "/_mapping"};
     }
     if (nmslib->count(index.name) > 0) {
       return {index.name +
@@ -81,7 +82,7 @@ Problem ConcernOf(const CheckInput& in, const IndexView& index, const Upgrade& u
       return {index.name + " uses the codec " + codec +
                   ", and 3.3 has failed to load a codec for older data (OpenSearch#20133)",
               "test whether it opens: drover rehearse " + in.spec.name + " --to " +
-                  in.request.to_version + " --indices " + index.name};
+                  in.request.to_version + " " + ShellOption("--indices", index.name)};
     }
   }
   return {};

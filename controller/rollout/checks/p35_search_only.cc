@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/shard_copies.h"
@@ -39,7 +40,7 @@ Finding RunP35(const CheckInput& in) {
     return CanBeScaled(in.world.cluster, name);
   });
   if (scales != names.end()) {
-    remedy = "disable search-only mode for the upgrade (POST /" + *scales +
+    remedy = "disable search-only mode for the upgrade (POST /" + UrlWord(*scales) +
              "/_scale {\"search_only\":false}) and enable it again afterwards; or " + remedy;
   }
   return Block(evidence, remedy);

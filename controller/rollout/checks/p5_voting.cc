@@ -2,6 +2,7 @@
 #include <set>
 #include <string>
 
+#include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -32,7 +33,8 @@ Finding NeverCame(const std::string& name) {
                    "as a cluster manager",
                "start it as a cluster manager, or remove the placeholder: POST "
                "_cluster/voting_config_exclusions?node_ids=%7Bbootstrap-placeholder%7D-" +
-                   name + ", then DELETE _cluster/voting_config_exclusions?wait_for_removal=false");
+                   UrlWord(name) +
+                   ", then DELETE _cluster/voting_config_exclusions?wait_for_removal=false");
 }
 
 Finding RunP5(const CheckInput& in) {

@@ -3,6 +3,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -55,11 +56,11 @@ Finding RunP9(const CheckInput& in) {
     return Pass("within one major version every index stays readable");
   }
   std::vector<std::string> found;
-  std::string names;
+  std::vector<std::string> names;
   for (const IndexView& index : in.world.cluster.indices) {
     const std::string problem = WhyNotReadable(index, *to);
     if (problem.empty()) continue;
-    if (found.size() < kMostNames) names += " " + index.name;
+    if (found.size() < kMostNames) names.push_back(index.name);
     found.push_back(problem);
   }
   if (found.empty()) {
@@ -69,8 +70,8 @@ Finding RunP9(const CheckInput& in) {
   }
   return Block("index.version.created in the cluster state: " + Join(found) + ": too old for " +
                    to->ToString(),
-               "drover index reindex " + in.spec.name + names + " reindexes " +
-                   (found.size() == 1 ? "it" : "them") +
+               "drover index reindex " + in.spec.name + " " + ShellArguments(names) +
+                   " reindexes " + (found.size() == 1 ? "it" : "them") +
                    "; or delete indexes that you no longer need");
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "common/base/quoting.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/own_repository.h"
 
@@ -189,7 +190,7 @@ Finding JudgeVerified(const CheckInput& in, const std::string& name, const std::
   const RepositoryView& repository = in.world.repository;
   if (!repository.exists) {
     if (in.spec.snapshot.type.empty()) {
-      return Block("GET _snapshot/" + name + ": there is no such repository",
+      return Block("GET _snapshot/" + UrlWord(name) + ": there is no such repository",
                    "add its type and settings under snapshot in the cluster file: " + Setup(in) +
                        " prints the lines");
     }
@@ -197,12 +198,12 @@ Finding JudgeVerified(const CheckInput& in, const std::string& name, const std::
                 ") is registered and verified when the rollout starts");
   }
   if (!repository.verify_error.empty()) {
-    return Block("POST _snapshot/" + name + "/_verify: " + repository.verify_error,
+    return Block("POST _snapshot/" + UrlWord(name) + "/_verify: " + repository.verify_error,
                  "make the repository reachable and writable (uid 1000) from every node");
   }
   const std::vector<std::string> missing = NotVerifiedBy(in.world.cluster.nodes, repository);
   if (repository.verified && !missing.empty()) {
-    return Block("POST _snapshot/" + name + "/_verify: not verified by " + Join(missing),
+    return Block("POST _snapshot/" + UrlWord(name) + "/_verify: not verified by " + Join(missing),
                  "make the repository reachable from every data and cluster-manager node");
   }
   return Pass("repository " + name + " (" + type + "), verified by " +

@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "common/base/quoting.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/paths.h"
 #include "controller/rollout/planning/restore.h"
@@ -105,7 +106,8 @@ Status ChooseIndices(const RehearsalRequest& request, const ClusterObservation& 
   for (const std::string& name : request.indices) {
     if (std::find(held.begin(), held.end(), name) != held.end()) continue;
     return InvalidArgument("snapshot " + plan->snapshot.name + " has no index '" + name +
-                           "': drover snapshot show " + plan->cluster + " " + plan->snapshot.name);
+                           "': drover snapshot show " + plan->cluster + " " +
+                           ShellArguments({plan->snapshot.name}));
   }
   std::vector<RehearsedIndex> wanted;
   for (const std::string& name : request.indices.empty() ? held : request.indices) {
@@ -294,7 +296,8 @@ std::string RehearsedName(const std::string& index) {
 std::string RehearsalRemedy(const RehearsalPlan& plan, const RehearsedIndex& index) {
   const std::optional<Version> to = ParseVersion(plan.version);
   if (to && IndexIsTooOld(index.created_version, *to)) {
-    return "reindex it before the upgrade: drover index reindex " + plan.cluster + " " + index.name;
+    return "reindex it before the upgrade: drover index reindex " + plan.cluster + " " +
+           ShellArguments({index.name});
   }
   return "fix the reported problem in the cluster or delete the index, then take a new snapshot "
          "and rehearse again";

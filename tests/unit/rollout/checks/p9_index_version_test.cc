@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "controller/rollout/checks/calls.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -69,6 +70,19 @@ TEST(P9Test, AVersionThatIsNotKnownBlocks) {
 
 TEST(P9Test, WithinAMajorItDoesNotMatter) {
   ExpectPasses(RunOne("P9", WithIndex("1.3.20"), HealthySpec(), To("2.19.4")), "one major");
+}
+
+TEST(P9Test, IndexNamesAreQuotedInCommandsAndRequests) {
+  World world = WithIndex("1.3.20");
+  world.cluster.indices.back().name = "a;reboot";
+  world.cluster.indices.back().settings["index.store.hybrid.mmap.extensions"] = "tim";
+  for (const char* id : {"P9", "P10"}) {
+    const std::string remedy = RunOne(id, world, HealthySpec(), To("3.8.0")).remedy;
+    EXPECT_NE(remedy.find("drover index reindex search-prod 'a;reboot'"), std::string::npos)
+        << id << ": " << remedy;
+  }
+  EXPECT_EQ(PutIndexSettings({"a;reboot", "b"}, {{"x", "it's"}}),
+            R"(PUT a%3Breboot,b/_settings {"x": "it\u0027s"})");
 }
 
 }  // namespace
