@@ -189,7 +189,7 @@ struct Controller {
 
   Status OpenStore(const sigset_t& signals, const lifecycle::Restarter& restarter);
   Status Build();
-  std::string Problem();
+  jobs::ControllerProblem Problem();
   std::string CommitProblem() const;
   void MakeControl(const jobs::Parts& parts);
   Status Serve();
@@ -239,14 +239,14 @@ std::string Controller::CommitProblem() const {
   return problem.empty() && campaigns ? campaigns->CommitProblem() : problem;
 }
 
-std::string Controller::Problem() {
+jobs::ControllerProblem Controller::Problem() {
   std::string problem = lease == nullptr ? "" : lease->Problem();
   if (!problem.empty()) {
     problem += ". Rollouts wait until it is back.";
   } else if (const std::string refusal = CommitProblem(); !refusal.empty()) {
     problem = "the database refuses changes (" + refusal + "). Rollouts wait until that is fixed.";
   } else {
-    return serving_ports == nullptr ? "" : serving_ports.load()->Problem();
+    return {serving_ports == nullptr ? "" : serving_ports.load()->Problem()};
   }
   for (const rollout::Rollout& open : coordinator->OpenInMemory()) {
     problem +=
@@ -254,7 +254,7 @@ std::string Controller::Problem() {
         rollout::Name(open.phase) +
         (open.cleanup.SettingsToRestore().empty() ? "." : ", with changed cluster settings.");
   }
-  return problem;
+  return {problem, true};
 }
 
 Status Controller::Build() {

@@ -213,7 +213,9 @@ void AttentionMonitor::ReadInfrastructure() {
       notifier->second.locked_out = record.revoked_at || record.certificate_ends <= state_.now;
     }
   }
-  state_.controller_problem = parts_.info.problem ? parts_.info.problem() : "";
+  const auto problem = parts_.info.problem ? parts_.info.problem() : jobs::ControllerProblem();
+  state_.controller_problem = problem.text;
+  state_.database_failing = problem.of_database;
   pb::GetControllerResponse described;
   if (parts_.info.controllers != nullptr) parts_.info.controllers->Describe(&described);
   state_.controllers.assign(described.controllers().begin(), described.controllers().end());

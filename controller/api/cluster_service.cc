@@ -53,6 +53,8 @@ void Merge(const jobs::Look& look, pb::Cluster* out) {
   out->set_health(look.health());
   *out->mutable_nodes() = look.nodes();
   out->set_problem(look.problem());
+  out->set_problem_cause(look.problem_cause());
+  out->set_access_fault(look.access_fault());
 }
 
 rollout::PlanRequest PlanRequestOf(const pb::CheckClusterRequest& request, const Caller& caller) {

@@ -75,7 +75,13 @@ Handler FleetService::GetController() {
         answer->set_agent_address(ControllerAddresses(parts_.info));
         answer->set_data_folder(parts_.info.data_folder);
         answer->set_page(sign_ins_.Page());
-        if (parts_.info.problem) answer->set_problem(parts_.info.problem());
+        const auto problem =
+            parts_.info.problem ? parts_.info.problem() : jobs::ControllerProblem();
+        answer->set_problem(problem.text);
+        if (!problem.text.empty()) {
+          answer->set_fault(problem.of_database ? pb::CONTROLLER_FAULT_DATABASE
+                                                : pb::CONTROLLER_FAULT_CAPACITY);
+        }
         if (parts_.info.controllers != nullptr) parts_.info.controllers->Describe(answer);
         return grpc::Status(grpc::Status::OK);
       });

@@ -28,6 +28,7 @@ void IndexToProto(const rollout::IndexView& index, pb::Index* out) {
   out->set_replicas(static_cast<uint32_t>(std::max(0, index.replicas)));
   out->set_documents(index.docs.value_or(0));
   out->set_store_bytes(index.store_bytes);
+  out->set_statistics_unknown(index.open && !index.docs);
 }
 
 Status List(const jobs::Parts& parts, const pb::ListIndexesRequest& request,

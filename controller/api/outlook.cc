@@ -15,13 +15,6 @@ pb::ClusterOutlook MakeOutlook(pb::Outlook outlook, const std::string& reason) {
   return made;
 }
 
-// The cluster's name stands beside it.
-std::string WithoutName(const std::string& problem) {
-  if (!problem.starts_with("no endpoint of cluster ")) return problem;
-  const size_t reason = problem.find(": ");
-  return reason == std::string::npos ? problem : problem.substr(reason + 2);
-}
-
 // P1 says why a cluster was not seen.
 std::string WhyNotSeen(const rollout::Plan& plan) {
   for (const rollout::CheckResult& check : plan.checks) {
@@ -43,7 +36,8 @@ std::optional<pb::ClusterOutlook> OutlookOfFile(const jobs::KnownCluster& cluste
 std::optional<pb::ClusterOutlook> OutlookOfLook(const pb::Cluster& look,
                                                 const std::string& to_version) {
   if (look.version().empty()) {
-    return MakeOutlook(pb::OUTLOOK_UNREACHABLE, WithoutName(look.problem()));
+    return MakeOutlook(pb::OUTLOOK_UNREACHABLE,
+                       look.problem_cause().empty() ? look.problem() : look.problem_cause());
   }
   // Several are no version: the checks say what to do about them.
   const auto runs = rollout::ParseVersion(look.version());
@@ -72,7 +66,7 @@ pb::ClusterOutlook OutlookOfPlan(const StatusOr<rollout::Plan>& plan,
   const std::vector<std::string> away = driver::AwayHosts(plan->spec, hosts);
   outlook.set_outlook(pb::OUTLOOK_UNREACHABLE);
   if (plan->observed_nodes == 0) {
-    outlook.set_reason(WithoutName(WhyNotSeen(*plan)));
+    outlook.set_reason(WhyNotSeen(*plan));
     return outlook;
   }
   if (!away.empty()) {

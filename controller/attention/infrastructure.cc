@@ -154,11 +154,10 @@ void AddInfrastructureItems(const State& state, Result* result) {
     AddNotifier(state, name, notifier, &targets, result);
   for (const auto& standby : state.controllers) AddStandby(state, standby, result);
   if (!state.controller_problem.empty()) {
-    const bool of_database = state.controller_problem.starts_with("the database ");
     AddItem(pb::ATTENTION_KIND_CONTROLLER_LIMITED, pb::SEVERITY_CRITICAL,
             {"controller capacity",
-             of_database ? "the controller cannot write to its database"
-                         : "the controller cannot serve all agents",
+             state.database_failing ? "the controller cannot write to its database"
+                                    : "the controller cannot serve all agents",
              state.controller_problem, ""},
             Time(), result);
   }

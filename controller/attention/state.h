@@ -69,6 +69,7 @@ struct State {
   Time now{}, started_at{};
   Millis health_interval{30'000};
   std::string controller_problem;
+  bool database_failing = false;  // that is its cause
   std::vector<pb::ControllerStatus> controllers;
   std::optional<Time> ca_expires;
   std::map<std::string, Cluster> clusters;    // by name

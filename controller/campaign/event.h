@@ -42,7 +42,7 @@ struct PlanView {
   int hosts = 0;  // of its largest batch
   bool needs_downtime = false;
   bool calms_down = false;  // of kBlocked: only shards that still move block it
-  bool followed = false;    // others replicate from it, and its version changes
+  bool followed = false;    // others may replicate from it, and its version changes
   // Of kReady: it may not begin before; `reason` says so.
   std::optional<Time> opens_at = {};
   Wait wait = Wait::kOtherWork;  // kBusy

@@ -64,7 +64,8 @@ void WarnOfFollowers(Engine& e, const ClusterState& cluster) {
   if (later == 0) return;
   e.Say("campaign.cluster",
         cluster.name +
-            " is a replication leader (P22): followers in later waves may be unable to replicate "
+            " is or may be a replication leader (P22): followers in later waves may be unable to "
+            "replicate "
             "from it until they are upgraded",
         cluster.name);
 }

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "controller/driver/open_times.h"
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/planning/version.h"
@@ -45,11 +46,12 @@ bool IsOutsideWindow(const std::vector<rollout::CheckResult>& checks) {
          All(blocking, [](const auto& check) { return check.id == rollout::kWindowCheck; });
 }
 
-// P22 warns of a cluster that others replicate from, and of no other.
+// Also if it is not known whether others replicate from it.
 bool IsFollowed(const rollout::Plan& plan) {
-  const rollout::CheckResult* const check = rollout::FindCheck(plan.checks, "P22");
-  return plan.ChangesVersion() && check != nullptr && check->verdict != rollout::Verdict::kPass &&
-         !check->not_checked;
+  return plan.ChangesVersion() && std::ranges::any_of(plan.checks, [](const auto& check) {
+           return check.verdict != rollout::Verdict::kPass &&
+                  Declares(check, &rollout::Check::last_in_wave);
+         });
 }
 
 int HostsOfLargestBatch(const rollout::Plan& plan) {
@@ -100,7 +102,7 @@ campaign::PlanView OfBlocked(const std::vector<const rollout::CheckResult*>& blo
   }
   campaign::PlanView view = Make(PlanVerdict::kBlocked, reason);
   view.calms_down =
-      All(blocking, [](const auto& check) { return check.id == "P2" || check.id == "P3"; });
+      All(blocking, [](const auto& check) { return Declares(check, &rollout::Check::transient); });
   return view;
 }
 
@@ -154,14 +156,17 @@ std::vector<std::string> AwayHosts(const rollout::ClusterSpec& spec,
 }
 
 const rollout::CheckResult* OtherRollout(const rollout::Plan& plan) {
-  const rollout::CheckResult* const check = rollout::FindCheck(plan.checks, "P29");
-  return check != nullptr && check->verdict == rollout::Verdict::kBlock ? check : nullptr;
+  for (const rollout::CheckResult* check : Blocking(plan.checks)) {
+    if (Declares(*check, &rollout::Check::of_other_rollout)) return check;
+  }
+  return nullptr;
 }
 
 bool MayNeedDowntime(const rollout::Plan& plan) {
   const auto blocking = Blocking(plan.checks);
-  return !plan.request.accept_downtime && !blocking.empty() &&
-         All(blocking, [](const auto& check) { return check.id == "P5" || check.id == "P16"; });
+  return !plan.request.accept_downtime && !blocking.empty() && All(blocking, [](const auto& check) {
+    return Declares(check, &rollout::Check::needs_downtime);
+  });
 }
 
 bool ConcernsCampaign(const rollout::Record& record) {

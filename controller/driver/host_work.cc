@@ -9,6 +9,7 @@
 #include "controller/driver/campaign_views.h"
 #include "controller/driver/drains.h"
 #include "controller/driver/open_times.h"
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain_peers.h"
 #include "controller/rollout/planning/drain_plan.h"
@@ -201,7 +202,10 @@ campaign::PlanView HostWork::ViewOfPlans(const std::vector<rollout::Plan>& plans
     if (view.verdict == HostVerdict::kReady) continue;
     view.reason = plan.spec.name + ": " + view.reason;
     // The previous host may have left shards moving, which also fails H1.
-    view.calms_down = IsBlockedBy(plan, "P2") || IsBlockedBy(plan, "P3");
+    view.calms_down = std::ranges::any_of(plan.checks, [](const auto& check) {
+      return check.verdict == rollout::Verdict::kBlock &&
+             Declares(check, &rollout::Check::transient);
+    });
     return view;
   }
   campaign::PlanView view;

@@ -49,7 +49,9 @@ class ServiceApi final : public opensearch::ClusterApi {
   Status AddVotingExclusions(const std::vector<std::string>&) override { return HasNone(); }
   Status ClearVotingExclusions() override { return HasNone(); }
   Status RetryFailedShards() override { return HasNone(); }
-  StatusOr<std::string> ExplainAllocation() override { return std::string(); }
+  StatusOr<rollout::AllocationExplanation> ExplainAllocation() override {
+    return rollout::AllocationExplanation();
+  }
   StatusOr<RepositoryView> GetRepository(const std::string&) override { return HasNone(); }
   Status RegisterRepository(const rollout::RepositorySpec&) override { return HasNone(); }
   StatusOr<std::vector<RepositoryView>> ListRepositories() override { return HasNone(); }

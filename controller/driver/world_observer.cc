@@ -251,6 +251,7 @@ std::shared_ptr<opensearch::ClusterApi> WorldObserver::ObserveCluster(
   StatusOr<rollout::ClusterObservation> cluster = look();
   if (!cluster.ok()) {
     world->cluster_error = Message(cluster.status());
+    world->cluster_fault = rollout::FaultOf(cluster.status());
     return nullptr;
   }
   world->cluster = std::move(*cluster);
@@ -262,7 +263,7 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   if (options.preflight && options.settled)
     world->permissions = api.ProbePermissions(world->cluster);
   if (options.explanation) {
-    const StatusOr<std::string> why = api.ExplainAllocation();
+    const auto why = api.ExplainAllocation();
     if (why.ok()) world->cluster.explanation = *why;
     const StatusOr<std::string> security = api.CheckSecurityUpgrade();
     world->cluster.security_upgrade = security.ok() ? *security : Message(security.status());
@@ -291,7 +292,13 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   }
   if (!options.repository && options.way_back.snapshot.empty()) return;
   auto used = api.RepositoriesInUse(world->cluster);
-  if (used.ok()) world->repositories_in_use = std::move(*used);
+  if (used.ok()) {
+    world->repositories_in_use = std::move(*used);
+  } else {
+    world->permissions.push_back(
+        rollout::PermissionOf("indices:monitor/settings/get or cluster:admin/repository/get",
+                              rollout::PermissionUse::kSnapshot, used.status()));
+  }
   // Plans store these. A node may find a missing key in its keystore, but a missing URL would
   // select a default server, so a URL is replaced and not removed.
   const auto remove_secrets = [](rollout::RepositoryView& one) {
@@ -325,6 +332,7 @@ rollout::World WorldObserver::ObserveNodes(const rollout::ClusterSpec& spec) {
     world.cluster.nodes = std::move(*nodes);
   } else {
     world.cluster_error = Message(nodes.status());
+    world.cluster_fault = rollout::FaultOf(nodes.status());
   }
   return world;
 }

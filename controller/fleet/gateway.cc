@@ -6,6 +6,7 @@
 #include "common/rpc/limits.h"
 #include "controller/fleet/convert.h"
 #include "controller/fleet/gateway_service.h"
+#include "controller/rollout/planning/access_fault.h"
 
 namespace drover::fleet {
 namespace {
@@ -96,9 +97,11 @@ StatusOr<Gateway::SessionPtr> Gateway::SessionOf(const std::string& host) const 
                               " was revoked; re-enroll it with a token from `drover token create`");
   }
   if (target.session == nullptr) {
-    return Unavailable("host " + host +
-                       ": its agent is not connected; run `systemctl status drover-agent` on that "
-                       "host, which also shows TLS errors");
+    return rollout::WithFault(
+        Unavailable("host " + host +
+                    ": its agent is not connected; run `systemctl status drover-agent` on that "
+                    "host, which also shows TLS errors"),
+        rollout::AccessFault::kAgentUnreachable);
   }
   return target.session;
 }

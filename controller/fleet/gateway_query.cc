@@ -6,6 +6,7 @@
 #include "controller/fleet/comparison.h"
 #include "controller/fleet/convert.h"
 #include "controller/fleet/gateway.h"
+#include "controller/rollout/planning/access_fault.h"
 
 namespace drover::fleet {
 namespace {
@@ -54,7 +55,9 @@ void Gateway::AskAndRead(const std::string& host, agent::v1::Query query, Millis
   *message.mutable_query() = std::move(query);
   // A session that ended since is not the host's any more: nobody else would end the query.
   if (!Send(*session, std::move(message)) || !hosts_.IsCurrent(**session)) {
-    queries_.Fail(id, Unavailable("host " + host + ": its agent's connection has just closed"));
+    queries_.Fail(id, rollout::WithFault(
+                          Unavailable("host " + host + ": its agent's connection has just closed"),
+                          rollout::AccessFault::kAgentUnreachable));
   }
 }
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "controller/fleet/convert.h"
+#include "controller/rollout/planning/access_fault.h"
 
 namespace drover::fleet {
 
@@ -114,7 +115,9 @@ void Queries::FailHost(const HostId& host, const Status& status) {
       failed.push_back(TakeLocked(pending_.find(it->second)));
     }
   }
-  for (const Pending& pending : failed) Deliver(pending, status);
+  for (const Pending& pending : failed) {
+    Deliver(pending, rollout::WithFault(status, rollout::AccessFault::kAgentUnreachable));
+  }
 }
 
 void Queries::FailAll(const Status& status) {

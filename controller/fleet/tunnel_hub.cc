@@ -19,6 +19,7 @@
 #include "common/rpc/channel.h"
 #include "common/tunnel/protocol.h"
 #include "common/tunnel/pump.h"
+#include "controller/rollout/planning/access_fault.h"
 
 namespace drover::fleet {
 namespace {
@@ -320,8 +321,9 @@ TunnelHub::Connections TunnelHub::ConnectionsOf(const HostId& host) const {
 void TunnelHub::CloseHost(const HostId& host) {
   loop_.Post([this, host] {
     for (const auto& connection : ConnectionsOf(host)) {
-      connection->Fail(
-          Unavailable("host " + connection->route().endpoint.host + ": its agent disconnected"));
+      connection->Fail(rollout::WithFault(
+          Unavailable("host " + connection->route().endpoint.host + ": its agent disconnected"),
+          rollout::AccessFault::kAgentUnreachable));
     }
   });
 }

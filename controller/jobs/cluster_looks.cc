@@ -45,6 +45,12 @@ std::string Versions(const std::vector<rollout::NodeView>& nodes) {
   return Joined({versions.begin(), versions.end()}, ", ");
 }
 
+void SetProblem(const Status& status, Look* look) {
+  look->set_problem(Message(status));
+  look->set_problem_cause(rollout::CauseOf(status));
+  look->set_access_fault(FaultToProto(rollout::FaultOf(status)));
+}
+
 void AddMember(const rollout::Match& match, const std::string& manager_id, pb::Cluster* out) {
   pb::ClusterMember* const member = out->add_members();
   member->mutable_member()->set_name(match.node != nullptr ? match.node->name : match.spec->node);
@@ -80,7 +86,7 @@ Look LookAtMembers(const Parts& parts, const rollout::ClusterSpec& spec) {
     look.set_health(world.cluster.health.status);
   } else {
     world.cluster_error = Message(observed.status());
-    look.set_problem(world.cluster_error);
+    SetProblem(observed.status(), &look);
   }
   world.at = parts.clock->Now();
   world.projects = Views(inspections.Await(kInspectTimeout));
@@ -97,12 +103,12 @@ Look LookAtHealth(const Parts& parts, const rollout::ClusterSpec& spec) {
   Look look;
   const auto api = parts.cluster_api(spec);
   if (!api.ok()) {
-    look.set_problem(Message(api.status()));
+    SetProblem(api.status(), &look);
     return look;
   }
   const auto nodes = (*api)->Nodes();
   if (!nodes.ok()) {
-    look.set_problem(Message(nodes.status()));
+    SetProblem(nodes.status(), &look);
     return look;
   }
   look.set_version(Versions(*nodes));
@@ -111,7 +117,7 @@ Look LookAtHealth(const Parts& parts, const rollout::ClusterSpec& spec) {
   if (health.ok()) {
     look.set_health(health->status);
   } else {
-    look.set_problem(Message(health.status()));
+    SetProblem(health.status(), &look);
   }
   return look;
 }
@@ -123,6 +129,12 @@ Look NotLookedAt() {
 }
 
 }  // namespace
+
+pb::AccessFault FaultToProto(rollout::AccessFault fault) {
+  if (fault == rollout::AccessFault::kLogin) return pb::ACCESS_FAULT_LOGIN;
+  return fault == rollout::AccessFault::kPermission ? pb::ACCESS_FAULT_PERMISSION
+                                                    : pb::ACCESS_FAULT_OTHER;
+}
 
 struct ClusterLooks::Pending {
   std::mutex mutex;

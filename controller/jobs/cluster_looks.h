@@ -12,6 +12,7 @@
 
 #include "common/base/executor.h"
 #include "controller/jobs/parts.h"
+#include "controller/rollout/planning/access_fault.h"
 #include "drover/control/v1/cluster.pb.h"
 
 namespace drover::jobs {
@@ -28,6 +29,8 @@ struct ClusterToLookAt {
 
 // The live fields of pb::Cluster (members, version, health, problem) for one cluster.
 using Look = pb::Cluster;
+
+pb::AccessFault FaultToProto(rollout::AccessFault fault);
 
 // Thread safe.
 class ClusterLooks {

@@ -81,6 +81,7 @@ SeenCluster LookAtFound(const Parts& parts, const rollout::ClusterSpec& spec,
       api.ok() ? (*api)->Nodes() : StatusOr<std::vector<rollout::NodeView>>(api.status());
   if (!nodes.ok()) {
     seen.problem = Message(nodes.status());
+    seen.fault = rollout::FaultOf(nodes.status());
     return seen;
   }
   seen.nodes = *nodes;
@@ -179,10 +180,9 @@ const EndpointView* Survey::AnswerOf(const NodeContainer& node) const {
 bool Survey::HasTunnel(const NodeContainer& node) const {
   const auto found = through_agents.find(node.Place());
   if (found == through_agents.end()) return false;
-  const std::string& error = found->second.error;
-  // An agent that did not answer has not said what its policy allows.
-  return error.find(rollout::kNoTunnel) == std::string::npos &&
-         error.find(node.host + ": its agent") == std::string::npos;
+  const rollout::AccessFault fault = found->second.fault;
+  return fault != rollout::AccessFault::kNoTunnel &&
+         fault != rollout::AccessFault::kAgentUnreachable;
 }
 
 Survey SurveyClusters(const Parts& parts, Executor& jobs, const std::vector<NodeContainer>& nodes,

@@ -19,6 +19,7 @@ struct SeenCluster {
   std::vector<rollout::NodeView> nodes;
   std::vector<rollout::RepositoryView> repositories;
   std::string problem;  // why its nodes are not known
+  rollout::AccessFault fault = rollout::AccessFault::kOther;
 };
 
 struct Survey {

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "common/base/capabilities.h"
 #include "common/base/words.h"
@@ -82,7 +83,9 @@ class Draft {
     if (group_.cluster == nullptr) NoteGrouping();
     AddRepository();
     AddCompanions(shared_projects);
-    proposal_.access_error = group_.cluster == nullptr ? BestError() : group_.cluster->problem;
+    std::tie(proposal_.access_error, proposal_.access_fault) =
+        group_.cluster == nullptr ? BestError()
+                                  : std::pair(group_.cluster->problem, group_.cluster->fault);
     return std::move(proposal_);
   }
 
@@ -90,16 +93,18 @@ class Draft {
   void Note(const std::string& text) { proposal_.notes.push_back(text); }
 
   // Of the member that got closest to answering.
-  std::string BestError() const {
+  std::pair<std::string, rollout::AccessFault> BestError() const {
     std::string error = "no node publishes a port, and its host allows no connection to it";
     Access best = Access::kSilent;
+    rollout::AccessFault fault = rollout::AccessFault::kOther;
     for (const GroupMember& member : group_.members) {
       const rollout::EndpointView* const answer = survey_.AnswerOf(*member.container);
       if (answer == nullptr || AccessOf(*member.container, *answer) < best) continue;
       best = AccessOf(*member.container, *answer);
       error = answer->error.empty() ? answer->url + ": its cluster has not formed" : answer->error;
+      fault = answer->fault;
     }
-    return error;
+    return {error, fault};
   }
 
   void AddMembers() {

@@ -15,6 +15,7 @@ struct Proposal {
   rollout::ClusterSpec spec;
   std::vector<std::string> notes;  // what could not be found out and has to be filled in
   std::string access_error = {};   // why the cluster did not list its nodes; empty if it did
+  rollout::AccessFault access_fault = rollout::AccessFault::kOther;
   std::vector<std::string> absent_nodes = {};  // that run in none of the members
 };
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "controller/jobs/cluster_looks.h"
 #include "controller/jobs/cluster_survey.h"
 #include "controller/jobs/fleet_search.h"
 #include "controller/jobs/messages.h"
@@ -16,6 +17,8 @@ void Fill(const Parts& parts, const Proposal& proposal, pb::DiscoveredCluster* c
   cluster->set_file(parts.write_cluster_file(proposal.spec, proposal.notes));
   for (const std::string& note : proposal.notes) cluster->add_notes(note);
   cluster->set_access_error(proposal.access_error);
+  if (!proposal.access_error.empty())
+    cluster->set_access_fault(FaultToProto(proposal.access_fault));
   for (const std::string& node : proposal.absent_nodes) cluster->add_absent_nodes(node);
 }
 

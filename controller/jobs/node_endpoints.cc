@@ -128,11 +128,10 @@ std::string GuessEndpoint(const NodeContainer& node, const std::string& host_add
 }
 
 Access AccessOf(const NodeContainer& node, const rollout::EndpointView& answer) {
-  const auto says = [&answer](const char* part) {
-    return answer.error.find(part) != std::string::npos;
-  };
-  if (says("(401)") || says("(403)")) return Access::kUser;
-  if (says("certificate")) return Access::kCertificate;
+  using rollout::AccessFault;
+  if (answer.fault == AccessFault::kLogin || answer.fault == AccessFault::kPermission)
+    return Access::kUser;
+  if (answer.fault == AccessFault::kCertificate) return Access::kCertificate;
   if (!answer.error.empty() || answer.cluster_uuid.empty() || answer.cluster_uuid == kNoUuid) {
     return Access::kSilent;
   }

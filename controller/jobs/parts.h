@@ -25,6 +25,11 @@ namespace drover::jobs {
 
 class Controllers;
 
+struct ControllerProblem {
+  std::string text = {};  // empty if there is none
+  bool of_database = false;
+};
+
 // What GetController answers.
 struct ControllerInfo {
   std::string version;
@@ -33,7 +38,7 @@ struct ControllerInfo {
   std::string agent_address;  // where agents dial: "host:port"
   std::string data_folder;
   // What keeps it from serving the whole fleet; not set: nothing can.
-  std::function<std::string()> problem = {};
+  std::function<ControllerProblem()> problem = {};
   Controllers* controllers = nullptr;  // null on SQLite
 };
 

@@ -75,10 +75,10 @@ std::string RestoreRun::WhyStalled() {
                     " (rules.recover_stall): " + std::to_string(last_.shards_done) + " of " +
                     std::to_string(last_.shards_total) + " shards are restored";
   // The cluster explains whichever shard it finds first.
-  const StatusOr<std::string> explained = api_->ExplainAllocation();
+  const auto explained = api_->ExplainAllocation();
   for (const std::string& target : Targets()) {
-    if (!explained.ok() || explained->find(" of " + target + " ") == std::string::npos) continue;
-    why += "; the cluster says: " + *explained;
+    if (!explained.ok() || explained->index != target) continue;
+    why += "; the cluster says: " + explained->text;
     break;
   }
   return why + (order_.proof ? ". The snapshot is not verified"

@@ -93,7 +93,7 @@ class ClusterApi {
   virtual Status RetryFailedShards() = 0;
   // Why the first unassigned shard that the cluster finds is not assigned, in a sentence or two of
   // its own (GET /_cluster/allocation/explain); empty where every shard is.
-  virtual StatusOr<std::string> ExplainAllocation() = 0;
+  virtual StatusOr<rollout::AllocationExplanation> ExplainAllocation() = 0;
 
   // What the security plugin would change of its configuration after an upgrade, a sentence; empty
   // where the cluster has no such plugin.

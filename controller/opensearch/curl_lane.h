@@ -10,6 +10,7 @@
 
 #include "common/base/time.h"
 #include "controller/opensearch/connection_settings.h"
+#include "controller/rollout/planning/access_fault.h"
 
 namespace drover::opensearch {
 
@@ -42,6 +43,7 @@ struct Transfer {
   std::optional<Time> certificate_ends = std::nullopt;
   size_t endpoint = 0;                 // the caller's own note
   std::string certificate_names = {};  // "DNS:localhost, IP Address:127.0.0.1"
+  rollout::AccessFault tunnel_fault = rollout::AccessFault::kOther;
 };
 
 // Runs transfers side by side and keeps their connections open for the next Run. One thread at a

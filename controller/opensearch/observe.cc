@@ -1,5 +1,7 @@
 #include "controller/opensearch/observe.h"
 
+#include <algorithm>
+#include <array>
 #include <string>
 
 #include "common/base/log.h"
@@ -9,6 +11,7 @@
 #include "controller/opensearch/parse_indices.h"
 #include "controller/opensearch/parse_nodes.h"
 #include "controller/opensearch/parse_tasks.h"
+#include "controller/rollout/planning/version.h"
 
 namespace drover::opensearch {
 namespace {
@@ -128,15 +131,29 @@ class Answers {
     return SuccessJson(Questions()[question], *answers_[question], also);
   }
 
-  // Null where it was not: a plugin that is not there, or a user who may not ask this.
-  nlohmann::json Like(Question question) {
+  // For a question that the observation can do without. Still fails it if the endpoint does.
+  StatusOr<nlohmann::json> Optional(Question question) {
+    const Status& sent = answers_[question].status();
+    if (!sent.ok() && sent.code() != StatusCode::kPermissionDenied) Fail(sent);
+    return Try(question);
+  }
+
+  // Whether the answer says that the plugin is absent, or has not stored anything yet.
+  bool HasNothing(Question question) const {
     const StatusOr<RestAnswer>& answer = answers_[question];
-    if (!answer.ok()) {
-      if (answer.status().code() != StatusCode::kPermissionDenied) return Fail(answer.status());
-      LogWarning("opensearch", Message(answer.status()));
-      return {};
-    }
-    return answer->status < 400 ? ParseJson(answer->body) : nlohmann::json();
+    if (!answer.ok() || (answer->status != 400 && answer->status != 404)) return false;
+    const std::string reason = FailureReason(*answer);
+    return std::ranges::any_of(
+        std::array{"no handler found", "no such index [_plugins]", "config index not found"},
+        [&reason](const char* part) { return reason.find(part) != std::string::npos; });
+  }
+
+  // Null if it failed. Only for fields that have a value for "unknown".
+  nlohmann::json OrNull(Question question) {
+    StatusOr<nlohmann::json> json = Optional(question);
+    if (json.ok()) return *std::move(json);
+    LogWarning("opensearch", Message(json.status()));
+    return {};
   }
 
   const Status& status() const { return status_; }
@@ -151,6 +168,38 @@ class Answers {
   Status status_;
 };
 
+// A refusal alone does not show that the plugin is there: 1.x takes the path for that of a
+// document, and a proxy may refuse it.
+bool MayHavePlugin(const std::vector<rollout::NodeView>& nodes, const std::string& plugin,
+                   const rollout::Version& since) {
+  return std::ranges::any_of(nodes, [&](const rollout::NodeView& node) {
+    const std::optional<rollout::Version> version = rollout::ParseVersion(node.version);
+    return (!version || *version >= since) && (!node.plugins || node.plugins->contains(plugin));
+  });
+}
+
+StatusOr<std::vector<rollout::SnapshotPolicyView>> ReadPolicies(
+    Answers& answers, const std::vector<rollout::NodeView>& nodes) {
+  const StatusOr<nlohmann::json> json = answers.Optional(kPolicies);
+  if (json.ok()) return ParseSnapshotPolicies(*json);
+  if (answers.HasNothing(kPolicies) ||
+      !MayHavePlugin(nodes, "opensearch-index-management", {2, 1, 0})) {
+    return std::vector<rollout::SnapshotPolicyView>();
+  }
+  return json.status();
+}
+
+StatusOr<int> ReadReplicated(Answers& answers, const std::vector<rollout::NodeView>& nodes) {
+  const StatusOr<nlohmann::json> json = answers.Optional(kReplication);
+  if (const auto count = json.ok() ? ParseReplicated(*json) : std::nullopt) return *count;
+  if (answers.HasNothing(kReplication) ||
+      !MayHavePlugin(nodes, "opensearch-cross-cluster-replication", {1, 1, 0})) {
+    return 0;
+  }
+  return json.ok() ? FailedPrecondition("the response has no num_replicated_indices")
+                   : json.status();
+}
+
 std::vector<rollout::EndpointView> ReadIdentities(
     RestClient& client, const std::vector<StatusOr<RestAnswer>>& identities) {
   std::vector<rollout::EndpointView> views;
@@ -159,6 +208,7 @@ std::vector<rollout::EndpointView> ReadIdentities(
     rollout::EndpointView view;
     if (!identity.ok()) {
       view.error = Message(identity.status());
+      view.fault = rollout::FaultOf(identity.status());
     } else if (identity->status >= 400) {
       view.error = "answered " + std::to_string(identity->status) + ": " + FailureReason(*identity);
     } else {
@@ -202,18 +252,21 @@ StatusOr<rollout::ClusterObservation> ObserveCluster(RestClient& client, bool ga
   cluster.templates = ParseTemplates(state);
   cluster.shards = ParseShards(state);
   AddClusterSettings(answers.Need(kSettings), cluster);
-  cluster.recovery = ParseRecovery(answers.Like(kRecovery));
+  cluster.recovery = ParseRecovery(answers.OrNull(kRecovery));
   if (const auto tasks = answers.Try(kTasks); tasks.ok()) {
     AddTasks(*tasks, cluster);
   } else {
     cluster.tasks_error = Message(tasks.status());
   }
-  if (!gates) {
-    AddIndexStats(answers.Like(kIndexStats), cluster.indices);
-    cluster.snapshot_policies = ParseSnapshotPolicies(answers.Like(kPolicies));
+  if (gates) {
+    cluster.snapshot_policies = Unavailable("the snapshot policies were not requested");
+    cluster.replicated_indices = Unavailable("the replication statistics were not requested");
+  } else {
+    AddIndexStats(answers.OrNull(kIndexStats), cluster.indices);
     cluster.snapshot_running = !At(answers.Need(kSnapshots), {"snapshots"}).empty();
-    AddNodeDetails(answers.Like(kNodeDetails), cluster.nodes);
-    cluster.replicated_indices = ParseReplicated(answers.Like(kReplication));
+    AddNodeDetails(answers.OrNull(kNodeDetails), cluster.nodes);
+    cluster.snapshot_policies = ReadPolicies(answers, cluster.nodes);
+    cluster.replicated_indices = ReadReplicated(answers, cluster.nodes);
   }
   DROVER_RETURN_IF_ERROR(answers.status());
   if (cluster.cluster_uuid != rollout::kNoClusterUuid) client.Bind({cluster.cluster_uuid});

@@ -46,8 +46,9 @@ std::vector<PermissionProbe> ProbesFor(const rollout::ClusterObservation& seen) 
                       PermissionUse::kEveryRollout,
                       {"POST", TooManyExclusions()}});
   }
-  if (std::any_of(seen.snapshot_policies.begin(), seen.snapshot_policies.end(),
-                  [](const auto& policy) { return policy.enabled; })) {
+  // Policies that cannot be listed may exist.
+  if (!seen.snapshot_policies.ok() ||
+      std::ranges::any_of(*seen.snapshot_policies, &rollout::SnapshotPolicyView::enabled)) {
     for (const std::string verb : {"stop", "start"}) {
       probes.push_back({"cluster:admin/opensearch/snapshot_management/policy/" + verb,
                         PermissionUse::kEveryRollout,
@@ -68,8 +69,7 @@ std::vector<rollout::PermissionView> ProbePermissions(RestClient& client,
     const Status status =
         silence.empty() ? client.Call(probe.request).status() : Unavailable(silence);
     if (status.code() == StatusCode::kUnavailable) silence = Message(status);
-    views.push_back({probe.action, probe.use, status.code() == StatusCode::kPermissionDenied,
-                     status.ok() ? "" : Message(status)});
+    views.push_back(rollout::PermissionOf(probe.action, probe.use, status));
   }
   return views;
 }

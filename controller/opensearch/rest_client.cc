@@ -150,7 +150,7 @@ StatusOr<RestAnswer> RestClient::CallSome(const RestRequest& request,
                                           size_t attempts) {
   DROVER_ASSIGN_OR_RETURN(const ConnectionSettings settings, LoadConnectionSettings(spec_));
   const auto give_up = GiveUpAt(request, spec_.rules);
-  std::vector<std::string> reasons;
+  std::vector<Status> reasons;
   for (const size_t endpoint : endpoints_.Order(avoid_nodes)) {
     if (reasons.size() == attempts) break;
     if (!reasons.empty() && std::chrono::steady_clock::now() >= give_up) break;
@@ -159,7 +159,7 @@ StatusOr<RestAnswer> RestClient::CallSome(const RestRequest& request,
     Note(endpoint, judgement);
     if (judgement.verdict == Verdict::kAnswered) endpoints_.Prefer(endpoint);
     if (judgement.verdict != Verdict::kAskNext) return std::move(judgement.result);
-    reasons.push_back(Message(judgement.result.status()));
+    reasons.push_back(judgement.result.status());
   }
   return NoneAnswered(Name(request), reasons);
 }
@@ -174,7 +174,7 @@ StatusOr<RestClient::Survey> RestClient::AskAll(const std::vector<RestRequest>& 
     if (!reason) unknown.push_back(i);
   }
   const auto give_up = GiveUpAt(requests.front(), spec_.rules);
-  std::vector<std::string> reasons;
+  std::vector<Status> reasons;
   for (const size_t endpoint : endpoints_.Order({})) {
     if (!reasons.empty() && std::chrono::steady_clock::now() >= give_up) break;
     Judgement judgement = CheckIdentity(settings, endpoint, requests.front().timeout);
@@ -188,7 +188,7 @@ StatusOr<RestClient::Survey> RestClient::AskAll(const std::vector<RestRequest>& 
       endpoints_.Prefer(endpoint);
       return survey;
     }
-    reasons.push_back(Message(judgement.result.status()));
+    reasons.push_back(judgement.result.status());
   }
   return NoneAnswered("the request", reasons);
 }
@@ -330,7 +330,9 @@ RestClient::Judgement RestClient::JudgeFailure(const RestRequest& request, size_
   const bool costly =
       transfer.tunnel_timed_out || (TimedOut(transfer) && (!transfer.sent || request.path == "/"));
   if (request.repeatable || !transfer.sent) {
-    return {Verdict::kAskNext, Unavailable(url + ": " + reason), reason, costly};
+    const Status failure =
+        rollout::WithFault(Unavailable(url + ": " + reason), FaultOfTransfer(transfer, spec_));
+    return {Verdict::kAskNext, failure, reason, costly};
   }
   return {Verdict::kGiveUp,
           Unavailable(url + ": " + reason + "; it is not known whether " + Name(request) +
@@ -389,14 +391,16 @@ void RestClient::Note(size_t endpoint, const Judgement& judgement) {
 }
 
 Status RestClient::NoneAnswered(const std::string& request,
-                                const std::vector<std::string>& reasons) const {
-  std::string message = "no endpoint of cluster " + spec_.name + " answered " + request;
-  std::string separator = ": ";
-  for (const std::string& reason : reasons) {
-    message += separator + reason;
-    separator = "; ";
+                                const std::vector<Status>& reasons) const {
+  std::string cause;
+  rollout::AccessFault fault = rollout::AccessFault::kOther;
+  for (const Status& reason : reasons) {
+    cause += (cause.empty() ? "" : "; ") + Message(reason);
+    fault = std::max(fault, rollout::FaultOf(reason));
   }
-  return Unavailable(message);
+  const std::string none = "no endpoint of cluster " + spec_.name + " answered " + request;
+  if (reasons.empty()) return Unavailable(none);
+  return rollout::WithCause(rollout::WithFault(Unavailable(none + ": " + cause), fault), cause);
 }
 
 }  // namespace drover::opensearch

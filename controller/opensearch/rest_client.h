@@ -116,7 +116,7 @@ class RestClient {
                          const Transfer& transfer) const;
   // Tells the endpoint pool and, where something changed, the log.
   void Note(size_t endpoint, const Judgement& judgement);
-  Status NoneAnswered(const std::string& request, const std::vector<std::string>& reasons) const;
+  Status NoneAnswered(const std::string& request, const std::vector<Status>& reasons) const;
 
   const rollout::ClusterSpec spec_;
   const RestOptions options_;

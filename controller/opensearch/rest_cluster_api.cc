@@ -170,13 +170,14 @@ class RestClusterApi final : public ClusterApi {
   Status ReloadSecurity() override { return opensearch::ReloadSecurity(client_); }
   std::optional<bool> IsAdmin() override { return opensearch::IsAdmin(client_); }
 
-  StatusOr<std::string> ExplainAllocation() override {
+  StatusOr<rollout::AllocationExplanation> ExplainAllocation() override {
     const RestRequest request{.path = "/_cluster/allocation/explain?include_yes_decisions=false"};
     DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
     // "unable to find any unassigned shards to explain"
-    if (answer.status == 400) return std::string();
+    if (answer.status == 400) return rollout::AllocationExplanation();
     DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(request, answer));
-    return ExplainShard(json);
+    return rollout::AllocationExplanation{ExplainShard(json), Text(At(json, {"index"})),
+                                          Truth(At(json, {"primary"}))};
   }
 
   StatusOr<rollout::RepositoryView> GetRepository(const std::string& name) override {

@@ -112,6 +112,24 @@ bool WasCutOff(const Transfer& transfer) {
          code == CURLE_PARTIAL_FILE;
 }
 
+rollout::AccessFault FaultOfTransfer(const Transfer& transfer, const rollout::ClusterSpec& spec) {
+  using enum rollout::AccessFault;
+  switch (transfer.curl_code) {
+    case kNotByCurl:
+      return transfer.tunnel_fault;
+    case CURLE_COULDNT_CONNECT:
+      return kNoConnection;
+    case CURLE_OPERATION_TIMEDOUT:
+      return transfer.sent ? kOther : kNoConnection;
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CACERT_BADFILE:
+    case CURLE_SSL_CERTPROBLEM:
+      return kCertificate;
+    default:
+      return DescribeAlert(transfer, spec).empty() ? kOther : kCertificate;
+  }
+}
+
 std::string DescribeTransferFailure(const Transfer& transfer, const rollout::ClusterSpec& spec) {
   switch (transfer.curl_code) {
     case kNotByCurl:

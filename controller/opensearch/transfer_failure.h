@@ -12,6 +12,8 @@ namespace drover::opensearch {
 // For a transfer without an answer (curl_code is not 0). Does not repeat the endpoint's address.
 std::string DescribeTransferFailure(const Transfer& transfer, const rollout::ClusterSpec& spec);
 
+rollout::AccessFault FaultOfTransfer(const Transfer& transfer, const rollout::ClusterSpec& spec);
+
 // True where the time was over before the answer.
 bool TimedOut(const Transfer& transfer);
 // The connection was closed or reset before the response was complete.

@@ -47,8 +47,11 @@ void ExplainTunnelFailure(const fleet::TunnelReport& report, Transfer& transfer)
   transfer.tunnel_timed_out = code == StatusCode::kDeadlineExceeded;
   const bool passes = transfer.tunnel_timed_out || code == StatusCode::kUnavailable;
   transfer.curl_code = kNotByCurl;
-  transfer.curl_detail =
-      (passes ? "no connection: " : rollout::kNoTunnel) + Message(report.failure);
+  transfer.curl_detail = (passes ? "no connection: " : "no tunnel: ") + Message(report.failure);
+  using enum rollout::AccessFault;
+  const bool silent =
+      transfer.tunnel_timed_out || rollout::FaultOf(report.failure) == kAgentUnreachable;
+  transfer.tunnel_fault = silent ? kAgentUnreachable : passes ? kNoConnection : kNoTunnel;
 }
 
 }  // namespace

@@ -30,6 +30,7 @@ drover_room(drover_planning
     checks/removed_settings.cc
     checks/repository_state.cc
     checks/waivers.cc
+    planning/access_fault.cc
     planning/backup.cc
     planning/batches.cc
     planning/byte_size.cc

@@ -177,9 +177,9 @@ void RecordSettings(Engine& e, const ClusterObservation& cluster) {
     setting.now = setting.before;
     e.r().cleanup.Record(std::move(setting));
   }
-  if (e.r().cleanup.policies_stopped()) return;
+  if (e.r().cleanup.policies_stopped() || !cluster.snapshot_policies.ok()) return;  // see P43
   std::vector<std::string> enabled;
-  for (const SnapshotPolicyView& policy : cluster.snapshot_policies) {
+  for (const SnapshotPolicyView& policy : *cluster.snapshot_policies) {
     if (policy.enabled) enabled.push_back(policy.name);
   }
   e.r().cleanup.RecordPolicies(std::move(enabled), false);

@@ -50,7 +50,8 @@ void OnRecoveryStalled(Engine& e, const ObserveWorld& asked, const ClusterObserv
   } else {
     std::string reason =
         "no recovery progress for " + FormatDuration(e.rules().recover_stall) + ": " + why;
-    if (!cluster.explanation.empty()) reason += "; the cluster says: " + cluster.explanation;
+    if (!cluster.explanation.text.empty())
+      reason += "; the cluster says: " + cluster.explanation.text;
     Pause(e, reason);
   }
 }

@@ -107,8 +107,8 @@ rollout::ClusterObservation SimCluster::Observe() const {
   }
   seen.voting_exclusions.assign(exclusions.begin(), exclusions.end());
   seen.last_accepted_config = seen.last_committed_config;
-  for (const std::string& name : running_policies) seen.snapshot_policies.push_back({name, true});
-  for (const std::string& name : stopped_policies) seen.snapshot_policies.push_back({name, false});
+  for (const std::string& name : running_policies) seen.snapshot_policies->push_back({name, true});
+  for (const std::string& name : stopped_policies) seen.snapshot_policies->push_back({name, false});
   for (const auto& [name, snapshot] : snapshots_) {
     if (snapshot.view.state == "IN_PROGRESS") seen.snapshot_running = true;
   }

@@ -5,6 +5,7 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/drain.h"
 #include "controller/api/convert/rollout_view.h"
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/hook_undo.h"
@@ -255,6 +256,13 @@ int LargestBatch(const rollout::Plan& plan) {
   return largest;
 }
 
+// A service has no shards.
+bool KeepsCopies(const rollout::Plan& plan) {
+  return !plan.OfService() && std::ranges::none_of(plan.checks, [](const auto& check) {
+    return check.verdict != rollout::Verdict::kPass && Declares(check, &rollout::Check::of_copies);
+  });
+}
+
 // The sentences that a plan ends with; only what the plan really keeps.
 std::vector<std::string> Promises(const rollout::Plan& plan) {
   if (plan.undo) return UndoPromises(plan);
@@ -264,13 +272,14 @@ std::vector<std::string> Promises(const rollout::Plan& plan) {
             "an offline backup of each volume: a rollback loses nothing until clients write again"};
   }
   const int largest = LargestBatch(plan);
-  std::vector<std::string> promises = {
-      largest == 1 ? "one node down at a time"
-                   : "at most " + std::to_string(largest) + " nodes down at a time",
-      "no shard without a started copy"};
+  std::vector<std::string> promises = {largest == 1 ? "one node down at a time"
+                                                    : "at most " + std::to_string(largest) +
+                                                          " nodes down at a time"};
   if (!plan.downtime_of.empty()) {
-    promises = {promises.front(), "the cluster does not serve while " + plan.downtime_of +
-                                      " restarts, about " + FormatDuration(plan.downtime)};
+    promises.push_back("the cluster does not serve while " + plan.downtime_of +
+                       " restarts, about " + FormatDuration(plan.downtime));
+  } else if (KeepsCopies(plan)) {
+    promises.emplace_back("no shard without a started copy");
   }
   if (!plan.ChangesImages()) promises.emplace_back("images stay, nothing is pulled");
   std::string others;
@@ -279,20 +288,8 @@ std::vector<std::string> Promises(const rollout::Plan& plan) {
   return promises;
 }
 
-// P16 warns of indexes without a replica; then the promise about copies would be untrue. A service
-// has no shards.
-bool LosesCopies(const rollout::Plan& plan) {
-  return plan.OfService() ||
-         std::any_of(plan.checks.begin(), plan.checks.end(), [](const auto& check) {
-           return check.id == "P16" && check.verdict != rollout::Verdict::kPass;
-         });
-}
-
 void PromisesToProto(const rollout::Plan& plan, pb::Plan* out) {
-  for (const auto& promise : Promises(plan)) {
-    if (promise == "no shard without a started copy" && LosesCopies(plan)) continue;
-    out->add_promises(promise);
-  }
+  for (const auto& promise : Promises(plan)) out->add_promises(promise);
   if (plan.request.from_files) out->add_promises("no file is edited");
   if (plan.request.wait_for_window && !plan.spec.windows.empty()) {
     out->add_promises("prepares now, and stops the first node in a maintenance window");

@@ -44,16 +44,24 @@ Exit ShowStatus(Session& session, const StatusData& data) {
   return session.ShowAll(parts);
 }
 
+bool HasDatabaseFault(const v1::GetControllerResponse& controller) {
+  if (controller.fault() == v1::CONTROLLER_FAULT_UNSPECIFIED) {
+    return controller.problem().starts_with("the database ");  // an older controller
+  }
+  return controller.fault() == v1::CONTROLLER_FAULT_DATABASE;
+}
+
 // Shows what the controller knows without its database, if that is why a call failed.
 Exit FailOrShowOutage(Session& session, StatusData& data, const grpc::Status& failure) {
   // The failed call may have been the first to notice.
+  const grpc::StatusCode code = failure.error_code();
   data.database_down =
-      failure.error_message().starts_with("the database ") &&
+      code != grpc::StatusCode::PERMISSION_DENIED && code != grpc::StatusCode::UNAUTHENTICATED &&
       session
           .Call(session.connection().fleet(), &v1::FleetService::Stub::GetController,
                 v1::GetControllerRequest(), data.controller)
           .ok() &&
-      data.controller.problem().starts_with("the database ");
+      HasDatabaseFault(data.controller);
   if (!data.database_down) return session.Fail(failure);
   data.attention.reset();
   ShowStatus(session, data);

@@ -79,8 +79,8 @@ StatusOr<std::string> StoreIfAccepted(const LocalState& state, const std::string
   }
   const StatusOr<std::string> before = ReadFile(path);
   DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, login.password + "\n", 0600));
-  const StatusOr<std::string> refusal = attempt(login.user);
-  if (refusal.ok() && refusal->empty()) {
+  const StatusOr<AccessError> refusal = attempt(login.user);
+  if (refusal.ok() && refusal->text.empty()) {
     DROVER_RETURN_IF_ERROR(WriteFileAtomically(SourceRecord(state, cluster), login.source, 0600));
     return login.user;
   }
@@ -90,11 +90,11 @@ StatusOr<std::string> StoreIfAccepted(const LocalState& state, const std::string
     ::unlink(path.c_str());
   }
   DROVER_RETURN_IF_ERROR(refusal.status());
-  if (!IsLoginError(*refusal))
-    return Unavailable("cannot examine cluster " + cluster + ": " + *refusal);
-  if (refusal->find("(401)") == std::string::npos) {
+  if (!refusal->IsOfLogin())
+    return Unavailable("cannot examine cluster " + cluster + ": " + refusal->text);
+  if (refusal->fault == v1::ACCESS_FAULT_PERMISSION) {
     return PermissionDenied("user " + login.user + " lacks a permission in cluster " + cluster +
-                            ": " + *refusal);
+                            ": " + refusal->text);
   }
   return Unauthenticated("cluster " + cluster + " refused user " + login.user +
                          " with the password " +
@@ -108,8 +108,11 @@ std::string PasswordPath(const LocalState& state, const std::string& cluster) {
   return state.Passwords() + "/" + cluster + ".password";
 }
 
-bool IsLoginError(const std::string& error) {
-  return error.find("(401)") != std::string::npos || error.find("(403)") != std::string::npos;
+AccessError::AccessError(std::string message, v1::AccessFault kind)
+    : text(std::move(message)), fault(kind) {
+  if (kind != v1::ACCESS_FAULT_UNSPECIFIED) return;
+  if (text.find("(403)") != std::string::npos) fault = v1::ACCESS_FAULT_PERMISSION;
+  if (text.find("(401)") != std::string::npos) fault = v1::ACCESS_FAULT_LOGIN;
 }
 
 StatusOr<std::string> LogIn(Session& session, const std::string& cluster,

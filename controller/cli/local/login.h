@@ -9,17 +9,27 @@
 #include "common/base/local_state.h"
 #include "common/base/status.h"
 #include "controller/cli/session.h"
+#include "drover/control/v1/cluster.pb.h"
 
 namespace drover::cli::local {
 
 std::string PasswordPath(const LocalState& state, const std::string& cluster);
 
-// Whether an error of the controller says that the cluster wants other credentials.
-bool IsLoginError(const std::string& error);
+// Why a cluster did not answer the controller.
+struct AccessError {
+  // An older controller sends only the text.
+  explicit AccessError(std::string message = "", v1::AccessFault kind = v1::ACCESS_FAULT_OTHER);
+  // The cluster wants other credentials.
+  bool IsOfLogin() const {
+    return fault == v1::ACCESS_FAULT_LOGIN || fault == v1::ACCESS_FAULT_PERMISSION;
+  }
 
-// Makes a request to the cluster as this user, with the password at PasswordPath. Returns the
-// cluster's refusal, or an empty string.
-using TryLogin = std::function<StatusOr<std::string>(const std::string& user)>;
+  std::string text;  // empty if it answered
+  v1::AccessFault fault;
+};
+
+// Makes a request to the cluster as this user, with the password at PasswordPath.
+using TryLogin = std::function<StatusOr<AccessError>(const std::string& user)>;
 
 // Stores a password that `attempt` accepts, and returns the user's name. The password comes from
 // --password-file, the file that this option named the last time, or the terminal. After an error

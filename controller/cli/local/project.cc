@@ -108,6 +108,10 @@ StatusOr<Found> ChooseFound(const Discovery& discovery, const std::string& choic
       "; choose one:" + list);
 }
 
+AccessError AccessErrorOf(const Found& found) {
+  return AccessError(found.discovered.access_error(), found.discovered.access_fault());
+}
+
 // Discovers the cluster again with a password: only then does it list its nodes and repositories.
 StatusOr<Found> DiscoverWithLogin(Session& session, const std::set<std::string>& projects,
                                   const ClusterFiles& registered, Found found) {
@@ -118,7 +122,7 @@ StatusOr<Found> DiscoverWithLogin(Session& session, const std::set<std::string>&
     if (!projects.contains(member.project)) continue;
     login.add_containers(member.host + "/" + member.project + "/" + member.service);
   }
-  const auto ask = [&](const std::string& user) -> StatusOr<std::string> {
+  const auto ask = [&](const std::string& user) -> StatusOr<AccessError> {
     login.set_username(user);
     DROVER_ASSIGN_OR_RETURN(Discovery again, DiscoverIn(session, projects, registered, &login));
     std::erase_if(again.clusters,
@@ -126,12 +130,12 @@ StatusOr<Found> DiscoverWithLogin(Session& session, const std::set<std::string>&
     // Nodes that looked like one cluster can turn out to be several.
     DROVER_ASSIGN_OR_RETURN(
         found, ChooseFound(again, again.clusters.size() > 1 ? session.options().cluster : ""));
-    return found.discovered.access_error();
+    return AccessErrorOf(found);
   };
   // Discovery waits only briefly, and a busy node is slow to check a password for the first time.
   const auto attempt = [&](const std::string& user) {
-    StatusOr<std::string> error = ask(user);
-    for (int i = 1; i < kLoginTries && error.ok() && !error->empty() && !IsLoginError(*error);
+    StatusOr<AccessError> error = ask(user);
+    for (int i = 1; i < kLoginTries && error.ok() && !error->text.empty() && !error->IsOfLogin();
          ++i) {
       error = ask(user);
     }
@@ -160,7 +164,7 @@ StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::s
     DROVER_RETURN_IF_ERROR(EnsureLogin(session, *known, true));
     return *known;
   }
-  if (IsLoginError(found.discovered.access_error())) {
+  if (AccessErrorOf(found).IsOfLogin()) {
     DROVER_ASSIGN_OR_RETURN(found, DiscoverWithLogin(session, projects, registered, found));
   }
   for (const std::string& sentence : discovery.left_out)

@@ -18,13 +18,13 @@ namespace {
 using ClusterStub = v1::ClusterService::Stub;
 
 // Empty if the cluster accepts the credentials in its file, or does not answer at all.
-StatusOr<std::string> LoginRefusal(Session& session, const std::string& cluster) {
+StatusOr<AccessError> LoginRefusal(Session& session, const std::string& cluster) {
   v1::GetClusterRequest request;
   request.set_name(cluster);
   DROVER_ASSIGN_OR_RETURN(const v1::GetClusterResponse response,
                           Ask(session.connection().clusters(), &ClusterStub::GetCluster, request));
-  const std::string& problem = response.cluster().problem();
-  return IsLoginError(problem) ? problem : "";
+  const AccessError error(response.cluster().problem(), response.cluster().access_fault());
+  return error.IsOfLogin() ? error : AccessError();
 }
 
 }  // namespace
@@ -65,11 +65,11 @@ Status EnsureLogin(Session& session, const ClusterFile& file, bool probe) {
   if (!is_ours || IsFile(path)) {
     if (!given && !(probe && file.password_file.empty())) return OkStatus();
     // A password that works is not replaced, because a rollout may be using it.
-    DROVER_ASSIGN_OR_RETURN(const std::string refusal, LoginRefusal(session, file.name));
-    if (refusal.empty()) return OkStatus();
+    DROVER_ASSIGN_OR_RETURN(const AccessError refusal, LoginRefusal(session, file.name));
+    if (refusal.text.empty()) return OkStatus();
   }
   bool applied = false;
-  const auto attempt = [&](const std::string& user) -> StatusOr<std::string> {
+  const auto attempt = [&](const std::string& user) -> StatusOr<AccessError> {
     if (!is_ours || user != file.username) {
       DROVER_ASSIGN_OR_RETURN(const ClusterFile changed, file.WithLogin(user, path));
       DROVER_RETURN_IF_ERROR(Register(session, changed, "cluster " + file.name));

@@ -205,11 +205,12 @@ Lines RenderIndexes(const google::protobuf::RepeatedPtrField<v1::Index>& indexes
   for (const v1::Index& index : indexes) {
     std::string state = index.open() ? "open" : "closed";
     if (index.hidden()) state += ", hidden";
+    const std::string documents = index.open() ? std::to_string(index.documents()) : "-";
     table.Add({Line(Sanitize(index.name()), Tone::kBold), Line(Sanitize(index.created_version())),
                Line(state),
                Line(std::to_string(index.shards()) + " × " + std::to_string(1 + index.replicas())),
-               Line(index.open() ? std::to_string(index.documents()) : "-"),
-               Line(FormatBytes(index.store_bytes()))});
+               Line(index.statistics_unknown() ? "?" : documents),
+               Line(index.statistics_unknown() ? "?" : FormatBytes(index.store_bytes()))});
   }
   return table.Render();
 }

@@ -1,7 +1,6 @@
 #include "controller/rollout/checks/checks.h"
 
 #include <algorithm>
-#include <string_view>
 
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/planning/sharing.h"
@@ -60,7 +59,7 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
     const bool unreachable = check.needs_cluster && !world.cluster_error.empty();
     Finding finding = unreachable ? NotChecked(kUnreachable, "") : WithEvidence(check, input);
     if (adopts) finding = Soften(input, check.id, std::move(finding));
-    if (world.other_works && !finding.remedy.empty() && std::string_view(check.id) != "P29") {
+    if (world.other_works && !finding.remedy.empty() && !check.of_other_rollout) {
       // Whoever put back what it has changed would work against it.
       finding.remedy = "change nothing now; rollout " + world.other_rollout +
                        " may have caused this, so check again after it finishes";

@@ -61,11 +61,21 @@ struct Check {
   // "Not checked" blocks. An admin can waive that, even if the check is otherwise not waivable.
   bool protects_data = false;
   Sources relies_on = {};
+  // What others conclude from its result; see Declares.
+  bool transient = false;         // a block can end by itself within minutes
+  bool needs_downtime = false;    // a block may end if the operator accepts downtime
+  bool last_in_wave = false;      // unless it passes, a campaign upgrades other clusters first
+  bool of_other_rollout = false;  // blocks while another rollout has the cluster
+  bool of_copies = false;         // unless it passes, a shard may be without a started copy
+  bool without_work = false;      // also applies to a plan that changes nothing
   Finding (*run)(const CheckInput&) = nullptr;
 };
 
 // In the order of their numbers.
 const std::vector<Check>& AllChecks();
+
+// Whether the check of this result has the property: Declares(result, &Check::transient).
+bool Declares(const CheckResult& result, bool Check::*property);
 
 inline Finding NotChecked(std::string reason, std::string remedy) {
   return {Verdict::kNotChecked, std::move(reason), std::move(remedy), ""};

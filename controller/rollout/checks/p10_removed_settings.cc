@@ -134,7 +134,13 @@ Finding RunP10(const CheckInput& in) {
     search.In("template " + view.name, view.settings,
               "update template " + view.name + " to remove the setting");
   }
-  return search.Result();
+  Finding finding = search.Result();
+  for (const NodeView& node : in.world.cluster.nodes) {
+    // One response has a node's plugins and most of its settings.
+    if (finding.verdict != Verdict::kPass || node.plugins) continue;
+    return NotChecked(node.name + " did not report its settings (GET _nodes/settings,plugins)", "");
+  }
+  return finding;
 }
 
 }  // namespace

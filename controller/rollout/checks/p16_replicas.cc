@@ -89,6 +89,8 @@ Check P16() {
           .asks =
               "GET _cluster/state: number_of_replicas of every open index, and where its copies "
               "are",
+          .needs_downtime = true,
+          .of_copies = true,
           .run = &RunP16};
 }
 

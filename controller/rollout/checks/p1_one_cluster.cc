@@ -47,15 +47,14 @@ std::string ClosedPortRemedy(const CheckInput& in) {
          (tls ? "https" : "http") + "} in the cluster file";
 }
 
-// `errors` are those of the endpoints that failed. A tunnel's error ends with its own fix.
-std::string EndpointRemedy(const CheckInput& in, const std::string& errors,
-                           const std::string& otherwise) {
-  const auto says = [&errors](const char* part) { return errors.find(part) != std::string::npos; };
-  if (says(kNoTunnel)) {
+// A tunnel's error ends with its own fix.
+std::string EndpointRemedy(const CheckInput& in, AccessFault fault, const std::string& otherwise) {
+  if (fault == AccessFault::kNoTunnel) {
     return "make the change that each error names on its host, or list direct endpoints in the "
            "cluster file";
   }
-  if (!says("no connection")) return otherwise;
+  if (fault != AccessFault::kNoConnection && fault != AccessFault::kAgentUnreachable)
+    return otherwise;
   if (UsesAgents(in.spec)) {
     return "check that the agent is connected (drover host ls), that the node is running, and that "
            "the port in the cluster file is its HTTP port in the container";
@@ -69,14 +68,16 @@ Finding RunP1(const CheckInput& in) {
     return Block(
         in.world.cluster_error,
         EndpointRemedy(
-            in, in.world.cluster_error,
+            in, in.world.cluster_fault,
             "check endpoints, tls and auth in the cluster file, and that the nodes are running"));
   }
   std::map<std::string, std::vector<std::string>> by_uuid;
   std::vector<std::string> dead;
+  AccessFault fault = AccessFault::kOther;
   for (const EndpointView& endpoint : in.world.cluster.endpoints) {
     if (!endpoint.error.empty()) {
       dead.push_back(endpoint.url + " (" + endpoint.error + ")");
+      if (endpoint.fault <= AccessFault::kNoTunnel) fault = std::max(fault, endpoint.fault);
     } else {
       by_uuid[endpoint.cluster_uuid].push_back(endpoint.url);
     }
@@ -91,8 +92,7 @@ Finding RunP1(const CheckInput& in) {
   }
   if (by_uuid.empty() && !dead.empty()) {
     return Block("GET /: no answer from " + Join(dead),
-                 EndpointRemedy(in, Join(dead, dead.size()),
-                                "the cluster answered other requests, so try again"));
+                 EndpointRemedy(in, fault, "the cluster answered other requests, so try again"));
   }
   const std::string uuid = by_uuid.empty() ? "" : by_uuid.begin()->first;
   if (uuid.empty() || uuid == "_na_") {
@@ -103,8 +103,7 @@ Finding RunP1(const CheckInput& in) {
   if (!dead.empty()) {
     warnings.push_back(
         {"no answer from " + Join(dead),
-         EndpointRemedy(in, Join(dead, dead.size()),
-                        "check why the node is unreachable, or correct the endpoint")});
+         EndpointRemedy(in, fault, "check why the node is unreachable, or correct the endpoint")});
   }
   if (UsesAgents(in.spec) && in.spec.tls.trust_agent && IsTlsEndpoint(in.spec.endpoints.front())) {
     warnings.push_back(
@@ -124,6 +123,7 @@ Check P1() {
           .asks = "GET / of every endpoint: cluster_uuid",
           .not_waivable = "Drover must know that all endpoints reach the same cluster",
           .needs_cluster = false,
+          .without_work = true,
           .run = &RunP1};
 }
 

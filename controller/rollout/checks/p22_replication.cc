@@ -16,7 +16,18 @@ bool IsFollower(const IndexView& index) {
 Finding RunP22(const CheckInput& in) {
   int followers = 0;
   for (const IndexView& index : in.world.cluster.indices) followers += IsFollower(index) ? 1 : 0;
-  const int leaders = in.world.cluster.replicated_indices.value_or(0);
+  const StatusOr<int>& replicated = in.world.cluster.replicated_indices;
+  if (!replicated.ok()) {
+    const bool denied = FaultOf(replicated.status()) == AccessFault::kPermission;
+    return NotChecked(
+        "it is not known whether other clusters follow this one: " + Message(replicated.status()),
+        std::string(denied
+                        ? "add the index permission indices:admin/plugins/replication/index/stats "
+                          "to the role of Drover's user; "
+                        : "") +
+            "if other clusters follow this one, upgrade them first");
+  }
+  const int leaders = *replicated;
   if (followers > 0 && leaders > 0) {
     return Warn("the cluster is both a replication follower (" + std::to_string(followers) +
                     " indexes) and a leader (" + std::to_string(leaders) + ")",
@@ -25,13 +36,6 @@ Finding RunP22(const CheckInput& in) {
   if (leaders > 0) {
     return Warn(std::to_string(leaders) + " indexes are replicated to a follower cluster",
                 "upgrade the follower clusters before this one");
-  }
-  const bool may_lead = std::ranges::any_of(in.world.cluster.nodes, [](const NodeView& node) {
-    return !node.plugins || node.plugins->contains("opensearch-cross-cluster-replication");
-  });
-  if (may_lead && !in.world.cluster.replicated_indices) {
-    return NotChecked("no answer to GET _plugins/_replication/leader_stats",
-                      "if other clusters follow this one, upgrade them first");
   }
   if (followers > 0) {
     return Pass("the cluster is a replication follower (" + std::to_string(followers) +
@@ -47,6 +51,7 @@ Check P22() {
       .id = "P22",
       .title = "Cross-cluster replication",
       .asks = "index.plugins.replication of every index, GET _plugins/_replication/leader_stats",
+      .last_in_wave = true,
       .run = &RunP22};
 }
 

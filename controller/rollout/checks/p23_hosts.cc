@@ -93,6 +93,7 @@ Check P23() {
           "unintended difference",
       .needs_cluster = false,
       .of_services = true,
+      .without_work = true,
       .run = &RunP23};
 }
 

@@ -27,6 +27,8 @@ Check P29() {
           .not_waivable = "two rollouts of one cluster would stop nodes at the same time",
           .needs_cluster = false,
           .of_services = true,
+          .of_other_rollout = true,
+          .without_work = true,
           .run = &RunP29};
 }
 

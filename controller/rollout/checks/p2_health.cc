@@ -45,6 +45,7 @@ Check P2() {
           .asks =
               "GET _cluster/health?wait_for_events=languid; if it is yellow, "
               "_cluster/allocation/explain",
+          .transient = true,
           .run = &RunP2};
 }
 

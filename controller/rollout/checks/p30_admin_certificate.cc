@@ -15,9 +15,15 @@ constexpr char kNameIt[] = "set it in the cluster file: tls: {client_certificate
 Finding OfTheWayBack(const CheckInput& in) {
   const std::string& certificate = in.spec.tls.client_certificate;
   const bool restores = in.request.kind == Kind::kUpgrade && ChooseBackup(in) == Backup::kSnapshot;
-  const bool there = !certificate.empty() && in.world.inspection.admin.value_or(true);
+  const bool there = !certificate.empty() && in.world.inspection.admin.value_or(false);
   if (in.spec.auth.username.empty() || !restores || there) {
     return Pass("no index needs the admin certificate");
+  }
+  if (!certificate.empty() && !in.world.inspection.admin) {
+    return NotChecked("the cluster did not confirm that " + certificate +
+                          " is an admin certificate (GET _plugins/_security/whoami)",
+                      "a rollback from the snapshot needs its subject in "
+                      "plugins.security.authcz.admin_dn of every node");
   }
   return Warn((certificate.empty() ? "the cluster file has no admin certificate"
                                    : certificate + " is not an admin certificate") +

@@ -23,6 +23,7 @@ Check P3() {
   return {.id = "P3",
           .title = "Shard movement and pending tasks",
           .asks = "GET _cluster/health: initializing and relocating shards, fetches, pending tasks",
+          .transient = true,
           .run = &RunP3};
 }
 

@@ -17,11 +17,17 @@ bool IsPermissionUsed(const CheckInput& in, PermissionUse use) {
 }
 
 Finding RunP43(const CheckInput& in) {
-  if (!in.spec.HasCredentials()) return Pass("the cluster answers without credentials");
+  std::vector<PermissionView> permissions = in.world.permissions;
+  const bool secured = in.spec.HasCredentials();
+  std::string unknown = secured && permissions.empty() ? "no permission was tried" : "";
+  // A policy that cannot be listed is not stopped, and would take snapshots during the rollout.
+  permissions.insert(
+      permissions.begin(),
+      PermissionOf("cluster:admin/opensearch/snapshot_management/policy/search",
+                   PermissionUse::kEveryRollout, in.world.cluster.snapshot_policies.status()));
   std::vector<std::string> required, optional;
   std::string refusal;
-  std::string unknown = in.world.permissions.empty() ? "no permission was tried" : "";
-  for (const PermissionView& one : in.world.permissions) {
+  for (const PermissionView& one : permissions) {
     if (one.error.empty() || !IsPermissionUsed(in, one.use)) continue;
     if (!one.denied) {
       unknown = one.action + ": " + one.error;
@@ -39,6 +45,7 @@ Finding RunP43(const CheckInput& in) {
   if (!optional.empty()) {
     return Warn("denied: " + Join(optional) + "; the rollout can run without them", remedy);
   }
+  if (!secured) return Pass("the cluster answers without credentials");
   return Pass("the cluster authorized a trial of each request that the rollout needs");
 }
 

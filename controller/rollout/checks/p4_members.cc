@@ -76,6 +76,7 @@ Check P4() {
           .not_waivable =
               "a node cannot be stopped safely unless its container is known, and a cluster must "
               "not run three versions",
+          .without_work = true,
           .run = &RunP4};
 }
 

@@ -82,6 +82,7 @@ Check P5() {
       .title = "Voting configuration",
       .asks = "GET _cluster/state/metadata: cluster_coordination",
       .not_waivable = "without a quorum, the cluster is unavailable until the voting nodes return",
+      .needs_downtime = true,
       .run = &RunP5};
 }
 

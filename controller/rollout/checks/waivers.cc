@@ -37,6 +37,11 @@ Status CheckWaiver(const Waiver& waiver) {
 
 }  // namespace
 
+bool Declares(const CheckResult& result, bool Check::*property) {
+  const Check* check = CheckNamed(result.id);
+  return check != nullptr && check->*property;
+}
+
 Status CheckWaivers(const std::vector<Waiver>& waivers) {
   for (const Waiver& waiver : waivers) DROVER_RETURN_IF_ERROR(CheckWaiver(waiver));
   return OkStatus();

@@ -16,10 +16,6 @@ namespace drover::rollout {
 inline constexpr int kDefaultHttpPort = 9200;
 inline constexpr std::string_view kAgentSchemePrefix = "agent+";
 
-// Precedes the reason why a tunnel failed if that does not pass by itself: the host's policy, an
-// old agent, or a missing route.
-inline constexpr char kNoTunnel[] = "no tunnel: ";
-
 struct AgentEndpoint {
   std::string scheme;  // "http" or "https"
   std::string host, project, service;

@@ -9,7 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "common/base/status.h"
 #include "common/base/time.h"
+#include "controller/rollout/planning/access_fault.h"
 
 namespace drover::rollout {
 
@@ -21,6 +23,7 @@ struct EndpointView {
   std::string error;
   // Of the certificate that it shows; nothing where it speaks plain HTTP or it could not be read.
   std::optional<Time> certificate_ends = std::nullopt;
+  AccessFault fault = AccessFault::kOther;  // of `error`
 };
 
 // Which cluster a client may talk to. Empty: any.
@@ -195,6 +198,18 @@ struct PermissionView {
   bool denied = false;
   std::string error = {};  // the refusal, or why the cluster could not be asked
 };
+// From the result of a request that needs `action`.
+inline PermissionView PermissionOf(const std::string& action, PermissionUse use,
+                                   const Status& result) {
+  return {action, use, result.code() == StatusCode::kPermissionDenied, Message(result)};
+}
+
+// Why a shard is not assigned.
+struct AllocationExplanation {
+  std::string text = {};  // in the cluster's words; empty if every shard is assigned
+  std::string index = {};
+  bool primary = false;
+};
 
 struct ClusterObservation {
   Time at{};
@@ -214,14 +229,13 @@ struct ClusterObservation {
   // the others.
   std::optional<int> max_remote_shards_per_node;
   // Indexes that other clusters follow (cross-cluster replication).
-  std::optional<int> replicated_indices;
+  StatusOr<int> replicated_indices = 0;
   std::string low_disk_watermark;  // effective: "85%"
   bool disk_threshold_enabled = true;
-  std::vector<SnapshotPolicyView> snapshot_policies;
+  StatusOr<std::vector<SnapshotPolicyView>> snapshot_policies = std::vector<SnapshotPolicyView>();
   bool snapshot_running = false;
   RecoveryView recovery;
-  // Why a shard is not assigned, in the cluster's words; only where it was asked for.
-  std::string explanation;
+  AllocationExplanation explanation;  // only where it was asked for
   // What the security plugin would change of its configuration after an upgrade; the same.
   std::string security_upgrade;
   std::vector<TaskView> tasks;

@@ -223,9 +223,8 @@ void Expect(const World& world, const History& history, Plan* plan) {
 
 // Only the checks that the claim "nothing differs" rests on remain.
 Plan WithoutWork(const World& world, Plan plan) {
-  std::erase_if(plan.checks, [](const CheckResult& check) {
-    return check.id != "P1" && check.id != "P4" && check.id != "P23" && check.id != "P29";
-  });
+  std::erase_if(plan.checks,
+                [](const CheckResult& check) { return !Declares(check, &Check::without_work); });
   plan.backup = Backup::kNone;
   plan.observed_nodes = static_cast<int>(world.cluster.nodes.size());
   if (plan.OfService()) CompleteServicePlan(world, &plan);

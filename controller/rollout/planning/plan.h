@@ -198,6 +198,7 @@ struct World {
   ClusterObservation cluster;
   std::string
       cluster_error;  // set where the cluster could not be observed; then `cluster` is empty
+  AccessFault cluster_fault = AccessFault::kOther;  // of `cluster_error`
   std::vector<HostView> hosts;
   // Project configurations resolved afresh: (host, project) → view or why not.
   std::map<std::pair<std::string, std::string>, ProjectView> projects;

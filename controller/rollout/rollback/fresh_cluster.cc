@@ -137,8 +137,8 @@ bool OnFreshClusterObserved(Engine& e, const World& world) {
     AwaitPrimaries(e);
     return true;
   }
-  const std::string& why = world.cluster.explanation;
-  const bool explained = why.find(" of " + lost->index + " (primary)") != std::string::npos;
+  const auto& [why, index, primary] = world.cluster.explanation;
+  const bool explained = primary && index == lost->index;
   e.r().resume_phase = Phase::kRolling;
   Pause(e,
         "the cluster gave up restoring " +

@@ -123,7 +123,8 @@ TEST_F(ProjectsTest, IndexersOfAnotherProduct) {
          .hostname = name});
   }
   world_.AddProject("h1", "multi-node", services);
-  world_.Refuse("https://10.0.0.1:9200", ": its certificate was signed by an authority");
+  world_.Refuse("https://10.0.0.1:9200", ": its certificate was signed by an authority",
+                rollout::AccessFault::kCertificate);
   const jobs::Proposals found = world_.Discover();
   ASSERT_EQ(found.clusters.size(), 1U);
   EXPECT_THAT(Members(found.clusters[0]),
@@ -177,7 +178,8 @@ TEST_F(ProjectsTest, BesideDataPrepper) {
         .image = "opensearchproject/opensearch-dashboards:2",
         .node = false}});
   world_.Refuse("https://10.0.0.1:9200",
-                " requires authentication (401): set auth in the cluster file");
+                " requires authentication (401): set auth in the cluster file",
+                rollout::AccessFault::kLogin);
   const jobs::Proposals found = world_.Discover();
   EXPECT_THAT(Members(found.clusters[0]), ElementsAre("h1/trace/opensearch"));
   EXPECT_THAT(found.clusters[0].spec.companions, IsEmpty());

@@ -73,8 +73,10 @@ TEST_F(DiscoverClosedPortsTest, FindsSchemeAndPortsThroughTheAgents) {
 }
 
 TEST_F(DiscoverClosedPortsTest, ASecuredClusterTrustsTheAgents) {
-  world_.Refuse("agent+https://h1/shop/os:9201", "requires authentication (401)");
-  world_.Refuse("agent+https://h2/shop/os:9202", "requires authentication (401)");
+  world_.Refuse("agent+https://h1/shop/os:9201", "requires authentication (401)",
+                rollout::AccessFault::kLogin);
+  world_.Refuse("agent+https://h2/shop/os:9202", "requires authentication (401)",
+                rollout::AccessFault::kLogin);
   const jobs::Proposal found = world_.Discover().clusters.at(0);
   EXPECT_THAT(found.spec.endpoints,
               ElementsAre("agent+https://h1/shop/os:9201", "agent+https://h2/shop/os:9202"));
@@ -102,7 +104,8 @@ TEST_F(DiscoverClosedPortsTest, ALoginGoesOnlyToNamedNodesThatAskForOne) {
 
 TEST_F(DiscoverClosedPortsTest, OneHostThatRefusesOrIsTooOldIsNamed) {
   world_.Answer("agent+http://h1/shop/os:9201", "u1", "os-1");
-  world_.Refuse("agent+http://h2/shop/os:9202", "url: no tunnel: host h2: set reach");
+  world_.Refuse("agent+http://h2/shop/os:9202", "url: no tunnel: host h2: set reach",
+                rollout::AccessFault::kNoTunnel);
   const jobs::Proposal found = world_.Discover().clusters.at(0);
   EXPECT_THAT(found.spec.endpoints, ::testing::Each(Not(HasSubstr("agent+"))));
   EXPECT_THAT(Text(found.notes), HasSubstr("host h2: set reach"));
@@ -252,7 +255,8 @@ TEST_F(DiscoverTest, ASecuredClusterIsPutTogetherByItsNameAndSaysWhatToFillIn) {
                        .environment = {{"node.name", "os-" + n}, {"cluster.name", "logs"}},
                        .port = 9200}});
     world.Refuse("http://10.0.0." + n + ":9200", ": it closed the connection");
-    world.Refuse("https://10.0.0." + n + ":9200", ": its certificate is self-signed");
+    world.Refuse("https://10.0.0." + n + ":9200", ": its certificate is self-signed",
+                 rollout::AccessFault::kCertificate);
   }
   const jobs::Proposals found = world.Discover();
   ASSERT_THAT(Names(found), ElementsAre("logs"));
@@ -272,7 +276,8 @@ TEST_F(DiscoverTest, WithoutANameSeedsTellWhoBelongsTogetherAndWhoIsMissing) {
     world.AddProject(
         "h" + n, "p" + n,
         {{.name = "node", .environment = {{"discovery.seed_hosts", seeds}}, .port = 9200}});
-    world.Refuse("https://10.0.0." + n + ":9200", " asks for a user (401)");
+    world.Refuse("https://10.0.0." + n + ":9200", " asks for a user (401)",
+                 rollout::AccessFault::kLogin);
   }
   world.AddProject("h2", "other", {{.name = "node"}});
   const jobs::Proposals found = world.Discover();

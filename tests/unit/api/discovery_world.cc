@@ -25,6 +25,7 @@ class DiscoveryWorld::Web final : public opensearch::UnusedClusterApi {
         views.back() = {};
         views.back().url = url;
         views.back().error = url + " refused user '" + spec_.auth.username + "' (401)";
+        views.back().fault = rollout::AccessFault::kLogin;
       }
       if (!spec_.auth.username.empty()) world_.got_password.insert(url);
     }
@@ -115,8 +116,10 @@ void DiscoveryWorld::Answer(const std::string& url, const std::string& uuid,
   view.node_name = node;
 }
 
-void DiscoveryWorld::Refuse(const std::string& url, const std::string& error) {
+void DiscoveryWorld::Refuse(const std::string& url, const std::string& error,
+                            rollout::AccessFault fault) {
   answers_[url].error = url + error;
+  answers_[url].fault = fault;
 }
 
 jobs::Proposals DiscoveryWorld::Discover(const std::string& focus) {

@@ -43,7 +43,8 @@ class DiscoveryWorld {
                   const std::vector<FakeNode>& nodes, const std::string& version = "2.17.1");
   void Answer(const std::string& url, const std::string& uuid, const std::string& node);
   // What the client says of that address, as in controller/opensearch.
-  void Refuse(const std::string& url, const std::string& error);
+  void Refuse(const std::string& url, const std::string& error,
+              rollout::AccessFault fault = rollout::AccessFault::kOther);
 
   jobs::Proposals Discover(const std::string& focus = "");
 

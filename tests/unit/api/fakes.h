@@ -244,7 +244,7 @@ class FakeClusterApi final : public opensearch::ClusterApi {
   }
   Status ClearVotingExclusions() override { return Unimplemented("fake"); }
   Status RetryFailedShards() override { return Unimplemented("fake"); }
-  StatusOr<std::string> ExplainAllocation() override { return explanation; }
+  StatusOr<rollout::AllocationExplanation> ExplainAllocation() override { return explanation; }
   StatusOr<rollout::RepositoryView> GetRepository(const std::string& name) override;
   StatusOr<std::vector<rollout::RepositoryView>> ListRepositories() override {
     return own_repositories;
@@ -289,8 +289,8 @@ class FakeClusterApi final : public opensearch::ClusterApi {
   std::vector<std::pair<rollout::RestorePlan, bool>> begun_restores;
   std::vector<opensearch::RestoreProgress> restores;
   std::vector<std::string> kept_for_admin;
-  std::string explanation;                    // of a shard that is not assigned
-  std::map<std::string, uint64_t> documents;  // an index that is not in it is closed
+  rollout::AllocationExplanation explanation;  // of a shard that is not assigned
+  std::map<std::string, uint64_t> documents;   // an index that is not in it is closed
   std::vector<std::string> deleted_indices;
   std::set<std::string> undeletable;  // indexes
   std::vector<std::string> DeletedIndices();

@@ -87,8 +87,8 @@ TEST_F(OutlooksTest, EachClusterIsAnsweredOnce) {
   Add("ready", "2.17.1", "env:prod");
   Add("stays", "2.17.1", "stay=2.17");
   Add("away", "2.17.1");
-  served.cluster_apis["away"]->error =
-      Unavailable("no endpoint of cluster away answered GET /_nodes: http://h1:9200: refused");
+  served.cluster_apis["away"]->error = rollout::WithCause(
+      Unavailable("no endpoint of cluster away answered"), "http://h1:9200: refused");
   ASSERT_TRUE(Ask(Request()).ok());
   EXPECT_EQ(chosen, 6U);
   ASSERT_EQ(outlooks.size(), 6U);

@@ -145,7 +145,7 @@ TEST_F(RestoreTest, OneOfWhichNothingMovesEndsWithItsReason) {
   ASSERT_TRUE(
       served_.clusters.PutCluster({"search-prod", "search-prod repo=backups impatient", {}}).ok());
   served_.cluster_api->restores = {Progress(1)};
-  served_.cluster_api->explanation = "shard 0 of metrics (primary): the disk is full";
+  served_.cluster_api->explanation = {"shard 0 of metrics (primary): the disk is full", "metrics"};
   std::vector<pb::RestoreSnapshotResponse> seen;
   const grpc::Status status = Restore(&seen);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
@@ -158,7 +158,7 @@ TEST_F(RestoreTest, AProofOfWhichNothingMovesEndsAndCleansUp) {
   ASSERT_TRUE(
       served_.clusters.PutCluster({"search-prod", "search-prod repo=backups impatient", {}}).ok());
   served_.cluster_api->restores = {Progress(1)};
-  served_.cluster_api->explanation = "shard 0 of another (primary): it is another's";
+  served_.cluster_api->explanation = {"shard 0 of another (primary): it is another's", "another"};
   std::vector<pb::ProveSnapshotResponse> seen;
   const grpc::Status status = Prove(&seen);
   EXPECT_THAT(status.error_message(), HasSubstr("the test restore made no progress"));

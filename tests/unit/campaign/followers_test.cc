@@ -66,7 +66,8 @@ TEST_F(FollowersTest, OneOfALaterWaveIsAWarning) {
   Start();
   Plan(0, Followed());
   EXPECT_EQ(At(0), Standing::kStarting);
-  EXPECT_THAT(Said(), HasSubstr("a is a replication leader (P22): followers in later waves"));
+  EXPECT_THAT(Said(),
+              HasSubstr("a is or may be a replication leader (P22): followers in later waves"));
   Roll(0);
   Plan(1, Followed());
   EXPECT_THAT(Said(), ::testing::Not(HasSubstr("P22"))) << "no wave comes after it";

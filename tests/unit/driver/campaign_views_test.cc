@@ -99,6 +99,9 @@ TEST_F(PlanViewTest, P22SaysWhoIsFollowed) {
   EXPECT_FALSE(View().followed);
   plan_.checks.back().verdict = rollout::Verdict::kWarn;
   EXPECT_TRUE(View().followed);
+  plan_.checks.back().verdict = rollout::Verdict::kNotChecked;
+  plan_.checks.back().not_checked = true;
+  EXPECT_TRUE(View().followed) << "it may be a leader";
   plan_.request.kind = rollout::Kind::kRestart;
   EXPECT_FALSE(View().followed) << "its version stays";
 }

@@ -165,7 +165,8 @@ TEST_P(Observe, ReadsHealthAndSnapshots) {
   EXPECT_EQ(cluster_.health.nodes, 3);
   EXPECT_EQ(cluster_.health.unassigned, 4);
   EXPECT_FALSE(cluster_.snapshot_running);
-  EXPECT_THAT(cluster_.snapshot_policies, IsEmpty());
+  ASSERT_TRUE(cluster_.snapshot_policies.ok());
+  EXPECT_THAT(*cluster_.snapshot_policies, IsEmpty());
 }
 
 TEST_P(Observe, AsksEachQuestionOnce) {
@@ -223,6 +224,39 @@ TEST(ObserveErrors, DoWithoutWhatTheUserMayNotAsk) {
   const auto cluster = ApiOf(SpecOf({server.url()}))->Observe();
   ASSERT_TRUE(cluster.ok()) << cluster.status();
   EXPECT_EQ(cluster->indices[0].docs, std::nullopt);
+}
+
+TEST(ObserveErrors, KeepTheirType) {
+  using rollout::AccessFault;
+  const auto fault_of = [](const std::vector<std::string>& urls) {
+    return rollout::FaultOf(ApiOf(SpecOf(urls))->Observe().status());
+  };
+  const HttpServer login([](const SeenRequest&) { return Reply{401, "no"}; });
+  const HttpServer forbidden([](const SeenRequest&) { return Reply{403, "no"}; });
+  const HttpServer busy([](const SeenRequest&) {
+    return Reply{503, "(401) certificate: no connection"};
+  });
+  EXPECT_EQ(fault_of({login.url()}), AccessFault::kLogin);
+  EXPECT_EQ(fault_of({forbidden.url()}), AccessFault::kPermission);
+  EXPECT_EQ(fault_of({busy.url()}), AccessFault::kOther);
+  EXPECT_EQ(fault_of({busy.url(), RefusingUrl()}), AccessFault::kNoConnection);
+  EXPECT_EQ(ApiOf(SpecOf({login.url()}))->Identify().at(0).fault, AccessFault::kLogin);
+  EXPECT_THAT(rollout::CauseOf(ApiOf(SpecOf({busy.url()}))->Observe().status()),
+              ::testing::StartsWith(busy.url()));
+}
+
+TEST(ObserveErrors, APluginThatIsAbsentOrUnusedHasNoPolicies) {
+  const auto policies_are_known = [](const std::string& version, const Reply& reply) {
+    const HttpServer server([&](const SeenRequest& seen) {
+      return seen.Line() == "GET /_plugins/_sm/policies" ? reply : ReplayAll(version)(seen);
+    });
+    return ApiOf(SpecOf({server.url()}))->Observe()->snapshot_policies.ok();
+  };
+  EXPECT_FALSE(policies_are_known("2.19.1", {403, "no"}));
+  EXPECT_FALSE(policies_are_known("2.19.1", {404, "of a proxy"}));
+  EXPECT_TRUE(policies_are_known("2.19.1", {404, R"({"error":{"type":"status_exception",
+      "reason":"Snapshot management config index not found"}})"}));
+  EXPECT_TRUE(policies_are_known("1.3.20", {403, "no permissions for [indices:data/read/get]"}));
 }
 
 // A large cluster takes long to count its documents, and gates are asked each second.

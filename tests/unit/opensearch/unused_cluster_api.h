@@ -28,7 +28,7 @@ class UnusedClusterApi : public ClusterApi {
   Status AddVotingExclusions(const std::vector<std::string>&) override { return None(); }
   Status ClearVotingExclusions() override { return None(); }
   Status RetryFailedShards() override { return None(); }
-  StatusOr<std::string> ExplainAllocation() override { return None(); }
+  StatusOr<rollout::AllocationExplanation> ExplainAllocation() override { return None(); }
   StatusOr<rollout::RepositoryView> GetRepository(const std::string&) override { return None(); }
   Status RegisterRepository(const rollout::RepositorySpec&) override { return None(); }
   StatusOr<std::vector<rollout::RepositoryView>> ListRepositories() override { return None(); }

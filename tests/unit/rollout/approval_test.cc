@@ -66,7 +66,7 @@ TEST(AskingAtStart, EveryKindWaitsWithAllThatItNeedsAndStopsNothing) {
   for (const PlanRequest& request : {testing::UpgradeRequest(), Restart(), FullStop()}) {
     SCOPED_TRACE(static_cast<int>(request.kind));
     Harness h(AskingPlan(request));
-    h.world.cluster.snapshot_policies = {{"nightly", true}};
+    *h.world.cluster.snapshot_policies = {{"nightly", true}};
     h.Ask(Request::kStart);
     h.Run();
     ExpectAsksAtStart(h);

@@ -96,7 +96,7 @@ TEST(BackupTest, ARestartTakesASnapshotWhereItCan) {
 
 TEST(BackupTest, PoliciesAreStoppedWithoutASnapshotToo) {
   World world = HealthyWorld();
-  world.cluster.snapshot_policies = {{"nightly", true}, {"off", false}};
+  *world.cluster.snapshot_policies = {{"nightly", true}, {"off", false}};
   Harness h(Planned(Restart(), WithoutRepository(), world), world);
   bool stopped_first = true;
   h.after_step = [&](const Rollout&) {

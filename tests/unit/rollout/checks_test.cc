@@ -97,6 +97,7 @@ TEST(ChecksTest, MissingFactsOfOneNodeAreNoPass) {
   world.inspection.starts.erase("id-2");
   world.cluster.nodes[1].disk_used_percent.reset();
   world.cluster.nodes[1].plugins.reset();
+  world.cluster.replicated_indices = Unavailable("no answer");
   for (const char* id : {"P10", "P12", "P19", "P22", "P34", "P38"})
     testing::ExpectNotChecked(RunOne(id, world), "");
 }

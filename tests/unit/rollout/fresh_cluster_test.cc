@@ -197,7 +197,7 @@ TEST_F(FreshClusterTest, APrimaryThatIsGivenUpPausesAtOnceWithTheReason) {
     shard.primary = true;
     shard.allocation_status = "deciders_no";
     world.cluster.shards.push_back(shard);
-    world.cluster.explanation = "shard 0 of boxed (primary): no node has box:warm";
+    world.cluster.explanation = {"shard 0 of boxed (primary): no node has box:warm", "boxed", true};
     return Observed{o.id, world};
   };
   const Time begun = h.now();

@@ -117,7 +117,7 @@ TEST(LeavingTest, ADeletionThatFailsIsTriedAgainThenSaid) {
 
 TEST(LeavingTest, PoliciesThatAreBeingStoppedAreStartedOnlyThen) {
   Harness h;
-  h.world.cluster.snapshot_policies = {{"nightly", true}};
+  *h.world.cluster.snapshot_policies = {{"nightly", true}};
   h.Ask(Request::kStart);
   RunUntil<StopPolicies>(h, Phase::kSnapshotting);
   h.Ask(Request::kAbort);
@@ -133,7 +133,7 @@ TEST(LeavingTest, PoliciesWhoseStopFailedAreStartedAgainAllTheSame) {
   plan.spec.rules.pause_after = {"first"};
   for (const Phase phase : {Phase::kSnapshotting, Phase::kRolling}) {
     Harness h(plan);
-    h.world.cluster.snapshot_policies = {{"nightly", true}};
+    *h.world.cluster.snapshot_policies = {{"nightly", true}};
     h.Ask(Request::kStart);
     if (phase == Phase::kRolling) {
       h.Run();
@@ -153,7 +153,7 @@ TEST(LeavingTest, PoliciesWhoseStopFailedAreStartedAgainAllTheSame) {
 
 TEST(LeavingTest, PoliciesThatWereNotStoppedAreBeforeTheSnapshot) {
   Harness h;
-  h.world.cluster.snapshot_policies = {{"nightly", true}};
+  *h.world.cluster.snapshot_policies = {{"nightly", true}};
   int tries = 0;
   h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
     if (Is<TakeSnapshot>(action)) {
@@ -172,7 +172,7 @@ TEST(LeavingTest, PoliciesAreStoppedAgainAfterAPause) {
   Plan plan = testing::HealthyPlan();
   plan.spec.rules.pause_after = {"first"};
   Harness h(plan);
-  h.world.cluster.snapshot_policies = {{"nightly", true}};
+  *h.world.cluster.snapshot_policies = {{"nightly", true}};
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);

@@ -34,7 +34,8 @@ class RecoveryTest : public ::testing::Test {
       world.cluster.health.status = "yellow";
       world.cluster.health.initializing = 1;
       world.cluster.recovery = recovery();
-      if (observe->with_explanation) world.cluster.explanation = "disk watermark exceeded on os-1";
+      if (observe->with_explanation)
+        world.cluster.explanation.text = "disk watermark exceeded on os-1";
       return Observed{action.id, world};
     };
   }

@@ -187,7 +187,7 @@ TEST(WaitForWindowTest, PoliciesRunAndAPauseIsImmediateWhileItWaits) {
   plan.spec.windows = {{{5}, 1320, 240, "UTC"}};
   plan.request.wait_for_window = true;
   Harness h(plan);
-  h.world.cluster.snapshot_policies = {{"nightly", true}};
+  *h.world.cluster.snapshot_policies = {{"nightly", true}};
   h.world.open.times = {{kStart + 600 * kOneMinute, kStart + 900 * kOneMinute, "then", "later"}};
   h.Ask(Request::kStart);
   h.Run([&h] { return WaitsFor(h.rollout().wait, WaitKind::kWindow); });

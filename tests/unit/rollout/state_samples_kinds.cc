@@ -178,7 +178,7 @@ Sample AsksAtStart(const Condition& condition) {
 
 Sample WithPolicies(Phase phase) {
   Harness h;
-  h.world.cluster.snapshot_policies = {{"nightly", true}};
+  *h.world.cluster.snapshot_policies = {{"nightly", true}};
   return Until(h, [phase](const Harness& now) { return now.rollout().phase == phase; });
 }
 

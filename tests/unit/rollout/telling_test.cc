@@ -74,7 +74,7 @@ TEST(TellingTest, EverySnapshotPolicyIsStoppedAndStartedAgain) {
   constexpr size_t kPolicies = 25;
   Harness h;
   for (size_t i = 0; i < kPolicies; ++i) {
-    h.world.cluster.snapshot_policies.push_back({"nightly-" + std::to_string(i), true});
+    h.world.cluster.snapshot_policies->push_back({"nightly-" + std::to_string(i), true});
   }
   size_t most = 0;
   h.after_step = [&](const Rollout&) { most = std::max(most, h.policies_stopped.size()); };

@@ -50,7 +50,7 @@ void WatchWaits(Harness& h) {
 
 TEST(WaitsTest, AWholeUpgradeAlwaysSaysWhatItWaitsFor) {
   Harness h;
-  h.world.cluster.snapshot_policies = {{"nightly", true}};
+  *h.world.cluster.snapshot_policies = {{"nightly", true}};
   WatchWaits(h);
   h.Ask(Request::kStart);
   h.Run();

@@ -44,6 +44,7 @@ ClusterSpec ThroughAgents() {
 TEST(P1Test, AClosedPortIsNamedWithTheWayThroughTheAgents) {
   World world = HealthyWorld();
   world.cluster_error = "no connection: Connection refused";
+  world.cluster_fault = AccessFault::kNoConnection;
   for (auto& [key, project] : world.projects) {
     ContainerView& container = project.services[0].container.emplace();
     container.state = "running";
@@ -60,6 +61,7 @@ TEST(P1Test, AClosedPortIsNamedWithTheWayThroughTheAgents) {
 TEST(P1Test, ARefusedTunnelWarnsUntilNoMemberIsLeft) {
   World world = HealthyWorld();
   world.cluster.endpoints[1].error = "no tunnel: host h2: set reach: [9200]";
+  world.cluster_fault = world.cluster.endpoints[1].fault = AccessFault::kNoTunnel;
   const CheckResult some = RunOne("P1", world, ThroughAgents());
   EXPECT_EQ(some.verdict, Verdict::kWarn);
   EXPECT_THAT(some.remedy, ::testing::HasSubstr("on its host"));

@@ -20,5 +20,13 @@ TEST(P22Test, LeadersAfterFollowers) {
   ExpectPasses(RunOne("P22", world), "upgraded before its leaders");
 }
 
+TEST(P22Test, ARefusalNamesThePermission) {
+  World world = HealthyWorld();
+  world.cluster.replicated_indices = PermissionDenied("403");
+  const CheckResult result = RunOne("P22", world);
+  testing::ExpectNotChecked(result, "403");
+  EXPECT_NE(result.remedy.find("indices:admin/plugins/replication/index/stats"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace drover::rollout

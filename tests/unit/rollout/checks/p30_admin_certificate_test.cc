@@ -52,6 +52,8 @@ TEST(P30Test, TheWayBackFromTheSnapshotNeedsIt) {
   spec.auth.username = "drover";
   ExpectWarns(RunOne("P30", world, spec, To("2.19.4")), "plugins.security.system_indices");
   spec.tls.client_certificate = "/etc/drover/some.pem";
+  testing::ExpectNotChecked(RunOne("P30", world, spec, To("2.19.4")), "did not confirm");
+  world.inspection.admin = true;
   ExpectPasses(RunOne("P30", world, spec, To("2.19.4")), "no index needs");
   world.inspection.admin = false;
   ExpectWarns(RunOne("P30", world, spec, To("2.19.4")), "some.pem is not an admin certificate");

@@ -18,6 +18,14 @@ TEST(P43Test, OnlyWhatTheRolloutNeedsBlocks) {
   ExpectWarns(RunOne("P43", world, spec), "denied: flush");
 }
 
+TEST(P43Test, PoliciesThatCannotBeListedAreNotNone) {
+  World world = HealthyWorld();
+  world.cluster.snapshot_policies = PermissionDenied("403");
+  ExpectBlocks(RunOne("P43", world), "snapshot_management/policy/search");
+  world.cluster.snapshot_policies = FailedPrecondition("answered with 500");
+  ExpectNotChecked(RunOne("P43", world), "answered with 500");
+}
+
 }  // namespace
 
 }  // namespace drover::rollout::testing

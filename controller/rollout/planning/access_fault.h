@@ -1,0 +1,33 @@
+// Why a request to a cluster failed, as a value that travels with its Status.
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_ACCESS_FAULT_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_ACCESS_FAULT_H_
+
+#include <cstdint>
+#include <string>
+
+#include "common/base/status.h"
+
+namespace drover::rollout {
+
+// If several endpoints fail, the highest value stands for all of them.
+enum class AccessFault : uint8_t {
+  kOther,  // also if nothing failed
+  kCertificate,
+  kNoConnection,
+  kAgentUnreachable,  // so it is not known whether its policy allows a tunnel
+  kNoTunnel,          // refused by the host's policy, an old agent or a missing route
+  kPermission,        // 403
+  kLogin,             // 401
+};
+
+Status WithFault(Status status, AccessFault fault);
+AccessFault FaultOf(const Status& status);
+
+// `cause` is the message without the cluster and the request, for a line that names the cluster.
+Status WithCause(Status status, const std::string& cause);
+// The whole message if there is no such part.
+std::string CauseOf(const Status& status);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_ACCESS_FAULT_H_
