@@ -144,6 +144,23 @@ Lines Waves(const v1::Campaign& campaign, const View& view) {
   return lines;
 }
 
+// What an approval would start. A live display has one line for it.
+Lines WaveToApprove(const v1::Campaign& campaign, const View& view) {
+  std::vector<std::string> names;
+  for (const v1::CampaignCluster& cluster : campaign.clusters()) {
+    if (cluster.wave() == campaign.wave() && cluster.standing() == v1::CLUSTER_STANDING_WAITING) {
+      names.push_back(Sanitize(cluster.name()));
+    }
+  }
+  if (!campaign.wave_awaits_approval() || names.empty()) return {};
+  const std::string text =
+      "wave " + std::to_string(campaign.wave()) + " waits for approval: " + Joined(names, ", ");
+  if (view.height > 0 && view.width > 0) return {Line(Truncate(text, view.width))};
+  Lines lines;
+  AppendWrapped(lines, text, 0, Tone::kPlain, view);
+  return lines;
+}
+
 // What needs a person comes first; 0: it is only counted.
 int Rank(const v1::CampaignCluster& cluster) {
   switch (cluster.standing()) {
@@ -289,10 +306,12 @@ Lines RenderCampaign(const v1::Campaign& campaign, const View& view) {
   }
   lines.emplace_back();
   Append(lines, Waves(campaign, view));
+  const Lines to_approve = WaveToApprove(campaign, view);
+  Append(lines, to_approve);
   std::vector<const v1::CampaignCluster*> rows = Shown(campaign);
   const size_t all = rows.size();
   if (view.height > 0) {
-    const int extra = campaign.has_expected_left() ? 1 : 0;
+    const int extra = (campaign.has_expected_left() ? 1 : 0) + (to_approve.empty() ? 0 : 1);
     const int left = view.height - kOtherLines - extra - campaign.waves_size();
     rows.resize(std::min(all, static_cast<size_t>(std::max(left, 1))));
   }

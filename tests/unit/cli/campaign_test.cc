@@ -353,5 +353,21 @@ TEST_F(WavesTest, AMistakeNamesItsPlace) {
   EXPECT_THAT(Message(ReadWaves(args).status()), HasSubstr("--soak: 'soon' is not a duration"));
 }
 
+TEST(RenderCampaign, NamesTheClustersOfTheWaveThatWaitsForApproval) {
+  v1::Campaign campaign = Sample();
+  campaign.set_wave(3);
+  Add(campaign, "pay", v1::CLUSTER_STANDING_WAITING).set_wave(3);
+  Add(campaign, "shop", v1::CLUSTER_STANDING_WAITING).set_wave(3);
+  Add(campaign, "later", v1::CLUSTER_STANDING_WAITING).set_wave(4);
+  const auto shown = [&campaign] {
+    std::string text;
+    for (const Line& line : RenderCampaign(campaign, View())) text += line.Plain() + "\n";
+    return text;
+  };
+  EXPECT_THAT(shown(), Not(HasSubstr("pay")));
+  campaign.set_wave_awaits_approval(true);
+  EXPECT_THAT(shown(), HasSubstr("wave 3 waits for approval: pay, shop\n"));
+}
+
 }  // namespace
 }  // namespace drover::cli
