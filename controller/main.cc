@@ -313,7 +313,8 @@ Status Controller::Build() {
       *store, *coordinator, [this] { return gateway->Hosts(); },
       [](const std::string& url) { return opensearch::AskUrls({}, {url}).front(); }, clock,
       driver::HostWork::Sources{store.get(), [parts] { return api::AllClusterSpecs(parts); },
-                                driver::AskAgentsForNeed(*gateway)});
+                                driver::AskAgentsForNeed(*gateway),
+                                std::bind_front(&api::CheckNoUnlistedNode, parts)});
   MakeControl(parts);
   DROVER_RETURN_IF_ERROR(coordinator->Recover());
   control->PutReindexesRight();

@@ -52,6 +52,7 @@ void Merge(const jobs::Look& look, pb::Cluster* out) {
   out->set_version(look.version());
   out->set_health(look.health());
   *out->mutable_nodes() = look.nodes();
+  *out->mutable_unlisted_nodes() = look.unlisted_nodes();
   out->set_problem(look.problem());
   out->set_problem_cause(look.problem_cause());
   out->set_access_fault(look.access_fault());

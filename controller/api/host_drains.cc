@@ -4,11 +4,16 @@
 #include <chrono>
 #include <utility>
 
+#include "common/base/words.h"
 #include "common/rpc/channel.h"
 #include "controller/api/convert/drain.h"
 #include "controller/attention/drains.h"
 #include "controller/driver/drains.h"
 #include "controller/driver/open_times.h"
+#include "controller/jobs/cluster_looks.h"
+#include "controller/jobs/found_nodes.h"
+#include "controller/jobs/gathering.h"
+#include "controller/jobs/selection.h"
 #include "controller/rollout/drain_peers.h"
 
 namespace drover::api {
@@ -17,6 +22,7 @@ namespace {
 constexpr Millis kDefaultHold = std::chrono::hours(1);
 constexpr Millis kLongestHold = std::chrono::days(30);
 constexpr size_t kLongestDrainReason = 200;
+constexpr Millis kUnlistedSearchTimeout{15'000};
 
 StatusOr<rollout::PlanRequest> ReadDrainRequest(const Caller& caller, const std::string& host,
                                                 const pb::DrainHostRequest& request) {
@@ -66,6 +72,46 @@ Status StartHostDrain(const jobs::Parts& parts, const Caller& caller,
   }
   for (const rollout::Plan& plan : plans) DROVER_RETURN_IF_ERROR(parts.rollouts->SavePlan(plan));
   return parts.coordinator->Start(plans.front().id.str(), caller.name, refusal).status();
+}
+
+// "runs OpenSearch in …"; empty if every OpenSearch process on the host is a member of `clusters`.
+std::string DescribeUnlistedProcesses(const jobs::Parts& parts, const std::string& host,
+                                      const std::vector<rollout::ClusterSpec>& clusters) {
+  jobs::Gathering<std::string, fleet::FoundProcesses> search(
+      {host}, [&parts](const std::string& name, auto done) {
+        parts.processes->FindProcesses(name, jobs::kNodeProcess, {}, kUnlistedSearchTimeout,
+                                       std::move(done));
+      });
+  const StatusOr<fleet::FoundProcesses> found = search.Await(kUnlistedSearchTimeout).at(host);
+  if (!found.ok()) return "may run any node (" + Message(found.status()) + ")";
+  std::vector<std::string> containers;
+  for (const fleet::FoundProcess& process : found->processes) {
+    const auto is_this = [&](const rollout::MemberSpec& member) {
+      return member.host == host && member.project == process.project &&
+             member.service == process.service;
+    };
+    const auto lists = [&](const auto& spec) { return std::ranges::any_of(spec.members, is_this); };
+    if (std::ranges::none_of(clusters, lists)) containers.push_back(process.container);
+  }
+  if (containers.empty()) return "";
+  return "runs OpenSearch in " + NearestInWords(containers, "") + ", which no cluster file lists";
+}
+
+// Why a node of the cluster may be anywhere, and what to do; empty if each is a member.
+std::string DescribeUnplacedNodes(const std::string& cluster, const jobs::Look& look) {
+  if (!look.problem().empty()) {
+    return "the nodes of cluster " + cluster + " are unknown (" + look.problem() +
+           "). Make that cluster reachable";
+  }
+  std::vector<std::string> names(look.nodes().begin(), look.nodes().end());
+  for (const pb::ClusterMember& member : look.members()) {
+    const auto found = std::ranges::find(names, member.member().name());
+    if (found != names.end()) names.erase(found);
+  }
+  if (names.empty()) return "";
+  return "no member of cluster " + cluster + " matches its node " + NearestInWords(names, "") +
+         " (see drover cluster show " + cluster +
+         "). Add the node under members and apply the cluster file";
 }
 
 // The driver passes a request on to the other rollouts, so some may have ended by their turn.
@@ -169,15 +215,48 @@ std::vector<std::string> UnmanagedOn(const rollout::HostView& host,
   return names;
 }
 
+Status CheckNoUnlistedNode(const jobs::Parts& parts, const std::string& host) {
+  DROVER_ASSIGN_OR_RETURN(const auto known, jobs::ChooseClusters(parts, ""));
+  std::vector<rollout::ClusterSpec> here;
+  std::vector<jobs::ClusterToLookAt> elsewhere;
+  for (const auto& [record, spec] : known) {
+    DROVER_RETURN_IF_ERROR(spec.status());
+    if (std::ranges::count(spec->members, host, &rollout::MemberSpec::host) > 0) {
+      here.push_back(*spec);
+    } else if (!spec->service) {
+      elsewhere.push_back({record.file, *spec});
+    }
+  }
+  if (elsewhere.empty()) return OkStatus();
+  const std::string processes = DescribeUnlistedProcesses(parts, host, here);
+  if (processes.empty()) return OkStatus();
+  jobs::ClusterLooks observer(parts);
+  const auto looks = observer.At(elsewhere, jobs::Depth::kMembers, kUnlistedSearchTimeout);
+  observer.Shutdown();
+  for (size_t i = 0; i < looks.size(); ++i) {
+    const std::string nodes = DescribeUnplacedNodes(elsewhere[i].spec.name, looks[i]);
+    if (nodes.empty()) continue;
+    return FailedPrecondition("host " + host + " cannot be drained: it " + processes + ", and " +
+                              nodes);
+  }
+  return OkStatus();
+}
+
 grpc::Status DrainHost(const jobs::Parts& parts, const Caller& caller,
                        const pb::DrainHostRequest& request, pb::DrainHostResponse* response) {
   const auto plans = PlanHostDrain(parts, caller, request, response);
   if (!plans.ok()) return rpc::ToGrpc(plans.status());
+  const auto host = parts.fleet->GetHost(request.host());
+  if (!host.ok()) return rpc::ToGrpc(host.status());
+  driver::Refusal refusal;
+  if (const Status listed = CheckNoUnlistedNode(parts, host->view.name); !listed.ok()) {
+    refusal.reason = driver::RefusalReason::kCheck;
+    return ToGrpc(listed, refusal);
+  }
   if (request.only_plan() || plans->empty() ||
       !std::ranges::all_of(*plans, &rollout::Plan::Startable)) {
     return grpc::Status::OK;
   }
-  driver::Refusal refusal;
   const Status started = StartHostDrain(parts, caller, *plans, &refusal);
   if (!started.ok()) return ToGrpc(started, refusal);
   response->set_started(true);

@@ -40,6 +40,11 @@ StatusOr<std::vector<rollout::ClusterSpec>> AllClusterSpecs(const jobs::Parts& p
 std::vector<std::string> UnmanagedOn(const rollout::HostView& host,
                                      const std::vector<rollout::ClusterSpec>& clusters);
 
+// FAILED_PRECONDITION unless it is known that the host runs no node that a registered cluster has
+// and its file does not list. P4 covers the clusters with a member on the host. May block for
+// seconds.
+Status CheckNoUnlistedNode(const jobs::Parts& parts, const std::string& host);
+
 grpc::Status DrainHost(const jobs::Parts& parts, const Caller& caller,
                        const pb::DrainHostRequest& request, pb::DrainHostResponse* response);
 Status UndrainHost(const jobs::Parts& parts, const Caller& caller,

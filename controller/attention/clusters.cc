@@ -38,6 +38,10 @@ bool IsConfirmed(const Sample& sample) {
   return sample.at - sample.since >= (sample.during_rollout ? kConfirmInRollout : kConfirmAfter);
 }
 
+bool IsUnlistedConfirmed(const Sample& sample) {
+  return sample.at - sample.unlisted_since >= kConfirmAfter;
+}
+
 // Whether a rollout has paused or finished since the check.
 bool IsOutdated(const Cluster& cluster, const Sample& sample) {
   if (sample.during_rollout) return !IsRestartingNodes(cluster);
@@ -103,6 +107,21 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
   AddItem(sample.fault, severity, text, sample.since, result).add_clusters(cluster.spec.name);
 }
 
+void AddUnlisted(const Cluster& cluster, const Sample& sample, Result* result) {
+  const std::string& name = cluster.spec.name;
+  const ItemText text{"cluster " + name + " members",
+                      name + " has a node that its cluster file does not list",
+                      "no member matches " + NearestInWords(sample.unlisted, "") +
+                          ", so Drover cannot upgrade, restart or drain the cluster; add the node "
+                          "under members and apply the file",
+                      "drover cluster show " + name};
+  const bool confirmed = !sample.nodes.empty() && IsUnlistedConfirmed(sample);
+  AddItem(pb::ATTENTION_KIND_CLUSTER_NODE_UNLISTED,
+          confirmed ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN, text, sample.unlisted_since,
+          result)
+      .add_clusters(name);
+}
+
 void AddCluster(const State& state, const std::string& name, const Cluster& cluster,
                 Result* result) {
   ItemText text{"cluster " + name, name, cluster.file_error, "drover cluster show " + name};
@@ -127,19 +146,25 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
   if (sample.fault != pb::ATTENTION_KIND_UNSPECIFIED && !IsExplainedByRollout(cluster, sample)) {
     AddFault(state, cluster, sample, text, result);
   }
+  if (!sample.unlisted.empty()) AddUnlisted(cluster, sample, result);
 }
 
 }  // namespace
 
 Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
   Sample next;
-  next.at = next.since = now;
+  next.at = next.since = next.unlisted_since = now;
   next.health = seen.health();
   next.version = seen.version();
   next.error = seen.problem();
   next.nodes = {seen.nodes().begin(), seen.nodes().end()};
   next.fault = FaultOf(cluster, next);
   next.during_rollout = IsRestartingNodes(cluster);
+  next.unlisted.assign(seen.unlisted_nodes().begin(), seen.unlisted_nodes().end());
+  if (cluster.sample && !cluster.sample->unlisted.empty()) {
+    next.unlisted_since = std::min(cluster.sample->unlisted_since, now);
+    if (next.nodes.empty()) next.unlisted = cluster.sample->unlisted;
+  }
   if (!cluster.sample || next.fault == pb::ATTENTION_KIND_UNSPECIFIED) return next;
   const Sample& last = *cluster.sample;
   if (last.fault != next.fault) return next;
@@ -158,6 +183,9 @@ bool HealthCheckIsDue(const Cluster& cluster, Millis interval, Time now) {
   const Sample& sample = *cluster.sample;
   const bool suspect = sample.fault != pb::ATTENTION_KIND_UNSPECIFIED && !sample.during_rollout &&
                        !IsConfirmed(sample);
+  if (!sample.unlisted.empty() && !IsUnlistedConfirmed(sample) &&
+      now - sample.unlisted_since >= kConfirmAfter)
+    return true;
   return now < sample.at || now - sample.at >= interval || IsOutdated(cluster, sample) ||
          (suspect && now - sample.since >= kConfirmAfter);
 }

@@ -29,6 +29,9 @@ struct Sample {
   pb::AttentionKind fault = pb::ATTENTION_KIND_UNSPECIFIED;
   Time since{};                 // of the first check in a row with this result
   bool during_rollout = false;  // the fault began while a rollout was restarting nodes
+  // Independent of `fault`. Kept while the cluster does not list its nodes.
+  std::vector<std::string> unlisted;
+  Time unlisted_since{};
 };
 
 struct Cluster {

@@ -170,6 +170,7 @@ StatusOr<campaign::PlanView> HostWork::PlanDrain(const std::string& host,
     const Status idle = coordinator_.CheckIdle(spec.name);
     if (!idle.ok()) return HostPlanView(HostVerdict::kBusy, Message(idle));
   }
+  if (sources_.check_unlisted) DROVER_RETURN_IF_ERROR(sources_.check_unlisted(host));
   DROVER_ASSIGN_OR_RETURN(auto plans, DraftDrain(coordinator_, clusters, request, by));
   campaign::PlanView view = ViewOfPlans(plans);
   const auto needed = std::ranges::find_if(

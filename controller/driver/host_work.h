@@ -35,6 +35,8 @@ class HostWork {
     // Every applied cluster file; an error if one cannot be read.
     std::function<StatusOr<std::vector<rollout::ClusterSpec>>()> clusters = nullptr;
     NeedFunction need = nullptr;
+    // An error if the host may run a node that no cluster file lists. Not set: none can.
+    std::function<Status(const std::string& host)> check_unlisted = nullptr;
   };
 
   // `coordinator`, `clock` and `sources.plans` must outlive it.

@@ -66,16 +66,48 @@ void AddMember(const rollout::Match& match, const std::string& manager_id, pb::C
   member->set_elected_manager(match.node->id == manager_id);
 }
 
-Look LookAtMembers(const Parts& parts, const rollout::ClusterSpec& spec) {
-  Look look;
+Gathering<ProjectKey, rollout::ProjectView> InspectMembers(const Parts& parts,
+                                                           const rollout::ClusterSpec& spec) {
   std::set<ProjectKey> wanted;
   for (const auto& member : spec.members) wanted.emplace(member.host, member.project);
-  Gathering<ProjectKey, rollout::ProjectView> inspections(
-      wanted, [&parts](const ProjectKey& key, auto done) {
-        parts.agents->InspectProject(key.first, key.second, {rollout::WantedEnvironment(), {}},
-                                     kInspectTimeout, done);
-      });
+  return {wanted, [&parts](const ProjectKey& key, auto done) {
+            parts.agents->InspectProject(key.first, key.second, {rollout::WantedEnvironment(), {}},
+                                         kInspectTimeout, done);
+          }};
+}
 
+void AddNodes(const rollout::ClusterSpec& spec, const rollout::World& world, Look* look) {
+  for (const rollout::NodeView& node : world.cluster.nodes) look->add_nodes(node.name);
+  if (spec.service) return;
+  for (const auto& name :
+       rollout::UnlistedNodes(rollout::MatchMembers(spec, world), world.cluster)) {
+    look->add_unlisted_nodes(name);
+  }
+}
+
+// Enough to match nodes with members. The hosts' last reports lack node.name and can be outdated,
+// so the agents are asked before a node is called unlisted.
+rollout::World WorldOfNodes(const Parts& parts, const rollout::ClusterSpec& spec,
+                            const std::vector<rollout::NodeView>& nodes) {
+  rollout::World world;
+  world.cluster.nodes = nodes;
+  for (const rollout::MemberSpec& member : spec.members) {
+    if (world.Host(member.host) != nullptr) continue;
+    std::optional<rollout::HostView> host = parts.agents->Host(member.host);
+    if (!host) continue;
+    for (auto& project : host->projects) world.projects[{host->name, project.name}] = project;
+    world.hosts.push_back(*std::move(host));
+  }
+  if (!spec.service &&
+      !rollout::UnlistedNodes(rollout::MatchMembers(spec, world), world.cluster).empty()) {
+    world.projects = Views(InspectMembers(parts, spec).Await(kHealthTimeout));
+  }
+  return world;
+}
+
+Look LookAtMembers(const Parts& parts, const rollout::ClusterSpec& spec) {
+  Look look;
+  auto inspections = InspectMembers(parts, spec);
   rollout::World world;
   const auto api = parts.cluster_api(spec);
   auto observed =
@@ -91,6 +123,7 @@ Look LookAtMembers(const Parts& parts, const rollout::ClusterSpec& spec) {
   world.at = parts.clock->Now();
   world.projects = Views(inspections.Await(kInspectTimeout));
   world.hosts = parts.agents->Hosts();
+  AddNodes(spec, world, &look);
   for (rollout::Match& match : rollout::MatchMembers(spec, world)) {
     // Without the cluster no member has a node, and that is not the member's own problem.
     if (!observed.ok() && match.service != nullptr) match.problem.clear();
@@ -112,7 +145,7 @@ Look LookAtHealth(const Parts& parts, const rollout::ClusterSpec& spec) {
     return look;
   }
   look.set_version(Versions(*nodes));
-  for (const rollout::NodeView& node : *nodes) look.add_nodes(node.name);
+  AddNodes(spec, WorldOfNodes(parts, spec, *nodes), &look);
   const auto health = (*api)->AwaitHealth({}, kHealthTimeout, {});
   if (health.ok()) {
     look.set_health(health->status);

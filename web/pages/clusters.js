@@ -37,6 +37,12 @@ const healthOf = (cluster) => groupsOf(cluster).health ?? '';
 const order = (cluster) =>
   Math.min(5 + rank(healthOf(cluster)), ...cluster.attention.map((item) => rank(severityOf(item))));
 
+/** The cluster's own count: "3", or "2/3" if nodes are missing. @param {Api.Cluster} cluster */
+function nodeCount({ nodes, members, problem }) {
+  if (nodes.length === 0) return problem ? `?/${members.length}` : members.length;
+  return nodes.length < members.length ? `${nodes.length}/${members.length}` : nodes.length;
+}
+
 /** @param {Api.Cluster} one */
 const row = (one) => ({
   key: one.name,
@@ -45,7 +51,7 @@ const row = (one) => ({
     one.name,
     badge(healthOf(one)),
     one.version,
-    one.members.length,
+    nodeCount(one),
     labelWords(one.labels),
     one.active_rollout && h('a', { href: link('rollout', one.active_rollout) }, one.active_rollout),
   ],

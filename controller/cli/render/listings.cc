@@ -60,6 +60,14 @@ Lines Projects(const v1::Host& host, const View& view) {
   return out;
 }
 
+// The cluster's own count: "3", or "2/3" if nodes are missing.
+std::string NodeCount(const v1::Cluster& cluster) {
+  const std::string listed = std::to_string(cluster.members_size());
+  if (cluster.nodes().empty()) return cluster.problem().empty() ? listed : "?/" + listed;
+  return std::to_string(cluster.nodes_size()) +
+         (cluster.nodes_size() < cluster.members_size() ? "/" + listed : "");
+}
+
 Line MemberStateLine(const v1::ClusterMember& member) {
   if (!member.problem().empty()) return Line(Sanitize(member.problem()), Tone::kBad);
   return member.elected_manager() ? Line("elected manager") : Line();
@@ -153,13 +161,11 @@ Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clus
   if (labelled) headers.insert(headers.end() - 1, "LABELS");
   Table table(headers);
   for (const v1::Cluster& cluster : clusters) {
-    const bool partial = !cluster.nodes().empty() && cluster.nodes_size() < cluster.members_size();
     std::vector<Line> row = {
         Line(Sanitize(cluster.name()), Tone::kBold),
         Line(cluster.version().empty() ? "-" : Sanitize(cluster.version())),
         HealthWord(cluster.health()),
-        Line((partial ? std::to_string(cluster.nodes_size()) + "/" : "") +
-             std::to_string(cluster.members_size())),
+        Line(NodeCount(cluster)),
         Line(Sanitize(cluster.repository())),
         Line(cluster.active_rollout().empty() ? "-" : Sanitize(cluster.active_rollout())),
         Line(Sanitize(ClusterProblems(cluster)), Tone::kBad)};
@@ -174,6 +180,7 @@ Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
   head.Add("  ").Add(HealthWord(cluster.health()));
   Lines out{head};
   AppendField(out, "version", cluster.version());
+  if (!cluster.nodes().empty()) AppendField(out, "nodes", NodeCount(cluster));
   AppendField(out, "endpoints",
               Join({cluster.endpoints().begin(), cluster.endpoints().end()}, ", "));
   AppendField(out, "labels", LabelWords(cluster.labels()));
@@ -193,6 +200,10 @@ Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
                Line(Sanitize(ref.host())), Line(Sanitize(ref.project() + "/" + ref.service())),
                Line(Sanitize(member.version())), Line(Sanitize(member.image())),
                MemberStateLine(member)});
+  }
+  for (const std::string& name : cluster.unlisted_nodes()) {
+    table.Add({Line(Sanitize(name), Tone::kBold), Line(), Line(), Line(), Line(), Line(),
+               Line("matches no member of the cluster file", Tone::kWarn)});
   }
   if (!table.empty()) out.emplace_back();
   Append(out, table.Fit(view, {"IMAGE", "ROLES"}));

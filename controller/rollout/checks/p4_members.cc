@@ -8,16 +8,6 @@
 namespace drover::rollout {
 namespace {
 
-std::vector<std::string> UnmatchedNodes(const CheckInput& in) {
-  std::vector<std::string> names;
-  for (const NodeView& node : in.world.cluster.nodes) {
-    const bool matched = std::any_of(in.matches.begin(), in.matches.end(),
-                                     [&](const Match& m) { return m.node == &node; });
-    if (!matched) names.push_back(node.name);
-  }
-  return names;
-}
-
 Finding JudgeMixedVersions(const CheckInput& in, std::vector<std::string> versions) {
   std::sort(versions.begin(), versions.end(),
             [](const auto& a, const auto& b) { return ParseVersion(a) < ParseVersion(b); });
@@ -51,7 +41,8 @@ Finding RunP4(const CheckInput& in) {
     if (match.node == nullptr) problems.push_back(Place(*match.spec) + ": " + match.problem);
   }
   // A node whose host is away cannot be matched: that is said already.
-  for (const std::string& name : any_away ? std::vector<std::string>() : UnmatchedNodes(in)) {
+  for (const std::string& name :
+       any_away ? std::vector<std::string>() : UnmatchedNodes(in.matches, in.world.cluster)) {
     problems.push_back("node " + name + " is not listed under members in the cluster file");
   }
   if (!problems.empty()) {

@@ -119,6 +119,33 @@ const NodeView* NodeOf(const PlannedMember& member, const std::vector<NodeView>&
   return find([&](const NodeView& n) { return n.name == container.substr(0, kShortId); });
 }
 
+std::vector<std::string> UnmatchedNodes(const std::vector<Match>& matches,
+                                        const ClusterObservation& cluster) {
+  std::vector<std::string> names;
+  for (const NodeView& node : cluster.nodes) {
+    if (std::ranges::count(matches, &node, &Match::node) == 0) names.push_back(node.name);
+  }
+  return names;
+}
+
+std::vector<std::string> UnlistedNodes(const std::vector<Match>& matches,
+                                       const ClusterObservation& cluster) {
+  std::vector<std::string> names = UnmatchedNodes(matches, cluster);
+  size_t unrecognized = 0;
+  for (const Match& match : matches) {
+    if (match.node != nullptr) continue;
+    if (const auto named = std::ranges::find(names, match.spec->node); named != names.end()) {
+      names.erase(named);
+    } else if (match.service == nullptr) {
+      ++unrecognized;
+    } else {
+      const auto& container = match.service->container;
+      if (match.spec->node.empty() && container && container->state == "running") ++unrecognized;
+    }
+  }
+  return names.size() > unrecognized ? names : std::vector<std::string>();
+}
+
 std::string Place(const MemberSpec& spec) {
   return spec.host + "/" + spec.project + "/" + spec.service;
 }

@@ -31,6 +31,14 @@ struct Match {
 // problem and never guessed (architecture.md, "Clusters").
 std::vector<Match> MatchMembers(const ClusterSpec& spec, const World& world);
 
+// The names of the nodes that are no member's.
+std::vector<std::string> UnmatchedNodes(const std::vector<Match>& matches,
+                                        const ClusterObservation& cluster);
+
+// The same, but empty unless at least one of them cannot be a member that was not recognized.
+std::vector<std::string> UnlistedNodes(const std::vector<Match>& matches,
+                                       const ClusterObservation& cluster);
+
 // The node of a planned member: by its id where that is known, as a container that was made anew
 // may have given it another name; else by its name, or by that of `container`, which is what a node
 // without one is called. Null where `nodes` does not list it.

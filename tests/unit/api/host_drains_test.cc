@@ -7,6 +7,7 @@
 #include <chrono>
 
 #include "controller/api/campaign_draft.h"
+#include "drover/control/v1/cluster.grpc.pb.h"
 #include "drover/control/v1/fleet.grpc.pb.h"
 #include "tests/unit/api/served.h"
 
@@ -106,6 +107,65 @@ TEST_F(HostDrainsTest, ACampaignIsRefusedIfTheWindowsOnAHostNeverOverlap) {
   std::vector<std::string> warnings;
   const auto draft = DraftCampaign(parts, {Role::kOperator, "alice"}, request, nullptr, &warnings);
   EXPECT_THAT(draft.status().ToString(), HasSubstr("windows of logs and search never overlap"));
+}
+
+// Cluster pay lists os-1 on h1. Host h6 runs a container that no file lists.
+class UnlistedNodeTest : public HostDrainsTest {
+ protected:
+  UnlistedNodeTest() {
+    served_.fleet.Put({TestHost("h6"), false, {}, {}});
+    served_.agents.hosts = {TestHost("h1"), TestHost("h6")};
+    auto project = TestHost("h1").projects.front();
+    project.services.front().environment["node.name"] = "os-1";
+    served_.agents.projects[{"h1", "search"}] = project;
+    served_.cluster_api->observation.nodes = {TestNode("os-1"), TestNode("os-3")};
+    served_.cluster_api->observation.health.status = "green";
+    served_.processes.running["h6"] = std::vector<fleet::FoundProcess>{{"pay-os-1", "pay", "os"}};
+    EXPECT_TRUE(served_.clusters.PutCluster({"pay", "pay h1/search/opensearch", {}}).ok());
+  }
+  grpc::Status Drain() {
+    grpc::ClientContext context;
+    pb::DrainHostRequest request;
+    request.set_host("h6");
+    pb::DrainHostResponse response;
+    return fleet_->DrainHost(&context, request, &response);
+  }
+};
+
+TEST_F(UnlistedNodeTest, ItsHostIsNotDrained) {
+  const grpc::Status refused = Drain();
+  EXPECT_EQ(ReasonOf(refused), pb::ERROR_REASON_REFUSED_BY_CHECK);
+  EXPECT_THAT(refused.error_message(),
+              ::testing::AllOf(HasSubstr("pay-os-1"), HasSubstr("node os-3")));
+  served_.cluster_api->observation.nodes.pop_back();
+  EXPECT_TRUE(Drain().ok()) << "the container belongs to no registered cluster";
+}
+
+TEST_F(UnlistedNodeTest, WhatCannotBeObservedRefusesTheDrain) {
+  served_.processes.running["h6"] = Unavailable("its agent is not connected");
+  EXPECT_THAT(Drain().error_message(), HasSubstr("may run any node"));
+  served_.processes.running["h6"] = std::vector<fleet::FoundProcess>{{"by-hand", "", ""}};
+  served_.cluster_api->error = Unavailable("connection refused");
+  EXPECT_THAT(Drain().error_message(), HasSubstr("the nodes of cluster pay are unknown"));
+  served_.processes.running["h6"] = std::vector<fleet::FoundProcess>();
+  EXPECT_TRUE(Drain().ok()) << "no OpenSearch runs there";
+}
+
+TEST_F(UnlistedNodeTest, ItIsCountedAndNamed) {
+  const auto clusters = pb::ClusterService::NewStub(served_.channel);
+  grpc::ClientContext listing, showing;
+  pb::ListClustersResponse list;
+  ASSERT_TRUE(clusters->ListClusters(&listing, {}, &list).ok());
+  pb::GetClusterRequest request;
+  request.set_name("pay");
+  pb::GetClusterResponse shown;
+  ASSERT_TRUE(clusters->GetCluster(&showing, request, &shown).ok());
+  for (const pb::Cluster& cluster : {list.clusters(0), shown.cluster()}) {
+    EXPECT_EQ(cluster.nodes_size(), 2);
+    EXPECT_THAT(cluster.unlisted_nodes(), ::testing::ElementsAre("os-3"));
+  }
+  ASSERT_EQ(list.clusters(0).attention_size(), 1);
+  EXPECT_EQ(list.clusters(0).attention(0).kind(), pb::ATTENTION_KIND_CLUSTER_NODE_UNLISTED);
 }
 
 TEST(UnmanagedContainers, ThoseThatARebootLeavesStoppedAreMarked) {

@@ -92,6 +92,27 @@ TEST_F(AttentionTest, AClusterWithoutACurrentCheckIsUnknown) {
   EXPECT_EQ(result_.list.clusters_by_health().at("unknown"), 1U);
 }
 
+TEST_F(AttentionTest, ANodeThatTheFileDoesNotListIsAnItemOfItsOwn) {
+  const auto check = [this](const std::string& more) {
+    state_.now += seconds(5);
+    logs_.sample = NextSample(
+        logs_, Proto<pb::Cluster>("nodes: ['n1', 'n2', 'n3', 'n4'] unlisted_nodes: 'n4' " + more),
+        state_.now);
+  };
+  check("health: 'green'");
+  EXPECT_EQ(Kinds(), "cluster_node_unlisted?");
+  EXPECT_TRUE(HealthCheckIsDue(logs_, seconds(30), state_.now + seconds(5)));
+  check("health: 'green'");
+  EXPECT_EQ(Kinds(), "cluster_node_unlisted");
+  EXPECT_THAT(First().reason(), HasSubstr("no member matches n4"));
+  for (int i = 0; i < 2; ++i) check("health: 'red'");
+  EXPECT_EQ(Kinds(), "cluster_red! cluster_node_unlisted");
+  for (int i = 0; i < 2; ++i) Check(seconds(5), "", 0, "");
+  EXPECT_EQ(Kinds(), "cluster_unreachable! cluster_node_unlisted?") << "it is not known to be over";
+  Check(seconds(5));
+  EXPECT_EQ(Kinds(), "");
+}
+
 TEST_F(AttentionTest, ASecondCheckConfirmsAFaultAndAGoodOneEndsIt) {
   Check(seconds(30), "yellow", 2);
   EXPECT_EQ(Kinds(), "cluster_node_missing?");

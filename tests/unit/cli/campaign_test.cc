@@ -361,7 +361,7 @@ TEST(RenderCampaign, NamesTheClustersOfTheWaveThatWaitsForApproval) {
   Add(campaign, "later", v1::CLUSTER_STANDING_WAITING).set_wave(4);
   const auto shown = [&campaign] {
     std::string text;
-    for (const Line& line : RenderCampaign(campaign, View())) text += line.Plain() + "\n";
+    for (const Line& line : RenderCampaign(campaign, View())) text += line.Print(0, false) + "\n";
     return text;
   };
   EXPECT_THAT(shown(), Not(HasSubstr("pay")));

@@ -65,5 +65,22 @@ TEST(MatchTest, ANodeThatTheClusterFileNamesIsTakenAtItsWord) {
   EXPECT_EQ(MatchMembers(spec, world)[1].node, nullptr);
 }
 
+TEST(UnlistedNodes, AMemberThatIsNotRecognizedDoesNotMakeItsNodeUnlisted) {
+  World world = testing::HealthyWorld();
+  ClusterSpec spec = testing::HealthySpec();
+  const auto unlisted = [&] { return UnlistedNodes(MatchMembers(spec, world), world.cluster); };
+  using Names = std::vector<std::string>;
+  world.hosts[0].connected = false;
+  EXPECT_EQ(unlisted(), Names());
+  const MemberSpec third = spec.members.back();
+  spec.members.pop_back();
+  EXPECT_EQ(unlisted(), Names({"os-1", "os-3"}));
+  spec.members[0].node = "os-1";
+  EXPECT_EQ(unlisted(), Names({"os-3"}));
+  spec.members.push_back(third);
+  spec.members.back().node = "replaced";
+  EXPECT_EQ(unlisted(), Names({"os-3"})) << "although the counts agree";
+}
+
 }  // namespace
 }  // namespace drover::rollout
