@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "drover/control/v1/fleet.pb.h"
 #include "web/bridge/calls.h"
 #include "web/notify/asking.h"
 
@@ -82,7 +83,12 @@ void Follower::Run() {
       failing_since.reset();
     } else {
       if (!failing_since) failing_since = clock_.Now();
-      notifier_.Unreachable({*failing_since, RefusalOf(status)});
+      pb::GetControllerResponse controller;
+      const bool of_database =
+          Fetch("FleetService/GetController", pb::GetControllerRequest(), &controller).ok() &&
+          controller.fault() == pb::CONTROLLER_FAULT_DATABASE;
+      notifier_.Unreachable(
+          {*failing_since, RefusalOf(status), of_database ? controller.problem() : ""});
     }
     const Millis pause = status.ok() ? rhythm_.again : rhythm_.retry;
     Sleep(fleet.name.empty() ? rhythm_.gather : pause);
@@ -184,6 +190,13 @@ grpc::Status Follower::Refresh(bool following) {
   }
   status = ReadChanged(changed, &seen);
   if (!status.ok()) return status;
+  // A takeover ends the event stream.
+  pb::GetControllerResponse controller;
+  if (!following &&
+      Fetch("FleetService/GetController", pb::GetControllerRequest(), &controller).ok() &&
+      !controller.controllers().empty()) {
+    seen.leader = controller.controllers(0).address();
+  }
   notifier_.Look(seen);
   if (!following && !has_stream) OpenStream(sequence);
   return status;

@@ -88,6 +88,7 @@ void Fields(Way& way, Observer::Told& told) {
 template <typename Way>
 void Fields(Way& way, Observer::State& state) {
   way.Do("began_at", state.began_at);
+  way.Do("leader", state.leader);
 }
 
 template <typename Way>

@@ -91,7 +91,8 @@ bool Notifier::Tell(const std::vector<Notice>& news) {
 void Notifier::Look(const Observation& seen) {
   const std::lock_guard lock(mutex_);
   const Time now = clock_.Now();
-  const bool first = !observer_.state().began_at;
+  const bool first =
+      !observer_.state().began_at || (!seen.leader.empty() && observer_.state().leader.empty());
   std::vector<Notice> news = observer_.Look(seen, now);
   for (const auto& rollout : seen.rollouts) {
     for (Notice& notice : asking_.Look(rollout, now)) news.push_back(std::move(notice));

@@ -19,6 +19,16 @@ constexpr char kControllerSubject[] = "controller";
 
 bool HasEnded(const std::string& kind) { return kind.ends_with(".ended"); }
 
+// No problem in itself: the attention list has one if `former` does not return as a standby.
+Notice TakeoverNotice(const std::string& former, const std::string& leader, Time now) {
+  Notice notice;
+  notice.subject = "controller leader";
+  notice.kind = "controller.leads";
+  notice.summary = "the controller " + leader + " has taken over from " + former;
+  notice.at = now;
+  return notice;
+}
+
 }  // namespace
 
 bool Observer::IsNews(const pb::AttentionItem& item) const {
@@ -73,6 +83,11 @@ void Observer::AddProgress(const std::string& id, Notice notice, std::vector<Not
 std::vector<Notice> Observer::Look(const Observation& seen, Time now) {
   std::vector<Notice> news;
   CompareProblems(seen, now, &news);
+  if (!seen.leader.empty()) {
+    const std::string former = std::exchange(state_.leader, seen.leader);
+    if (!former.empty() && former != seen.leader)
+      news.push_back(TakeoverNotice(former, seen.leader, now));
+  }
   const Time controller_now = ToTime(seen.attention.now());
   const Time horizon =
       std::max(state_.began_at.value_or(controller_now), controller_now - kRemember / 2);
@@ -100,12 +115,22 @@ std::vector<Notice> Observer::Unreachable(const Outage& outage, Time now) {
   const bool refused = !outage.refusal.empty();
   Notice notice;
   notice.subject = kControllerSubject;
-  notice.kind = refused ? "controller.refuses" : "controller.silent";
+  const bool of_database = !refused && !outage.database.empty();
+  notice.kind = refused       ? "controller.refuses"
+                : of_database ? "controller.database"
+                              : "controller.silent";
   const auto known = state_.problems.find(notice.subject);
   if (known != state_.problems.end() && known->second.kind == notice.kind) return {};
-  if (!refused && now - outage.since < kSilence) return {};
+  if (!refused && !of_database && now - outage.since < kSilence) return {};
   notice.needs_you = notice.critical = true;
   notice.at = now;
+  if (of_database) {
+    notice.summary =
+        "the controller cannot use its database, so rollouts wait and problems are not being "
+        "reported";
+    notice.reason = outage.database;
+    return {state_.problems[notice.subject] = notice};
+  }
   notice.summary =
       refused ? "the controller refuses drover-web, so problems are not being reported"
               : "drover-web cannot reach the controller, so problems are not being reported";

@@ -21,12 +21,14 @@ struct Observation {
   // Those that may have changed.
   std::vector<drover::control::v1::Rollout> rollouts;
   std::vector<drover::control::v1::Campaign> campaigns;
+  std::string leader = {};  // of the controllers on PostgreSQL; empty on SQLite, or if unknown
 };
 
 // The controller does not answer, or refuses drover-web.
 struct Outage {
   Time since;
-  std::string refusal = {};  // the controller's message, if it answers
+  std::string refusal = {};   // the controller's message, if it answers
+  std::string database = {};  // its problem, if it answers but its database does not
 };
 
 class Observer {
@@ -41,6 +43,7 @@ class Observer {
     std::map<std::string, Told> told;        // by id
     std::map<std::string, Notice> problems;  // open ones, by subject
     std::optional<Time> began_at;            // by the controller's clock; earlier progress is old
+    std::string leader;
   };
 
   std::vector<Notice> Look(const Observation& seen, Time now);

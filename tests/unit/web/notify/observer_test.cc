@@ -135,5 +135,24 @@ TEST_F(ObserverTest, SilenceIsReportedAfterTwoMinutesAndARefusalAtOnce) {
               ElementsAre("controller.refuses!"));
 }
 
+TEST_F(ObserverTest, ADatabaseOutageIsReportedAtOnce) {
+  const Outage outage{kNow, "", "the database is unavailable"};
+  EXPECT_THAT(Names(observer_.Unreachable(outage, kNow)), ElementsAre("controller.database!"));
+  EXPECT_EQ(last_.reason, outage.database);
+  EXPECT_THAT(Names(observer_.Unreachable(outage, kNow + kMinute)), IsEmpty());
+  EXPECT_THAT(Names(observer_.Look({}, kNow)), ElementsAre("-controller"));
+}
+
+TEST_F(ObserverTest, ANewLeaderIsReportedOnce) {
+  const auto led_by = [this](const std::string& leader) {
+    return Names(observer_.Look({{}, {}, {}, leader}, kNow));
+  };
+  EXPECT_THAT(led_by("a:7441"), IsEmpty());
+  EXPECT_THAT(led_by(""), IsEmpty());
+  EXPECT_THAT(led_by("b:7441"), ElementsAre("controller.leads"));
+  EXPECT_EQ(last_.summary, "the controller b:7441 has taken over from a:7441");
+  EXPECT_THAT(led_by("b:7441"), IsEmpty());
+}
+
 }  // namespace
 }  // namespace drover::web::notify
