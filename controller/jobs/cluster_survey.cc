@@ -85,8 +85,7 @@ SeenCluster LookAtFound(const Parts& parts, const rollout::ClusterSpec& spec,
     return seen;
   }
   seen.nodes = *nodes;
-  const auto repositories = (*api)->ListRepositories();
-  if (repositories.ok()) seen.repositories = *repositories;
+  seen.repositories = (*api)->ListRepositories();
   return seen;
 }
 
@@ -223,7 +222,8 @@ Survey SurveyClusters(const Parts& parts, Executor& jobs, const std::vector<Node
     if (seen.ok()) {
       survey.clusters.push_back(*std::move(seen));
     } else {
-      survey.clusters.push_back({found[uuid].name, uuid, {}, {}, Message(seen.status())});
+      survey.clusters.push_back(
+          {found[uuid].name, uuid, {}, seen.status(), Message(seen.status())});
     }
   }
   return survey;

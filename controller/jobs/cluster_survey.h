@@ -17,7 +17,7 @@ namespace drover::jobs {
 struct SeenCluster {
   std::string name, uuid;
   std::vector<rollout::NodeView> nodes;
-  std::vector<rollout::RepositoryView> repositories;
+  StatusOr<std::vector<rollout::RepositoryView>> repositories = Unavailable("not requested");
   std::string problem;  // why its nodes are not known
   rollout::AccessFault fault = rollout::AccessFault::kOther;
 };

@@ -49,7 +49,7 @@ bool IsWritable(const rollout::RepositoryView& repository) {
 
 // Without those that Drover made for single upgrades below another one.
 std::vector<std::string> Repositories(const SeenCluster& cluster) {
-  const auto& all = cluster.repositories;
+  const auto& all = *cluster.repositories;
   std::vector<std::string> names;
   for (const auto& repository : all) {
     const bool own = std::any_of(all.begin(), all.end(), [&repository](const auto& parent) {
@@ -272,7 +272,7 @@ class Draft {
 
   void AddRepository() {
     const std::string& name = proposal_.spec.name;
-    if (group_.cluster == nullptr || !group_.cluster->problem.empty()) {
+    if (group_.cluster == nullptr || !group_.cluster->repositories.ok()) {
       Note(
           "snapshot.repository: name the repository that every node can write to; if there is "
           "none, run: drover snapshot setup " +

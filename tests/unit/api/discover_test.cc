@@ -223,6 +223,11 @@ TEST_F(DiscoverTest, SeveralRepositoriesAreListedAndNoneNamesTheCommandThatHelps
   EXPECT_THAT(Text(found.clusters[0].notes), HasSubstr("a and b"));
 }
 
+TEST_F(DiscoverTest, RepositoriesThatCannotBeListedAreNotNone) {
+  world_.repositories_error = PermissionDenied("403");
+  EXPECT_THAT(Text(world_.Discover().clusters[0].notes), HasSubstr("name the repository that"));
+}
+
 TEST_F(DiscoverTest, DashboardsOfTheClustersVersionFollowIt) {
   const auto with = [this](const std::string& image) {
     rollout::ProjectView& project = world_.agents.projects.at({"h1", "search"});

@@ -36,6 +36,7 @@ class DiscoveryWorld::Web final : public opensearch::UnusedClusterApi {
     return world_.clusters_.at(Uuid()).nodes;
   }
   StatusOr<std::vector<rollout::RepositoryView>> ListRepositories() override {
+    if (!world_.repositories_error.ok()) return world_.repositories_error;
     return world_.repositories[Uuid()];
   }
 

@@ -54,8 +54,9 @@ class DiscoveryWorld {
   FakeFleet fleet;
   FakeProcesses processes;
   std::map<std::string, std::vector<rollout::RepositoryView>> repositories;  // by uuid
-  std::set<std::string> tried;                                               // every URL
-  std::string user;  // that every cluster requires; empty: none
+  Status repositories_error;
+  std::set<std::string> tried;  // every URL
+  std::string user;             // that every cluster requires; empty: none
   jobs::SurveyLogin login;
   std::set<std::string> got_password;  // URLs
 
