@@ -95,6 +95,11 @@ class RestReindexApi final : public ReindexApi {
     rollout::ReindexRecord record{index, side.uuid, !side.open, side.write_block, {}, ""};
     record.settings = SettingsToPutBack(metadata);
     DROVER_ASSIGN_OR_RETURN(record.policy, client_.Policy(index));
+    // The new index has no record of the rollover, and the restarted policy would fail to repeat
+    // it.
+    if (!record.policy.empty() && !At(metadata, {"rollover_info"}).empty()) {
+      record.settings["index.plugins.index_state_management.rollover_skip"] = "true";
+    }
     DROVER_RETURN_IF_ERROR(client_.KeepName(index));
     return client_.Change("PUT", PathOf(TemporaryIndex(index)),
                           TemporaryBody(source, record, version));
@@ -198,6 +203,9 @@ class RestReindexApi final : public ReindexApi {
   }
 
   Status AttachPolicy(const std::string& index, const std::string& policy) override {
+    // A template may have attached another policy to the new index.
+    DROVER_RETURN_IF_ERROR(
+        client_.Send("POST", "/_plugins/_ism/remove/" + Escape(index), "").status());
     DROVER_ASSIGN_OR_RETURN(const json answer,
                             client_.Send("POST", "/_plugins/_ism/add/" + Escape(index),
                                          json({{"policy_id", policy}}).dump()));

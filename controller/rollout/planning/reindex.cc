@@ -188,7 +188,7 @@ ReindexDecision Finish(const ReindexView& view, const ReindexMemory& memory) {
     return {ReindexStep::kRestoreBlock,
             "restoring the write block of " + name + " to its original value"};
   }
-  if (!record.policy.empty() && view.policy.empty() && !memory.policy_put) {
+  if (!record.policy.empty() && view.policy != record.policy && !memory.policy_put) {
     return {ReindexStep::kAttachPolicy, "attaching the policy " + record.policy + " to " + name};
   }
   if (view.index.open && view.index.copies < view.temporary.copies) {

@@ -2,7 +2,9 @@
 #include "controller/opensearch/reindex_api.h"
 
 #include <gmock/gmock.h>
+
 #include <gtest/gtest.h>
+#include <atomic>
 
 #include "controller/opensearch/reindex_body.h"
 #include "tests/unit/opensearch/helpers.h"
@@ -156,6 +158,9 @@ class ReindexApiTest : public ::testing::Test {
     if (seen.method == "GET" && seen.target.ends_with("/_count")) return {200, R"({"count":12})"};
     if (seen.target.starts_with("/_reindex")) return {200, R"({"task":"n1:4"})"};
     if (seen.target.starts_with("/_plugins/_ism/explain")) {
+      if (is_managed_) {
+        return {200, R"({"logs":{"index.plugins.index_state_management.policy_id":"expire"}})"};
+      }
       return {400, R"({"error":"no handler found"})"};
     }
     if (seen.method == "GET" && seen.target.starts_with("/_index_template")) return {404, "{}"};
@@ -167,6 +172,7 @@ class ReindexApiTest : public ::testing::Test {
     }
     return {200, R"({"acknowledged":true})"};
   }
+  std::atomic<bool> is_managed_ = false;
   static json Index(const std::string& uuid, const std::string& created, bool blocked) {
     json index = {{"state", "open"},
                   {"settings", {{"index", {{"uuid", uuid}, {"version", {{"created", created}}}}}}},
@@ -243,6 +249,23 @@ TEST_F(ReindexApiTest, RecordsWhatTheIndexWas) {
   EXPECT_TRUE(record->closed);
   EXPECT_EQ(record->uuid, "old-uuid");
   EXPECT_EQ(record->write_block, "true");
+}
+
+TEST_F(ReindexApiTest, OnlyAManagedIndexThatHasRolledOverSkipsTheRollover) {
+  const auto skips = [this](const json& rollovers) {
+    json index = Index("old-uuid", "135249827", false);
+    index["rollover_info"] = rollovers;
+    Put("logs", index);
+    EXPECT_TRUE(api_->CreateTemporary("logs").ok());
+    const auto record = ReadRecord(Sent("PUT /drover-reindex-logs")["mappings"]);
+    return record &&
+           record->settings.contains("index.plugins.index_state_management.rollover_skip");
+  };
+  const json rolled_over = {{"app", {{"met_conditions", json::object()}, {"time", 1}}}};
+  EXPECT_FALSE(skips(rolled_over));
+  is_managed_ = true;
+  EXPECT_FALSE(skips(json::object()));
+  EXPECT_TRUE(skips(rolled_over));
 }
 
 TEST_F(ReindexApiTest, HandsOverInOneCallThatFailsWhereTheCopyWasGivenUp) {
