@@ -74,8 +74,8 @@ void RecheckContainers(Engine& e, const World& world, Rechecked* found) {
 
 void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
   const std::string what = "snapshot " + e.r().SnapshotName();
-  const bool unregistered =
-      world.way_back_unregistered && world.cluster.cluster_uuid == e.plan().ClusterUuid();
+  const bool same_cluster = world.cluster.cluster_uuid == e.plan().ClusterUuid();
+  const bool unregistered = world.way_back_unregistered && same_cluster;
   if (unregistered || (world.way_back && !IsWhole(*world.way_back))) {
     found->blocks.push_back(
         {what + " is no longer in repository " + e.plan().SnapshotRepository(),
@@ -83,8 +83,8 @@ void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
   } else if (world.way_back) {
     found->passes.push_back(what + " exists");
   } else if (!world.way_back_error.empty()) {
-    // A rollback also starts where no cluster can read its snapshot.
-    (e.plan().undo ? found->unknown : found->awaited)
+    // A cluster that an earlier rollback created may not know the repository.
+    (e.plan().undo && !same_cluster ? found->unknown : found->awaited)
         .push_back(what + " could not be read: " + world.way_back_error);
   }
 }

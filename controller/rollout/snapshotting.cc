@@ -29,6 +29,7 @@ std::string SnapshotProblem(const Engine& e, const SnapshotSeen& seen) {
            " does not list it: it was never finished. Check its free space, that every node can "
            "write to it, and the elected cluster manager's log";
   }
+  if (snapshot.shards_total == 0 && !snapshot.failures.empty()) return snapshot.failures.front();
   if (snapshot.state != "SUCCESS" || snapshot.shards_failed > 0 || !snapshot.failures.empty()) {
     return "it ended as " + snapshot.state + ", " + std::to_string(snapshot.shards_failed) +
            " of " + std::to_string(snapshot.shards_total) + " shards failed" +

@@ -3,6 +3,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/planning/backup.h"
+#include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/shard_copies.h"
 
 namespace drover::rollout {
@@ -32,6 +33,25 @@ Finding JudgeOwnBackup(const CheckInput& in) {
               "restoring it is the only way to roll back");
 }
 
+// The repository works. A rollback, and a repository for the upgrade alone, have to register it
+// from the settings that the cluster shows.
+Finding JudgeStoredSettings(const CheckInput& in, Finding usable) {
+  const Status probed = in.world.restore_validation.value_or(OkStatus());
+  if (probed.ok()) return usable;
+  if (probed.code() != StatusCode::kFailedPrecondition) {
+    usable.evidence += "; not tried whether a new cluster could register it: " + Message(probed);
+    return usable;
+  }
+  const std::string problem = "repository " + in.spec.snapshot.repository +
+                              " works, but not with the settings that the cluster shows (" +
+                              Message(probed) + "), so ";
+  if (UsesOwnRepository(in.request, in.spec, in.world)) {
+    return Block(problem + "no repository can be created for this upgrade", kMoveKeysToKeystore);
+  }
+  return Warn(problem + "a rollback from the snapshot (tier 3) could not register it",
+              kMoveKeysToKeystore);
+}
+
 Finding RunP17(const CheckInput& in) {
   const bool restart = in.request.kind == Kind::kRestart;
   if (in.world.cluster.snapshot_running) {
@@ -44,7 +64,7 @@ Finding RunP17(const CheckInput& in) {
   if (in.request.own_backup) return JudgeOwnBackup(in);
   RepositoryState state = JudgeRepository(in);
   const bool taken = ChooseBackup(in) == Backup::kSnapshot;
-  if (state.Usable() && taken) return state.finding;
+  if (state.Usable() && taken) return JudgeStoredSettings(in, state.finding);
   if (state.Usable()) {
     return Pass("no snapshot is taken: index " + Join(SearchOnlyIndices(in.world.cluster)) +
                 " is search-only and cannot be included in one");

@@ -199,7 +199,10 @@ Finding JudgeVerified(const CheckInput& in, const std::string& name, const std::
   }
   if (!repository.verify_error.empty()) {
     return Block("POST _snapshot/" + UrlWord(name) + "/_verify: " + repository.verify_error,
-                 "make the repository reachable and writable (uid 1000) from every node");
+                 type == "s3"
+                     ? "check the repository's bucket and base_path (no trailing /), the keys in "
+                       "each node's keystore, and the client's endpoint and region"
+                     : "make the repository reachable and writable (uid 1000) from every node");
   }
   const std::vector<std::string> missing = NotVerifiedBy(in.world.cluster.nodes, repository);
   if (repository.verified && !missing.empty()) {

@@ -9,6 +9,10 @@
 
 namespace drover::rollout {
 
+inline constexpr char kMoveKeysToKeystore[] =
+    "the keys are probably in the repository's settings, where OpenSearch hides them: add them to "
+    "the keystore of every node, and register the repository without them";
+
 struct RepositoryState {
   Finding finding;  // kPass where it can; else the cause, and the line to add
   // The Compose files have what the containers lack: a restart brings it in.

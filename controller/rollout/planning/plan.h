@@ -217,8 +217,8 @@ struct World {
   std::optional<SnapshotView> way_back = std::nullopt;
   std::string way_back_error = {};
   bool way_back_unregistered = false;  // the cluster answers and does not know its repository
-  // What the cluster says to the requests that would restore `way_back`; nothing if it was not
-  // asked.
+  // What the cluster says to the requests that would restore `way_back`, or before an upgrade to
+  // a registration of `repository` with its visible settings; nothing if it was not asked.
   std::optional<Status> restore_validation = std::nullopt;
   // A rollout of the cluster that has not ended, beside the one that looks; empty: none.
   std::string other_rollout;

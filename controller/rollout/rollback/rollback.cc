@@ -9,7 +9,9 @@
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/version.h"
+#include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_files.h"
+#include "controller/rollout/rollback/undo_validation.h"
 
 namespace drover::rollout {
 namespace {
@@ -138,6 +140,12 @@ std::string WhyNoTierThree(const Plan& plan) {
          plan.from_version + " needs a backup of your own from before that";
 }
 
+// The only warning of P17 for a plan with a snapshot.
+bool CannotRegisterRepository(const std::vector<CheckResult>& checks) {
+  const CheckResult* check = FindCheck(checks, "P17");
+  return check != nullptr && check->verdict == Verdict::kWarn;
+}
+
 WayBack Fresh(const Rollout& rollout) {
   WayBack way;
   const std::string own = OwnBackupOf(*rollout.plan);
@@ -160,6 +168,9 @@ WayBack Fresh(const Rollout& rollout) {
   way.loss = "loses what was written since " + (rollout.snapshot.started_at
                                                     ? FormatTime(*rollout.snapshot.started_at)
                                                     : std::string("the snapshot"));
+  if (CannotRegisterRepository(rollout.checks)) {
+    way.loss += "; it cannot finish unless the warning of P17 about the repository is fixed";
+  }
   return way;
 }
 
@@ -303,10 +314,10 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
   if (!plan.snapshot.empty() && plan.mixed_versions) {
     ways.push_back("after that: none, as " + WhyNoTierThree(plan));
   } else if (!plan.snapshot.empty()) {
-    const bool needs_admin =
-        !plan.spec.auth.username.empty() && plan.spec.tls.client_certificate.empty();
-    const std::string when =
-        needs_admin ? "once the cluster file names the admin certificate" : "at any time";
+    std::string when = "at any time";
+    if (LacksAdminCertificate(plan.spec))
+      when = "once the cluster file names the admin certificate";
+    if (CannotRegisterRepository(plan.checks)) when = "not until the warning of P17 is fixed";
     ways.push_back(when + ": a fresh cluster of " + old +
                    " from the snapshot, loses what was written since (tier 3)");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/recreate.h"
@@ -124,6 +125,11 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
                  "if its files still exist, register " + where +
                      " again (PUT _snapshot, read only), then create a new plan");
   }
+  if (!world.way_back && !world.way_back_error.empty() && IsSameCluster(plan, world)) {
+    return Block("the cluster cannot read " + where + ": " + world.way_back_error,
+                 "make the repository readable, then create a new plan. If you know that only " +
+                     plan.from_version + " cannot read it, stop the nodes and create a new plan");
+  }
   if (!world.way_back) {
     const std::string& why =
         world.way_back_error.empty() ? world.cluster_error : world.way_back_error;
@@ -206,6 +212,21 @@ Finding JoinsTheOldCluster(const Plan& plan, const World& world) {
   return Pass("no node would bootstrap a cluster of its own");
 }
 
+std::string HowToAddAdminCertificate(const Plan& plan, const World& world) {
+  std::string remedy =
+      "set tls.client_certificate and tls.client_key in the cluster file, with absolute paths, "
+      "then run drover cluster apply FILE";
+  for (const PlannedMember& member : plan.members) {
+    const ServiceView* service = world.Service(member.host, member.project, member.service);
+    if (service == nullptr || !service->container) continue;
+    const std::string config = service->container->name + ":/usr/share/opensearch/config/";
+    return remedy + ". To copy the files of the demo configuration, run on " + member.host +
+           ": docker cp " + ShellWord(config + "kirk.pem") + " . && docker cp " +
+           ShellWord(config + "kirk-key.pem") + " .";
+  }
+  return remedy;
+}
+
 Finding NewClusterForms(const Plan& plan, const World& world) {
   std::vector<std::string> untold;
   for (const PlannedMember& member : plan.members) {
@@ -223,10 +244,9 @@ Finding NewClusterForms(const Plan& plan, const World& world) {
                  "set it in the Compose files, with the names of all cluster managers, and take it "
                  "out again afterwards");
   }
-  const bool secured = !plan.spec.auth.username.empty();
-  if (secured && plan.spec.tls.client_certificate.empty()) {
+  if (LacksAdminCertificate(plan.spec)) {
     return Block("restoring the security index needs an admin certificate",
-                 "name one in the cluster file: tls.client_certificate and client_key");
+                 HowToAddAdminCertificate(plan, world));
   }
   return Pass("every cluster manager can bootstrap a new cluster");
 }

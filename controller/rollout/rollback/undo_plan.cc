@@ -7,8 +7,8 @@
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/planning/ism_index.h"
 #include "controller/rollout/planning/match.h"
-#include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/restore.h"
 #include "controller/rollout/planning/shard_copies.h"
@@ -16,6 +16,7 @@
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_files.h"
+#include "controller/rollout/rollback/undo_validation.h"
 
 namespace drover::rollout {
 namespace {
@@ -245,22 +246,6 @@ void AddDebts(const Rollout& undone, Undo* undo) {
     undo->policies = undone.cleanup.policies();
 }
 
-// Where it was registered by the rollout itself, the cluster file says what it is.
-RepositoryView RepositoryOf(const Plan& undone) {
-  RepositoryView repository = undone.repository;
-  if (repository.type.empty()) {
-    repository.name = undone.spec.snapshot.repository;
-    repository.type = undone.spec.snapshot.type;
-    repository.settings = undone.spec.snapshot.settings;
-  }
-  if (const auto own = OwnRepository(repository, undone.own_repository)) {
-    repository.name = undone.own_repository;
-    repository.type = own->type;
-    repository.settings = own->settings;
-  }
-  return repository;
-}
-
 // Where searchable snapshots have their data: without it they stay red in a fresh cluster. A plan
 // of before does not know, and then the cluster may say.
 void AddRepositoriesInUse(const Rollout& undone, const World& world, Plan* plan) {
@@ -308,6 +293,14 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   }
   if (undo.tier == 3 && plan->spec.HasCredentials())
     undo.loss += "; users, roles and passwords return to those in the snapshot";
+  const bool has_ism =
+      plan->documents.contains(kIsmIndex) ||
+      (world.way_back && std::ranges::count(world.way_back->indices, std::string(kIsmIndex)) > 0);
+  if (undo.tier == 3 && has_ism) {
+    undo.loss +=
+        "; each index returns to the ISM policy and state that it had in the snapshot, and repeats "
+        "the actions of that state";
+  }
   if (!answers) return;
   std::vector<std::string> newer;
   for (const char* section : {kIndexSection, kMetadataSection, kSettingSection}) {
@@ -409,7 +402,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   plan.spec = spec;
   plan.created_at = world.at;
   plan.from_version = undone.plan->Target();
-  plan.repository = RepositoryOf(*undone.plan);
+  plan.repository = StoredRepository(*undone.plan);
   plan.snapshot = undone.SnapshotName();
   plan.own_repository = undone.plan->own_repository;
   plan.observed_nodes = undone.plan->observed_nodes;

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/repository_state.h"
+#include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -69,19 +71,43 @@ Finding JudgeRestoreRequests(const Plan& plan, const World& world) {
         "move access keys to the nodes' keystores and register the repository without them. If the "
         "secret is in a URL, restore by hand");
   }
+  if (LacksAdminCertificate(plan.spec)) {
+    return NotChecked("the requests need the admin certificate", "see B5");
+  }
   const Status status =
       world.restore_validation.value_or(Unavailable("no running cluster could read the snapshot"));
   if (status.ok())
-    return Pass("the cluster authorized each request and read the snapshot's metadata for it");
+    return Pass(
+        "the cluster authorized each request and read the snapshot with the stored settings");
   if (status.code() == StatusCode::kFailedPrecondition ||
       status.code() == StatusCode::kPermissionDenied) {
-    return Block(Message(status), "fix that first: the new cluster would stay empty");
+    const bool has_keys = plan.repository.type == "s3";
+    return Block(
+        Message(status),
+        std::string("fix that first: the new cluster would stay empty") +
+            (has_keys ? std::string(". If the store denies access, ") + kMoveKeysToKeystore : ""));
   }
   return NotChecked(Message(status),
                     "if the restore fails, drover rollout revert brings the present data back");
 }
 
 }  // namespace
+
+// Where it was registered by the rollout itself, the cluster file says what it is.
+RepositoryView StoredRepository(const Plan& undone) {
+  RepositoryView repository = undone.repository;
+  if (repository.type.empty()) {
+    repository.name = undone.spec.snapshot.repository;
+    repository.type = undone.spec.snapshot.type;
+    repository.settings = undone.spec.snapshot.settings;
+  }
+  if (const auto own = OwnRepository(repository, undone.own_repository)) {
+    repository.name = undone.own_repository;
+    repository.type = own->type;
+    repository.settings = own->settings;
+  }
+  return repository;
+}
 
 CheckResult CheckRollbackImages(const Plan& plan, const World& world) {
   return Judge({.id = "B6",

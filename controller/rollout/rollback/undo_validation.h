@@ -12,6 +12,14 @@ CheckResult CheckRollbackImages(const Plan& plan, const World& world);
 // B7: the cluster accepts the restore requests of a tier 3 rollback.
 CheckResult CheckRestoreRequests(const Plan& plan, const World& world);
 
+// The registration of the repository with the snapshot of `undone`, as a new cluster gets it.
+RepositoryView StoredRepository(const Plan& undone);
+
+// Only the admin certificate can restore the security index.
+inline bool LacksAdminCertificate(const ClusterSpec& spec) {
+  return !spec.auth.username.empty() && spec.tls.client_certificate.empty();
+}
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_VALIDATION_H_

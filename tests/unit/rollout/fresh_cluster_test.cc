@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/planning/windows.h"
+#include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/undo_runs.h"
 
@@ -67,11 +69,108 @@ TEST_F(FreshClusterTest, ASnapshotThatIsNoBackupBlocks) {
   testing::ExpectBlocks(WayHolds(), "is PARTIAL with 2 failed shards");
 }
 
-TEST_F(FreshClusterTest, ARepositoryThatCannotBeAskedIsSaid) {
-  undone.world.way_back_error = "repository_missing_exception";
-  testing::ExpectWarns(WayHolds(), "could not be asked: repository_missing_exception");
+TEST_F(FreshClusterTest, ARepositoryThatTheRunningClusterCannotReadBlocks) {
+  undone.world.way_back_error = "repository_exception";
+  testing::ExpectBlocks(WayHolds(), "the cluster cannot read repository backups");
+  undone.world.cluster.cluster_uuid = "another";
+  testing::ExpectWarns(WayHolds(), "could not be asked: repository_exception");
   undone.world.way_back = Whole();
   EXPECT_THAT(WayHolds().evidence, Not(HasSubstr("could not be asked")));
+}
+
+TEST_F(FreshClusterTest, NothingIsStoppedIfTheRepositoryFailsAfterTheChecks) {
+  Harness h = Back(undone, PlanBack());
+  h.Ask(Request::kStart);
+  h.Ask(Request::kPause);
+  h.Run();
+  ASSERT_EQ(h.rollout().phase, Phase::kPaused);
+  h.world.way_back_error = "repository_exception";
+  h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
+    if (std::holds_alternative<ObserveWorld>(o.action)) h.Advance(Millis(60'000));
+    return std::nullopt;
+  };
+  h.Ask(Request::kResume);
+  h.Run();
+  EXPECT_THAT(h.rollout().reason, HasSubstr("repository_exception"));
+  EXPECT_EQ(h.most_down, 0U);
+}
+
+TEST_F(FreshClusterTest, ThePlanSaysWhatHappensToIsmPolicies) {
+  undone.world.way_back = Whole();
+  EXPECT_THAT(PlanBack().undo->loss, Not(HasSubstr("ISM")));
+  undone.world.way_back->indices.emplace_back(".opendistro-ism-config");
+  EXPECT_THAT(PlanBack().undo->loss, HasSubstr("returns to the ISM policy and state"));
+}
+
+TEST_F(FreshClusterTest, AMissingAdminCertificateBlocksOnceWithTheCommands) {
+  Plan plan = PlanBack();
+  plan.spec.auth.username = "admin";
+  World world = testing::Told(undone.Now());
+  world.restore_validation = FailedPrecondition("404: no such index [logs-app]");
+  const std::vector<CheckResult> checks = RunUndoChecks(plan, world);
+  EXPECT_THAT(FindCheck(checks, "B5")->remedy,
+              AllOf(HasSubstr("drover cluster apply FILE"), HasSubstr("docker cp "),
+                    HasSubstr("/config/kirk-key.pem")));
+  EXPECT_EQ(FindCheck(checks, "B7")->verdict, Verdict::kNotChecked);
+}
+
+TEST_F(FreshClusterTest, NodesAreNotDoneWhileTheLastGroupWaitsForSecurity) {
+  Harness h = Back(undone, PlanBack());
+  h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
+    const auto* order = std::get_if<RestoreSnapshot>(&o.action);
+    if (order == nullptr || !order->rest) return std::nullopt;
+    for (const MemberState& m : h.rollout().members) EXPECT_EQ(m.step, MemberStep::kThaw);
+    h.Advance(Millis(60'000));
+    return CallEnded{o.id, "the Security plugin is not initialized"};
+  };
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("the Security plugin is not initialized"));
+}
+
+TEST(StoredRepositoryTest, TierThreeIsNotPromisedIfTheRepositoryCannotBeRegisteredAgain) {
+  World world = testing::HealthyWorld();
+  world.restore_validation = FailedPrecondition("s3_exception");
+  ClusterSpec spec = testing::HealthySpec();
+  spec.snapshot.shared_folder = false;
+  testing::ExpectBlocks(testing::RunOne("P17", world, spec), "no repository can be created");
+  spec.snapshot.shared_folder = true;
+  const CheckResult check = testing::RunOne("P17", world, spec);
+  testing::ExpectWarns(check, "(tier 3) could not register it");
+  EXPECT_THAT(check.remedy, HasSubstr("the keys are probably in the repository's settings"));
+  const auto plan = MakePlan(PlanId("7f3c9a1e"), testing::UpgradeRequest(), spec, world, {});
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  EXPECT_THAT(WaysBackAhead(*plan), Not(Contains(HasSubstr("at any time"))));
+
+  world.restore_validation = PermissionDenied("403");
+  testing::ExpectPasses(testing::RunOne("P17", world, spec), "not tried whether a new cluster");
+}
+
+TEST(StoredRepositoryTest, TheRemedyForS3NamesWhatCanBeWrong) {
+  World world = testing::HealthyWorld();
+  world.repository.type = "s3";
+  world.repository.verify_error = "no_such_bucket_exception";
+  EXPECT_THAT(testing::RunOne("P17", world).remedy,
+              AllOf(HasSubstr("bucket"), HasSubstr("keys"), HasSubstr("endpoint and region")));
+}
+
+TEST(StoredRepositoryTest, ADisabledRepositoryFailsTheUpgradeWithoutARetry) {
+  Harness h(testing::HealthyPlan());
+  int requests = 0;
+  h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
+    if (!std::holds_alternative<TakeSnapshot>(o.action)) return std::nullopt;
+    ++requests;
+    SnapshotView failed;
+    failed.state = "FAILED";
+    failed.failures = {"another cluster may be writing"};
+    return SnapshotSeen{o.id, failed, ""};
+  };
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kFailed);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("usable backup: another cluster may be writing"));
+  EXPECT_EQ(requests, 1);
 }
 
 // The repository of an upgrade goes with the last snapshot in it.
