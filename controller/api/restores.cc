@@ -5,6 +5,7 @@
 #include "controller/api/snapshots.h"
 #include "controller/jobs/messages.h"
 #include "controller/jobs/restore_run.h"
+#include "controller/opensearch/ism.h"
 #include "controller/rollout/planning/restore.h"
 
 namespace drover::api {
@@ -61,6 +62,9 @@ StatusOr<jobs::RestoreRun::Order> MakeOrder(const pb::RestoreSnapshotRequest& re
   DROVER_ASSIGN_OR_RETURN(order.plan,
                           rollout::PlanRestore(WantedBy(request, at), at.snapshot, at.seen));
   order.live_documents = LiveDocuments(at.seen);
+  if (!order.plan.indices.empty() && opensearch::UsesIsm(at.snapshot, at.seen)) {
+    order.ism = at.snapshot;
+  }
   return order;
 }
 

@@ -11,6 +11,7 @@
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_basis.h"
 #include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/rollback/undo_validation.h"
 
 namespace drover::driver {
 namespace {
@@ -99,7 +100,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   request.from_files = request.from_files || spec.external_files;
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));
   if (request.tier == 3) {
-    options.way_back = {undone.plan->SnapshotRepository(), undone.SnapshotName()};
+    options.way_back = {undone.plan->SnapshotRepository(), undone.SnapshotName(),
+                        rollout::StoredRepository(*undone.plan)};
   }
   rollout::World world = observer_.Observe(spec, options);
   DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(undone, newest, world));

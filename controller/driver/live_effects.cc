@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "controller/opensearch/refill.h"
+#include "controller/opensearch/repositories.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/match.h"
@@ -145,12 +146,16 @@ void LiveEffects::FollowSnapshot(const Job& job, const rollout::TakeSnapshot& or
       report_(job.rollout,
               rollout::SnapshotSeen{job.id, std::move(view), error, std::move(deleted)});
     };
+    const auto report_error = [&](const rollout::SnapshotView& view, const Status& error) {
+      const auto failed = opensearch::AsFailedSnapshot(error);
+      report(failed.value_or(view), failed ? "" : Message(error));
+    };
     StatusOr<std::shared_ptr<opensearch::ClusterApi>> api =
         clusters_.Get(job.plan->spec, job.identity);
     if (!api.ok()) return report({}, Message(api.status()));
     if (stopped_) return;
     const Status begun = BeginSnapshot(**api, order, job.origin);
-    if (!begun.ok()) return report({}, Message(begun));
+    if (!begun.ok()) return report_error({}, begun);
     StandsStill stands(job.plan->spec.rules.snapshot_stall + kLongAfter);
     rollout::SnapshotView under_way;  // an error from here on is not one of the snapshot
     under_way.state = "IN_PROGRESS";
@@ -158,7 +163,7 @@ void LiveEffects::FollowSnapshot(const Job& job, const rollout::TakeSnapshot& or
     const Steady::time_point began = Steady::now();
     for (Steady::time_point report_at = began; !stopped_;) {
       StatusOr<rollout::SnapshotView> view = (*api)->GetSnapshot(order.repository, order.name);
-      if (!view.ok()) return report(under_way, Message(view.status()));
+      if (!view.ok()) return report_error(under_way, view.status());
       const bool running = view->state == "IN_PROGRESS" || view->state == "STARTED";
       if (!running) {
         auto deleted = opensearch::DeletedSince(**api, job.plan->documents, *view);
@@ -289,7 +294,7 @@ struct LiveEffects::Performer {
       if (observe.with_way_back) {
         options.way_back = {
             job.plan->undo ? job.plan->repository.name : job.plan->SnapshotRepository(),
-            job.snapshot};
+            job.snapshot, job.plan->repository};
       }
       rollout::World world = self.observer_.Observe(job.plan->spec, options);
       if (const auto& drain = job.plan->request.drain; drain && world.hosts.empty()) {
@@ -325,8 +330,10 @@ struct LiveEffects::Performer {
     CallForNames([](opensearch::ClusterApi& api) { return api.ClearArchivedSettings(); });
   }
   void operator()(const rollout::RestoreMetadata& order) {
-    CallForNames(
-        [order](opensearch::ClusterApi& api) { return opensearch::RestoreMetadata(api, order); });
+    CallForNames([order, plan = job.plan](opensearch::ClusterApi& api) {
+      if (plan->undo->tier != 3) return opensearch::RestoreMetadata(api, order, "", "");
+      return opensearch::RestoreMetadata(api, order, plan->repository.name, plan->snapshot);
+    });
   }
   void CallForNames(
       std::function<StatusOr<std::vector<std::string>>(opensearch::ClusterApi&)> call) {
@@ -350,8 +357,10 @@ struct LiveEffects::Performer {
     });
   }
   void operator()(const rollout::RegisterRepository& order) {
-    Call([order](opensearch::ClusterApi& api) {
-      return api.RegisterRepository({order.name, order.type, order.settings});
+    const std::string snapshot = order.name == job.plan->repository.name ? job.plan->snapshot : "";
+    Call([order, snapshot](opensearch::ClusterApi& api) {
+      return opensearch::EnsureReadableRepository(api, {order.name, order.type, order.settings},
+                                                  snapshot);
     });
   }
   void operator()(const rollout::RestoreSnapshot& order) {

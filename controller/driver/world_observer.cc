@@ -276,7 +276,8 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   if (!options.way_back.snapshot.empty()) ObserveWayBack(options.way_back, api, world);
   if (options.images && !options.returning.empty() && world->way_back &&
       rollout::IsWhole(*world->way_back)) {
-    world->restore_validation = opensearch::ValidateRefill(api, *world->way_back);
+    world->restore_validation =
+        opensearch::ValidateRefill(api, *world->way_back, options.way_back.stored);
   }
   const auto& nodes = world->cluster.nodes;
   const bool mixed = options.inspection && !spec.snapshot.repository.empty() &&
@@ -307,6 +308,12 @@ void WorldObserver::ObserveMore(const rollout::ClusterSpec& spec, const ObserveO
   };
   remove_secrets(world->repository);
   std::ranges::for_each(world->repositories_in_use, remove_secrets);
+  // An fs repository has no settings that the cluster hides.
+  const rollout::RepositoryView& stored = world->repository;
+  if (options.request.kind == rollout::Kind::kUpgrade && stored.verified && stored.type != "fs") {
+    world->restore_validation =
+        api.ProbeRepository({stored.name, stored.type, stored.settings}, "");
+  }
 }
 
 std::shared_ptr<WorldObserver::ProjectAnswers> WorldObserver::Ask(const rollout::ClusterSpec& spec,

@@ -15,7 +15,8 @@
 namespace drover::driver {
 
 struct SnapshotName {
-  std::string repository, snapshot;  // empty: none
+  std::string repository, snapshot;     // empty: none
+  rollout::RepositoryView stored = {};  // of a rollback: the registration for the new cluster
 };
 
 struct ObserveOptions {

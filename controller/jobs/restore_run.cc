@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/words.h"
 #include "common/rpc/channel.h"
+#include "controller/opensearch/ism.h"
 
 namespace drover::jobs {
 namespace {
@@ -107,6 +109,8 @@ Found RestoreRun::Do(pb::RestoreProgress* message) {
       return Begin(message);
     case Step::kWatch:
       return Watch(message);
+    case Step::kAttach:
+      return Attach(message);
     case Step::kCount:
       return Count(message);
     case Step::kDelete:
@@ -117,10 +121,44 @@ Found RestoreRun::Do(pb::RestoreProgress* message) {
   return Found::End(grpc::Status::OK);
 }
 
+StatusOr<opensearch::IsmAssignments> RestoreRun::ReadPolicies() const {
+  if (!order_.ism || !order_.plan.prefix.empty()) {
+    return FailedPrecondition("they have other names than in the snapshot");
+  }
+  DROVER_ASSIGN_OR_RETURN(const auto saved, api_->ReadIsmAssignments(*order_.ism));
+  opensearch::IsmAssignments wanted;
+  for (const std::string& index : Targets()) {
+    if (saved.contains(index)) wanted[index] = saved.at(index);
+  }
+  return wanted;
+}
+
+std::vector<std::string> RestoreRun::AttachPolicies() {
+  const auto policies = std::exchange(policies_, std::nullopt);
+  if (!policies) return {};
+  if (!policies->ok()) return {opensearch::DescribeUnmanaged(Message(policies->status()))};
+  const auto sentences = api_->AttachIsmPolicies(**policies);
+  if (sentences.ok()) return *sentences;
+  return {"ISM: not every policy was attached; see GET _plugins/_ism/explain: " +
+          Message(sentences.status())};
+}
+
+Found RestoreRun::Attach(pb::RestoreProgress* message) {
+  step_ = Step::kCount;
+  const std::vector<std::string> sentences = AttachPolicies();
+  if (sentences.empty()) return Do(message);
+  message->set_text(Joined(sentences, "; "));
+  return Found::Message();
+}
+
 Found RestoreRun::Begin(pb::RestoreProgress* message) {
+  // Later, the temporary restore that this needs would wait behind the large one.
+  if (order_.ism) policies_ = ReadPolicies();
   // It may have begun although the answer was lost, and a proof cleans that up too.
   begun_ = true;
-  if (const Status status = api_->BeginRestore(order_.plan, order_.proof); !status.ok()) {
+  const Status status = order_.ism ? api_->BeginUnmanagedRestore(order_.plan)
+                                   : api_->BeginRestore(order_.plan, order_.proof);
+  if (!status.ok()) {
     begun_ = order_.proof && status.code() != StatusCode::kFailedPrecondition;
     return Found::End(rpc::ToGrpc(status));
   }
@@ -148,7 +186,7 @@ Found RestoreRun::Watch(pb::RestoreProgress* message) {
                      seen->shards_total != last_.shards_total;
   last_ = *seen;
   if (moved) moved_at_ = Ticks::now();
-  if (seen->Ended()) step_ = Step::kCount;
+  if (seen->Ended()) step_ = Step::kAttach;
   if (!seen->Ended() && Ticks::now() - moved_at_ > order_.stall) {
     return GiveUp(WhyStalled(), message);
   }
@@ -200,6 +238,9 @@ void RestoreRun::Close() {
     if (const Status status = DeleteAll(Targets()); !status.ok()) {
       LogWarning("api", Message(status));
     }
+  }
+  if (begun_) {
+    for (const std::string& sentence : AttachPolicies()) LogInfo("api", sentence);
   }
   hold_.reset();
 }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,8 @@ class RestoreRun {
     bool proof = false;
     std::map<std::string, uint64_t> live_documents;  // index → count, before it began
     std::vector<std::string> leftovers;              // of an earlier proof
+    // Set if the cluster uses ISM (opensearch/ism.h): the snapshot that has the indexes' policies.
+    std::optional<rollout::SnapshotView> ism;
     Millis stall{};  // how long nothing of it may move before it is given up
   };
 
@@ -38,15 +41,17 @@ class RestoreRun {
              std::unique_ptr<driver::ClusterLock> hold, Millis poll, Later later);
 
   Found Find(pb::RestoreProgress* message);
-  // Where a proof is left early, what it restored is deleted.
+  // Where a proof is left early, what it restored is deleted. A restore continues in the
+  // cluster, so its indexes get their ISM policies now.
   void Close();
 
  private:
-  enum class Step { kClean, kBegin, kWatch, kCount, kDelete, kEnd };
+  enum class Step { kClean, kBegin, kWatch, kAttach, kCount, kDelete, kEnd };
 
   Found Do(pb::RestoreProgress* message);
   Found Begin(pb::RestoreProgress* message);
   Found Watch(pb::RestoreProgress* message);
+  Found Attach(pb::RestoreProgress* message);
   Found Count(pb::RestoreProgress* message);
   Found Delete(pb::RestoreProgress* message);
   Found Wait();
@@ -54,6 +59,8 @@ class RestoreRun {
   // Ends with this reason, once what a proof restored is deleted.
   Found GiveUp(const std::string& why, pb::RestoreProgress* message);
   std::string WhyStalled();
+  StatusOr<opensearch::IsmAssignments> ReadPolicies() const;
+  std::vector<std::string> AttachPolicies();
   Status DeleteAll(const std::vector<std::string>& names);
   std::vector<std::string> Targets() const;
 
@@ -64,6 +71,8 @@ class RestoreRun {
   const Later later_;
   Step step_ = Step::kClean;
   bool begun_ = false;
+  // Set until the policies are attached, or the error is reported.
+  std::optional<StatusOr<opensearch::IsmAssignments>> policies_;
   size_t counted_ = 0;
   int failures_ = 0;
   Status failure_;  // what it ends with, once a proof is cleaned up

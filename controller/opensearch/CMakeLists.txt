@@ -1,6 +1,6 @@
 drover_room(drover_opensearch
   SOURCES
-    change_guard.cc
+    change_guard.cc ism.cc repositories.cc
     ask_urls.cc connection_settings.cc contents.cc curl_lane.cc endpoint_pool.cc inspect.cc json_access.cc no_home.cc observe.cc parse_cluster.cc
     parse_indices.cc parse_nodes.cc parse_snapshots.cc refill.cc reindex_api.cc reindex_body.cc reindex_client.cc reindex_fit.cc
     parse_tasks.cc permissions.cc reindex_proof.cc refusal.cc

@@ -34,6 +34,13 @@ struct RestoreProgress {
   bool Ended() const { return shards_done == shards_total || !failures.empty(); }
 };
 
+struct IsmAssignment {
+  std::string policy;
+  std::string state;  // empty: the policy's default state
+  auto operator<=>(const IsmAssignment&) const = default;
+};
+using IsmAssignments = std::map<std::string, IsmAssignment>;  // by index
+
 // Every call blocks until it ends or its time is over, and may be called from several threads. An
 // endpoint that does not answer is skipped and the next one asked; UNAVAILABLE only where none
 // answers, with each endpoint's reason in the message. UNAUTHENTICATED and PERMISSION_DENIED are
@@ -118,8 +125,8 @@ class ClusterApi {
     return Unimplemented("index " + index + " cannot be closed through this client");
   }
 
-  // Has every node read the security index again. UNAVAILABLE until the plugin has initialized: the
-  // admin certificate works before that, and no user does.
+  // Has every node read the security index again. UNAVAILABLE until the plugin has initialized at
+  // every endpoint that answers: the admin certificate works before that, and no user does.
   virtual Status ReloadSecurity() { return OkStatus(); }
 
   // Inspection::admin alone.
@@ -128,6 +135,12 @@ class ClusterApi {
   // The repository as registered, not verified. exists=false where there is none.
   virtual StatusOr<rollout::RepositoryView> GetRepository(const std::string& name) = 0;
   virtual Status RegisterRepository(const rollout::RepositorySpec& spec) = 0;
+  // Whether a registration with these settings can be read and shows `snapshot` (empty: any).
+  // Registers a read-only copy under another name, and removes it. FAILED_PRECONDITION if not.
+  virtual Status ProbeRepository(const rollout::RepositorySpec& /*stored*/,
+                                 const std::string& /*snapshot*/) {
+    return Unimplemented("this client cannot probe a repository");
+  }
   // Those that searchable snapshots among the indexes live in; exists=false where one is missing.
   virtual StatusOr<std::vector<rollout::RepositoryView>> RepositoriesInUse(
       const rollout::ClusterObservation& /*seen*/) {
@@ -176,6 +189,19 @@ class ClusterApi {
   // Begins a restore and returns at once. A `sample` has no replicas, is hidden, and takes no
   // aliases with it, like everything that comes back under another name.
   virtual Status BeginRestore(const rollout::RestorePlan& plan, bool sample) = 0;
+  // The same, with index settings that keep ISM from attaching the policy of a template (ism.h).
+  virtual Status BeginUnmanagedRestore(const rollout::RestorePlan& plan) {
+    return BeginRestore(plan, false);
+  }
+  // The assignments when the snapshot was taken, from a temporary copy of its ISM index.
+  virtual StatusOr<IsmAssignments> ReadIsmAssignments(const rollout::SnapshotView& /*snapshot*/) {
+    return IsmAssignments();
+  }
+  // Replaces the policies of these open indexes, and may be repeated. Returns a sentence for each
+  // policy and each refusal; UNAVAILABLE if the cluster did not answer.
+  virtual StatusOr<std::vector<std::string>> AttachIsmPolicies(const IsmAssignments& /*wanted*/) {
+    return std::vector<std::string>();
+  }
   // Has the cluster authorize the restore and read the snapshot's metadata for it, and restores
   // nothing.
   virtual Status ValidateRestore(const rollout::RestorePlan& /*plan*/) {

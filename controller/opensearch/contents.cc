@@ -6,6 +6,7 @@
 #include "controller/opensearch/json_access.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse_snapshots.h"
+#include "controller/opensearch/repositories.h"
 
 namespace drover::opensearch {
 namespace {
@@ -104,6 +105,7 @@ rollout::ClusterContents ReadContents(RestClient& client, bool count) {
   contents.repositories_error = registered.ok() ? "" : Message(registered.status());
   if (!registered.ok()) return contents;
   for (const auto& [name, repository] : registered->items()) {
+    if (name == kProbeRepository) continue;
     contents.repositories.push_back(ParseRepository(*registered, name));
   }
   return contents;

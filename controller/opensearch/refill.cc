@@ -2,10 +2,15 @@
 
 #include <algorithm>
 
+#include "controller/opensearch/ism.h"
+#include "controller/opensearch/repositories.h"
 #include "controller/rollout/planning/restore.h"
 
 namespace drover::opensearch {
 namespace {
+
+// A node whose default security configuration has not loaded by then will not load it any more.
+constexpr Millis kSecurityStartup{300'000};
 
 Status DeleteAll(ClusterApi& api, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
@@ -25,9 +30,39 @@ void Erase(const std::vector<std::string>& names, rollout::ClusterObservation* c
   });
 }
 
-}  // namespace
+// A refusal is not waited for: RestoreMetadata reports it.
+Status RequireSecurityUp(ClusterApi& api) {
+  const Status status = api.ReloadSecurity();
+  return status.code() == StatusCode::kUnavailable ? status : OkStatus();
+}
 
-Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order) {
+// Each new node writes its default configuration into the security index, and can hang permanently
+// if that index is deleted meanwhile.
+bool InterruptsSecurityStartup(const rollout::Refill& refill,
+                               const rollout::ClusterObservation& cluster) {
+  const auto is_starting = [](const rollout::NodeView& node) {
+    return node.uptime.value_or(Millis(0)) < kSecurityStartup;
+  };
+  return std::ranges::any_of(refill.replaced, rollout::NeedsAdmin) &&
+         std::ranges::any_of(cluster.nodes, is_starting);
+}
+
+StatusOr<std::vector<std::string>> RestoreIsmPolicies(ClusterApi& api,
+                                                      const std::string& repository,
+                                                      const std::string& name) {
+  DROVER_ASSIGN_OR_RETURN(const rollout::ClusterObservation cluster, api.Observe());
+  if (!UsesIsm({}, cluster)) return std::vector<std::string>();
+  DROVER_ASSIGN_OR_RETURN(const rollout::SnapshotView snapshot, api.GetSnapshot(repository, name));
+  DROVER_ASSIGN_OR_RETURN(const IsmAssignments saved, api.ReadIsmAssignments(snapshot));
+  IsmAssignments wanted;
+  for (const rollout::IndexView& index : cluster.indices) {
+    // ISM refuses closed indexes. An earlier attempt has closed them after attaching their policy.
+    if (index.open && saved.contains(index.name)) wanted[index.name] = saved.at(index.name);
+  }
+  return api.AttachIsmPolicies(wanted);
+}
+
+Status RestoreGroup(ClusterApi& api, const rollout::RestoreSnapshot& order) {
   DROVER_ASSIGN_OR_RETURN(const rollout::SnapshotView snapshot,
                           api.GetSnapshot(order.repository, order.snapshot));
   if (snapshot.state.empty()) {
@@ -38,9 +73,8 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
   rollout::RestoreRequest request;
   request.global_state = order.global_state;
   request.is_admin = api.IsAdmin().value_or(false);
-  // The first group had the security index. Its users should not wait for all the data;
-  // RestoreMetadata insists.
-  if (request.is_admin && !order.global_state) api.ReloadSecurity().IgnoreError();
+  // The first group had the security index. Its users should not wait for all the data.
+  if (request.is_admin && !order.global_state && !order.rest) api.ReloadSecurity().IgnoreError();
   DROVER_ASSIGN_OR_RETURN(rollout::Refill refill,
                           rollout::PlanRefill(order, snapshot, cluster, request.is_admin));
   request.indices = std::move(refill.indices);
@@ -49,9 +83,11 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
   Erase(refill.replaced, &cluster);
   DROVER_ASSIGN_OR_RETURN(const rollout::RestorePlan plan,
                           rollout::PlanRestore(request, snapshot, cluster));
+  if (InterruptsSecurityStartup(refill, cluster)) DROVER_RETURN_IF_ERROR(RequireSecurityUp(api));
   // Plugins make their indexes again once they miss them, so the restore follows at once.
   DROVER_RETURN_IF_ERROR(DeleteAll(api, refill.replaced));
-  const Status status = api.BeginRestore(plan, false);
+  const Status status =
+      UsesIsm(snapshot, cluster) ? api.BeginUnmanagedRestore(plan) : api.BeginRestore(plan, false);
   if (status.ok() || refill.replaced.empty()) return status;
   return Annotate(status, "Drover deleted " + refill.replaced.front() +
                               (refill.replaced.size() > 1 ? " and others" : "") +
@@ -59,33 +95,52 @@ Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order
                               "Dashboards until the restore finishes");
 }
 
+}  // namespace
+
+Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order) {
+  DROVER_RETURN_IF_ERROR(RestoreGroup(api, order));
+  // After the last group the nodes count as recovered, and hooks return them to the load balancer.
+  return order.rest ? RequireSecurityUp(api) : OkStatus();
+}
+
 StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
-                                                   const rollout::RestoreMetadata& order) {
-  std::vector<std::string> refusals;
-  const auto note = [&refusals](const std::string& what, const Status& status) {
+                                                   const rollout::RestoreMetadata& order,
+                                                   const std::string& repository,
+                                                   const std::string& snapshot) {
+  std::vector<std::string> sentences;
+  const auto note = [&sentences](const std::string& what, const Status& status) {
     if (status.code() == StatusCode::kUnavailable) return status;
-    if (!status.ok()) refusals.push_back(what + ": " + Message(status));
+    if (!status.ok()) sentences.push_back(what + ": " + Message(status));
     return OkStatus();
   };
+  // A restore of the security index does not replace the users that the new cluster began with.
+  DROVER_RETURN_IF_ERROR(note("reloading the security configuration failed", api.ReloadSecurity()));
+  if (!snapshot.empty()) {
+    const auto ism = RestoreIsmPolicies(api, repository, snapshot);
+    if (ism.status().code() == StatusCode::kUnavailable) return ism.status();
+    if (ism.ok()) sentences.insert(sentences.end(), ism->begin(), ism->end());
+    if (!ism.ok()) sentences.push_back(DescribeUnmanaged(Message(ism.status())));
+  }
   for (const rollout::RepositorySpec& one : order.repositories) {
-    const auto now = api.GetRepository(one.repository);
-    // It may have settings that the cluster does not show.
-    if (now.ok() && now->type == one.type && now->settings == one.settings) continue;
     DROVER_RETURN_IF_ERROR(note("registering repository " + one.repository + " failed",
-                                now.ok() ? api.RegisterRepository(one) : now.status()));
+                                RestoreRegistration(api, one)));
   }
   for (const std::string& index : order.closed_indices) {
     DROVER_RETURN_IF_ERROR(note("closing index " + index + " failed", api.CloseIndex(index)));
   }
-  // A restore of the security index does not replace the users that the new cluster began with.
-  DROVER_RETURN_IF_ERROR(note("reloading the security configuration failed", api.ReloadSecurity()));
-  return refusals;
+  return sentences;
 }
 
-Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot) {
+Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot,
+                      const rollout::RepositoryView& stored) {
   rollout::ClusterObservation empty;
   empty.nodes.emplace_back().version = snapshot.version;
-  const bool is_admin = api.IsAdmin().value_or(false);
+  const std::optional<bool> admin = api.IsAdmin();
+  if (admin == false && std::ranges::any_of(snapshot.indices, rollout::NeedsAdmin)) {
+    return FailedPrecondition(
+        "tls.client_certificate is not an admin certificate, which the security index needs");
+  }
+  const bool is_admin = admin.value_or(false);
   rollout::RestoreSnapshot first{snapshot.repository, snapshot.name, snapshot.indices, true};
   std::erase_if(first.indices, [is_admin](const std::string& name) {
     return !name.starts_with(".") || (rollout::NeedsAdmin(name) && !is_admin);
@@ -99,7 +154,9 @@ Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot) {
         rollout::PlanRestore({refill.indices, "", true, is_admin}, snapshot, empty));
     DROVER_RETURN_IF_ERROR(api.ValidateRestore(plan));
   }
-  return OkStatus();
+  return Annotate(api.ProbeRepository({stored.name, stored.type, stored.settings}, snapshot.name),
+                  "repository " + stored.name + " cannot be read with the settings that Drover " +
+                      "has stored for the new cluster");
 }
 
 }  // namespace drover::opensearch

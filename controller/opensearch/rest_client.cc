@@ -72,12 +72,15 @@ std::string FailureReason(const RestAnswer& answer) {
   const nlohmann::json& error = At(body, {"error"});
   if (error.is_string()) return Text(error);
   if (!error.is_object()) return QuotedBody(answer.body);
-  std::string reason = Text(At(error, {"type"})) + ": " + Text(At(error, {"reason"}));
-  const nlohmann::json& cause = At(error, {"caused_by"});
-  if (cause.is_object()) {
-    reason += " (" + Text(At(cause, {"type"})) + ": " + Text(At(cause, {"reason"})) + ")";
-  }
-  return reason;
+  const auto describe = [](const nlohmann::json& one) {
+    return Text(At(one, {"type"})) + ": " + Text(At(one, {"reason"}));
+  };
+  const nlohmann::json& first = At(error, {"caused_by"});
+  if (!first.is_object()) return describe(error);
+  const nlohmann::json* last = &first;
+  while (At(*last, {"caused_by"}).is_object()) last = &At(*last, {"caused_by"});
+  return describe(error) + " (" + describe(first) +
+         (last == &first ? "" : "; caused by " + describe(*last)) + ")";
 }
 
 Status FailureStatus(const RestRequest& request, const RestAnswer& answer) {
@@ -143,6 +146,13 @@ StatusOr<RestAnswer> RestClient::Call(const RestRequest& request,
 StatusOr<RestAnswer> RestClient::CallOnce(const RestRequest& request,
                                           const std::vector<std::string>& avoid_nodes) {
   return CallSome(request, avoid_nodes, 1);
+}
+
+StatusOr<RestAnswer> RestClient::CallAt(size_t endpoint, const RestRequest& request) {
+  DROVER_ASSIGN_OR_RETURN(const ConnectionSettings settings, LoadConnectionSettings(spec_));
+  Judgement judgement = CheckIdentity(settings, endpoint, options_.identity_timeout);
+  if (judgement.verdict == Verdict::kAnswered) judgement = Send(settings, request, endpoint);
+  return std::move(judgement.result);
 }
 
 StatusOr<RestAnswer> RestClient::CallSome(const RestRequest& request,

@@ -71,6 +71,9 @@ class RestClient {
   StatusOr<RestAnswer> CallOnce(const RestRequest& request,
                                 const std::vector<std::string>& avoid_nodes);
 
+  // The same with the endpoint of this number alone.
+  StatusOr<RestAnswer> CallAt(size_t endpoint, const RestRequest& request);
+
   struct Survey {
     std::vector<StatusOr<RestAnswer>> answers;     // as the requests, all from one endpoint
     std::vector<StatusOr<RestAnswer>> identities;  // GET / of every endpoint
@@ -128,8 +131,8 @@ class RestClient {
   std::optional<rollout::ClusterIdentity> identity_;   // guarded by mutex_
 };
 
-// The cluster's own reason in an answer that is no success: "type: reason" of its error, or the
-// beginning of a text that is no JSON.
+// The cluster's own reason in an answer that is no success: "type: reason" of its error with its
+// first and innermost causes, or the beginning of a text that is no JSON.
 std::string FailureReason(const RestAnswer& answer);
 
 // A name as a part of a path.

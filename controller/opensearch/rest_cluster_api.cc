@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <thread>
 #include <utility>
@@ -9,12 +10,14 @@
 #include "controller/opensearch/cluster_api.h"
 #include "controller/opensearch/contents.h"
 #include "controller/opensearch/inspect.h"
+#include "controller/opensearch/ism.h"
 #include "controller/opensearch/json_access.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse_cluster.h"
 #include "controller/opensearch/parse_indices.h"
 #include "controller/opensearch/parse_snapshots.h"
 #include "controller/opensearch/permissions.h"
+#include "controller/opensearch/repositories.h"
 #include "controller/opensearch/rest_client.h"
 #include "controller/opensearch/restore_calls.h"
 #include "controller/opensearch/retry_shards.h"
@@ -205,6 +208,12 @@ class RestClusterApi final : public ClusterApi {
     return Ask(request).status();
   }
 
+  Status ProbeRepository(const rollout::RepositorySpec& stored,
+                         const std::string& snapshot) override {
+    const std::lock_guard lock(probe_mutex_);
+    return opensearch::ProbeRepository(*this, stored, snapshot);
+  }
+
   StatusOr<std::vector<rollout::RepositoryView>> ListRepositories() override {
     DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, Ask({.path = "/_snapshot"}));
     std::vector<rollout::RepositoryView> views;
@@ -304,6 +313,15 @@ class RestClusterApi final : public ClusterApi {
   Status BeginRestore(const rollout::RestorePlan& plan, bool sample) override {
     return opensearch::BeginRestore(client_, plan, sample);
   }
+  Status BeginUnmanagedRestore(const rollout::RestorePlan& plan) override {
+    return opensearch::BeginRestore(client_, plan, /*sample=*/false, /*unmanaged=*/true);
+  }
+  StatusOr<IsmAssignments> ReadIsmAssignments(const rollout::SnapshotView& snapshot) override {
+    return opensearch::ReadIsmAssignments(client_, snapshot);
+  }
+  StatusOr<std::vector<std::string>> AttachIsmPolicies(const IsmAssignments& wanted) override {
+    return opensearch::AttachIsmPolicies(client_, wanted);
+  }
   Status ValidateRestore(const rollout::RestorePlan& plan) override {
     return opensearch::ValidateRestore(client_, plan);
   }
@@ -374,6 +392,7 @@ class RestClusterApi final : public ClusterApi {
 
   RestClient client_;
   std::atomic<bool> names_asked_{false};
+  std::mutex probe_mutex_;  // all probes use one name
 };
 
 }  // namespace

@@ -171,7 +171,8 @@ std::vector<std::string> KeptForAdmin(RestClient& client, const std::string& rep
   return kept;
 }
 
-Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool sample) {
+Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool sample,
+                    bool unmanaged) {
   DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> streams, MissingStreams(client, plan));
   const bool renamed = !plan.prefix.empty();
   json body = {{"indices", NamesOf(plan, streams)},
@@ -189,6 +190,11 @@ Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool s
                               {"index.hidden", true}};
     // With them it might find no node, or could not be deleted again.
     body["ignore_index_settings"] = {"index.blocks.*", "index.routing.allocation.*"};
+  }
+  if (unmanaged) {
+    // Most versions of ISM skip an index only if both are false.
+    body["index_settings"]["index.plugins.index_state_management.auto_manage"] = false;
+    body["index_settings"]["index.opendistro.index_state_management.auto_manage"] = false;
   }
   // Sent once: a second one would fail on the indexes of the first.
   RestRequest request{.method = "POST",

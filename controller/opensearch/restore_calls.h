@@ -11,7 +11,8 @@
 
 namespace drover::opensearch {
 
-Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool sample);
+Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool sample,
+                    bool unmanaged = false);
 // What GET /_cluster/allocation/explain says of a shard, in a sentence or two.
 std::string ExplainShard(nlohmann::json explanation);
 StatusOr<RestoreProgress> LookAtRestore(RestClient& client,

@@ -26,6 +26,16 @@ std::string DescribeActions(const nlohmann::json& actions) {
   return text;
 }
 
+Status JudgeSecurityAnswer(const RestRequest& request, const RestAnswer& answer) {
+  if (answer.status < 400) return OkStatus();
+  const Status failure = FailureStatus(request, answer);
+  if (answer.status < 500) return failure;
+  return Unavailable(
+      "the Security plugin is not initialized, so users cannot log in. If this lasts for more than "
+      "two minutes, restart the container of each node with docker restart (" +
+      Message(failure) + ")");
+}
+
 }  // namespace
 
 std::string DescribeUpgradeCheck(const RestAnswer& answer) {
@@ -57,12 +67,14 @@ StatusOr<std::string> CheckSecurityUpgrade(RestClient& client) {
 
 Status ReloadSecurity(RestClient& client) {
   if (client.spec().tls.client_certificate.empty() || IsAdmin(client) == false) return OkStatus();
-  for (const RestRequest& request : {RestRequest{"DELETE", "/_plugins/_security/api/cache"},
-                                     RestRequest{"GET", "/_plugins/_security/health"}}) {
-    DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(request));
-    if (answer.status < 400) continue;
-    const Status failure = FailureStatus(request, answer);
-    return answer.status < 500 ? failure : Unavailable(Message(failure));
+  const RestRequest reload{.method = "DELETE", .path = "/_plugins/_security/api/cache"};
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer reloaded, client.Call(reload));
+  DROVER_RETURN_IF_ERROR(JudgeSecurityAnswer(reload, reloaded));
+  // Each node answers for itself, so its 503 must not be treated as an unreachable endpoint.
+  const RestRequest health{.path = "/_plugins/_security/health", .repeatable = false};
+  for (size_t endpoint = 0; endpoint < client.endpoints().size(); ++endpoint) {
+    const StatusOr<RestAnswer> answer = client.CallAt(endpoint, health);
+    if (answer.ok()) DROVER_RETURN_IF_ERROR(JudgeSecurityAnswer(health, *answer));
   }
   return OkStatus();
 }

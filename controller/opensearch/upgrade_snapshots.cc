@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "controller/opensearch/repositories.h"
 #include "controller/rollout/planning/own_repository.h"
 
 namespace drover::opensearch {
@@ -130,6 +131,10 @@ Status RemoveSnapshot(ClusterApi& api, const rollout::DeleteSnapshot& order,
                       std::vector<std::string>* left) {
   Status deleted = api.DeleteSnapshot(order.repository, order.name);
   const bool missing = deleted.code() == StatusCode::kNotFound;
+  if (!order.with_repository && IsRepositoryDisabled(deleted)) {
+    left->push_back("nothing was deleted, because repository " + order.repository + " is disabled");
+    return OkStatus();
+  }
   if (!order.with_repository) return missing ? OkStatus() : deleted;
   DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView own, api.GetRepository(order.repository));
   if (!own.exists) return OkStatus();

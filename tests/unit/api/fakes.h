@@ -263,6 +263,14 @@ class FakeClusterApi final : public opensearch::ClusterApi {
   Status DeleteSnapshot(const std::string&, const std::string& name) override;
   std::optional<uint64_t> SnapshotBytes(const std::string&, const std::string& name) override;
   Status BeginRestore(const rollout::RestorePlan& plan, bool sample) override;
+  StatusOr<opensearch::IsmAssignments> ReadIsmAssignments(const rollout::SnapshotView&) override {
+    return saved_policies;
+  }
+  StatusOr<std::vector<std::string>> AttachIsmPolicies(
+      const opensearch::IsmAssignments& wanted) override {
+    attached_policies = wanted;
+    return std::vector<std::string>{"ISM: attached"};
+  }
   std::vector<std::string> KeptForAdmin(const std::string&, const std::string&,
                                         const std::vector<std::string>&) override {
     return kept_for_admin;
@@ -289,6 +297,7 @@ class FakeClusterApi final : public opensearch::ClusterApi {
   std::vector<std::pair<rollout::RestorePlan, bool>> begun_restores;
   std::vector<opensearch::RestoreProgress> restores;
   std::vector<std::string> kept_for_admin;
+  opensearch::IsmAssignments saved_policies, attached_policies;
   rollout::AllocationExplanation explanation;  // of a shard that is not assigned
   std::map<std::string, uint64_t> documents;   // an index that is not in it is closed
   std::vector<std::string> deleted_indices;

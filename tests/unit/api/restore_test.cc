@@ -94,6 +94,18 @@ TEST_F(RestoreTest, IsFollowedAndCounted) {
   EXPECT_THAT(served_.cluster_api->DeletedIndices(), IsEmpty());
 }
 
+TEST_F(RestoreTest, OnlyTheRestoredIndexesGetTheirIsmPolicies) {
+  FakeClusterApi& api = *served_.cluster_api;
+  AddIndex(".opendistro-ism-config", 4);
+  api.saved_policies = {{"logs", {"expire", ""}}, {"metrics", {"hold", "kept"}}};
+  std::vector<pb::RestoreSnapshotResponse> seen;
+  ASSERT_TRUE(Restore(&seen).ok());
+  const opensearch::IsmAssignments expected = {{"metrics", {"hold", "kept"}}};
+  EXPECT_EQ(api.attached_policies, expected);
+  ASSERT_GE(seen.size(), 2U);
+  EXPECT_EQ(seen[seen.size() - 2].progress().text(), "ISM: attached");
+}
+
 TEST_F(RestoreTest, ARefusedOneBeginsNothing) {
   std::vector<pb::RestoreSnapshotResponse> seen;
   const grpc::Status status = Restore(&seen, "logs");

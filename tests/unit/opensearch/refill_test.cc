@@ -30,7 +30,11 @@ class FilledCluster final : public UnusedClusterApi {
     done.push_back(line);
     return restoring;
   }
+  std::optional<bool> IsAdmin() override { return admin; }
+  Status ReloadSecurity() override { return security; }
 
+  std::optional<bool> admin;
+  Status security;
   rollout::ClusterObservation observation;
   rollout::SnapshotView snapshot;
   Status deletion, restoring;
@@ -108,6 +112,44 @@ TEST_F(RefillCluster, WhatAClientMadeIsLeftToTheOperator) {
   Add("logs", kAfter);
   EXPECT_THAT(Message(RefillFromSnapshot(cluster, order)), HasSubstr("then resume"));
   EXPECT_THAT(cluster.done, IsEmpty());
+}
+
+TEST_F(RefillCluster, TheSecurityIndexIsNotDeletedWhileNodesInitializeIt) {
+  cluster.admin = true;
+  cluster.security = Unavailable("not initialized");
+  order.indices = cluster.snapshot.indices = {".opendistro_security"};
+  // Without a default configuration there is no index, and the plugin waits for the restore.
+  EXPECT_TRUE(RefillFromSnapshot(cluster, order).ok());
+  cluster.done.clear();
+  Add(".opendistro_security", kAfter);
+  EXPECT_EQ(RefillFromSnapshot(cluster, order), cluster.security);
+  EXPECT_THAT(cluster.done, IsEmpty());
+  cluster.security = OkStatus();
+  EXPECT_TRUE(RefillFromSnapshot(cluster, order).ok());
+  EXPECT_EQ(cluster.done.size(), 2U);
+}
+
+TEST_F(RefillCluster, ADefaultConfigurationThatNeverLoadsDoesNotBlockTheRestore) {
+  cluster.admin = true;
+  cluster.security = Unavailable("not initialized");
+  order.indices = cluster.snapshot.indices = {".opendistro_security"};
+  Add(".opendistro_security", kAfter);
+  cluster.observation.nodes[0].uptime = Millis(600'000);
+  EXPECT_TRUE(RefillFromSnapshot(cluster, order).ok());
+}
+
+TEST_F(RefillCluster, TheLastGroupIsRestoredButEndsOnlyOnceUsersCanLogIn) {
+  order = {"backups", "drover-1", {}, false, true};
+  cluster.security = Unavailable("not initialized");
+  EXPECT_EQ(RefillFromSnapshot(cluster, order), cluster.security);
+  EXPECT_THAT(cluster.done, ElementsAre("restore .kibana_1 logs"));
+}
+
+TEST_F(RefillCluster, ACertificateThatIsNotTheAdminsFailsTheValidation) {
+  cluster.admin = false;
+  cluster.snapshot.indices = {".opendistro_security"};
+  EXPECT_THAT(Message(ValidateRefill(cluster, cluster.snapshot, {})),
+              HasSubstr("is not an admin certificate"));
 }
 
 }  // namespace

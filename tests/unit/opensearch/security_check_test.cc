@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include <atomic>
 #include <nlohmann/json.hpp>
 
 #include "tests/unit/opensearch/helpers.h"
@@ -51,6 +52,22 @@ TEST(SecurityCheck, IsAskedOfTheCluster) {
   ASSERT_TRUE(said.ok()) << said.status();
   EXPECT_EQ(*said, "its configuration is up to date for the new version");
   EXPECT_EQ(server.requests().back().target, "/_plugins/_security/api/_upgrade_check");
+}
+
+TEST(SecurityCheck, AReloadSucceedsOnlyIfEveryNodeIsInitialized) {
+  std::atomic<bool> is_up = false;
+  HttpServer first([](const SeenRequest&) { return Reply{200, R"({"is_admin":true})"}; });
+  HttpServer second([&is_up](const SeenRequest&) {
+    return is_up ? Reply() : Reply{503, R"({"message":"Not initialized","status":"DOWN"})"};
+  });
+  rollout::ClusterSpec spec = SpecOf({first.url(), RefusingUrl(), second.url()});
+  spec.tls.client_certificate = WriteTemporary("pem", "certificate");
+  spec.tls.client_key = WriteTemporary("key", "key");
+  const Status down = ApiOf(spec)->ReloadSecurity();
+  EXPECT_EQ(down.code(), StatusCode::kUnavailable);
+  EXPECT_THAT(Message(down), AllOf(HasSubstr(second.url()), HasSubstr("docker restart")));
+  is_up = true;
+  EXPECT_TRUE(ApiOf(spec)->ReloadSecurity().ok());
 }
 
 }  // namespace

@@ -1,0 +1,279 @@
+// Restores against a fake of Index State Management, written from the plugin's replies and source.
+#include "controller/opensearch/ism.h"
+
+#include <gmock/gmock.h>
+
+#include <map>
+#include <mutex>
+#include <sstream>
+
+#include "controller/opensearch/refill.h"
+#include "controller/rollout/planning/ism_index.h"
+#include "tests/unit/opensearch/helpers.h"
+#include "tests/unit/opensearch/unused_cluster_api.h"
+
+namespace drover::opensearch {
+namespace {
+
+using nlohmann::json;
+using ::testing::AllOf;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+constexpr char kCopy[] = "drover-proof-.opendistro-ism-config";
+
+// A new cluster in which policy `expire` has a template for app-*.
+class IsmNode {
+ public:
+  struct Index {
+    bool auto_manage = true;
+    bool open = true;
+    std::string policy = {}, state = {};
+  };
+
+  void Save(const std::string& index, const std::string& policy, const std::string& state,
+            const json& change = nullptr) {
+    const std::string uuid = "old-" + std::to_string(documents.size());
+    documents.push_back({{"managed_index",
+                          {{"index", index},
+                           {"index_uuid", uuid},
+                           {"policy_id", policy},
+                           {"change_policy", change}}}});
+    if (state.empty()) return;
+    documents.push_back(
+        {{"managed_index_metadata",
+          {{"index_uuid", uuid}, {"transition_to", nullptr}, {"state", {{"name", state}}}}}});
+  }
+
+  Reply Answer(const SeenRequest& seen) {
+    const std::lock_guard lock(mutex_);
+    if (seen.target.size() > 4'096) return {400, R"({"error":"too_long_frame_exception"})"};
+    const std::string line = seen.Line();
+    const json body = json::parse(seen.body, nullptr, false);
+    if (line.ends_with("/_restore")) return Restore(body);
+    if (line == std::string("DELETE /") + kCopy) return {indices.erase(kCopy) > 0 ? 200U : 404U};
+    if (line == std::string("POST /") + kCopy + "/_search") return Search(body);
+    const std::string prefix = "POST /_plugins/_ism/";
+    if (!line.starts_with(prefix)) return {400, R"({"error":"no handler found"})"};
+    if (denied) return {403, R"({"error":{"type":"security_exception","reason":"no"}})"};
+    const size_t slash = line.rfind('/');
+    return Manage(line.substr(prefix.size(), slash - prefix.size()), line.substr(slash + 1), body);
+  }
+
+  std::map<std::string, Index> indices;
+  std::vector<json> documents;  // of the snapshot's ISM index
+  bool denied = false, copy_fails = false, change_fails = false;
+
+ private:
+  static std::vector<std::string> Split(const std::string& list) {
+    std::vector<std::string> names;
+    std::istringstream stream(list);
+    for (std::string name; std::getline(stream, name, ',');) names.push_back(name);
+    return names;
+  }
+
+  Reply Restore(const json& body) {
+    if (body.contains("rename_replacement")) {
+      if (!indices.try_emplace(body["rename_replacement"]).second) return {500, "exists"};
+      return {200, json{{"snapshot", {{"shards", {{"failed", copy_fails ? 1 : 0}}}}}}.dump()};
+    }
+    const json settings = body.value("index_settings", json::object());
+    const bool auto_manage =
+        settings.value("index.plugins.index_state_management.auto_manage", true) ||
+        settings.value("index.opendistro.index_state_management.auto_manage", true);
+    for (const std::string& name : Split(body["indices"])) {
+      indices[name] = {auto_manage};
+      if (auto_manage && name.starts_with("app-")) indices[name].policy = "expire";
+    }
+    return {200, R"({"accepted":true})"};
+  }
+
+  Reply Search(const json& body) {
+    if (!indices.contains(kCopy)) return {404, R"({"error":"no such index"})"};
+    size_t next = body.contains("search_after") ? body["search_after"][0].get<size_t>() + 1 : 0;
+    json hits = json::array();
+    for (; next < documents.size() && hits.size() < body["size"].get<size_t>(); ++next) {
+      hits.push_back({{"_source", documents[next]}, {"sort", json::array({next})}});
+    }
+    return {200, json{{"hits", {{"hits", hits}}}}.dump()};
+  }
+
+  Reply Manage(const std::string& operation, const std::string& targets, const json& body) {
+    if (operation != "remove" && body["policy_id"] == "deleted") {
+      return {404, R"({"error":{"type":"status_exception","reason":"Could not find policy"}})"};
+    }
+    json failed = json::array();
+    int updated = 0;
+    for (const std::string& name : Split(targets)) {
+      Index& index = indices.at(name);
+      const bool refused = !index.open || (operation == "add") != index.policy.empty() ||
+                           (operation == "change_policy" && change_fails);
+      if (refused) {
+        failed.push_back({{"index_name", name}, {"index_uuid", "new"}, {"reason", "refused"}});
+        continue;
+      }
+      ++updated;
+      index.policy = operation == "remove" ? "" : body["policy_id"].get<std::string>();
+      index.state = operation == "change_policy" ? body["state"].get<std::string>() : "";
+    }
+    return {200, json{{"updated_indices", updated},
+                      {"failures", !failed.empty()},
+                      {"failed_indices", failed}}
+                     .dump()};
+  }
+
+  std::mutex mutex_;
+};
+
+// Observes the fake directly, and sends it everything else over REST.
+class IsmCluster final : public UnusedClusterApi {
+ public:
+  StatusOr<rollout::ClusterObservation> Observe() override {
+    rollout::ClusterObservation cluster;
+    cluster.nodes.emplace_back().version = "2.19.1";
+    cluster.nodes[0].plugins = plugins;
+    for (const auto& [name, index] : node.indices) {
+      cluster.indices.emplace_back().name = name;
+      cluster.indices.back().open = index.open;
+    }
+    return cluster;
+  }
+  StatusOr<rollout::SnapshotView> GetSnapshot(const std::string&, const std::string&) override {
+    return snapshot;
+  }
+  Status BeginRestore(const rollout::RestorePlan& plan, bool sample) override {
+    return rest->BeginRestore(plan, sample);
+  }
+  Status BeginUnmanagedRestore(const rollout::RestorePlan& plan) override {
+    return rest->BeginUnmanagedRestore(plan);
+  }
+  StatusOr<IsmAssignments> ReadIsmAssignments(const rollout::SnapshotView& view) override {
+    return rest->ReadIsmAssignments(view);
+  }
+  StatusOr<std::vector<std::string>> AttachIsmPolicies(const IsmAssignments& wanted) override {
+    return rest->AttachIsmPolicies(wanted);
+  }
+  Status CloseIndex(const std::string& index) override {
+    node.indices.at(index).open = false;
+    return OkStatus();
+  }
+
+  std::map<std::string, std::string> plugins = {{"opensearch-index-management", "2.19.1.0"}};
+  rollout::SnapshotView snapshot;
+  IsmNode node;
+  HttpServer server{[this](const SeenRequest& seen) { return node.Answer(seen); }};
+  std::shared_ptr<ClusterApi> rest = ApiOf(SpecOf({server.url()}));
+};
+
+class IsmTest : public ::testing::Test {
+ protected:
+  IsmTest() {
+    cluster.snapshot.repository = "backups";
+    cluster.snapshot.name = "drover-1";
+    cluster.snapshot.state = "SUCCESS";
+    cluster.snapshot.version = "2.19.1";
+    cluster.snapshot.indices = {rollout::kIsmIndex, "app-held", "app-old", "app-free", "manual-1"};
+    node.Save("app-held", "hold", "kept");
+    node.Save("app-old", "expire", "warm");
+    node.Save("manual-1", "hold", "");
+    node.Save("not-restored", "hold", "kept");
+  }
+
+  void Fill() {
+    const Status status = RefillFromSnapshot(cluster, {"backups", "drover-1", {}, true, true});
+    ASSERT_TRUE(status.ok()) << status;
+  }
+  std::vector<std::string> Finish(const rollout::RestoreMetadata& order = {}) {
+    const auto sentences = RestoreMetadata(cluster, order, "backups", "drover-1");
+    EXPECT_TRUE(sentences.ok()) << sentences.status();
+    EXPECT_FALSE(node.indices.contains(kCopy));
+    return sentences.value_or(std::vector<std::string>());
+  }
+  std::string JobOf(const std::string& index) {
+    return node.indices.at(index).policy + "/" + node.indices.at(index).state;
+  }
+
+  IsmCluster cluster;
+  IsmNode& node = cluster.node;
+};
+
+TEST_F(IsmTest, EachIndexGetsItsPolicyAndStateAndNoTemplateAppliesMeanwhile) {
+  Fill();
+  EXPECT_EQ(JobOf("app-held"), "/");
+  EXPECT_THAT(Finish(), ElementsAre("ISM: policy expire manages app-old again",
+                                    AllOf(HasSubstr("policy hold manages"), HasSubstr("app-held"),
+                                          HasSubstr("manual-1"))));
+  EXPECT_EQ(JobOf("app-held"), "hold/kept");
+  EXPECT_EQ(JobOf("app-old"), "expire/warm");
+  EXPECT_EQ(JobOf("manual-1"), "hold/");
+  EXPECT_EQ(JobOf("app-free"), "/");
+}
+
+TEST_F(IsmTest, APendingChangeAndTheNewerOfTwoJobsWin) {
+  node.Save("app-old", "expire", "warm", {{"policy_id", "hold"}, {"state", nullptr}});
+  Fill();
+  Finish();
+  EXPECT_EQ(JobOf("app-old"), "hold/");
+}
+
+TEST_F(IsmTest, ARepetitionReplacesOtherPoliciesAndKeepsThoseOfClosedIndexes) {
+  Fill();
+  node.indices["app-held"].policy = "expire";
+  node.indices[kCopy] = {};
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    EXPECT_THAT(Finish({{}, {"app-old"}}), ::testing::Not(Contains(HasSubstr("not attached"))));
+    EXPECT_EQ(JobOf("app-held"), "hold/kept");
+    EXPECT_EQ(JobOf("app-old"), "expire/warm");
+  }
+}
+
+TEST_F(IsmTest, AnIndexWhoseStateCannotBeSetIsLeftUnmanaged) {
+  node.change_fails = true;
+  Fill();
+  EXPECT_THAT(Finish(),
+              Contains(AllOf(HasSubstr("policy expire was not attached to app-old"),
+                             HasSubstr(R"(POST _plugins/_ism/add/app-old {"policy_id":"expire"})"),
+                             HasSubstr(R"({"policy_id":"expire","state":"warm"})"))));
+  EXPECT_EQ(JobOf("app-old"), "/");
+  EXPECT_EQ(JobOf("manual-1"), "hold/");
+}
+
+TEST_F(IsmTest, ADeletedPolicyAndAMissingPermissionAreReported) {
+  node.Save("app-free", "deleted", "");
+  Fill();
+  EXPECT_THAT(Finish(), Contains(HasSubstr("policy deleted was not attached to app-free")));
+  node.denied = true;
+  EXPECT_THAT(Finish(), Contains(AllOf(HasSubstr("app-held (Drover's user may not manage"),
+                                       HasSubstr("POST _plugins/_ism/add/app-held"))));
+}
+
+TEST_F(IsmTest, JobsThatCannotBeReadAreNotTakenForNone) {
+  node.copy_fails = true;
+  Fill();
+  EXPECT_THAT(Finish(), ElementsAre(HasSubstr("the restored indexes have no policy")));
+  EXPECT_EQ(JobOf("app-held"), "/");
+}
+
+TEST_F(IsmTest, ThousandsOfIndexesNeedSeveralPagesAndRequests) {
+  for (int i = 0; i < 2'600; ++i) {
+    cluster.snapshot.indices.push_back("app-" + std::to_string(i));
+    node.Save(cluster.snapshot.indices.back(), "hold", "kept");
+    node.indices[cluster.snapshot.indices.back()] = {};
+  }
+  node.indices[rollout::kIsmIndex] = {};
+  EXPECT_THAT(Finish(), ElementsAre(HasSubstr("and 2580 more again")));
+  EXPECT_EQ(JobOf("app-2599"), "hold/kept");
+}
+
+TEST_F(IsmTest, ANodeWithoutThePluginGetsNoneOfItsSettingsOrRequests) {
+  cluster.plugins.clear();
+  Fill();
+  EXPECT_TRUE(node.indices.at("manual-1").auto_manage);
+  EXPECT_THAT(Finish(), IsEmpty());
+  EXPECT_EQ(cluster.server.requests().size(), 1U);
+}
+
+}  // namespace
+}  // namespace drover::opensearch
