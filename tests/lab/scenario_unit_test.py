@@ -10,7 +10,7 @@ from pathlib import Path
 from unittest import mock
 
 from drover_lab import contents, projects, specs
-from drover_lab.scenarios import cli, dump, generator, layouts, oracle, runner
+from drover_lab.scenarios import cli, dump, engine_events, generator, layouts, oracle, runner
 from drover_lab.scenarios.dump import Key
 from drover_lab.shell import LabError, write_file
 
@@ -225,6 +225,30 @@ class VerdictTest(unittest.TestCase):
 
     def test_an_unrequested_pause_fails(self):
         self.assertRaisesRegex(LabError, "exited with 5", self.carried_out, "upgrade", 5, dumped())
+
+
+class EngineEventsTest(unittest.TestCase):
+    PROJECT = {"com.docker.compose.project": "scenario"}
+
+    def changes(self, action, labels):
+        return engine_events.changes([{"Action": action, "Actor": {"Attributes": {"name": "one", **labels}}}], "scenario")
+
+    def test_notices_changes_to_the_project_only(self):
+        for action in ("create", "start", "kill", "stop", "rename", "destroy"):
+            self.assertEqual(self.changes(action, self.PROJECT), [f"{action} one"])
+            self.assertFalse(self.changes(action, {"com.docker.compose.project": "other"}))
+        self.assertFalse(self.changes("exec_start: true", self.PROJECT))
+
+    def test_a_stand_in_may_be_created_and_removed_but_not_started(self):
+        for labels in ({engine_events.STAND_IN: "unstarted"}, {engine_events.STAND_IN: "unstarted", **self.PROJECT}):
+            self.assertEqual([action for action in ("create", "start", "destroy") if self.changes(action, labels)], ["start"])
+
+    def test_a_read_only_command_fails_the_scenario_if_it_changes_a_container_or_does_not_run(self):
+        one = runner.Runner(mock.Mock(), Path())
+        for code, error, changes, message in ((0, "", ["h1: stop one"], "h1: stop one"), (1, "see: drover --help", [], "understand")):
+            one._execute = mock.Mock(return_value=mock.Mock(returncode=code, stdout="", stderr=error))
+            with mock.patch.object(engine_events, "changes_since", return_value=changes):
+                self.assertRaisesRegex(LabError, message, one._check_read_only, [["status"]])
 
 
 if __name__ == "__main__":

@@ -2,13 +2,14 @@
 
 import json
 import subprocess
+import time
 from pathlib import Path
 from typing import Any
 
 from .. import contents, drover, images, load, local, secured, terminal
 from ..load_client import INDEX as LOAD_INDEX
 from ..shell import LabError, exclusive, run, say, wait_until
-from . import oracle
+from . import engine_events, oracle
 from .dump import Dump, Key
 from .generator import next_state
 from .site import NAME, Site
@@ -39,13 +40,21 @@ class Runner:
             for request in contents.index(LOAD_INDEX, 1):
                 self.site.client.call(*request)
         state, carried_out = "old", True
+        rollback_plans = [["rollout", "rollback", NAME, "--plan"]]  # once, as soon as there is something to roll back
         for number, step in enumerate(self.scenario.steps, 1):
             self.position, self.output = f"step {number} ({step})", ""
             say(f"scenario {self.scenario.name}: {self.position}")
             state = next_state(state, step)
             self.site.client.call("PUT", f"/{contents.INDEX}/_doc/before-step-{number}", {"n": number})
+            if number == 1:
+                self._register(step)
+                self._check_read_only(self._planning_commands())
             if not (carried_out := self._step(step, state)):
                 break
+            if state not in ("old", "unapproved"):
+                self._check_read_only(rollback_plans)
+                rollback_plans = []
+        self._check_read_only(rollback_plans)
         self._use_as_owner()
         return carried_out
 
@@ -67,6 +76,27 @@ class Runner:
         else:  # Drover discovers the cluster
             login = ["--user", secured.USER, "--password-file", str(secured.folder(NAME) / "password")]
             self._target = [".", *(login if self.scenario.secured else [])]
+
+    def _planning_commands(self) -> list[list[str]]:
+        target = [*self._target, "--to", self.scenario.versions[1]]
+        if self.scenario.mode == "same-version":
+            target += ["--image", images.reference(oracle.REBUILT, self.site.spec.repository)]
+        files = ["--from-files"] if self.scenario.owner_edits else []
+        return [["cluster", "check", *target], ["plan", *target, *files], ["cluster", "discover"], ["status"]]
+
+    def _check_read_only(self, commands: list[list[str]]) -> None:
+        """The commands may refuse, but may not change a container."""
+        for arguments in commands:
+            began = time.time()
+            done = self._execute(*arguments)
+            self._reject_usage_error(done.returncode, done.stderr)
+            if changes := engine_events.changes_since(began, self.site.spec.hosts, NAME):
+                raise LabError(f"`drover {' '.join(arguments)}` changed containers: {', '.join(changes)}\n{done.stdout}{done.stderr}")
+
+    @staticmethod
+    def _reject_usage_error(code: int, output: str) -> None:
+        if code < 0 or (code == 1 and "--help" in output):
+            raise LabError(f"drover crashed or did not understand the command (exit code {code}): {output}")
 
     def _deliver(self, step: str, state: str) -> None:
         old, new = self.scenario.versions
