@@ -1,17 +1,20 @@
 #!/usr/bin/python3
 """The scenario generator and its oracle, without an Engine."""
 
+import contextlib
 import copy
 import re
 import tempfile
+import types
 import unittest
 from collections import Counter
 from pathlib import Path
 from unittest import mock
 
 from drover_lab import contents, projects, specs
-from drover_lab.scenarios import cli, dump, engine_events, generator, layouts, oracle, runner
+from drover_lab.scenarios import advice, cli, dump, engine_events, generator, layouts, oracle, owner, owner_runner, runner
 from drover_lab.scenarios.dump import Key
+from drover_lab.scenarios.ledger import Ledger
 from drover_lab.shell import LabError, write_file
 
 VERSIONS = ("2.17.1", "2.19.1")
@@ -249,6 +252,124 @@ class EngineEventsTest(unittest.TestCase):
             one._execute = mock.Mock(return_value=mock.Mock(returncode=code, stdout="", stderr=error))
             with mock.patch.object(engine_events, "changes_since", return_value=changes):
                 self.assertRaisesRegex(LabError, message, one._check_read_only, [["status"]])
+
+
+class LedgerTest(unittest.TestCase):
+    """Documents a, b and c are acknowledged 10, 20 and 30 seconds after the epoch, and plans are confirmed at 40."""
+
+    SINCE_15 = "since the stop at 1970-01-01T00:00:15.000Z"
+
+    def ledger(self, *losses):
+        ledger = Ledger()
+        for document, at in zip("abc", (10, 20, 30), strict=True):
+            ledger.acknowledge(document, at)
+        for loss in losses:
+            ledger.confirm(f"rollback\n\nrolls back rollout 79cdd571 by tier 2: {loss}\n\nchecks: loses 9 operations", 40)
+        return ledger
+
+    def test_only_the_loss_in_the_plan_is_allowed(self):
+        for losses, enough, too_few in (
+            ((), "abc", "ab"),
+            ((f"no loss of documents in open indexes: no client has written {self.SINCE_15}; any later change is lost",), "abc", "ab"),
+            ((f"loses 1 operation that a client has made {self.SINCE_15}",), "ab", "a"),
+            ((f"loses every write {self.SINCE_15}; Drover could not count them",), "a", "bc"),
+            (("loses what was written\n  since 1970-01-01T00:00:25.000Z",), "ab", "ac"),
+        ):
+            self.ledger(*losses).settle(set(enough))
+            self.assertRaisesRegex(LabError, "acknowledged documents are missing", self.ledger(*losses).settle, set(too_few))
+
+    def test_a_plan_excuses_one_loss_only(self):
+        ledger = self.ledger("loses 2 operations")
+        ledger.settle(set("ab"))
+        ledger.settle(set("ab"))
+        self.assertRaisesRegex(LabError, "counted 0: b", ledger.settle, set("a"))
+
+    def test_a_revert_brings_back_what_the_rollback_lost(self):
+        for present, error in (("abc", False), ("abd", True)):
+            ledger = self.ledger("loses 1 operation")
+            ledger.settle(set("ab"))
+            ledger.acknowledge("d", 50)
+            ledger.confirm("reverts rollback 0123abcd: loses what was written since the rollback replaced the data", 60)
+            with self.assertRaisesRegex(LabError, ": c$") if error else contextlib.nullcontext():
+                ledger.settle(set(present))
+
+    def test_a_vague_loss_is_an_error(self):
+        self.assertRaisesRegex(LabError, "neither a count nor a time", self.ledger, "loses some writes")
+
+
+class AdviceTest(unittest.TestCase):
+    RESUME, ABORT, ROLLBACK, WATCH = (f"drover rollout {verb} 79cdd571" for verb in ("resume", "abort", "rollback", "watch"))
+
+    def follow(self, goal, offered, replies):
+        """The verbs typed until a command is not among the replies, which are refusals."""
+        follower, typed = advice.Follower(goal), []
+        while True:
+            command = follower.choose("paused", advice.commands(offered))
+            typed.append(command.verb)
+            if str(command) not in replies:
+                return typed
+            follower.note("paused", command, True, replies[str(command)])
+
+    def test_finds_commands_in_sentences(self):
+        text = """continue: DROVER_LOCAL_DIR=/x /bin/drover --local rollout resume 79cdd571; or drover rollout rollback
+                    79cdd571 --tier 2, or 3. drover cluster adopt scenario finishes it, as does drover upgrade scenario --to 2.19.1.
+                  drover rollout resume 79cdd571 --skip os-1   # continues without os-1
+                  drover upgrade scenario --to VERSION, and drover rollout revert brings the data back"""
+        self.assertEqual([" ".join(command.words) for command in advice.commands(text)], [
+            "--local rollout resume 79cdd571", "rollout rollback 79cdd571 --tier 2", "cluster adopt scenario",
+            "upgrade scenario --to 2.19.1"])
+
+    def test_follows_a_refusal_towards_the_goal(self):
+        self.assertEqual(self.follow("abort", self.ABORT, {self.ABORT: f"{self.RESUME}; or {self.ROLLBACK}"}), ["abort", "rollback"])
+        self.assertEqual(self.follow("resume", f"{self.ABORT} {self.RESUME}", {self.RESUME: "no"}), ["resume", "abort"])
+
+    def test_notices_a_circle_even_if_another_command_would_work(self):
+        replies = {self.ABORT: f"{self.RESUME}; or {self.ROLLBACK}", self.ROLLBACK: self.ABORT}
+        self.assertRaisesRegex(LabError, "circle: .*abort.*rollback.*abort", self.follow, "abort", self.ABORT, replies)
+
+    def test_notices_a_dead_end(self):
+        self.assertRaisesRegex(LabError, "no printed command", self.follow, "abort", self.ABORT, {self.ABORT: f"later, {self.ABORT}"})
+
+
+class OwnerTest(unittest.TestCase):
+    SAMPLE = cli.select(["owner:0-299"])
+
+    def test_every_action_and_command_occurs_and_every_scenario_is_checked_at_its_end(self):
+        self.assertEqual(cli.select(["owner:7"]), self.SAMPLE[7:8])
+        steps = {step for scenario in self.SAMPLE for step in scenario.steps}
+        self.assertLessEqual({"start-old", "start-new", "write", "edit-file", "restore-file", "add-node", "remove-node"}, steps)
+        self.assertLessEqual({f"type-{verb}" for verb in ("resume", "pause", "abort", "rollback", "revert")}, steps)
+        for scenario in (*self.SAMPLE, *(named for named in cli.NAMED.values() if named.impatient)):
+            self.assertEqual([step for step in scenario.steps if not step.startswith("expect-")][-1], "finish")
+        self.assertGreater(sum(len(scenario.hosts) == 1 for scenario in self.SAMPLE), 200)
+
+    def test_restoring_the_files_reverses_every_edit(self):
+        for style in specs.STYLES:
+            with tempfile.TemporaryDirectory() as work, mock.patch.object(specs, "HOSTS", Path(work)):
+                project = layouts.Project(specs.plan("one", "2.17.1", ["h1"], 1, "256m", style, 0), "h1")
+                for name, text in projects.files(project.spec, "h1").items():
+                    write_file(project.directory / name, text)
+                one = owner.Owner(types.SimpleNamespace(scenario=self.SAMPLE[0], spec=project.spec, projects=[project]))
+                one._start = lambda: None
+                original = dict(dump.files(project))
+                for action in ("break-node", "hang-node", "edit-file", "start-new"):
+                    one.act(action)
+                    self.assertNotEqual(dict(dump.files(project)), original)
+                    one.act("restore-file")
+                    self.assertEqual(dict(dump.files(project)), original)
+
+    def test_a_success_needs_every_node_on_the_target_in_one_cluster(self):
+        def check(code, second, serves):
+            one = owner_runner.OwnerRunner(mock.Mock(), Path())
+            one._execute = lambda *_: mock.Mock(returncode=code)
+            one.owner = mock.Mock(versions=lambda: {"os-1": "2.19.1", "os-2": second}, serves=lambda: serves)
+            one._check_outcome({"id": "79cdd571", "reverts": "", "to_version": "2.19.1"})
+
+        check(0, "2.19.1", True)
+        check(4, "2.17.1", True)
+        for code in (0, 6):
+            self.assertRaisesRegex(LabError, "but the nodes run", check, code, "2.17.1", True)
+            self.assertRaisesRegex(LabError, "do not form one cluster", check, code, "2.19.1", False)
 
 
 if __name__ == "__main__":

@@ -11,13 +11,16 @@ from typing import Any
 
 from .. import check, drover, hosts, settings
 from ..shell import LabError, exclusive, say
-from . import site
-from .generator import MODES, NAMED, Scenario, generate, generate_in_mode
+from . import generator, owner_generator, site
+from .generator import Scenario
+from .owner_runner import OwnerRunner
 from .runner import Runner
 
 # A run of at least SAMPLE scenarios fails if Drover carries out less than this share: refusing everything is no pass.
 CARRIED_OUT_SHARE = 0.7
 SAMPLE = 100
+MODES = (*generator.MODES, "owner")
+NAMED = generator.NAMED | owner_generator.NAMED
 CHOICES = f"a seed or FIRST-LAST, optionally after MODE: ({', '.join(MODES)}), or one of {', '.join(NAMED)}"
 
 
@@ -40,10 +43,16 @@ def select(words: list[str]) -> list[Scenario]:
         if word in NAMED:
             scenarios.append(NAMED[word])
         elif match and (seeds := range(int(match[2]), int(match[3] or match[2]) + 1)):
-            scenarios += [generate_in_mode(match[1], seed) if match[1] else generate(seed) for seed in seeds]
+            scenarios += [_generate(match[1], seed) for seed in seeds]
         else:
             raise LabError(f"unknown scenario {word!r}: give {CHOICES}")
     return scenarios
+
+
+def _generate(mode: str | None, seed: int) -> Scenario:
+    if mode == "owner":
+        return owner_generator.generate(seed)
+    return generator.generate_in_mode(mode, seed) if mode else generator.generate(seed)
 
 
 def passed(counts: Counter[str]) -> bool:
@@ -86,7 +95,7 @@ def _clean_up() -> None:
 
 def _run_one(scenario: Scenario, programs: Path, strict: bool) -> str:
     _clean_up()
-    began, runner = time.monotonic(), Runner(site.Site(scenario), programs)
+    began, runner = time.monotonic(), (OwnerRunner if scenario.impatient else Runner)(site.Site(scenario), programs)
     try:
         result = "carried out" if runner.run() else "refused"
         if strict and (result == "refused" or runner.named):

@@ -47,6 +47,8 @@ class Scenario:
     upgrade_folder: str = "own"
     load: bool = False
     mode: str = ""
+    impatient: bool = False  # the steps are those of owner_runner.py
+    spare_host: str = ""  # for a node that the owner adds
 
     @property
     def owner_edits(self) -> bool:

@@ -64,15 +64,15 @@ class Runner:
             if self.scenario.mode == "single-host":
                 drover.choose_programs(self.programs)
                 return
-            drover.up(self.programs, list(self.scenario.hosts))
+            drover.up(self.programs, [*self.scenario.hosts, *filter(None, [self.scenario.spare_host])])
         self.site.write_policies()
 
     def _register(self, step: str) -> None:
-        approval = step == "upgrade-until-approval"
+        rules = f"join_timeout: 5m, recover_stall: 1m{', pause_after: [start]' if step == 'upgrade-until-approval' else ''}"
         if self.scenario.mode != "single-host":
-            drover.cli("cluster", "apply", str(self.site.write_cluster_file(approval, admin=step == "rollback-3")))
+            drover.cli("cluster", "apply", str(self.site.write_cluster_file(rules, admin=step == "rollback-3")))
         elif {"upgrade-until-approval", "rollback-3"} & set(self.scenario.steps):
-            self._target = [".", "--cluster-file", str(self.site.write_cluster_file(approval, admin="rollback-3" in self.scenario.steps))]
+            self._target = [".", "--cluster-file", str(self.site.write_cluster_file(rules, admin="rollback-3" in self.scenario.steps))]
         else:  # Drover discovers the cluster
             login = ["--user", secured.USER, "--password-file", str(secured.folder(NAME) / "password")]
             self._target = [".", *(login if self.scenario.secured else [])]
@@ -195,7 +195,7 @@ class Runner:
         if self.scenario.mode != "single-host":
             return run([*argv, "--address", drover.TARGET, *arguments], check=False, timeout=2 * STEP_TIMEOUT)
         project = self.site.projects[0]
-        argv += [*([] if "." in arguments else ["--local"]), *arguments]
+        argv += [*([] if {".", "--local"} & set(arguments) else ["--local"]), *arguments]
         return terminal.execute(project.host, argv, project.directory, local.variables(project.host))
 
     def _drover(self, *arguments: str) -> int:

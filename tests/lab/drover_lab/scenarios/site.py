@@ -38,7 +38,8 @@ class Site:
     def __init__(self, scenario: Scenario) -> None:
         self.scenario = scenario
         repository = distribution.REPOSITORY if scenario.secured else "opensearch"
-        self.spec = specs.plan(NAME, scenario.versions[0], list(scenario.hosts), 1, "512m", scenario.style, None, repository)
+        heap = "256m" if scenario.impatient else "512m"
+        self.spec = specs.plan(NAME, scenario.versions[0], list(scenario.hosts), 1, heap, scenario.style, None, repository)
         self.projects = [Project(self.spec, host) for host in scenario.hosts]
         self.delivered = scenario.versions[0]  # the tag that the owner last put in the files
         self._images: dict[str, dump.Dump] = {}
@@ -58,7 +59,7 @@ class Site:
         specs.save(self.spec)
         projects.write(self.spec)
         with ThreadPoolExecutor() as pool:
-            list(pool.map(self._start, self.projects))
+            list(pool.map(self.start, self.projects))
         self._follow_port()
         specs.save(self.spec)
         clusters.finish_start(self.spec)
@@ -66,8 +67,8 @@ class Site:
         for name in self.scenario.drift:
             VARIATIONS[name].apply(self.projects[0])
 
-    def _start(self, project: Project) -> None:
-        project.edit("-Xmx512m", r"\g<0> -XX:MetaspaceSize=256m")  # avoids full collections during a boot
+    def start(self, project: Project) -> None:
+        project.edit(r"-Xmx\d+m", r"\g<0> -XX:MetaspaceSize=256m")  # avoids full collections during a boot
         for name in self.scenario.layout:
             VARIATIONS[name].apply(project)
         if self.scenario.mode == "build":
@@ -105,7 +106,7 @@ class Site:
             address = hosts.docker(self.projects[0].host, "port", self.projects[0].container, "9200")
             self.spec.members[0] = replace(self.spec.members[0], http_port=int(address.rsplit(":", 1)[1]))
 
-    def write_cluster_file(self, approval: bool, admin: bool) -> Path:
+    def write_cluster_file(self, rules: str, admin: bool = False) -> Path:
         """Names the owner's repository only, as `discover` does. Without `admin` Drover has just its role."""
         text = (settings.CLUSTERS / f"{NAME}.yaml").read_text()
         text = text.replace("type: fs, location: /snap", f"upgrade_folder: {self.scenario.upgrade_folder}")
@@ -117,7 +118,7 @@ class Site:
         if admin:
             tls = secured.folder(NAME)
             text = text.replace("tls: {", f"tls: {{client_certificate: {tls}/admin.pem, client_key: {tls}/admin-key.pem, ")
-        text += f"rules: {{join_timeout: 5m, recover_stall: 1m{', pause_after: [start]' if approval else ''}}}\n"
+        text += f"rules: {{{rules}}}\n"
         path = drover.HOME / f"{NAME}.yaml"
         path.write_text(text)
         return path
