@@ -25,6 +25,15 @@ TEST(Found, AFreezeThatLandsAfterTheThaw) {
   ExpectKept(Of(911, {At(FaultKind::kCallsLate, 17'500, 0, 19'000)}));
 }
 
+TEST(Found, ARestoredControllerBacksUpOneNodeWhileTheOthersServe) {
+  Scenario scenario = Of(4400002062, {{FaultKind::kAgentDiesBeforeWrite, {}, 9, 0},
+                                      At(FaultKind::kStartFails, 6'652),
+                                      At(FaultKind::kRestoredBackup, 3'704)});
+  scenario.companions = 2;
+  scenario.via_agents = scenario.allocation_was_set = scenario.full_stop = true;
+  ExpectKept(scenario);
+}
+
 TEST(Found, ASettingsChangeThatAFrozenAgentHolds) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     Scenario scenario =

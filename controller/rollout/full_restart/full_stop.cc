@@ -112,6 +112,19 @@ bool MayBegin(const Engine& e, int i) {
   }
 }
 
+// The backups begin when the last node is down. Those that have waited for it may run again by
+// then.
+void CheckWaitingNodesAgain(Engine& e) {
+  constexpr Millis kCheckHolds{5'000};
+  for (const int i : e.Batch()) {
+    const MemberState& m = e.member(i);
+    const bool waits = m.step == MemberStep::kCopy && !e.Busy(i) && OwesCopy(e, i);
+    if (waits && e.now() - m.step_since.value_or(Time{}) > kCheckHolds) {
+      e.EnterStep(i, MemberStep::kLeft);
+    }
+  }
+}
+
 // Nobody is there to say that it left. Its host says how far the rollout came: another controller
 // may have gone on, and an agent answers a stop of before with its end of then.
 void OnStoppedContainer(Engine& e, int i, const ContainerSeen& seen) {
@@ -123,8 +136,10 @@ void OnStoppedContainer(Engine& e, int i, const ContainerSeen& seen) {
   const bool runs_again =
       seen.container && seen.container->state == "running" &&
       seen.container->started_at > m.cells[static_cast<size_t>(Cell::kStop)].started_at;
-  if (!runs_again || !OwesCopy(e, i) || ++m.late_stops > kMaxAttempts)
+  if (!runs_again || !OwesCopy(e, i) || ++m.late_stops > kMaxAttempts) {
+    CheckWaitingNodesAgain(e);
     return e.EnterStep(i, StepAfterStop(e, i));
+  }
   for (int other : e.Batch()) {
     if (other == i || e.member(other).step == MemberStep::kCopy)
       e.EnterStep(other, MemberStep::kStop);
