@@ -137,7 +137,8 @@ Status ClusterService::Apply(const Caller& caller, const pb::ApplyClusterRequest
   if (!active.empty() && !changes.empty()) {
     changes.push_back("warning: rollout " + active +
                       " uses endpoints, tls and auth of this file from now on, if the same cluster "
-                      "answers; other changes apply to the next rollout");
+                      "answers, and stay and windows until its first stop. It leaves out removed "
+                      "nodes and does not change added ones; the rest applies to the next rollout");
   }
   for (const auto& warning : Warnings(spec, hosts)) changes.push_back(warning);
   for (const auto& warning : OtherNames(spec)) changes.push_back(warning);

@@ -82,7 +82,9 @@ bool OnlyStops(const rollout::Rollout& rollout) {
 Status CheckWindow(const jobs::Parts& parts, const std::string& id) {
   const auto rollout = parts.coordinator->Get(id);
   // Whoever asks it next says what is wrong.
-  return rollout.ok() ? driver::MayResume(*rollout, parts.clock->Now()) : OkStatus();
+  if (!rollout.ok()) return OkStatus();
+  return driver::MayResume(*rollout, parts.clock->Now(),
+                           parts.coordinator->AppliedFile(rollout->plan->spec.name));
 }
 
 Status CheckResume(const jobs::Parts& parts, const Caller& caller,
@@ -108,7 +110,8 @@ void DescribeStart(const jobs::Parts& parts, const rollout::Plan& plan, pb::GetP
   out->set_started(parts.coordinator->Get(plan.id.str()).ok());
   if (out->started() || !plan.Startable()) return;
   driver::Refusal refusal;
-  out->set_start_refusal(Message(driver::MayStart(plan, parts.clock->Now(), &refusal)));
+  const auto applied = parts.coordinator->AppliedFile(plan.spec.name);
+  out->set_start_refusal(Message(driver::MayStart(plan, parts.clock->Now(), &refusal, applied)));
   const auto newest = parts.coordinator->List(plan.spec.name, 1);
   // A rollback ends the rollout that it undoes.
   if (plan.undo || !newest.ok() || newest->empty() || HasEnded(newest->front().phase)) return;
@@ -250,7 +253,7 @@ Handler RolloutService::DenyRollout() {
 Handler RolloutService::RollBackRollout() {
   return Unary<pb::RollBackRolloutRequest, pb::RollBackRolloutResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
-        const auto undone = parts_.coordinator->Get(question.id());
+        const auto undone = parts_.coordinator->GetInspected(question.id());
         if (!undone.ok()) return rpc::ToGrpc(undone.status());
         ShowTo(caller, *undone, parts_.clock->Now(), answer->mutable_rollout());
         if (!question.revert() && question.tier() == 0 && OnlyStops(*undone)) {

@@ -166,7 +166,8 @@ Status CampaignWork::Approve(const campaign::Campaign& campaign, const campaign:
   if (!campaign::ApprovesRollout(campaign, asked, cluster)) {
     return FailedPrecondition("its rollout has changed; see drover rollout show " + cluster.plan);
   }
-  DROVER_RETURN_IF_ERROR(MayResume(rollout, clock_.Now()));
+  DROVER_RETURN_IF_ERROR(
+      MayResume(rollout, clock_.Now(), coordinator_.AppliedFile(rollout.plan->spec.name)));
   if (!view.touched) DROVER_RETURN_IF_ERROR(CheckPartners(campaign::PartnersOf(campaign, cluster)));
   rollout::Asked approval{rollout::Request::kApprove, asked.by, "campaign " + campaign.id};
   approval.approved_by = asked.approved_by;

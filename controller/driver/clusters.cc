@@ -7,6 +7,12 @@ namespace drover::driver {
 Clusters::Clusters(opensearch::ClusterApiFactory factory, FindSpec find_spec)
     : factory_(std::move(factory)), find_spec_(std::move(find_spec)) {}
 
+std::optional<rollout::ClusterSpec> Clusters::AppliedFile(const std::string& name) const {
+  if (!find_spec_) return std::nullopt;
+  StatusOr<rollout::ClusterSpec> file = find_spec_(name);
+  return file.ok() ? std::optional(*std::move(file)) : std::nullopt;
+}
+
 StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(
     const rollout::ClusterSpec& of, const rollout::ClusterIdentity& identity) {
   // A plan can have more companions than its cluster's file; they are none of a client's business,

@@ -27,6 +27,9 @@ class Clusters {
   StatusOr<std::shared_ptr<opensearch::ClusterApi>> Get(
       const rollout::ClusterSpec& spec, const rollout::ClusterIdentity& identity = {});
 
+  // The cluster file that is applied now; no value if there is none, or it cannot be read.
+  std::optional<rollout::ClusterSpec> AppliedFile(const std::string& name) const;
+
  private:
   struct Entry {
     rollout::ClusterSpec spec;

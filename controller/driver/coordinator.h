@@ -90,6 +90,15 @@ class Coordinator {
                                          const rollout::Asked& asked) = 0;
 
   virtual StatusOr<rollout::Rollout> Get(const std::string& rollout_id) = 0;
+  // The same, after a paused upgrade has learned what was started and stopped by hand. Waits for
+  // the cluster and its hosts.
+  virtual StatusOr<rollout::Rollout> GetInspected(const std::string& rollout_id) {
+    return Get(rollout_id);
+  }
+  // No value if there is none.
+  virtual std::optional<rollout::ClusterSpec> AppliedFile(const std::string& /*cluster*/) {
+    return std::nullopt;
+  }
   virtual StatusOr<std::vector<rollout::Rollout>> List(const std::string& cluster,
                                                        size_t limit) = 0;
 

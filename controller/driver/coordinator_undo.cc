@@ -6,6 +6,7 @@
 #include "controller/driver/new_id.h"
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/control.h"
+#include "controller/rollout/evidence.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -84,6 +85,30 @@ std::string RolloutInTheWay(const std::vector<rollout::Rollout>& rollouts) {
 
 }  // namespace
 
+StatusOr<rollout::Rollout> LiveCoordinator::GetInspected(const std::string& rollout_id) {
+  DROVER_ASSIGN_OR_RETURN(rollout::Rollout paused, Get(rollout_id));
+  const bool is_upgrade = paused.plan->request.kind == rollout::Kind::kUpgrade;
+  if (paused.phase != rollout::Phase::kPaused || !is_upgrade) return paused;
+  const rollout::World world = observer_.Observe(
+      paused.plan->spec,
+      {.repository = false, .reconnected = true, .identity = rollout::IdentityOf(paused)});
+  const auto apply = [&] {
+    // It may have been resumed, and paused again, during the observation.
+    const rollout::Rollout* now = driver_->Find(paused.id);
+    if (now == nullptr || now->sequence != paused.sequence) return OkStatus();
+    return Handle(paused.id, rollout::Observed{{}, world});
+  };
+  DROVER_RETURN_IF_ERROR(loop_.Call<Status>(apply, Unavailable("the controller is stopping")));
+  return Get(paused.id.str());
+}
+
+// What an abort has to do, and whether it may, depends on which unfinished nodes run now.
+Status LiveCoordinator::InspectBeforeAbort(const RolloutId& id) {
+  DROVER_ASSIGN_OR_RETURN(const rollout::Rollout known, Get(id.str()));
+  if (std::ranges::none_of(known.members, rollout::IsUnfinished)) return OkStatus();
+  return GetInspected(id.str()).status();
+}
+
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
     const std::string& rollout_id, int tier, const std::string& by,
     const std::vector<rollout::Waiver>& waivers) {
@@ -94,7 +119,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   rollout::TakeRepositoriesOfAttempts(newest, &undone);
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
   const rollout::World seen =
-      observer_.Observe(spec, {.hosts = false, .repository = false, .operations = true});
+      observer_.Observe(spec, {.repository = false, .reconnected = true, .operations = true});
   DROVER_ASSIGN_OR_RETURN(rollout::PlanRequest request, rollout::UndoRequest(undone, tier, seen));
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &request));
   request.from_files = request.from_files || spec.external_files;

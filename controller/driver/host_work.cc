@@ -267,7 +267,8 @@ Status HostWork::ApproveRollouts(const campaign::Campaign& campaign, const campa
     host.denied_by = ViewOfDrain(rollouts).denied_by;
     for (const rollout::Rollout& rollout : rollouts) {
       if (!campaign::ApprovesRollout(campaign, asked, host) || !AwaitsApproval(rollout)) continue;
-      Status status = MayResume(rollout, clock_.Now());
+      Status status =
+          MayResume(rollout, clock_.Now(), coordinator_.AppliedFile(rollout.plan->spec.name));
       if (status.ok()) status = coordinator_.Ask(rollout.id.str(), approval).status();
       first.Update(status);
     }

@@ -280,7 +280,9 @@ StatusOr<rollout::Rollout> LiveCoordinator::Start(const std::string& plan_id, co
   if (known.ok() && known->phase != rollout::Phase::kPlanned) return known;
   DROVER_ASSIGN_OR_RETURN(const std::shared_ptr<const rollout::Plan> plan, GetPlan(plan_id));
   // One that was begun, and that a crash kept from its start, looks at that itself.
-  if (!known.ok()) DROVER_RETURN_IF_ERROR(MayStart(*plan, clock_.Now(), refusal));
+  if (!known.ok()) {
+    DROVER_RETURN_IF_ERROR(MayStart(*plan, clock_.Now(), refusal, AppliedFile(plan->spec.name)));
+  }
   const Status begun =
       loop_.Call<Status>([this, plan, by, refusal] { return BeginOnLoop(plan, by, refusal); },
                          Unavailable("the controller is stopping"));
@@ -305,6 +307,7 @@ StatusOr<rollout::Rollout> LiveCoordinator::Start(const std::string& plan_id, co
 StatusOr<rollout::Rollout> LiveCoordinator::Ask(const std::string& rollout_id,
                                                 const rollout::Asked& asked) {
   DROVER_ASSIGN_OR_RETURN(const RolloutId id, Resolve(rollout_id));
+  if (asked.request == rollout::Request::kAbort) DROVER_RETURN_IF_ERROR(InspectBeforeAbort(id));
   const Status status = loop_.Call<Status>(
       [this, id, asked] {
         const rollout::Rollout* rollout = driver_->Find(id);

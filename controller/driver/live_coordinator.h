@@ -74,6 +74,10 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   StatusOr<rollout::Rollout> Ask(const std::string& rollout_id,
                                  const rollout::Asked& asked) override;
   StatusOr<rollout::Rollout> Get(const std::string& rollout_id) override;
+  StatusOr<rollout::Rollout> GetInspected(const std::string& rollout_id) override;
+  std::optional<rollout::ClusterSpec> AppliedFile(const std::string& cluster) override {
+    return clusters_.AppliedFile(cluster);
+  }
   StatusOr<std::vector<rollout::Rollout>> List(const std::string& cluster, size_t limit) override;
   std::vector<rollout::Rollout> OpenDrains() override { return drains_.All(); }
   StatusOr<SubscriptionId> Subscribe(const std::string& rollout_id,
@@ -104,6 +108,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
     RecordObserver on_record;
   };
 
+  Status InspectBeforeAbort(const RolloutId& id);
   // driver_->Handle, unless another controller commands. On the loop.
   Status Handle(const RolloutId& id, rollout::EventBody body);
   void Report(const RolloutId& id, rollout::EventBody body);

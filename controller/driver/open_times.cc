@@ -42,11 +42,13 @@ void Merge(std::vector<rollout::OpenTime>* times) {
 }
 
 // For a rollout that begins now.
-rollout::CheckResult CheckNow(const rollout::Plan& plan, Time now, Millis takes) {
+rollout::CheckResult CheckNow(const rollout::Plan& plan, Time now, Millis takes,
+                              const std::optional<rollout::ClusterSpec>& applied) {
+  const rollout::ClusterSpec& spec = applied ? *applied : plan.spec;
   rollout::World world;
   world.at = now;
-  world.open = OpenTimesOf(plan.spec.windows, now);
-  return rollout::CheckWindows(plan.request, plan.spec, world, takes);
+  world.open = OpenTimesOf(spec.windows, now);
+  return rollout::CheckWindows(plan.request, spec, world, takes);
 }
 
 }  // namespace
@@ -63,7 +65,8 @@ rollout::OpenTimes OpenTimesOf(const std::vector<rollout::Window>& windows, Time
   return open;
 }
 
-Status MayStart(const rollout::Plan& plan, Time now, Refusal* refusal) {
+Status MayStart(const rollout::Plan& plan, Time now, Refusal* refusal,
+                const std::optional<rollout::ClusterSpec>& applied) {
   if (!plan.Startable()) {
     refusal->reason = RefusalReason::kCheck;
     refusal->checks = plan.checks;
@@ -74,18 +77,19 @@ Status MayStart(const rollout::Plan& plan, Time now, Refusal* refusal) {
     return FailedPrecondition("plan " + plan.id.str() +
                               " has nothing to start: the containers match their files");
   }
-  const rollout::CheckResult window = CheckNow(plan, now, plan.ExpectedInWindow());
+  const rollout::CheckResult window = CheckNow(plan, now, plan.ExpectedInWindow(), applied);
   if (window.verdict != rollout::Verdict::kBlock) return OkStatus();
   refusal->reason = RefusalReason::kCheck;
   refusal->checks = {window};
   return FailedPrecondition("plan " + plan.id.str() + " cannot start now: " + window.evidence);
 }
 
-Status MayResume(const rollout::Rollout& rollout, Time now) {
+Status MayResume(const rollout::Rollout& rollout, Time now,
+                 const std::optional<rollout::ClusterSpec>& applied) {
   if (rollout.phase != rollout::Phase::kPaused || rollout::HasStopped(rollout)) return OkStatus();
   const auto* const before = rollout::FindCheck(rollout.checks, rollout::kWindowCheck);
   if (before != nullptr && before->verdict == rollout::Verdict::kWaived) return OkStatus();
-  const rollout::CheckResult check = CheckNow(*rollout.plan, now, Millis(0));
+  const rollout::CheckResult check = CheckNow(*rollout.plan, now, Millis(0), applied);
   if (check.verdict != rollout::Verdict::kBlock) return OkStatus();
   return FailedPrecondition(
       "rollout " + rollout.id.str() +

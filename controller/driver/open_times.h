@@ -15,11 +15,14 @@ rollout::OpenTimes OpenTimesOf(const std::vector<rollout::Window>& windows, Time
 
 // FAILED_PRECONDITION where a check of the plan blocks, or no window is open for as long as it is
 // expected to take: then it can be started later.
-Status MayStart(const rollout::Plan& plan, Time now, Refusal* refusal);
+// The windows of `applied`, the current cluster file, replace those of the plan.
+Status MayStart(const rollout::Plan& plan, Time now, Refusal* refusal,
+                const std::optional<rollout::ClusterSpec>& applied = std::nullopt);
 
 // FAILED_PRECONDITION where a paused rollout that has stopped no member would begin to outside of
 // its cluster's windows: says when the next one opens, and what passes them.
-Status MayResume(const rollout::Rollout& rollout, Time now);
+Status MayResume(const rollout::Rollout& rollout, Time now,
+                 const std::optional<rollout::ClusterSpec>& applied = std::nullopt);
 
 }  // namespace drover::driver
 

@@ -87,6 +87,7 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   for (const rollout::PlannedMember& one : options.returning) {
     if (one.host == member.host && one.project == member.project && one.service == member.service) {
       request.image = one.to_image;
+      if (one.added && request.tier == 2) question->verbs.emplace_back("SetAsideVolume");
       if (request.from_files) AskAboutReturn(one, service, question);
     }
   }

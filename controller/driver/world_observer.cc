@@ -348,7 +348,8 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
                                       const ObserveOptions& options) {
   rollout::World world;
   world.at = clock_.Now();
-  world.open = OpenTimesOf(spec.windows, world.at);
+  world.applied_file = clusters_.AppliedFile(spec.name);
+  world.open = OpenTimesOf((world.applied_file ? *world.applied_file : spec).windows, world.at);
   world.client_certificate_ends = EndOfCertificate(spec.tls.client_certificate);
   if (options.hosts || options.inventory) {
     world.hosts = options.reconnected ? HostsOnceConnected(spec) : agents_.Hosts();

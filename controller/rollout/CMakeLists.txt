@@ -73,6 +73,7 @@ drover_room(drover_rollout
     drain_peers.cc
     draining.cc
     engine.cc
+    evidence.cc
     external_files.cc
     failing.cc
     finishing.cc
@@ -90,6 +91,7 @@ drover_room(drover_rollout
     leaving.cc
     majors.cc
     members.cc
+    membership.cc
     missed_time.cc
     names.cc
     opening.cc
@@ -101,6 +103,7 @@ drover_room(drover_rollout
     recheck.cc
     recovering.cc
     restoring.cc
+    rollback/current_nodes.cc
     rollback/fresh_cluster.cc
     rollback/revert_plan.cc
     rollback/rollback.cc

@@ -46,7 +46,8 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
   return requests;
 }
 
-// Empty if the container and its file need nothing.
+}  // namespace
+
 std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
   const std::string who = planned.name + " on " + planned.host;
   const std::string image = m.NewImageRan() ? planned.to_image : planned.from_image;
@@ -65,8 +66,6 @@ std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
       !m.NewImageRan() && m.step != MemberStep::kDone && (m.file_uncertain || !m.set_image.empty());
   return edited ? who + ": check that its Compose file names " + image : "";
 }
-
-}  // namespace
 
 std::vector<std::string> CleanupLeft(const Rollout& rollout) {
   std::vector<std::string> lines;

@@ -7,6 +7,7 @@
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/majors.h"
 
 namespace drover::rollout {
 namespace {

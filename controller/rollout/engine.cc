@@ -1,4 +1,5 @@
 #include "controller/rollout/engine.h"
+#include "controller/rollout/majors.h"
 
 #include <algorithm>
 #include <utility>
@@ -40,7 +41,9 @@ bool Engine::Lost(const std::string& host) const {
 }
 
 int Engine::NodesWithout(const std::vector<int>& out) const {
-  int nodes = plan().observed_nodes;
+  const MembershipChanges& changes = r().membership;
+  int nodes = plan().observed_nodes + static_cast<int>(changes.added_nodes.size()) -
+              static_cast<int>(changes.removed_nodes.size());
   for (int i = 0; i < members(); ++i) {
     const bool leaves = std::find(out.begin(), out.end(), i) != out.end();
     if (leaves || (r().members[static_cast<size_t>(i)].stopped &&
@@ -98,6 +101,13 @@ void Engine::PerformAgain(const Outstanding& outstanding) { out_.actions.push_ba
 
 void Engine::RetryLater(int slot, Millis delay) { Do(slot, "retry", SetTimer{now_ + delay}); }
 
+void Engine::SetAlarm(const std::string& step, std::optional<Time> at) {
+  std::erase_if(r().outstanding, [&at](const Outstanding& o) {
+    return o.member == kClockSlot && (!at || std::get<SetTimer>(o.action).at > *at);
+  });
+  if (at && !Busy(kClockSlot)) Do(kClockSlot, step, SetTimer{*at});
+}
+
 std::optional<Outstanding> Engine::Take(const ActionId& id) {
   auto& all = r().outstanding;
   const auto it =
@@ -148,6 +158,7 @@ void Engine::EnterStep(int i, MemberStep step) {
   m.step_since = now_;
   m.progress_at.reset();
   m.progress_mark.clear();
+  m.join_error.clear();
   m.wait.reset();
   // The new version archives settings that it does not know once it is there (opensearch.md M2 c).
   if (step == MemberStep::kThaw && CrossesMajor(plan())) r().clear_archived = true;

@@ -17,7 +17,7 @@ namespace drover::rollout {
 
 // Each slot has at most one outstanding action: the rollout's own, and one per member.
 inline constexpr int kOwnSlot = -1;
-// For the one timer that runs beside whatever else is outstanding: the limit of RESTORING.
+// For the one timer that runs beside whatever else is outstanding (Engine::SetAlarm).
 inline constexpr int kClockSlot = -2;
 // The actions of hooks (hooks.h), several at a time. They may outlive the rollout.
 inline constexpr int kHookSlot = -3;
@@ -76,6 +76,8 @@ class Engine {
   // Performs an outstanding action once more, with its id.
   void PerformAgain(const Outstanding& outstanding);
   void RetryLater(int slot, Millis delay);
+  // Makes sure that an event comes by that time; without one, cancels the alarm.
+  void SetAlarm(const std::string& step, std::optional<Time> at);
   // Takes the action out of the outbox; nothing where it is not there: its result is late.
   std::optional<Outstanding> Take(const ActionId& id);
   const Outstanding* Find(const ActionId& id) const;
@@ -296,8 +298,9 @@ GateVerdict AgentsAreThere(const Engine& e, const std::vector<int>& stopping);
 bool MixesVersions(const Engine& e);
 // Why the rollout cannot be left as it is, and what can be done; empty where it can.
 std::string StandsBetween(const Rollout& rollout);
-// Remembers how many operations the copies hold.
-void NoteOperations(Engine& e, const ClusterObservation& cluster);
+// Record how many operations the offline backups have: at least, and at the end exactly.
+void NoteOperationsBeforeStop(Engine& e, const World& world);
+void NoteOperations(Engine& e, const World& world);
 
 // fresh_cluster.cc: true while there is something to ask of a cluster that began empty.
 bool AdvanceFreshCluster(Engine& e);
@@ -319,6 +322,8 @@ inline constexpr char kConcurrency[] = "cluster.routing.allocation.node_concurre
 // starting.cc: members that were stopped start again in RESTORING
 // When RESTORING stops waiting for members and hosts.
 Time OverdueAt(const Engine& e);
+// The same for one node: earlier if its agent has been disconnected for a while.
+Time OverdueAt(const Engine& e, int i);
 // On the way to a pause only a member whose volume the new image has never opened starts again, in
 // its old version; another one stays for the operator's fix, and so does a restarted one whose new
 // container was made and does not serve. On the way to an end all start.
@@ -349,6 +354,8 @@ std::string SoleManagerDown(const Engine& e);
 // pausing.cc
 // Adds a hold, restores what was changed, and pauses.
 void Pause(Engine& e, const std::string& reason, PauseCause cause = PauseCause::kFailure);
+// Restores what was changed, and pauses for the holds that the rollout has.
+void PauseForHolds(Engine& e);
 // At a safe point: true if the rollout has a hold, and pauses.
 bool PausesIfAsked(Engine& e);
 // Says that an operator is waited for, and what is not put back yet.
@@ -368,6 +375,9 @@ void AddFilesAhead(Engine& e, const World& world, std::vector<std::string>* line
 
 // leaving.cc: what a rollout leaves behind, from what is seen
 void OnRestoringObserved(Engine& e, const World& world);
+// A request whose answer was lost may have changed a setting after it was restored. If the cluster
+// cannot show that, the setting is restored again. True if there is such a setting.
+bool OwesWhatIsUnsure(Engine& e);
 // A line for each stopped member or companion: it was started again, or why it was not.
 void AddRestartResults(Engine& e, std::vector<std::string>* lines);
 // A line of versions and one for each member that is not in the cluster or differs.
@@ -410,17 +420,6 @@ bool ExcludesAnother(const Engine& e, const std::string& node);
 void ClearExclusions(Engine& e);
 // The same as MarkLate for exclusions.
 bool MarkLateExclusions(Engine& e, const ClusterObservation& cluster);
-
-// majors.cc: what an upgrade to the next major version needs besides (opensearch.md M2)
-bool CrossesMajor(const Plan& plan);
-// True where the stop of `stopping` is the point of no return and the rollout pauses before it.
-bool PausesBeforeNoReturn(Engine& e, const std::vector<int>& stopping,
-                          const ClusterObservation& cluster);
-// A refusal that names archived settings: they are taken away before the next try.
-void NoteArchived(Engine& e, const std::string& error);
-void OnArchivedCleared(Engine& e, const CallEnded& ended);
-// The archived settings that the rollout removed, for the outcome; empty if there are none.
-std::string DescribeSettings(const Engine& e);
 
 // rollback.cc
 // Remembers which way back there is by what was seen.

@@ -61,7 +61,7 @@ struct OperationEnded {
   OperationEnd end;
 };
 struct Observed {
-  ActionId id;
+  ActionId id;  // empty: the controller inspected a paused rollout's nodes before a request
   World world;
 };
 struct SnapshotSeen {

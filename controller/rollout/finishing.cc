@@ -8,6 +8,7 @@
 #include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/hooks.h"
+#include "controller/rollout/membership.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/own_repository.h"
@@ -20,9 +21,12 @@ constexpr Millis kFinalRetry{2'000};
 
 std::string WrongVersions(const Engine& e, const ClusterObservation& cluster) {
   std::string wrong;
+  std::set<const NodeView*> judged;
   for (int i = 0; i < e.members(); ++i) {
     const PlannedMember& member = e.planned(i);
+    if (e.r().WasRemoved(member)) continue;
     const NodeView* node = NodeOf(e, i, cluster.nodes);
+    judged.insert(node);
     const bool there = node != nullptr && node->version == e.plan().TargetOf(member);
     const bool renewed = e.r().members[static_cast<size_t>(i)].renewed;
     if (there && (e.plan().ChangesVersion() || renewed)) continue;
@@ -31,6 +35,12 @@ std::string WrongVersions(const Engine& e, const ClusterObservation& cluster) {
               : there         ? "was not restarted"
                               : "is at " + node->version);
     if (e.r().members[static_cast<size_t>(i)].skipped) wrong += " (skipped)";
+  }
+  // A revert may return to mixed versions.
+  if (!e.plan().ChangesVersion() || e.plan().Reverts()) return wrong;
+  for (const NodeView& node : cluster.nodes) {
+    if (judged.contains(&node) || node.version == e.plan().Target()) continue;
+    wrong += (wrong.empty() ? "" : ", ") + node.name + " is at " + node.version;
   }
   return wrong;
 }
@@ -99,6 +109,11 @@ void AddUndone(Engine& e) {
                                : "rollback of " + e.plan().undo->rollout + ": tier " +
                                      std::to_string(e.plan().undo->tier)) +
                           ", " + e.plan().undo->loss);
+  if (const uint64_t lost = e.r().offline_backups.operations_lost.value_or(0); lost > 0) {
+    e.r().outcome.push_back(
+        "operations that were not restored, as counted at the stop: " + std::to_string(lost) +
+        "; drover rollout revert " + e.r().id.str() + " returns to the data that has them");
+  }
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).aside.empty()) continue;
     e.r().outcome.push_back("kept: the volume of " + e.planned(i).name + " from before, in " +
@@ -106,12 +121,27 @@ void AddUndone(Engine& e) {
   }
 }
 
+void AddMembershipChanges(Engine& e, const World& world) {
+  const MembershipChanges& changes = e.r().membership;
+  if (!changes.removed_nodes.empty()) {
+    e.r().outcome.push_back("removed from the cluster meanwhile: " + Join(changes.removed_nodes));
+  }
+  if (changes.added_nodes.empty()) return;
+  const bool is_listed = CurrentFile(e.plan(), world).members.size() >= world.cluster.nodes.size();
+  e.r().outcome.push_back(
+      "joined the cluster after the plan was made: " + Join(changes.added_nodes) +
+      (is_listed ? "" : "; list every node under members, and apply the cluster file"));
+}
+
 // `versions` is what is not as it should be.
 void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   // What the repository's look has said, which is not repeated.
   const std::vector<std::string> repository = std::exchange(e.r().outcome, {});
   if (versions.empty() && !e.plan().Reverts()) {
-    const std::string all = std::to_string(e.plan().members.size());
+    const auto is_left = [&e](const PlannedMember& one) { return !e.r().WasRemoved(one); };
+    const std::string all = std::to_string(e.plan().ChangesVersion()
+                                               ? std::ssize(world.cluster.nodes)
+                                               : std::ranges::count_if(e.plan().members, is_left));
     e.r().outcome.push_back((e.plan().ChangesVersion()
                                  ? "versions: all " + all + " nodes at "
                                  : "restarted: " + all + " nodes, still at ") +
@@ -119,6 +149,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   } else {
     e.r().outcome = WhoRunsWhat(e, world);
   }
+  AddMembershipChanges(e, world);
   e.r().outcome.push_back(CompareSettings(e, world));
   for (std::string& line : CompareContents(e, world)) e.r().outcome.push_back(std::move(line));
   const GateVerdict recovered =
@@ -193,7 +224,8 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   }
   e.r().progress_at.reset();
   NoteRepository(e, seen.world);
-  NoteOperations(e, cluster);
+  NoteMembership(e, seen.world);
+  NoteOperations(e, seen.world);
   NoteWayBack(e, seen.world);
   if (MarkLate(e, cluster) || MarkLateExclusions(e, cluster)) return;
   const std::string versions = WrongVersions(e, cluster);

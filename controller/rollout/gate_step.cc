@@ -6,8 +6,10 @@
 
 #include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/evidence.h"
 #include "controller/rollout/external_files.h"
 #include "controller/rollout/hooks.h"
+#include "controller/rollout/membership.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/polling.h"
@@ -108,7 +110,8 @@ bool AwaitsHosts(Engine& e, const std::vector<int>& batch, const World& world) {
 
 std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster) {
   std::vector<NodeView> missing;
-  const auto add = [&missing](const PlannedMember& member) {
+  const auto add = [&](const PlannedMember& member) {
+    if (e.r().WasRemoved(member)) return;
     NodeView node;
     node.id = member.node_id;
     node.name = member.name;
@@ -337,8 +340,9 @@ void OnGate(StopGate gate) {
   Engine& e = gate.e;
   if (EndsWithItsDrain(gate)) return;
   // In both passes: the steps between them can outlast the window.
-  if (!WindowIsOpen(gate)) return;
+  if (!WindowIsOpen(gate) || !PlanFitsMembership(gate)) return;
   if (gate.IsFirstPass() && !std::ranges::all_of(kFirstPass, passes)) return;
+  ApplyEvidence(e, gate.world);
   if (!std::ranges::all_of(e.steps().gate, passes) || AwaitsOtherGates(gate)) return;
   if (!passes({"hooks", HooksAllowStop})) return;
   e.r().progress_at.reset();

@@ -1,8 +1,11 @@
 // What a rollout leaves behind, said from what is seen at its end and not from memory.
 #include <map>
 
+#include "controller/rollout/closing.h"
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/evidence.h"
+#include "controller/rollout/membership.h"
 
 namespace drover::rollout {
 namespace {
@@ -31,6 +34,10 @@ std::string Versions(const Engine& e, const World& world) {
     std::string& list = names[node->version];
     list += (list.empty() ? "" : ", ") + e.planned(i).name;
   }
+  for (const NodeView* node : UnplannedNodes(e.plan(), e.r().members, world)) {
+    std::string& list = names[node->version];
+    list += (list.empty() ? "" : ", ") + node->name;
+  }
   std::string line;
   for (const auto& [version, members] : names) {
     line += (line.empty() ? "versions: " : "; ") + members + " at " + version;
@@ -58,20 +65,6 @@ void AddStoppedCompanions(const Engine& e, const World& world, std::vector<std::
   }
 }
 
-// Where the last look fails: a call whose answer was lost may have changed a setting after it was
-// put back, so that it is owed again until the cluster takes it.
-bool OwesWhatIsUnsure(Engine& e) {
-  if (!e.r().settle_until) return false;
-  bool owes = false;
-  for (const RecordedSetting& setting : e.r().cleanup.settings()) {
-    if (!setting.ours || setting.changed) continue;
-    e.r().cleanup.MayHaveChanged(setting.name);
-    owes = true;
-  }
-  if (owes) e.r().attempts = 0;
-  return owes;
-}
-
 std::string SnapshotLine(const std::string& name, const World& world) {
   const std::string start = "snapshot: " + name;
   if (!world.way_back) {
@@ -86,6 +79,10 @@ std::string SnapshotLine(const std::string& name, const World& world) {
 
 void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   AddRestartResults(e, &lines);
+  for (int i = 0; i < e.members() && e.r().after_restore != Phase::kPaused; ++i) {
+    if (!e.member(i).stopped || !e.Lost(e.planned(i).host)) continue;
+    lines.push_back(ContainerLeft(e.planned(i), e.member(i)));
+  }
   if (const std::string left = CompanionsLeft(e); !left.empty() && e.r().batch > 0) {
     lines.push_back("companions that were not upgraded to " + e.plan().Target() + ": " + left);
   }
@@ -113,6 +110,18 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
 
 }  // namespace
 
+bool OwesWhatIsUnsure(Engine& e) {
+  if (!e.r().settle_until) return false;
+  bool owes = false;
+  for (const RecordedSetting& setting : e.r().cleanup.settings()) {
+    if (!setting.ours || setting.changed) continue;
+    e.r().cleanup.MayHaveChanged(setting.name);
+    owes = true;
+  }
+  if (owes) e.r().attempts = 0;
+  return owes;
+}
+
 void AddRestartResults(Engine& e, std::vector<std::string>* lines) {
   for (int i = 0; i < e.slots(); ++i) {
     if (const std::string& fate = e.member(i).restoring.fate; !fate.empty()) lines->push_back(fate);
@@ -127,6 +136,7 @@ std::vector<std::string> WhoRunsWhat(const Engine& e, const World& world) {
   for (int i = 0; i < e.members(); ++i) {
     const PlannedMember& member = e.planned(i);
     const bool skipped = e.r().members[static_cast<size_t>(i)].skipped;
+    if (e.r().WasRemoved(member)) continue;
     if (NodeOf(e, i, world.cluster.nodes) == nullptr) {
       lines.push_back(member.name + " on " + member.host + " is not in the cluster: " +
                       ContainerLine(member, world) + (skipped ? " (skipped by an operator)" : ""));
@@ -139,6 +149,9 @@ std::vector<std::string> WhoRunsWhat(const Engine& e, const World& world) {
 }
 
 void OnRestoringObserved(Engine& e, const World& world) {
+  // RESTORING first does what that calls for, and observes again.
+  if (ApplyEvidence(e, world)) return;
+  NoteMembership(e, world);
   if (!world.cluster_error.empty()) {
     if (++e.r().attempts < kMaxAttempts) {
       e.WaitFor(kOwnSlot, "the cluster: " + world.cluster_error, std::nullopt,

@@ -5,6 +5,7 @@
 
 #include "controller/rollout/checks/removed_settings.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/majors.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/version.h"
 

@@ -3,34 +3,58 @@
 #include <algorithm>
 
 #include "controller/rollout/control.h"
+#include "controller/rollout/evidence.h"
+#include "controller/rollout/membership.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/recheck.h"
 #include "controller/rollout/snapshotting.h"
 
 namespace drover::rollout {
 
+namespace {
+
+void RefuseBeforeFirstStop(Engine& e, const CheckResult& check, const std::string& what) {
+  Replace(check, &e.r().checks);
+  e.r().refused = Refused::kCheck;
+  BeginRestore(e, Phase::kFailed,
+               check.id + " " + check.title + ": " + what + " before the first node was stopped; " +
+                   check.evidence);
+}
+
+}  // namespace
+
 bool HasStopped(const Rollout& rollout) {
-  return std::any_of(rollout.members.begin(), rollout.members.end(), [](const MemberState& m) {
-    return m.stopped || m.cells[static_cast<size_t>(Cell::kStop)].started_at.has_value();
-  });
+  return std::ranges::any_of(rollout.members,
+                             [](const MemberState& m) { return m.stopped || WasStoppedOnce(m); });
+}
+
+ClusterSpec WithCurrentSchedule(const Plan& plan, const World& world) {
+  ClusterSpec spec = plan.spec;
+  spec.stay = CurrentFile(plan, world).stay;
+  spec.windows = CurrentFile(plan, world).windows;
+  return spec;
 }
 
 bool WindowIsOpen(const StopGate& gate) {
   Engine& e = gate.e;
   if (HasStopped(e.r())) return true;
+  const ClusterSpec spec = WithCurrentSchedule(e.plan(), gate.world);
+  if (e.plan().request.kind == Kind::kUpgrade) {
+    const CheckResult pin = CheckPin(e.plan().request, spec, gate.world);
+    if (pin.verdict == Verdict::kBlock) {
+      RefuseBeforeFirstStop(e, pin, "the version was pinned");
+      return false;
+    }
+  }
   const CheckResult* const before = FindCheck(e.r().checks, kWindowCheck);
   if (before != nullptr && before->verdict == Verdict::kWaived) return true;
   // It began in time: from here on it may take longer than the window is open.
   const bool began = !e.plan().request.wait_for_window || !gate.IsFirstPass() ||
                      (!e.r().snapshot.name.empty() && !IsSnapshotOld(e));
   const Millis takes = began ? Millis(0) : e.plan().ExpectedInWindow();
-  const CheckResult now = CheckWindows(e.plan().request, e.plan().spec, gate.world, takes);
+  const CheckResult now = CheckWindows(e.plan().request, spec, gate.world, takes);
   if (now.verdict == Verdict::kBlock) {
-    Replace(now, &e.r().checks);
-    e.r().refused = Refused::kCheck;
-    BeginRestore(e, Phase::kFailed,
-                 now.id + " " + now.title + ": it closed before the first node was stopped; " +
-                     now.evidence);
+    RefuseBeforeFirstStop(e, now, "it closed");
     return false;
   }
   const OpenTime* const next = NextOpening(gate.world.open, gate.world.at, takes);
@@ -44,8 +68,6 @@ bool WindowIsOpen(const StopGate& gate) {
 }
 
 bool AwaitsWindow(Engine& e) {
-  // Timers follow the monotonic clock, and windows the wall clock.
-  constexpr Millis kLongestTimer{60'000};
   const std::optional<Time> opens = e.r().rolling.window_opens;
   if (!opens) return false;
   if (e.now() >= *opens) {
@@ -57,8 +79,20 @@ bool AwaitsWindow(Engine& e) {
   if ((e.r().cleanup.policies_stopped() && AwaitsLostAnswer(e)) || RequestCleanup(e)) return true;
   e.WaitFor(kOwnSlot, "the maintenance window at " + FormatTime(*opens), std::nullopt,
             {WaitKind::kWindow});
-  e.Do(kOwnSlot, "window", SetTimer{std::min(*opens, e.now() + kLongestTimer)});
+  e.Do(kOwnSlot, "schedule", ObserveWorld{false, false});
   return true;
+}
+
+void OnWindowObserved(Engine& e, const World& world) {
+  // Timers follow the monotonic clock, and windows the wall clock.
+  constexpr Millis kLongestTimer{60'000};
+  std::optional<Time>& opens = e.r().rolling.window_opens;
+  opens.reset();
+  if (WindowIsOpen({e, e.Batch(), world, MemberStep::kFreeze})) opens = e.now();
+  if (!opens || *opens <= e.now() || !e.r().holds.empty()) return;
+  e.WaitFor(kOwnSlot, "the maintenance window at " + FormatTime(*opens), std::nullopt,
+            {WaitKind::kWindow});
+  e.Do(kOwnSlot, "window", SetTimer{std::min(*opens, e.now() + kLongestTimer)});
 }
 
 void PassWindows(Engine& e, const Asked& asked) {

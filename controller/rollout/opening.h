@@ -8,12 +8,17 @@
 
 namespace drover::rollout {
 
+// The plan's cluster file, with the version pin and the windows of the one that is applied now.
+ClusterSpec WithCurrentSchedule(const Plan& plan, const World& world);
+
 // The gate's rule until the first stop. Outside a window the rollout ends, or with
-// `wait_for_window` begins to wait for the next one.
+// `wait_for_window` begins to wait for the next one. It also ends if the version has been pinned.
 bool WindowIsOpen(const StopGate& gate);
 
 // True while it waits. That can take days, so settings and snapshot policies are restored first.
 bool AwaitsWindow(Engine& e);
+// Meanwhile it reads the cluster file again every minute.
+void OnWindowObserved(Engine& e, const World& world);
 
 // An operator goes on with such a rollout all the same.
 void PassWindows(Engine& e, const Asked& asked);

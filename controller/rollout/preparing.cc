@@ -4,6 +4,7 @@
 
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/opening.h"
 #include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/recheck.h"
@@ -203,7 +204,9 @@ void OnCheckingObserved(Engine& e, const World& world) {
   const Plan& plan = e.plan();
   std::vector<CheckResult> checks =
       plan.undo ? RunUndoChecks(plan, world) : RunChecks(plan.request, plan.spec, world);
-  Replace(CheckWindows(plan.request, plan.spec, world, plan.ExpectedInWindow()), &checks);
+  const ClusterSpec schedule = WithCurrentSchedule(plan, world);
+  Replace(CheckWindows(plan.request, schedule, world, plan.ExpectedInWindow()), &checks);
+  Replace(CheckPin(plan.request, schedule, world), &checks);
   e.r().checks = checks;
   if (const auto lost = LostHosts(e, world); !lost.empty()) {
     e.r().changes = lost;

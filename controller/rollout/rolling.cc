@@ -4,6 +4,7 @@
 
 #include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/evidence.h"
 #include "controller/rollout/hooks.h"
 #include "controller/rollout/opening.h"
 #include "controller/rollout/recheck.h"
@@ -140,6 +141,20 @@ void AwaitGate(Engine& e, const std::string& what) {
   e.WaitFor(kOwnSlot, "the gate: " + what, since + e.rules().recover_stall, {WaitKind::kGate});
 }
 
+// For what a rollback from offline backups loses.
+bool CountsOperations(const Plan& plan) {
+  return plan.StopsAll() && plan.ChangesVersion() && (!plan.undo || plan.undo->operations);
+}
+
+bool GateNeedsHosts(const Engine& e, const std::vector<int>& batch) {
+  // They know more than a cluster that is not ready, silent, or about to be replaced.
+  if (e.plan().StopsAll() && (e.r().progress_at || e.plan().undo)) return true;
+  // The batch was interrupted, and anybody may have started its nodes since.
+  const auto was_stopped = [&e](int i) { return WasStoppedOnce(e.member(i)); };
+  const bool is_retried = !e.r().progress_at && std::ranges::any_of(batch, was_stopped);
+  return is_retried || e.plan().request.from_files;
+}
+
 void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
   if (e.Busy(kOwnSlot)) return;
   const RecordedSetting* allocation = e.r().cleanup.Find(kAllocation);
@@ -163,9 +178,8 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     if (OweExclusionsOfOthers(e, batch)) return ClearExclusions(e);
     AwaitGate(e, "whether " + NamesOf(e, batch) + " may stop now");
     ObserveWorld look{false, false};
-    look.with_operations = PromisesNoLoss(e.plan());
-    // Of a full stop the hosts know more than a cluster that was not ready, or silent, just now.
-    look.with_hosts = (e.plan().StopsAll() && e.r().progress_at) || e.plan().request.from_files;
+    look.with_operations = CountsOperations(e.plan());
+    look.with_hosts = GateNeedsHosts(e, batch);
     AskForRecheck(e, &look);
     e.Do(kOwnSlot, "gate", look);
   } else if (AllAt(e, batch, MemberStep::kFreeze)) {
@@ -176,7 +190,9 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
     if (e.r().rolling.flushed) {
       AwaitGate(e, "whether " + NamesOf(e, batch) + " may still stop");
-      e.Do(kOwnSlot, "gate", ObserveWorld{false, false});
+      ObserveWorld look{false, false};
+      look.with_operations = CountsOperations(e.plan());
+      e.Do(kOwnSlot, "gate", look);
     } else {
       e.WaitFor(kOwnSlot, "the flush", std::nullopt, {WaitKind::kFlush});
       // A second one commits what was written during the first (M3 step 3).
@@ -222,6 +238,7 @@ void AdvanceRolling(Engine& e) {
 void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& seen) {
   const std::vector<int> batch = e.Batch();
   NoteWayBack(e, seen.world);
+  if (e.r().rolling.window_opens) return OnWindowObserved(e, seen.world);
   if (AllAt(e, batch, MemberStep::kPending)) {
     if (asked.with_images && RecheckHolds(e, seen.world)) return;
     OnGate({e, batch, seen.world, MemberStep::kFreeze});

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_ROLLOUT_H_
 #define DROVER_CONTROLLER_ROLLOUT_ROLLOUT_H_
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <memory>
@@ -128,6 +129,9 @@ struct MemberState {
   int attempts = 0;                // of the present step
   int late_stops = 0;              // how often a stop that did not happen sent it back to its gate
   std::optional<Time> step_since;  // when the present step began
+  // When the rollout last stopped or started its container. A later start was somebody else's.
+  std::optional<Time> operated_at;
+  std::string join_error;  // why the cluster cannot be asked whether the node has joined
   bool operator==(const MemberState&) const = default;
 
   bool NewImageRan() const { return new_image != NewImage::kNever; }
@@ -144,6 +148,7 @@ struct SnapshotProgress {
   Time progress_at{};  // last time a number moved
   // Set for a snapshot that replaces the planned one, which was too old by the first stop.
   std::string name = {};
+  bool outdated = false;  // the old version serves again after a failure, so another one is due
   bool operator==(const SnapshotProgress&) const = default;
 };
 
@@ -181,6 +186,24 @@ struct FinishingState {
 struct RestoringState {
   bool looked = false;  // the final observation is done
   std::optional<Time> restore_since;
+  // An operator's pause does not wait for the cluster beyond this time.
+  std::optional<Time> pause_by = std::nullopt;
+};
+
+// What is known about the offline backups that `Rollout::copies` names.
+struct OfflineBackupState {
+  std::optional<Time> copies_taken_at;
+  bool copies_outdated = false;  // a node may have served without the rollout having started it
+  // `Rollout::operations` is from shortly before the stop, and may be replaced by the exact count.
+  bool operations_provisional = false;
+  // In a rollback: the operations that the backups lack, counted right before the nodes stopped.
+  std::optional<uint64_t> operations_lost;
+};
+
+// How the cluster's nodes differed from the plan's when they were last compared.
+struct MembershipChanges {
+  std::vector<std::string> added_nodes;
+  std::vector<std::string> removed_nodes;  // gone from the cluster and from its file
 };
 
 struct Rollout {
@@ -225,12 +248,14 @@ struct Rollout {
   std::vector<std::string> lost_hosts;
   // Which way back there is, as of the last look at the cluster (opensearch.md M4); empty before.
   std::string rollback;
-  // Of a full stop that is done: index → operations that its primaries had at the stop. What they
-  // have more was written by clients since.
+  // Of a full-cluster restart: index → operations that the backups of its primaries have at least.
+  // Any more were made by clients since.
   std::optional<std::map<std::string, uint64_t>> operations;
   // The name of the cold copies that the members' volumes get now; empty where none was begun since
   // a member served last.
   std::string copies;
+  OfflineBackupState offline_backups;
+  MembershipChanges membership;
   // Of the cluster that a tier 3 rollback has created; empty until it has formed.
   std::string new_uuid;
   // Tasks that were running when a node stopped: ID → description.
@@ -247,6 +272,9 @@ struct Rollout {
   // rollout.
   std::shared_ptr<const Inventory> inventory;
 
+  bool WasRemoved(const PlannedMember& node) const {
+    return std::ranges::count(membership.removed_nodes, node.name) > 0;
+  }
   // The snapshot that a rollback restores; empty if there is none.
   const std::string& SnapshotName() const {
     return snapshot.name.empty() ? plan->snapshot : snapshot.name;

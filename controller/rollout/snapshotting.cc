@@ -115,7 +115,10 @@ DeleteSnapshot SnapshotRemoval(const Rollout& rollout) {
 }
 
 bool RefreshesSnapshot(Engine& e, const ClusterObservation& cluster) {
-  if (e.plan().undo || e.plan().adopted || HasStopped(e.r()) || !IsSnapshotOld(e)) return false;
+  const bool is_due = HasStopped(e.r())
+                          ? e.r().snapshot.outdated && e.r().snapshot_done && !NewImageRan(e.r())
+                          : IsSnapshotOld(e);
+  if (e.plan().undo || e.plan().adopted || !is_due) return false;
   // It changes no version, and the nodes of other clusters on its host may be stopping already.
   if (e.plan().request.drain) return false;
   // The old version could not restore what an upgraded node writes.

@@ -5,8 +5,10 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/evidence.h"
 #include "controller/rollout/hooks.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/majors.h"
 
 namespace drover::rollout {
 namespace {
@@ -128,6 +130,11 @@ struct Dispatch {
     if (start == nullptr) return;
     Heard(start->order.host);
     SayEnd(*o, VerbName(start->order.verb), event.end);
+    const bool operates = std::holds_alternative<StopService>(start->order.verb) ||
+                          std::holds_alternative<UpService>(start->order.verb);
+    if (operates && event.end.state == OperationState::kSucceeded) {
+      e.member(o->member).operated_at = event.end.ended_at;
+    }
     if (e.r().phase == Phase::kRestoring) {
       OnRestoringOperationEnded(e, o->member, *o, event.end);
     } else if (std::holds_alternative<PullImage>(start->order.verb)) {
@@ -171,6 +178,9 @@ struct Dispatch {
   }
 
   void operator()(const Observed& event) {
+    if (event.id.empty() && e.r().phase == Phase::kPaused && ApplyEvidence(e, event.world)) {
+      e.r().outcome = WhoRunsWhat(e, event.world);
+    }
     const std::optional<Outstanding> o = e.Take(event.id);
     if (!o) return;
     LearnNewUuid(event.world.cluster.endpoints, &e.r());

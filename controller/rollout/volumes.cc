@@ -30,7 +30,10 @@ void OrderVolume(Engine& e, int i) {
   MemberState& m = e.member(i);
   const std::string aside = RetainedName(e.r().id);
   if (planned.volume == VolumeChange::kNone) {
-    if (e.r().copies.empty()) e.r().copies = CopiesName(e.r().id, e.now());
+    if (e.r().copies.empty()) {
+      e.r().copies = CopiesName(e.r().id, e.now());
+      e.r().offline_backups.copies_taken_at = e.now();
+    }
     e.Order(i, "copy", CopyVolume{planned.service, planned.cold_copy, e.r().copies}, kCopyLimit);
     return;
   }
@@ -91,7 +94,7 @@ void GiveUpCopies(Engine& e, int i) {
     if (!all && k != i) continue;
     if (!e.member(k).cold_copy.empty()) {
       e.Say("member.copy_given_up",
-            e.planned(i).name + " is running again: the offline backup " + e.member(k).cold_copy +
+            e.planned(i).name + " has run again: the offline backup " + e.member(k).cold_copy +
                 " of " + e.planned(k).name + " is outdated and is not used",
             k);
     }
@@ -99,6 +102,7 @@ void GiveUpCopies(Engine& e, int i) {
     e.member(k).copied_at.reset();
   }
   e.r().copies.clear();
+  e.r().offline_backups.copies_outdated = false;
 }
 
 void OnVolumeChanged(Engine& e, int i, const OperationEnd& end) {

@@ -74,7 +74,7 @@ DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_v
 DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, roles, from_image,
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
-              restores_image)
+              restores_image, added)
 DROVER_STORED(rollout::KeptOut, rule, other, reason)
 DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
               verify_error)
@@ -95,11 +95,12 @@ DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
               file_uncertain, stopped, new_image, renewed, unclean_stop, crashed, cold_copy,
               copied_at, volume_changed, aside, container, former, skipped, held, restoring,
-              progress_mark, progress_at, wait, failure, attempts, late_stops, step_since)
+              progress_mark, progress_at, wait, failure, attempts, late_stops, step_since,
+              operated_at, join_error)
 DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
 DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,
-              bytes_done, bytes_total, started_at, ended_at, progress_at, name)
+              bytes_done, bytes_total, started_at, ended_at, progress_at, name, outdated)
 DROVER_STORED(rollout::PullImage, service, image, local, retain_as, restore)
 DROVER_STORED(rollout::SetImage, service, image, expect, along, or_leave)
 DROVER_STORED(rollout::RestoreFile, operation_id)
@@ -135,7 +136,10 @@ DROVER_STORED(rollout::Outstanding, id, action, member)
 DROVER_STORED(rollout::Record, kind, member, host, text, fields)
 DROVER_STORED(rollout::RollingState, flushed, rerouted, observed_at, window_opens)
 DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
-DROVER_STORED(rollout::RestoringState, looked, restore_since)
+DROVER_STORED(rollout::RestoringState, looked, restore_since, pause_by)
+DROVER_STORED(rollout::OfflineBackupState, copies_taken_at, copies_outdated, operations_provisional,
+              operations_lost)
+DROVER_STORED(rollout::MembershipChanges, added_nodes, removed_nodes)
 DROVER_STORED(rollout::DrainState, stage, gate_passed_at, confirmed_at, drained_at, until,
               had_map_count, host_problem, action, action_result, boot_id)
 DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
@@ -151,7 +155,7 @@ DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, re
               drain, attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
               lost_hosts, rollback, operations, finishing, refill, copies, new_uuid,
               interrupted_tasks, next_action, sequence, created_at, started_at, ended_at,
-              started_by, outcome, checks, inventory)
+              started_by, outcome, checks, inventory, offline_backups, membership)
 
 DROVER_STORED(campaign::Amount, number, percent)
 DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)

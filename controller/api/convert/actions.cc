@@ -215,6 +215,19 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   if (failed.empty()) offer->Show();
 }
 
+// An upgrade has ended with some nodes on the new version and others not.
+bool LeftOldNodes(const Rollout& rollout) {
+  const rollout::Plan& plan = *rollout.plan;
+  if (plan.request.kind != Kind::kUpgrade || plan.OfService() || !NewImageRan(rollout))
+    return false;
+  for (size_t i = 0; i < rollout.members.size(); ++i) {
+    if (rollout.members[i].version != plan.Target() && !rollout.WasRemoved(plan.members[i])) {
+      return !plan.StopsAll();
+    }
+  }
+  return !rollout.membership.added_nodes.empty();
+}
+
 void AddFailed(const Rollout& rollout, Offer* offer) {
   const rollout::Plan& plan = *rollout.plan;
   const std::string& cluster = plan.spec.name;
@@ -240,6 +253,11 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   offer->Show();
   offer->Events();
   offer->Revert();
+  if (LeftOldNodes(rollout)) {
+    const bool adopts = !plan.snapshot.empty() && !plan.mixed_versions;
+    offer->Add("Upgrades the remaining nodes.",
+               adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target);
+  }
   if (plan.undo && !plan.undo->rollout.empty()) {
     offer->Add("Creates a new rollback plan.", "drover rollout rollback " + plan.undo->rollout);
   } else if (CanRollBack(rollout)) {
@@ -264,7 +282,8 @@ void AddRunning(const Rollout& rollout, Offer* offer) {
     offer->Ask({Request::kPause, "", ""},
                rollout.plan->StopsAll()
                    ? "Pauses at the next safe step."
-                   : "Pauses before the next node; the current one is finished first.");
+                   : "Pauses before the next node; the current one is finished first, unless it "
+                     "is stuck.");
   }
   offer->Ask({Request::kAbort, "", ""}, "Starts stopped nodes, then aborts." + WhoStays(rollout));
   if (rollout.phase == Phase::kRestoring && !IsPausing(rollout)) offer->Close();

@@ -166,6 +166,7 @@ int NextBatch(const Rollout& rollout) {
 
 std::string MemberNote(const Rollout& rollout, size_t member) {
   const PlannedMember& planned = rollout.plan->members[member];
+  if (rollout.WasRemoved(planned)) return "removed from the cluster";
   if (member < rollout.members.size() && rollout.members[member].skipped) {
     return "skipped by an operator, left as it is";
   }

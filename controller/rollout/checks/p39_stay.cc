@@ -2,6 +2,7 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/stay.h"
+#include "controller/rollout/planning/windows.h"
 
 namespace drover::rollout {
 namespace {
@@ -28,6 +29,11 @@ Check P39() {
           .needs_target = true,
           .of_services = true,
           .run = &RunP39};
+}
+
+CheckResult CheckPin(const PlanRequest& request, const ClusterSpec& spec, const World& world) {
+  const std::vector<Match> none;
+  return Judge(P39(), RunP39({request, spec, world, none}), request);
 }
 
 }  // namespace drover::rollout

@@ -34,7 +34,9 @@ bool MayStart(const Engine& e, int i) {
     if (e.member(other).copied_at) return false;
   }
   if (MayBeManager(e.planned(i))) return true;
-  const MemberStep enough = e.plan().managers_answer ? MemberStep::kJoined : MemberStep::kUp;
+  // A pause may interrupt the wait for the cluster managers, and must not leave the others down.
+  const bool waits = e.plan().managers_answer && !HasHold(e.r(), PauseCause::kOperator);
+  const MemberStep enough = waits ? MemberStep::kJoined : MemberStep::kUp;
   return AllPast(e, Managers(e, true), enough);
 }
 
@@ -49,20 +51,19 @@ bool GoesOnRegardless(const Engine& e) {
 
 // Clients may have written while the rollback waited: then the plan's promise does not hold. Once a
 // volume was changed there is nothing left to compare.
-bool BreaksItsPromise(Engine& e, const ClusterObservation& cluster) {
-  if (!PromisesNoLoss(e.plan()) || !e.plan().undo->operations) return false;
-  const bool begun =
-      std::any_of(e.r().members.begin(), e.r().members.end(),
-                  [](const MemberState& m) { return m.volume_changed || m.NewImageRan(); });
-  if (begun) return false;
-  const auto written = WrittenSince(*e.plan().undo->operations, cluster);
-  if (!written || *written == 0) return false;
+bool LosesNoMoreThanPlanned(StopGate& gate) {
+  Engine& e = gate.e;
+  if (!e.plan().undo || NewImageRan(e.r())) return true;
+  const auto& operations = e.plan().undo->operations;
+  if (operations && gate.world.cluster_error.empty()) {
+    e.r().offline_backups.operations_lost = WrittenSince(*operations, gate.world.cluster);
+  }
+  const std::string why = WhyNotLossless(e.plan(), e.r().members, gate.world);
+  if (why.empty()) return true;
   e.r().resume_phase = Phase::kRolling;
-  Pause(e, "clients have written since the plan was made: " + std::to_string(*written) +
-               " operations would be lost. Create a new plan, which shows the loss: drover rollout "
-               "rollback " +
+  Pause(e, why + ". Create a new plan, which shows the loss: drover rollout rollback " +
                e.plan().undo->rollout);
-  return true;
+  return false;
 }
 
 // Another controller may have gone further than this one knows. Where it has stopped every member
@@ -95,6 +96,7 @@ void GoOn(Engine& e, const std::vector<int>& batch, const World& world) {
       e.EnterStep(i, MemberStep::kStop);
     }
   }
+  NoteOperationsBeforeStop(e, world);
 }
 
 bool MayBegin(const Engine& e, int i) {
@@ -151,10 +153,35 @@ void AskWhetherStopped(Engine& e, int i) {
   e.Do(i, "stopped", ReadContainer{planned.host, planned.project, planned.service});
 }
 
+// By the last report of its host.
+bool IsStillTheRunThatWasOrdered(const Engine& e, int i, const World& world) {
+  constexpr Millis kClockTolerance{1'000};
+  const PlannedMember& planned = e.planned(i);
+  const HostView* host = world.Host(planned.host);
+  const ProjectView* project =
+      host != nullptr && host->connected ? host->Project(planned.project) : nullptr;
+  const ServiceView* service = project == nullptr ? nullptr : project->Service(planned.service);
+  const std::optional<Time>& ordered = e.member(i).operated_at;
+  return service != nullptr && service->container && ordered &&
+         service->container->started_at <= *ordered + kClockTolerance;
+}
+
 bool HasNotBegun(StopGate& gate) {
+  if (gate.e.r().offline_backups.copies_outdated && !MixesVersions(gate.e)) {
+    GiveUpCopies(gate.e, gate.batch.front());
+  }
   if (!GoesOnRegardless(gate.e)) SeeHowFar(gate.e, gate.batch, gate.world);
   if (!GoesOnRegardless(gate.e)) return true;
   GoOn(gate.e, gate.batch, gate.world);
+  return false;
+}
+
+// Nodes that were started by hand have the settings from the stop, so their replicas are
+// unassigned.
+bool AllocationIsRestored(StopGate& gate) {
+  const Settings settings = gate.e.r().cleanup.SettingsToRestore();
+  if (!gate.IsFirstPass() || !settings.contains(kAllocation)) return true;
+  PutRecorded(gate.e, "restore", settings);
   return false;
 }
 
@@ -172,12 +199,10 @@ bool AllNodesAreRecovered(StopGate& gate) {
 
 constexpr GateRule kFullRestartGate[] = {
     {"agents", [](StopGate& g) { return g.Require(AgentsAreThere(g.e, g.batch)); }},
-    {"writes since the plan",
-     [](StopGate& g) {
-       return !g.world.cluster_error.empty() || !BreaksItsPromise(g.e, g.world.cluster);
-     }},
+    {"writes since the plan", LosesNoMoreThanPlanned},
     {"node state", HasNotBegun},
     {"cluster", ClusterAnswers},
+    {"allocation", AllocationIsRestored},
     {"shard recovery", AllNodesAreRecovered},
     {"running tasks", NoTaskIsInterrupted}};
 
@@ -207,9 +232,11 @@ std::string StandsBetween(const Rollout& rollout) {
   if (!down || (!changed && !rollout.plan->undo)) return "";
   const std::string id = rollout.id.str();
   std::string text =
-      "the cluster is down between two versions, whose nodes would not form one cluster. To "
-      "continue: drover rollout resume " +
-      id;
+      "the cluster is down between two versions, whose nodes would not form one cluster. ";
+  if (rollout.phase != Phase::kPaused && rollout.phase != Phase::kRestoring) {
+    return text + "To stop the rollout and choose how to go on: drover rollout pause " + id;
+  }
+  text += "To continue: drover rollout resume " + id;
   if (rollout.plan->undo) {
     if (IsRevertible(rollout))
       text += "; or return to the state before: drover rollout revert " + id;
@@ -217,15 +244,32 @@ std::string StandsBetween(const Rollout& rollout) {
     return text + "; or roll back to the snapshot: drover rollout rollback " +
            rollout.plan->undo->rollout + " --tier 3";
   }
-  return text + "; or roll back: drover rollout rollback " + id;
+  return text + "; or roll back: drover rollout rollback " + id +
+         ". If you have started the nodes yourself, abort once they are all in the cluster";
+}
+
+void NoteOperationsBeforeStop(Engine& e, const World& world) {
+  if (!e.plan().StopsAll() || e.plan().undo || !e.r().copies.empty() || MixesVersions(e)) return;
+  e.r().offline_backups.operations_provisional = true;
+  // An earlier count stays a lower bound.
+  if (!world.cluster_error.empty() || !WrittenSince({}, world.cluster)) return;
+  std::map<std::string, uint64_t>& operations = e.r().operations.emplace();
+  for (const IndexView& index : world.cluster.indices) {
+    if (CountsAsWritten(index)) operations[index.name] = *index.operations;
+  }
 }
 
 // What the primaries had at the stop: what they have now, without what clients wrote since they
-// came up again. The counters of a node begin anew with it, the numbers of operations do not.
-void NoteOperations(Engine& e, const ClusterObservation& cluster) {
-  if (!e.plan().StopsAll() || e.plan().undo || e.r().operations) return;
+// came up again. The counters of a node begin anew with it, the numbers of operations do not. So
+// this holds only for the first run after the backups.
+void NoteOperations(Engine& e, const World& world) {
+  if (!std::exchange(e.r().offline_backups.operations_provisional, false)) return;
+  for (int i = 0; i < e.members(); ++i) {
+    if (!IsStillTheRunThatWasOrdered(e, i, world)) return;
+  }
+  if (e.r().offline_backups.copies_outdated || !WrittenSince({}, world.cluster)) return;
   std::map<std::string, uint64_t> at_stop;
-  for (const IndexView& index : cluster.indices) {
+  for (const IndexView& index : world.cluster.indices) {
     if (!CountsAsWritten(index)) continue;
     at_stop[index.name] = *index.operations - std::min(*index.operations, index.new_operations);
   }

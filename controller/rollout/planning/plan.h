@@ -85,6 +85,7 @@ struct PlannedMember {
   // The tag of the running image has moved or will move, so that image gets another one first.
   bool retains_image = false;
   std::string restores_image = {};  // the retained image that `to_image` is moved back to
+  bool added = false;               // in a rollback: the upgrade did not know this node
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -235,6 +236,8 @@ struct World {
   ClusterContents contents = {};                 // if an inventory is to be taken
   std::vector<PermissionView> permissions = {};  // of Drover's user, if the look is for checks
   std::optional<SnapshotBase> snapshot_base = std::nullopt;  // if the observation is for a plan
+  // The cluster file as it is applied now, which may differ from a plan's. `open` follows it.
+  std::optional<ClusterSpec> applied_file = std::nullopt;
 
   const HostView* Host(const std::string& name) const;
   const ProjectView* Project(const std::string& host, const std::string& project) const;

@@ -29,6 +29,8 @@ std::string Describe(const Window& window);
 CheckResult CheckWindows(const PlanRequest& request, const ClusterSpec& spec, const World& world,
                          Millis takes);
 CheckResult AsPlanned(CheckResult result);
+// P39, which also applies until the first stop.
+CheckResult CheckPin(const PlanRequest& request, const ClusterSpec& spec, const World& world);
 
 // Puts a result in the place of the same check's.
 void Replace(const CheckResult& now, std::vector<CheckResult>* checks);

@@ -22,6 +22,9 @@ std::set<std::string> NodesWithReplacedData(const Rollout& rollback) {
 // The member of a rollback, on its way to the image and the data that it had before.
 PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& upgrade) {
   std::swap(member.from_image, member.to_image);
+  if (member.added && member.from_image == member.to_image) {
+    member.to_version = upgrade.plan->from_version;
+  }
   for (size_t i = 0; i < upgrade.members.size(); ++i) {
     const PlannedMember& was = upgrade.plan->members[i];
     if (was.name != member.name) continue;

@@ -50,6 +50,10 @@ std::string Names(const Plan& plan, const std::vector<size_t>& members) {
 }
 
 std::string Stopped(const Rollout& rollout) {
+  // The nodes may have been stopped again since, without another backup.
+  if (const auto& at = rollout.offline_backups.copies_taken_at) {
+    return "the stop at " + FormatTime(*at);
+  }
   std::optional<Time> last;
   for (const MemberState& m : rollout.members) {
     const auto& at = m.cells[static_cast<size_t>(Cell::kStop)].ended_at;
@@ -83,7 +87,7 @@ WayBack Rebuild(const Rollout& rollout, const ClusterObservation* cluster) {
 // No node of the new version was seen in the cluster, and too few of its cluster managers can run
 // to elect one without being seen.
 bool NeverServed(const Rollout& rollout, const ClusterObservation* cluster) {
-  if (cluster != nullptr) return false;
+  if (cluster != nullptr || rollout.offline_backups.copies_outdated) return false;
   size_t managers = 0, may_run = 0;
   for (size_t i = 0; i < rollout.members.size(); ++i) {
     const MemberState& m = rollout.members[i];
@@ -105,7 +109,9 @@ void CountLoss(const Rollout& rollout, const ClusterObservation* cluster, WayBac
   }
   way->lossy = written != uint64_t{0};
   if (!written) {
-    way->loss = "loses every write since " + Stopped(rollout) + "; Drover could not count them";
+    way->loss = "loses every write since " + Stopped(rollout) + "; " +
+                (rollout.offline_backups.copies_outdated ? "a node may have run since, and " : "") +
+                "Drover could not count them";
   } else if (*written == 0) {
     way->loss = "no loss of documents in open indexes: no client has written since " +
                 Stopped(rollout) +
@@ -123,8 +129,13 @@ WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
     way.because = "only a full-cluster restart makes offline backups of every node";
     return way;
   }
+  if (const auto& removed = rollout.membership.removed_nodes; !removed.empty()) {
+    way.because = "the offline backups need every node, and the cluster file no longer lists " +
+                  Join(removed);
+    return way;
+  }
   for (size_t i = 0; i < rollout.members.size(); ++i) {
-    if (!rollout.members[i].cold_copy.empty()) continue;
+    if (!rollout.members[i].cold_copy.empty() || rollout.plan->members[i].added) continue;
     way.because = "there is no offline backup of " + rollout.plan->members[i].name;
     return way;
   }
@@ -263,6 +274,32 @@ std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_s
 
 bool PromisesNoLoss(const Plan& plan) {
   return plan.undo && plan.undo->tier == 2 && !plan.undo->lossy;
+}
+
+std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& states,
+                           const World& world) {
+  if (!PromisesNoLoss(plan)) return "";
+  if (world.cluster_error.empty()) {
+    const auto& operations = plan.undo->operations;
+    const auto written = operations ? WrittenSince(*operations, world.cluster) : std::nullopt;
+    if (!written) return "the cluster serves, and its writes since the backup cannot be counted";
+    if (*written == 0) return "";
+    return "clients have written since the plan was made: " + std::to_string(*written) +
+           " operations would be lost";
+  }
+  for (size_t i = 0; i < plan.members.size(); ++i) {
+    const PlannedMember& member = plan.members[i];
+    const ServiceView* service = world.Service(member.host, member.project, member.service);
+    if (service == nullptr || !service->container) continue;
+    const std::optional<Time> stopped = i < states.size() ? states[i].operated_at : std::nullopt;
+    const ContainerView& container = *service->container;
+    const Time ran_at =
+        stopped ? container.started_at : std::max(container.started_at, container.finished_at);
+    // One that keeps exiting takes no writes.
+    if (ran_at <= stopped.value_or(plan.created_at) || container.restart_count > 0) continue;
+    return member.name + " has run since the plan was made, and its writes cannot be counted";
+  }
+  return "";
 }
 
 std::string ShardWithoutCopy(const ClusterObservation& cluster) {

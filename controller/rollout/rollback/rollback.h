@@ -48,6 +48,10 @@ std::string ShardWithoutCopy(const ClusterObservation& cluster);
 
 // Whether the plan is a rollback by cold copies of which it says that nothing is lost.
 bool PromisesNoLoss(const Plan& plan);
+// Why that no longer holds; empty if it does, or if the plan does not say so. `states` is empty
+// before the rollback starts.
+std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& states,
+                           const World& world);
 
 // Whether the new image of the rollout has run on any member.
 bool NewImageRan(const Rollout& rollout);

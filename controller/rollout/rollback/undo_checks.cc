@@ -8,6 +8,7 @@
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/recreate.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/membership.h"
 #include "controller/rollout/planning/restore.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -170,13 +171,9 @@ Finding WayHolds(const Plan& plan, const World& world) {
                  "see the other rollback options and what they lose: drover rollout rollback " +
                      undo.rollout + " --plan");
   }
-  if (PromisesNoLoss(plan) && undo.operations && answers) {
-    const auto written = WrittenSince(*undo.operations, world.cluster);
-    if (written && *written > 0) {
-      return Block(
-          "clients have written since: " + std::to_string(*written) + " operations",
-          "create a new plan, which shows the loss: drover rollout rollback " + undo.rollout);
-    }
+  if (const std::string why = WhyNotLossless(plan, {}, world); !why.empty()) {
+    return Block(
+        why, "create a new plan, which shows the loss: drover rollout rollback " + undo.rollout);
   }
   if (undo.lossy) return Warn(undo.loss, "continue only if you accept this loss");
   return Pass(undo.loss);
@@ -227,6 +224,40 @@ std::string HowToAddAdminCertificate(const Plan& plan, const World& world) {
   return remedy;
 }
 
+// The list may be from before nodes were added or removed. One without a node's name has addresses.
+Problem BootstrapProblem(const Plan& plan, const World& world) {
+  for (const PlannedMember& member : plan.members) {
+    const std::string list = BootstrapOf(member, world);
+    std::string names = "," + list + ",";
+    std::erase(names, ' ');
+    const auto known = std::ranges::count_if(plan.members, [&names](const PlannedMember& one) {
+      return names.find("," + one.name + ",") != std::string::npos;
+    });
+    if (!IsManager(member) || known == 0 || 2 * known > std::ranges::count(list, ',') + 1) continue;
+    return {"a new cluster would not form: cluster.initial_cluster_manager_nodes of " +
+                member.name + " is " + list +
+                ", and half or more of these are not nodes of the cluster",
+            "set it to the names of the current cluster managers"};
+  }
+  return {};
+}
+
+Finding NodesMatchTheCluster(const Plan& plan, const World& world) {
+  if (const auto conflicts = MembershipConflicts(plan, {}, world); !conflicts.empty()) {
+    return BlockOf(conflicts);
+  }
+  Plan added = plan;
+  std::erase_if(added.members, [](const PlannedMember& member) { return !member.added; });
+  const bool joins_others = !plan.Reverts() && added.members.size() < plan.members.size();
+  if (Finding joins = JoinsTheOldCluster(added, world);
+      joins_others && joins.verdict == Verdict::kBlock) {
+    return joins;
+  }
+  return Pass(world.cluster_error.empty()
+                  ? "the plan has every node of the cluster"
+                  : "the plan has every node of the cluster file; the cluster does not answer");
+}
+
 Finding NewClusterForms(const Plan& plan, const World& world) {
   std::vector<std::string> untold;
   for (const PlannedMember& member : plan.members) {
@@ -234,7 +265,7 @@ Finding NewClusterForms(const Plan& plan, const World& world) {
       return Block("the Compose configuration of " + member.name + " could not be read",
                    "see drover host show " + member.host);
     }
-    if (IsManager(member) && BootstrapOf(member, world).empty()) {
+    if (IsManager(member) && !member.added && BootstrapOf(member, world).empty()) {
       untold.push_back(member.name);
     }
   }
@@ -243,6 +274,9 @@ Finding NewClusterForms(const Plan& plan, const World& world) {
                      " has no cluster.initial_cluster_manager_nodes in its environment",
                  "set it in the Compose files, with the names of all cluster managers, and take it "
                  "out again afterwards");
+  }
+  if (const Problem problem = BootstrapProblem(plan, world); !problem.empty()) {
+    return Block(problem.what, problem.remedy);
   }
   if (LacksAdminCertificate(plan.spec)) {
     return Block("restoring the security index needs an admin certificate",
@@ -272,6 +306,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   if (!plan.spec.hooks.empty()) results.push_back(CheckRollbackHooks(plan, world));
   if (plan.undo->tier == 3) results.push_back(CheckRestoreRequests(plan, world));
   if (plan.request.from_files) results.push_back(CheckRevertedFiles(plan, world));
+  results.push_back(Result("B9", "Node membership", NodesMatchTheCluster(plan, world)));
   return results;
 }
 

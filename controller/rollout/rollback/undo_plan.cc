@@ -7,6 +7,7 @@
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/membership.h"
 #include "controller/rollout/planning/ism_index.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/planned_members.h"
@@ -14,6 +15,7 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/rollback/current_nodes.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_validation.h"
@@ -95,9 +97,11 @@ std::vector<std::vector<std::string>> RestoreGroups(const Rollout& undone, const
   return groups;
 }
 
-VolumeChange ChangeOf(int tier, const MemberState& member) {
-  if (tier == 2) return member.NewImageRan() ? VolumeChange::kRestore : VolumeChange::kNone;
-  return VolumeChange::kSetAside;
+VolumeChange ChangeOf(int tier, const Rollout& undone, size_t i) {
+  if (tier != 2 || undone.plan->members[i].added) return VolumeChange::kSetAside;
+  const bool is_as_backed_up =
+      !undone.members[i].NewImageRan() && !undone.offline_backups.copies_outdated;
+  return is_as_backed_up ? VolumeChange::kNone : VolumeChange::kRestore;
 }
 
 std::string DataPathOf(const PlannedMember& member, const World& world) {
@@ -187,8 +191,7 @@ void AddMembers(const Rollout& undone, const World& world, Plan* plan, Status* s
       plan->others.push_back(was);
       continue;
     }
-    StatusOr<PlannedMember> member =
-        Returning(was, ChangeOf(tier, undone.members[i]), *undone.plan, world);
+    StatusOr<PlannedMember> member = Returning(was, ChangeOf(tier, undone, i), *undone.plan, world);
     if (!member.ok()) {
       *status = member.status();
       return;
@@ -342,7 +345,8 @@ std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
   return upgraded ? WithTag(member.from_image, plan.from_version) : member.from_image;
 }
 
-std::vector<PlannedMember> ReturningMembers(const Rollout& undone, const World& world) {
+std::vector<PlannedMember> ReturningMembers(const Rollout& upgrade, const World& world) {
+  const Rollout undone = WithCurrentNodes(upgrade, CurrentFile(*upgrade.plan, world), world);
   std::vector<PlannedMember> members = undone.plan->members;
   members.insert(members.end(), undone.plan->companions.begin(), undone.plan->companions.end());
   for (PlannedMember& member : members) {
@@ -360,8 +364,9 @@ std::string CopyName(const PlannedMember& member, const std::string& copy) {
   return member.host + "/" + member.project + "/" + member.service + " " + copy;
 }
 
-StatusOr<PlanRequest> UndoRequest(const Rollout& undone, int tier, const World& world) {
-  DROVER_RETURN_IF_ERROR(CheckUndoable(undone));
+StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World& world) {
+  DROVER_RETURN_IF_ERROR(CheckUndoable(upgrade));
+  const Rollout undone = WithCurrentNodes(upgrade, CurrentFile(*upgrade.plan, world), world);
   const std::string id = undone.id.str();
   if (tier < 0 || tier > 3) {
     return InvalidArgument("--tier " + std::to_string(tier) + ": expected 1, 2 or 3");
@@ -389,8 +394,9 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& undone, int tier, const World& 
   return request;
 }
 
-StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const Rollout& undone,
+StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const Rollout& upgrade,
                             const ClusterSpec& spec, const World& world, const History& history) {
+  const Rollout undone = WithCurrentNodes(upgrade, spec, world);
   const WayBack way = FindWayBack(undone, ClusterOf(world), request.tier);
   if (way.tier != request.tier) {
     return FailedPrecondition("tier " + std::to_string(request.tier) +

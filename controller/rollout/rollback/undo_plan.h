@@ -10,21 +10,21 @@
 
 namespace drover::rollout {
 
-// The request that undoes `undone`: its tier and strategy by what is seen of the cluster. `tier` is
-// the one that the operator asks for; 0: the best. FAILED_PRECONDITION where the rollout changed
+// The request that undoes `upgrade`: its tier and strategy by what is seen of the cluster. `tier`
+// is the one that the operator asks for; 0: the best. FAILED_PRECONDITION where the rollout changed
 // nothing, runs, or where that tier is not open; says what can be done.
-StatusOr<PlanRequest> UndoRequest(const Rollout& undone, int tier, const World& world);
+StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World& world);
 
 // `request` comes from UndoRequest and `world` was seen with it, hosts included.
 // FAILED_PRECONDITION where something of the undone rollout is not known that the way back needs.
-StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const Rollout& undone,
+StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const Rollout& upgrade,
                             const ClusterSpec& spec, const World& world, const History& history);
 
 // The image that a member ran before the upgrade, also if `plan` found it upgraded already.
 std::string OriginalImage(const PlannedMember& member, const Plan& plan);
 
-// The members of `undone`, each with the image that it would return to as its `to_image`.
-std::vector<PlannedMember> ReturningMembers(const Rollout& undone, const World& world);
+// The current nodes, each with the image that it would return to as its `to_image`.
+std::vector<PlannedMember> ReturningMembers(const Rollout& upgrade, const World& world);
 
 // The name of the cold copies that a rollback puts back.
 const std::string& CopiesOf(const Plan& plan);

@@ -343,11 +343,14 @@ TEST(FullStopTest, OfOneClusterManagerNeedsNoAcceptedDowntime) {
 // What the primaries had at the stop, whoever looks how late.
 TEST(FullStopTest, RemembersWhatTheCopiesHold) {
   Harness h = Full();
+  for (HostView& host : h.world.hosts) host.projects = {testing::Project(h.world, host.name)};
+  for (IndexView& index : h.world.cluster.indices) index.operations = 90;
+  h.Ask(Request::kStart);
+  h.Run([&h] { return HasStopped(h.rollout()); });
   for (IndexView& index : h.world.cluster.indices) {
     index.operations = 120;
     index.new_operations = 20;
   }
-  h.Ask(Request::kStart);
   h.Run();
   ASSERT_TRUE(h.rollout().operations);
   EXPECT_EQ(h.rollout().operations->at("logs"), 100U);

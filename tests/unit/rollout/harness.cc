@@ -143,6 +143,7 @@ World Harness::Now() const {
       if (member.container->id.starts_with("new-")) service.container->id = member.container->id;
       service.container->image = member.container->image;
       service.container->state = member.container->state;
+      service.container->started_at = member.container->started_at;
     }
   }
   now.cluster.persistent_settings = settings;

@@ -49,6 +49,41 @@ TEST(OpeningTest, AWindowThatClosesBeforeTheFirstStopEndsIt) {
   EXPECT_EQ(h.most_down, 0U);
 }
 
+// It waits for a window that opens in 100 hours.
+Harness Scheduled() {
+  Plan plan = HealthyPlan();
+  plan.spec.windows = {{{5}, 1320, 240, "UTC"}};
+  plan.request.wait_for_window = true;
+  Harness h(plan);
+  Close(h);
+  h.world.applied_file = plan.spec;
+  h.Ask(Request::kStart);
+  h.Run([&h] { return h.now() > kStart + kHour; });
+  EXPECT_TRUE(WaitsFor(h.rollout().wait, WaitKind::kWindow));
+  return h;
+}
+
+TEST(OpeningTest, APinEndsARolloutThatWaitsForItsWindow) {
+  Harness h = Scheduled();
+  h.world.applied_file->stay = "2.17";
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kFailed);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("the version was pinned before the first node"));
+  EXPECT_EQ(h.most_down, 0U);
+}
+
+TEST(OpeningTest, AWaitingRolloutFollowsTheWindowsOfTheCurrentFile) {
+  Harness h = Scheduled();
+  h.world.open.times = {{kStart + 150 * kHour, kStart + 156 * kHour, "Mon 22:00", "Tue 04:00"}};
+  h.Run([&h] { return h.now() > kStart + 2 * kHour; });
+  EXPECT_EQ(h.rollout().rolling.window_opens, kStart + 150 * kHour);
+
+  h.world.applied_file->windows.clear();
+  h.world.open.times.clear();
+  h.Run([&h] { return HasStopped(h.rollout()) || h.now() > kStart + 3 * kHour; });
+  EXPECT_TRUE(HasStopped(h.rollout())) << h.rollout().reason;
+}
+
 TEST(OpeningTest, WhatHasStoppedAMemberGoesToItsEnd) {
   Harness h = InWindow();
   h.Ask(Request::kStart);

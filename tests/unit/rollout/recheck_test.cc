@@ -1,6 +1,7 @@
 // Containers that are changed by hand after a rollout has started.
 #include <gmock/gmock.h>
 #include "controller/rollout/identity.h"
+#include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/undo_runs.h"
 
@@ -144,7 +145,8 @@ TEST(RollbackPreflightTest, Issue32ARepositoryThatNeedsASecretBlocks) {
   Harness h = PausedRoll();
   Plan plan = *UndoOf(h, 3);
   plan.repository.settings = WithoutSecrets({{"uri", "hdfs://user:hunter2@files.test"}});
-  ExpectBlocks(RunUndoChecks(plan, h.Now()).back(), "has a secret");
+  const std::vector<CheckResult> checks = RunUndoChecks(plan, h.Now());
+  ExpectBlocks(*FindCheck(checks, "B7"), "has a secret");
 }
 
 TEST(RollbackPreflightTest, Issue32AnotherClusterWithTheSameNodeNamesIsRefused) {

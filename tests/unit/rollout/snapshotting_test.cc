@@ -194,9 +194,11 @@ TEST(WaitForWindowTest, PoliciesRunAndAPauseIsImmediateWhileItWaits) {
   EXPECT_TRUE(h.snapshot);
   EXPECT_THAT(h.policies_stopped, IsEmpty());
   EXPECT_EQ(h.most_down, 0U);
+  const Time asked = h.now();
   h.Ask(Request::kPause);
-  EXPECT_EQ(h.rollout().phase, Phase::kRestoring);
-  h.Run();
+  h.Run([&h] { return h.rollout().phase == Phase::kPaused; });
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_LT(h.now(), asked + Millis(1'000));
   h.Give(Asked{Request::kResume, "ada", "urgent", "", true});
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;

@@ -43,6 +43,7 @@ World Told(World world) {
 
 StatusOr<Plan> UndoOf(const Harness& h, int tier) {
   World world = Told(h.Now());
+  world.at = h.now();
   bool answers = false;
   for (const auto& [name, member] : h.members) answers = answers || member.running;
   if (!answers) {
@@ -51,11 +52,13 @@ StatusOr<Plan> UndoOf(const Harness& h, int tier) {
   }
   StatusOr<PlanRequest> request = UndoRequest(h.rollout(), tier, world);
   if (!request.ok()) return request.status();
-  return MakeUndoPlan(PlanId("b0b0b0b0"), *request, h.rollout(), HealthySpec(), world, {});
+  return MakeUndoPlan(PlanId("b0b0b0b0"), *request, h.rollout(),
+                      world.applied_file.value_or(HealthySpec()), world, {});
 }
 
 Harness Back(const Harness& undone, const Plan& plan) {
   Harness h(plan, Told(undone.world));
+  h.Advance(undone.now() - h.now());
   h.members = undone.members;
   h.settings = undone.settings;
   h.snapshot = undone.snapshot;

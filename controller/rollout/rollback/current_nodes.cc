@@ -1,0 +1,87 @@
+#include "controller/rollout/rollback/current_nodes.h"
+
+#include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/evidence.h"
+#include "controller/rollout/membership.h"
+#include "controller/rollout/planning/planned_members.h"
+#include "controller/rollout/rollback/undo_plan.h"
+
+namespace drover::rollout {
+namespace {
+
+// The image that other nodes left for `image`, or else the old version's tag.
+std::string ImageOfOldVersion(const std::string& image, const Plan& upgrade) {
+  const auto same = std::ranges::find(upgrade.members, image, &PlannedMember::to_image);
+  return same == upgrade.members.end() ? WithTag(image, upgrade.from_version)
+                                       : OriginalImage(*same, upgrade);
+}
+
+// A node that is down cannot say where its data is. It is where the others have it, if mounted.
+std::string DataPathLikeOthers(const Match& match, const Plan& upgrade) {
+  const bool has_container = match.service != nullptr && match.service->container;
+  for (const PlannedMember& other : upgrade.members) {
+    if (!has_container || MountOf(*match.service->container, other.data_path) != nullptr) {
+      return other.data_path;
+    }
+  }
+  return "";
+}
+
+void AddNode(const Match& match, const Plan& upgrade, const World& world, Plan* plan,
+             std::vector<MemberState>* states) {
+  PlannedMember node = ToPlanned(match, upgrade.request, world.cluster);
+  node.added = true;
+  node.retains_image = false;
+  node.to_image_id.clear();
+  if (match.node == nullptr) {
+    if (!match.expected_name.empty()) node.name = match.expected_name;
+    node.data_path = DataPathLikeOthers(match, upgrade);
+  }
+  MemberState state;
+  state.step = MemberStep::kDone;
+  if (match.service != nullptr) {
+    const auto& container = match.service->container;
+    const std::string image = container ? container->image : match.service->image;
+    state.version = match.node != nullptr ? match.node->version : ParseImage(image).tag;
+    const bool is_old = state.version == upgrade.from_version;
+    state.new_image = is_old ? NewImage::kNever : NewImage::kYes;
+    node.to_image = image;
+    node.from_image = is_old ? image : ImageOfOldVersion(image, upgrade);
+  }
+  // The nodes of one project may take their version from one line.
+  for (PlannedMember& other : plan->members) {
+    if (other.host != node.host || other.project != node.project) continue;
+    other.along.push_back(node.service);
+    node.along.push_back(other.service);
+  }
+  plan->members.push_back(std::move(node));
+  states->push_back(std::move(state));
+}
+
+}  // namespace
+
+Rollout WithCurrentNodes(const Rollout& upgrade, const ClusterSpec& file, const World& world) {
+  Rollout now = WithEvidence(upgrade, world);
+  const std::vector<MemberState> states = std::exchange(now.members, {});
+  Plan plan = *upgrade.plan;
+  plan.members.clear();
+  now.membership = {};
+  for (size_t i = 0; i < states.size(); ++i) {
+    const PlannedMember& member = upgrade.plan->members[i];
+    if (ListsService(file.members, member)) {
+      plan.members.push_back(member);
+      now.members.push_back(states[i]);
+    } else {
+      now.membership.removed_nodes.push_back(member.name);
+    }
+  }
+  for (const Match& match : MatchMembers(file, world)) {
+    if (ListsService(plan.members, *match.spec)) continue;
+    AddNode(match, *upgrade.plan, world, &plan, &now.members);
+  }
+  plan.observed_nodes += static_cast<int>(std::ssize(now.members) - std::ssize(states));
+  now.plan = std::make_shared<const Plan>(std::move(plan));
+  return now;
+}
+
+}  // namespace drover::rollout
