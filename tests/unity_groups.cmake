@@ -56,6 +56,7 @@ drover_unity_group(drover_rollout_test checks/p38_s3_encryption_test checks/p47_
   silence_test snapshotting_test stale_test undo_basis_test waits_test
   wanted_image_test)
 drover_unity_group(drover_rollout_test checks/p9_index_version_test drain_test state_samples)
+drover_unity_group(drover_rollout_test evidence_test interrupting_test membership_test)
 drover_unity_group(drover_campaign_test asking_test campaign_world followers_test gates_test property_test step_test)
 drover_unity_group(cluster_file_test cluster_file_test labels_test writer_test)
 drover_unity_group(cluster_file_test endpoints_test service_file_test windows_test)

@@ -86,6 +86,7 @@ drover_room(drover_rollout
     host_action.cc
     host_locks.cc
     identity.cc
+    interrupting.cc
     joining.cc
     kept.cc
     leaving.cc

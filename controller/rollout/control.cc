@@ -211,6 +211,9 @@ void Resume(Engine& e) {
   e.r().outcome.clear();
   e.r().finishing.repository_looked = false;  // what it said is gone with the outcome
   if (e.r().resume_phase == Phase::kRolling) PrepareResume(e);
+  if (!e.r().snapshot_done && e.r().snapshot.started_at) e.r().snapshot.progress_at = e.now();
+  // The new version may have run more than once by the end.
+  if (MixesVersions(e)) e.r().offline_backups.operations_provisional = false;
   RequireRecheck(e);
   e.Enter(e.r().resume_phase);
 }

@@ -348,7 +348,10 @@ void OnGate(StopGate gate) {
   e.r().progress_at.reset();
   e.r().rolling.rerouted = false;
   if (gate.IsFirstPass() && RefreshesSnapshot(e, gate.world.cluster)) return;
-  if (gate.next == MemberStep::kStop) RecordInterruptedTasks(e, gate.world.cluster);
+  if (gate.next == MemberStep::kStop) {
+    RecordInterruptedTasks(e, gate.world.cluster);
+    NoteOperationsBeforeStop(e, gate.world);
+  }
   for (int i : gate.batch) e.EnterStep(i, gate.next);
 }
 

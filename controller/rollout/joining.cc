@@ -77,6 +77,8 @@ bool IsEarlierRun(const Engine& e, int i, const ContainerView& container) {
 void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
   const PlannedMember& planned = e.planned(i);
   const NodeView* node = seen.error.empty() ? NodeOf(e, i, seen.nodes) : nullptr;
+  std::string& error = e.member(i).join_error;
+  error = e.now() - e.ProgressSince(i) > kUsualBoot ? seen.error : "";
   if (node == nullptr) {
     if (const auto* other = InAnotherCluster(e.r(), static_cast<size_t>(i), seen.endpoints)) {
       return OnOtherData(e, i, "formed another cluster",
@@ -90,10 +92,7 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
                             (seen.error.empty() ? "" : "; " + seen.error));
     }
 
-    if (!seen.error.empty() && e.now() - e.ProgressSince(i) > kUsualBoot &&
-        IsNews(e, i, seen.error)) {
-      e.Say("cluster.error", seen.error, i);
-    }
+    if (!error.empty() && IsNews(e, i, error)) e.Say("cluster.error", error, i);
     e.Do(i, "container", ReadContainer{planned.host, planned.project, planned.service});
     return;
   }
@@ -112,14 +111,17 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
 
 void AwaitJoin(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
+  const Time until = e.ProgressSince(i) + e.rules().join_timeout;
   if (e.Lost(planned.host)) {
-    return e.WaitFor(i,
-                     planned.name + " in the cluster; the agent of " + planned.host +
-                         " is not connected, so its time does not count",
-                     std::nullopt, {WaitKind::kNodeOrAgent});
+    return e.WaitFor(
+        i, planned.name + " in the cluster; the agent of " + planned.host + " is not connected",
+        until, {WaitKind::kNodeOrAgent});
   }
-  e.WaitFor(i, planned.name + " in the cluster", e.ProgressSince(i) + e.rules().join_timeout,
-            {WaitKind::kNodeJoins, e.plan().TargetOf(planned)});
+  const std::string& error = e.member(i).join_error;
+  e.WaitFor(i,
+            planned.name + " in the cluster" +
+                (error.empty() ? "" : ", which cannot be asked for its nodes: " + error),
+            until, {WaitKind::kNodeJoins, e.plan().TargetOf(planned)});
 }
 
 void OnJoinContainer(Engine& e, int i, const ContainerSeen& seen) {

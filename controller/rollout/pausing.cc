@@ -9,6 +9,8 @@ namespace drover::rollout {
 namespace {
 
 constexpr Millis kDebtRetry{10'000};
+// How long an operator's pause waits for the cluster to accept the cleanup.
+constexpr Millis kPauseCleanup{10'000};
 
 // What is not as it was, a comma-separated list; empty: nothing.
 std::string Owed(const Rollout& rollout) {
@@ -27,13 +29,18 @@ void Pause(Engine& e, const std::string& reason, PauseCause cause) {
   BeginRestore(e, Phase::kPaused, DescribeHolds(e.r()));
 }
 
+void PauseForHolds(Engine& e) {
+  BeginRestore(e, Phase::kPaused, DescribeHolds(e.r()));
+  if (HasHold(e.r(), PauseCause::kOperator)) e.r().restoring.pause_by = e.now() + kPauseCleanup;
+}
+
 bool PausesIfAsked(Engine& e) {
   if (e.r().holds.empty()) return false;
   // A paused campaign does not keep an operator from bringing back a node that is down.
   const bool node_is_down =
       std::ranges::any_of(e.Batch(), [&e](int i) { return e.member(i).stopped; });
   if (node_is_down && !HasHold(e.r(), PauseCause::kOperator)) return false;
-  BeginRestore(e, Phase::kPaused, DescribeHolds(e.r()));
+  PauseForHolds(e);
   return true;
 }
 

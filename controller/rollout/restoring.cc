@@ -3,6 +3,7 @@
 // settings come first: no member and no host that does not answer keeps them from being put back.
 #include <algorithm>
 
+#include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/hooks.h"
 #include "controller/rollout/service/serving.h"
@@ -72,6 +73,32 @@ void End(Engine& e) {
   if (e.r().after_restore == Phase::kPaused && e.r().holds.empty()) return Resume(e);
   e.Enter(e.r().after_restore);
   if (e.r().phase == Phase::kPaused) AwaitOperator(e);
+}
+
+// Shortly after the next time at which a node is given up.
+std::optional<Time> NextOverdue(const Engine& e) {
+  std::optional<Time> next;
+  for (int i = 0; i < e.slots(); ++i) {
+    const Time at = e.Busy(i) ? OverdueAt(e, i) : OverdueAt(e);
+    if (e.now() <= at) next = std::min(next.value_or(at), at);
+  }
+  return next ? std::optional(*next + Millis(1'000)) : std::nullopt;
+}
+
+// Not before it is known whether a snapshot has begun: an abort would have to delete it.
+std::optional<Time> WhenPauseStopsWaiting(const Engine& e) {
+  const bool begins_snapshot = std::ranges::any_of(e.r().outstanding, [](const Outstanding& o) {
+    return std::holds_alternative<TakeSnapshot>(o.action);
+  });
+  return begins_snapshot || e.r().holds.empty() ? std::nullopt : e.r().restoring.pause_by;
+}
+
+// PAUSED keeps trying the cleanup.
+void PauseWithoutCluster(Engine& e) {
+  OwesWhatIsUnsure(e);
+  LeaveWhatCanBeLeft(e);
+  AddRestartResults(e, &e.r().outcome);
+  End(e);
 }
 
 // The cluster takes nothing back, or does not say so. On the way to a pause that has a limit; an
@@ -156,10 +183,12 @@ void AdvanceRestoring(Engine& e) {
   StartOnceMore(e);
   bool starting = false;
   for (int i = 0; i < e.slots(); ++i) starting = AdvanceStart(e, i) || starting;
-  if (!starting && !AnyAwaited(e)) {
-    e.Drop(kClockSlot);
-  } else if (!e.Busy(kClockSlot) && e.now() <= OverdueAt(e)) {
-    e.Do(kClockSlot, "overdue", SetTimer{OverdueAt(e) + Millis(1'000)});
+  if (starting || AnyAwaited(e)) {
+    e.SetAlarm("overdue", NextOverdue(e));
+  } else if (const std::optional<Time> by = WhenPauseStopsWaiting(e); by && *by <= e.now()) {
+    return PauseWithoutCluster(e);
+  } else {
+    e.SetAlarm("interrupt", by);
   }
   if (e.Busy(kOwnSlot)) return;
   if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
@@ -175,7 +204,7 @@ void AdvanceRestoring(Engine& e) {
     // Members are started meanwhile; policies, snapshot and the last look come after it.
   } else if (e.r().cleanup.policies_stopped()) {
     e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
-  } else if (e.r().snapshot.started_at && !e.r().snapshot_done) {
+  } else if (e.r().snapshot.started_at && !e.r().snapshot_done && !IsPausing(e.r())) {
     e.Do(kOwnSlot, "delete-snapshot", SnapshotRemoval(e.r()));
   } else if (starting) {
     // Their own waits are shown.

@@ -8,6 +8,7 @@
 #include "controller/rollout/evidence.h"
 #include "controller/rollout/hooks.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/interrupting.h"
 #include "controller/rollout/majors.h"
 
 namespace drover::rollout {
@@ -103,6 +104,9 @@ struct Dispatch {
     auto& lost = e.r().lost_hosts;
     if (std::find(lost.begin(), lost.end(), event.host) != lost.end()) return;
     lost.push_back(event.host);
+    for (int i = 0; i < e.slots(); ++i) {
+      if (e.planned(i).host == event.host) e.member(i).progress_at = e.now();
+    }
     e.Say("agent.lost", "the agent of " + event.host + " is not connected: " + event.reason,
           kOwnSlot, {{"host", event.host}});
     AwaitAgent(event.host);
@@ -331,6 +335,7 @@ Transition Step(const Rollout& rollout, const Event& event) {
     for (Phase before = Phase::kPlanned; before != e.r().phase;) {
       before = e.r().phase;
       Advance(e);
+      if (e.r().phase == before) InterruptWaits(e);
     }
     AdvanceUndo(e);
     e.TidyWaits();

@@ -52,6 +52,9 @@ enum class WaitKind {
   kUndrain,
 };
 
+// The subject of kServing while a container serves, and only has to keep that up.
+inline constexpr char kSteadyWait[] = "steady";
+
 // What ends a wait. Two waits with the same condition are the same wait.
 struct WaitCondition {
   WaitKind kind = WaitKind::kOther;

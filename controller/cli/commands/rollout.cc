@@ -249,7 +249,7 @@ void AddRollouts(ArgParser& app, Command& selected) {
   sub->add_option("--since", args->since, "Only events after this sequence number")->type_name("N");
   sub->add_flag("--through-pauses", args->through_pauses,
                 "Keep watching during a pause instead of exiting with code 5");
-  sub = AddOne(group, selected, args, "pause", "Pause a rollout before it stops the next node",
+  sub = AddOne(group, selected, args, "pause", "Pause a rollout before the next node, or in a wait",
                &Pause);
   AddNow(sub, *args);
   sub = AddOne(group, selected, args, "resume", "Resume a paused rollout and retry any failed node",

@@ -168,6 +168,18 @@ void AppendWaits(Lines& out, const v1::Rollout& rollout, const View& view) {
   out.push_back(Line("… and " + Count(waits.size() - kWaitsShown, "more wait"), Tone::kDim));
 }
 
+void AppendPendingPause(Lines& out, const v1::Rollout& rollout, const View& view) {
+  const v1::RolloutState state = rollout.state();
+  if (state == v1::ROLLOUT_STATE_PAUSED || state == v1::ROLLOUT_STATE_RESTORING) return;
+  for (const v1::Hold& hold : rollout.holds()) {
+    if (hold.cause() != v1::PAUSE_CAUSE_OPERATOR) continue;
+    AppendWrapped(out,
+                  "pause requested: it takes effect after the nodes in progress, or when they "
+                  "have waited for 30 s",
+                  0, Tone::kWarn, view);
+  }
+}
+
 void AppendFailure(Lines& out, const v1::MemberProgress& member, const View& view) {
   const v1::MemberFailure& failure = member.failure();
   const v1::MemberRef& ref = member.member();
@@ -244,6 +256,7 @@ Lines Below(const v1::Rollout& rollout, const View& view) {
   Lines out;
   Lines waits;
   if (!HasEnded(rollout.state())) AppendWaits(waits, rollout, view);
+  AppendPendingPause(waits, rollout, view);
   AppendBlock(out, waits);
   if (rollout.state() == v1::ROLLOUT_STATE_FAILED && AnyBlocks(rollout.checks())) {
     AppendBlock(out, RenderChecks(rollout.checks(), view));

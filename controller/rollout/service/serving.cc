@@ -96,7 +96,7 @@ void AwaitServing(Engine& e, int i) {
               std::nullopt, {WaitKind::kServing});
   } else if (m.progress_mark == kServes) {
     e.WaitFor(i, name + " to stay ready for " + FormatDuration(steady), e.ProgressSince(i) + steady,
-              {WaitKind::kServing});
+              {WaitKind::kServing, kSteadyWait});
   } else if (!WaitsFor(m.wait, WaitKind::kServing)) {
     e.WaitFor(i, name + " to serve", e.ProgressSince(i) + e.rules().join_timeout,
               {WaitKind::kServing});

@@ -58,6 +58,8 @@ std::string Join(const std::vector<std::string>& names) {
 std::string ActionWords(const std::vector<Outstanding>& actions) {
   std::vector<std::string> names;
   for (const Outstanding& o : actions) {
+    // The alarm of InterruptWaits can be set or moved by any event.
+    if (o.id.str().find("/interrupt/") != std::string::npos) continue;
     const std::string name = NameOf(o.action);
     if (names.empty() || names.back() != name) names.push_back(name);
   }

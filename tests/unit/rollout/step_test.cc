@@ -293,7 +293,7 @@ TEST(StepTest, RecoveryPerformsTheOutstandingActionsWithTheirIds) {
   const ActionId stop = h.actions.front().id;
   h.actions.clear();  // the controller died before it acted
   h.Give(Recovered{});
-  ASSERT_EQ(h.actions.size(), 1u);
+  ASSERT_EQ(std::ranges::count_if(h.actions, Orders<StopService>), 1);
   EXPECT_EQ(h.actions.front().id, stop);
   for (const char* host : {"h1", "h2", "h3"}) h.Give(AgentConnected{host});
   h.Run();
@@ -322,8 +322,8 @@ TEST(StepTest, AnAgentThatComesBackGetsItsOrderAgain) {
   h.Give(AgentLost{"h2", "connection reset"});
   EXPECT_THAT(h.state("os-2").wait->reason, HasSubstr("agent of h2, which is not connected"));
   h.Give(AgentConnected{"h2"});
-  ASSERT_EQ(h.actions.size(), 1u);
-  EXPECT_EQ(h.actions.front().id, stop);
+  ASSERT_EQ(std::ranges::count_if(h.actions, Orders<StopService>), 1);
+  EXPECT_EQ(h.actions.back().id, stop);
 }
 
 TEST(StepTest, AMemberMayNotStopWhileAShardOwesItsCopy) {

@@ -121,7 +121,7 @@ TEST(WaitsTest, NoTimePassesForAJoinWhileTheControllerWasAway) {
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
 }
 
-TEST(WaitsTest, NoTimePassesForAJoinWhileItsAgentIsAway) {
+TEST(WaitsTest, AJoinHasItsWholeTimeoutAfterItsAgentIsBack) {
   Harness h;
   h.members["os-2"].boot = Boot::kHangs;
   h.Ask(Request::kStart);
@@ -133,18 +133,18 @@ TEST(WaitsTest, NoTimePassesForAJoinWhileItsAgentIsAway) {
     }
     return std::nullopt;
   };
-  h.Advance(Millis(3'600'000));
+  h.Advance(Millis(500'000));
   int answers = 0;
   h.Run([&] { return ++answers > 9; });
-  ASSERT_EQ(h.state("os-2").step, MemberStep::kJoined);
-  EXPECT_THAT(h.state("os-2").wait->reason, HasSubstr("its time does not count"));
-  EXPECT_FALSE(h.state("os-2").wait->until.has_value());
+  ASSERT_EQ(h.rollout().phase, Phase::kRolling);
+  EXPECT_THAT(h.state("os-2").wait->reason, HasSubstr("the agent of h2 is not connected"));
+  const Time back = h.now();
   h.Give(AgentConnected{"h2"});
   h.override = nullptr;
   answers = 0;
   h.Run([&] { return ++answers > 9; });
   ASSERT_EQ(h.state("os-2").step, MemberStep::kJoined);
-  EXPECT_TRUE(h.state("os-2").wait->until.has_value());
+  EXPECT_GE(h.state("os-2").wait->until, back + h.rollout().plan->spec.rules.join_timeout);
   h.members["os-2"].running = true;
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded);

@@ -25,7 +25,8 @@ ENDED = ("SUCCEEDED", "FAILED", "ABORTED", "ROLLED_BACK")
 RULES = "join_timeout: 90s, recover_stall: 1m, stop_timeout: 10s"
 PAUSE_AFTER = {"upgrade-until-approval": "start", "upgrade-until-canary": "first"}
 # In seconds: for a rollout to pause or end, for `pause` or `abort` to end a wait, and for nodes to serve after a rollout.
-REST_TIMEOUT, INTERRUPT_TIMEOUT, SERVE_TIMEOUT = 420, 20, 60
+# A pause gives a node 30 seconds to reach its next step.
+REST_TIMEOUT, INTERRUPT_TIMEOUT, SERVE_TIMEOUT = 420, 40, 60
 MAX_COMMANDS = 10
 
 
