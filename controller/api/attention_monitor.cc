@@ -124,7 +124,10 @@ Status AttentionMonitor::ReadClusters() {
 Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluster* cluster) {
   DROVER_ASSIGN_OR_RETURN(auto rollouts, parts_.coordinator->List(name, 1));
   if (!rollouts.empty()) {
-    cluster->downtime_planned = PlansDowntime(*rollouts.front().plan);
+    const rollout::Plan& plan = *rollouts.front().plan;
+    cluster->downtime_planned = PlansDowntime(plan);
+    cluster->expected_downtime =
+        plan.downtime_of.empty() ? plan.expected - plan.preparation : plan.downtime;
     DROVER_ASSIGN_OR_RETURN(const auto open,
                             parts_.rollouts->FindEntries({.open = true, .cluster = name}));
     for (const store::Entry& entry : open) {

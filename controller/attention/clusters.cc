@@ -53,7 +53,7 @@ bool IsExplainedByRollout(const Cluster& cluster, const Sample& sample) {
   const pb::Rollout& rollout = cluster.rollouts.front();
   if (sample.fault == pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS) return !rollout.has_ended_at();
   if (!sample.during_rollout) return false;
-  if (cluster.downtime_planned) return true;
+  if (cluster.downtime_planned && !DowntimeIsOverdue(cluster, sample.at)) return true;
   // A service is red as soon as one container is down.
   const bool lacks_nodes =
       sample.fault == (cluster.spec.service ? pb::ATTENTION_KIND_CLUSTER_RED
@@ -103,7 +103,13 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
   // The health of a service comes from the agents.
   const bool agents_pending =
       cluster.spec.service && sample.at - state.started_at < kReconnectGrace;
-  if (!IsConfirmed(sample) || agents_pending) severity = pb::SEVERITY_UNKNOWN;
+  const bool overdue = sample.during_rollout && DowntimeIsOverdue(cluster, sample.at);
+  if (overdue) {
+    text.reason = "rollout " + cluster.rollouts.front().id() + " planned a downtime of " +
+                  FormatDuration(cluster.expected_downtime) + "; " + text.reason;
+    text.command = "drover rollout show " + cluster.rollouts.front().id();
+  }
+  if ((!IsConfirmed(sample) && !overdue) || agents_pending) severity = pb::SEVERITY_UNKNOWN;
   AddItem(sample.fault, severity, text, sample.since, result).add_clusters(cluster.spec.name);
 }
 

@@ -29,14 +29,31 @@ pb::AttentionItem& AddCertificate(const std::string& owner, Time expires, Time n
   return item;
 }
 
-void AddHost(const State& state, const Host& host, bool in_maintenance, Result* result) {
+// Host → "rollout 7f3c9a1e of logs has stopped os-2 there".
+std::map<std::string, std::string> NodesDownByHost(const State& state) {
+  std::map<std::string, std::string> down;
+  for (const auto& [name, cluster] : state.clusters) {
+    for (const pb::Rollout& rollout : cluster.rollouts) {
+      for (const pb::MemberProgress& node : rollout.members()) {
+        if (rollout.has_ended_at() || !IsDown(node)) continue;
+        down[node.member().host()] = "rollout " + rollout.id() + " of " + name + " has stopped " +
+                                     node.member().name() + " there";
+      }
+    }
+  }
+  return down;
+}
+
+void AddHost(const State& state, const Host& host, bool in_maintenance,
+             const std::string& node_down, Result* result) {
   if (host.certificate_expires - state.now < kExpiryWarning) {
     AddCertificate("host " + host.name, host.certificate_expires, state.now,
                    "a connected agent renews it; once it has expired, re-enroll the host",
                    "drover host show " + host.name, result)
         .set_host(host.name);
   }
-  if (host.cordoned || in_maintenance || (host.connected && host.engine_error.empty())) return;
+  const bool is_expected = (host.cordoned && node_down.empty()) || in_maintenance;
+  if (is_expected || (host.connected && host.engine_error.empty())) return;
   ItemText text{"host " + host.name, "the Docker Engine of " + host.name + " is unreachable",
                 host.engine_error, "drover host show " + host.name};
   if (host.connected) {
@@ -45,7 +62,9 @@ void AddHost(const State& state, const Host& host, bool in_maintenance, Result* 
     return;
   }
   text.summary = "the agent of " + host.name + " is disconnected";
-  text.reason = "check drover-agent on the host, or cordon the host during maintenance";
+  text.reason = node_down.empty()
+                    ? "check drover-agent on the host, or cordon the host during maintenance"
+                    : node_down + "; check the host and its drover-agent";
   const bool confirmed = state.now - std::max(host.last_seen, state.started_at) >= kReconnectGrace;
   AddItem(pb::ATTENTION_KIND_HOST_DISCONNECTED,
           confirmed ? pb::SEVERITY_WARNING : pb::SEVERITY_UNKNOWN, text, host.last_seen, result)
@@ -55,10 +74,11 @@ void AddHost(const State& state, const Host& host, bool in_maintenance, Result* 
 void AddHosts(const State& state, Result* result) {
   const int first = result->list.items_size();
   const DrainsByHost drains = DrainsOf(state);
+  std::map<std::string, std::string> nodes_down = NodesDownByHost(state);
   for (const Host& host : state.hosts) {
     const auto drain = drains.find(host.name);
     AddHost(state, host, drain != drains.end() && drain->second.state() <= pb::DRAIN_STATE_ACTION,
-            result);
+            nodes_down[host.name], result);
   }
   if (first == result->list.items_size()) return;
   std::map<std::string, std::set<std::string>> clusters_on;

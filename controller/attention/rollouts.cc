@@ -11,6 +11,7 @@ namespace {
 // A shorter wait is over before anyone could react.
 constexpr Millis kShortestReportedWait = std::chrono::minutes(2);
 constexpr Millis kSettingsGrace = std::chrono::minutes(2);
+constexpr Millis kDowntimeGrace = std::chrono::minutes(2);
 constexpr Millis kUndoGrace = std::chrono::minutes(1);
 
 // "search-prod: upgrade 2.17.1 → 2.19.1".
@@ -105,6 +106,41 @@ void AddLateWait(const pb::Rollout& rollout, Time now, Result* result) {
   }
 }
 
+// The cluster may answer Drover's health check before it can serve its clients.
+bool AddLongOutage(const Cluster& cluster, const pb::Rollout& rollout, Time now, Result* result) {
+  const bool is_restoring_data =
+      rollout.state() == pb::ROLLOUT_STATE_FINISHING ||
+      std::ranges::count(rollout.members(), pb::MEMBER_STATE_THAW, &pb::MemberProgress::state) > 0;
+  const Time since = ToTime(rollout.wait().since());
+  if (rollout.kind() != pb::ROLLOUT_KIND_ROLLBACK || !is_restoring_data || !rollout.has_wait() ||
+      now - since < kShortestReportedWait || !DowntimeIsOverdue(cluster, now)) {
+    return false;
+  }
+  const std::string predicate = "has not brought the cluster back; it planned a downtime of " +
+                                FormatDuration(cluster.expected_downtime);
+  AddItem(pb::ATTENTION_KIND_ROLLOUT_LATE, pb::SEVERITY_CRITICAL,
+          TextOf(rollout, " wait", predicate, rollout.wait().reason()), since, result);
+  return true;
+}
+
+// Shards that lose a copy get no new one meanwhile.
+void AddLongRestriction(const Cluster& cluster, const pb::Rollout& rollout, Time now,
+                        Result* result) {
+  const auto is_restricting = [](const pb::MemberProgress& node) {
+    return IsDown(node) || node.state() == pb::MEMBER_STATE_THAW;
+  };
+  const std::optional<Time> since = LastStop(rollout);
+  if (!since || now - *since < cluster.spec.rules.join_timeout + kSettingsGrace ||
+      rollout.changed_settings().empty() || rollout.has_drain() ||
+      std::ranges::none_of(rollout.members(), is_restricting)) {
+    return;
+  }
+  AddItem(pb::ATTENTION_KIND_ROLLOUT_SETTINGS, pb::SEVERITY_CRITICAL,
+          TextOf(rollout, " settings", "has restricted shard allocation for longer than planned",
+                 "shards may stay unassigned: " + rollout.changed_settings()),
+          *since, result);
+}
+
 // An abort retries its cleanup without a timeout, for example to start snapshot policies.
 void AddStuckCleanup(const pb::Rollout& rollout, Time now, Result* result) {
   const Time since = ToTime(rollout.wait().since());
@@ -159,7 +195,9 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
   if (paused || rollout.has_ended_at()) {
     AddChangedSettings(state, rollout, result);
   } else {
-    AddLateWait(rollout, state.now, result);
+    if (!AddLongOutage(cluster, rollout, state.now, result))
+      AddLateWait(rollout, state.now, result);
+    AddLongRestriction(cluster, rollout, state.now, result);
   }
   AddPendingUndo(rollout, paused || rollout.has_ended_at(), state.now, result);
   for (int i = first; i < result->list.items_size(); ++i) {
@@ -172,6 +210,35 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
 }
 
 }  // namespace
+
+std::optional<Time> LastStop(const pb::Rollout& rollout) {
+  std::optional<Time> last;
+  for (const pb::MemberProgress& node : rollout.members()) {
+    for (const pb::Cell& cell : node.cells()) {
+      if (cell.column() != pb::COLUMN_STOP || !cell.has_started_at()) continue;
+      last = std::max(last, std::optional(ToTime(cell.started_at())));
+    }
+  }
+  return last;
+}
+
+bool DowntimeIsOverdue(const Cluster& cluster, Time now) {
+  if (!cluster.downtime_planned || cluster.rollouts.empty()) return false;
+  const pb::Rollout& rollout = cluster.rollouts.front();
+  // A drain has a deadline of its own, and a service is not down as a whole.
+  if (rollout.has_drain() || cluster.spec.service) return false;
+  const std::optional<Time> since = LastStop(rollout);
+  const Millis expected = cluster.expected_downtime;
+  return since && now - *since > expected + std::max(expected, kDowntimeGrace);
+}
+
+bool IsDown(const pb::MemberProgress& node) {
+  static const std::set<pb::MemberState> kDown = {
+      pb::MEMBER_STATE_STOP,      pb::MEMBER_STATE_LEFT, pb::MEMBER_STATE_COPY,
+      pb::MEMBER_STATE_SET_IMAGE, pb::MEMBER_STATE_UP,   pb::MEMBER_STATE_JOINED,
+      pb::MEMBER_STATE_FAILED};
+  return kDown.contains(node.state()) && !node.skipped();
+}
 
 void AddRolloutItems(const State& state, Result* result) {
   for (const auto& [name, cluster] : state.clusters) {

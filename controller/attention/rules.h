@@ -25,6 +25,13 @@ pb::AttentionItem& AddItem(pb::AttentionKind kind, pb::Severity severity, const 
                            Time since, Result* result);
 void AllowDismissal(const std::string& key, pb::AttentionItem* item, Result* result);
 
+// When the rollout last began to stop a node; no value if it has not.
+std::optional<Time> LastStop(const pb::Rollout& rollout);
+// Whether the cluster's newest rollout stopped it much longer ago than its plan expected to need.
+bool DowntimeIsOverdue(const Cluster& cluster, Time now);
+// Whether the rollout has stopped the node, and not seen it return.
+bool IsDown(const pb::MemberProgress& node);
+
 Time ToTime(const google::protobuf::Timestamp& stamp);
 // "ROLLOUT_KIND_UPGRADE" → "upgrade": without the first two words, in lower case.
 std::string EnumWord(const std::string& name);

@@ -43,6 +43,7 @@ struct Cluster {
   // The newest rollout first, then any older one that is still open.
   std::vector<pb::Rollout> rollouts;
   bool downtime_planned = false;  // by the newest rollout
+  Millis expected_downtime{};     // by its plan
 };
 
 struct Campaign {

@@ -148,6 +148,48 @@ TEST_F(AttentionTest, ARunningRolloutExplainsOnlyItsOwnBatch) {
   EXPECT_EQ(Kinds(), "cluster_node_missing") << "a resume does not bring the node back";
 }
 
+// n1 on h1 was stopped at second 1000.
+constexpr char kNodeDown[] =
+    "members {member {name: 'n1' host: 'h1'} state: MEMBER_STATE_JOINED cells {column: COLUMN_STOP "
+    "started_at {seconds: 1000}}} ";
+
+TEST_F(AttentionTest, DowntimeFarBeyondThePlanIsCritical) {
+  SetRollout("ROLLING", kNodeDown);
+  logs_.downtime_planned = true;
+  logs_.expected_downtime = seconds(66);
+  Check(minutes(3), "", 0, "");
+  EXPECT_EQ(Kinds(), "");
+  Check(seconds(30), "", 0, "");
+  EXPECT_EQ(Kinds(), "cluster_unreachable!");
+  EXPECT_THAT(First().reason(), HasSubstr("rollout r1 planned a downtime of 66 s"));
+}
+
+TEST_F(AttentionTest, ARollbackThatCannotFinishIsCriticalAlthoughTheClusterIsGreen) {
+  SetRollout("FINISHING", std::string(kNodeDown) + "wait {since {seconds: 1060}}");
+  logs_.rollouts.front().set_kind(pb::ROLLOUT_KIND_ROLLBACK);
+  logs_.downtime_planned = true;
+  Check(minutes(2));
+  EXPECT_EQ(Kinds(), "");
+  Check(minutes(2));
+  EXPECT_EQ(Kinds(), "rollout_late!");
+}
+
+TEST_F(AttentionTest, ARunningRolloutDoesNotHideRestrictedAllocationForLong) {
+  SetRollout("ROLLING", std::string(kNodeDown) + "changed_settings: 'allocation primaries'");
+  Check(minutes(11));
+  EXPECT_EQ(Kinds(), "");
+  Check(minutes(2));
+  EXPECT_EQ(Kinds(), "rollout_settings!");
+}
+
+TEST_F(AttentionTest, ACordonDoesNotHideAHostOnWhichARolloutHasANodeDown) {
+  state_.hosts = {{"h1", false, true, "", Time(), state_.now + days(90)}};
+  EXPECT_EQ(Kinds(), "");
+  SetRollout("ROLLING", kNodeDown);
+  EXPECT_EQ(Kinds(), "host_disconnected");
+  EXPECT_THAT(First().reason(), HasSubstr("rollout r1 of logs has stopped n1 there"));
+}
+
 TEST_F(AttentionTest, EveryHoldButACampaignsNeedsAttention) {
   const std::string held = "holds {cause: PAUSE_CAUSE_CAMPAIGN} ";
   SetRollout("PAUSED", held);
