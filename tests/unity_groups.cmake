@@ -15,9 +15,9 @@ drover_unity_group(drover_simulation campaigns/coordinator campaigns/gates campa
 drover_unity_group(drover_simulation scenario sim_controller sim_file sim_hooks sim_network sim_reach sim_rest sim_snapshots
   sim_volumes sim_images sim_world simulation world_faults)
 drover_unity_group(drover_simulation standbys/database standbys/group standbys/machine standbys/machine_lease standbys/setup
-  run_standbys campaigns/controller_terms)
+  run_standbys campaigns/controller_terms run_owner)
 drover_unity_group(drover_simulation_test campaigns_test crash_points_test external_files_test found_test hooks_test late_stop_test
-  promises_test standbys_test)
+  owner_test promises_test standbys_test)
 drover_unity_group(common_base_test base/files_test base/selector_test base/status_test base/time_test base/time_zone_test
   base/executor_test base/log_test base/words_test)
 drover_unity_group(common_crypto_test crypto/certificate_test crypto/hash_test crypto/join_token_test crypto/key_test

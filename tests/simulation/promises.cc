@@ -276,7 +276,7 @@ void Promises::OnVolumeOpened(const std::string& member, const std::string& befo
     Violated("5: " + now + " opens the volume of " + member +
              ", a cluster manager, without a copy");
   }
-  if (full_stop_ && fresh > old && !copied) {
+  if (full_stop_ && fresh > old && !copied && !started_by_hand_) {
     Violated("5: " + now + " opens the volume of " + member + " in a full stop, without a copy");
   }
   if (fresh > old && CopiesAreMissing()) {

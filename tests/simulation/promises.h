@@ -28,6 +28,9 @@ class Promises {
   void Violated(const std::string& text);
 
   // Something that Drover did not order took a node away or broke an index.
+  // The owner has started a container. The loss that a rollback announces is checked instead of
+  // the order of backups and starts.
+  void OnStartByHand() { torn_apart_ = started_by_hand_ = true; }
   void OnDisturbance() { disturbed_at_ = schedule_.now(); }
   // A controller reads the whole cluster.
   void OnObserved() { observed_at_ = schedule_.now(); }
@@ -87,6 +90,7 @@ class Promises {
   const std::optional<FirstStop>& first_stop() const { return first_stop_; }
 
  private:
+  bool started_by_hand_ = false;
   bool IsDown(const rollout::Rollout& committed, int member) const;
   void CheckLook(const rollout::Rollout& committed, const rollout::Outstanding& action);
   void CheckWaits(const rollout::Rollout& rollout);

@@ -91,6 +91,16 @@ class Simulation {
   void CheckFileIsSaid(const SimHost& host, const std::string& outcome);
   void CheckEnd();
 
+  // run_owner.cc
+  void ClientWrites();
+  void BeginWithoutLastNode();
+  void OwnerActs();
+  void OwnerChangesNodes();
+  void CheckNodesOfRollback();
+  void OwnerTypes(rollout::Request request);
+  rollout::World Inspect();
+  void CheckAnnouncedLoss();
+
   // run_standbys.cc
   void StartStandbys();
   SimController& Member(size_t index) { return index == 0 ? first_ : *others_[index - 1]; }
@@ -158,6 +168,7 @@ class Simulation {
   std::vector<Replicated> replicated_;  // states that a failover may go back to
   std::shared_ptr<const rollout::Plan> plan_;
   bool calm_ = false, judged_ = false, outlived_ = false;
+  int owner_moves_ = 0;
   int resumes_ = 0, looks_stuck_ = 0, looks_leaderless_ = 0;
   Outcome outcome_;
 };

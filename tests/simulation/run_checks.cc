@@ -130,6 +130,7 @@ void Simulation::CheckEnd() {
 // What SUCCEEDED says, at the moment when it is said: nodes may die afterwards.
 void Simulation::CheckSuccess() {
   for (const auto& each : hosts_) {
+    if (each->retired()) continue;
     const std::string version = WantedVersion();
     const std::string wanted = WantedImage(version);
     const bool runs = each->Container().image_id ==

@@ -66,6 +66,7 @@ constexpr std::array<KindInfo, kFaultKinds> kKinds = {{
     {"RestoredBackup", Shape::kMoment, false, 0},
     {"FileChanges", Shape::kSpan, true, 120},
     {"HooksFail", Shape::kSpan, true, 120},
+    {"NodeRejectsOptions", Shape::kMoment, true, 0},
 }};
 
 const KindInfo& Info(FaultKind kind) { return kKinds[static_cast<size_t>(kind)]; }
@@ -179,6 +180,34 @@ void ChooseHooks(Scenario* scenario) {
     scenario->faults.push_back(MakeFault(FaultKind::kHooksFail, scenario->members, random));
   if (random.Chance(15))
     scenario->faults.push_back(MakeFault(FaultKind::kAbort, scenario->members, random));
+}
+
+Scenario MakeOwnerScenario(uint64_t seed) {
+  Random random(seed * 0xd1342543de82ef95ULL + 43);
+  Scenario scenario;
+  scenario.seed = seed;
+  scenario.owner = true;
+  if (random.Chance(20)) {
+    scenario.members = 4;
+    scenario.pause_after_first = true;
+    (random.Chance(60) ? scenario.adds_node : scenario.removes_node) = true;
+    scenario.faults.push_back(MakeFault(FaultKind::kControllerDies, scenario.members, random));
+    return scenario;
+  }
+  if (random.Chance(60)) scenario.members = scenario.managers = 1;
+  scenario.full_stop = scenario.members > 1 || random.Chance(75);
+  scenario.no_repository = scenario.full_stop && random.Chance(50);
+  constexpr std::array kFailures = {FaultKind::kNodeRejectsOptions, FaultKind::kNodeRejectsOptions,
+                                    FaultKind::kNodeEndsAtBoot, FaultKind::kStartFails,
+                                    FaultKind::kNodeNeverJoins};
+  const FaultKind failure = kFailures[static_cast<size_t>(random.Below(kFailures.size()))];
+  const int failing = random.Chance(70) ? scenario.members : 1;
+  for (int host = 0; host < failing; ++host) scenario.faults.push_back({failure, {}, 0, host});
+  for (const FaultKind kind : {FaultKind::kPause, FaultKind::kControllerDies, FaultKind::kAgentDies,
+                               FaultKind::kHostReboots}) {
+    if (random.Chance(15)) scenario.faults.push_back(MakeFault(kind, scenario.members, random));
+  }
+  return scenario;
 }
 
 void ChooseStandbys(Scenario* scenario) {
@@ -300,6 +329,9 @@ std::string Describe(const Scenario& scenario) {
   if (scenario.built) text += ", a built image";
   if (scenario.same_version) text += ", another image of the same version";
   if (scenario.hooks) text += ", hooks";
+  if (scenario.owner) text += ", an impatient owner";
+  if (scenario.adds_node) text += " who adds a node";
+  if (scenario.removes_node) text += " who removes a node";
   if (scenario.no_repository) text += ", no repository";
   if (scenario.homeless_replica) text += ", a replica without a home";
   if (scenario.search_replica) text += ", a search replica";

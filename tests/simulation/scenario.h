@@ -74,8 +74,10 @@ enum class FaultKind {
   kFileChanges,
   // Of a host with hooks: they exit with an error.
   kHooksFail,
+  // Of a member, with an owner: its new container exits before it has opened the data.
+  kNodeRejectsOptions,
 };
-inline constexpr int kFaultKinds = static_cast<int>(FaultKind::kHooksFail) + 1;
+inline constexpr int kFaultKinds = static_cast<int>(FaultKind::kNodeRejectsOptions) + 1;
 inline constexpr int kDrawnKinds = static_cast<int>(FaultKind::kApprove) + 1;
 
 struct Fault {
@@ -123,6 +125,10 @@ struct Scenario {
   // The first stop comes kLongWait after the start: in a maintenance window, or after an approval.
   bool waits_for_window = false, waits_for_approval = false;
   bool hooks = false;  // kSimHooks
+  // Clients write, and during pauses the owner starts and stops containers by hand (run_owner.cc).
+  bool owner = false;
+  // Instead, the owner adds the last node during the pause after the first batch, or removes it.
+  bool adds_node = false, removes_node = false;
   std::vector<Fault> faults;
   StandbySetup standbys = {};
 };
@@ -136,6 +142,8 @@ void ChooseImageMode(Scenario* scenario);
 // Gives the cluster hooks, which may fail for a while.
 void ChooseHooks(Scenario* scenario);
 
+// An upgrade whose new version fails or is paused, on hosts whose owner does not wait for Drover.
+Scenario MakeOwnerScenario(uint64_t seed);
 // Two or three controllers share the database, and have faults of their own.
 void ChooseStandbys(Scenario* scenario);
 

@@ -120,6 +120,7 @@ void SimCluster::Join(int i, const std::string& version) {
 }
 
 void SimCluster::Leave(int i) {
+  if (i == 0) new_operations_ = 0;
   Node& node = nodes_[static_cast<size_t>(i)];
   if (!node.joined) return;
   node.joined = false;

@@ -53,6 +53,10 @@ class SimCluster {
   void Copied(int i);
   void Empty(int i);
   void BringBack(int i);
+  // A client writes a document, if the cluster serves.
+  void Write();
+  uint64_t operations() const { return operations_; }
+  void AddOperations(rollout::ClusterObservation* seen) const;
   void Register(const std::string& repository) { repositories_.insert(repository); }
   // The indexes that are not there come back from the snapshot; with the rest, all of them.
   void RestoreIndices(std::vector<std::string> indices, bool with_settings, bool rest);
@@ -185,6 +189,8 @@ class SimCluster {
   bool stuck_ = false;
   bool snapshot_stalled_ = false;
   uint64_t next_id_ = 1;
+  // Of the first index, whose primary is on the first node: all, and since that node's start.
+  uint64_t operations_ = 0, new_operations_ = 0;
   std::vector<Waiter> waiters_;
   std::map<std::string, SnapshotState> snapshots_;
   std::set<std::string> repositories_ = {"backups"};

@@ -88,6 +88,19 @@ std::vector<rollout::NodeView> SimCluster::Nodes() const {
   return views;
 }
 
+void SimCluster::Write() {
+  if (!HasManager() || !nodes_.front().joined) return;
+  ++operations_;
+  ++new_operations_;
+}
+
+void SimCluster::AddOperations(rollout::ClusterObservation* seen) const {
+  for (rollout::IndexView& index : seen->indices) index.operations = 0;
+  if (seen->indices.empty()) return;
+  seen->indices.front().operations = operations_;
+  seen->indices.front().new_operations = new_operations_;
+}
+
 rollout::ClusterObservation SimCluster::Observe() const {
   rollout::ClusterObservation seen;
   seen.at = schedule_.now();

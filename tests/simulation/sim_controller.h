@@ -49,6 +49,10 @@ class SimController final : public driver::Effects, public SimReach, public Term
   void Start(const std::shared_ptr<const rollout::Plan>& plan);
   // Returns whether the operator is told that it is done.
   bool Ask(rollout::Request request);
+  // As Coordinator::GetInspected does.
+  void ShowInspection(rollout::World world) {
+    Give(rollout::Observed{{}, std::move(world)}, nullptr);
+  }
 
   SimStore& store() { return store_; }
   int actions() const { return shared_->actions; }

@@ -96,6 +96,35 @@ OperationEnd SimHost::MakeAnew(const OperationId& id, const rollout::UpService& 
   return Up();
 }
 
+void SimHost::UpByHand(const std::string& version) {
+  if (!up_ || !engine_up_) return;
+  retired_ = false;
+  file_image_ = rollout::WithTag(file_image_, version);
+  images_[file_image_] = version;
+  // The owner has removed the cause.
+  if (version != kOldVersion) next_start_.reset();
+  if (image_ != file_image_ || started_at_ == Time{}) {
+    StopByHand();
+    container_ = ++containers_;
+    created_at_ = schedule_.now();
+    image_ = file_image_;
+    content_ = version;
+    former_.reset();
+  }
+  if (running_) return;
+  restart_count_ = 0;
+  restarts_ = true;
+  owner_downgraded_ = rollout::ParseVersion(version) < rollout::ParseVersion(opened_by_);
+  StartContainer();
+}
+
+void SimHost::StopByHand() {
+  promises_.OnDisturbance();
+  restarts_ = false;
+  EndContainer(143, false);
+  ++life_;
+}
+
 bool SimHost::lacks_its_former() const {
   const std::string& image = former_ ? former_->image : image_;
   const std::string& content = former_ ? former_->content : content_;

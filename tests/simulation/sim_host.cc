@@ -75,11 +75,17 @@ std::string SimHost::ContentOf(const std::string& image) const {
 }
 
 void SimHost::StartContainer() {
+  if (retired_) promises_.Violated(node_ + " was removed from the cluster, and is started");
   running_ = true;
   hung_ = false;
   stopped_by_verb_ = false;
   started_at_ = schedule_.now();
   const uint64_t life = ++life_;
+  const bool too_old = rollout::ParseVersion(content_) < rollout::ParseVersion(opened_by_);
+  const bool rejects = next_start_ == FaultKind::kNodeRejectsOptions && NewContainer();
+  // Nothing on the host shows that the new version has run, and the owner has tried the same.
+  if (rejects || (too_old && owner_downgraded_))
+    return BootBroken(FaultKind::kNodeEndsAtBoot, life);
   promises_.OnVolumeOpened(node_, opened_by_, content_, opened_by_.empty() || !copies_.empty());
   if (rollout::ParseVersion(opened_by_) < rollout::ParseVersion(content_)) opened_by_ = content_;
   if (next_start_ && NewContainer()) return BootBroken(*next_start_, life);
@@ -209,6 +215,7 @@ struct SimHost::Verbs {
     if (h.disk_full_) return Failed(OperationErrorCode::kDiskFull, "no room for a copy");
     if (h.copies_.try_emplace(copy.name, h.opened_by_).second) {
       h.cluster_.Copied(h.index_);
+      h.copied_operations_[copy.name] = h.cluster_.operations();
       h.promises_.OnCopied(h.node_);
     }
     OperationEnd end;
@@ -392,6 +399,7 @@ void SimHost::KillNode() {
 // The operator's hand: whatever was wrong is mended; where a container had ended by itself, half of
 // them start it and half leave that to Drover.
 void SimHost::Heal() {
+  if (retired_) return;
   for (FaultKind kind : {FaultKind::kHostSlow, FaultKind::kDiskFull, FaultKind::kRegistryDown,
                          FaultKind::kImageMissing, FaultKind::kComposeFails,
                          FaultKind::kOtherVolume, FaultKind::kEngineDown}) {
@@ -418,6 +426,7 @@ void SimHost::Heal() {
 }
 
 void SimHost::StartByHand() {
+  if (owner_downgraded_) return UpByHand(opened_by_);
   if (!up_ || !engine_up_ || running_ || started_at_ == Time{}) return;
   stopped_by_verb_ = false;
   restarts_ = true;

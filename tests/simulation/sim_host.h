@@ -92,6 +92,17 @@ class SimHost {
   void Heal();
   // The operator's hand, where the cluster lacks what is down.
   void StartByHand();
+  // The owner's `docker compose up -d` with that version in the file, and `docker compose stop`.
+  void UpByHand(const std::string& version);
+  void StopByHand();
+  // Its node is no part of the cluster until UpByHand.
+  void Retire() {
+    StopByHand();
+    retired_ = true;
+  }
+  bool retired() const { return retired_; }
+  // How many operations the cluster had when that copy of the volume was made.
+  uint64_t OperationsIn(const std::string& copy) const { return copied_operations_.at(copy); }
   // Compose makes nothing here, and the member whose container could serve as it is does not run.
   bool lacks_its_former() const;
 
@@ -166,7 +177,10 @@ class SimHost {
   std::string base_content_ = kOldVersion;
   bool told_how_to_begin_ = false;             // how a new cluster forms, by its Compose file
   std::map<std::string, std::string> copies_;  // cold copies of the volume → opened_by_ then
-  std::set<std::string> set_aside_;            // what the volume held before
+  std::map<std::string, uint64_t> copied_operations_;
+  bool retired_ = false;
+  bool owner_downgraded_ = false;    // the owner has started a version that is too old for the data
+  std::set<std::string> set_aside_;  // what the volume held before
   // The newest version that has opened the volume; empty: none, it is empty.
   std::string opened_by_ = kOldVersion;
 };

@@ -158,6 +158,8 @@ struct SimReach::Performer {
         [&self = self, id = id, observe]() -> EventBody {
           if (!self.Replaced()) self.around_.promises.OnObserved();
           rollout::World world = self.Observe(observe.with_hosts);
+          if (observe.with_operations) self.around_.cluster.AddOperations(&world.cluster);
+          if (observe.with_inventory && !observe.with_hosts) world.hosts = self.Observe(true).hosts;
           if (observe.with_way_back) {
             world.way_back = self.around_.cluster.Snapshot(self.rollout().SnapshotName());
           }

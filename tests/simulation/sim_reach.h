@@ -35,6 +35,9 @@ class SimReach : public ControllerPort {
   // The same where the cluster does not answer: its hosts still do.
   rollout::World ObserveDown(bool with_hosts, const std::string& error);
 
+  // A cluster file that was applied after the plan was made.
+  void Apply(rollout::ClusterSpec file) { applied_file_ = std::move(file); }
+
   bool answers() const override { return alive() && !Frozen(); }
   void OnConnected(int host) override;
   void OnLost(int host) override;
@@ -58,6 +61,7 @@ class SimReach : public ControllerPort {
 
   const std::string name_;
   Surroundings around_;
+  std::optional<rollout::ClusterSpec> applied_file_;
   ControllerMachine* machine_ = nullptr;  // null: the only controller
 
  private:

@@ -42,6 +42,7 @@ rollout::World SimReach::Observe(bool with_hosts) {
   rollout::World world;
   world.at = around_.schedule.now();
   world.open = driver::OpenTimesOf(around_.windows, world.at);
+  world.applied_file = applied_file_;
   world.cluster = around_.cluster.Observe();
   world.repository = {"backups", "fs", true, {{"location", "/snap"}}, true, {}, ""};
   for (const rollout::NodeView& node : world.cluster.nodes) {
@@ -63,6 +64,7 @@ rollout::World SimReach::Observe(bool with_hosts) {
       view.compose_versions = {"docker compose 2.26.1"};
       world.hosts.push_back(std::move(view));
     }
+    if (host->service() != host->node()) world.hosts.back().projects = {host->Project()};
     if (host->companion() == nullptr) continue;
     world.projects[{host->name(), kCompanionService}] = host->companion()->Project();
   }

@@ -19,7 +19,7 @@ struct Options {
   uint64_t seeds = 10'000, from = 1, keep_going = 0;
   bool campaigns = false, hosts = false, undisturbed = false, history = false, hooks = false;
   bool standbys = false, lost_commits = false, without_fence = false, without_guard = false;
-  bool damage_only = false;
+  bool damage_only = false, owner = false;
   int controllers = 0;
 };
 
@@ -40,7 +40,7 @@ void Adjust(const Options& options, StandbySetup* setup) {
 }
 
 End RunRollout(uint64_t seed, const Options& options, bool reports) {
-  Scenario scenario = MakeScenario(seed);
+  Scenario scenario = options.owner ? MakeOwnerScenario(seed) : MakeScenario(seed);
   if (options.undisturbed) {
     scenario = {};
     scenario.seed = seed;
@@ -135,6 +135,10 @@ int main(int argc, char** argv) {
   auto* standbys =
       app.add_flag("--standbys", options.standbys, "Two or three controllers share a database")
           ->excludes(hosts);
+  app.add_flag("--owner", options.owner, "The owner starts and stops containers during pauses")
+      ->excludes(campaigns)
+      ->excludes(hosts)
+      ->excludes(standbys);
   app.add_option("--controllers", options.controllers, "Exactly this many, even one")
       ->needs(standbys)
       ->check(CLI::Range(1, 3));

@@ -29,7 +29,7 @@ rollout::ClusterSpec SpecOf(const Scenario& scenario) {
   rollout::ClusterSpec spec;
   spec.name = "search-prod";
   if (!scenario.no_repository) spec.snapshot = {"backups", "fs", {{"location", "/snap"}}};
-  for (int i = 1; i <= scenario.members; ++i) {
+  for (int i = 1; i <= scenario.members - (scenario.adds_node ? 1 : 0); ++i) {
     spec.endpoints.push_back("http://192.0.2." + std::to_string(i) + ":9200");
     const std::string n = std::to_string(i);
     spec.members.push_back(scenario.shared
@@ -225,6 +225,7 @@ void Simulation::FollowSuggestion(bool gives_up) {
 void Simulation::OperatorLooks() {
   schedule_.After(kOperatorLooks, [this] { OperatorLooks(); });
   CheckFormers();
+  if (scenario_.owner) OwnerActs();
   if (Ended()) return;
   if (calm_ && Active().rollout().phase == Phase::kPaused) {
     // Between two clusters nothing can be aborted.
@@ -247,10 +248,12 @@ void Simulation::OperatorLooks() {
 
 Outcome Simulation::Run() {
   scenario_.standbys.controllers > 0 ? StartStandbys() : first_.Start();
+  if (scenario_.adds_node) BeginWithoutLastNode();
   Plan();
   for (int i = 0; i < scenario_.members; ++i) network_.Connect(i);
   if (scenario_.undo > 0) RunOutward();
   ScheduleFaults();
+  if (scenario_.owner) ClientWrites();
   schedule_.After(Millis(500), [this] { OperatorStarts(); });
   schedule_.After(kOperatorLooks, [this] { OperatorLooks(); });
   const bool waits = scenario_.waits_for_window || scenario_.waits_for_approval;

@@ -1,0 +1,17 @@
+// Upgrades during whose pauses the owner intervenes by hand.
+#include <gtest/gtest.h>
+
+#include "tests/simulation/simulation.h"
+
+namespace drover::simulation {
+namespace {
+
+TEST(OwnerTest, EveryLossIsAnnouncedAndEveryRolloutEnds) {
+  for (uint64_t seed = 1; seed <= DROVER_SEEDS_PER_CASE; ++seed) {
+    const Scenario scenario = MakeOwnerScenario(seed);
+    ASSERT_EQ(Simulate(scenario).violation, "") << Report(scenario);
+  }
+}
+
+}  // namespace
+}  // namespace drover::simulation
