@@ -88,6 +88,13 @@ void AskWhetherItServes(Engine& e, const PendingUndo& undo) {
        ReadContainer{undo.host, undo.project, undo.service, false, AddressOn(*service, undo.host)});
 }
 
+// Until a rollback from the snapshot is done with it, a node lacks indexes and refuses its users.
+bool AwaitsRestore(const Engine& e, int i) {
+  const MemberState& m = e.member(i);
+  return e.plan().undo && e.plan().undo->tier == 3 && !HasEnded(e.r().phase) && m.volume_changed &&
+         m.step != MemberStep::kDone;
+}
+
 bool Serves(const Engine& e, const PendingUndo& undo, const EventBody& seen) {
   if (const auto* one = std::get_if<ContainerSeen>(&seen)) {
     return one->connected && one->container && WhyNotServing(*one->container).empty() &&
@@ -100,7 +107,7 @@ bool Serves(const Engine& e, const PendingUndo& undo, const EventBody& seen) {
     if (failure && failure->other_data) {
       return std::ranges::count(all->nodes, undo.node_id, &NodeView::id) > 0;
     }
-    return NodeOf(e, i, all->nodes) != nullptr;
+    return !AwaitsRestore(e, i) && NodeOf(e, i, all->nodes) != nullptr;
   }
   return std::ranges::any_of(all->nodes, [&undo](const NodeView& node) {
     return node.id == undo.node_id || node.name == undo.node;

@@ -6,6 +6,7 @@
 #include "controller/rollout/control.h"
 #include "controller/rollout/hook_undo.h"
 #include "tests/unit/rollout/service_runs.h"
+#include "tests/unit/rollout/undo_runs.h"
 
 namespace drover::rollout {
 namespace {
@@ -87,6 +88,21 @@ class HooksTest : public ::testing::Test {
   const std::string first_ = h_.rollout().plan->members[0].name;
   const std::string second_ = h_.rollout().plan->members[1].name;
 };
+
+TEST_F(HooksTest, APausedRollbackKeepsEmptyNodesOutOfTheLoadBalancer) {
+  Start();
+  Harness back = testing::Back(h_, WithHooks(*testing::UndoOf(h_, 3)));
+  HookHosts hosts(back);
+  back.override = [&, answer = back.override](const Outstanding& o) -> std::optional<EventBody> {
+    if (std::holds_alternative<RestoreSnapshot>(o.action)) return CallEnded{o.id, "disk full"};
+    return answer(o);
+  };
+  back.Ask(Request::kStart);
+  hosts.RunFor(std::chrono::minutes(30));
+  ASSERT_EQ(back.rollout().phase, Phase::kPaused);
+  EXPECT_THAT(hosts.done[first_], Contains("lb undo no"));
+  EXPECT_THAT(hosts.done[first_], Not(Contains("lb undo yes")));
+}
 
 TEST_F(HooksTest, RunBeforeTheStopAndAreUndoneInReverseAfterVerification) {
   Start();
