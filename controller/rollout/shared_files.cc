@@ -48,6 +48,27 @@ std::string Ahead(const Engine& e, const PlannedMember& member,
          (e.plan().undo ? "start " + member.name + " with it" : "upgrade " + member.name);
 }
 
+bool SharesFile(const PlannedMember& member, const PlannedMember& other) {
+  return other.host == member.host && other.project == member.project &&
+         std::ranges::count(member.along, other.service) > 0;
+}
+
+// The rollout has given up on a node that shares the file of slot `i`. An edit that was sent to its
+// agent may have been made, or may still arrive.
+bool MayBeAhead(const Engine& e, int i) {
+  if (e.plan().undo || e.member(i).NewImageRan()) return false;
+  for (int other = 0; other < e.slots(); ++other) {
+    const MemberState& m = e.member(other);
+    if (m.stopped && m.file_uncertain && SharesFile(e.planned(i), e.planned(other))) return true;
+  }
+  return false;
+}
+
+std::string DescribeUnreadFile(const PlannedMember& member, const std::string& image) {
+  return Beginning(member) + "could not be read, and may still name " + image +
+         "; check it before you run `docker compose up` there";
+}
+
 // Services that share the file of slot `i` and that the rollout has upgraded, but not
 // that one: all that is known where its Engine does not answer.
 std::vector<std::string> DoneBefore(const Engine& e, int i) {
@@ -57,9 +78,7 @@ std::vector<std::string> DoneBefore(const Engine& e, int i) {
     return done;
   for (int other = 0; other < e.slots(); ++other) {
     const PlannedMember& planned = e.planned(other);
-    const bool shares =
-        planned.host == member.host && planned.project == member.project &&
-        std::find(member.along.begin(), member.along.end(), planned.service) != member.along.end();
+    const bool shares = SharesFile(member, planned);
     if (shares && (e.member(other).step == MemberStep::kDone || e.member(other).NewImageRan()))
       done.push_back(planned.service);
   }
@@ -88,8 +107,7 @@ void AddUnreadNeighbours(const Engine& e, int i, std::vector<std::string>* lines
       if (beside && other.service == service) neighbour.name = other.name;
     }
     if (IsSaid(*lines, Beginning(neighbour))) continue;
-    lines->push_back(Beginning(neighbour) + "could not be read, and may still name " +
-                     member.from_image + "; check it before you run `docker compose up` there");
+    lines->push_back(DescribeUnreadFile(neighbour, member.from_image));
   }
 }
 
@@ -135,10 +153,13 @@ void AddFilesAhead(Engine& e, const World& world, std::vector<std::string>* line
   for (int i = 0; i < e.slots(); ++i) {
     const PlannedMember& member = e.planned(i);
     const ServiceView* service = world.Service(member.host, member.project, member.service);
-    if (service == nullptr) {
+    if (service == nullptr || (e.Lost(member.host) && MayBeAhead(e, i))) {
       const std::vector<std::string> done = DoneBefore(e, i);
-      if (!done.empty() && !IsSaid(e.r().outcome, Beginning(member))) {
+      if (IsSaid(e.r().outcome, Beginning(member))) continue;
+      if (!done.empty()) {
         lines->push_back(Ahead(e, member, done));
+      } else if (MayBeAhead(e, i)) {
+        lines->push_back(DescribeUnreadFile(member, member.to_image));
       }
       continue;
     }

@@ -34,6 +34,15 @@ TEST(Found, ARestoredControllerBacksUpOneNodeWhileTheOthersServe) {
   ExpectKept(scenario);
 }
 
+TEST(Found, AnEditOfASharedFileThatLandsAfterAnAbort) {
+  Scenario scenario =
+      Of(4812262812, {At(FaultKind::kLinkDown, 5'951, 1, 90'242), At(FaultKind::kAbort, 19'447)});
+  scenario.companions = 1;
+  scenario.pause_after_first = scenario.allocation_was_set = scenario.major = true;
+  scenario.shared = scenario.hooks = scenario.homeless_replica = true;
+  ExpectKept(scenario);
+}
+
 TEST(Found, ASettingsChangeThatAFrozenAgentHolds) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     Scenario scenario =
