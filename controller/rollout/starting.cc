@@ -311,10 +311,8 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
     return GiveUpOn(e, i, "could not be started: " + end.message);
   }
   if (again) {
-    if (IsSureOfNewImage(m)) {  // its host is asked before the next try
-      ++m.attempts;
-      m.restoring.examined = false;
-    }
+    if (IsSureOfNewImage(m)) ++m.attempts;
+    m.restoring.examined = false;  // its host is asked before the next try
     e.WaitFor(i, e.planned(i).name + " could not be started: " + end.message, std::nullopt,
               {WaitKind::kContainerStarts, order.host});
   }
