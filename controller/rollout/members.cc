@@ -144,7 +144,10 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
     e.EnterStep(i, StepBeforeUp(e));
   } else if (std::holds_alternative<SetImage>(verb)) {
     OnImageSet(e, i, order.id, end);
-    e.EnterStep(i, MemberStep::kUp);
+    // An old result may come from the agent's journal. UP would recreate a node that serves again.
+    const bool may_serve = !e.plan().ChangesVersion() && !NobodySays(e, i) &&
+                           e.now() - end.ended_at > kGateHolds && ++m.late_stops <= kMaxAttempts;
+    e.EnterStep(i, may_serve ? MemberStep::kLeft : MemberStep::kUp);
   } else if (std::holds_alternative<UpService>(verb)) {
     m.ConfirmNewImage();
     m.renewed = true;

@@ -43,6 +43,14 @@ TEST(Found, AnEditOfASharedFileThatLandsAfterAnAbort) {
   ExpectKept(scenario);
 }
 
+TEST(Found, ARestoredControllerRecreatesANodeThatServes) {
+  Scenario scenario = Of(4812501875, {At(FaultKind::kRestoredBackup, 3'392)});
+  scenario.members = 5;
+  scenario.max_unavailable = 2;
+  scenario.restart = scenario.same_version = scenario.search_replica = true;
+  ExpectKept(scenario);
+}
+
 TEST(Found, ASettingsChangeThatAFrozenAgentHolds) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     Scenario scenario =
