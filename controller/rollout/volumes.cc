@@ -142,6 +142,7 @@ void OnSeenSinceCopy(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   const bool has_run = seen.container && seen.container->started_at > m.copied_at;
   m.copied_at.reset();
+  NoteNewImage(e, i, seen.container);
   if (!has_run || MixesVersions(e)) return;
   if (++m.late_stops >= kMostCopies) {
     return FailMember(e, i, "was started by somebody else each time its volume had been copied",

@@ -51,6 +51,17 @@ TEST(Found, ARestoredControllerRecreatesANodeThatServes) {
   ExpectKept(scenario);
 }
 
+TEST(Found, ARestoredControllerStartsTheOldVersionBesideTheNewOne) {
+  Scenario scenario = Of(4812400934, {At(FaultKind::kEngineDown, 7'847, 2, 21'786),
+                                      At(FaultKind::kRestoredBackup, 18'296),
+                                      At(FaultKind::kFileChanges, 19'148, 0, 111'200)});
+  scenario.companions = 1;
+  scenario.managers = 2;
+  scenario.via_agents = scenario.full_stop = scenario.hooks = true;
+  scenario.external_files = scenario.built = true;
+  ExpectKept(scenario);
+}
+
 TEST(Found, ASettingsChangeThatAFrozenAgentHolds) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     Scenario scenario =

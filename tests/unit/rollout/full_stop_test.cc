@@ -340,6 +340,27 @@ TEST(FullStopTest, OfOneClusterManagerNeedsNoAcceptedDowntime) {
   testing::ExpectPasses(testing::RunOne("P5", world, testing::HealthySpec(), request), "together");
 }
 
+TEST(FullStopTest, ARunOfTheOldImageAfterItsBackupRepeatsEveryBackup) {
+  Harness h = Full();
+  bool has_run = false;
+  h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
+    if (o.id.str().find("/since-copy/") == std::string::npos || std::exchange(has_run, true)) {
+      return std::nullopt;
+    }
+    ContainerView container;
+    container.image = h.rollout().plan->members.front().from_image;
+    container.started_at = h.now() + Millis(1);
+    container.state = "exited";
+    return ContainerSeen{o.id, true, container};
+  };
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  for (const PlannedMember& node : h.rollout().plan->members) {
+    EXPECT_EQ(h.Count("CopyVolume " + node.name), 2);
+  }
+}
+
 // What the primaries had at the stop, whoever looks how late.
 TEST(FullStopTest, RemembersWhatTheCopiesHold) {
   Harness h = Full();
