@@ -4,6 +4,7 @@
 #include <map>
 
 #include "controller/rollout/hooks.h"
+#include "controller/rollout/membership.h"
 
 namespace drover::rollout {
 namespace {
@@ -29,10 +30,6 @@ PendingUndo UndoFor(const PlannedMember& member, const std::string& hook) {
           .service = member.service};
 }
 
-bool IsSameNode(const PendingUndo& a, const PendingUndo& b) {
-  return a.host == b.host && a.project == b.project && a.service == b.service;
-}
-
 bool IsOrderFor(const OperationOrder& order, const PendingUndo& node) {
   const auto* hook = std::get_if<RunHook>(&order.verb);
   return hook != nullptr && order.host == node.host && order.project == node.project &&
@@ -41,11 +38,7 @@ bool IsOrderFor(const OperationOrder& order, const PendingUndo& node) {
 
 int MemberOf(const Engine& e, const PendingUndo& node) {
   for (int i = 0; i < e.members(); ++i) {
-    const PlannedMember& member = e.planned(i);
-    if (member.host == node.host && member.project == node.project &&
-        member.service == node.service) {
-      return i;
-    }
+    if (IsSameService(e.planned(i), node)) return i;
   }
   return -1;
 }

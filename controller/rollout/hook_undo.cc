@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "controller/rollout/hooks.h"
+#include "controller/rollout/membership.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {
@@ -69,7 +70,7 @@ bool CanBeTried(const Engine& e, const PendingUndo& undo) {
 bool Concerns(const Outstanding& asked, const PendingUndo& undo) {
   const auto* read = std::get_if<ReadContainer>(&asked.action);
   if (read == nullptr) return std::holds_alternative<ReadNodes>(asked.action);
-  return IsSameNode({.host = read->host, .project = read->project, .service = read->service}, undo);
+  return IsSameService(*read, undo);
 }
 
 bool IsBeingObserved(const Engine& e, const PendingUndo& undo) {

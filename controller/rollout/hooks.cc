@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "controller/rollout/hook_undo.h"
+#include "controller/rollout/membership.h"
 
 namespace drover::rollout {
 namespace {
@@ -55,7 +56,7 @@ PendingUndo CurrentHook(Engine& e, int i) {
 void OrderRun(Engine& e, int i) {
   PendingUndo hook = CurrentHook(e, i);
   std::erase_if(e.r().hooks.pending, [&hook](const PendingUndo& earlier) {
-    if (!IsSameNode(earlier, hook) || earlier.hook != hook.hook) return false;
+    if (!IsSameService(earlier, hook) || earlier.hook != hook.hook) return false;
     hook.key = earlier.key;
     hook.unverified = earlier.unverified;
     return true;

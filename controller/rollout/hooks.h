@@ -44,7 +44,6 @@ void WaiveUndo(Engine& e, const Asked& asked);
 
 // The node as an undo names it.
 PendingUndo UndoFor(const PlannedMember& member, const std::string& hook);
-bool IsSameNode(const PendingUndo& a, const PendingUndo& b);
 bool IsOrderFor(const OperationOrder& order, const PendingUndo& node);
 // The node's index among the plan's members; -1 if it is none of them.
 int MemberOf(const Engine& e, const PendingUndo& node);

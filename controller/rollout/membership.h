@@ -13,7 +13,7 @@ namespace drover::rollout {
 // The cluster file that is applied now, or the plan's if that is unknown.
 const ClusterSpec& CurrentFile(const Plan& plan, const World& world);
 
-// For two of MemberSpec and PlannedMember.
+// For any two types that have a host, a project and a service.
 bool IsSameService(const auto& a, const auto& b) {
   return a.host == b.host && a.project == b.project && a.service == b.service;
 }

@@ -208,12 +208,7 @@ void AddCompanions(const Rollout& undone, const World& world, Plan* plan) {
   std::vector<PlannedMember> companions = undone.plan->companions;
   // A plan that adopts leaves out those that were upgraded before it.
   for (const CompanionSpec& spec : undone.plan->spec.companions) {
-    const bool planned =
-        std::any_of(companions.begin(), companions.end(), [&spec](const PlannedMember& one) {
-          return one.host == spec.host && one.project == spec.project &&
-                 one.service == spec.service;
-        });
-    if (planned || !undone.plan->adopted) continue;
+    if (ListsService(companions, spec) || !undone.plan->adopted) continue;
     companions.push_back(ToPlanned(spec, undone.plan->Target()));
     companions.back().from_image = companions.back().to_image;
   }
