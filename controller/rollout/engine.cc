@@ -41,9 +41,7 @@ bool Engine::Lost(const std::string& host) const {
 }
 
 int Engine::NodesWithout(const std::vector<int>& out) const {
-  const MembershipChanges& changes = r().membership;
-  int nodes = plan().observed_nodes + static_cast<int>(changes.added_nodes.size()) -
-              static_cast<int>(changes.removed_nodes.size());
+  int nodes = r().NodeCount();
   for (int i = 0; i < members(); ++i) {
     const bool leaves = std::find(out.begin(), out.end(), i) != out.end();
     if (leaves || (r().members[static_cast<size_t>(i)].stopped &&

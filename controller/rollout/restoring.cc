@@ -52,9 +52,7 @@ void AwaitMembers(Engine& e) {
     if (e.member(i).restoring.awaited) names += (names.empty() ? "" : ", ") + e.planned(i).name;
   }
   HealthCondition condition;
-  condition.nodes =
-      e.plan().observed_nodes + static_cast<int>(std::ssize(e.r().membership.added_nodes) -
-                                                 std::ssize(e.r().membership.removed_nodes));
+  condition.nodes = e.r().NodeCount();
   for (const MemberState& m : e.r().members) {
     if (m.stopped && !m.restoring.awaited) --*condition.nodes;
   }

@@ -272,6 +272,11 @@ struct Rollout {
   // rollout.
   std::shared_ptr<const Inventory> inventory;
 
+  // The nodes that belong to the cluster, whether or not they are running.
+  int NodeCount() const {
+    return plan->observed_nodes + static_cast<int>(std::ssize(membership.added_nodes) -
+                                                   std::ssize(membership.removed_nodes));
+  }
   bool WasRemoved(const PlannedMember& node) const {
     return std::ranges::count(membership.removed_nodes, node.name) > 0;
   }
