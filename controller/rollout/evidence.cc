@@ -53,13 +53,14 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
   }
 }
 
-}  // namespace
-
+// The node's service as its agent has just inspected it; null if it could not.
 const ServiceView* InspectedService(const PlannedMember& node, const World& world) {
   const ProjectView* project = world.Project(node.host, node.project);
   const ServiceView* service = project == nullptr ? nullptr : project->Service(node.service);
   return service != nullptr && (service->container || project->error.empty()) ? service : nullptr;
 }
+
+}  // namespace
 
 bool ApplyEvidence(Engine& e, const World& world) {
   // Both images have run before a rollback. A drain watches its own containers.

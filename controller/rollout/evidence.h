@@ -26,9 +26,6 @@ inline bool IsUnfinished(const MemberState& member) {
   return WasStoppedOnce(member) && member.step != MemberStep::kDone && !member.skipped;
 }
 
-// The node's service as its agent has just inspected it; null if it could not.
-const ServiceView* InspectedService(const PlannedMember& node, const World& world);
-
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_EVIDENCE_H_
