@@ -259,9 +259,9 @@ void NoteOperationsBeforeStop(Engine& e, const World& world) {
   }
 }
 
-// What the primaries had at the stop: what they have now, without what clients wrote since they
-// came up again. The counters of a node begin anew with it, the numbers of operations do not. So
-// this holds only for the first run after the backups.
+// The operations at the stop are the current ones minus those since the restart. A restart resets a
+// node's counters but not the sequence numbers, so this holds only for the first run after the
+// backups.
 void NoteOperations(Engine& e, const World& world) {
   if (!std::exchange(e.r().offline_backups.operations_provisional, false)) return;
   for (int i = 0; i < e.members(); ++i) {
