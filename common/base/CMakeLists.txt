@@ -1,5 +1,5 @@
 drover_room(drover_base
-  SOURCES executor.cc files.cc local_state.cc log.cc notify.cc person_name.cc quoting.cc secret_names.cc selector.cc status.cc time.cc time_name.cc time_zone.cc words.cc)
+  SOURCES assert.cc executor.cc files.cc local_state.cc log.cc notify.cc person_name.cc quoting.cc secret_names.cc selector.cc status.cc time.cc time_name.cc time_zone.cc words.cc)
 
 add_library(drover_glibc_compat OBJECT glibc_compat.cc)
 target_link_libraries(drover_glibc_compat PRIVATE drover_options)

@@ -95,6 +95,7 @@ drover_room(drover_rollout
     membership.cc
     missed_time.cc
     names.cc
+    node_state.cc
     opening.cc
     pausing.cc
     pending_cleanup.cc

@@ -51,19 +51,19 @@ std::vector<std::string> RequestsLeft(const Rollout& rollout) {
 std::string ContainerLeft(const PlannedMember& planned, const MemberState& m) {
   const std::string who = planned.name + " on " + planned.host;
   const std::string image = m.NewImageRan() ? planned.to_image : planned.from_image;
-  if (m.volume_changed && m.aside.empty()) {
+  if (m.node.volume_changed() && m.aside.empty()) {
     return who + ": its data may be partly moved to .drover-kept; do not start it by hand";
   }
   if (m.failure && m.failure->other_data) {
     return who + ": make its mount lead to the original data before you start it";
   }
-  if (m.stopped) {
+  if (m.node.stopped()) {
     return who + " may be down: check that its Compose file names " + image +
            ", then run in project " + planned.project + ": docker compose up -d --no-deps " +
            planned.service;
   }
-  const bool edited =
-      !m.NewImageRan() && m.step != MemberStep::kDone && (m.file_uncertain || !m.set_image.empty());
+  const bool edited = !m.NewImageRan() && m.step != MemberStep::kDone &&
+                      (m.node.file_uncertain() || !m.set_image.empty());
   return edited ? who + ": check that its Compose file names " + image : "";
 }
 

@@ -48,7 +48,7 @@ void AdvanceCompanion(Engine& e, const std::vector<int>& open, int i) {
   switch (m.step) {
     case MemberStep::kStop:
       e.StartCell(i, Cell::kStop);
-      m.stopped = true;
+      m.node.StopOrdered();
       return OrderStop(e, i, "stop", KeptOf(e, i, true));
     case MemberStep::kSetImage:
       e.Order(i, "set-image",
@@ -141,7 +141,7 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
                             container.state);
     }
     if (container.state == "running" && (health.empty() || health == "healthy")) {
-      m.stopped = false;
+      m.node.FoundRunning();
       m.failure.reset();
       e.EndCell(i, Cell::kJoin);
       return e.EnterStep(i, MemberStep::kDone);
@@ -159,7 +159,7 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
 
 bool AdvanceCompanionStart(Engine& e, int i) {
   const MemberState& m = e.member(i);
-  if (!m.stopped || !m.restoring.fate.empty() || e.r().after_restore == Phase::kPaused)
+  if (!m.node.stopped() || !m.restoring.fate.empty() || e.r().after_restore == Phase::kPaused)
     return false;
   e.Order(i, "start-again", UpService{e.planned(i).service, false}, kCompanionUpLimit);
   return true;
@@ -167,7 +167,7 @@ bool AdvanceCompanionStart(Engine& e, int i) {
 
 void OnCompanionStarted(Engine& e, int i) {
   MemberState& m = e.member(i);
-  m.stopped = false;
+  m.node.FoundRunning();
   m.restoring.fate = e.planned(i).name + " was started again with the image that its file names";
   e.Say("companion.restarted", m.restoring.fate, i);
 }

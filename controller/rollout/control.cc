@@ -58,7 +58,8 @@ void LeaveRestoring(Engine& e) {
   e.r().restoring.restore_since.reset();
   for (MemberState& m : e.r().members) {
     // One that was started runs, whether it is in the cluster yet or not: it stops at its gate.
-    if (m.restoring.awaited) m.stopped = m.restoring.awaited = false;
+    if (m.restoring.awaited) m.node.FoundRunning();
+    m.restoring.awaited = false;
   }
 }
 
@@ -124,7 +125,7 @@ bool WaitsForTheClusterAlone(const Rollout& rollout) {
 bool WaitsForWhoIsDown(const Rollout& rollout) {
   if (rollout.after_restore != Phase::kPaused || !WaitsForTheClusterAlone(rollout)) return false;
   return std::any_of(rollout.members.begin(), rollout.members.end(),
-                     [](const MemberState& m) { return m.stopped; });
+                     [](const MemberState& m) { return m.node.stopped(); });
 }
 
 Status CanPause(const Rollout& rollout, const Asked& asked) {

@@ -96,7 +96,8 @@ DrainPeers PeersOf(const Rollout& asking, const std::vector<const Rollout*>& pee
 
 bool IsPreparing(const Rollout& rollout) {
   return rollout.drain.stage == DrainStage::kStopping && rollout.phase != Phase::kRolling &&
-         !IsEnding(rollout) && std::ranges::none_of(rollout.members, &MemberState::stopped);
+         !IsEnding(rollout) &&
+         std::ranges::none_of(rollout.members, &NodeState::stopped, &MemberState::node);
 }
 
 Status CheckActionAllows(const Rollout& first, const Asked& asked) {

@@ -301,12 +301,12 @@ bool OnDrainOperationEnded(Engine& e, int i, const Verb& verb, const OperationEn
   MemberState& m = e.member(i);
   if (AgentNeedsCompose(end)) {
     e.Say("member.former_lost", e.planned(i).name + " is started by Compose: " + end.message, i);
-    m.former.clear();
+    m.node.FormerLost();
     return true;
   }
   if (end.error != OperationErrorCode::kUnknownService) return false;
   // So it looks if Docker's own disk is not mounted, and Compose would then create empty volumes.
-  m.former.clear();
+  m.node.FormerLost();
   FailMember(e, i,
              "its container no longer exists. Check that Docker's data directory and the node's "
              "volumes are there; then drover host undrain " +
@@ -354,7 +354,7 @@ void ReleaseDrain(Engine& e) {
 void Undrain(Engine& e, const std::string& by) {
   Rollout& r = e.r();
   if (r.phase == Phase::kRestoring && !IsPausing(r)) return;
-  const bool any_down = std::ranges::any_of(r.members, &MemberState::stopped);
+  const bool any_down = std::ranges::any_of(r.members, &NodeState::stopped, &MemberState::node);
   if (r.drain.stage == DrainStage::kStopping && !any_down) {
     return BeginRestore(e, Phase::kAborted, "undrained by " + by);
   }

@@ -21,6 +21,13 @@ Steps StepsOf(const Plan& plan) {
   return plan.undo ? RollbackSteps(steps) : steps;
 }
 
+bool StartsOldImage(const Verb& verb, const PlannedMember& node) {
+  const auto* up = std::get_if<UpService>(&verb);
+  if (up == nullptr) return false;
+  return !up->former.empty() ||
+         (node.from_image != node.to_image && up->kept.image == node.from_image);
+}
+
 }  // namespace
 
 Engine::Engine(const Rollout& before, Time now)
@@ -44,7 +51,7 @@ int Engine::NodesWithout(const std::vector<int>& out) const {
   int nodes = r().NodeCount();
   for (int i = 0; i < members(); ++i) {
     const bool leaves = std::find(out.begin(), out.end(), i) != out.end();
-    if (leaves || (r().members[static_cast<size_t>(i)].stopped &&
+    if (leaves || (r().members[static_cast<size_t>(i)].node.stopped() &&
                    r().members[static_cast<size_t>(i)].step != MemberStep::kJoined)) {
       --nodes;
     }
@@ -73,6 +80,7 @@ ActionId Engine::Do(int slot, const std::string& step, Action action) {
 OperationId Engine::Order(int i, const std::string& step, Verb verb, Millis limit,
                           std::optional<Millis> begin_within) {
   const PlannedMember& to = planned(i);
+  if (StartsOldImage(verb, to)) member(i).node.OldImageOrdered();
   StartOperation start;
   start.order.host = to.host;
   start.order.project = to.project;

@@ -220,8 +220,6 @@ bool RunsAsBefore(Engine& e, int i, const OperationEnd& end);
 void NoteFormer(Engine& e, int i, const std::optional<ContainerView>& container);
 // What its host did beside its start: a service that lives in its network was made anew.
 void SayFollowed(Engine& e, int i, const OperationEnd& end);
-// Whether that container may be started as it is.
-bool HasFormer(const MemberState& m);
 
 // volumes.cc
 // What is done with the volume of a member that is down: a copy, or the change that a rollback

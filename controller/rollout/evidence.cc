@@ -14,11 +14,11 @@ bool MayHaveRunSinceStop(const MemberState& m, const std::optional<ContainerView
 // OpenSearch refuses data that a newer version has opened, so the new image has not opened it.
 void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
   MemberState& m = e.member(i);
-  m.new_image = NewImage::kNever;
-  m.renewed = m.crashed = false;
+  m.node.OldVersionServes(container.id);
+  if (e.plan().EditsFiles()) m.node.FileMayHaveChanged();
+  m.crashed = false;
   m.version = e.plan().from_version;
-  m.container = m.former = container.id;
-  m.file_uncertain = e.plan().EditsFiles();
+  m.container = container.id;
   e.r().rollback.clear();
   if (!m.cold_copy.empty()) e.r().offline_backups.copies_outdated = true;
   if (!NewImageRan(e.r())) e.r().snapshot.outdated = true;
@@ -42,10 +42,10 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
   const bool runs = container && container->state == "running";
   // An abort has to start it again, whoever has stopped it since.
   if (node == nullptr && !runs && e.r().phase == Phase::kPaused && IsUnfinished(m)) {
-    m.stopped = true;
+    m.node.FoundDown();
   }
   if (node == nullptr || !runs) return;
-  m.stopped = false;
+  m.node.FoundRunning();
   const bool old_image = container->image != planned.to_image || HasOldImage(planned, *container);
   if (m.NewImageRan() && e.plan().ChangesVersion() && old_image &&
       node->version == e.plan().from_version) {
@@ -70,9 +70,9 @@ bool ApplyEvidence(Engine& e, const World& world) {
     const ServiceView* service = InspectedService(e.planned(i), world);
     if (service == nullptr || e.Busy(i)) continue;
     const MemberState& m = e.member(i);
-    const auto before = std::pair(m.stopped, m.new_image);
+    const auto before = std::pair(m.node.stopped(), m.node.new_image());
     ApplyEvidenceOfNode(e, i, *service, world);
-    changed = changed || before != std::pair(m.stopped, m.new_image);
+    changed = changed || before != std::pair(m.node.stopped(), m.node.new_image());
   }
   return changed;
 }

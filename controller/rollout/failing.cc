@@ -34,7 +34,7 @@ bool NeverStarted(const Engine& e, int i, const std::optional<ContainerView>& co
   const PlannedMember& planned = e.planned(i);
   if (HasOldImage(planned, *container)) return true;
   if (planned.from_image == planned.to_image || container->image == planned.to_image) return false;
-  const std::string& former = e.member(i).former;
+  const std::string& former = e.member(i).node.former();
   return !former.empty() && container->id == former;
 }
 
@@ -100,7 +100,7 @@ void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& containe
                          !HasOldImage(planned, *container);
   const bool ran = new_image && container->started_at != Time{} && KeepsData(e.plan(), planned);
   if (m.NewImageRan() || !ran) return;
-  m.new_image = NewImage::kYes;
+  m.node.NewImageSeen();
   e.Say("member.new_volume",
         planned.name + ": a container of the new image has run on its volume, whoever started it",
         i);
@@ -109,13 +109,13 @@ void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& containe
 void DecideWhetherItRan(Engine& e, int i, const std::optional<ContainerView>& container) {
   NoteNewImage(e, i, container);
   MemberState& m = e.member(i);
-  if (m.new_image != NewImage::kMaybe) return;
+  if (m.node.new_image() != NewImage::kMaybe) return;
   if (NeverStarted(e, i, container)) {
-    m.new_image = NewImage::kNever;
+    m.node.StartDisproved();
     e.Say("member.old_volume",
           e.planned(i).name + ": no container of the new image has started on its volume", i);
   } else {
-    m.ConfirmNewImage();
+    m.node.StartConfirmed();
   }
 }
 
@@ -130,7 +130,7 @@ void AdvanceFailed(Engine& e, int i) {
       return;
     case Aftermath::kLook:
       // One that is in the cluster serves: it is left running whatever is wrong with it.
-      if (!m.stopped) return Settle(e, i, "");
+      if (!m.node.stopped()) return Settle(e, i, "");
       e.WaitFor(i, "its container to be inspected", std::nullopt, {WaitKind::kAgentAnswers});
       e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
       return;
@@ -158,7 +158,7 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   if (!seen.connected) {
     if (++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
-    m.ConfirmNewImage();
+    m.node.StartConfirmed();
     const char* assumption =
         m.NewImageRan() ? ", so Drover assumes that the new image has run" : "";
     return Settle(e, i, NotInspected(seen) + assumption);
@@ -166,7 +166,7 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!e.IsCompanion(i)) DecideWhetherItRan(e, i, seen.container);
   // What RESTORING starts again. A container of a restart that was made and does not serve would
   // only do the same once more: it waits for the operator's fix.
-  const bool restarted = !e.plan().ChangesImages() && m.renewed;
+  const bool restarted = !e.plan().ChangesImages() && m.node.renewed();
   if (!m.NewImageRan() && !restarted && !e.IsCompanion(i)) return Settle(e, i, "");
   if (seen.container && Crashes(*seen.container)) {
     m.failure->aftermath = Aftermath::kStop;

@@ -51,7 +51,7 @@ GateGroups GroupBy(const Engine& e, const std::vector<int>& batch,
 // run too.
 void PassDown(Engine& e, const std::vector<int>& group) {
   const auto ours = [&e](int i) {
-    return e.member(i).stopped && StepAfterStop(e, i) > MemberStep::kCopy;
+    return e.member(i).node.stopped() && StepAfterStop(e, i) > MemberStep::kCopy;
   };
   const bool of_cluster = !e.plan().OfService() && !e.plan().StopsAll();
   if (of_cluster && !std::ranges::all_of(group, ours) && RunsHooksAtGate(e, group)) return;
@@ -132,7 +132,7 @@ std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster
 // was made again is not to be seen in the cluster: of a restart and a rollback it is remembered.
 bool IsDone(const Engine& e, int i, const NodeView& node) {
   const bool shows = e.plan().ChangesVersion() && !e.plan().undo;
-  if (!shows && !e.r().members[static_cast<size_t>(i)].renewed) return false;
+  if (!shows && !e.r().members[static_cast<size_t>(i)].node.renewed()) return false;
   if (node.version != e.plan().TargetOf(e.planned(i))) return false;
   const bool begins_anew = e.planned(i).volume == VolumeChange::kSetAside;
   return (node.id == e.planned(i).node_id) != begins_anew;
@@ -224,7 +224,7 @@ void LookAtSoleManager(Engine& e, const std::vector<int>& batch) {
   if (e.plan().StopsAll()) return;
   for (int i : batch) {
     // A node that the rollout stopped may be the one behind the only endpoint.
-    if ((!TakesClusterDown(e.plan(), i) && !e.member(i).stopped) || e.Busy(i)) continue;
+    if ((!TakesClusterDown(e.plan(), i) && !e.member(i).node.stopped()) || e.Busy(i)) continue;
     const PlannedMember& planned = e.planned(i);
     e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
   }

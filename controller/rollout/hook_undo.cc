@@ -92,8 +92,8 @@ void AskWhetherItServes(Engine& e, const PendingUndo& undo) {
 // Until a rollback from the snapshot is done with it, a node lacks indexes and refuses its users.
 bool AwaitsRestore(const Engine& e, int i) {
   const MemberState& m = e.member(i);
-  return e.plan().undo && e.plan().undo->tier == 3 && !HasEnded(e.r().phase) && m.volume_changed &&
-         m.step != MemberStep::kDone;
+  return e.plan().undo && e.plan().undo->tier == 3 && !HasEnded(e.r().phase) &&
+         m.node.volume_changed() && m.step != MemberStep::kDone;
 }
 
 bool Serves(const Engine& e, const PendingUndo& undo, const EventBody& seen) {

@@ -84,7 +84,7 @@ void AdvanceHooksOf(Engine& e, int i) {
 // A hook must not keep a cluster from being rolled back, nor a node that is down from starting.
 bool OnlyWarnsOfHooks(const Engine& e, int i) {
   const bool found_down = !e.plan().OfService() && e.member(i).step == MemberStep::kPending;
-  return e.plan().undo || found_down || (e.plan().StopsAll() && e.member(i).stopped);
+  return e.plan().undo || found_down || (e.plan().StopsAll() && e.member(i).node.stopped());
 }
 
 void OnHookFailed(Engine& e, int i, const OperationEnd& end) {
@@ -156,7 +156,8 @@ void PauseForHooks(Engine& e, const std::vector<int>& batch) {
   if (verified) reason += e.steps().on_failure(e);
   for (int i : batch) {
     // A service gets its previous image back, which no hook has rejected.
-    if (e.member(i).stopped) ForEachUndo(e, i, [](PendingUndo& undo) { undo.unverified = false; });
+    if (e.member(i).node.stopped())
+      ForEachUndo(e, i, [](PendingUndo& undo) { undo.unverified = false; });
   }
   Pause(e, reason);
 }

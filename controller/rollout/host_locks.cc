@@ -9,7 +9,8 @@ namespace {
 // From the freeze until its shards have recovered. A paused rollout holds only a drained host.
 bool IsOnItsWay(const Rollout& rollout, const MemberState& member) {
   if (rollout.phase == Phase::kPaused) return member.step == MemberStep::kHeld;
-  if (rollout.phase == Phase::kRestoring) return member.stopped && member.restoring.fate.empty();
+  if (rollout.phase == Phase::kRestoring)
+    return member.node.stopped() && member.restoring.fate.empty();
   return rollout.phase == Phase::kRolling && member.step != MemberStep::kPending &&
          member.step != MemberStep::kDone && !member.skipped;
 }

@@ -31,7 +31,7 @@ ClusterIdentity IdentityOf(const Rollout& rollout) {
   if (plan.OfService()) return {};
   if (!plan.undo || !plan.StopsAll()) return {plan.ClusterUuid()};
   const bool replaced = std::any_of(rollout.members.begin(), rollout.members.end(),
-                                    [](const MemberState& m) { return m.volume_changed; });
+                                    [](const MemberState& m) { return m.node.volume_changed(); });
   if (!replaced) return {UuidAtStart(plan)};
   if (plan.undo->tier != 3) return {plan.ClusterUuid()};
   ClusterIdentity identity{rollout.new_uuid};

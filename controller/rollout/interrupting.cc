@@ -47,7 +47,7 @@ int NodeDownWithoutAgent(const Engine& e) {
   int found = -1;
   for (int i = 0; i < e.slots(); ++i) {
     const MemberState& m = e.member(i);
-    const bool is_down = m.stopped && IsInProgress(m) && m.step != MemberStep::kHeld;
+    const bool is_down = m.node.stopped() && IsInProgress(m) && m.step != MemberStep::kHeld;
     if (!is_down || !e.Lost(e.planned(i).host)) continue;
     if (found < 0 || e.ProgressSince(i) < e.ProgressSince(found)) found = i;
   }

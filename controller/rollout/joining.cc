@@ -19,7 +19,7 @@ bool IsFromBefore(const Engine& e, int i, const ContainerView& container) {
   }
   if (container.id == m.container) return false;
   // Any other one was made since, by somebody who mended its file.
-  return m.former.empty() || container.id == m.former;
+  return m.node.former().empty() || container.id == m.node.former();
 }
 
 void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
@@ -49,14 +49,14 @@ void OnOtherData(Engine& e, int i, const std::string& what, const std::string& e
                  e.planned(i).service + ", then resume",
              evidence);
   MemberState& m = e.member(i);
-  m.stopped = true;
+  m.node.FoundDown();
   m.failure->other_data = true;
   m.failure->aftermath = Aftermath::kStop;
 }
 
 void OnOtherVersion(Engine& e, int i, const std::string& version) {
   e.member(i).version = version;
-  e.member(i).ConfirmNewImage();
+  e.member(i).node.StartConfirmed();
   FailMember(e, i,
              "joined with version " + version + " instead of " + e.plan().TargetOf(e.planned(i)),
              "GET _nodes; image " + e.planned(i).to_image);
@@ -70,7 +70,7 @@ void OnOtherVersion(Engine& e, int i, const std::string& version) {
 // needed several tries while its host was booting.
 bool IsEarlierRun(const Engine& e, int i, const ContainerView& container) {
   const MemberState& m = e.member(i);
-  return container.id == m.container && container.id == m.former &&
+  return container.id == m.container && container.id == m.node.former() &&
          container.started_at < m.cells[static_cast<size_t>(Cell::kUp)].started_at;
 }
 
@@ -96,7 +96,7 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
     e.Do(i, "container", ReadContainer{planned.host, planned.project, planned.service});
     return;
   }
-  e.member(i).stopped = false;
+  e.member(i).node.FoundRunning();
   if (node->version != e.plan().TargetOf(e.planned(i))) return OnOtherVersion(e, i, node->version);
   // An adopted member that was down has none that is known; on an empty volume it gets a new one.
   const bool keeps_id = !planned.node_id.empty() && planned.volume != VolumeChange::kSetAside;

@@ -62,21 +62,19 @@ bool StillRuns(Engine& e, int i, const Verb& verb, const OperationEnd& end) {
   if (!std::holds_alternative<StopService>(verb) || !WasRefused(end)) return false;
   // What an earlier order had begun may still be carried out.
   if (m.attempts > 0 || m.late_stops > 0) return false;
-  m.stopped = false;
+  m.node.StopRefused();
   return true;
 }
 
 bool MayServeAgain(const Engine& e, int i) {
   const MemberState& m = e.member(i);
-  return !e.IsCompanion(i) && !e.plan().StopsAll() && !e.plan().undo && !m.volume_changed &&
-         !m.NewImageRan() && !m.renewed;
+  return !e.IsCompanion(i) && !e.plan().StopsAll() && !e.plan().undo && !m.node.volume_changed() &&
+         !m.NewImageRan() && !m.node.renewed();
 }
 
 bool RunsAsBefore(Engine& e, int i, const OperationEnd& end) {
   if (!end.former) return false;
-  MemberState& m = e.member(i);
-  m.new_image = NewImage::kNever;
-  m.former = end.container_id;
+  e.member(i).node.FormerStartedInstead(end.container_id);
   e.Say("member.former",
         e.planned(i).name + " is running in its previous container again: " + end.message, i);
   return true;
@@ -84,16 +82,14 @@ bool RunsAsBefore(Engine& e, int i, const OperationEnd& end) {
 
 void NoteFormer(Engine& e, int i, const std::optional<ContainerView>& container) {
   MemberState& m = e.member(i);
-  if (!m.former.empty() || !container || container->started_at == Time{}) return;
+  if (!m.node.former().empty() || !container || container->started_at == Time{}) return;
   if (container->image == e.planned(i).from_image &&
       (!e.planned(i).retains_image || HasOldImage(e.planned(i), *container)))
-    m.former = container->id;
+    m.node.FormerIdentified(container->id);
 }
 
 void SayFollowed(Engine& e, int i, const OperationEnd& end) {
   if (!end.followed.empty()) e.Say("member.followed", e.planned(i).name + ": " + end.followed, i);
 }
-
-bool HasFormer(const MemberState& m) { return !m.former.empty() && !m.NewImageRan() && !m.renewed; }
 
 }  // namespace drover::rollout

@@ -80,7 +80,7 @@ std::string SnapshotLine(const std::string& name, const World& world) {
 void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   AddRestartResults(e, &lines);
   for (int i = 0; i < e.members() && e.r().after_restore != Phase::kPaused; ++i) {
-    if (!e.member(i).stopped || !e.Lost(e.planned(i).host)) continue;
+    if (!e.member(i).node.stopped() || !e.Lost(e.planned(i).host)) continue;
     lines.push_back(ContainerLeft(e.planned(i), e.member(i)));
   }
   if (const std::string left = CompanionsLeft(e); !left.empty() && e.r().batch > 0) {

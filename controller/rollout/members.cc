@@ -58,7 +58,7 @@ bool ReturnsToGate(Engine& e, int i, const OperationEnd& end) {
       down ? std::max<int64_t>(kMaxReturns, e.rules().join_timeout / kEngineRetry) : kMaxReturns;
   if ((!down && !IsPassing(end)) || ++m.late_stops > limit) return false;
   // An Engine may still carry out what an agent that was interrupted had begun.
-  if (end.error == OperationErrorCode::kDeadlinePassed) m.stopped = false;
+  if (end.error == OperationErrorCode::kDeadlinePassed) m.node.StopRefused();
   e.Say("member.late",
         e.planned(i).name + " was not stopped: " + end.message + "; the stop gate is checked again",
         i);
@@ -98,16 +98,12 @@ void OrderUp(Engine& e, int i) {
   MemberState& m = e.member(i);
   const bool or_former = MayServeAgain(e, i);
   e.StartCell(i, Cell::kUp);
-  // That it has run once stays known whatever becomes of this start.
-  if (m.new_image != NewImage::kYes)
-    m.new_image = m.volume_changed ? NewImage::kYes : NewImage::kMaybe;
-  // The same image may start on the volume again whatever comes of it.
-  if (!e.plan().ChangesImages() || !KeepsData(e.plan(), e.planned(i)))
-    m.new_image = NewImage::kNever;
+  m.node.StartOrdered(e.plan().ChangesImages() && KeepsData(e.plan(), e.planned(i)));
   m.crashed = false;
   e.r().rollback.clear();        // what was seen before no longer holds
   if (e.plan().request.drain) {  // the same container, so that no edit of its file comes in
-    e.Order(i, "up", UpService{e.planned(i).service, false, KeptOf(e, i, true), false, m.former},
+    e.Order(i, "up",
+            UpService{e.planned(i).service, false, KeptOf(e, i, true), false, m.node.former()},
             kUpLimit);
     return;
   }
@@ -123,7 +119,7 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
   MemberState& m = e.member(i);
   if (std::holds_alternative<StopService>(verb)) {
     m.unclean_stop = end.killed;
-    m.former = end.container_id;
+    m.node.FormerIdentified(end.container_id);
     e.EndCell(i, Cell::kStop);
     if (!end.passed_on.empty()) {
       e.Say("member.signal", e.planned(i).name + ": " + end.passed_on, i);
@@ -149,8 +145,8 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
                            e.now() - end.ended_at > kGateHolds && ++m.late_stops <= kMaxAttempts;
     e.EnterStep(i, may_serve ? MemberStep::kLeft : MemberStep::kUp);
   } else if (std::holds_alternative<UpService>(verb)) {
-    m.ConfirmNewImage();
-    m.renewed = true;
+    m.node.StartConfirmed();
+    m.node.Recreated();
     m.container = end.container_id;
     SayFollowed(e, i, end);
     e.EndCell(i, Cell::kUp);
@@ -195,7 +191,7 @@ void LookAtLingering(Engine& e, int i, const ContainerSeen& seen) {
         planned.name +
             " has stopped and runs again, started by somebody else; the stop gate is checked again",
         i);
-  e.member(i).stopped = false;
+  e.member(i).node.FoundRunning();
   GoBackToGate(e, i);
 }
 
@@ -228,9 +224,7 @@ void AdvanceMember(Engine& e, int i) {
   switch (m.step) {
     case MemberStep::kStop:
       e.StartCell(i, Cell::kStop);
-      m.stopped = true;
-      m.renewed = false;
-      m.former.clear();
+      m.node.StopOrdered();
       // Where all go down there is nothing that a late stop could take away.
       OrderStop(e, i, "stop", KeptOf(e, i, true),
                 e.plan().StopsAll() ? std::nullopt : std::optional<Millis>(kGateHolds));
@@ -243,8 +237,8 @@ void AdvanceMember(Engine& e, int i) {
       return;
     case MemberStep::kSetImage:
       e.StartCell(i, Cell::kUp);
-      m.stopped = true;
-      m.file_uncertain = true;
+      m.node.FoundDown();
+      m.node.FileMayHaveChanged();
       e.Order(i, "set-image",
               SetImage{planned.service, planned.to_image, planned.from_image, planned.along},
               kEditLimit);
@@ -337,9 +331,8 @@ void FailMember(Engine& e, int i, const std::string& reason, const std::string& 
 void MarkUpgraded(Engine& e, int i) {
   MemberState& m = e.member(i);
   m.version = e.plan().TargetOf(e.planned(i));
-  m.stopped = false;
+  m.node.Joined(e.plan().ChangesImages());
   m.copied_at.reset();  // or the other nodes of a full-cluster restart would wait for its check
-  m.new_image = e.plan().ChangesImages() ? NewImage::kYes : NewImage::kNever;
 }
 
 bool TakesClusterDown(const Plan& plan, int i) {
@@ -360,7 +353,7 @@ MemberStep StepBeforeUp(const Engine& e) {
 
 void OnImageSet(Engine& e, int i, const OperationId& id, const OperationEnd& end) {
   MemberState& m = e.member(i);
-  m.file_uncertain = false;
+  m.node.FileWritten();
   // The file named the image already: an earlier SetImage holds the old bytes, or nobody does.
   const bool unchanged = !end.new_sha256.empty() && end.new_sha256 == end.old_sha256;
   if (!unchanged) m.set_image = id;

@@ -63,7 +63,7 @@ void AddFileConflicts(const Plan& plan, const std::vector<MemberState>& states, 
 void LeaveOutRemovedNode(Engine& e, int i) {
   MemberState& m = e.member(i);
   m.skipped = m.step != MemberStep::kDone;
-  m.stopped = false;
+  m.node.Removed();
   m.failure.reset();
   e.Say("member.skipped",
         e.planned(i).name + " was removed from the cluster; the rollout continues without it", i);

@@ -24,8 +24,8 @@ void RefuseBeforeFirstStop(Engine& e, const CheckResult& check, const std::strin
 }  // namespace
 
 bool HasStopped(const Rollout& rollout) {
-  return std::ranges::any_of(rollout.members,
-                             [](const MemberState& m) { return m.stopped || WasStoppedOnce(m); });
+  return std::ranges::any_of(
+      rollout.members, [](const MemberState& m) { return m.node.stopped() || WasStoppedOnce(m); });
 }
 
 ClusterSpec WithCurrentSchedule(const Plan& plan, const World& world) {

@@ -38,7 +38,7 @@ bool PausesIfAsked(Engine& e) {
   if (e.r().holds.empty()) return false;
   // A paused campaign does not keep an operator from bringing back a node that is down.
   const bool node_is_down =
-      std::ranges::any_of(e.Batch(), [&e](int i) { return e.member(i).stopped; });
+      std::ranges::any_of(e.Batch(), [&e](int i) { return e.member(i).node.stopped(); });
   if (node_is_down && !HasHold(e.r(), PauseCause::kOperator)) return false;
   PauseForHolds(e);
   return true;

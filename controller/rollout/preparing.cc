@@ -112,7 +112,9 @@ void TakeOver(Engine& e, const ClusterObservation& cluster) {
   }
   for (const std::string& node : cluster.voting_exclusions) e.r().cleanup.Excludes(node);
   e.r().cleanup.RecordPolicies(e.plan().adopted->policies, true);
-  for (int i = 0; i < e.members(); ++i) e.member(i).stopped = e.planned(i).node_id.empty();
+  for (int i = 0; i < e.members(); ++i) {
+    if (e.planned(i).node_id.empty()) e.member(i).node.FoundDown();
+  }
 }
 
 // Nodes that somebody else has upgraded count for a rollback from the start.

@@ -16,7 +16,7 @@ constexpr Millis kPreflightValidFor{5 * 60'000};
 constexpr Check kRecheck{.id = "R1", .title = "Changes since the preflight checks"};
 
 bool IsUntouched(const MemberState& m) {
-  return m.step == MemberStep::kPending && !m.skipped && !m.stopped && !m.NewImageRan();
+  return m.step == MemberStep::kPending && !m.skipped && !m.node.stopped() && !m.NewImageRan();
 }
 
 // Empty if the agent has compared the whole container.

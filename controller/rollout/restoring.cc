@@ -54,7 +54,7 @@ void AwaitMembers(Engine& e) {
   HealthCondition condition;
   condition.nodes = e.r().NodeCount();
   for (const MemberState& m : e.r().members) {
-    if (m.stopped && !m.restoring.awaited) --*condition.nodes;
+    if (m.node.stopped() && !m.restoring.awaited) --*condition.nodes;
   }
   e.WaitFor(kOwnSlot, names + " in the cluster again", OverdueAt(e), {WaitKind::kNodeRejoins});
   e.Do(kOwnSlot, "rejoin", AwaitHealth{condition, kRejoinWait, {}});
@@ -138,7 +138,8 @@ void LeaveWhatCanBeLeft(Engine& e) {
 std::string SoleManagerDown(const Engine& e) {
   for (int i = 0; i < e.members(); ++i) {
     const MemberState& m = e.r().members[static_cast<size_t>(i)];
-    if (!TakesClusterDown(e.plan(), i) || !m.stopped || m.restoring.awaited || StartsAgain(e, m))
+    if (!TakesClusterDown(e.plan(), i) || !m.node.stopped() || m.restoring.awaited ||
+        StartsAgain(e, m))
       continue;
     const std::string id = e.r().id.str();
     return "; its only cluster manager " + e.planned(i).name +
@@ -171,7 +172,7 @@ void BeginRestore(Engine& e, Phase after, const std::string& reason) {
     m.restoring.examined = false;
     m.held = false;
     // An operator may have edited it in a pause, another controller at any time.
-    if (m.stopped && e.plan().EditsFiles()) m.file_uncertain = true;
+    if (m.node.stopped() && e.plan().EditsFiles()) m.node.FileMayHaveChanged();
   }
   LeaveWhatCanBeLeft(e);
   e.Enter(Phase::kRestoring);

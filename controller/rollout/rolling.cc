@@ -50,7 +50,7 @@ void Thaw(Engine& e) {
 
 bool AnyStopped(const Engine& e) {
   return std::any_of(e.r().members.begin(), e.r().members.end(),
-                     [](const MemberState& m) { return m.stopped; });
+                     [](const MemberState& m) { return m.node.stopped(); });
 }
 
 // True where every member of the planned batch is done or was left out.

@@ -14,6 +14,7 @@
 #include "controller/rollout/drain_state.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/hook_state.h"
+#include "controller/rollout/node_state.h"
 #include "controller/rollout/pending_cleanup.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/wait.h"
@@ -81,10 +82,6 @@ struct MemberFailure {
   bool operator==(const MemberFailure&) const = default;
 };
 
-// Whether the new image has opened a node's volume. It is kMaybe from the moment that its start is
-// ordered until the host proves otherwise. The old image may start only with kNever.
-enum class NewImage { kNever, kMaybe, kYes };
-
 // RESTORING: starting a stopped node again.
 struct MemberRestoring {
   bool examined = false;  // its container may start with the old image
@@ -101,23 +98,14 @@ struct MemberState {
   std::string image_id;   // of it on the member's host
   std::string version;    // that the node reported after it joined
   OperationId set_image;  // the SetImage that changed the file; empty before, and once put back
-  // A SetImage was ordered and has not succeeded: the file may name either image.
-  bool file_uncertain = false;
-  // A StopService of ours was ordered, and the member has not been seen in the cluster since.
-  bool stopped = false;
-  NewImage new_image = NewImage::kNever;
-  // The UpService that makes its container again has succeeded since it was last stopped.
-  bool renewed = false;
+  NodeState node;
   bool unclean_stop = false;
   bool crashed = false;   // its new container kept ending and was stopped; none was started since
   std::string cold_copy;  // where on its host its volume was copied to; empty: it was not
   // Of a full stop: when that copy was begun, until its host says that nothing has run since.
   std::optional<Time> copied_at;
-  // A change of its volume was ordered: the image from before never starts on it again.
-  bool volume_changed = false;
   std::string aside;      // where on its host its volume from before is, once it was changed
   std::string container;  // id of the one that the last UpService made; empty where unknown
-  std::string former;     // id of the one that was stopped: the way back while no other has started
   bool skipped = false;   // an operator asked to leave it as it is
   bool held = false;      // waits in its batch for members that are down already
   MemberRestoring restoring;
@@ -134,10 +122,7 @@ struct MemberState {
   std::string join_error;  // why the cluster cannot be asked whether the node has joined
   bool operator==(const MemberState&) const = default;
 
-  bool NewImageRan() const { return new_image != NewImage::kNever; }
-  void ConfirmNewImage() {
-    if (NewImageRan()) new_image = NewImage::kYes;
-  }
+  bool NewImageRan() const { return node.NewImageRan(); }
 };
 
 struct SnapshotProgress {

@@ -59,7 +59,8 @@ bool MayBeAhead(const Engine& e, int i) {
   if (e.plan().undo || e.member(i).NewImageRan()) return false;
   for (int other = 0; other < e.slots(); ++other) {
     const MemberState& m = e.member(other);
-    if (m.stopped && m.file_uncertain && SharesFile(e.planned(i), e.planned(other))) return true;
+    if (m.node.stopped() && m.node.file_uncertain() && SharesFile(e.planned(i), e.planned(other)))
+      return true;
   }
   return false;
 }

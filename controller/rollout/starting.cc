@@ -27,12 +27,12 @@ bool MustStart(const Engine& e, int i) {
 
 // Its volume may be half set aside, or not at all: the old image may not open it, and the new one
 // may not find all of it.
-bool IsHalfway(const MemberState& m) { return m.volume_changed && m.aside.empty(); }
+bool IsHalfway(const MemberState& m) { return m.node.volume_changed() && m.aside.empty(); }
 
 // What that has opened nothing older may open: no later look changes it.
-bool IsSureOfNewImage(const MemberState& m) { return m.new_image == NewImage::kYes; }
+bool IsSureOfNewImage(const MemberState& m) { return m.node.new_image() == NewImage::kYes; }
 
-bool RunsAgain(const MemberState& m) { return m.restoring.awaited || !m.stopped; }
+bool RunsAgain(const MemberState& m) { return m.restoring.awaited || !m.node.stopped(); }
 
 bool IsOfFile(const Verb& verb) {
   return std::holds_alternative<RestoreFile>(verb) || std::holds_alternative<SetImage>(verb);
@@ -41,7 +41,7 @@ bool IsOfFile(const Verb& verb) {
 // It runs with the old image, and its file may name the new one.
 bool OwesFile(const Engine& e, const MemberState& m) {
   return e.plan().ChangesImages() && RunsAgain(m) && !m.NewImageRan() &&
-         (m.file_uncertain || !m.set_image.empty()) && m.attempts < kMaxAttempts;
+         (m.node.file_uncertain() || !m.set_image.empty()) && m.attempts < kMaxAttempts;
 }
 
 // Whichever image may run on the volume is what the file has to name, but for other members that
@@ -84,8 +84,8 @@ bool ReturnsToOldImage(Engine& e, int i, const ContainerSeen& seen) {
   if (!MayReturnToOldImage(e, i) || !named || (seen.container && !IsDown(*seen.container))) {
     return false;
   }
-  m.new_image = NewImage::kNever;
-  m.renewed = true;  // its previous container is gone
+  m.node.DataFitsOldImage();
+  m.node.Recreated();  // its previous container is gone
   return true;
 }
 
@@ -97,14 +97,14 @@ void OrderStart(Engine& e, int i) {
   // Before the old image starts, the host says that the new one never ran: memory may be a copy's.
   const bool looks_again = m.attempts > 0 && !m.restoring.examined;
   const bool may_return = MayReturnToOldImage(e, i) && !m.restoring.examined;
-  if (m.NewImageRan() ? m.new_image != NewImage::kYes || looks_again || may_return
+  if (m.NewImageRan() ? m.node.new_image() != NewImage::kYes || looks_again || may_return
                       : !m.restoring.examined) {
     e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
-  } else if (HasFormer(m)) {
+  } else if (m.node.CanStartFormer()) {
     GiveUpCopies(e, i);
-    e.Order(i, "start-former", UpService{planned.service, false, kept, false, m.former},
+    e.Order(i, "start-former", UpService{planned.service, false, kept, false, m.node.former()},
             kStartLimit);
-  } else if (m.file_uncertain || (!m.set_image.empty() && !m.NewImageRan())) {
+  } else if (m.node.file_uncertain() || (!m.set_image.empty() && !m.NewImageRan())) {
     OrderFile(e, i);
   } else {
     if (!m.NewImageRan()) GiveUpCopies(e, i);
@@ -140,16 +140,16 @@ void OnStarted(Engine& e, int i, const UpService& up, const OperationEnd& end) {
   const bool of_new_image =
       planned.to_image != planned.from_image && up.kept.image == planned.to_image;
   if (of_new_image && !m.NewImageRan()) {
-    m.renewed = true;
+    m.node.Recreated();
     return;
   }
   if (!up.former.empty() && !end.container_id.empty() && end.container_id != up.former) {
     // That one is gone, or its agent does not know this order: its host says what runs now.
-    m.former.clear();
+    m.node.FormerLost();
     m.restoring.examined = false;
     return;
   }
-  m.ConfirmNewImage();
+  m.node.StartConfirmed();
   m.restoring.awaited = true;
 }
 
@@ -169,12 +169,12 @@ void OnRestoringDone(Engine& e, int i, const OperationOrder& order, const Operat
     if (std::holds_alternative<UpService>(order.verb)) OnCompanionStarted(e, i);
     return;
   }
-  if (std::holds_alternative<StopService>(order.verb)) m.former = end.container_id;
+  if (std::holds_alternative<StopService>(order.verb)) m.node.FormerIdentified(end.container_id);
   if (const auto* set = std::get_if<SetImage>(&order.verb)) {
     if (set->image == e.planned(i).to_image) return OnImageSet(e, i, order.id, end);
   }
   if (IsOfFile(order.verb)) {
-    m.file_uncertain = false;
+    m.node.FileWritten();
     m.set_image = OperationId();
     OnFileLeft(e, i, end);
   }
@@ -189,7 +189,7 @@ bool GoesOnWithFile(Engine& e, int i, const Verb& verb, const OperationEnd& end)
   if (changed && std::holds_alternative<RestoreFile>(verb)) {
     // Somebody has edited the rest of it: the image alone is put back.
     m.set_image = OperationId();
-    m.file_uncertain = true;
+    m.node.FileMayHaveChanged();
     return true;
   }
   if (!OwesFile(e, m)) return false;
@@ -217,7 +217,7 @@ bool GivesUpFormer(Engine& e, int i, const Verb& verb, const OperationEnd& end) 
   if (!gone && (MustStart(e, i) || m.attempts + 1 < kMaxAttempts)) return false;
   e.Say("member.former_lost",
         e.planned(i).name + ": its previous container does not start: " + end.message, i);
-  m.former.clear();
+  m.node.FormerLost();
   m.attempts = 0;
   return true;
 }
@@ -242,7 +242,7 @@ bool AnyAwaited(const Engine& e) {
 }
 
 bool StartsAgain(const Engine& e, const MemberState& m) {
-  if (!m.stopped || m.restoring.awaited || !m.restoring.fate.empty()) return false;
+  if (!m.node.stopped() || m.restoring.awaited || !m.restoring.fate.empty()) return false;
   if (m.failure && m.failure->other_data) return false;
   if (MixesVersions(e)) return false;
   // A cluster that is to be undone serves nobody meanwhile, so that nothing is written to it.
@@ -250,8 +250,8 @@ bool StartsAgain(const Engine& e, const MemberState& m) {
   if (undoes && e.r().after_restore == Phase::kPaused) return false;
   if (e.r().after_restore != Phase::kPaused) return true;
   if (m.step == MemberStep::kHeld) return false;
-  if (!e.plan().ChangesImages()) return !m.renewed;
-  return m.new_image != NewImage::kYes;
+  if (!e.plan().ChangesImages()) return !m.node.renewed();
+  return m.node.new_image() != NewImage::kYes;
 }
 
 void GiveUpOn(Engine& e, int i, const std::string& why) {
@@ -329,7 +329,8 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
     const PlannedMember& planned = e.planned(i);
     if (!m.restoring.awaited) continue;
     if (const NodeView* node = NodeOf(e, i, seen.nodes)) {
-      m.restoring.awaited = m.stopped = false;
+      m.restoring.awaited = false;
+      m.node.FoundRunning();
       m.version = node->version;
       m.restoring.fate = planned.name + " was started again and runs " + node->version;
       if (e.plan().ChangesImages() && !m.NewImageRan()) {
@@ -374,7 +375,7 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
       return e.RetryLater(i, kRetryDelay);
     }
     if (!m.NewImageRan()) return GiveUpOn(e, i, "was left as it is: " + NotInspected(seen));
-    m.ConfirmNewImage();
+    m.node.StartConfirmed();
     return;
   }
   if (e.plan().OfService()) return OnServingAgain(e, i, seen);

@@ -27,7 +27,6 @@ std::string CopiesName(const RolloutId& rollout, Time begun) {
 
 void OrderVolume(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
-  MemberState& m = e.member(i);
   const std::string aside = RetainedName(e.r().id);
   if (planned.volume == VolumeChange::kNone) {
     if (e.r().copies.empty()) {
@@ -37,9 +36,7 @@ void OrderVolume(Engine& e, int i) {
     e.Order(i, "copy", CopyVolume{planned.service, planned.cold_copy, e.r().copies}, kCopyLimit);
     return;
   }
-  // From here on only forward, whatever comes of it: the volume may be half changed.
-  m.volume_changed = true;
-  m.new_image = NewImage::kYes;
+  e.member(i).node.VolumeChangeOrdered();
   if (planned.volume == VolumeChange::kRestore) {
     e.Order(i, "restore",
             RestoreVolume{planned.service, planned.data_path, CopiesOf(e.plan()), aside},

@@ -100,11 +100,11 @@ struct Special<rollout::MemberState> {
       out->mutable_cells()->RemoveLast();
     }
     out->set_new_image_ran(member.NewImageRan());
-    out->set_new_image_sure(member.new_image == rollout::NewImage::kYes);
+    out->set_new_image_sure(member.node.new_image() == rollout::NewImage::kYes);
   }
   static void Loaded(const Stored& stored, rollout::MemberState* member) {
-    if (stored.new_image_ran()) member->new_image = rollout::NewImage::kMaybe;
-    if (stored.new_image_sure()) member->ConfirmNewImage();
+    if (stored.new_image_ran()) member->node.StartOrdered(true);
+    if (stored.new_image_sure()) member->node.StartConfirmed();
   }
 };
 

@@ -92,11 +92,12 @@ DROVER_STORED(rollout::Wait, reason, since, until, ends_when, before, before_sin
 DROVER_STORED(rollout::CellTimes, started_at, ended_at, failed, text)
 DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, aftermath, other_data)
 DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
+DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, volume_changed_,
+              new_image_)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
-              file_uncertain, stopped, new_image, renewed, unclean_stop, crashed, cold_copy,
-              copied_at, volume_changed, aside, container, former, skipped, held, restoring,
-              progress_mark, progress_at, wait, failure, attempts, late_stops, step_since,
-              operated_at, join_error)
+              node, unclean_stop, crashed, cold_copy, copied_at, aside, container, skipped, held,
+              restoring, progress_mark, progress_at, wait, failure, attempts, late_stops,
+              step_since, operated_at, join_error)
 DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
 DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,

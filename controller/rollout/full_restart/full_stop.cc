@@ -45,7 +45,7 @@ bool MayStart(const Engine& e, int i) {
 bool GoesOnRegardless(const Engine& e) {
   if (e.plan().undo) return true;
   return std::any_of(e.r().members.begin(), e.r().members.end(), [](const MemberState& m) {
-    return m.stopped || m.NewImageRan() || !m.cold_copy.empty();
+    return m.node.stopped() || m.NewImageRan() || !m.cold_copy.empty();
   });
 }
 
@@ -79,7 +79,7 @@ void SeeHowFar(Engine& e, const std::vector<int>& batch, const World& world) {
   }
   if (!all_down) return;
   e.Say("rollout.down", "every node is already down; the rollout continues from there");
-  for (int i : batch) e.member(i).stopped = true;
+  for (int i : batch) e.member(i).node.FoundDown();
 }
 
 // What runs as it is to be stays; everything else goes the whole way, of which each part that was
@@ -227,7 +227,7 @@ std::string StandsBetween(const Rollout& rollout) {
   bool changed = false, down = false;
   for (const MemberState& m : rollout.members) {
     changed = changed || m.NewImageRan();
-    down = down || m.stopped;
+    down = down || m.node.stopped();
   }
   if (!down || (!changed && !rollout.plan->undo)) return "";
   const std::string id = rollout.id.str();

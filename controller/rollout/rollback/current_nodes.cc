@@ -44,7 +44,7 @@ void AddNode(const Match& match, const Plan& upgrade, const World& world, Plan* 
     const std::string image = container ? container->image : match.service->image;
     state.version = match.node != nullptr ? match.node->version : ParseImage(image).tag;
     const bool is_old = state.version == upgrade.from_version;
-    state.new_image = is_old ? NewImage::kNever : NewImage::kYes;
+    if (!is_old) state.node.NewImageSeen();
     node.to_image = image;
     node.from_image = is_old ? image : ImageOfOldVersion(image, upgrade);
   }

@@ -14,7 +14,7 @@ namespace {
 std::set<std::string> NodesWithReplacedData(const Rollout& rollback) {
   std::set<std::string> names;
   for (size_t i = 0; i < rollback.members.size(); ++i) {
-    if (rollback.members[i].volume_changed) names.insert(rollback.plan->members[i].name);
+    if (rollback.members[i].node.volume_changed()) names.insert(rollback.plan->members[i].name);
   }
   return names;
 }
@@ -107,7 +107,7 @@ Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgra
   plan.fingerprint["cluster uuid"] = UuidAtStart(*rollback.plan);
   plan.members.clear();
   for (size_t i = 0; i < rollback.members.size(); ++i) {
-    const bool replaced = rollback.members[i].volume_changed;
+    const bool replaced = rollback.members[i].node.volume_changed();
     PlannedMember member = Reversed(rollback.plan->members[i], replaced, upgrade);
     if (!plan.StopsAll() && !replaced) {
       plan.others.push_back(std::move(member));

@@ -13,9 +13,9 @@ std::string StateOf(const Rollout& undone) {
 }
 
 std::string StateOf(const MemberState& member, bool stops_all) {
-  std::string state = !member.NewImageRan()                ? "the new image has not run"
-                      : member.new_image == NewImage::kYes ? "the new image has run"
-                                                           : "the new image may have run";
+  std::string state = !member.NewImageRan()                       ? "the new image has not run"
+                      : member.node.new_image() == NewImage::kYes ? "the new image has run"
+                                                                  : "the new image may have run";
   // Then clients can have written. Where not all stop, a pause itself starts members again.
   if (stops_all && !member.version.empty()) state += ", it has joined";
   if (!member.cold_copy.empty()) state += ", its copy is at " + member.cold_copy;
@@ -39,7 +39,7 @@ std::string Joined(const std::vector<std::string>& names) {
 std::string Changed(const Rollout& rollback) {
   std::string names;
   for (size_t i = 0; i < rollback.members.size(); ++i) {
-    if (!rollback.members[i].NewImageRan() && !rollback.members[i].volume_changed) continue;
+    if (!rollback.members[i].NewImageRan() && !rollback.members[i].node.volume_changed()) continue;
     names += (names.empty() ? "" : ", ") + rollback.plan->members[i].name;
   }
   return names;

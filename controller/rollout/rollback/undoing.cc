@@ -66,7 +66,8 @@ void TakeOverDebts(const Undo& undo, Rollout* rollout) {
 void NoteWhoIsDown(Engine& e, const World& world) {
   if (!e.plan().StopsAll()) return;
   for (int i = 0; i < e.members(); ++i) {
-    e.member(i).stopped = NodeOf(e, i, world.cluster.nodes) == nullptr;
+    NodeState& node = e.member(i).node;
+    NodeOf(e, i, world.cluster.nodes) == nullptr ? node.FoundDown() : node.FoundRunning();
   }
 }
 

@@ -143,14 +143,14 @@ std::string TakeBatchBack(Engine& e) {
   for (int i = 0; i < e.members(); ++i) {
     MemberState& m = e.member(i);
     // Of one whose new container never started RESTORING knows by itself.
-    if (e.planned(i).batch != e.r().batch || m.skipped || !m.renewed) continue;
+    if (e.planned(i).batch != e.r().batch || m.skipped || !m.node.renewed()) continue;
     const bool keeps = KeepsData(e.plan(), e.planned(i));
     if (keeps && m.step == MemberStep::kDone) continue;
     std::string& names = keeps ? stays : back;
     names += (names.empty() ? "" : ", ") + e.planned(i).name;
     if (keeps) continue;
-    m.stopped = true;
-    m.new_image = NewImage::kNever;
+    m.node.FoundDown();
+    m.node.DataFitsOldImage();
     if (m.step == MemberStep::kDone) e.EnterStep(i, MemberStep::kPending);
   }
   std::string text;
@@ -218,7 +218,8 @@ void OnServingAgain(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   const std::string problem = ServingProblem(e, i, seen);
   if (problem.empty()) {
-    m.restoring.awaited = m.stopped = false;
+    m.restoring.awaited = false;
+    m.node.FoundRunning();
     m.restoring.fate = e.planned(i).name + " was started again and runs " + seen.container->image;
     e.r().outcome.push_back(m.restoring.fate);
     return e.Say("member.restarted", m.restoring.fate, i);

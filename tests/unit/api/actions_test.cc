@@ -32,7 +32,7 @@ Rollout Failed() {
   rollout.reason = "os-2: its container exited at startup";
   rollout.batch = 1;
   rollout.members[0].step = MemberStep::kDone;
-  rollout.members[0].new_image = rollout::NewImage::kMaybe;
+  rollout.members[0].node.StartOrdered(true);
   rollout.members[1].step = MemberStep::kFailed;
   rollout.members[1].failure.emplace();
   rollout.members[1].failure->log_lines = {"failed to obtain node locks"};
@@ -102,7 +102,7 @@ TEST(ActionsTest, FitTheState) {
   EXPECT_EQ(Commands(rollout)[0], "drover plan search-prod --to 2.19.1");
   rollout.phase = Phase::kSucceeded;
   EXPECT_EQ(Commands(rollout)[0], "drover cluster show search-prod");
-  rollout.members[0].new_image = rollout::NewImage::kMaybe;
+  rollout.members[0].node.StartOrdered(true);
   EXPECT_EQ(Commands(rollout).back(), "drover rollout rollback 7f3c9a1e   # rolls back to 2.17.1");
 }
 

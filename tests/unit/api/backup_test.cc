@@ -79,12 +79,12 @@ TEST(BackupServiceTest, WithoutASnapshotNoneIsShown) {
 TEST(BackupServiceTest, ARollbackIsOfferedWhileThereIsAWay) {
   rollout::Rollout rollout = WithoutSnapshot();
   rollout.phase = rollout::Phase::kPaused;
-  rollout.members[0].new_image = rollout::NewImage::kMaybe;
+  rollout.members[0].node.StartOrdered(true);
   const auto goes_back = [](const pb::Action& action) {
     return action.kind() == pb::ACTION_KIND_ROLL_BACK;
   };
   EXPECT_TRUE(std::ranges::any_of(ActionsOf(rollout), goes_back));
-  for (rollout::MemberState& member : rollout.members) member.new_image = rollout::NewImage::kMaybe;
+  for (rollout::MemberState& member : rollout.members) member.node.StartOrdered(true);
   EXPECT_TRUE(std::ranges::none_of(ActionsOf(rollout), goes_back));
 }
 

@@ -228,7 +228,7 @@ TEST_F(ControlServerTest, WhatIsNotBuiltYetSaysSo) {
 
 TEST_F(ControlServerTest, ARollbackIsPlannedByTheTierThatIsAskedFor) {
   rollout::Rollout rollout = TestRollout();
-  rollout.members.at(0).new_image = rollout::NewImage::kMaybe;
+  rollout.members.at(0).node.StartOrdered(true);
   served.coordinator.Commit(rollout, {});
   served.coordinator.plan = std::make_shared<rollout::Plan>(*rollout.plan);
   served.coordinator.plan->request.kind = rollout::Kind::kRollback;

@@ -55,7 +55,7 @@ TEST(ConvertRolloutTest, WhatTheWatchScreenShows) {
   rollout.batch = 1;
   rollout.health = "green";
   rollout.members[0].step = MemberStep::kDone;
-  rollout.members[0].new_image = rollout::NewImage::kMaybe;
+  rollout.members[0].node.StartOrdered(true);
   rollout.members[0].version = "2.19.1";
   member.step = MemberStep::kJoined;
   auto& stop = member.cells[static_cast<size_t>(Cell::kStop)];

@@ -60,8 +60,7 @@ class SnapshotRemovalTest : public ::testing::Test {
                   bool new_image_ran, const std::string& undoes = "") {
     rollout::Rollout rollout = TestRollout(id);
     rollout.phase = phase;
-    rollout.members[0].new_image =
-        new_image_ran ? rollout::NewImage::kMaybe : rollout::NewImage::kNever;
+    rollout.members[0].node.StartOrdered(new_image_ran);
     auto plan = std::make_shared<rollout::Plan>(*rollout.plan);
     plan->snapshot = snapshot;
     if (!undoes.empty()) plan->undo.emplace().rollout = undoes;

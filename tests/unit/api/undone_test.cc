@@ -19,7 +19,7 @@ class UndoneTest : public ::testing::Test {
   void Keep(Phase phase) {
     rollout::Rollout upgrade = TestRollout();
     upgrade.phase = Phase::kSucceeded;
-    upgrade.members.at(0).new_image = rollout::NewImage::kMaybe;
+    upgrade.members.at(0).node.StartOrdered(true);
     upgrade.rollback = "tier 3, a fresh cluster of 2.17.1";
     served_.coordinator.Commit(upgrade, {});
     rollout::Rollout rollback = TestRollout("b0b0b0b0");

@@ -167,7 +167,7 @@ TEST(RolloutViewTest, APauseByAPersonIsNoFailure) {
   rollout.holds.push_back({rollout::PauseCause::kFailure});
   EXPECT_EQ(ViewOf(rollout, wanted).state, State::kBroken);
   EXPECT_FALSE(ViewOf(rollout, wanted).touched);
-  rollout.members[0].stopped = true;
+  rollout.members[0].node.StopOrdered();
   EXPECT_TRUE(ViewOf(rollout, wanted).touched);
 }
 

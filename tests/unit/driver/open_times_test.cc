@@ -89,7 +89,7 @@ TEST(MayResumeTest, OnlyWhatHasStoppedNoMemberWaitsForAWindow) {
   EXPECT_THAT(Message(no),
               HasSubstr("drover rollout resume 7f3c9a1e --outside-window --reason TEXT"));
   EXPECT_TRUE(MayResume(paused, OpenTimesOf({kWeekend}, kMonday).times[0].from).ok());
-  paused.members[0].stopped = true;
+  paused.members[0].node.StopOrdered();
   EXPECT_TRUE(MayResume(paused, kMonday).ok());
 }
 

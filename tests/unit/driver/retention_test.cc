@@ -76,9 +76,9 @@ TEST_F(RetentionTest, KeepsWhatIsStillNeeded) {
   AddRollout("failed");
   AddRollout("restart", [](auto& plan, auto& r) {
     plan.request.kind = rollout::Kind::kRestart;
-    r.members[0].new_image = rollout::NewImage::kYes;
+    r.members[0].node.NewImageSeen();
   });
-  AddRollout("upgrade", [](auto&, auto& r) { r.members[0].new_image = rollout::NewImage::kMaybe; });
+  AddRollout("upgrade", [](auto&, auto& r) { r.members[0].node.StartOrdered(true); });
   AddRollout("backup", [](auto&, auto& r) { r.members[0].cold_copy = "/backups/1"; });
   AddRollout("rollback", [](auto& plan, auto&) { plan.undo.emplace(); });
   AddRollout("closed", [](auto&, auto& r) { r.cleanup.Excludes("os-1"); });

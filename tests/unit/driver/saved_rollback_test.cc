@@ -284,7 +284,7 @@ TEST_F(SavedRollbackTest, ALaterUpgradeCountsHoweverManyRolloutsFollowIt) {
       std::make_shared<rollout::Plan>(rollout::testing::HealthyPlan()), clock_.Now());
   done.phase = Phase::kSucceeded;
   const Rollout unchanged = done;
-  done.members[0].new_image = rollout::NewImage::kYes;
+  done.members[0].node.NewImageSeen();
   Keep(done, "00000001");
   Keep(done, "00000002");
   for (int i = 0; i < 110; ++i) Keep(unchanged, std::to_string(10'000'000 + i));

@@ -98,7 +98,7 @@ TEST(RevertTest, OfSeveralAttemptsTheFirstHasTheData) {
   newest[0].id = RolloutId("second");
   EXPECT_EQ(FindRollbackToRevert(newest[0].id, newest).value_or(nullptr), &newest[1]);
   EXPECT_FALSE(FindRollbackToRevert(newest[2].id, newest).ok());
-  newest[1].members[0].volume_changed = false;
+  newest[1].members[0].node = {};
   EXPECT_FALSE(FindRollbackToRevert(newest[0].id, newest).ok());
 }
 

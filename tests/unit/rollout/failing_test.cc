@@ -92,7 +92,7 @@ TEST_F(FailingTest, AnImageThatNeverStartedGivesTheOldVersionBack) {
   EXPECT_EQ(h.Count("RestoreFile os-2"), 1);
   EXPECT_EQ(h.members["os-2"].running_version, kOld);
   EXPECT_FALSE(h.state("os-2").NewImageRan());
-  EXPECT_FALSE(h.state("os-2").stopped);
+  EXPECT_FALSE(h.state("os-2").node.stopped());
   EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("tier 0")));
   ExpectResumeSucceeds();
 }

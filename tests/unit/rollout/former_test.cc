@@ -104,7 +104,7 @@ TEST_F(FormerTest, AStopThatIsRefusedLeavesAMemberThatRuns) {
   Start();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_THAT(h.rollout().reason, HasSubstr("its data would be in a new volume"));
-  EXPECT_FALSE(h.state("os-2").stopped);
+  EXPECT_FALSE(h.state("os-2").node.stopped());
   EXPECT_EQ(h.Count("UpService os-2"), 0);
   EXPECT_THAT(h.rollout().outcome, Not(Contains(HasSubstr("started again"))));
   EXPECT_THAT(h.settings, IsEmpty());
@@ -177,7 +177,7 @@ TEST_F(FormerTest, AnUpThatFailedAndGaveTheContainerBackSaysSo) {
   EXPECT_THAT(h.rollout().reason,
               AllOf(HasSubstr("port is taken"), HasSubstr("in its previous container")));
   EXPECT_FALSE(h.state("os-2").NewImageRan());
-  EXPECT_FALSE(h.state("os-2").stopped);
+  EXPECT_FALSE(h.state("os-2").node.stopped());
   EXPECT_TRUE(os2().file_image.ends_with(kOld));
   EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("tier 0")));
   h.override = nullptr;
