@@ -66,6 +66,7 @@ drover_room(drover_planning
 # The engine: Step.
 drover_room(drover_rollout
   SOURCES
+    cleanup.cc
     closing.cc
     companions.cc
     comparing.cc

@@ -359,8 +359,6 @@ bool PausesIfAsked(Engine& e);
 // Says that an operator is waited for, and what is not put back yet.
 void AwaitOperator(Engine& e, const std::string& error = "");
 void AdvancePaused(Engine& e);
-// Sends the next request that restores settings, votes or policies; false if none is needed.
-bool RequestCleanup(Engine& e);
 void OnPausedCallEnded(Engine& e, const std::string& error);
 void TryDebtLater(Engine& e);
 
@@ -416,6 +414,7 @@ bool OweExclusionsOfOthers(const Engine& e, const std::vector<int>& batch);
 // Of one that has another name by now.
 bool ExcludesAnother(const Engine& e, const std::string& node);
 void ClearExclusions(Engine& e);
+void WaitForExclusions(Engine& e);
 // The same as MarkLate for exclusions.
 bool MarkLateExclusions(Engine& e, const ClusterObservation& cluster);
 

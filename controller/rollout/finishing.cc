@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/rollout/checks/repository_state.h"
+#include "controller/rollout/cleanup.h"
 #include "controller/rollout/comparing.h"
 #include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
@@ -186,27 +187,15 @@ void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_wh
 }  // namespace
 
 void AdvanceFinishing(Engine& e) {
-  if (e.Busy(kOwnSlot)) return;
-  if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
-    e.WaitFor(kOwnSlot, "the cluster settings to be restored", std::nullopt,
-              {WaitKind::kRestoredSettings});
-    PutRecorded(e, "restore", settings);
-  } else if (e.r().cleanup.HasExclusions()) {
-    ClearExclusions(e);
-  } else if (RestoresMetadata(e) || AwaitsLostAnswer(e)) {
-    // Then policies and the last look.
-  } else if (e.r().cleanup.policies_stopped()) {
-    e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
-  } else if (!AwaitsUndo(e)) {
-    e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
-    // With the hosts where a member was left out: the outcome says how it stands there.
-    const bool repository = OwesRepositoryLook(e);
-    ObserveWorld look{AnySkipped(e) || repository, repository, true};
-    look.with_operations = e.plan().StopsAll();
-    look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
-    look.with_inventory = true;
-    e.Do(kOwnSlot, "verify", look);
-  }
+  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e)) return;
+  e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
+  // With the hosts where a member was left out: the outcome says how it stands there.
+  const bool repository = OwesRepositoryLook(e);
+  ObserveWorld look{AnySkipped(e) || repository, repository, true};
+  look.with_operations = e.plan().StopsAll();
+  look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
+  look.with_inventory = true;
+  e.Do(kOwnSlot, "verify", look);
 }
 
 void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& error) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/rollout/cleanup.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/evidence.h"
 #include "controller/rollout/membership.h"

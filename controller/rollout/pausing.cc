@@ -3,6 +3,7 @@
 // the cluster takes it, RESTORING does the rest.
 #include <algorithm>
 
+#include "controller/rollout/cleanup.h"
 #include "controller/rollout/engine.h"
 
 namespace drover::rollout {
@@ -63,18 +64,6 @@ void AwaitOperator(Engine& e, const std::string& error) {
 
 void AdvancePaused(Engine& e) {
   if (!e.Busy(kOwnSlot)) RequestCleanup(e);
-}
-
-bool RequestCleanup(Engine& e) {
-  if (Owed(e.r()).empty()) return false;
-  if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
-    PutRecorded(e, "restore", settings);
-  } else if (e.r().cleanup.HasExclusions()) {
-    e.Do(kOwnSlot, "clear-exclusions", ClearVotingExclusions{});
-  } else {
-    e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
-  }
-  return true;
 }
 
 void OnPausedCallEnded(Engine& e, const std::string& error) {

@@ -22,6 +22,15 @@ bool PendingCleanup::HasExclusions() const {
   return std::ranges::any_of(exclusions_, &VotingExclusion::set);
 }
 
+std::optional<Action> PendingCleanup::NextRequest() const {
+  if (Settings original = SettingsToRestore(); !original.empty()) {
+    return PutSettings{std::move(original)};
+  }
+  if (HasExclusions()) return ClearVotingExclusions{};
+  if (policies_stopped_) return StartPolicies{stopped_policies_};
+  return std::nullopt;
+}
+
 void PendingCleanup::Record(RecordedSetting setting) {
   if (Find(setting.name) == nullptr) settings_.push_back(std::move(setting));
 }

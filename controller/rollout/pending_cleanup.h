@@ -47,6 +47,8 @@ class PendingCleanup {
   // The original values of the settings that may differ from them.
   Settings SettingsToRestore() const;
   bool HasExclusions() const;
+  // Settings come first, then voting exclusions, then policies. No value: nothing is pending.
+  std::optional<Action> NextRequest() const;
 
   // The first record of a setting stands: an original value is never replaced.
   void Record(RecordedSetting setting);

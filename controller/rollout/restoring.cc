@@ -3,6 +3,7 @@
 // settings come first: no member and no host that does not answer keeps them from being put back.
 #include <algorithm>
 
+#include "controller/rollout/cleanup.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/hooks.h"
@@ -189,21 +190,8 @@ void AdvanceRestoring(Engine& e) {
   } else {
     e.SetAlarm("interrupt", by);
   }
-  if (e.Busy(kOwnSlot)) return;
-  if (const Settings settings = e.r().cleanup.SettingsToRestore(); !settings.empty()) {
-    // A refusal is what is waited for until there is another answer.
-    if (!WaitsFor(e.r().wait, WaitKind::kCleanup)) {
-      e.WaitFor(kOwnSlot, "the cluster settings to be restored" + SoleManagerDown(e), std::nullopt,
-                {WaitKind::kRestoredSettings});
-    }
-    PutRecorded(e, "restore", settings);
-  } else if (e.r().cleanup.HasExclusions()) {
-    ClearExclusions(e);
-  } else if (AwaitsLostAnswer(e)) {
-    // Members are started meanwhile; policies, snapshot and the last look come after it.
-  } else if (e.r().cleanup.policies_stopped()) {
-    e.Do(kOwnSlot, "policies", StartPolicies{e.r().cleanup.policies()});
-  } else if (e.r().snapshot.started_at && !e.r().snapshot_done && !IsPausing(e.r())) {
+  if (e.Busy(kOwnSlot) || AdvanceCleanup(e)) return;
+  if (e.r().snapshot.started_at && !e.r().snapshot_done && !IsPausing(e.r())) {
     e.Do(kOwnSlot, "delete-snapshot", SnapshotRemoval(e.r()));
   } else if (starting) {
     // Their own waits are shown.

@@ -77,11 +77,12 @@ bool ExcludesAnother(const Engine& e, const std::string& node) {
       [&](const VotingExclusion& exclusion) { return exclusion.set && exclusion.node != node; });
 }
 
+void WaitForExclusions(Engine& e) {
+  e.WaitFor(kOwnSlot, "the voting exclusions to be cleared", std::nullopt, {WaitKind::kRequest});
+}
+
 void ClearExclusions(Engine& e) {
-  // A refusal is what is waited for until there is another answer.
-  if (!WaitsFor(e.r().wait, WaitKind::kCleanup)) {
-    e.WaitFor(kOwnSlot, "the voting exclusions to be cleared", std::nullopt, {WaitKind::kRequest});
-  }
+  WaitForExclusions(e);
   e.Do(kOwnSlot, "clear-exclusions", ClearVotingExclusions{});
 }
 
