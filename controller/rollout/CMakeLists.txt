@@ -126,6 +126,7 @@ drover_room(drover_rollout
     snapshotting.cc
     starting.cc
     step.cc
+    stop_gate.cc
     telling.cc
     volumes.cc
     wait.cc

@@ -26,6 +26,13 @@ constexpr int64_t kRequiredMapCount = 262'144;
 
 const DrainRequest& RequestOf(const Engine& e) { return *DrainOf(e.r()); }
 
+bool IsStopping(const Engine& e) {
+  return DrainOf(e.r()) != nullptr && e.r().drain.stage == DrainStage::kStopping;
+}
+
+// A pending undo keeps the rollout's own gate closed.
+bool HasOpenGate(const Engine& e) { return IsStopping(e) && BlockingUndo(e).empty(); }
+
 bool RunsAction(const Engine& e) { return e.r().id.str() == RequestOf(e).rollouts.front(); }
 
 // What the host lacks to take operations; empty if nothing.
@@ -205,36 +212,35 @@ bool StopsToHold(const Engine& e) {
   return DrainOf(e.r()) != nullptr && e.r().drain.stage != DrainStage::kReturned;
 }
 
-bool EndsWithItsDrain(StopGate& gate) {
-  Engine& e = gate.e;
-  if (DrainOf(e.r()) == nullptr || e.r().drain.stage != DrainStage::kStopping) return false;
-  if (gate.IsFirstPass()) e.r().drain.gate_passed_at.reset();
+RuleVerdict DrainGoesOn(const StopGate& gate) {
   const DrainPeers& peers = gate.world.drain;
-  if (peers.ended.empty() && !peers.released) return false;
-  BeginRestore(e, Phase::kAborted,
-               peers.ended.empty() ? RequestOf(e).host + " was undrained" : peers.ended);
-  return true;
+  if (!IsStopping(gate.e) || (peers.ended.empty() && !peers.released)) return verdict::Pass{};
+  return verdict::End{Phase::kAborted, peers.ended.empty()
+                                           ? RequestOf(gate.e).host + " was undrained"
+                                           : peers.ended};
 }
 
-bool AwaitsOtherGates(StopGate& gate) {
-  Engine& e = gate.e;
-  if (DrainOf(e.r()) == nullptr || e.r().drain.stage != DrainStage::kStopping) return false;
-  if (!BlockingUndo(e).empty()) return false;  // the hooks keep its own gate closed
-  const DrainPeers& peers = gate.world.drain;
-  e.r().drain.gate_passed_at = e.now();
+void ForgetDrainGate(Engine& e, const StopGate& gate) {
+  if (IsStopping(e) && gate.first_pass) e.r().drain.gate_passed_at.reset();
+}
+
+RuleVerdict OtherGatesAreOpen(const StopGate& gate) {
+  const Engine& e = gate.e;
+  if (!HasOpenGate(e)) return verdict::Pass{};
   // A service passes its gate a second time only after hooks.
   const bool first_pass =
       e.plan().OfService()
           ? std::ranges::count(e.r().hooks.members, HookStage::kApplied, &MemberHooks::stage) == 0
-          : gate.IsFirstPass();
-  const std::string& awaited = first_pass ? peers.not_safe : peers.paused;
-  if (awaited.empty()) return false;
-  for (const int i : gate.batch) e.EnterStep(i, MemberStep::kPending);
-  e.r().progress_at.reset();  // the other rollout has its own timeout
-  e.WaitFor(kOwnSlot, "the stop gate of " + awaited + ", which shares " + RequestOf(e).host,
-            std::nullopt, {WaitKind::kGate});
-  e.RetryLater(kOwnSlot, PeerInterval(e));
-  return true;
+          : gate.first_pass;
+  const std::string& awaited = first_pass ? gate.world.drain.not_safe : gate.world.drain.paused;
+  if (awaited.empty()) return verdict::Pass{};
+  return verdict::WaitForRollout{
+      "the stop gate of " + awaited + ", which shares " + RequestOf(e).host, WaitKind::kGate,
+      PeerInterval(e)};
+}
+
+void RecordDrainGate(Engine& e, const StopGate& /*gate*/) {
+  if (HasOpenGate(e)) e.r().drain.gate_passed_at = e.now();
 }
 
 bool AdvanceDrain(Engine& e, const std::vector<int>& batch) {

@@ -13,10 +13,12 @@ namespace drover::rollout {
 // Whether a node that stops now waits at HELD.
 bool StopsToHold(const Engine& e);
 
-// Before the gate's rules: true if the rollout has ended because another one of the drain has.
-bool EndsWithItsDrain(StopGate& gate);
-// After them: true if it waits for the gates of the other clusters on the host.
-bool AwaitsOtherGates(StopGate& gate);
+// The gate's first rule: the rollout ends if another one of the drain has.
+RuleVerdict DrainGoesOn(const StopGate& gate);
+void ForgetDrainGate(Engine& e, const StopGate& gate);
+// Once its own rules pass, it tells the other clusters on the host, and waits for their gates.
+RuleVerdict OtherGatesAreOpen(const StopGate& gate);
+void RecordDrainGate(Engine& e, const StopGate& gate);
 
 // In ROLLING: true if the drain has decided what the batch does now.
 bool AdvanceDrain(Engine& e, const std::vector<int>& batch);

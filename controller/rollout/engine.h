@@ -354,7 +354,9 @@ std::string SoleManagerDown(const Engine& e);
 void Pause(Engine& e, const std::string& reason, PauseCause cause = PauseCause::kFailure);
 // Restores what was changed, and pauses for the holds that the rollout has.
 void PauseForHolds(Engine& e);
-// At a safe point: true if the rollout has a hold, and pauses.
+// Whether a hold takes effect at this safe point.
+bool IsPauseDue(const Engine& e);
+// True if so; then the rollout pauses.
 bool PausesIfAsked(Engine& e);
 // Says that an operator is waited for, and what is not put back yet.
 void AwaitOperator(Engine& e, const std::string& error = "");

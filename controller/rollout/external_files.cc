@@ -11,27 +11,29 @@ const ServiceView* ObservedService(const Engine& e, int i, const World& world) {
   return world.Service(planned.host, planned.project, planned.service);
 }
 
-// Records the container, so that a resume accepts it. While a node is being worked on, Drover or
-// an operator who fixes it may recreate it.
-bool WasRecreated(Engine& e, int i, const ContainerView& container) {
-  MemberState& m = e.member(i);
+bool HasBegun(const MemberState& m) {
+  return m.cells[static_cast<size_t>(Cell::kStop)].started_at.has_value();
+}
+
+// The node's container if it is not the one that the rollout knows; otherwise null.
+const ContainerView* RecreatedContainer(const Engine& e, int i, const World& world) {
+  const MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
+  const ServiceView* service = ObservedService(e, i, world);
+  if (e.IsCompanion(i) || m.skipped || service == nullptr || !service->container) return nullptr;
   const auto at_start = e.plan().fingerprint.find(
       "container of " + Place({planned.host, planned.project, planned.service, ""}));
-  const bool begun = m.cells[static_cast<size_t>(Cell::kStop)].started_at.has_value();
   std::string known = m.container;
-  if (known.empty() && !begun && at_start != e.plan().fingerprint.end()) known = at_start->second;
-  if (known.empty() || known == container.id) return false;
-  m.container = container.id;
-  if (!e.plan().undo) NoteNewImage(e, i, container);
-  return !begun || m.step == MemberStep::kDone;
+  if (known.empty() && !HasBegun(m) && at_start != e.plan().fingerprint.end())
+    known = at_start->second;
+  return known.empty() || known == service->container->id ? nullptr : &*service->container;
 }
 
 }  // namespace
 
-bool NobodyElseDeploys(StopGate& gate) {
-  Engine& e = gate.e;
-  if (!e.plan().request.from_files) return true;
+RuleVerdict NobodyElseDeploys(const StopGate& gate) {
+  const Engine& e = gate.e;
+  if (!gate.first_pass || !e.plan().request.from_files) return verdict::Pass{};
   std::vector<std::string> changed, recreated;
   for (int i = 0; i < e.slots(); ++i) {
     const PlannedMember& planned = e.planned(i);
@@ -42,9 +44,11 @@ bool NobodyElseDeploys(StopGate& gate) {
       changed.push_back("the files of " + who + " now name " + service->image + " instead of " +
                         planned.to_image);
     }
-    if (!e.IsCompanion(i) && service->container && WasRecreated(e, i, *service->container)) {
-      recreated.push_back(who + " (" + service->container->image + ")");
-    }
+    // While a node is being worked on, Drover or an operator who fixes it may recreate it.
+    const bool in_progress = HasBegun(e.member(i)) && e.member(i).step != MemberStep::kDone;
+    const ContainerView* container = RecreatedContainer(e, i, gate.world);
+    if (container != nullptr && !in_progress)
+      recreated.push_back(who + " (" + container->image + ")");
   }
   std::string reason;
   if (!recreated.empty()) {
@@ -55,8 +59,18 @@ bool NobodyElseDeploys(StopGate& gate) {
     reason += (reason.empty() ? "" : ". Also, ") + Join(changed, 3) +
               "; restore them and resume, or abort and start again";
   }
-  if (!reason.empty()) Pause(e, reason);
-  return reason.empty();
+  if (reason.empty()) return verdict::Pass{};
+  return verdict::Pause{reason};
+}
+
+void RecordRecreatedContainers(Engine& e, const StopGate& gate) {
+  if (!gate.first_pass || !e.plan().request.from_files) return;
+  for (int i = 0; i < e.members(); ++i) {
+    const ContainerView* container = RecreatedContainer(e, i, gate.world);
+    if (container == nullptr) continue;
+    e.member(i).container = container->id;
+    if (!e.plan().undo) NoteNewImage(e, i, *container);
+  }
 }
 
 void AddUndeployedFiles(const Engine& e, const World& world, std::vector<std::string>* lines) {

@@ -11,7 +11,9 @@ namespace drover::rollout {
 
 // Gate rule: pauses if a file names another image than planned, or somebody else has recreated a
 // container. Hosts that were not observed pass; their agents check the file before the stop.
-bool NobodyElseDeploys(StopGate& gate);
+RuleVerdict NobodyElseDeploys(const StopGate& gate);
+// So that a resume accepts them.
+void RecordRecreatedContainers(Engine& e, const StopGate& gate);
 
 // For the outcome: the containers whose files name an image that they do not run.
 void AddUndeployedFiles(const Engine& e, const World& world, std::vector<std::string>* lines);

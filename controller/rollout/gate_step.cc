@@ -4,16 +4,9 @@
 #include <set>
 #include <utility>
 
-#include "controller/rollout/draining.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/evidence.h"
-#include "controller/rollout/external_files.h"
 #include "controller/rollout/hooks.h"
-#include "controller/rollout/membership.h"
-#include "controller/rollout/opening.h"
 #include "controller/rollout/planning/gates.h"
-#include "controller/rollout/polling.h"
-#include "controller/rollout/recovering.h"
 #include "controller/rollout/running_tasks.h"
 
 namespace drover::rollout {
@@ -67,43 +60,23 @@ bool IsLeft(const MemberState& member) {
 
 // Whoever waits for a member whose agent is away for long goes first: the others of its batch, then
 // the next batch. Cluster managers stay the last.
-bool GoesBeforeTheAway(Engine& e, const std::vector<int>& batch) {
-  if (!HasWaitedLong(e)) return false;
-  std::vector<int> there;
-  std::copy_if(batch.begin(), batch.end(), std::back_inserter(there),
-               [&e](int i) { return !e.Lost(e.planned(i).host); });
-  if (!AgentsAreThere(e, there).holds) return false;
-  if (!there.empty()) {
-    WorkOnlyOn(e, batch, there);
-    return true;
-  }
+std::optional<verdict::Reorder> OrderWithoutAgents(const Engine& e, const std::vector<int>& batch) {
+  if (!HasWaitedLong(e)) return std::nullopt;
+  verdict::Reorder order;
+  for (int i : batch) (e.Lost(e.planned(i).host) ? order.later : order.first).push_back(i);
+  if (!AgentsAreThere(e, order.first).holds) return std::nullopt;
+  if (!order.first.empty()) return order;
   const std::vector<int> left = BatchesLeft(e);
-  if (left.empty() || left.front() < e.r().batch) return false;
+  if (left.empty() || left.front() < e.r().batch) return std::nullopt;
   const std::vector<int> next = MembersLeft(e, left.front());
   if (std::any_of(next.begin(), next.end(), [&e](int i) { return IsManager(e.planned(i)); })) {
-    return false;
+    return std::nullopt;
   }
-  const std::string text = NamesOf(e, batch) + " goes later, as its agent is not connected; " +
-                           NamesOf(e, next) + " is next";
-  e.Say("rollout.order", text, kOwnSlot, {{"order", NamesOf(e, next)}});
-  TakeUp(e, left.front());
-  return true;
-}
-
-// Whether members of the batch that run have to wait, as another cluster's are down on their hosts.
-// However long that takes is not this cluster's fault.
-bool AwaitsHosts(Engine& e, const std::vector<int>& batch, const World& world) {
-  for (int i : batch) {
-    const auto busy = world.busy_hosts.find(e.planned(i).host);
-    if (busy == world.busy_hosts.end() || NodeOf(e, i, world.cluster.nodes) == nullptr) continue;
-    e.r().progress_at.reset();
-    e.WaitFor(kOwnSlot,
-              "host " + busy->first + ", on which " + busy->second + " is restarting a node",
-              std::nullopt, {WaitKind::kHosts});
-    e.RetryLater(kOwnSlot, StateInterval(e.plan()));
-    return true;
-  }
-  return false;
+  return verdict::Reorder{.batch = left.front(),
+                          .text = NamesOf(e, batch) +
+                                  " goes later, as its agent is not connected; " +
+                                  NamesOf(e, next) + " is next",
+                          .fields = {{"order", NamesOf(e, next)}}};
 }
 
 }  // namespace
@@ -173,42 +146,9 @@ GateVerdict AgentsAreThere(const Engine& e, const std::vector<int>& stopping) {
   return verdict;
 }
 
-bool StopGate::Require(const GateVerdict& verdict) const {
-  if (verdict.holds) return true;
-  const ClusterObservation& cluster = world.cluster;
-  const RecoveryView& recovery = cluster.recovery;
-  const std::string why = NamesOf(e, batch) + " may not stop yet: " + verdict.reasons.front();
-  const std::string mark =
-      why + std::to_string(verdict.reasons.size()) + "/" + std::to_string(recovery.bytes_done) +
-      "/" + std::to_string(recovery.files_done) + "/" + std::to_string(recovery.translog_done);
-  // Where replicas are frozen, a copy that begins anew would have to wait for the thaw.
-  const bool thawed = next == MemberStep::kFreeze && !e.plan().StopsAll();
-  if (thawed && MayRecoverIfAsked(cluster) && BeginsCopiesAnew(e, mark, cluster)) return false;
-  if (e.Stalled(mark, e.rules().recover_stall)) {
-    Pause(e, why + "; nothing changed for " + FormatDuration(e.rules().recover_stall));
-    return false;
-  }
-  // In the frozen window only primaries are allocated: a copy that is missing can only come back
-  // after a thaw (an index created in between has one copy, ECK#5040).
-  if (next == MemberStep::kStop) {
-    for (int i : batch) e.EnterStep(i, MemberStep::kPending);
-  }
-  e.WaitFor(kOwnSlot, "the gate: " + why + " (rule: " + rule + ")",
-            *e.r().progress_at + e.rules().recover_stall, {WaitKind::kGate});
-  e.RetryLater(kOwnSlot, GateInterval(e));
-  return false;
-}
-
-bool ClusterAnswers(StopGate& gate) {
-  Engine& e = gate.e;
-  const std::string& error = gate.world.cluster_error;
-  if (error.empty()) return true;
-  if (PausesOfSilence(e, error)) return false;
-  LookAtSoleManager(e, gate.batch);
-  e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
-            {WaitKind::kCluster});
-  e.RetryLater(kOwnSlot, GateInterval(e));
-  return false;
+RuleVerdict ClusterAnswers(const StopGate& gate) {
+  if (gate.world.cluster_error.empty()) return verdict::Pass{};
+  return verdict::WaitForAnswer{};
 }
 
 bool PausesOfSilence(Engine& e, const std::string& error) {
@@ -296,63 +236,32 @@ std::vector<int> MembersLeft(const Engine& e, int batch) {
   return members;
 }
 
-void TakeUp(Engine& e, int batch) {
-  e.r().batch = batch;
-  e.r().rolling.rerouted = false;
-  e.r().wait.reset();
-  e.r().progress_at.reset();
-}
-
 bool HasWaitedLong(const Engine& e) {
   return e.r().wait && e.now() - e.r().wait->since >= kPatience;
 }
 
-bool AgentsAreConnected(StopGate& gate) {
+RuleVerdict AgentsAreConnected(const StopGate& gate) {
   const GateVerdict agents = AgentsAreThere(gate.e, gate.batch);
-  if (!agents.holds && gate.IsFirstPass() && GoesBeforeTheAway(gate.e, gate.batch)) return false;
-  return gate.Require(agents);
+  if (!agents.holds && gate.first_pass) {
+    if (const auto order = OrderWithoutAgents(gate.e, gate.batch)) return *order;
+  }
+  return Require(agents);
 }
 
 // Nodes that are upgraded or down already go first, without a gate.
-bool NodesNeedAStop(StopGate& gate) {
+RuleVerdict NodesNeedAStop(const StopGate& gate) {
   const GateGroups groups = GroupBy(gate.e, gate.batch, gate.world.cluster);
-  if (!gate.IsFirstPass() || groups.up.size() == gate.batch.size()) return true;
-  WorkOnlyOn(gate.e, gate.batch, groups.upgraded.empty() ? groups.down : groups.upgraded);
-  gate.e.r().progress_at.reset();
-  PassUpgraded(gate.e, groups.upgraded);
-  if (groups.upgraded.empty()) PassDown(gate.e, groups.down);
-  return false;
+  if (!gate.first_pass || groups.up.size() == gate.batch.size()) return verdict::Pass{};
+  return verdict::DoFirst{[groups, &gate](Engine& e) {
+    WorkOnlyOn(e, gate.batch, groups.upgraded.empty() ? groups.down : groups.upgraded);
+    e.r().progress_at.reset();
+    PassUpgraded(e, groups.upgraded);
+    if (groups.upgraded.empty()) PassDown(e, groups.down);
+  }};
 }
 
-bool NoTaskIsInterrupted(StopGate& gate) {
-  return gate.Require(TasksAllowStop(gate.e, gate.world.cluster));
-}
-
-void OnGate(StopGate gate) {
-  static constexpr GateRule kFirstPass[] = {
-      {"shared hosts", [](StopGate& g) { return !AwaitsHosts(g.e, g.batch, g.world); }},
-      {"images", [](StopGate& g) { return !AwaitsImage(g.e, g.batch); }},
-      {"Compose files", NobodyElseDeploys}};
-  const auto passes = [&gate](const GateRule& rule) {
-    gate.rule = rule.name;
-    return rule.passes(gate);
-  };
-  Engine& e = gate.e;
-  if (EndsWithItsDrain(gate)) return;
-  // In both passes: the steps between them can outlast the window.
-  if (!WindowIsOpen(gate) || !PlanFitsMembership(gate)) return;
-  if (gate.IsFirstPass() && !std::ranges::all_of(kFirstPass, passes)) return;
-  ApplyEvidence(e, gate.world);
-  if (!std::ranges::all_of(e.steps().gate, passes) || AwaitsOtherGates(gate)) return;
-  if (!passes({"hooks", HooksAllowStop})) return;
-  e.r().progress_at.reset();
-  e.r().rolling.rerouted = false;
-  if (gate.IsFirstPass() && RefreshesSnapshot(e, gate.world.cluster)) return;
-  if (gate.next == MemberStep::kStop) {
-    RecordInterruptedTasks(e, gate.world.cluster);
-    NoteOperationsBeforeStop(e, gate.world);
-  }
-  for (int i : gate.batch) e.EnterStep(i, gate.next);
+RuleVerdict NoTaskIsInterrupted(const StopGate& gate) {
+  return Require(TasksAllowStop(gate.e, gate.world.cluster));
 }
 
 }  // namespace drover::rollout

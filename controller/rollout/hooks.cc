@@ -245,17 +245,20 @@ bool RunsHooksAtGate(Engine& e, const std::vector<int>& nodes) {
   return AnyAtStage(e, nodes, HookStage::kRunning);
 }
 
-bool HooksAllowStop(StopGate& gate) {
-  Engine& e = gate.e;
+RuleVerdict HooksAllowStop(const StopGate& gate) {
+  const Engine& e = gate.e;
   std::string blocking = BlockingUndo(e);
   if (blocking.empty()) blocking = WhyNoNodeWouldServe(e, gate.batch);
-  if (!blocking.empty()) {
-    GateVerdict verdict;
-    verdict.holds = false;
-    verdict.reasons = {std::move(blocking)};
-    return gate.Require(verdict);
-  }
-  return !e.plan().OfService() || !RunsHooksAtGate(e, gate.batch);
+  if (!blocking.empty()) return verdict::Wait{{std::move(blocking)}};
+  if (!e.plan().OfService() || e.plan().spec.hooks.around.empty()) return verdict::Pass{};
+  const std::vector<MemberHooks>& hooks = e.r().hooks.members;
+  const auto have_run = [&hooks](int i) {
+    const HookStage stage =
+        i < std::ssize(hooks) ? hooks[static_cast<size_t>(i)].stage : HookStage::kNone;
+    return stage != HookStage::kNone && stage != HookStage::kRunning;
+  };
+  if (std::ranges::all_of(gate.batch, have_run)) return verdict::Pass{};
+  return verdict::DoFirst{[&gate](Engine& engine) { RunsHooksAtGate(engine, gate.batch); }};
 }
 
 bool BeginsVerification(Engine& e, const std::vector<int>& batch) {

@@ -20,7 +20,7 @@ bool AwaitsHooks(Engine& e, const std::vector<int>& batch);
 // For nodes that skip FREEZE. True while their hooks run; they then pass the gate again.
 bool RunsHooksAtGate(Engine& e, const std::vector<int>& nodes);
 // The last rule of every stop gate.
-bool HooksAllowStop(StopGate& gate);
+RuleVerdict HooksAllowStop(const StopGate& gate);
 // The batch has recovered. True if it is not finished yet: AwaitsHooks finishes it.
 bool BeginsVerification(Engine& e, const std::vector<int>& batch);
 

@@ -32,29 +32,39 @@ bool IsNoReturn(const Engine& e, const std::vector<int>& stopping,
   });
 }
 
-}  // namespace
+bool ReachesNoReturn(const StopGate& gate) {
+  const Engine& e = gate.e;
+  return gate.first_pass && !e.r().no_return_announced && !gate.batch.empty() &&
+         CrossesMajor(e.plan()) && IsNoReturn(e, gate.batch, gate.world.cluster);
+}
 
-bool PausesBeforeNoReturn(Engine& e, const std::vector<int>& stopping,
-                          const ClusterObservation& cluster) {
-  if (e.r().no_return_announced || stopping.empty() || !CrossesMajor(e.plan())) return false;
-  if (!IsNoReturn(e, stopping, cluster)) return false;
-  // A person's pause comes first: the question is asked once that is over.
-  if (!e.plan().request.accept_no_return && PausesIfAsked(e)) return true;
-  e.r().no_return_announced = true;
+// A person's pause comes first: the question is asked once that is over.
+bool AsksLater(const Engine& e) { return !e.plan().request.accept_no_return && IsPauseDue(e); }
+
+std::string DescribeNoReturn(const Engine& e, const std::vector<int>& stopping) {
   const std::string old = std::to_string(ParseVersion(e.plan().from_version)->major) + ".x";
   const std::string backup =
       e.plan().mixed_versions     ? "a backup from before the first node was upgraded"
       : e.plan().snapshot.empty() ? "your own backup " + OwnBackupOf(e.plan())
                                   : "the snapshot " + e.r().SnapshotName();
-  const std::string text = "the point of no return: " + NamesOf(e, stopping) +
-                           " is the last to run " + old + "; once stopped, no node of " + old +
-                           " can join, and the only rollback is " + backup +
-                           ", restored into a new cluster";
-  e.Say("rollout.no_return", text, kOwnSlot,
+  return "the point of no return: " + NamesOf(e, stopping) + " is the last to run " + old +
+         "; once stopped, no node of " + old + " can join, and the only rollback is " + backup +
+         ", restored into a new cluster";
+}
+
+}  // namespace
+
+RuleVerdict NoReturnIsAccepted(const StopGate& gate) {
+  if (!ReachesNoReturn(gate) || gate.e.plan().request.accept_no_return) return verdict::Pass{};
+  if (AsksLater(gate.e)) return verdict::DoFirst{PauseForHolds};
+  return verdict::Pause{DescribeNoReturn(gate.e, gate.batch), PauseCause::kNoReturn};
+}
+
+void AnnounceNoReturn(Engine& e, const StopGate& gate) {
+  if (!ReachesNoReturn(gate) || AsksLater(e)) return;
+  e.r().no_return_announced = true;
+  e.Say("rollout.no_return", DescribeNoReturn(e, gate.batch), kOwnSlot,
         {{"accepted", e.plan().request.accept_no_return ? "true" : "false"}});
-  if (e.plan().request.accept_no_return) return false;
-  Pause(e, text, PauseCause::kNoReturn);
-  return true;
 }
 
 void NoteArchived(Engine& e, const std::string& error) {

@@ -7,9 +7,9 @@
 namespace drover::rollout {
 
 bool CrossesMajor(const Plan& plan);
-// True where the stop of `stopping` is the point of no return and the rollout pauses before it.
-bool PausesBeforeNoReturn(Engine& e, const std::vector<int>& stopping,
-                          const ClusterObservation& cluster);
+// Gate rule: pauses before the last node of the old major version stops, unless that was accepted.
+RuleVerdict NoReturnIsAccepted(const StopGate& gate);
+void AnnounceNoReturn(Engine& e, const StopGate& gate);
 // A refusal that names archived settings: they are taken away before the next try.
 void NoteArchived(Engine& e, const std::string& error);
 void OnArchivedCleared(Engine& e, const CallEnded& ended);

@@ -60,6 +60,25 @@ void AddFileConflicts(const Plan& plan, const std::vector<MemberState>& states, 
   }
 }
 
+bool IsRemoved(const Plan& plan, const PlannedMember& node, const MemberState* state,
+               const World& world) {
+  return !ListsService(CurrentFile(plan, world).members, node) &&
+         FindPlannedNode(node, state, world) == nullptr;
+}
+
+// The rollout's own nodes that were removed, or have come back, since the last comparison.
+std::vector<int> ChangedNodes(const Engine& e, const World& world) {
+  std::vector<int> changed;
+  // What stops all nodes cannot do without one: its data is in no other backup.
+  if (!world.cluster_error.empty() || e.plan().StopsAll()) return changed;
+  for (int i = 0; i < e.members(); ++i) {
+    const PlannedMember& node = e.planned(i);
+    if (IsRemoved(e.plan(), node, &e.member(i), world) != e.r().WasRemoved(node))
+      changed.push_back(i);
+  }
+  return changed;
+}
+
 void LeaveOutRemovedNode(Engine& e, int i) {
   MemberState& m = e.member(i);
   m.skipped = m.step != MemberStep::kDone;
@@ -110,44 +129,34 @@ std::vector<Problem> MembershipConflicts(const Plan& plan, const std::vector<Mem
   return problems;
 }
 
-bool NoteMembership(Engine& e, const World& world) {
-  if (!world.cluster_error.empty()) return false;
+void NoteMembership(Engine& e, const World& world) {
+  if (!world.cluster_error.empty()) return;
   const Plan& plan = e.plan();
   MembershipChanges now;
   for (const NodeView* node : UnplannedNodes(plan, e.r().members, world)) {
     now.added_nodes.push_back(node->name);
   }
-  const auto is_removed = [&](const PlannedMember& node, const MemberState* state) {
-    const bool removed = !ListsService(CurrentFile(plan, world).members, node) &&
-                         FindPlannedNode(node, state, world) == nullptr;
-    if (removed) now.removed_nodes.push_back(node.name);
-    return removed;
-  };
-  for (const PlannedMember& other : plan.others) is_removed(other, nullptr);
-  bool changed = false;
-  // What stops all nodes cannot do without one: its data is in no other backup.
+  for (const PlannedMember& other : plan.others) {
+    if (IsRemoved(plan, other, nullptr, world)) now.removed_nodes.push_back(other.name);
+  }
   for (int i = 0; i < e.members() && !plan.StopsAll(); ++i) {
-    const bool removed = is_removed(e.planned(i), &e.member(i));
-    if (removed == e.r().WasRemoved(e.planned(i))) continue;
-    changed = true;
+    const PlannedMember& node = e.planned(i);
+    if (IsRemoved(plan, node, &e.member(i), world)) now.removed_nodes.push_back(node.name);
+  }
+  for (const int i : ChangedNodes(e, world)) {
     e.member(i).skipped = false;
-    if (removed) LeaveOutRemovedNode(e, i);
+    if (!e.r().WasRemoved(e.planned(i))) LeaveOutRemovedNode(e, i);
   }
   e.r().membership = std::move(now);
-  return changed;
 }
 
-bool PlanFitsMembership(StopGate& gate) {
-  Engine& e = gate.e;
-  if (NoteMembership(e, gate.world)) {
-    for (const int i : gate.batch) e.EnterStep(i, MemberStep::kPending);
-    return false;
-  }
+RuleVerdict PlanFitsMembership(const StopGate& gate) {
+  const Engine& e = gate.e;
+  if (!ChangedNodes(e, gate.world).empty()) return verdict::Retry{};
   const std::vector<Problem> conflicts = MembershipConflicts(e.plan(), e.r().members, gate.world);
-  if (conflicts.empty()) return true;
+  if (conflicts.empty()) return verdict::Pass{};
   const Finding finding = BlockOf(conflicts);
-  Pause(e, finding.evidence + "; " + finding.remedy);
-  return false;
+  return verdict::Pause{finding.evidence + "; " + finding.remedy};
 }
 
 }  // namespace drover::rollout

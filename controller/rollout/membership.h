@@ -30,11 +30,11 @@ std::vector<const NodeView*> UnplannedNodes(const Plan& plan,
 std::vector<Problem> MembershipConflicts(const Plan& plan, const std::vector<MemberState>& states,
                                          const World& world);
 
-// A rule of every stop gate. It leaves out nodes that were removed, and pauses on a conflict.
-bool PlanFitsMembership(StopGate& gate);
+// A rule of every stop gate. The batch starts over if nodes were removed, and a conflict pauses.
+RuleVerdict PlanFitsMembership(const StopGate& gate);
 
-// Records the nodes that were added and removed. True if that changes which nodes the rollout has.
-bool NoteMembership(Engine& e, const World& world);
+// Records the nodes that were added and removed, and leaves the removed ones out.
+void NoteMembership(Engine& e, const World& world);
 
 }  // namespace drover::rollout
 

@@ -14,12 +14,11 @@ namespace drover::rollout {
 
 namespace {
 
-void RefuseBeforeFirstStop(Engine& e, const CheckResult& check, const std::string& what) {
-  Replace(check, &e.r().checks);
-  e.r().refused = Refused::kCheck;
-  BeginRestore(e, Phase::kFailed,
-               check.id + " " + check.title + ": " + what + " before the first node was stopped; " +
-                   check.evidence);
+verdict::End RefuseBeforeFirstStop(const CheckResult& check, const std::string& what) {
+  return {Phase::kFailed,
+          check.id + " " + check.title + ": " + what + " before the first node was stopped; " +
+              check.evidence,
+          check};
 }
 
 }  // namespace
@@ -36,36 +35,31 @@ ClusterSpec WithCurrentSchedule(const Plan& plan, const World& world) {
   return spec;
 }
 
-bool WindowIsOpen(const StopGate& gate) {
-  Engine& e = gate.e;
-  if (HasStopped(e.r())) return true;
+RuleVerdict WindowIsOpen(const StopGate& gate) {
+  const Engine& e = gate.e;
+  if (HasStopped(e.r())) return verdict::Pass{};
   const ClusterSpec spec = WithCurrentSchedule(e.plan(), gate.world);
   if (e.plan().request.kind == Kind::kUpgrade) {
     const CheckResult pin = CheckPin(e.plan().request, spec, gate.world);
-    if (pin.verdict == Verdict::kBlock) {
-      RefuseBeforeFirstStop(e, pin, "the version was pinned");
-      return false;
-    }
+    if (pin.verdict == Verdict::kBlock) return RefuseBeforeFirstStop(pin, "the version was pinned");
   }
   const CheckResult* const before = FindCheck(e.r().checks, kWindowCheck);
-  if (before != nullptr && before->verdict == Verdict::kWaived) return true;
+  if (before != nullptr && before->verdict == Verdict::kWaived) return verdict::Pass{};
   // It began in time: from here on it may take longer than the window is open.
-  const bool began = !e.plan().request.wait_for_window || !gate.IsFirstPass() ||
+  const bool began = !e.plan().request.wait_for_window || !gate.first_pass ||
                      (!e.r().snapshot.name.empty() && !IsSnapshotOld(e));
   const Millis takes = began ? Millis(0) : e.plan().ExpectedInWindow();
   const CheckResult now = CheckWindows(e.plan().request, spec, gate.world, takes);
-  if (now.verdict == Verdict::kBlock) {
-    RefuseBeforeFirstStop(e, now, "it closed");
-    return false;
-  }
+  if (now.verdict == Verdict::kBlock) return RefuseBeforeFirstStop(now, "it closed");
   const OpenTime* const next = NextOpening(gate.world.open, gate.world.at, takes);
   const bool waits = e.plan().request.wait_for_window && !e.plan().undo && !e.plan().adopted;
-  if (!waits || next == nullptr || next->from <= gate.world.at) return true;
-  Replace(now, &e.r().checks);
-  for (const int i : gate.batch) e.EnterStep(i, MemberStep::kPending);
-  e.r().rolling.window_opens = next->from;
-  e.r().progress_at.reset();
-  return false;
+  if (!waits || next == nullptr || next->from <= gate.world.at) return verdict::Pass{};
+  return verdict::DoFirst{[&gate, now, opens = next->from](Engine& engine) {
+    Replace(now, &engine.r().checks);
+    for (const int i : gate.batch) engine.EnterStep(i, MemberStep::kPending);
+    engine.r().rolling.window_opens = opens;
+    engine.r().progress_at.reset();
+  }};
 }
 
 bool AwaitsWindow(Engine& e) {
@@ -89,7 +83,8 @@ void OnWindowObserved(Engine& e, const World& world) {
   constexpr Millis kLongestTimer{60'000};
   std::optional<Time>& opens = e.r().rolling.window_opens;
   opens.reset();
-  if (WindowIsOpen({e, e.Batch(), world, MemberStep::kFreeze})) opens = e.now();
+  StopGate gate{e, e.Batch(), world};
+  if (ApplyVerdict(e, &gate, "maintenance window", WindowIsOpen(gate))) opens = e.now();
   if (!opens || *opens <= e.now() || !e.r().holds.empty()) return;
   e.WaitFor(kOwnSlot, "the maintenance window at " + FormatTime(*opens), std::nullopt,
             {WaitKind::kWindow});

@@ -13,7 +13,7 @@ ClusterSpec WithCurrentSchedule(const Plan& plan, const World& world);
 
 // The gate's rule until the first stop. Outside a window the rollout ends, or with
 // `wait_for_window` begins to wait for the next one. It also ends if the version has been pinned.
-bool WindowIsOpen(const StopGate& gate);
+RuleVerdict WindowIsOpen(const StopGate& gate);
 
 // True while it waits. That can take days, so settings and snapshot policies are restored first.
 bool AwaitsWindow(Engine& e);

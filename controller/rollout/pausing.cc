@@ -35,12 +35,16 @@ void PauseForHolds(Engine& e) {
   if (HasHold(e.r(), PauseCause::kOperator)) e.r().restoring.pause_by = e.now() + kPauseCleanup;
 }
 
-bool PausesIfAsked(Engine& e) {
+bool IsPauseDue(const Engine& e) {
   if (e.r().holds.empty()) return false;
   // A paused campaign does not keep an operator from bringing back a node that is down.
   const bool node_is_down =
       std::ranges::any_of(e.Batch(), [&e](int i) { return e.member(i).node.stopped(); });
-  if (node_is_down && !HasHold(e.r(), PauseCause::kOperator)) return false;
+  return !node_is_down || HasHold(e.r(), PauseCause::kOperator);
+}
+
+bool PausesIfAsked(Engine& e) {
+  if (!IsPauseDue(e)) return false;
   PauseForHolds(e);
   return true;
 }

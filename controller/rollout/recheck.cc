@@ -160,7 +160,8 @@ bool RecheckHolds(Engine& e, const World& world) {
     return true;
   }
   if (!found.awaited.empty()) {
-    StopGate{e, e.Batch(), world, MemberStep::kFreeze, "R1"}.Require({false, found.awaited, {}});
+    StopGate gate{e, e.Batch(), world};
+    ApplyVerdict(e, &gate, kRecheck.id, verdict::Wait{found.awaited});
     return true;
   }
   if (!found.unknown.empty()) {

@@ -241,10 +241,10 @@ void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& see
   if (e.r().rolling.window_opens) return OnWindowObserved(e, seen.world);
   if (AllAt(e, batch, MemberStep::kPending)) {
     if (asked.with_images && RecheckHolds(e, seen.world)) return;
-    OnGate({e, batch, seen.world, MemberStep::kFreeze});
+    OnGate(e, seen.world, /*first_pass=*/true);
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
     e.r().rolling.flushed = false;
-    OnGate({e, batch, seen.world, MemberStep::kStop});
+    OnGate(e, seen.world, /*first_pass=*/false);
   } else if (AllAt(e, batch, MemberStep::kRecovered)) {
     OnRecovering(e, batch, asked, seen.world);
   } else if (AllAt(e, batch, MemberStep::kHeld)) {

@@ -23,6 +23,8 @@ struct Steps {
   void (*check_images)(Engine& e, const World& world);
   // A batch stops once all of these pass, in this order.
   std::span<const GateRule> gate;
+  // FREEZE, or STOP where there are no shards to flush and so no second pass.
+  MemberStep after_first_pass = MemberStep::kFreeze;
   // Whether node `i` may begin its current step, or has to wait for other nodes.
   bool (*may_begin)(const Engine& e, int i);
   NodePoll left;

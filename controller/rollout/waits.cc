@@ -11,7 +11,7 @@ struct Words {
 };
 
 // For an action whose step did not say more. Limits are those of the calls themselves.
-struct Describe {
+struct ActionWords {
   const Engine& e;
 
   Words operator()(const ObserveWorld&) const {
@@ -102,7 +102,7 @@ void Engine::TidyWaits() {
     if (o.member == kClockSlot || o.member == kHookSlot) continue;
     const std::optional<Wait>& wait = o.member == kOwnSlot ? r().wait : member(o.member).wait;
     if (wait) continue;
-    const Words words = std::visit(Describe{*this}, o.action);
+    const Words words = std::visit(ActionWords{*this}, o.action);
     WaitFor(o.member, words.reason, words.until, words.ends_when);
   }
 }

@@ -5,6 +5,7 @@
 // managers start and, once they have found each other, the others.
 #include <algorithm>
 
+#include "controller/rollout/cleanup.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/rollback/revert_plan.h"
@@ -51,19 +52,20 @@ bool GoesOnRegardless(const Engine& e) {
 
 // Clients may have written while the rollback waited: then the plan's promise does not hold. Once a
 // volume was changed there is nothing left to compare.
-bool LosesNoMoreThanPlanned(StopGate& gate) {
-  Engine& e = gate.e;
-  if (!e.plan().undo || NewImageRan(e.r())) return true;
-  const auto& operations = e.plan().undo->operations;
-  if (operations && gate.world.cluster_error.empty()) {
-    e.r().offline_backups.operations_lost = WrittenSince(*operations, gate.world.cluster);
-  }
+RuleVerdict LosesNoMoreThanPlanned(const StopGate& gate) {
+  const Engine& e = gate.e;
+  if (!e.plan().undo || NewImageRan(e.r())) return verdict::Pass{};
   const std::string why = WhyNotLossless(e.plan(), e.r().members, gate.world);
-  if (why.empty()) return true;
-  e.r().resume_phase = Phase::kRolling;
-  Pause(e, why + ". Create a new plan, which shows the loss: drover rollout rollback " +
-               e.plan().undo->rollout);
-  return false;
+  if (why.empty()) return verdict::Pass{};
+  return verdict::Pause{why +
+                        ". Create a new plan, which shows the loss: drover rollout rollback " +
+                        e.plan().undo->rollout};
+}
+
+void RecordLoss(Engine& e, const StopGate& gate) {
+  const std::optional<Undo>& undo = e.plan().undo;
+  if (!undo || !undo->operations || NewImageRan(e.r()) || !gate.world.cluster_error.empty()) return;
+  e.r().offline_backups.operations_lost = WrittenSince(*undo->operations, gate.world.cluster);
 }
 
 // Another controller may have gone further than this one knows. Where it has stopped every member
@@ -166,26 +168,26 @@ bool IsStillTheRunThatWasOrdered(const Engine& e, int i, const World& world) {
          service->container->started_at <= *ordered + kClockTolerance;
 }
 
-bool HasNotBegun(StopGate& gate) {
-  if (gate.e.r().offline_backups.copies_outdated && !MixesVersions(gate.e)) {
-    GiveUpCopies(gate.e, gate.batch.front());
-  }
-  if (!GoesOnRegardless(gate.e)) SeeHowFar(gate.e, gate.batch, gate.world);
-  if (!GoesOnRegardless(gate.e)) return true;
-  GoOn(gate.e, gate.batch, gate.world);
-  return false;
+void RecordProgress(Engine& e, const StopGate& gate) {
+  if (e.r().offline_backups.copies_outdated && !MixesVersions(e))
+    GiveUpCopies(e, gate.batch.front());
+  if (!GoesOnRegardless(e)) SeeHowFar(e, gate.batch, gate.world);
+}
+
+RuleVerdict HasNotBegun(const StopGate& gate) {
+  if (!GoesOnRegardless(gate.e)) return verdict::Pass{};
+  return verdict::DoFirst{[&gate](Engine& e) { GoOn(e, gate.batch, gate.world); }};
 }
 
 // Nodes that were started by hand have the settings from the stop, so their replicas are
 // unassigned.
-bool AllocationIsRestored(StopGate& gate) {
-  const Settings settings = gate.e.r().cleanup.SettingsToRestore();
-  if (!gate.IsFirstPass() || !settings.contains(kAllocation)) return true;
-  PutRecorded(gate.e, "restore", settings);
-  return false;
+RuleVerdict AllocationIsRestored(const StopGate& gate) {
+  const bool restricted = gate.e.r().cleanup.SettingsToRestore().contains(kAllocation);
+  if (!gate.first_pass || !restricted) return verdict::Pass{};
+  return verdict::DoFirst{RequestCleanup};
 }
 
-bool AllNodesAreRecovered(StopGate& gate) {
+RuleVerdict AllNodesAreRecovered(const StopGate& gate) {
   const Engine& e = gate.e;
   const ClusterObservation& cluster = gate.world.cluster;
   GateVerdict verdict = HasRecovered(cluster, e.plan().homeless, Missing(e, cluster));
@@ -194,12 +196,13 @@ bool AllNodesAreRecovered(StopGate& gate) {
     verdict.holds = false;
     verdict.reasons.insert(verdict.reasons.begin(), e.planned(i).name + " is not in the cluster");
   }
-  return gate.Require(verdict);
+  return Require(verdict);
 }
 
 constexpr GateRule kFullRestartGate[] = {
-    {"agents", [](StopGate& g) { return g.Require(AgentsAreThere(g.e, g.batch)); }},
-    {"writes since the plan", LosesNoMoreThanPlanned},
+    {"agents", [](const StopGate& g) { return Require(AgentsAreThere(g.e, g.batch)); }},
+    {"writes since the plan", LosesNoMoreThanPlanned, RecordLoss},
+    {"progress", nullptr, RecordProgress},
     {"node state", HasNotBegun},
     {"cluster", ClusterAnswers},
     {"allocation", AllocationIsRestored},

@@ -63,67 +63,62 @@ std::vector<int> ThoseThatMay(const Engine& e, const std::vector<int>& stopping,
 }
 
 // Each stop of the elected cluster manager costs an election: whoever that is by now goes last of
-// those that are left, and on its own. True if other nodes take the place of these.
-bool PutsOffElected(Engine& e, const std::vector<int>& stopping,
-                    const ClusterObservation& cluster) {
+// those that are left, and on its own.
+RuleVerdict ElectedGoesLast(const StopGate& gate) {
+  const Engine& e = gate.e;
+  const std::vector<int>& stopping = gate.batch;
+  const ClusterObservation& cluster = gate.world.cluster;
   const auto elected = std::find_if(stopping.begin(), stopping.end(), [&](int i) {
     const NodeView* node = NodeOf(e, i, cluster.nodes);
     return node != nullptr && node->id == cluster.manager_node_id;
   });
-  if (elected == stopping.end()) return false;
+  if (elected == stopping.end()) return verdict::Pass{};
   const std::vector<int> left = BatchesLeft(e);
-  const std::vector<int> own = MembersLeft(e, e.r().batch);
-  std::vector<int> others = own;
+  std::vector<int> others = MembersLeft(e, e.r().batch);
   std::erase(others, *elected);
   // A drained host goes down as a whole.
-  if (left.empty() && (others.empty() || e.plan().request.drain)) return false;
+  if (left.empty() && (others.empty() || e.plan().request.drain)) return verdict::Pass{};
   std::string order;
   for (const int batch : left) order += NamesOf(e, MembersLeft(e, batch)) + ", ";
   const std::string& name = e.planned(*elected).name;
   order += (others.empty() ? "" : NamesOf(e, others) + ", ") + name;
-  e.Say("rollout.order",
-        name + " is the elected cluster manager by now and goes last; the order is " + order,
-        kOwnSlot, {{"elected", name}, {"order", order}});
-  for (int i : stopping) e.EnterStep(i, MemberStep::kPending);
+  verdict::Reorder reorder{
+      .text = name + " is the elected cluster manager by now and goes last; the order is " + order,
+      .fields = {{"elected", name}, {"order", order}}};
   if (left.empty()) {
-    WorkOnlyOn(e, own, others);
+    reorder.first = others;
+    reorder.later = {*elected};
   } else {
-    TakeUp(e, left.front());
+    reorder.batch = left.front();
   }
-  return true;
+  return reorder;
 }
 
-bool KeepsCopiesAndQuorum(StopGate& gate) {
-  Engine& e = gate.e;
+RuleVerdict KeepsCopiesAndQuorum(const StopGate& gate) {
+  const Engine& e = gate.e;
   const ClusterObservation& cluster = gate.world.cluster;
-  const GateVerdict verdict = MayStopNow(e, gate.batch, cluster);
-  if (verdict.holds || !gate.IsFirstPass()) return gate.Require(verdict);
+  const GateVerdict safe = MayStopNow(e, gate.batch, cluster);
+  if (safe.holds || !gate.first_pass) return Require(safe);
   if (gate.batch.size() > 1 && !e.plan().request.drain) {  // a host goes down as a whole
     if (const std::vector<int> some = ThoseThatMay(e, gate.batch, cluster); !some.empty()) {
-      WorkOnlyOn(e, gate.batch, some);
-      gate.batch = some;
-      return true;
+      return verdict::Pass{some};
     }
   }
-  const bool only_quorum = verdict.loses_quorum && verdict.reasons.size() == 1;
+  const bool only_quorum = safe.loses_quorum && safe.reasons.size() == 1;
   const std::string node =
       only_quorum ? VoteToMove(e, cluster, NodeIds(e, gate.batch, cluster)) : "";
-  if (node.empty()) return gate.Require(verdict);
-  ExcludesAnother(e, node) ? ClearExclusions(e) : MoveVote(e, node);
-  return false;
+  if (node.empty()) return Require(safe);
+  if (ExcludesAnother(e, node)) return verdict::DoFirst{ClearExclusions};
+  return verdict::DoFirst{[node](Engine& engine) { MoveVote(engine, node); }};
 }
 
-constexpr GateRule kRollingGate[] = {
-    {"cluster", ClusterAnswers},
-    {"agents", AgentsAreConnected},
-    {"node state", NodesNeedAStop},
-    {"elected cluster manager last",
-     [](StopGate& g) { return !PutsOffElected(g.e, g.batch, g.world.cluster); }},
-    {"shard copies and quorum", KeepsCopiesAndQuorum},
-    {"running tasks", NoTaskIsInterrupted},
-    {"point of no return", [](StopGate& g) {
-       return !g.IsFirstPass() || !PausesBeforeNoReturn(g.e, g.batch, g.world.cluster);
-     }}};
+constexpr GateRule kRollingGate[] = {{"cluster", ClusterAnswers},
+                                     {"agents", AgentsAreConnected},
+                                     {"node state", NodesNeedAStop},
+                                     {"elected cluster manager last", ElectedGoesLast},
+                                     {"shard copies and quorum", KeepsCopiesAndQuorum},
+                                     {"running tasks", NoTaskIsInterrupted},
+                                     {"point of no return", NoReturnIsAccepted, AnnounceNoReturn}};
 
 }  // namespace
 

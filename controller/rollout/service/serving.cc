@@ -183,10 +183,8 @@ void FinishService(Engine& e) {
   e.Enter(Phase::kFailed);
 }
 
-bool OtherContainersRun(StopGate& gate) {
-  if (!gate.Require(OthersRun(gate.e, gate.batch, gate.world.cluster))) return false;
-  gate.next = MemberStep::kStop;  // there are no shards to freeze or flush
-  return true;
+RuleVerdict OtherContainersRun(const StopGate& gate) {
+  return Require(OthersRun(gate.e, gate.batch, gate.world.cluster));
 }
 
 constexpr GateRule kServiceGate[] = {{"hosts", ClusterAnswers},
@@ -200,6 +198,7 @@ Steps ServiceSteps() {
   Steps steps = RollingSteps();
   steps.begin = [](Engine& e, const World&) { EnterAtBoundary(e, Phase::kPrefetching); };
   steps.gate = kServiceGate;
+  steps.after_first_pass = MemberStep::kStop;
   steps.joined = {AwaitServing, OnServing};
   steps.on_failure = TakeBatchBack;
   steps.finish = FinishService;
