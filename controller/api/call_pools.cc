@@ -28,6 +28,7 @@ Pool PoolOf(const std::string& name) {
 
 CallPools::CallPools()
     : commands_(kCommandThreads, kMaxQueuedCalls),
+      aborts_(kBlockingThreads, kMaxQueuedCalls),
       local_(kLocalThreads, kMaxQueuedCalls),
       status_(kBlockingThreads, kMaxQueuedCalls),
       remote_(kBlockingThreads, kMaxQueuedCalls, kThreadsPerCluster) {}
@@ -35,6 +36,7 @@ CallPools::CallPools()
 bool CallPools::Post(const std::string& rpc, Executor::Task task, const std::string& cluster) {
   const Pool pool = PoolOf(rpc);
   if (pool == Pool::kCommand) return commands_.Post(std::move(task));
+  if (pool == Pool::kAbort) return aborts_.Post(std::move(task));
   if (pool == Pool::kStatus) return status_.Post(std::move(task));
   if (pool == Pool::kLocal) return local_.Post(std::move(task));
   if (cluster.empty()) return remote_.Post(std::move(task));
@@ -42,7 +44,7 @@ bool CallPools::Post(const std::string& rpc, Executor::Task task, const std::str
 }
 
 void CallPools::Shutdown() {
-  for (Executor* pool : {&commands_, &local_, &status_, &remote_}) pool->Shutdown();
+  for (Executor* pool : {&commands_, &aborts_, &local_, &status_, &remote_}) pool->Shutdown();
 }
 
 std::string RequestedCluster(const google::protobuf::Message& request) {

@@ -11,7 +11,8 @@
 namespace drover::api {
 
 enum class Pool {
-  kCommand,  // pause, abort and the like, which must get through when all else is busy
+  kCommand,  // pause and the like, which must get through when all else is busy
+  kAbort,    // must get through too, but first inspects the hosts of a paused upgrade
   kLocal,    // uses only memory and the database
   kStatus,   // waits a few seconds at most, for health checks that all callers share
   kRemote,   // waits on clusters or hosts
@@ -36,6 +37,7 @@ class CallPools {
 
  private:
   Executor commands_;
+  Executor aborts_;
   Executor local_;
   Executor status_;
   Executor remote_;

@@ -64,7 +64,7 @@ const std::vector<Rpc>& Rpcs() {
       DROVER_RPC(RolloutService, WatchRollout, kViewer, kLocal),
       DROVER_RPC(RolloutService, PauseRollout, kOperator, kCommand),
       DROVER_RPC(RolloutService, ResumeRollout, kOperator, kLocal),
-      DROVER_RPC(RolloutService, AbortRollout, kOperator, kCommand),
+      DROVER_RPC(RolloutService, AbortRollout, kOperator, kAbort),
       DROVER_RPC(RolloutService, ApproveRollout, kOperator, kLocal),
       DROVER_RPC(RolloutService, DenyRollout, kOperator, kLocal),
       DROVER_RPC(RolloutService, CloseRollout, kAdmin, kCommand),

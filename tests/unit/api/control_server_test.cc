@@ -421,6 +421,8 @@ TEST(CallPoolsTest, CallsThatHangOnClustersDelayNoFasterKind) {
                           "CampaignService/AskCampaign"}) {
     EXPECT_TRUE(answers(rpc, "dead")) << rpc;
   }
+  flood("RolloutService/AbortRollout", "");
+  EXPECT_TRUE(answers("RolloutService/PauseRollout", "dead"));
   release.set_value();
 }
 
