@@ -253,9 +253,9 @@ Finding NodesMatchTheCluster(const Plan& plan, const World& world) {
       joins_others && joins.verdict == Verdict::kBlock) {
     return joins;
   }
-  return Pass(world.cluster_error.empty()
-                  ? "the plan has every node of the cluster"
-                  : "the plan has every node of the cluster file; the cluster does not answer");
+  if (world.cluster_error.empty()) return Pass("the plan has every node of the cluster");
+  return NotChecked("the plan has every node of the cluster file, but the cluster does not answer",
+                    "if you have added a node that the file does not list, stop it first");
 }
 
 Finding NewClusterForms(const Plan& plan, const World& world) {

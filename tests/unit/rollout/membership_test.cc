@@ -161,6 +161,15 @@ TEST(MembershipTest, AnUnlistedNodeBlocksARollback) {
   EXPECT_THAT(Blocks(*plan), HasSubstr("B9: node os-4 is in the cluster, but not in the plan"));
 }
 
+TEST(MembershipTest, TheNodesOfAClusterThatDoesNotAnswerAreNotChecked) {
+  Harness h = Upgraded();
+  const auto plan = testing::UndoOf(h, 3);
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  h.world.cluster_error = "connection refused";
+  const std::vector<CheckResult> checks = RunUndoChecks(*plan, h.world);
+  EXPECT_EQ(FindCheck(checks, "B9")->verdict, Verdict::kNotChecked);
+}
+
 TEST(MembershipTest, ANodeAddedAfterTheChecksStopsARollbackBeforeAnyVolumeIsTouched) {
   const Harness h = Upgraded();
   const auto plan = testing::UndoOf(h, 3);
