@@ -127,6 +127,7 @@ class ClusterApi {
 
   // Has every node read the security index again. UNAVAILABLE until the plugin has initialized at
   // every endpoint that answers: the admin certificate works before that, and no user does.
+  // FAILED_PRECONDITION if it has, but another endpoint does not answer.
   virtual Status ReloadSecurity() { return OkStatus(); }
 
   // Inspection::admin alone.

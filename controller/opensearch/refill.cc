@@ -114,7 +114,7 @@ StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
     return OkStatus();
   };
   // A restore of the security index does not replace the users that the new cluster began with.
-  DROVER_RETURN_IF_ERROR(note("reloading the security configuration failed", api.ReloadSecurity()));
+  DROVER_RETURN_IF_ERROR(note("the security configuration", api.ReloadSecurity()));
   if (!snapshot.empty()) {
     const auto ism = RestoreIsmPolicies(api, repository, snapshot);
     if (ism.status().code() == StatusCode::kUnavailable) return ism.status();

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/words.h"
 #include "controller/opensearch/inspect.h"
 #include "controller/opensearch/json_access.h"
 
@@ -72,11 +73,16 @@ Status ReloadSecurity(RestClient& client) {
   DROVER_RETURN_IF_ERROR(JudgeSecurityAnswer(reload, reloaded));
   // Each node answers for itself, so its 503 must not be treated as an unreachable endpoint.
   const RestRequest health{.path = "/_plugins/_security/health", .repeatable = false};
+  std::vector<std::string> errors;
   for (size_t endpoint = 0; endpoint < client.endpoints().size(); ++endpoint) {
     const StatusOr<RestAnswer> answer = client.CallAt(endpoint, health);
     if (answer.ok()) DROVER_RETURN_IF_ERROR(JudgeSecurityAnswer(health, *answer));
+    if (!answer.ok()) errors.push_back(Message(answer.status()));
   }
-  return OkStatus();
+  if (errors.empty()) return OkStatus();
+  // Waiting would not help if the endpoint is that of a node which was removed.
+  return FailedPrecondition("whether users can log in at every endpoint was not checked: " +
+                            Joined(errors, "; "));
 }
 
 }  // namespace drover::opensearch
