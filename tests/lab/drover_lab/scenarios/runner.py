@@ -8,6 +8,7 @@ from typing import Any
 
 from .. import contents, drover, images, load, local, secured, terminal
 from ..load_client import INDEX as LOAD_INDEX
+from ..rest import Cluster
 from ..shell import LabError, exclusive, run, say, wait_until
 from . import engine_events, oracle
 from .dump import Dump, Key
@@ -120,6 +121,8 @@ class Runner:
         code, expected = self._perform(step), EXIT_CODES.get(step, 0)
         if code not in (expected, REFUSED):
             raise LabError(f"drover exited with {code}; expected {expected}, or {REFUSED} for a refusal")
+        if self.scenario.secured and step in FROM_BACKUP and code != REFUSED:
+            self._log_in_everywhere()
         if loaded:
             counts = load.stop(NAME)
             say(f"load client: {counts['acknowledged']} writes, {counts['lost']} lost, {counts['failed_after_retries']} requests failed")
@@ -133,6 +136,11 @@ class Runner:
         if problems:
             raise LabError("\n  ".join([f"the oracle found {len(problems)} differences:", *problems[:40]]))
         return code != REFUSED
+
+    def _log_in_everywhere(self) -> None:
+        """With a password, at once and without a retry: the admin certificate also works while the Security plugin is down."""
+        for endpoint in self.site.spec.endpoints:
+            Cluster([endpoint], self.site.spec.access).call("GET", "/_plugins/_security/authinfo")
 
     def _compare(self, step: str, state: str, before: Dump, after: Dump) -> list[str]:
         old, new = self.scenario.versions
