@@ -3,8 +3,9 @@
 #
 # The default policy allows nothing.
 
-# Directories that contain the Compose projects that Drover may inspect and change. Symlinks,
-# `include`, `env_file` and `extends` are resolved first; a project with files elsewhere is refused.
+# Directories that contain the Compose projects that Drover may inspect and change. They must cover
+# the project directory and every file that Drover edits, after symlinks are resolved. Files that it
+# only reads can be anywhere.
 project_roots: []
 #  - /srv/search
 
