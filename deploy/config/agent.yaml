@@ -16,10 +16,11 @@ images: []
 #  - registry.example:5000/*
 
 # Allowed operations: `all`, or a list of these.
-# Upgrades and restarts: PullImage, SetImage, RestoreFile, StopService, UpService, DownProject, CopyVolume.
+# Upgrades and restarts: PullImage, SetImage, RestoreFile, StopService, UpService, CopyVolume.
 # Rollbacks: RestoreVolume and SetAsideVolume, which retain a stopped container's data in its volume.
 # Removing retained data and backups: RemoveLeftover.
 # Running a temporary container for `drover rehearse`: Rehearse.
+# Not used by any command: DownProject.
 verbs: []
 
 # Container ports that the controller may connect to through this agent, for cluster files with
