@@ -1,4 +1,4 @@
-// docs/internals/state-machine.md as data, and its comparison with Step().
+// tests/unit/rollout/state_table.md as data, and its comparison with Step().
 //
 // A table of the page whose header is `| state | event | next | actions | in words |` is read;
 // those below a heading that begins with "A member" are about members, others about the rollout.

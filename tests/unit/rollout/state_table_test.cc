@@ -1,4 +1,4 @@
-// docs/internals/state-machine.md is the table of what Step() does; this test reads it.
+// tests/unit/rollout/state_table.md is the table of what Step() does; this test reads it.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -20,7 +20,8 @@ using ::testing::IsEmpty;
 constexpr char kRow[] = "| STOP | operation succeeded ";
 
 std::string Page() {
-  const StatusOr<std::string> text = ReadFile(DROVER_SOURCE_DIR "/docs/internals/state-machine.md");
+  const StatusOr<std::string> text =
+      ReadFile(DROVER_SOURCE_DIR "/tests/unit/rollout/state_table.md");
   EXPECT_TRUE(text.ok()) << text.status();
   return text.ok() ? *text : "";
 }
