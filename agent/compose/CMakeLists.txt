@@ -1,44 +1,44 @@
 drover_room(drover_compose
   SOURCES
+    compose_verbs.cc
+    make_host_verbs.cc
+    containers/guarded_compose.cc
+    containers/mount_identity.cc
+    containers/next_container.cc
+    containers/settle.cc
+    containers/stopped_folder.cc
     editing/foresee.cc
     editing/image_editor.cc
     editing/kept_files.cc
     editing/shared_place.cc
     editing/traced_image.cc
-    make_host_verbs.cc
-    operations/answer.cc
-    operations/compare.cc
-    operations/compose_verbs.cc
-    operations/container_addresses.cc
-    operations/container_dialer.cc
+    hooks/hook_records.cc
+    hooks/hook_runner.cc
+    hooks/systemd_units.cc
+    inspection/answer.cc
+    inspection/compare.cc
+    inspection/edits.cc
+    inspection/field_differences.cc
+    inspection/find_processes.cc
+    inspection/host_processes.cc
+    inspection/look.cc
+    inspection/report.cc
+    inspection/watch.cc
+    inspection/writable_layer.cc
     operations/data_directories.cc
-    operations/edits.cc
     operations/examine.cc
-    operations/field_differences.cc
-    operations/find_processes.cc
-    operations/guarded_compose.cc
-    operations/hook_records.cc
-    operations/hook_runner.cc
-    operations/host_processes.cc
     operations/leftovers.cc
     operations/local_images.cc
-    operations/look.cc
-    operations/mount_identity.cc
-    operations/next_container.cc
-    operations/rehearsals.cc
-    operations/report.cc
-    operations/settle.cc
     operations/signal_relay.cc
-    operations/stopped_folder.cc
-    operations/systemd_units.cc
     operations/verb_copy.cc
     operations/verb_pull.cc
     operations/verb_service.cc
     operations/verb_set_image.cc
     operations/verb_up.cc
     operations/verb_volume.cc
-    operations/watch.cc
-    operations/writable_layer.cc
+    rehearsal/rehearsals.cc
+    tunnel/container_addresses.cc
+    tunnel/container_dialer.cc
     project/accounts.cc
     project/cli_credentials.cc
     project/compose_cli.cc

@@ -6,11 +6,11 @@
 #include <system_error>
 #include <utility>
 
-#include "agent/compose/operations/compose_verbs.h"
-#include "agent/compose/operations/container_dialer.h"
-#include "agent/compose/operations/hook_runner.h"
+#include "agent/compose/compose_verbs.h"
+#include "agent/compose/hooks/hook_runner.h"
 #include "agent/compose/project/compose_cli.h"
 #include "agent/compose/project/compose_environment.h"
+#include "agent/compose/tunnel/container_dialer.h"
 #include "agent/compose/wire_time.h"
 
 namespace drover::agent {

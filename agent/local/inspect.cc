@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "agent/compose/editing/traced_image.h"
-#include "agent/compose/operations/find_processes.h"
+#include "agent/compose/inspection/find_processes.h"
 #include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/container_place.h"
 #include "agent/compose/project/discovery.h"

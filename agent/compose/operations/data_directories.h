@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "agent/compose/operations/mount_identity.h"
+#include "agent/compose/containers/mount_identity.h"
 #include "agent/docker/engine.h"
 #include "common/base/status.h"
 #include "drover/agent/v1/operation.pb.h"

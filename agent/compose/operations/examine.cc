@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <thread>
 
-#include "agent/compose/operations/compose_verbs.h"
-#include "agent/compose/operations/settle.h"
+#include "agent/compose/compose_verbs.h"
+#include "agent/compose/containers/settle.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 #include "agent/docker/image_reference.h"

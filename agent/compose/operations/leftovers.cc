@@ -1,5 +1,5 @@
 // What verbs left on this host, and its removal.
-#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/compose_verbs.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 

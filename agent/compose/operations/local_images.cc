@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/compose_verbs.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 #include "common/base/retained_image.h"

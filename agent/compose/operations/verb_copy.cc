@@ -1,4 +1,4 @@
-#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/compose_verbs.h"
 #include "agent/compose/operations/volume_order.h"
 #include "agent/compose/project/outcome.h"
 

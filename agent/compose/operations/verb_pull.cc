@@ -1,7 +1,7 @@
 #include <map>
 #include <set>
 
-#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/compose_verbs.h"
 #include "agent/compose/project/cli_credentials.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"

@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <future>
 
-#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/compose_verbs.h"
+#include "agent/compose/containers/next_container.h"
 #include "agent/compose/operations/data_directories.h"
-#include "agent/compose/operations/next_container.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 

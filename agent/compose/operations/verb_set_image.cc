@@ -1,6 +1,6 @@
 // A service gets another image in the file that holds it, and that file is put back.
+#include "agent/compose/compose_verbs.h"
 #include "agent/compose/editing/shared_place.h"
-#include "agent/compose/operations/compose_verbs.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
 #include "common/base/files.h"

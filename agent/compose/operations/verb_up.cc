@@ -1,9 +1,9 @@
 // A service comes up. Its container from before stays until a new one has started, and is the way
 // back until then.
-#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/compose_verbs.h"
+#include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/settle.h"
 #include "agent/compose/operations/data_directories.h"
-#include "agent/compose/operations/next_container.h"
-#include "agent/compose/operations/settle.h"
 #include "agent/compose/project/outcome.h"
 #include "common/base/files.h"
 

@@ -1,6 +1,6 @@
 #include <filesystem>
 
-#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/compose_verbs.h"
 #include "agent/compose/operations/volume_order.h"
 #include "agent/compose/project/outcome.h"
 

@@ -1,4 +1,4 @@
-#include "agent/compose/operations/container_dialer.h"
+#include "agent/compose/tunnel/container_dialer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Hooks and actions, with real processes and a scripted systemd.
-#include "agent/compose/operations/hook_runner.h"
+#include "agent/compose/hooks/hook_runner.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

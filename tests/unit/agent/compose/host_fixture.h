@@ -8,7 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/compose/operations/compose_verbs.h"
+#include "agent/compose/compose_verbs.h"
 #include "agent/compose/project/compose_cli.h"
 #include "agent/compose/wire_time.h"
 #include "tests/unit/agent/compose/fake_command_runner.h"

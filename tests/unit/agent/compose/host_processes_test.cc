@@ -1,4 +1,4 @@
-#include "agent/compose/operations/host_processes.h"
+#include "agent/compose/inspection/host_processes.h"
 #include <gmock/gmock.h>
 #include <algorithm>
 #include "tests/unit/agent/compose/temp_folder.h"

@@ -1,5 +1,5 @@
 // What a query learns beside the configuration: images, registries, variables, processes.
-#include "agent/compose/operations/find_processes.h"
+#include "agent/compose/inspection/find_processes.h"
 #include "tests/unit/agent/compose/host_fixture.h"
 
 namespace drover::agent {

@@ -1,5 +1,5 @@
 // A rehearsal's container on its host: made, asked, removed in every ending.
-#include "agent/compose/operations/rehearsals.h"
+#include "agent/compose/rehearsal/rehearsals.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

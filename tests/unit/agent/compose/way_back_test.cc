@@ -1,7 +1,7 @@
 // A service's container from before stays until a new one has started, and nothing is stopped that
 // would come back as something else.
-#include "agent/compose/operations/next_container.h"
-#include "agent/compose/operations/settle.h"
+#include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/settle.h"
 #include "tests/unit/agent/compose/host_fixture.h"
 
 namespace drover::agent {

@@ -1,0 +1,114 @@
+// Where on the host a stopped container has a folder.
+#include <filesystem>
+#include <sstream>
+
+#include "agent/compose/compose_verbs.h"
+#include "agent/compose/containers/next_container.h"
+#include "agent/compose/project/outcome.h"
+
+namespace drover::agent {
+namespace {
+
+Status InvalidVolume(const std::string& sentence) {
+  return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, sentence);
+}
+
+std::string Option(const VolumeDetail& volume, const std::string& name) {
+  const auto it = volume.options.find(name);
+  return it == volume.options.end() ? "" : it->second;
+}
+
+bool HasBind(const std::string& mount_options) {
+  std::istringstream words(mount_options);
+  for (std::string word; std::getline(words, word, ',');) {
+    if (word == "bind" || word == "rbind") return true;
+  }
+  return false;
+}
+
+// The folder that is mounted at the volume's own while a container uses it. A volume with a size
+// alone is its own folder, as one without options.
+StatusOr<std::string> FolderOf(const VolumeDetail& volume, const std::string& mountpoint) {
+  const std::string type = Option(volume, "type"), device = Option(volume, "device");
+  const bool local = volume.driver == "local";
+  if (local && type.empty() && device.empty() && Option(volume, "o").empty()) return mountpoint;
+  // The kernel does not look at the type of a bind.
+  const bool bind = (type == "none" || type == "bind") && HasBind(Option(volume, "o"));
+  if (local && bind && device.starts_with('/')) {
+    return std::filesystem::path(device).lexically_normal().string();
+  }
+  return InvalidVolume(
+      "The volume " + volume.name + " is " +
+      (local ? "mounted from " + (device.empty() ? "elsewhere" : device) +
+                   (type.empty() ? "" : " (type " + type + ")")
+             : "managed by the volume driver " + volume.driver) +
+      ", and Docker mounts it only while a container uses it, so Drover cannot back up or replace "
+      "its data. Use a local volume, a bind mount or a volume with type: none and o: bind");
+}
+
+}  // namespace
+
+// What a volume's mount says about its place holds only while a container runs on it, so that the
+// Engine is asked about the volume itself.
+StatusOr<std::string> ComposeVerbs::FolderOfMount(const ContainerDetail& container,
+                                                  const ContainerMount& mount) {
+  if (!mount.subpath.empty()) {
+    return InvalidVolume(container.name + " mounts at " + mount.destination +
+                         " only the subdirectory " + mount.subpath + " of the volume " +
+                         mount.name +
+                         " (volume: subpath). Other services may use that volume, so Drover cannot "
+                         "back up or replace its data. Give the service a volume of its own");
+  }
+  if (mount.type != "volume") return mount.source;
+  DROVER_ASSIGN_OR_RETURN(const VolumeDetail volume, parts_.engine->InspectVolume(mount.name));
+  return FolderOf(volume, mount.source);
+}
+
+StatusOr<std::string> ComposeVerbs::StoppedFolder(const std::string& project,
+                                                  const std::string& service,
+                                                  const std::string& path, bool to_change) {
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, FindContainer(project, service));
+  if (container.state != "exited" && container.state != "created" && container.state != "dead") {
+    return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
+                     "The container " + container.name + " is " + container.state +
+                         ", but its volume " + (to_change ? "can be changed" : "can be backed up") +
+                         " only while it is stopped. No further changes were made: stop the "
+                         "container, then resume (restart: always starts it with the Engine)");
+  }
+  const std::vector<ContainerMount> mounts = mounted_.Of(container).mounts;
+  const ContainerMount* mount = MountAt(mounts, path);
+  const bool outlives = mount != nullptr && (mount->type == "volume" || !mount->source.empty());
+  if (!outlives) {
+    return InvalidVolume(container.name + " has no volume at " + path +
+                         ": data there is lost with the container");
+  }
+  if (to_change && !mount->writable) {
+    return InvalidVolume(container.name + " mounts " + mount->source + " read-only at " +
+                         mount->destination + ", so Drover does not change it");
+  }
+  DROVER_ASSIGN_OR_RETURN(const std::string top, FolderOfMount(container, *mount));
+  const std::string named = top + path.substr(mount->destination.size());
+  const StatusOr<std::string> root = ResolvePath(top);
+  const StatusOr<std::string> folder = ResolvePath(named);
+  if (!root.ok()) return InvalidVolume(Message(root.status()));
+  if (!folder.ok()) return InvalidVolume(Message(folder.status()));
+  if (!LiesUnder(*folder, *root)) {
+    return InvalidVolume(named + " points outside the volume " + top + ", to " + *folder);
+  }
+  return *folder;
+}
+
+StillStopped ComposeVerbs::StillStoppedAt(const std::string& folder, const VolumePlace& place,
+                                          const std::string& path) {
+  return [this, folder, place, path]() -> Status {
+    DROVER_ASSIGN_OR_RETURN(const std::string now,
+                            StoppedFolder(place.project, place.service, path, /*to_change=*/true));
+    if (now == folder) return OkStatus();
+    return InvalidVolume(
+        "The container of " + place.service + " now mounts " + path + " from " + now +
+        ", but used " + folder +
+        " when the operation started; nothing more was moved. Find out who recreated it");
+  };
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,254 @@
+// Compares a service's whole container with the one that Compose would create after Drover's edit.
+#include <unistd.h>
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+#include "agent/compose/compose_verbs.h"
+#include "agent/compose/containers/next_container.h"
+#include "agent/compose/inspection/field_differences.h"
+#include "agent/compose/inspection/writable_layer.h"
+#include "agent/compose/project/discovery.h"
+#include "agent/compose/project/operator_environment.h"
+#include "agent/compose/project/outcome.h"
+#include "agent/compose/project/shell_variables.h"
+#include "agent/docker/container_fields.h"
+#include "common/base/words.h"
+
+namespace drover::agent {
+namespace {
+
+void AddDifferences(std::vector<v1::Difference> differences, v1::Service* service) {
+  for (v1::Difference& difference : differences)
+    *service->add_differences() = std::move(difference);
+}
+
+// An edit of a Compose file changes only images. An edit of an env file can change anything, so
+// Compose gets the new values in its environment, which overrides the file.
+Variables::Environment VariablesAfterEdit(const v1::InspectProject& query, const ReadWay& way,
+                                          const Variables::Environment& environment) {
+  Variables::Environment changed;
+  for (const v1::WantedImage& wanted : query.wanted_images()) {
+    const std::string now = ResolveImage(*way.files, wanted.service()).value_or("");
+    const StatusOr<ImageEdit> edit = PlanImageEdit(way.place, *way.files, environment,
+                                                   {wanted.service(), wanted.image(), now, true});
+    if (edit.ok()) changed.insert(edit->variables.begin(), edit->variables.end());
+  }
+  return changed;
+}
+
+// Names the variables that make a mount differ.
+void ExplainMounts(const ProjectFiles& files, const Variables::Environment& edited,
+                   const std::set<std::string>& before_edit, v1::Service* service) {
+  std::vector<std::string> names;
+  for (const auto& [name, value] : edited) names.push_back(name);
+  for (v1::Difference& difference : *service->mutable_differences()) {
+    if (difference.kind() != v1::DIFFERENCE_KIND_MOUNT) continue;
+    const std::vector<std::string> unset = UnsetInMount(files, service->name(), difference.name());
+    if (!names.empty() && !before_edit.contains(difference.name())) {
+      difference.set_fix(
+          ValidUtf8("use " + ListInWords(names) + ", which Drover edits, only in image names"));
+    } else if (!unset.empty()) {
+      difference.set_fix(ValidUtf8("if " + ListInWords(unset) +
+                                   " was set only in a shell, add it to " + files.env_file));
+    }
+  }
+}
+
+// The Engine, not Compose, resolves volumes_from.
+void AddSharedVolumes(const ContainerDetail& container, ContainerPreview* next) {
+  const std::vector<std::string> field = {"HostConfig", "VolumesFrom"};
+  if (!next->fields.contains(field)) return;
+  for (const ContainerMount& mount : container.mounts) {
+    if (std::ranges::count(next->mounts, mount.destination, &ContainerMount::destination) == 0)
+      next->mounts.push_back(mount);
+  }
+}
+
+// Drover neither reads nor edits it, but the owner's next `compose up` may.
+void NoteUnusedOverride(const ProjectPlace& place, v1::Service* service) {
+  const std::vector<std::string> files = DefaultFiles(place.working_dir);
+  if (files.size() < 2 || place.files != std::vector{files[0]}) return;
+  v1::Difference& difference = *service->add_differences();
+  difference.set_kind(v1::DIFFERENCE_KIND_SETTING);
+  difference.set_name(ValidUtf8(files[1]));
+  difference.set_now("not applied");
+  difference.set_next("not applied or edited, but a plain docker compose up would apply it");
+}
+
+// The override file that Compose reads by default if that name is free; else another free name.
+std::string NewComposeFile(const ProjectPlace& place, bool* is_default) {
+  *is_default = place.files.size() == 1 && place.files == DefaultFiles(place.working_dir);
+  if (*is_default) {
+    std::filesystem::path file = place.files[0];
+    return file.replace_extension(".override" + file.extension().string());
+  }
+  std::string file = place.working_dir + "/compose.data.yaml";
+  for (int n = 2; ::access(file.c_str(), F_OK) == 0; ++n)
+    file = place.working_dir + "/compose.data-" + std::to_string(n) + ".yaml";
+  return file;
+}
+
+void DescribeManualRecreate(ProjectPlace place, Compose* compose, v1::ManualRecreate* manual) {
+  bool is_default = false;
+  place.files.push_back(NewComposeFile(place, &is_default));
+  const StatusOr<std::vector<std::string>> command = compose->UpCommand(place);
+  if (!command.ok()) return;
+  if (!place.home.empty()) {
+    manual->add_command("env");
+    manual->add_command(ValidUtf8("HOME=" + place.home));
+  }
+  for (const std::string& word : *command) manual->add_command(ValidUtf8(word));
+  manual->set_directory(ValidUtf8(place.started_in.empty() ? place.working_dir : place.started_in));
+  manual->set_new_file(ValidUtf8(place.files.back()));
+  manual->set_new_file_is_default(is_default);
+  for (const std::string& name : place.exported) manual->add_shell_variables(ValidUtf8(name));
+}
+
+StatusOr<std::set<std::string>> ContainerIds(Engine* engine, const std::string& project,
+                                             const std::string& service) {
+  DROVER_ASSIGN_OR_RETURN(const std::vector<ContainerSummary> containers,
+                          engine->ListContainers({std::string(kProjectLabel) + "=" + project,
+                                                  std::string(kServiceLabel) + "=" + service}));
+  std::set<std::string> ids;
+  for (const ContainerSummary& container : containers) {
+    if (IsServiceContainer(container.labels)) ids.insert(container.id);
+  }
+  return ids;
+}
+
+// Services in the network namespace of `service` are recreated with it.
+Status CheckVariables(Engine* engine, const ReadWay& way, const ResolvedConfig& config,
+                      const std::string& service) {
+  for (const auto& [name, resolved] : config.services) {
+    if (name != service && resolved.network_mode != "service:" + service) continue;
+    DROVER_ASSIGN_OR_RETURN(const auto ids, ContainerIds(engine, way.place.name, name));
+    if (ids.empty()) continue;
+    DROVER_ASSIGN_OR_RETURN(const ContainerDetail container,
+                            engine->InspectContainer(*ids.begin()));
+    const std::set<std::string> withheld = WithheldVariables(*way.files, name, container);
+    if (withheld.empty()) continue;
+    return FailedPrecondition(
+        "the service " + name + " needs " + ListInWords({withheld.begin(), withheld.end()}) +
+        ", which Drover does not pass on because it would configure Compose itself; write the "
+        "value in the Compose file, or rename the variable");
+  }
+  return OkStatus();
+}
+
+}  // namespace
+
+void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& view,
+                           const RunOptions& options, v1::Service* service) {
+  v1::Comparison& comparison = *service->mutable_comparison();
+  const ReadWay* way = WayOf(view.ways, service->name());
+  StatusOr<ContainerDetail> container = parts_.engine->InspectContainer(service->container().id());
+  if (!container.ok() || way == nullptr || !view.services.contains(service->name()))
+    return service->clear_comparison();
+  MountsInUse used = mounted_.Of(*container);
+  container->mounts = std::move(used.mounts);
+  for (const ContainerMount& mount : container->mounts) {
+    if (!mount.writable || mount.type == "tmpfs") continue;
+    const std::string at = ValidUtf8(mount.destination);
+    if (std::ranges::count(used.unverified, mount.destination) > 0)
+      comparison.add_unverified_mounts(at);
+    const StatusOr<std::string> directory = FolderOfMount(*container, mount);
+    if (directory.ok() && ::access(directory->c_str(), R_OK | W_OK) == 0) continue;
+    (*comparison.mutable_unreachable_mounts())[at] =
+        ValidUtf8(directory.ok() ? "the agent cannot read and write " + *directory
+                                 : Message(directory.status()));
+  }
+  const auto attached = ForegroundCompose(parts_.proc, way->place, *container);
+  if (attached.ok()) {
+    comparison.mutable_foreground_pids()->Add(attached->begin(), attached->end());
+  } else {
+    comparison.set_foreground_error(Message(attached.status()));
+  }
+  std::set<std::string> before_edit;
+  for (const v1::Difference& difference : service->differences())
+    before_edit.insert(difference.name());
+  const Variables::Environment edited = VariablesAfterEdit(query, *way, catalog_.environment());
+  ReadWay after = *way;
+  for (const auto& [name, value] : edited) after.place.shell[name] = value;
+  const Status compared = CompareByDryRun(query.layer_rules(), after, *container, options, service);
+  if (!compared.ok()) comparison.add_gaps(ValidUtf8(ToOperationError(compared).message()));
+  ExplainMounts(*way->files, edited, before_edit, service);
+  NoteUnusedOverride(way->place, service);
+  DescribeManualRecreate(way->place, parts_.compose, comparison.mutable_manual_recreate());
+}
+
+StatusOr<ContainerPreview> ComposeVerbs::DryRunUp(const ReadWay& way, const std::string& service,
+                                                  const Guarded& guarded,
+                                                  const RunOptions& options) {
+  DROVER_ASSIGN_OR_RETURN(const auto before, ContainerIds(parts_.engine, way.place.name, service));
+  // It always fails: the guard refuses whatever follows the creation.
+  const auto result =
+      parts_.compose->Up(way.place, {service, true, false, guarded.socket}, options);
+  DROVER_ASSIGN_OR_RETURN(const auto after, ContainerIds(parts_.engine, way.place.name, service));
+  if (before != after) {
+    return FailedPrecondition(
+        "its container was replaced during the dry run of Compose. Unless someone else did that, "
+        "this host's Compose ignores the socket that Drover gives it: check the node, and install "
+        "Docker's own Compose plugin");
+  }
+  Status failure = FailureOf("the dry run of Compose for " + service, result);
+  if (!result.ok() || result->timed_out || result->canceled) return failure;
+  if (!guarded.guard->used()) {
+    return FailedPrecondition(
+        "Compose sent no request to Drover's socket in the dry run" +
+        (failure.ok()
+             ? ", so it may have used the Engine directly; install Docker's own Compose plugin"
+             : ": " + Message(failure)));
+  }
+  StatusOr<ContainerPreview> next = guarded.guard->preview();
+  // To recreate a network, Compose first stops the containers on it.
+  if (next.ok() && !next->removed_network.empty()) return next;
+  DROVER_RETURN_IF_ERROR(guarded.guard->refusal());
+  if (next.status().code() == StatusCode::kNotFound) DROVER_RETURN_IF_ERROR(failure);
+  return next;
+}
+
+Status ComposeVerbs::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,
+                                     const ContainerDetail& container, const RunOptions& options,
+                                     v1::Service* service) {
+  const std::string& name = service->name();
+  DROVER_ASSIGN_OR_RETURN(const auto config, catalog_.Resolve(way.place, *way.files, options));
+  DROVER_RETURN_IF_ERROR(RefuseHostProgram(*config, name));
+  if (const Status needs = CheckVariables(parts_.engine, way, *config, name); !needs.ok())
+    service->mutable_comparison()->add_gaps(ValidUtf8(Message(needs)));
+  GuardRules dry;
+  dry.dry_run_image = container.image_id;
+  // The containerd image store deletes an image that loses its last tag, even one in use.
+  if (parts_.engine->InspectImage(container.image_id).status().code() == StatusCode::kNotFound) {
+    const auto successor = parts_.engine->InspectImage(container.image);
+    if (successor.ok()) dry.dry_run_image = successor->id;
+  }
+  DROVER_ASSIGN_OR_RETURN(const Guarded guarded, GuardService(way.place.name, name, dry));
+  StatusOr<ContainerPreview> next = DryRunUp(way, name, guarded, options);
+  DROVER_RETURN_IF_ERROR(next.status());
+  if (!next->removed_network.empty()) {
+    v1::Difference& difference = *service->add_differences();
+    difference.set_kind(v1::DIFFERENCE_KIND_NETWORK_OPTIONS);
+    difference.set_name(ValidUtf8(next->removed_network));
+    return FailedPrecondition("nothing else was compared because of that network");
+  }
+  AddSharedVolumes(container, &*next);
+  service->clear_differences();
+  AddDifferences(DifferencesOf(container, name, *config, parts_.engine, &next->mounts), service);
+  AddDifferences(FieldDifferences(container, *next), service);
+  for (const ContainerPort& port : container.ports) {
+    if (!HasFixedPort(next->fields, port))
+      service->mutable_comparison()->add_lost_ports(port.host_port);
+  }
+  const auto processes = parts_.engine->ListProcesses(container.id);
+  const TimeRange startup =
+      LastStartup(parts_.proc, container, processes.value_or(std::vector<ContainerProcess>()));
+  auto files =
+      LayerDifferences({container, *next, rules, startup, config->services.at(name).configs,
+                        options.deadline.value_or(SteadyTime::max())},
+                       parts_.engine);
+  if (!files.ok()) return Annotate(files.status(), "the writable layer could not be read");
+  AddDifferences(*std::move(files), service);
+  return OkStatus();
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,29 @@
+// The files in a container's writable layer that a new container would not have.
+#ifndef DROVER_AGENT_COMPOSE_INSPECTION_WRITABLE_LAYER_H_
+#define DROVER_AGENT_COMPOSE_INSPECTION_WRITABLE_LAYER_H_
+
+#include <set>
+#include <string>
+#include <vector>
+#include "agent/compose/inspection/host_processes.h"
+#include "agent/docker/engine.h"
+#include "drover/agent/v1/gateway.pb.h"
+
+namespace drover::agent {
+
+struct LayerQuestion {
+  const ContainerDetail& container;
+  const ContainerPreview& next;
+  const v1::LayerRules& rules;
+  TimeRange last_startup = {};
+  std::set<std::string> injected = {};  // configs and secrets, which Compose copies in
+  std::chrono::steady_clock::time_point deadline = {};
+};
+
+// Leaves out what the entrypoint wrote, since it writes that again. Reads no file's contents.
+StatusOr<std::vector<v1::Difference>> LayerDifferences(const LayerQuestion& question,
+                                                       Engine* engine);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_INSPECTION_WRITABLE_LAYER_H_
