@@ -21,14 +21,18 @@ drover_room(drover_compose
     inspection/field_differences.cc
     inspection/find_processes.cc
     inspection/host_processes.cc
+    inspection/log_reader.cc
     inspection/look.cc
     inspection/report.cc
     inspection/watch.cc
     inspection/writable_layer.cc
     operations/data_directories.cc
     operations/examine.cc
+    operations/job.cc
     operations/leftovers.cc
     operations/local_images.cc
+    operations/operation_runner.cc
+    operations/operation_validator.cc
     operations/signal_relay.cc
     operations/verb_copy.cc
     operations/verb_pull.cc

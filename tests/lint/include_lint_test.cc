@@ -45,6 +45,14 @@ const std::vector<Room> kRooms = {
     {"agent/compose/editing",
      {"common/", "agent/compose/project/", "agent/volumes/descriptor.h", "agent/docker/",
       "drover/agent/", "nlohmann/", "yaml-cpp/"}},
+    // These two do not depend on the operations.
+    {"agent/compose/containers",
+     {"common/", "agent/compose/project/", "agent/docker/", "agent/volumes/", "agent/policy/",
+      "drover/agent/"}},
+    {"agent/compose/inspection",
+     {"common/", "agent/compose/containers/", "agent/compose/editing/", "agent/compose/project/",
+      "agent/compose/verbs.h", "agent/compose/wire_time.h", "agent/docker/", "agent/policy/",
+      "agent/process/", "drover/agent/"}},
     // The operations' arguments and answers are the messages of the agent's protocol.
     {"agent/compose",
      {"common/", "agent/process/", "agent/docker/", "agent/volumes/", "agent/policy/",

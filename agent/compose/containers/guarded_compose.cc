@@ -1,5 +1,5 @@
-// Runs Compose for one service, behind a guard that keeps it from changing anything else.
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/containers/guarded_compose.h"
+
 #include "agent/compose/project/outcome.h"
 
 namespace drover::agent {
@@ -13,9 +13,8 @@ Status RefuseHostProgram(const ResolvedConfig& config, const std::string& servic
                        "` in the Compose file; remove that attribute");
 }
 
-StatusOr<ComposeVerbs::Guarded> ComposeVerbs::GuardService(const std::string& project,
-                                                           const std::string& service,
-                                                           GuardRules rules) {
+StatusOr<Guarded> GuardedCompose::GuardService(const std::string& project,
+                                               const std::string& service, GuardRules rules) {
   rules.socket_path =
       parts_.state_dir + "/engine-" + std::to_string(next_guard_.fetch_add(1)) + ".sock";
   rules.labels = {{kProjectLabel, project}, {kServiceLabel, service}};
@@ -23,8 +22,20 @@ StatusOr<ComposeVerbs::Guarded> ComposeVerbs::GuardService(const std::string& pr
   return Guarded{std::move(guard), rules.socket_path};
 }
 
-Status ComposeVerbs::FailureOf(const std::string& what, const Guarded& guarded,
-                               const StatusOr<CommandResult>& result) {
+Status GuardedCompose::FailureOf(const std::string& what, const StatusOr<CommandResult>& result) {
+  Status failure = CommandFailure(what, result);
+  if (failure.ok()) return failure;
+  const v1::OperationError error = ToOperationError(failure);
+  if (error.code() != v1::OPERATION_ERROR_CODE_COMPOSE_FAILED) return failure;
+  // A question of which no answer is remembered.
+  if (parts_.catalog->Scan().engine.ok()) return failure;
+  return VerbError(v1::OPERATION_ERROR_CODE_ENGINE_DOWN,
+                   "The Docker Engine does not answer: " + error.message(),
+                   {error.output().begin(), error.output().end()});
+}
+
+Status GuardedCompose::FailureOf(const std::string& what, const Guarded& guarded,
+                                 const StatusOr<CommandResult>& result) {
   const Status refusal = guarded.guard->refusal();
   if (refusal.ok()) return FailureOf(what, result);
   return refusal.code() == StatusCode::kFailedPrecondition
@@ -32,16 +43,15 @@ Status ComposeVerbs::FailureOf(const std::string& what, const Guarded& guarded,
              : refusal;
 }
 
-Status ComposeVerbs::GuardedUp(const Prepared& prepared, UpRequest request, const GuardRules& rules,
-                               const RunOptions& options) {
-  DROVER_ASSIGN_OR_RETURN(const auto config,
-                          catalog_.Resolve(prepared.place, prepared.files, options));
+Status GuardedCompose::GuardedUp(const ProjectPlace& place, const ProjectFiles& files,
+                                 UpRequest request, const GuardRules& rules,
+                                 const RunOptions& options) {
+  DROVER_ASSIGN_OR_RETURN(const auto config, parts_.catalog->Resolve(place, files, options));
   DROVER_RETURN_IF_ERROR(RefuseHostProgram(*config, request.service));
-  DROVER_ASSIGN_OR_RETURN(const Guarded guarded,
-                          GuardService(prepared.place.name, request.service, rules));
+  DROVER_ASSIGN_OR_RETURN(const Guarded guarded, GuardService(place.name, request.service, rules));
   request.engine_socket = guarded.socket;
   return FailureOf("compose up for " + request.service, guarded,
-                   parts_.compose->Up(prepared.place, request, options));
+                   parts_.compose->Up(place, request, options));
 }
 
 }  // namespace drover::agent

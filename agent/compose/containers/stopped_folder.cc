@@ -2,8 +2,8 @@
 #include <filesystem>
 #include <sstream>
 
-#include "agent/compose/compose_verbs.h"
 #include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/project/outcome.h"
 
 namespace drover::agent {
@@ -50,8 +50,8 @@ StatusOr<std::string> FolderOf(const VolumeDetail& volume, const std::string& mo
 
 // What a volume's mount says about its place holds only while a container runs on it, so that the
 // Engine is asked about the volume itself.
-StatusOr<std::string> ComposeVerbs::FolderOfMount(const ContainerDetail& container,
-                                                  const ContainerMount& mount) {
+StatusOr<std::string> FolderOfMount(Engine* engine, const ContainerDetail& container,
+                                    const ContainerMount& mount) {
   if (!mount.subpath.empty()) {
     return InvalidVolume(container.name + " mounts at " + mount.destination +
                          " only the subdirectory " + mount.subpath + " of the volume " +
@@ -60,14 +60,15 @@ StatusOr<std::string> ComposeVerbs::FolderOfMount(const ContainerDetail& contain
                          "back up or replace its data. Give the service a volume of its own");
   }
   if (mount.type != "volume") return mount.source;
-  DROVER_ASSIGN_OR_RETURN(const VolumeDetail volume, parts_.engine->InspectVolume(mount.name));
+  DROVER_ASSIGN_OR_RETURN(const VolumeDetail volume, engine->InspectVolume(mount.name));
   return FolderOf(volume, mount.source);
 }
 
-StatusOr<std::string> ComposeVerbs::StoppedFolder(const std::string& project,
-                                                  const std::string& service,
-                                                  const std::string& path, bool to_change) {
-  DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, FindContainer(project, service));
+StatusOr<std::string> StoppedFolders::StoppedFolder(const std::string& project,
+                                                    const std::string& service,
+                                                    const std::string& path, bool to_change) {
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail container,
+                          parts_.catalog->FindContainer(project, service));
   if (container.state != "exited" && container.state != "created" && container.state != "dead") {
     return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
                      "The container " + container.name + " is " + container.state +
@@ -75,7 +76,7 @@ StatusOr<std::string> ComposeVerbs::StoppedFolder(const std::string& project,
                          " only while it is stopped. No further changes were made: stop the "
                          "container, then resume (restart: always starts it with the Engine)");
   }
-  const std::vector<ContainerMount> mounts = mounted_.Of(container).mounts;
+  const std::vector<ContainerMount> mounts = parts_.mounts->Of(container).mounts;
   const ContainerMount* mount = MountAt(mounts, path);
   const bool outlives = mount != nullptr && (mount->type == "volume" || !mount->source.empty());
   if (!outlives) {
@@ -86,7 +87,7 @@ StatusOr<std::string> ComposeVerbs::StoppedFolder(const std::string& project,
     return InvalidVolume(container.name + " mounts " + mount->source + " read-only at " +
                          mount->destination + ", so Drover does not change it");
   }
-  DROVER_ASSIGN_OR_RETURN(const std::string top, FolderOfMount(container, *mount));
+  DROVER_ASSIGN_OR_RETURN(const std::string top, FolderOfMount(parts_.engine, container, *mount));
   const std::string named = top + path.substr(mount->destination.size());
   const StatusOr<std::string> root = ResolvePath(top);
   const StatusOr<std::string> folder = ResolvePath(named);
@@ -98,8 +99,8 @@ StatusOr<std::string> ComposeVerbs::StoppedFolder(const std::string& project,
   return *folder;
 }
 
-StillStopped ComposeVerbs::StillStoppedAt(const std::string& folder, const VolumePlace& place,
-                                          const std::string& path) {
+StillStopped StoppedFolders::StillStoppedAt(const std::string& folder, const VolumePlace& place,
+                                            const std::string& path) {
   return [this, folder, place, path]() -> Status {
     DROVER_ASSIGN_OR_RETURN(const std::string now,
                             StoppedFolder(place.project, place.service, path, /*to_change=*/true));

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
-#include "agent/compose/compose_verbs.h"
 #include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/stopped_folder.h"
+#include "agent/compose/editing/image_editor.h"
+#include "agent/compose/inspection/container_comparer.h"
 #include "agent/compose/inspection/field_differences.h"
 #include "agent/compose/inspection/writable_layer.h"
 #include "agent/compose/project/discovery.h"
@@ -137,21 +139,21 @@ Status CheckVariables(Engine* engine, const ReadWay& way, const ResolvedConfig& 
 
 }  // namespace
 
-void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& view,
-                           const RunOptions& options, v1::Service* service) {
+void ContainerComparer::Compare(const v1::InspectProject& query, const ProjectView& view,
+                                const RunOptions& options, v1::Service* service) {
   v1::Comparison& comparison = *service->mutable_comparison();
   const ReadWay* way = WayOf(view.ways, service->name());
   StatusOr<ContainerDetail> container = parts_.engine->InspectContainer(service->container().id());
   if (!container.ok() || way == nullptr || !view.services.contains(service->name()))
     return service->clear_comparison();
-  MountsInUse used = mounted_.Of(*container);
+  MountsInUse used = parts_.mounts->Of(*container);
   container->mounts = std::move(used.mounts);
   for (const ContainerMount& mount : container->mounts) {
     if (!mount.writable || mount.type == "tmpfs") continue;
     const std::string at = ValidUtf8(mount.destination);
     if (std::ranges::count(used.unverified, mount.destination) > 0)
       comparison.add_unverified_mounts(at);
-    const StatusOr<std::string> directory = FolderOfMount(*container, mount);
+    const StatusOr<std::string> directory = FolderOfMount(parts_.engine, *container, mount);
     if (directory.ok() && ::access(directory->c_str(), R_OK | W_OK) == 0) continue;
     (*comparison.mutable_unreachable_mounts())[at] =
         ValidUtf8(directory.ok() ? "the agent cannot read and write " + *directory
@@ -166,7 +168,8 @@ void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& v
   std::set<std::string> before_edit;
   for (const v1::Difference& difference : service->differences())
     before_edit.insert(difference.name());
-  const Variables::Environment edited = VariablesAfterEdit(query, *way, catalog_.environment());
+  const Variables::Environment edited =
+      VariablesAfterEdit(query, *way, parts_.catalog->environment());
   ReadWay after = *way;
   for (const auto& [name, value] : edited) after.place.shell[name] = value;
   const Status compared = CompareByDryRun(query.layer_rules(), after, *container, options, service);
@@ -176,9 +179,10 @@ void ComposeVerbs::Compare(const v1::InspectProject& query, const ProjectView& v
   DescribeManualRecreate(way->place, parts_.compose, comparison.mutable_manual_recreate());
 }
 
-StatusOr<ContainerPreview> ComposeVerbs::DryRunUp(const ReadWay& way, const std::string& service,
-                                                  const Guarded& guarded,
-                                                  const RunOptions& options) {
+StatusOr<ContainerPreview> ContainerComparer::DryRunUp(const ReadWay& way,
+                                                       const std::string& service,
+                                                       const Guarded& guarded,
+                                                       const RunOptions& options) {
   DROVER_ASSIGN_OR_RETURN(const auto before, ContainerIds(parts_.engine, way.place.name, service));
   // It always fails: the guard refuses whatever follows the creation.
   const auto result =
@@ -190,7 +194,7 @@ StatusOr<ContainerPreview> ComposeVerbs::DryRunUp(const ReadWay& way, const std:
         "this host's Compose ignores the socket that Drover gives it: check the node, and install "
         "Docker's own Compose plugin");
   }
-  Status failure = FailureOf("the dry run of Compose for " + service, result);
+  Status failure = parts_.guarded->FailureOf("the dry run of Compose for " + service, result);
   if (!result.ok() || result->timed_out || result->canceled) return failure;
   if (!guarded.guard->used()) {
     return FailedPrecondition(
@@ -207,11 +211,12 @@ StatusOr<ContainerPreview> ComposeVerbs::DryRunUp(const ReadWay& way, const std:
   return next;
 }
 
-Status ComposeVerbs::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,
-                                     const ContainerDetail& container, const RunOptions& options,
-                                     v1::Service* service) {
+Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,
+                                          const ContainerDetail& container,
+                                          const RunOptions& options, v1::Service* service) {
   const std::string& name = service->name();
-  DROVER_ASSIGN_OR_RETURN(const auto config, catalog_.Resolve(way.place, *way.files, options));
+  DROVER_ASSIGN_OR_RETURN(const auto config,
+                          parts_.catalog->Resolve(way.place, *way.files, options));
   DROVER_RETURN_IF_ERROR(RefuseHostProgram(*config, name));
   if (const Status needs = CheckVariables(parts_.engine, way, *config, name); !needs.ok())
     service->mutable_comparison()->add_gaps(ValidUtf8(Message(needs)));
@@ -222,7 +227,8 @@ Status ComposeVerbs::CompareByDryRun(const v1::LayerRules& rules, const ReadWay&
     const auto successor = parts_.engine->InspectImage(container.image);
     if (successor.ok()) dry.dry_run_image = successor->id;
   }
-  DROVER_ASSIGN_OR_RETURN(const Guarded guarded, GuardService(way.place.name, name, dry));
+  DROVER_ASSIGN_OR_RETURN(const Guarded guarded,
+                          parts_.guarded->GuardService(way.place.name, name, dry));
   StatusOr<ContainerPreview> next = DryRunUp(way, name, guarded, options);
   DROVER_RETURN_IF_ERROR(next.status());
   if (!next->removed_network.empty()) {

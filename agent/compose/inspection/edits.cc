@@ -1,14 +1,15 @@
 // What an edit of a project's files would do, asked before anything stops.
 #include <algorithm>
 
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/editing/shared_place.h"
+#include "agent/compose/inspection/edit_preview.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
 
 namespace drover::agent {
 
-Status ComposeVerbs::DescribeEdit(const HostScan& scan, const ProjectView& view,
-                                  v1::ImageEdit* edit) {
+Status EditPreview::DescribeEdit(const HostScan& scan, const ProjectView& view,
+                                 v1::ImageEdit* edit) {
   const std::string& service = edit->service();
   DROVER_RETURN_IF_ERROR(ParseImageReference(edit->image()).status());
   const ReadWay* way = WayOf(view.ways, service);
@@ -32,16 +33,16 @@ Status ComposeVerbs::DescribeEdit(const HostScan& scan, const ProjectView& view,
                             parts_.engine->InspectContainer(found->id));
     DROVER_RETURN_IF_ERROR(CheckVariables(files, service, container.image));
   }
-  DROVER_ASSIGN_OR_RETURN(
-      const ImageEdit planned,
-      PlanImageEdit(way->place, files, catalog_.environment(), {service, edit->image(), now}));
+  DROVER_ASSIGN_OR_RETURN(const ImageEdit planned,
+                          PlanImageEdit(way->place, files, parts_.catalog->environment(),
+                                        {service, edit->image(), now}));
   edit->set_path(ValidUtf8(planned.path));
   if (planned.already_set) return OkStatus();
   const auto first = std::ranges::mismatch(planned.old_text, planned.new_text).in1;
   edit->set_line(static_cast<uint32_t>(1 + std::count(planned.old_text.begin(), first, '\n')));
   for (const auto& [name, value] : planned.variables) edit->add_variables(ValidUtf8(name));
   for (const ImageChange& change :
-       ImageChanges(view.ways, catalog_.environment(), planned.path, planned.new_text)) {
+       ImageChanges(view.ways, parts_.catalog->environment(), planned.path, planned.new_text)) {
     if (change.service == service) continue;
     v1::ChangedImage* other = edit->add_others();
     other->set_service(change.service);
@@ -51,8 +52,8 @@ Status ComposeVerbs::DescribeEdit(const HostScan& scan, const ProjectView& view,
   return parts_.may_replace(planned.path);
 }
 
-void ComposeVerbs::AddEdits(const v1::InspectProject& query, const HostScan& scan,
-                            const ProjectView& view, v1::Project* project) {
+void EditPreview::AddEdits(const v1::InspectProject& query, const HostScan& scan,
+                           const ProjectView& view, v1::Project* project) {
   for (const v1::WantedImage& wanted : query.wanted_images()) {
     v1::ImageEdit* edit = project->add_edits();
     edit->set_service(wanted.service());
@@ -64,8 +65,8 @@ void ComposeVerbs::AddEdits(const v1::InspectProject& query, const HostScan& sca
 
 // Why a service of `way` that runs an image of that repository could not get `wanted`. OK for
 // others.
-Status ComposeVerbs::EditDenial(const ReadWay& way, const std::string& service,
-                                const std::string& now, const std::string& wanted) {
+Status EditPreview::EditDenial(const ReadWay& way, const std::string& service,
+                               const std::string& now, const std::string& wanted) {
   const StatusOr<ImageReference> present = ParseImageReference(now);
   const StatusOr<ImageReference> target = ParseImageReference(wanted);
   if (!present.ok() || !target.ok() || present->Repository() != target->Repository()) {
@@ -73,7 +74,7 @@ Status ComposeVerbs::EditDenial(const ReadWay& way, const std::string& service,
   }
   DROVER_ASSIGN_OR_RETURN(
       const ImageEdit edit,
-      PlanImageEdit(way.place, *way.files, catalog_.environment(), {service, wanted, now}));
+      PlanImageEdit(way.place, *way.files, parts_.catalog->environment(), {service, wanted, now}));
   if (edit.already_set) return OkStatus();
   std::vector<std::string> others;
   for (const auto& [other, image] : edit.others) others.push_back(other);
@@ -81,8 +82,8 @@ Status ComposeVerbs::EditDenial(const ReadWay& way, const std::string& service,
   return parts_.policy->Current()->AllowsPath(edit.path);
 }
 
-void ComposeVerbs::AddEditDenials(const v1::InspectProject& query, const ProjectView& view,
-                                  v1::Project* project) {
+void EditPreview::AddEditDenials(const v1::InspectProject& query, const ProjectView& view,
+                                 v1::Project* project) {
   const auto& verbs = query.verbs();
   if (!verbs.empty() && std::find(verbs.begin(), verbs.end(), "SetImage") == verbs.end()) return;
   for (const ReadWay& way : view.ways) {

@@ -47,10 +47,10 @@ Time BootTime() {
                         ((now.tv_nsec - up.tv_nsec) / 1'000'000));
 }
 
-using CommandLine = std::vector<std::string>;
+using ProcessArguments = std::vector<std::string>;
 
 // `docker compose` runs its plugin as docker-compose too, and 1.x runs below Python.
-bool IsAttachedUp(const CommandLine& words) {
+bool IsAttachedUp(const ProcessArguments& words) {
   const auto is_compose = [](const std::string& word) {
     const std::string name = std::filesystem::path(word).filename();
     return name.starts_with("docker-compose") || name == "podman-compose";
@@ -64,7 +64,7 @@ bool IsAttachedUp(const CommandLine& words) {
          });
 }
 
-std::string OptionValue(const CommandLine& words, const CommandLine& names) {
+std::string OptionValue(const ProcessArguments& words, const ProcessArguments& names) {
   for (size_t i = 0; i + 1 < words.size(); ++i) {
     for (const std::string& name : names) {
       if (words[i] == name) return words[i + 1];
@@ -84,7 +84,7 @@ std::filesystem::path NearestProject(const std::filesystem::path& start) {
   return {};
 }
 
-StatusOr<bool> RunsProject(const std::filesystem::path& process, const CommandLine& words,
+StatusOr<bool> RunsProject(const std::filesystem::path& process, const ProcessArguments& words,
                            const ProjectPlace& project) {
   const std::string name = OptionValue(words, {"-p", "--project-name"});
   if (!name.empty()) return NormalizeProjectName(name) == project.name;
@@ -142,7 +142,7 @@ StatusOr<std::vector<int64_t>> ForegroundCompose(const std::string& proc,
   for (const auto& process : EntriesOf(proc)) {
     const int64_t pid = std::strtoll(process.filename().c_str(), nullptr, 10);
     if (pid <= 0) continue;
-    const CommandLine words = Split(ReadFile(process / "cmdline").value_or(""), '\0');
+    const ProcessArguments words = Split(ReadFile(process / "cmdline").value_or(""), '\0');
     if (!IsAttachedUp(words)) continue;
     const StatusOr<bool> ours = RunsProject(process, words, project);
     unknown.Update(ours.status());

@@ -1,8 +1,8 @@
-// What a query asks beside a project's configuration: images, their contents, processes.
+// What a query asks beside a project's configuration: images and their contents.
 #include <algorithm>
 #include <optional>
 
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/inspection/image_inspector.h"
 #include "agent/compose/project/cli_credentials.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
@@ -20,7 +20,6 @@ constexpr Millis kRegistryAnswerAge{60'000};
 constexpr size_t kMaxKeptFolders = 32;
 constexpr size_t kMaxKeptPaths = 1000;
 constexpr size_t kMaxNames = 500;
-constexpr int kMaxProcesses = 20;
 
 bool IsLocalOnly(const v1::Project& project, const std::string& reference) {
   return reference.starts_with(std::string(kRetainedRepository) + ":") ||
@@ -31,9 +30,16 @@ bool IsLocalOnly(const v1::Project& project, const std::string& reference) {
 
 }  // namespace
 
-StatusOr<std::vector<std::string>> ComposeVerbs::NamesInImage(const ImageDetail& image,
-                                                              const std::string& reference,
-                                                              const std::string& folder) {
+Status MayInspectImage(const Policy& policy, const std::string& project,
+                       const std::string& reference) {
+  const bool retained =
+      reference.starts_with(std::string(kRetainedRepository) + ":" + project + ".");
+  return retained ? OkStatus() : policy.AllowsImage(reference);
+}
+
+StatusOr<std::vector<std::string>> ImageInspector::NamesInImage(const ImageDetail& image,
+                                                                const std::string& reference,
+                                                                const std::string& folder) {
   const std::string key = image.id + " " + folder;
   {
     const std::lock_guard<std::mutex> lock(looks_mutex_);
@@ -49,8 +55,8 @@ StatusOr<std::vector<std::string>> ComposeVerbs::NamesInImage(const ImageDetail&
   return names;
 }
 
-Status ComposeVerbs::AddPaths(const v1::InspectProject& query, const ImageDetail& detail,
-                              v1::Image* image) {
+Status ImageInspector::AddPaths(const v1::InspectProject& query, const ImageDetail& detail,
+                                v1::Image* image) {
   std::vector<std::string> unknown;
   {
     const std::lock_guard<std::mutex> lock(looks_mutex_);
@@ -80,7 +86,7 @@ Status ComposeVerbs::AddPaths(const v1::InspectProject& query, const ImageDetail
 }
 
 // What its registry says of an image that is not here.
-void ComposeVerbs::AddRegistryAnswer(SteadyTime deadline, v1::Image* image) {
+void ImageInspector::AddRegistryAnswer(SteadyTime deadline, v1::Image* image) {
   const StatusOr<ImageReference> reference = ParseImageReference(image->reference());
   // With a login it might be there for those who may see it.
   if (!reference.ok() || CliHasCredentials(reference->registry)) return;
@@ -106,8 +112,8 @@ void ComposeVerbs::AddRegistryAnswer(SteadyTime deadline, v1::Image* image) {
   }
 }
 
-void ComposeVerbs::AddContents(const v1::InspectProject& query, const ImageDetail& detail,
-                               v1::Image* image) {
+void ImageInspector::AddContents(const v1::InspectProject& query, const ImageDetail& detail,
+                                 v1::Image* image) {
   if (!query.image_paths().empty()) {
     const Status looked = AddPaths(query, detail, image);
     if (!looked.ok()) image->set_error(ValidUtf8(Message(looked)));
@@ -127,7 +133,7 @@ void ComposeVerbs::AddContents(const v1::InspectProject& query, const ImageDetai
   }
 }
 
-void ComposeVerbs::AddImages(const v1::InspectProject& query, v1::Project* project) {
+void ImageInspector::AddImages(const v1::InspectProject& query, v1::Project* project) {
   const SteadyTime registry_deadline = steady_clock::now() + kRegistryTimeout;
   for (const std::string& reference : query.images()) {
     v1::Image* image = project->add_images();
@@ -153,26 +159,6 @@ void ComposeVerbs::AddImages(const v1::InspectProject& query, v1::Project* proje
     } else {
       image->set_error(ValidUtf8(Message(detail.status())));
     }
-  }
-}
-
-void ComposeVerbs::AddContainerFacts(const v1::InspectProject& query, v1::Container* container) {
-  if (!query.processes()) return;
-  const StatusOr<ImageDetail> image = container->image_id().empty()
-                                          ? NotFound("no image")
-                                          : parts_.engine->InspectImage(container->image_id());
-  if (image.ok()) container->set_image_bytes(image->bytes);
-  if (container->state() != "running") return;
-  const auto processes = parts_.engine->ListProcesses(container->id());
-  if (!processes.ok()) return;
-  for (const ContainerProcess& process : *processes) {
-    if (container->processes_size() >= kMaxProcesses) break;
-    v1::Process* entry = container->add_processes();
-    entry->set_pid(process.pid);
-    const bool inside = std::any_of(processes->begin(), processes->end(),
-                                    [&](const auto& other) { return other.pid == process.parent; });
-    entry->set_parent(inside ? process.parent : 0);
-    entry->set_program(ValidUtf8(process.name));
   }
 }
 

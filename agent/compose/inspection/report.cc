@@ -6,9 +6,10 @@
 #include <map>
 #include <set>
 
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/inspection/host_reporter.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
+#include "agent/docker/image_reference.h"
 #include "common/base/capabilities.h"
 #include "common/base/files.h"
 #include "common/rpc/limits.h"
@@ -32,8 +33,6 @@ std::set<std::string> ServicesOf(const HostScan& scan, const std::string& projec
   }
   return names;
 }
-
-}  // namespace
 
 void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   to->set_id(detail.id);
@@ -71,19 +70,21 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   }
 }
 
-v1::Project ComposeVerbs::ReportProject(const HostScan& scan, const ProjectPlace& place) {
-  if (!place.ours) return Describe(scan, place, ProjectView());
+}  // namespace
+
+v1::Project HostReporter::ReportProject(const HostScan& scan, const ProjectPlace& place) {
+  if (!place.ours) return DescribeProject(parts_.engine, scan, place, ProjectView());
   RunOptions options;
   options.deadline = std::chrono::steady_clock::now() + kConfigTimeout;
-  return Describe(
-      scan, place,
-      catalog_.View(scan, place, [&](const ProjectPlace& way, const ProjectFiles& files) {
-        return catalog_.Resolve(way, files, options);
+  return DescribeProject(
+      parts_.engine, scan, place,
+      parts_.catalog->View(scan, place, [&](const ProjectPlace& way, const ProjectFiles& files) {
+        return parts_.catalog->Resolve(way, files, options);
       }));
 }
 
-v1::Project ComposeVerbs::Describe(const HostScan& scan, const ProjectPlace& place,
-                                   const ProjectView& view) {
+v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectPlace& place,
+                            const ProjectView& view) {
   v1::Project project;
   project.set_name(place.name);
   project.set_working_dir(ValidUtf8(place.working_dir));
@@ -107,8 +108,7 @@ v1::Project ComposeVerbs::Describe(const HostScan& scan, const ProjectPlace& pla
       service->set_image(resolved.image);
       service->set_built(resolved.built);
       if (ParseImageReference(resolved.image).ok()) {
-        service->set_image_id(
-            parts_.engine->InspectImage(resolved.image).value_or(ImageDetail()).id);
+        service->set_image_id(engine->InspectImage(resolved.image).value_or(ImageDetail()).id);
       }
       service->set_hostname(resolved.hostname);
       if (resolved.stop_grace_period) {
@@ -123,13 +123,13 @@ v1::Project ComposeVerbs::Describe(const HostScan& scan, const ProjectPlace& pla
     }
     const ContainerSummary* container = scan.ContainerOf(place.name, name);
     if (container == nullptr) continue;
-    const auto detail = parts_.engine->InspectContainer(container->id);
+    const auto detail = engine->InspectContainer(container->id);
     if (detail.ok()) FillContainer(*detail, service->mutable_container());
   }
   return project;
 }
 
-void ComposeVerbs::AddDisks(const HostScan& scan, v1::HostReport* report) {
+void HostReporter::AddDisks(const HostScan& scan, v1::HostReport* report) {
   std::vector<std::string> folders;
   const StatusOr<EngineInfo> info = parts_.engine->Info();
   // Where images go comes first.
@@ -155,7 +155,7 @@ void ComposeVerbs::AddDisks(const HostScan& scan, v1::HostReport* report) {
   }
 }
 
-void ComposeVerbs::AddKernelSettings(v1::HostReport* report) {
+void HostReporter::AddKernelSettings(v1::HostReport* report) {
   // Only what some service is known to need: a report stays small.
   static const std::map<std::string, std::string> wanted = {
       {"vm.max_map_count", "/proc/sys/vm/max_map_count"}};
@@ -166,7 +166,7 @@ void ComposeVerbs::AddKernelSettings(v1::HostReport* report) {
   }
 }
 
-void ComposeVerbs::AddMemory(v1::HostReport* report) {
+void HostReporter::AddMemory(v1::HostReport* report) {
   static constexpr char kName[] = "MemAvailable:";
   const StatusOr<std::string> text = ReadFile("/proc/meminfo", 16 * 1024);
   const size_t at = text.ok() ? text->find(kName) : std::string::npos;
@@ -175,7 +175,7 @@ void ComposeVerbs::AddMemory(v1::HostReport* report) {
       std::strtoull(text->c_str() + at + sizeof(kName) - 1, nullptr, 10) * 1024);
 }
 
-void ComposeVerbs::AddVersions(auto* message) {
+void HostReporter::AddVersions(auto* message) {
   const std::string engine = parts_.engine->Info().value_or(EngineInfo()).version;
   message->set_engine_version(engine);
   {
@@ -196,11 +196,11 @@ void ComposeVerbs::AddVersions(auto* message) {
   }
 }
 
-v1::HostReport ComposeVerbs::Report() {
+v1::HostReport HostReporter::Report() {
   v1::HostReport report;
   *report.mutable_host_time() = WireTime(parts_.clock->Now());
   try {
-    const HostScan scan = catalog_.Scan();
+    const HostScan scan = parts_.catalog->Scan();
     if (!scan.engine.ok()) report.set_engine_error(Message(scan.engine));
     for (const ProjectPlace& place : scan.places) {
       if (static_cast<size_t>(report.projects_size()) >= kMaxReportedProjects) break;
@@ -224,7 +224,7 @@ v1::HostReport ComposeVerbs::Report() {
   return report;
 }
 
-void ComposeVerbs::FillHello(v1::Hello* hello) {
+void HostReporter::FillHello(v1::Hello* hello) {
   for (const char* name : capability::kAll) hello->add_capabilities(name);
   AddVersions(hello);
   for (const std::string& line : parts_.policy->Current()->Summary()) {

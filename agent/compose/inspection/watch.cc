@@ -1,7 +1,8 @@
 #include <algorithm>
 #include <thread>
 
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/inspection/container_watcher.h"
+#include "agent/compose/project/discovery.h"
 
 namespace drover::agent {
 namespace {
@@ -15,7 +16,7 @@ constexpr Millis kRetryEngine{2000};
 
 }  // namespace
 
-bool ComposeVerbs::IsOurs(const EngineEvent& event) {
+bool ContainerWatcher::IsOurs(const EngineEvent& event) {
   const StatusOr<std::string> folder = ResolvePath(Label(event.attributes, kWorkingDirLabel));
   if (!folder.ok()) return false;
   for (const std::string& root : parts_.policy->Current()->ResolvedRoots()) {
@@ -24,9 +25,7 @@ bool ComposeVerbs::IsOurs(const EngineEvent& event) {
   return false;
 }
 
-bool ComposeVerbs::WaitForChange(Millis timeout) {
-  // Called all the time, connected or not.
-  rehearsals_.Tend();
+bool ContainerWatcher::WaitForChange(Millis timeout) {
   const std::lock_guard<std::mutex> lock(watch_mutex_);
   const auto until = steady_clock::now() + timeout;
   for (;;) {

@@ -1,5 +1,6 @@
 // What verbs left on this host, and its removal.
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/operations/image_operations.h"
+#include "agent/compose/operations/retained_data.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 
@@ -44,7 +45,7 @@ bool IsMeant(const v1::Leftover& leftover, const v1::RemoveLeftover& query) {
 
 }  // namespace
 
-v1::Leftovers ComposeVerbs::ListLeftovers() const {
+v1::Leftovers RetainedData::ListLeftovers() const {
   v1::Leftovers all;
   for (const ColdCopies::Listed& listed : copies_.List()) {
     if (all.leftovers_size() < kMaxListed) *all.add_leftovers() = Told(listed);
@@ -52,14 +53,14 @@ v1::Leftovers ComposeVerbs::ListLeftovers() const {
   for (const KeptVolumes::Listed& listed : kept_volumes_.List()) {
     if (all.leftovers_size() < kMaxListed) *all.add_leftovers() = Told(listed);
   }
-  for (v1::Leftover& image : RetainedImages()) {
+  for (v1::Leftover& image : RetainedImages(parts_.engine)) {
     if (all.leftovers_size() < kMaxListed) *all.add_leftovers() = std::move(image);
   }
   return all;
 }
 
 // Only what was listed is removed: no name of the query becomes a path.
-StatusOr<v1::RemovedLeftover> ComposeVerbs::RemoveLeftover(const v1::RemoveLeftover& query) {
+StatusOr<v1::RemovedLeftover> RetainedData::RemoveLeftover(const v1::RemoveLeftover& query) {
   DROVER_RETURN_IF_ERROR(parts_.policy->Current()->AllowsVerb("RemoveLeftover"));
   const std::unique_lock lock(leftovers_mutex_, std::try_to_lock);
   if (!lock) {

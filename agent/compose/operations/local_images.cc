@@ -2,9 +2,11 @@
 #include <string>
 #include <vector>
 
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/editing/traced_image.h"
+#include "agent/compose/operations/image_operations.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
+#include "agent/docker/image_reference.h"
 #include "common/base/retained_image.h"
 
 namespace drover::agent {
@@ -37,15 +39,8 @@ StatusOr<std::string> RetainedTag(const std::string& project, const std::string&
 
 }  // namespace
 
-Status MayInspectImage(const Policy& policy, const std::string& project,
-                       const std::string& reference) {
-  const bool retained =
-      reference.starts_with(std::string(kRetainedRepository) + ":" + project + ".");
-  return retained ? OkStatus() : policy.AllowsImage(reference);
-}
-
 // Repeating it changes nothing: the first image retained under a name stays.
-Status ComposeVerbs::RetainImage(const Prepared& prepared, const v1::UseLocalImage& verb) {
+Status ImageOperations::RetainImage(const Prepared& prepared, const v1::UseLocalImage& verb) {
   const std::string& project = prepared.place.name;
   DROVER_ASSIGN_OR_RETURN(const std::string tag,
                           RetainedTag(project, verb.service(), verb.retain_as()));
@@ -64,8 +59,8 @@ Status ComposeVerbs::RetainImage(const Prepared& prepared, const v1::UseLocalIma
                        " runs is no longer on this host, so it cannot be retained; plan again");
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::UseLocalImage(const Prepared& prepared,
-                                                       const v1::UseLocalImage& verb) {
+StatusOr<v1::OperationEnd> ImageOperations::UseLocalImage(const Prepared& prepared,
+                                                          const v1::UseLocalImage& verb) {
   std::string source = verb.image();
   if (!verb.restore().empty()) {
     DROVER_ASSIGN_OR_RETURN(source,
@@ -92,8 +87,8 @@ StatusOr<v1::OperationEnd> ComposeVerbs::UseLocalImage(const Prepared& prepared,
   return end;
 }
 
-StatusOr<std::string> ComposeVerbs::ImageToStart(const Prepared& prepared,
-                                                 const std::string& service) {
+StatusOr<std::string> ImageToStart(ProjectCatalog* catalog, const Prepared& prepared,
+                                   const std::string& service) {
   const bool unnamed = !FindImageSite(prepared.files, service).ok();
   if (!unnamed || BuildFileOf(prepared.files, service).empty()) {
     DROVER_RETURN_IF_ERROR(CheckVariables(prepared.files, service, ""));
@@ -102,18 +97,18 @@ StatusOr<std::string> ComposeVerbs::ImageToStart(const Prepared& prepared,
   RunOptions options;
   options.deadline = std::chrono::steady_clock::now() + Millis(60'000);
   DROVER_ASSIGN_OR_RETURN(const auto config,
-                          catalog_.Resolve(prepared.place, prepared.files, options));
+                          catalog->Resolve(prepared.place, prepared.files, options));
   const auto found = config->services.find(service);
   if (found == config->services.end()) return NotFound("Compose does not list " + service);
   return found->second.image;
 }
 
-std::vector<v1::Leftover> ComposeVerbs::RetainedImages() const {
+std::vector<v1::Leftover> RetainedImages(Engine* engine) {
   std::vector<v1::Leftover> leftovers;
-  const auto tags = parts_.engine->ListImageTags(kRetainedRepository);
+  const auto tags = engine->ListImageTags(kRetainedRepository);
   for (const std::string& tag : tags.value_or(std::vector<std::string>())) {
     v1::Leftover leftover;
-    const StatusOr<ImageDetail> image = parts_.engine->InspectImage(tag);
+    const StatusOr<ImageDetail> image = engine->InspectImage(tag);
     if (!ReadRetainedTag(tag, &leftover) || !image.ok()) continue;
     leftover.set_bytes(image->bytes);
     *leftover.mutable_created_at() = WireTime(image->last_tagged);

@@ -1,4 +1,4 @@
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/operations/volume_operations.h"
 #include "agent/compose/operations/volume_order.h"
 #include "agent/compose/project/outcome.h"
 
@@ -20,7 +20,7 @@ v1::OperationEnd Told(const ColdCopies::Copy& copy) {
 
 }  // namespace
 
-CopyOptions ComposeVerbs::CopyOptionsOf(const Job& job) const {
+CopyOptions VolumeOperations::CopyOptionsOf(const Job& job) const {
   CopyOptions options;
   options.go_on = [&job] {
     if (job.stop.canceled) return Aborted("The copy was canceled");
@@ -39,21 +39,21 @@ CopyOptions ComposeVerbs::CopyOptionsOf(const Job& job) const {
   return options;
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::Copy(const Job& job) {
+StatusOr<v1::OperationEnd> VolumeOperations::Copy(const Job& job) {
   const v1::CopyVolume& verb = job.order.verb().copy_volume();
-  DROVER_ASSIGN_OR_RETURN(
-      const std::string source,
-      StoppedFolder(job.order.project(), verb.service(), verb.path(), /*to_change=*/false));
-  const std::shared_lock lock(leftovers_mutex_);
+  DROVER_ASSIGN_OR_RETURN(const std::string source,
+                          parts_.folders->StoppedFolder(job.order.project(), verb.service(),
+                                                        verb.path(), /*to_change=*/false));
+  const auto lock = parts_.retained->BlockRemoval();
   const StatusOr<ColdCopies::Copy> copy =
-      copies_.Make(PlaceOf(job.order), source, CopyOptionsOf(job));
+      parts_.retained->copies().Make(PlaceOf(job.order), source, CopyOptionsOf(job));
   if (!copy.ok()) return copy.status();
   return Told(*copy);
 }
 
 // At the agent's start, when nothing is being copied: what is half there was cut off.
-StatusOr<v1::OperationEnd> ComposeVerbs::ExamineCopy(const v1::StartOperation& order) const {
-  const StatusOr<ColdCopies::Copy> copy = copies_.FindOrClear(PlaceOf(order));
+StatusOr<v1::OperationEnd> VolumeOperations::ExamineCopy(const v1::StartOperation& order) const {
+  const StatusOr<ColdCopies::Copy> copy = parts_.retained->copies().FindOrClear(PlaceOf(order));
   if (copy.ok()) return Told(*copy);
   if (copy.status().code() != StatusCode::kNotFound) return copy.status();
   v1::OperationEnd end;

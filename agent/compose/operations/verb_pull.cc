@@ -1,7 +1,7 @@
 #include <map>
 #include <set>
 
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/operations/image_operations.h"
 #include "agent/compose/project/cli_credentials.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
@@ -80,8 +80,8 @@ class PullMeter {
 
 }  // namespace
 
-v1::PullImageResult ComposeVerbs::PullResult(const std::string& image,
-                                             const ImageDetail& detail) const {
+v1::PullImageResult ImageOperations::PullResult(const std::string& image,
+                                                const ImageDetail& detail) const {
   v1::PullImageResult result;
   result.set_image_id(detail.id);
   const auto wanted = ParseImageReference(image);
@@ -97,8 +97,8 @@ v1::PullImageResult ComposeVerbs::PullResult(const std::string& image,
   return result;
 }
 
-StatusOr<std::string> ComposeVerbs::PullFresh(const Job& job, const ImageReference& reference,
-                                              const std::string& platform) {
+StatusOr<std::string> ImageOperations::PullFresh(const Job& job, const ImageReference& reference,
+                                                 const std::string& platform) {
   const std::string& image = job.order.verb().pull_image().image();
   // Without credentials the Engine pulls by itself and tells bytes; with them the CLI, which alone
   // knows how to get them.
@@ -107,7 +107,7 @@ StatusOr<std::string> ComposeVerbs::PullFresh(const Job& job, const ImageReferen
 }
 
 // An image that was built or loaded on the host has no registry that could give it.
-StatusOr<v1::OperationEnd> ComposeVerbs::Pull(const Job& job, const std::string& platform) {
+StatusOr<v1::OperationEnd> ImageOperations::Pull(const Job& job, const std::string& platform) {
   const std::string& image = job.order.verb().pull_image().image();
   DROVER_ASSIGN_OR_RETURN(const ImageReference reference, ParseImageReference(image));
   const StatusOr<ImageDetail> before = parts_.engine->InspectImage(image);
@@ -138,15 +138,15 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Pull(const Job& job, const std::string&
   return end;
 }
 
-Status ComposeVerbs::PullFor(const std::string& image, const Progress& progress,
-                             const StopRequest& stop) {
+Status ImageOperations::PullFor(const std::string& image, const HostVerbs::Progress& progress,
+                                const StopRequest& stop) {
   v1::StartOperation order;
   order.mutable_verb()->mutable_pull_image()->set_image(image);
   return Pull({order, progress, stop, steady_clock::now() + kRehearsalPull}, "").status();
 }
 
-StatusOr<std::string> ComposeVerbs::PullByEngine(const Job& job, const std::string& image,
-                                                 const std::string& platform) {
+StatusOr<std::string> ImageOperations::PullByEngine(const Job& job, const std::string& image,
+                                                    const std::string& platform) {
   PullMeter meter(job.progress);
   const Status pulled =
       parts_.engine->PullImage(image, platform, {job.deadline, &job.stop.canceled},
@@ -165,8 +165,8 @@ StatusOr<std::string> ComposeVerbs::PullByEngine(const Job& job, const std::stri
   }
 }
 
-StatusOr<std::string> ComposeVerbs::PullByCli(const Job& job, const std::string& image,
-                                              const std::string& platform) {
+StatusOr<std::string> ImageOperations::PullByCli(const Job& job, const std::string& image,
+                                                 const std::string& platform) {
   RunOptions options = OptionsOf(job);
   PullMeter meter(job.progress);
   options.on_line = [&meter](OutputStream, const std::string& line) {
@@ -180,6 +180,22 @@ StatusOr<std::string> ComposeVerbs::PullByCli(const Job& job, const std::string&
   if (!result.ok() || result->canceled || result->timed_out) return failure;
   const std::vector<std::string> lines = LastLines(*result);
   return PullFailure(image, lines.empty() ? "no output" : lines.back(), lines);
+}
+
+StatusOr<v1::OperationEnd> ImageOperations::ExaminePull(const v1::PullImage& verb,
+                                                        Time started_at) {
+  DROVER_ASSIGN_OR_RETURN(const ImageReference reference, ParseImageReference(verb.image()));
+  const StatusOr<ImageDetail> image = parts_.engine->InspectImage(verb.image());
+  if (!image.ok()) {
+    if (image.status().code() == StatusCode::kNotFound) return Interrupted();
+    return image.status();
+  }
+  // A tag may be what it was before the pull began; asking again costs one look at the registry.
+  const bool pulled_since = image->last_tagged >= started_at;
+  if (reference.digest.empty() && !pulled_since) return Interrupted();
+  v1::OperationEnd end = Succeeded();
+  *end.mutable_pull_image() = PullResult(verb.image(), *image);
+  return end;
 }
 
 }  // namespace drover::agent

@@ -1,6 +1,6 @@
 // A service gets another image in the file that holds it, and that file is put back.
-#include "agent/compose/compose_verbs.h"
 #include "agent/compose/editing/shared_place.h"
+#include "agent/compose/operations/file_operations.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
 #include "common/base/files.h"
@@ -55,17 +55,17 @@ Status PutBack(const KeptFile& kept) {
 
 }  // namespace
 
-std::vector<ReadWay> ComposeVerbs::AllWays(const Prepared& prepared, const std::string& project) {
+std::vector<ReadWay> FileOperations::AllWays(const Prepared& prepared, const std::string& project) {
   const StatusOr<ProjectPlace> whole = ProjectCatalog::Find(prepared.scan, project);
-  return catalog_.Read(prepared.scan, whole.ok() ? *whole : prepared.place);
+  return parts_.catalog->Read(prepared.scan, whole.ok() ? *whole : prepared.place);
 }
 
 // On the way back a service may get an image that was good enough before, such as one without tag.
-StatusOr<ImageEdit> ComposeVerbs::PlanEdit(const Job& job, const Prepared& prepared) {
+StatusOr<ImageEdit> FileOperations::PlanEdit(const Job& job, const Prepared& prepared) {
   const v1::SetImage& verb = job.order.verb().set_image();
   WantedEdit wanted{verb.service(), verb.image(), verb.expect()};
   StatusOr<ImageEdit> edit =
-      PlanImageEdit(prepared.place, prepared.files, catalog_.environment(), wanted);
+      PlanImageEdit(prepared.place, prepared.files, parts_.catalog->environment(), wanted);
   const bool refused = edit.status().code() == StatusCode::kInvalidArgument ||
                        edit.status().code() == StatusCode::kFailedPrecondition;
   if (!refused) return edit;
@@ -76,17 +76,18 @@ StatusOr<ImageEdit> ComposeVerbs::PlanEdit(const Job& job, const Prepared& prepa
           })
           .has_value();
   if (!wanted.back) return edit;
-  return PlanImageEdit(prepared.place, prepared.files, catalog_.environment(), wanted);
+  return PlanImageEdit(prepared.place, prepared.files, parts_.catalog->environment(), wanted);
 }
 
 // Those that would get another image than the one that their container has, without being asked.
-std::vector<std::string> ComposeVerbs::InTheWay(const Job& job, const Prepared& prepared,
-                                                const ImageEdit& edit) {
+std::vector<std::string> FileOperations::InTheWay(const Job& job, const Prepared& prepared,
+                                                  const ImageEdit& edit) {
   const v1::SetImage& verb = job.order.verb().set_image();
   const std::set<std::string> along(verb.along().begin(), verb.along().end());
   std::vector<std::string> result;
-  for (const ImageChange& change : ImageChanges(AllWays(prepared, job.order.project()),
-                                                catalog_.environment(), edit.path, edit.new_text)) {
+  for (const ImageChange& change :
+       ImageChanges(AllWays(prepared, job.order.project()), parts_.catalog->environment(),
+                    edit.path, edit.new_text)) {
     if (change.service == verb.service() || along.count(change.service) > 0) continue;
     const ContainerSummary* container =
         prepared.scan.ContainerOf(job.order.project(), change.service);
@@ -98,7 +99,7 @@ std::vector<std::string> ComposeVerbs::InTheWay(const Job& job, const Prepared& 
 
 // What there was before an edit for another service gave this one its image. Nothing where Drover
 // did not write the file as it is.
-std::optional<KeptFile> ComposeVerbs::FoundBefore(const Job& job, const Prepared& prepared) {
+std::optional<KeptFile> FileOperations::FoundBefore(const Job& job, const Prepared& prepared) {
   const v1::SetImage& verb = job.order.verb().set_image();
   std::map<std::string, std::string> hashes;
   for (const ProjectFile& file : prepared.files.files) hashes[file.real_path] = file.sha256;
@@ -111,13 +112,13 @@ std::optional<KeptFile> ComposeVerbs::FoundBefore(const Job& job, const Prepared
     if (!is_now(one)) return false;
     std::map<std::string, std::string> texts = prepared.files.Texts();
     texts[one.path] = one.old_text;
-    const auto before = LoadProjectFiles(prepared.place, catalog_.environment(), texts);
+    const auto before = LoadProjectFiles(prepared.place, parts_.catalog->environment(), texts);
     return before.ok() && !SameImage(AllImages(*before)[verb.service()], verb.image());
   });
   if (kept) return kept;
   // The same file was edited for yet another service since: only this one's image goes back.
   const StatusOr<ImageEdit> back =
-      PlanImageEdit(prepared.place, prepared.files, catalog_.environment(),
+      PlanImageEdit(prepared.place, prepared.files, parts_.catalog->environment(),
                     {verb.service(), verb.expect(), verb.image(), true});
   if (!back.ok() || back->already_set) return std::nullopt;
   kept = kept_.Newest([&](const auto& one) { return is_now(one) && one.path == back->path; });
@@ -133,8 +134,8 @@ std::optional<KeptFile> ComposeVerbs::FoundBefore(const Job& job, const Prepared
 }
 
 // Kept for this order too: whichever member goes back last puts the file back.
-Status ComposeVerbs::KeepAlong(const Job& job, const Prepared& prepared,
-                               v1::SetImageResult* result) {
+Status FileOperations::KeepAlong(const Job& job, const Prepared& prepared,
+                                 v1::SetImageResult* result) {
   const v1::SetImage& verb = job.order.verb().set_image();
   const ContainerSummary* container =
       prepared.scan.ContainerOf(job.order.project(), verb.service());
@@ -154,7 +155,7 @@ Status ComposeVerbs::KeepAlong(const Job& job, const Prepared& prepared,
   return status.ok() ? status : WriteError(status, parts_.state_dir);
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::SetImage(const Job& job, const Prepared& prepared) {
+StatusOr<v1::OperationEnd> FileOperations::SetImage(const Job& job, const Prepared& prepared) {
   const v1::SetImage& verb = job.order.verb().set_image();
   const StatusOr<ImageEdit> edit = PlanEdit(job, prepared);
   if (!edit.ok()) return AsVerbError(EditErrorCode(edit.status()), edit.status());
@@ -189,22 +190,22 @@ StatusOr<v1::OperationEnd> ComposeVerbs::SetImage(const Job& job, const Prepared
 }
 
 // Asks what Compose will say of the edit that follows a stop, while the process ends.
-void ComposeVerbs::ForeseeImage(const Job& job, const Prepared& prepared) {
+void FileOperations::ForeseeImage(const Job& job, const Prepared& prepared) {
   const v1::StopService& verb = job.order.verb().stop_service();
   const StatusOr<std::string> now = ResolveImage(prepared.files, verb.service());
   if (verb.kept().image().empty() || !now.ok()) return;
   const StatusOr<ImageEdit> edit =
-      PlanImageEdit(prepared.place, prepared.files, catalog_.environment(),
+      PlanImageEdit(prepared.place, prepared.files, parts_.catalog->environment(),
                     {verb.service(), verb.kept().image(), *now});
   if (!edit.ok() || edit->already_set) return;
   RunOptions options = OptionsOf(job);
   const SteadyTime latest = std::chrono::steady_clock::now() + kForeseeLimit;
   options.deadline = std::min(options.deadline.value_or(latest), latest);
-  catalog_.Foresee(prepared.place, prepared.files, *edit, options);
+  parts_.catalog->Foresee(prepared.place, prepared.files, *edit, options);
 }
 
-Status ComposeVerbs::WriteEdit(const Job& job, const Prepared& prepared, const ImageEdit& edit,
-                               const v1::SetImageResult& result) {
+Status FileOperations::WriteEdit(const Job& job, const Prepared& prepared, const ImageEdit& edit,
+                                 const v1::SetImageResult& result) {
   const v1::SetImage& verb = job.order.verb().set_image();
   // Kept before the edit: after a crash between the two the old bytes are there, and the hashes say
   // which of both the file is.
@@ -230,18 +231,18 @@ Status ComposeVerbs::WriteEdit(const Job& job, const Prepared& prepared, const I
 }
 
 // Asks Compose itself what the service's image is now.
-Status ComposeVerbs::VerifyImage(const ProjectPlace& place, const std::string& service,
-                                 const std::string& wanted, const RunOptions& options,
-                                 bool may_be_foreseen) {
-  DROVER_ASSIGN_OR_RETURN(const ProjectFiles files, catalog_.Open(place));
+Status FileOperations::VerifyImage(const ProjectPlace& place, const std::string& service,
+                                   const std::string& wanted, const RunOptions& options,
+                                   bool may_be_foreseen) {
+  DROVER_ASSIGN_OR_RETURN(const ProjectFiles files, parts_.catalog->Open(place));
   const auto is_wanted = [&](const ResolvedConfig& config) {
     const auto it = config.services.find(service);
     return it != config.services.end() && SameImage(it->second.image, wanted);
   };
-  const auto foreseen = may_be_foreseen ? catalog_.Known(place, files) : nullptr;
+  const auto foreseen = may_be_foreseen ? parts_.catalog->Known(place, files) : nullptr;
   if (foreseen != nullptr && is_wanted(*foreseen)) return OkStatus();
   DROVER_ASSIGN_OR_RETURN(const ResolvedConfig config,
-                          catalog_.ResolveAfresh(place, files, options));
+                          parts_.catalog->ResolveAfresh(place, files, options));
   if (is_wanted(config)) return OkStatus();
   const auto it = config.services.find(service);
   const std::string seen = it == config.services.end() ? "no such service" : it->second.image;
@@ -251,13 +252,14 @@ Status ComposeVerbs::VerifyImage(const ProjectPlace& place, const std::string& s
 }
 
 // Other services whose containers have what the file names now.
-std::vector<std::string> ComposeVerbs::RunAsNamed(const Job& job, const Prepared& prepared,
-                                                  const KeptFile& kept) {
+std::vector<std::string> FileOperations::RunAsNamed(const Job& job, const Prepared& prepared,
+                                                    const KeptFile& kept) {
   std::vector<std::string> result;
   // An agent of before let no edit change two services.
   if (kept.service.empty()) return result;
-  for (const ImageChange& change : ImageChanges(AllWays(prepared, job.order.project()),
-                                                catalog_.environment(), kept.path, kept.old_text)) {
+  for (const ImageChange& change :
+       ImageChanges(AllWays(prepared, job.order.project()), parts_.catalog->environment(),
+                    kept.path, kept.old_text)) {
     const ContainerSummary* container =
         prepared.scan.ContainerOf(job.order.project(), change.service);
     if (change.service == kept.service || container == nullptr) continue;
@@ -266,7 +268,20 @@ std::vector<std::string> ComposeVerbs::RunAsNamed(const Job& job, const Prepared
   return result;
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::RestoreFile(const Job& job, const Prepared& prepared) {
+Status FileOperations::CheckRestore(const v1::StartOperation& order) {
+  const std::string& wanted = order.verb().restore_file().operation_id();
+  const StatusOr<KeptFile> kept = kept_.Find(wanted);
+  if (!kept.ok() || kept->project != order.project()) {
+    return VerbError(v1::OPERATION_ERROR_CODE_FILE_CHANGED,
+                     kept.status().code() == StatusCode::kDataLoss
+                         ? Message(kept.status())
+                         : "This host has no saved file from operation " + wanted + " of " +
+                               order.project() + "; there is nothing to restore");
+  }
+  return parts_.policy->Current()->AllowsPath(kept->path);
+}
+
+StatusOr<v1::OperationEnd> FileOperations::RestoreFile(const Job& job, const Prepared& prepared) {
   const StatusOr<KeptFile> kept = kept_.Find(job.order.verb().restore_file().operation_id());
   if (!kept.ok()) return AsVerbError(v1::OPERATION_ERROR_CODE_FILE_CHANGED, kept.status());
   v1::OperationEnd end = Succeeded();
@@ -286,8 +301,8 @@ StatusOr<v1::OperationEnd> ComposeVerbs::RestoreFile(const Job& job, const Prepa
   return end;
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::ExamineSetImage(const v1::StartOperation& order,
-                                                         const Prepared& prepared) {
+StatusOr<v1::OperationEnd> FileOperations::ExamineSetImage(const v1::StartOperation& order,
+                                                           const Prepared& prepared) {
   const v1::SetImage& verb = order.verb().set_image();
   const StatusOr<KeptFile> kept = kept_.Find(order.operation_id());
   v1::OperationEnd interrupted;
@@ -318,7 +333,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::ExamineSetImage(const v1::StartOperatio
   return end;
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::ExamineRestore(const v1::RestoreFile& verb) {
+StatusOr<v1::OperationEnd> FileOperations::ExamineRestore(const v1::RestoreFile& verb) {
   DROVER_ASSIGN_OR_RETURN(const KeptFile kept, kept_.Find(verb.operation_id()));
   RemoveUnfinished(kept.path);
   const StatusOr<std::string> now = drover::ReadFile(kept.path);

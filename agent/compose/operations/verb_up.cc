@@ -1,9 +1,11 @@
 // A service comes up. Its container from before stays until a new one has started, and is the way
 // back until then.
-#include "agent/compose/compose_verbs.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/settle.h"
+#include "agent/compose/editing/traced_image.h"
 #include "agent/compose/operations/data_directories.h"
+#include "agent/compose/operations/image_operations.h"
+#include "agent/compose/operations/start_operations.h"
 #include "agent/compose/project/outcome.h"
 #include "common/base/files.h"
 
@@ -43,36 +45,40 @@ Status KeepsDirectories(const ContainerDetail& container, const std::vector<Cont
 }  // namespace
 
 // The new container of a service is there and was not started yet.
-Status ComposeVerbs::MayStart(const v1::UpService& verb,
-                              const std::optional<ContainerDetail>& before, const std::string& id) {
+Status StartOperations::MayStart(const v1::UpService& verb,
+                                 const std::optional<ContainerDetail>& before,
+                                 const std::string& id) {
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail next, parts_.engine->InspectContainer(id));
   if (!IsServiceContainer(next.labels)) return OkStatus();
   DROVER_RETURN_IF_ERROR(KeepsImage(verb.service(), verb.kept(), next.image_id));
   if (!before) return OkStatus();
-  return KeepsPlaces(verb.service(), mounted_.Of(*before).mounts, next.mounts, verb.kept().paths());
+  return KeepsPlaces(verb.service(), parts_.mounts->Of(*before).mounts, next.mounts,
+                     verb.kept().paths());
 }
 
-Status ComposeVerbs::UpByCompose(const Job& job, const Prepared& prepared,
-                                 const std::optional<ContainerDetail>& before) {
+Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
+                                    const std::optional<ContainerDetail>& before) {
   const v1::UpService& verb = job.order.verb().up_service();
   GuardRules rules;
   if (before) {
     rules.keep = before->id;
     rules.aside = NameAside(before->name);
   }
-  DROVER_ASSIGN_OR_RETURN(const std::string image, ImageToStart(prepared, verb.service()));
+  DROVER_ASSIGN_OR_RETURN(const std::string image,
+                          ImageToStart(parts_.catalog, prepared, verb.service()));
   DROVER_RETURN_IF_ERROR(KeepsFileImage(verb.service(), verb.kept(), image));
   rules.pulls = BuildFileOf(prepared.files, verb.service()).empty() &&
                 parts_.engine->InspectImage(image).status().code() == StatusCode::kNotFound;
   rules.may_start = [&](const std::string& id) { return MayStart(verb, before, id); };
   RunOptions options = OptionsOf(job);
   options.on_line = TellingLines(job.progress);
-  return GuardedUp(prepared, {verb.service(), verb.recreate(), rules.pulls}, rules, options);
+  return parts_.guarded->GuardedUp(prepared.place, prepared.files,
+                                   {verb.service(), verb.recreate(), rules.pulls}, rules, options);
 }
 
 // Services in the network of the container `former` have none any more: it is gone, or was stopped.
-std::string ComposeVerbs::BringNeighbours(const Job& job, const Prepared& prepared,
-                                          const std::string& former, const std::string& now) {
+std::string StartOperations::BringNeighbours(const Job& job, const Prepared& prepared,
+                                             const std::string& former, const std::string& now) {
   std::string done;
   for (const ContainerSummary& container : prepared.scan.containers) {
     if (Label(container.labels, kProjectLabel) != job.order.project()) continue;
@@ -82,19 +88,20 @@ std::string ComposeVerbs::BringNeighbours(const Job& job, const Prepared& prepar
     const std::string name = Label(container.labels, kServiceLabel);
     const Status status = former == now
                               ? parts_.engine->RestartContainer(container.id, kNeighbourGrace)
-                              : GuardedUp(prepared, {name, true}, {}, OptionsOf(job));
+                              : parts_.guarded->GuardedUp(prepared.place, prepared.files,
+                                                          {name, true}, {}, OptionsOf(job));
     done += (done.empty() ? "" : "; ") + name + ", which shares its network namespace, " +
             (status.ok() ? "was recreated" : "could not be recreated: " + Message(status));
   }
   return done;
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::StartAsItIs(const Job& job, const Prepared& prepared,
-                                                     const ContainerDetail& container) {
+StatusOr<v1::OperationEnd> StartOperations::StartAsItIs(const Job& job, const Prepared& prepared,
+                                                        const ContainerDetail& container) {
   if (container.state != "running") {
     DROVER_RETURN_IF_ERROR(CheckDataDirectories(parts_.state_dir, container));
     // Docker resolves the paths again, also for an existing container.
-    DROVER_RETURN_IF_ERROR(KeepsDirectories(container, mounted_.Of(container).mounts));
+    DROVER_RETURN_IF_ERROR(KeepsDirectories(container, parts_.mounts->Of(container).mounts));
     const Status started = parts_.engine->StartContainer(container.id);
     if (!started.ok()) {
       return Annotate(started, "The container " + container.name + " could not be started again");
@@ -107,7 +114,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::StartAsItIs(const Job& job, const Prepa
   return end;
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::StartFormer(const Job& job, const Prepared& prepared) {
+StatusOr<v1::OperationEnd> StartOperations::StartFormer(const Job& job, const Prepared& prepared) {
   const v1::StartFormer& verb = job.order.verb().start_former();
   DROVER_ASSIGN_OR_RETURN(const std::optional<ContainerDetail> there,
                           SettleContainers(parts_.engine, job.order.project(), verb.service()));
@@ -117,7 +124,7 @@ StatusOr<v1::OperationEnd> ComposeVerbs::StartFormer(const Job& job, const Prepa
                        " no longer exists");
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::Up(const Job& job, const Prepared& prepared) {
+StatusOr<v1::OperationEnd> StartOperations::Up(const Job& job, const Prepared& prepared) {
   const v1::UpService& verb = job.order.verb().up_service();
   const std::string& project = job.order.project();
   DROVER_ASSIGN_OR_RETURN(const std::optional<ContainerDetail> before,
@@ -151,6 +158,25 @@ StatusOr<v1::OperationEnd> ComposeVerbs::Up(const Job& job, const Prepared& prep
   }
   end->set_state(v1::OPERATION_STATE_FAILED);
   *end->mutable_error() = ToOperationError(failure);
+  return end;
+}
+
+StatusOr<v1::OperationEnd> StartOperations::ExamineUp(const v1::UpService& verb,
+                                                      const Prepared& prepared, Time started_at) {
+  const ContainerSummary* found = prepared.scan.ContainerOf(prepared.place.name, verb.service());
+  if (found == nullptr) return Interrupted();
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail container,
+                          parts_.engine->InspectContainer(found->id));
+  const bool made_since = container.created_at >= started_at;
+  if (container.state != "running" || (verb.recreate() && !made_since)) return Interrupted();
+  const StatusOr<std::string> wanted = ImageToStart(parts_.catalog, prepared, verb.service());
+  if (!wanted.ok()) return AsVerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, wanted.status());
+  const StatusOr<ImageDetail> image = parts_.engine->InspectImage(*wanted);
+  if (!image.ok() || image->id != container.image_id) return Interrupted();
+  v1::OperationEnd end = Succeeded();
+  end.mutable_up_service()->set_container_id(container.id);
+  end.mutable_up_service()->set_image_id(container.image_id);
+  end.mutable_up_service()->set_recreated(made_since);
   return end;
 }
 

@@ -1,6 +1,6 @@
 #include <filesystem>
 
-#include "agent/compose/compose_verbs.h"
+#include "agent/compose/operations/volume_operations.h"
 #include "agent/compose/operations/volume_order.h"
 #include "agent/compose/project/outcome.h"
 
@@ -75,38 +75,44 @@ VolumePlace PlaceOf(const v1::StartOperation& order) {
   return {order.project(), verb.set_aside_volume().service(), verb.set_aside_volume().name()};
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::RestoreVolume(const Job& job) {
+StatusOr<v1::OperationEnd> VolumeOperations::RestoreVolume(const Job& job) {
   const v1::RestoreVolume& verb = job.order.verb().restore_volume();
   const VolumePlace place = PlaceOf(job.order);
-  DROVER_ASSIGN_OR_RETURN(const std::string folder, StoppedFolder(place.project, place.service,
-                                                                  verb.path(), /*to_change=*/true));
-  const std::shared_lock lock(leftovers_mutex_);
+  DROVER_ASSIGN_OR_RETURN(
+      const std::string folder,
+      parts_.folders->StoppedFolder(place.project, place.service, verb.path(), /*to_change=*/true));
+  const auto lock = parts_.retained->BlockRemoval();
   DROVER_ASSIGN_OR_RETURN(
       const KeptVolumes::Kept kept,
-      kept_volumes_.Restore(place, folder, verb.name(), copies_, CopyOptionsOf(job),
-                            StillStoppedAt(folder, place, verb.path())));
-  return Told(job.order.verb(), kept, copies_.PathOf({place.project, place.service, verb.name()}));
+      parts_.retained->kept_volumes().Restore(
+          place, folder, verb.name(), parts_.retained->copies(), CopyOptionsOf(job),
+          parts_.folders->StillStoppedAt(folder, place, verb.path())));
+  return Told(job.order.verb(), kept,
+              parts_.retained->copies().PathOf({place.project, place.service, verb.name()}));
 }
 
-StatusOr<v1::OperationEnd> ComposeVerbs::SetAsideVolume(const Job& job) {
+StatusOr<v1::OperationEnd> VolumeOperations::SetAsideVolume(const Job& job) {
   const v1::SetAsideVolume& verb = job.order.verb().set_aside_volume();
   const VolumePlace place = PlaceOf(job.order);
-  DROVER_ASSIGN_OR_RETURN(const std::string folder, StoppedFolder(place.project, place.service,
-                                                                  verb.path(), /*to_change=*/true));
-  const std::shared_lock lock(leftovers_mutex_);
+  DROVER_ASSIGN_OR_RETURN(
+      const std::string folder,
+      parts_.folders->StoppedFolder(place.project, place.service, verb.path(), /*to_change=*/true));
+  const auto lock = parts_.retained->BlockRemoval();
   DROVER_ASSIGN_OR_RETURN(
       const KeptVolumes::Kept kept,
-      kept_volumes_.SetAside(place, folder, StillStoppedAt(folder, place, verb.path())));
+      parts_.retained->kept_volumes().SetAside(
+          place, folder, parts_.folders->StillStoppedAt(folder, place, verb.path())));
   return Told(job.order.verb(), kept, "");
 }
 
 // What is half done is done by the same order again.
-StatusOr<v1::OperationEnd> ComposeVerbs::ExamineVolume(const v1::StartOperation& order) const {
+StatusOr<v1::OperationEnd> VolumeOperations::ExamineVolume(const v1::StartOperation& order) const {
   const VolumePlace place = PlaceOf(order);
-  const StatusOr<KeptVolumes::Kept> kept = kept_volumes_.Find(place);
+  const StatusOr<KeptVolumes::Kept> kept = parts_.retained->kept_volumes().Find(place);
   const std::string& copy = order.verb().restore_volume().name();
   if (kept.ok() && kept->restored == copy) {
-    return Told(order.verb(), *kept, copies_.PathOf({place.project, place.service, copy}));
+    return Told(order.verb(), *kept,
+                parts_.retained->copies().PathOf({place.project, place.service, copy}));
   }
   v1::OperationEnd end;
   if (!kept.ok() && kept.status().code() != StatusCode::kNotFound) return kept.status();

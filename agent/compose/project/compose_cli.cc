@@ -37,7 +37,7 @@ std::string FirstVersion(const std::string& text) {
   return "";
 }
 
-std::string Joined(const std::vector<std::string>& words) {
+std::string CommandText(const std::vector<std::string>& words) {
   std::string result;
   for (const std::string& word : words) result += (result.empty() ? "" : " ") + word;
   return result;
@@ -120,7 +120,7 @@ std::optional<ComposeSpelling> ComposeCli::Ask(const std::vector<std::string>& a
   if (!result.ok() || !result->ok()) return std::nullopt;
   ComposeSpelling spelling;
   spelling.argv = argv;
-  spelling.spelling = Joined(argv);
+  spelling.spelling = CommandText(argv);
   spelling.version = FirstVersion(result->out);
   spelling.major = std::atoi(spelling.version.c_str());
   // A build without a version number, such as conda-forge's, counts as current.

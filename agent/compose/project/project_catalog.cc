@@ -206,6 +206,19 @@ StatusOr<ProjectPlace> ProjectCatalog::Find(const HostScan& scan, const std::str
   return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT, own->second.error);
 }
 
+StatusOr<ContainerDetail> ProjectCatalog::FindContainer(const std::string& project,
+                                                        const std::string& service) {
+  const HostScan scan = Scan();
+  DROVER_RETURN_IF_ERROR(scan.engine);
+  DROVER_RETURN_IF_ERROR(Find(scan, project).status());
+  const ContainerSummary* found = scan.ContainerOf(project, service);
+  if (found == nullptr) {
+    return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
+                     "The service " + service + " of " + project + " has no container here");
+  }
+  return engine_->InspectContainer(found->id);
+}
+
 void ProjectCatalog::AddShell(const HostScan& scan, const std::set<std::string>& services,
                               ProjectFiles* files, ProjectPlace* place, const std::string& image) {
   const auto add = [&](const std::string& service, bool wanted) {

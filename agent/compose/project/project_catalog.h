@@ -76,6 +76,9 @@ class ProjectCatalog {
   static StatusOr<ProjectPlace> Find(const HostScan& scan, const std::string& name,
                                      const std::string& service);
 
+  // The service's container as it is now. UNKNOWN_SERVICE if it has none; otherwise as Find.
+  StatusOr<ContainerDetail> FindContainer(const std::string& project, const std::string& service);
+
   // Adds to `place` what the containers of `services` show of the shell that they were started in,
   // and then what other containers that were started the same way add to that.
   // `files` are read again if a tag is among that. It is taken from `image` if that is not empty.

@@ -1,0 +1,55 @@
+// PullImage (verb_pull.cc) and UseLocalImage (local_images.cc).
+#ifndef DROVER_AGENT_COMPOSE_OPERATIONS_IMAGE_OPERATIONS_H_
+#define DROVER_AGENT_COMPOSE_OPERATIONS_IMAGE_OPERATIONS_H_
+
+#include <string>
+#include <vector>
+
+#include "agent/compose/operations/job.h"
+#include "agent/docker/image_reference.h"
+
+namespace drover::agent {
+
+// Thread safe.
+class ImageOperations {
+ public:
+  struct Parts {
+    Engine* engine = nullptr;
+    Compose* compose = nullptr;
+    PolicyFile* policy = nullptr;
+  };
+
+  explicit ImageOperations(Parts parts) : parts_(parts) {}
+
+  // An empty `platform` is the host's own.
+  StatusOr<v1::OperationEnd> Pull(const Job& job, const std::string& platform);
+  StatusOr<v1::OperationEnd> ExaminePull(const v1::PullImage& verb, Time started_at);
+  // For a rehearsal: a pull that is not an operation.
+  Status PullFor(const std::string& image, const HostVerbs::Progress& progress,
+                 const StopRequest& stop);
+  StatusOr<v1::OperationEnd> UseLocalImage(const Prepared& prepared, const v1::UseLocalImage& verb);
+
+ private:
+  // These return the digest that the pull announced, if any.
+  StatusOr<std::string> PullFresh(const Job& job, const ImageReference& reference,
+                                  const std::string& platform);
+  StatusOr<std::string> PullByEngine(const Job& job, const std::string& image,
+                                     const std::string& platform);
+  StatusOr<std::string> PullByCli(const Job& job, const std::string& image,
+                                  const std::string& platform);
+  v1::PullImageResult PullResult(const std::string& image, const ImageDetail& detail) const;
+  Status RetainImage(const Prepared& prepared, const v1::UseLocalImage& verb);
+
+  const Parts parts_;
+};
+
+// What the files name, or Compose's default name for a service that only has `build:`.
+StatusOr<std::string> ImageToStart(ProjectCatalog* catalog, const Prepared& prepared,
+                                   const std::string& service);
+
+// The images that UseLocalImage retained for a rollback.
+std::vector<v1::Leftover> RetainedImages(Engine* engine);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_OPERATIONS_IMAGE_OPERATIONS_H_

@@ -1,0 +1,48 @@
+// The backups, volumes and images that operations retain on this host (leftovers.cc).
+#ifndef DROVER_AGENT_COMPOSE_OPERATIONS_RETAINED_DATA_H_
+#define DROVER_AGENT_COMPOSE_OPERATIONS_RETAINED_DATA_H_
+
+#include <shared_mutex>
+#include <string>
+#include <utility>
+
+#include "agent/docker/engine.h"
+#include "agent/policy/policy_file.h"
+#include "agent/volumes/cold_copy.h"
+#include "agent/volumes/kept_volumes.h"
+#include "drover/agent/v1/gateway.pb.h"
+
+namespace drover::agent {
+
+// Thread safe.
+class RetainedData {
+ public:
+  struct Parts {
+    Engine* engine = nullptr;
+    PolicyFile* policy = nullptr;
+    Clock* clock = nullptr;
+    std::string state_dir;
+  };
+
+  explicit RetainedData(Parts parts) : parts_(std::move(parts)) {}
+
+  v1::Leftovers ListLeftovers() const;
+  StatusOr<v1::RemovedLeftover> RemoveLeftover(const v1::RemoveLeftover& query);
+
+  // Hold this while writing backups or volumes. RemoveLeftover fails meanwhile.
+  [[nodiscard]] std::shared_lock<std::shared_mutex> BlockRemoval() {
+    return std::shared_lock(leftovers_mutex_);
+  }
+  ColdCopies& copies() { return copies_; }
+  KeptVolumes& kept_volumes() { return kept_volumes_; }
+
+ private:
+  const Parts parts_;
+  ColdCopies copies_{parts_.state_dir + "/copies"};
+  KeptVolumes kept_volumes_{parts_.state_dir + "/kept", parts_.clock};
+  std::shared_mutex leftovers_mutex_;
+};
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_OPERATIONS_RETAINED_DATA_H_

@@ -1,0 +1,49 @@
+// UpService and StartFormer (verb_up.cc).
+#ifndef DROVER_AGENT_COMPOSE_OPERATIONS_START_OPERATIONS_H_
+#define DROVER_AGENT_COMPOSE_OPERATIONS_START_OPERATIONS_H_
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "agent/compose/containers/guarded_compose.h"
+#include "agent/compose/containers/mount_identity.h"
+#include "agent/compose/operations/job.h"
+
+namespace drover::agent {
+
+// Thread safe.
+class StartOperations {
+ public:
+  struct Parts {
+    Engine* engine = nullptr;
+    ProjectCatalog* catalog = nullptr;
+    GuardedCompose* guarded = nullptr;
+    const MountIdentity* mounts = nullptr;
+    std::string state_dir;
+  };
+
+  explicit StartOperations(Parts parts) : parts_(std::move(parts)) {}
+
+  StatusOr<v1::OperationEnd> Up(const Job& job, const Prepared& prepared);
+  StatusOr<v1::OperationEnd> ExamineUp(const v1::UpService& verb, const Prepared& prepared,
+                                       Time started_at);
+  StatusOr<v1::OperationEnd> StartFormer(const Job& job, const Prepared& prepared);
+
+ private:
+  Status UpByCompose(const Job& job, const Prepared& prepared,
+                     const std::optional<ContainerDetail>& before);
+  Status MayStart(const v1::UpService& verb, const std::optional<ContainerDetail>& before,
+                  const std::string& id);
+  StatusOr<v1::OperationEnd> StartAsItIs(const Job& job, const Prepared& prepared,
+                                         const ContainerDetail& container);
+  // A sentence that says what was done; empty: nothing.
+  std::string BringNeighbours(const Job& job, const Prepared& prepared, const std::string& former,
+                              const std::string& now);
+
+  const Parts parts_;
+};
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_OPERATIONS_START_OPERATIONS_H_

@@ -1,0 +1,36 @@
+// CopyVolume (verb_copy.cc), RestoreVolume and SetAsideVolume (verb_volume.cc).
+#ifndef DROVER_AGENT_COMPOSE_OPERATIONS_VOLUME_OPERATIONS_H_
+#define DROVER_AGENT_COMPOSE_OPERATIONS_VOLUME_OPERATIONS_H_
+
+#include "agent/compose/containers/stopped_folder.h"
+#include "agent/compose/operations/job.h"
+#include "agent/compose/operations/retained_data.h"
+
+namespace drover::agent {
+
+// Thread safe.
+class VolumeOperations {
+ public:
+  struct Parts {
+    StoppedFolders* folders = nullptr;
+    RetainedData* retained = nullptr;
+  };
+
+  explicit VolumeOperations(Parts parts) : parts_(parts) {}
+
+  StatusOr<v1::OperationEnd> Copy(const Job& job);
+  StatusOr<v1::OperationEnd> ExamineCopy(const v1::StartOperation& order) const;
+
+  StatusOr<v1::OperationEnd> RestoreVolume(const Job& job);
+  StatusOr<v1::OperationEnd> SetAsideVolume(const Job& job);
+  StatusOr<v1::OperationEnd> ExamineVolume(const v1::StartOperation& order) const;
+
+ private:
+  CopyOptions CopyOptionsOf(const Job& job) const;
+
+  const Parts parts_;
+};
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_OPERATIONS_VOLUME_OPERATIONS_H_
