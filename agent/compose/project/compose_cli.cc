@@ -69,7 +69,7 @@ std::vector<std::string> UpVerb(const ComposeSpelling& spelling, bool pull) {
 
 // Drover's own variables replace those in `environment`, which in turn override env files.
 Command DockerCommand(std::vector<std::string> argv, const std::string& engine_socket,
-                      Variables::Environment environment = InheritedEnvironment()) {
+                      Variables::Environment environment = CommandEnvironment({})) {
   environment["DOCKER_HOST"] = "unix://" + engine_socket;
   environment["COMPOSE_REMOVE_ORPHANS"] = "false";
   Command command;
@@ -82,10 +82,12 @@ Command DockerCommand(std::vector<std::string> argv, const std::string& engine_s
 Command ProjectCommand(const ProjectPlace& project, std::vector<std::string> argv,
                        const std::string& engine_socket) {
   const Variables::Environment inherited = InheritedEnvironment();
-  Command command =
-      DockerCommand(std::move(argv), engine_socket, OperatorEnvironment(project, inherited));
-  command.working_dir = project.started_in.empty() ? project.working_dir : project.started_in;
   const StatusOr<ProjectFiles> files = LoadProjectFiles(project, inherited);
+  // Files that cannot be loaded here, such as Foresee's copy in memory, may use any variable.
+  const Variables::Environment passed = files.ok() ? CommandEnvironment(files->files) : inherited;
+  Command command =
+      DockerCommand(std::move(argv), engine_socket, OperatorEnvironment(project, passed));
+  command.working_dir = project.started_in.empty() ? project.working_dir : project.started_in;
   const auto mentioned = [&files](const std::string& name) {
     return files.ok() && std::ranges::any_of(files->files, [&name](const ProjectFile& file) {
              return file.text.find(name) != std::string::npos;

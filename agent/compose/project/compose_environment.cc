@@ -3,13 +3,14 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <cctype>
 #include <span>
 
 namespace drover::agent {
 namespace {
 
 // clang-format off
-constexpr const char* kInheritedVariables[] = {
+constexpr const char* kAllowedVariables[] = {
     "PATH", "HOME", "USER", "LOGNAME", "LANG", "LC_*", "TZ", "TMPDIR", "XDG_*", "GODEBUG",
     "DOCKER_CONFIG", "DOCKER_API_VERSION", "DOCKER_DEFAULT_PLATFORM", "DOCKER_CONTENT_TRUST*",
     "DOCKER_CLIENT_TIMEOUT", "COMPOSE_HTTP_TIMEOUT",
@@ -38,12 +39,35 @@ bool MatchesAnyPattern(const std::string& name, std::span<const char* const> pat
       patterns, [&](const char* pattern) { return ::fnmatch(pattern, name.c_str(), 0) == 0; });
 }
 
+// A word, not only `$NAME`: `environment`, `env_file`, `args` and `secrets` take bare names.
+bool ContainsVariableName(const std::string& text, const std::string& name) {
+  const auto in_name = [&text](size_t at) {
+    return at < text.size() &&
+           (std::isalnum(static_cast<unsigned char>(text[at])) != 0 || text[at] == '_');
+  };
+  for (size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
+    if ((at == 0 || !in_name(at - 1)) && !in_name(at + name.size())) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Variables::Environment InheritedEnvironment() {
   Variables::Environment environment = ProcessEnvironment();
   std::erase_if(environment, [](const auto& entry) {
-    return !MatchesAnyPattern(entry.first, kInheritedVariables);
+    return IsReservedVariable(entry.first) && !MatchesAnyPattern(entry.first, kAllowedVariables);
+  });
+  return environment;
+}
+
+Variables::Environment CommandEnvironment(const std::vector<ProjectFile>& files) {
+  Variables::Environment environment = InheritedEnvironment();
+  std::erase_if(environment, [&files](const auto& entry) {
+    return !MatchesAnyPattern(entry.first, kAllowedVariables) &&
+           std::ranges::none_of(files, [&entry](const ProjectFile& file) {
+             return ContainsVariableName(file.text, entry.first);
+           });
   });
   return environment;
 }

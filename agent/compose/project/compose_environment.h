@@ -4,13 +4,20 @@
 #define DROVER_AGENT_COMPOSE_PROJECT_COMPOSE_ENVIRONMENT_H_
 
 #include <string>
+#include <vector>
 
+#include "agent/compose/project/project_files.h"
 #include "agent/compose/project/variables.h"
 
 namespace drover::agent {
 
-// The allowed part of the agent's environment: what Docker and its credential helpers need.
+// The part of the agent's environment that a project's files can use: everything except reserved
+// variables that are not on the allow list.
 Variables::Environment InheritedEnvironment();
+
+// The part of that which a command gets: the allow list, for Docker and its credential helpers, and
+// the variables whose names occur as a word in `files`.
+Variables::Environment CommandEnvironment(const std::vector<ProjectFile>& files);
 
 // Whether the variable configures Docker, Compose or a program that they start. Its value is never
 // taken from a container.

@@ -1,4 +1,8 @@
 // Neither a project's files nor its containers let Compose change more than it is asked to.
+#include <sys/mman.h>
+
+#include "agent/compose/project/compose_environment.h"
+#include "agent/volumes/descriptor.h"
 #include "tests/unit/agent/compose/host_fixture.h"
 
 namespace drover::agent {
@@ -75,6 +79,63 @@ TEST_F(ContainmentTest, TheAgentPassesOnOnlyAllowedVariables) {
   unsetenv("AWS_PROFILE");
   EXPECT_FALSE(LastEnvironment().contains("COMPOSE_FILE"));
   EXPECT_THAT(LastEnvironment(), Contains(Pair("AWS_PROFILE", "registry")));
+}
+
+// Variables as from `Environment=` in the agent's unit.
+class AgentVariablesTest : public ContainmentTest {
+ protected:
+  AgentVariablesTest() {
+    for (const char* name : kNames) setenv(name, "unit", 1);
+    folder_.Write("srv/lab/compose.yaml",
+                  "services:\n  os1:\n    image: os:${OS_TAG:-1}\n"
+                  "    environment: ['A=-Xmx${OS_HEAP} $OS_INDIRECT', OS_BARE, DOCKER_TAG,\n"
+                  "                  DOCKER_CONTEXT, COMPOSE_FILE, 'B=${BUILDX_BUILDER}']\n");
+    folder_.Write("srv/lab/.env", "OS_INDIRECT=${OS_IN_ENV_FILE}\n");
+  }
+  ~AgentVariablesTest() override {
+    for (const char* name : kNames) unsetenv(name);
+  }
+
+  std::vector<std::string> PassedOn() const {
+    std::vector<std::string> names;
+    for (const auto& [name, value] : LastEnvironment()) {
+      if (value == "unit") names.push_back(name);
+    }
+    return names;
+  }
+
+  static constexpr const char* kNames[] = {
+      "OS_TAG",         "OS_HEAP",      "OS_BARE",       "OS_IN_ENV_FILE", "DOCKER_TAG",  // used
+      "OS_UNUSED",      "OS_HEA",       "S_HEAP",                                         // unused
+      "DOCKER_CONTEXT", "COMPOSE_FILE", "BUILDX_BUILDER"};  // reserved
+};
+
+TEST_F(AgentVariablesTest, ComposeGetsThoseThatTheFilesUseUnlessReserved) {
+  Gaps();
+  EXPECT_THAT(PassedOn(),
+              ElementsAre("DOCKER_TAG", "OS_BARE", "OS_HEAP", "OS_IN_ENV_FILE", "OS_TAG"));
+  ASSERT_TRUE(compose_.Pull("os", "", {}).ok());
+  EXPECT_THAT(PassedOn(), IsEmpty());
+}
+
+TEST_F(AgentVariablesTest, TheAgentResolvesTheFilesWithTheSameValues) {
+  ProjectPlace place;
+  place.working_dir = folder_.At("srv/lab");
+  place.files = {folder_.At("srv/lab/compose.yaml")};
+  const StatusOr<ProjectFiles> files = LoadProjectFiles(place, InheritedEnvironment());
+  ASSERT_TRUE(files.ok()) << files.status();
+  EXPECT_EQ(ResolveImage(*files, "os1").value_or(""), "os:unit");
+}
+
+// ProjectCatalog::Foresee gives Compose such a file, and later operations use that result.
+TEST_F(AgentVariablesTest, TheyReachComposeForAFileInMemoryToo) {
+  const Descriptor file(memfd_create("compose", MFD_CLOEXEC));
+  ProjectPlace place;
+  place.working_dir = folder_.At("srv/lab");
+  place.files = {"/proc/self/fd/" + std::to_string(file.get())};
+  ASSERT_TRUE(compose_.Config(place, {}, {}).ok());
+  EXPECT_THAT(PassedOn(), Contains("OS_HEAP"));
+  EXPECT_FALSE(LastEnvironment().contains("DOCKER_CONTEXT"));
 }
 
 TEST_F(ContainmentTest, AReservedVariableThatTheNodeNeedsIsNamed) {
