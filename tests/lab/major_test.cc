@@ -13,7 +13,12 @@ class MajorTest : public RollTest {};
 
 TEST_F(MajorTest, FromTwoNineteenToThreeEight) {
   ASSERT_NO_FATAL_FAILURE(Bring("major", "2.19.1", {"3.8.0"}));
-  Roll("3.8.0", {"--accept-no-return"});
+  const json found = Roll("3.8.0", {"--accept-no-return"});
+  std::map<std::string, int> tags;
+  for (const json& file : found["files"]) {
+    tags[file["host"]] += file["tags_changed"].get<int>();
+  }
+  EXPECT_EQ(tags, (std::map<std::string, int>{{"h1", 1}, {"h2", 1}, {"h3", 1}}));
 }
 
 using LongMajorTest = MajorTest;

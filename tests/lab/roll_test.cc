@@ -8,16 +8,6 @@ namespace {
 
 using testing::HasSubstr;
 
-TEST_F(RollTest, KeepsEverythingUnderLoad) {
-  ASSERT_NO_FATAL_FAILURE(Bring("roll", "2.17.1", {"2.19.1"}));
-  const json found = Roll("2.19.1");
-  std::map<std::string, int> tags;
-  for (const json& file : found["files"]) {
-    tags[file["host"]] += file["tags_changed"].get<int>();
-  }
-  EXPECT_EQ(tags, (std::map<std::string, int>{{"h1", 1}, {"h2", 1}, {"h3", 1}}));
-}
-
 using LongRollTest = RollTest;
 
 TEST_F(LongRollTest, FromTwoSeventeenToTwoNineteenFour) {
