@@ -58,14 +58,29 @@ class SecuredTest : public RollTest {
   static constexpr char kPassword[] = "lab-Secret-7f3c91";
 };
 
-TEST_F(SecuredTest, RollsAndKeepsItsPasswordToItself) {
+TEST_F(SecuredTest, UpgradesAndKeepsItsPasswordToItself) {
+  hosts_ = {"h1"};
+  seed_ = {"--docs", "4000", "--replicas", "0"};
+  ASSERT_NO_FATAL_FAILURE(
+      Bring("secured", "2.19.3", {"2.19.4"}, {"--style", "env"}, "opensearch-security"));
+  MustLab({"evidence", "save", name()});
+  const Outcome done = Drover({"upgrade", name(), "--to", "2.19.4", "--accept-downtime", "--yes"});
+  EXPECT_EQ(done.exit_code, 0) << done.out << done.err;
+  const json found = MustLab({"evidence", "compare", name()}).Json();
+  EXPECT_EQ(found["versions"]["after"]["os-1"], "2.19.4");
+  EXPECT_TRUE(found["settings"]["equal"]) << found["settings"];
+  EXPECT_TRUE(found["documents"]["equal"]) << found["documents"];
+  ExpectNoSecret();
+}
+
+using LongSecuredTest = SecuredTest;
+TEST_F(LongSecuredTest, RollsUnderLoad) {
   ASSERT_NO_FATAL_FAILURE(
       Bring("secured", "2.19.3", {"2.19.4"}, {"--style", "env"}, "opensearch-security"));
   Roll("2.19.4");
   ExpectNoSecret();
 }
 
-using LongSecuredTest = SecuredTest;
 TEST_F(LongSecuredTest, ToTheNextMajorVersion) {
   ASSERT_NO_FATAL_FAILURE(
       Bring("secured", "2.19.4", {"3.4.0"}, {"--style", "quoted"}, "opensearch-security"));
