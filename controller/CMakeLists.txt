@@ -1,4 +1,4 @@
-foreach(room rollout campaign clusterfile opensearch store fleet driver metrics attention jobs api config lifecycle cli)
+foreach(room model rollout campaign clusterfile opensearch store fleet driver metrics attention jobs api config lifecycle cli)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt)
     add_subdirectory(${room})
   endif()

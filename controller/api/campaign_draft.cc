@@ -9,7 +9,7 @@
 #include "controller/api/plan_request.h"
 #include "controller/driver/open_times.h"
 #include "controller/jobs/selection.h"
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::api {

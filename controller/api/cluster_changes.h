@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "controller/rollout/planning/cluster_spec.h"
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/cluster_spec.h"
+#include "controller/model/operation.h"
 
 namespace drover::api {
 

@@ -2,8 +2,8 @@
 
 #include "common/base/words.h"
 #include "controller/driver/campaign_views.h"
+#include "controller/model/version.h"
 #include "controller/rollout/planning/stay.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::api {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "common/base/words.h"
 #include "controller/attention/rules.h"
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::attention {
 namespace {

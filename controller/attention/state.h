@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/base/time.h"
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
 #include "drover/control/v1/attention.pb.h"
 #include "drover/control/v1/campaign.pb.h"
 #include "drover/control/v1/cluster.pb.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
 
 namespace drover::clusterfile {
 

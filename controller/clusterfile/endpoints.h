@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "controller/clusterfile/yaml_reader.h"
-#include "controller/rollout/planning/agent_endpoint.h"
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/agent_endpoint.h"
+#include "controller/model/cluster_spec.h"
 
 namespace drover::clusterfile {
 

@@ -3,7 +3,7 @@
 #define DROVER_CONTROLLER_CLUSTERFILE_HOOKS_H_
 
 #include "controller/clusterfile/yaml_reader.h"
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
 
 namespace drover::clusterfile {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "controller/clusterfile/yaml_reader.h"
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
 
 namespace drover::clusterfile {
 

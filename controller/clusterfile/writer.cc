@@ -9,7 +9,7 @@
 #include "controller/clusterfile/cluster_file.h"
 #include "controller/clusterfile/labels.h"
 #include "controller/clusterfile/windows.h"
-#include "controller/rollout/planning/agent_endpoint.h"
+#include "controller/model/agent_endpoint.h"
 #include "controller/rollout/planning/batches.h"
 
 namespace drover::clusterfile {

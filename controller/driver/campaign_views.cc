@@ -6,10 +6,10 @@
 #include <tuple>
 
 #include "controller/driver/open_times.h"
+#include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::driver {

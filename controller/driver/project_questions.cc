@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
+#include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::driver {

@@ -9,8 +9,8 @@
 #include "controller/driver/clusters.h"
 #include "controller/fleet/agents.h"
 #include "controller/fleet/leftovers.h"
+#include "controller/model/version.h"
 #include "controller/rollout/planning/plan.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::driver {
 

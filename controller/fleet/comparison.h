@@ -4,7 +4,7 @@
 
 #include <string>
 #include <vector>
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/operation.h"
 #include "drover/agent/v1/gateway.pb.h"
 
 namespace drover::fleet {

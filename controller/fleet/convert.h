@@ -6,7 +6,7 @@
 
 #include "common/base/status.h"
 #include "controller/fleet/agents.h"
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/operation.h"
 #include "drover/agent/v1/gateway.pb.h"
 
 namespace drover::fleet {

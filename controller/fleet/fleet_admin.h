@@ -10,7 +10,7 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/operation.h"
 #include "controller/store/fleet_store.h"
 
 namespace drover::fleet {

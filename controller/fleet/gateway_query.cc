@@ -6,7 +6,7 @@
 #include "controller/fleet/comparison.h"
 #include "controller/fleet/convert.h"
 #include "controller/fleet/gateway.h"
-#include "controller/rollout/planning/access_fault.h"
+#include "controller/model/access_fault.h"
 
 namespace drover::fleet {
 namespace {

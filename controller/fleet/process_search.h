@@ -8,7 +8,7 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/operation.h"
 
 namespace drover::fleet {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "controller/fleet/convert.h"
-#include "controller/rollout/planning/access_fault.h"
+#include "controller/model/access_fault.h"
 
 namespace drover::fleet {
 

@@ -19,7 +19,7 @@
 #include "common/rpc/channel.h"
 #include "common/tunnel/protocol.h"
 #include "common/tunnel/pump.h"
-#include "controller/rollout/planning/access_fault.h"
+#include "controller/model/access_fault.h"
 
 namespace drover::fleet {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/base/status.h"
-#include "controller/rollout/planning/agent_endpoint.h"
+#include "controller/model/agent_endpoint.h"
 
 namespace drover::fleet {
 

@@ -12,7 +12,7 @@
 
 #include "common/base/executor.h"
 #include "controller/jobs/parts.h"
-#include "controller/rollout/planning/access_fault.h"
+#include "controller/model/access_fault.h"
 #include "drover/control/v1/cluster.pb.h"
 
 namespace drover::jobs {

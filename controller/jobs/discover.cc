@@ -10,10 +10,10 @@
 #include "common/base/words.h"
 #include "controller/jobs/node_endpoints.h"
 #include "controller/jobs/node_groups.h"
+#include "controller/model/version.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/plan.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::jobs {

@@ -7,7 +7,7 @@
 
 #include "controller/jobs/cluster_survey.h"
 #include "controller/jobs/found_nodes.h"
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
 
 namespace drover::jobs {
 

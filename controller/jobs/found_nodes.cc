@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "common/base/words.h"
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::jobs {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "common/base/status.h"
 #include "controller/fleet/process_search.h"
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/operation.h"
 
 namespace drover::jobs {
 

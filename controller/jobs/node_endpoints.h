@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "controller/jobs/found_nodes.h"
-#include "controller/rollout/planning/agent_endpoint.h"
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/agent_endpoint.h"
+#include "controller/model/observation.h"
 
 namespace drover::jobs {
 

@@ -11,9 +11,9 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
+#include "controller/model/observation.h"
 #include "controller/rollout/planning/inventory.h"
-#include "controller/rollout/planning/observation.h"
 #include "controller/rollout/planning/restore.h"
 
 namespace drover::fleet {

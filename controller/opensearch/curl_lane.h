@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "common/base/time.h"
+#include "controller/model/access_fault.h"
 #include "controller/opensearch/connection_settings.h"
-#include "controller/rollout/planning/access_fault.h"
 
 namespace drover::opensearch {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "controller/model/version.h"
 #include "controller/opensearch/json_access.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::opensearch {
 namespace {

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "common/base/words.h"
+#include "controller/model/ism_index.h"
 #include "controller/opensearch/json_access.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/rest_client.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/ism_index.h"
 
 namespace drover::opensearch {
 namespace {

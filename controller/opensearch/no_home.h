@@ -4,8 +4,8 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "controller/model/observation.h"
 #include "controller/opensearch/rest_client.h"
-#include "controller/rollout/planning/observation.h"
 
 namespace drover::opensearch {
 

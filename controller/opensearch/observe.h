@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "controller/model/observation.h"
 #include "controller/opensearch/rest_client.h"
-#include "controller/rollout/planning/observation.h"
 
 namespace drover::opensearch {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/observation.h"
 
 namespace drover::opensearch {
 

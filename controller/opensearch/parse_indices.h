@@ -5,7 +5,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <vector>
 
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/observation.h"
 
 namespace drover::opensearch {
 

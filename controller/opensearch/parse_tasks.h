@@ -3,7 +3,7 @@
 #define DROVER_CONTROLLER_OPENSEARCH_PARSE_TASKS_H_
 
 #include <nlohmann/json_fwd.hpp>
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/observation.h"
 
 namespace drover::opensearch {
 

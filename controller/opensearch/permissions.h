@@ -3,8 +3,8 @@
 #define DROVER_CONTROLLER_OPENSEARCH_PERMISSIONS_H_
 
 #include <vector>
+#include "controller/model/observation.h"
 #include "controller/opensearch/rest_client.h"
-#include "controller/rollout/planning/observation.h"
 
 namespace drover::opensearch {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
 #include "controller/rollout/planning/reindex.h"
 
 namespace drover::fleet {

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "controller/model/version.h"
 #include "controller/rollout/planning/reindex.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::opensearch {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "controller/model/version.h"
 #include "controller/opensearch/rest_client.h"
 #include "controller/rollout/planning/reindex.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::opensearch {
 

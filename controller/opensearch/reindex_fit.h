@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "controller/model/version.h"
 #include "controller/rollout/planning/reindex.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::opensearch {
 

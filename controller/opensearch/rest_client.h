@@ -12,11 +12,11 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/fleet/tunnels.h"
+#include "controller/model/cluster_spec.h"
+#include "controller/model/observation.h"
 #include "controller/opensearch/curl_lane.h"
 #include "controller/opensearch/endpoint_pool.h"
 #include "controller/opensearch/transport.h"
-#include "controller/rollout/planning/cluster_spec.h"
-#include "controller/rollout/planning/observation.h"
 
 namespace drover::opensearch {
 

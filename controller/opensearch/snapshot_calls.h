@@ -5,8 +5,8 @@
 
 #include <string>
 
+#include "controller/model/observation.h"
 #include "controller/opensearch/rest_client.h"
-#include "controller/rollout/planning/observation.h"
 
 namespace drover::opensearch {
 

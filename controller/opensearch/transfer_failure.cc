@@ -5,7 +5,7 @@
 
 #include <cstring>
 
-#include "controller/rollout/planning/agent_endpoint.h"
+#include "controller/model/agent_endpoint.h"
 
 namespace drover::opensearch {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "controller/model/cluster_spec.h"
 #include "controller/opensearch/curl_lane.h"
-#include "controller/rollout/planning/cluster_spec.h"
 
 namespace drover::opensearch {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "common/tunnel/protocol.h"
-#include "controller/rollout/planning/agent_endpoint.h"
+#include "controller/model/agent_endpoint.h"
 
 namespace drover::opensearch {
 namespace {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "controller/fleet/tunnels.h"
+#include "controller/model/cluster_spec.h"
 #include "controller/opensearch/connection_settings.h"
 #include "controller/opensearch/curl_lane.h"
-#include "controller/rollout/planning/cluster_spec.h"
 
 namespace drover::opensearch {
 

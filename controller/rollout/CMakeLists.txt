@@ -30,10 +30,8 @@ drover_room(drover_planning
     checks/removed_settings.cc
     checks/repository_state.cc
     checks/waivers.cc
-    planning/access_fault.cc
     planning/backup.cc
     planning/batches.cc
-    planning/byte_size.cc
     planning/drain_plan.cc
     planning/fingerprint.cc
     planning/from_files.cc
@@ -41,7 +39,6 @@ drover_room(drover_planning
     planning/grouping.cc
     planning/inventory.cc
     planning/match.cc
-    planning/observation.cc
     planning/own_repository.cc
     planning/paths.cc
     planning/plan.cc
@@ -57,11 +54,10 @@ drover_room(drover_planning
     planning/sharing.cc
     planning/snapshot_cost.cc
     planning/stay.cc
-    planning/version.cc
     planning/wanted_image.cc
     planning/windows.cc
     planning/zones.cc
-  DEPENDS drover_base)
+  DEPENDS drover_model drover_base)
 
 # The engine: Step.
 drover_room(drover_rollout

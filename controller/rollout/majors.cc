@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <string_view>
 
+#include "controller/model/version.h"
 #include "controller/rollout/checks/removed_settings.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/majors.h"
 #include "controller/rollout/planning/backup.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::rollout {
 

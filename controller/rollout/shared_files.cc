@@ -3,9 +3,9 @@
 // be.
 #include <algorithm>
 
+#include "controller/model/version.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/external_files.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::rollout {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::simulation {
 namespace {

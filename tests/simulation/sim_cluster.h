@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "controller/model/observation.h"
 #include "controller/rollout/action.h"
-#include "controller/rollout/planning/observation.h"
 #include "tests/simulation/random.h"
 #include "tests/simulation/schedule.h"
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/operation.h"
 #include "tests/simulation/promises.h"
 #include "tests/simulation/random.h"
 #include "tests/simulation/schedule.h"

@@ -1,5 +1,5 @@
 // What comes back of a container that a verb has stopped: a new one, or the one from before.
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 #include "tests/simulation/sim_host.h"
 
 namespace drover::simulation {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/operation.h"
 #include "controller/rollout/planning/plan.h"
 #include "tests/simulation/promises.h"
 #include "tests/simulation/scenario.h"

@@ -1,6 +1,6 @@
 // A host's images and container as its agent reports them, and files that another tool delivers.
 #include "common/base/retained_image.h"
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "tests/simulation/sim_host.h"
 

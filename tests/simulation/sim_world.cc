@@ -1,7 +1,7 @@
 // What a simulated controller sees of hosts and cluster.
 #include "common/base/capabilities.h"
 #include "controller/driver/open_times.h"
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 #include "tests/simulation/sim_reach.h"
 
 namespace drover::simulation {

@@ -12,7 +12,7 @@
 #include "controller/driver/coordinator.h"
 #include "controller/fleet/fleet_admin.h"
 #include "controller/jobs/messages.h"
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/observation.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/rollout.h"
 #include "controller/store/rollout_store.h"

@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/observation.h"
 
 namespace drover::rollout {
 

@@ -1,7 +1,7 @@
 #include "controller/rollout/checks/calls.h"
 
 #include "common/base/quoting.h"
-#include "controller/rollout/planning/agent_endpoint.h"
+#include "controller/model/agent_endpoint.h"
 
 namespace drover::rollout {
 namespace {

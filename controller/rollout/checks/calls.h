@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
 
 namespace drover::rollout {
 

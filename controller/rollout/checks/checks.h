@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "controller/model/version.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/plan.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::rollout {
 

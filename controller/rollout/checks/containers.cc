@@ -1,9 +1,9 @@
 // Whether each member's container runs and is of the image that its file names. No remedy starts
 // anything beside a node that runs: a second one would open the same data.
+#include "controller/model/version.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/drain_plan.h"
 #include "controller/rollout/planning/from_files.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "common/base/capabilities.h"
+#include "controller/model/version.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/from_files.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {

@@ -1,6 +1,6 @@
 // Whether the image in the project's files can be replaced, and by which.
+#include "controller/model/version.h"
 #include "controller/rollout/checks/hosts.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {

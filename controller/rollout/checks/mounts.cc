@@ -1,6 +1,6 @@
 #include "controller/rollout/checks/mounts.h"
 
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::rollout {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "controller/rollout/planning/observation.h"
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/observation.h"
+#include "controller/model/operation.h"
 #include "controller/rollout/planning/plan.h"
 
 namespace drover::rollout {

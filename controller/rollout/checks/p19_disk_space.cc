@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "controller/model/byte_size.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/byte_size.h"
 
 namespace drover::rollout {
 namespace {

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "common/base/capabilities.h"
+#include "controller/model/agent_endpoint.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/agent_endpoint.h"
 
 namespace drover::rollout {
 namespace {

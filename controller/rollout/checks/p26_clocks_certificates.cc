@@ -2,8 +2,8 @@
 #include <string>
 #include <vector>
 
+#include "controller/model/agent_endpoint.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/agent_endpoint.h"
 
 namespace drover::rollout {
 namespace {

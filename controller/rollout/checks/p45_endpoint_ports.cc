@@ -1,6 +1,6 @@
+#include "controller/model/agent_endpoint.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/recreate.h"
-#include "controller/rollout/planning/agent_endpoint.h"
 
 namespace drover::rollout {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::rollout {
 

@@ -8,9 +8,9 @@
 #include <set>
 #include <utility>
 
+#include "controller/model/version.h"
 #include "controller/rollout/planning/grouping.h"
 #include "controller/rollout/planning/planned_members.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/zones.h"
 
 namespace drover::rollout {

@@ -4,10 +4,10 @@
 #include <map>
 #include <optional>
 
+#include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/sharing.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::rollout {
 namespace {

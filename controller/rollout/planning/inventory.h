@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 #include "common/base/time.h"
-#include "controller/rollout/planning/cluster_spec.h"
-#include "controller/rollout/planning/observation.h"
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/cluster_spec.h"
+#include "controller/model/observation.h"
+#include "controller/model/operation.h"
 
 namespace drover::rollout {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::rollout {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "controller/rollout/planning/cluster_spec.h"
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/cluster_spec.h"
+#include "controller/model/observation.h"
 #include "controller/rollout/planning/plan.h"
 
 namespace drover::rollout {

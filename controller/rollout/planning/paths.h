@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "controller/rollout/planning/cluster_spec.h"
-#include "controller/rollout/planning/observation.h"
-#include "controller/rollout/planning/version.h"
+#include "controller/model/cluster_spec.h"
+#include "controller/model/observation.h"
+#include "controller/model/version.h"
 
 namespace drover::rollout {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/removed_settings.h"
 #include "controller/rollout/planning/backup.h"
@@ -17,7 +18,6 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/snapshot_cost.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::rollout {

@@ -11,11 +11,11 @@
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
+#include "controller/model/observation.h"
+#include "controller/model/operation.h"
 #include "controller/rollout/planning/drain_request.h"
 #include "controller/rollout/planning/inventory.h"
-#include "controller/rollout/planning/observation.h"
-#include "controller/rollout/planning/operation.h"
 #include "controller/rollout/planning/paths.h"
 
 namespace drover::rollout {

@@ -4,10 +4,10 @@
 #include <iterator>
 
 #include "common/base/retained_image.h"
+#include "controller/model/version.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/sharing.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {

@@ -5,10 +5,10 @@
 #include <tuple>
 
 #include "common/base/quoting.h"
+#include "controller/model/version.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/paths.h"
 #include "controller/rollout/planning/restore.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {

@@ -1,6 +1,6 @@
 #include "controller/rollout/planning/reindex.h"
 
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::rollout {
 namespace {

@@ -4,8 +4,8 @@
 #include <set>
 #include <tuple>
 
+#include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::rollout {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/observation.h"
 
 namespace drover::rollout {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 
+#include "controller/model/version.h"
 #include "controller/rollout/planning/grouping.h"
 #include "controller/rollout/planning/planned_members.h"
-#include "controller/rollout/planning/version.h"
 
 namespace drover::rollout {
 namespace {

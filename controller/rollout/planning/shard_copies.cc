@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::rollout {
 namespace {

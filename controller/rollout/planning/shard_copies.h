@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/observation.h"
 #include "controller/rollout/planning/plan.h"
 
 namespace drover::rollout {

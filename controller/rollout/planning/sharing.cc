@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "common/base/words.h"
+#include "controller/model/version.h"
 #include "controller/rollout/planning/from_files.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {

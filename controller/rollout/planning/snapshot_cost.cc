@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "controller/rollout/planning/byte_size.h"
+#include "controller/model/byte_size.h"
 #include "controller/rollout/planning/own_repository.h"
 
 namespace drover::rollout {

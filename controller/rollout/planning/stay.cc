@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::rollout {
 namespace {

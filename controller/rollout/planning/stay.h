@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
 
 namespace drover::rollout {
 

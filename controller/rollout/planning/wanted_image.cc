@@ -1,7 +1,7 @@
 #include "controller/rollout/planning/wanted_image.h"
 
 #include "common/base/retained_image.h"
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::rollout {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/observation.h"
 #include "controller/rollout/rollout.h"
 
 namespace drover::rollout {

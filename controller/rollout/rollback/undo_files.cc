@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "common/base/retained_image.h"
+#include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/sharing.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/revert_plan.h"
 

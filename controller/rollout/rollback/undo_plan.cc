@@ -2,18 +2,18 @@
 
 #include <algorithm>
 
+#include "controller/model/ism_index.h"
+#include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/membership.h"
-#include "controller/rollout/planning/ism_index.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/restore.h"
 #include "controller/rollout/planning/shard_copies.h"
-#include "controller/rollout/planning/version.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/current_nodes.h"
 #include "controller/rollout/rollback/revert_plan.h"

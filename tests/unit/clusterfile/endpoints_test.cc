@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "controller/clusterfile/cluster_file.h"
-#include "controller/rollout/planning/agent_endpoint.h"
+#include "controller/model/agent_endpoint.h"
 
 namespace drover::clusterfile {
 namespace {

@@ -7,8 +7,8 @@
 #include <mutex>
 #include <sstream>
 
+#include "controller/model/ism_index.h"
 #include "controller/opensearch/refill.h"
-#include "controller/rollout/planning/ism_index.h"
 #include "tests/unit/opensearch/helpers.h"
 #include "tests/unit/opensearch/unused_cluster_api.h"
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::rollout::testing {
 

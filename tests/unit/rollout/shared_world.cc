@@ -1,6 +1,6 @@
 #include "tests/unit/rollout/shared_world.h"
 
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 namespace drover::rollout::testing {
 namespace {

@@ -1,4 +1,4 @@
-#include "controller/rollout/planning/version.h"
+#include "controller/model/version.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Operations and host views as the engine sees them: plain structs beside the RPC messages.
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_OPERATION_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_OPERATION_H_
+#ifndef DROVER_CONTROLLER_MODEL_OPERATION_H_
+#define DROVER_CONTROLLER_MODEL_OPERATION_H_
 
 #include <cstdint>
 #include <map>
@@ -344,4 +344,4 @@ struct HostView {
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_OPERATION_H_
+#endif  // DROVER_CONTROLLER_MODEL_OPERATION_H_

@@ -1,8 +1,8 @@
-#include "controller/rollout/planning/observation.h"
+#include "controller/model/observation.h"
 
 #include <algorithm>
 
-#include "controller/rollout/planning/operation.h"
+#include "controller/model/operation.h"
 
 namespace drover::rollout {
 namespace {

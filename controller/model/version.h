@@ -1,6 +1,6 @@
 // OpenSearch versions and image references; which upgrades work is in paths.h.
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSION_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSION_H_
+#ifndef DROVER_CONTROLLER_MODEL_VERSION_H_
+#define DROVER_CONTROLLER_MODEL_VERSION_H_
 
 #include <compare>
 #include <optional>
@@ -28,4 +28,4 @@ std::string WithTag(const std::string& image, const std::string& tag);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSION_H_
+#endif  // DROVER_CONTROLLER_MODEL_VERSION_H_

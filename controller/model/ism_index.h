@@ -1,5 +1,5 @@
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_ISM_INDEX_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_ISM_INDEX_H_
+#ifndef DROVER_CONTROLLER_MODEL_ISM_INDEX_H_
+#define DROVER_CONTROLLER_MODEL_ISM_INDEX_H_
 
 namespace drover::rollout {
 
@@ -8,4 +8,4 @@ inline constexpr char kIsmIndex[] = ".opendistro-ism-config";
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_ISM_INDEX_H_
+#endif  // DROVER_CONTROLLER_MODEL_ISM_INDEX_H_

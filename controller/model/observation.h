@@ -1,6 +1,6 @@
 // What was seen of an OpenSearch cluster, as plain structs (opensearch.md section 5, "Inputs").
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_OBSERVATION_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_OBSERVATION_H_
+#ifndef DROVER_CONTROLLER_MODEL_OBSERVATION_H_
+#define DROVER_CONTROLLER_MODEL_OBSERVATION_H_
 
 #include <cstdint>
 #include <map>
@@ -11,7 +11,7 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
-#include "controller/rollout/planning/access_fault.h"
+#include "controller/model/access_fault.h"
 
 namespace drover::rollout {
 
@@ -288,4 +288,4 @@ struct HealthCondition {
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_OBSERVATION_H_
+#endif  // DROVER_CONTROLLER_MODEL_OBSERVATION_H_

@@ -1,7 +1,7 @@
 // An endpoint that is reached through a host's agent. It is written like any other endpoint, as
 // agent+https://HOST/PROJECT/SERVICE:PORT; `via: agents` in a cluster file gives one per member.
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_AGENT_ENDPOINT_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_AGENT_ENDPOINT_H_
+#ifndef DROVER_CONTROLLER_MODEL_AGENT_ENDPOINT_H_
+#define DROVER_CONTROLLER_MODEL_AGENT_ENDPOINT_H_
 
 #include <charconv>
 #include <optional>
@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "controller/rollout/planning/cluster_spec.h"
+#include "controller/model/cluster_spec.h"
 
 namespace drover::rollout {
 
@@ -80,4 +80,4 @@ inline std::string ServerNameOf(const ClusterSpec& spec, const AgentEndpoint& en
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_AGENT_ENDPOINT_H_
+#endif  // DROVER_CONTROLLER_MODEL_AGENT_ENDPOINT_H_

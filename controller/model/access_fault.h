@@ -1,6 +1,6 @@
 // Why a request to a cluster failed, as a value that travels with its Status.
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_ACCESS_FAULT_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_ACCESS_FAULT_H_
+#ifndef DROVER_CONTROLLER_MODEL_ACCESS_FAULT_H_
+#define DROVER_CONTROLLER_MODEL_ACCESS_FAULT_H_
 
 #include <cstdint>
 #include <string>
@@ -30,4 +30,4 @@ std::string CauseOf(const Status& status);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_ACCESS_FAULT_H_
+#endif  // DROVER_CONTROLLER_MODEL_ACCESS_FAULT_H_

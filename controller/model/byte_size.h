@@ -1,6 +1,6 @@
 // Sizes as OpenSearch's settings spell them.
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_BYTE_SIZE_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_BYTE_SIZE_H_
+#ifndef DROVER_CONTROLLER_MODEL_BYTE_SIZE_H_
+#define DROVER_CONTROLLER_MODEL_BYTE_SIZE_H_
 
 #include <optional>
 #include <string>
@@ -16,4 +16,4 @@ std::optional<double> ParseBytes(std::string text);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_BYTE_SIZE_H_
+#endif  // DROVER_CONTROLLER_MODEL_BYTE_SIZE_H_

@@ -1,6 +1,6 @@
 // A cluster file as parsed (cli.md, "A cluster file"): names and paths, never a secret.
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_CLUSTER_SPEC_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_CLUSTER_SPEC_H_
+#ifndef DROVER_CONTROLLER_MODEL_CLUSTER_SPEC_H_
+#define DROVER_CONTROLLER_MODEL_CLUSTER_SPEC_H_
 
 #include <map>
 #include <optional>
@@ -127,4 +127,4 @@ struct ClusterSpec {
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_CLUSTER_SPEC_H_
+#endif  // DROVER_CONTROLLER_MODEL_CLUSTER_SPEC_H_

@@ -1,4 +1,4 @@
-#include "controller/rollout/planning/access_fault.h"
+#include "controller/model/access_fault.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "controller/rollout/planning/byte_size.h"
+#include "controller/model/byte_size.h"
 
 #include <algorithm>
 #include <charconv>
