@@ -9,7 +9,7 @@
 #include "controller/api/outlooks.h"
 #include "controller/api/service.h"
 #include "controller/jobs/cluster_looks.h"
-#include "controller/jobs/discovery.h"
+#include "controller/jobs/discovery/discovery.h"
 #include "controller/jobs/parts.h"
 #include "drover/control/v1/cluster.pb.h"
 

@@ -4,7 +4,7 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/service.h"
 #include "controller/api/sign_ins.h"
-#include "controller/jobs/discovery.h"
+#include "controller/jobs/discovery/discovery.h"
 #include "controller/jobs/parts.h"
 #include "drover/control/v1/fleet.pb.h"
 

@@ -11,7 +11,7 @@
 #include "controller/driver/drains.h"
 #include "controller/driver/open_times.h"
 #include "controller/jobs/cluster_looks.h"
-#include "controller/jobs/found_nodes.h"
+#include "controller/jobs/discovery/found_nodes.h"
 #include "controller/jobs/gathering.h"
 #include "controller/jobs/selection.h"
 #include "controller/rollout/drain_peers.h"

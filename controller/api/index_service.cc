@@ -6,7 +6,7 @@
 #include "controller/api/stream.h"
 #include "controller/api/unary.h"
 #include "controller/jobs/messages.h"
-#include "controller/jobs/reindex_run.h"
+#include "controller/jobs/reindex/reindex_run.h"
 #include "controller/rollout/planning/paths.h"
 
 namespace drover::api {

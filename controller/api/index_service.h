@@ -4,7 +4,7 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/service.h"
 #include "controller/jobs/parts.h"
-#include "controller/jobs/reindex_care.h"
+#include "controller/jobs/reindex/reindex_care.h"
 #include "drover/control/v1/index.pb.h"
 
 namespace drover::api {

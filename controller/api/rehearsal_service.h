@@ -6,7 +6,7 @@
 #include "controller/api/service.h"
 #include "controller/api/stream.h"
 #include "controller/jobs/parts.h"
-#include "controller/jobs/rehearsal_run.h"
+#include "controller/jobs/rehearsal/rehearsal_run.h"
 #include "drover/control/v1/rehearsal.pb.h"
 
 namespace drover::api {

@@ -1,24 +1,37 @@
 # Separate, so that the converters can use it without linking the jobs.
 drover_room(drover_messages SOURCES messages.cc DEPENDS drover_rpc drover_control_proto drover_base)
 
+# The rules and REST calls of two jobs, which are tested without a controller.
+drover_room(drover_index_calls
+  SOURCES
+    rehearsal/rehearsal.cc
+    rehearsal/rehearsal_node.cc
+    reindex/reindex.cc
+    reindex/reindex_api.cc
+    reindex/reindex_body.cc
+    reindex/reindex_client.cc
+    reindex/reindex_fit.cc
+    reindex/reindex_proof.cc
+  DEPENDS drover_opensearch drover_rollout drover_base)
+
 drover_room(drover_jobs
   SOURCES
     cluster_looks.cc
-    cluster_survey.cc
-    discover.cc
-    discovery.cc
-    fleet_search.cc
-    found_nodes.cc
+    discovery/cluster_survey.cc
+    discovery/discover.cc
+    discovery/discovery.cc
+    discovery/fleet_search.cc
+    discovery/found_nodes.cc
     host_look.cc
-    index_reindex.cc
+    reindex/index_reindex.cc
     leftovers.cc
-    node_endpoints.cc
-    node_groups.cc
-    rehearsal_host.cc
-    rehearsal_run.cc
-    reindex_care.cc
-    reindex_run.cc
+    discovery/node_endpoints.cc
+    discovery/node_groups.cc
+    rehearsal/rehearsal_host.cc
+    rehearsal/rehearsal_run.cc
+    reindex/reindex_care.cc
+    reindex/reindex_run.cc
     restore_run.cc
-    seed_groups.cc
+    discovery/seed_groups.cc
     selection.cc
-  DEPENDS drover_messages drover_driver drover_opensearch drover_rollout drover_rpc drover_control_proto drover_base)
+  DEPENDS drover_messages drover_index_calls drover_driver drover_opensearch drover_rollout drover_rpc drover_control_proto drover_base)

@@ -14,10 +14,10 @@
 #include "controller/fleet/leftovers.h"
 #include "controller/fleet/process_search.h"
 #include "controller/fleet/rehearsal_hosts.h"
+#include "controller/jobs/rehearsal/rehearsal_node.h"
+#include "controller/jobs/reindex/reindex_api.h"
 #include "controller/model/cluster_spec.h"
 #include "controller/opensearch/cluster_api.h"
-#include "controller/opensearch/rehearsal_node.h"
-#include "controller/opensearch/reindex_api.h"
 #include "controller/store/cluster_store.h"
 #include "controller/store/rollout_store.h"
 

@@ -43,8 +43,6 @@ drover_room(drover_planning
     planning/paths.cc
     planning/plan.cc
     planning/planned_members.cc
-    planning/rehearsal.cc
-    planning/reindex.cc
     planning/repository_setup.cc
     planning/restore.cc
     planning/same_members.cc

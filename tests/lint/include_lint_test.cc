@@ -108,7 +108,7 @@ const std::vector<Room> kRooms = {
     {"controller/jobs",
      {"common/", "controller/model/", "controller/rollout/", "controller/store/",
       "controller/opensearch/", "controller/driver/", "controller/fleet/", "drover/control/",
-      "google/", "grpc"}},
+      "google/", "grpc", "nlohmann/"}},
     {"controller/api",
      {"common/", "controller/model/", "controller/rollout/", "controller/campaign/",
       "controller/store/", "controller/opensearch/", "controller/driver/", "controller/fleet/",
@@ -140,7 +140,8 @@ struct Library {
 const std::vector<Library> kLibraries = {
     {"nlohmann/",
      {"agent/docker/", "agent/compose/", "agent/volumes/", "agent/session/", "agent/local/",
-      "controller/opensearch/", "controller/cli/", "web/bridge/", "web/notify/"}},
+      "controller/opensearch/", "controller/jobs/reindex/", "controller/jobs/rehearsal/",
+      "controller/cli/", "web/bridge/", "web/notify/"}},
     {"yaml-cpp/",
      {"agent/policy/", "agent/compose/", "controller/clusterfile/", "controller/config/",
       "controller/cli/", "web/config/", "common/yaml/"}},

@@ -19,8 +19,12 @@ using ::testing::IsEmpty;
 
 std::string RoomOf(const std::string& path) {
   const std::string folder = path.substr(0, path.rfind('/'));
-  if (folder == "controller/rollout/checks") return "controller/rollout/planning";
-  return folder.starts_with("controller/cli/") ? "controller/cli" : folder;
+  if (folder.starts_with("controller/rollout/planning") || folder == "controller/rollout/checks") {
+    return "controller/rollout/planning";
+  }
+  if (folder == "controller/api/convert") return folder;
+  // The other subdirectories belong to their module's library.
+  return folder.substr(0, folder.find('/', folder.find('/') + 1));
 }
 
 // What a line of an anonymous namespace defines: a constant or a type by its name, a function by

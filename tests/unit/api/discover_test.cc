@@ -1,4 +1,4 @@
-#include "controller/jobs/discover.h"
+#include "controller/jobs/discovery/discover.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "controller/jobs/fleet_search.h"
+#include "controller/jobs/discovery/fleet_search.h"
 #include "tests/unit/opensearch/unused_cluster_api.h"
 
 namespace drover::api {

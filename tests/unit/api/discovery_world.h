@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/jobs/discover.h"
+#include "controller/jobs/discovery/discover.h"
 #include "tests/unit/api/fakes.h"
 
 namespace drover::api {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "controller/fleet/rehearsal_hosts.h"
-#include "controller/opensearch/rehearsal_node.h"
+#include "controller/jobs/rehearsal/rehearsal_node.h"
 
 namespace drover::api {
 

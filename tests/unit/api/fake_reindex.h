@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/opensearch/reindex_api.h"
+#include "controller/jobs/reindex/reindex_api.h"
 
 namespace drover::api {
 

@@ -1,5 +1,5 @@
 // An index made anew: in one go, with an interruption after each call, and over the service.
-#include "controller/jobs/reindex_run.h"
+#include "controller/jobs/reindex/reindex_run.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "controller/opensearch/rehearsal_node.h"
+#include "controller/jobs/rehearsal/rehearsal_node.h"
 
 namespace drover::opensearch {
 namespace {

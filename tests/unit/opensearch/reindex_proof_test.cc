@@ -1,11 +1,11 @@
 // What a copy would lose is named beforehand, and what it has lost is found afterwards.
-#include "controller/opensearch/reindex_proof.h"
+#include "controller/jobs/reindex/reindex_proof.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/jobs/reindex/reindex_fit.h"
 #include "controller/opensearch/json_access.h"
-#include "controller/opensearch/reindex_fit.h"
 
 namespace drover::opensearch {
 namespace {

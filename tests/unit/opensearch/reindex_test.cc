@@ -1,12 +1,12 @@
 // What is sent for each step of making an index anew, and what is read of the answers.
-#include "controller/opensearch/reindex_api.h"
+#include "controller/jobs/reindex/reindex_api.h"
 
 #include <gmock/gmock.h>
 
 #include <gtest/gtest.h>
 #include <atomic>
 
-#include "controller/opensearch/reindex_body.h"
+#include "controller/jobs/reindex/reindex_body.h"
 #include "tests/unit/opensearch/helpers.h"
 
 namespace drover::opensearch {

@@ -1,5 +1,5 @@
 // What a rehearsal would do, and what it refuses before anything starts.
-#include "controller/rollout/planning/rehearsal.h"
+#include "controller/jobs/rehearsal/rehearsal.h"
 
 #include <gmock/gmock.h>
 
