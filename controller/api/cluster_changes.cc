@@ -7,7 +7,7 @@
 #include "common/base/words.h"
 #include "controller/driver/open_times.h"
 #include "controller/rollout/planning/batches.h"
-#include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::api {

@@ -10,9 +10,9 @@
 #include "controller/jobs/messages.h"
 #include "controller/jobs/selection.h"
 #include "controller/model/version.h"
-#include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/same_members.h"
+#include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::api {

@@ -14,7 +14,7 @@
 #include "controller/jobs/discovery/found_nodes.h"
 #include "controller/jobs/gathering.h"
 #include "controller/jobs/selection.h"
-#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/drain/drain_peers.h"
 
 namespace drover::api {
 namespace {

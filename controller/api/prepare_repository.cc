@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "controller/rollout/planning/repository_setup.h"
+#include "controller/rollout/planning/snapshots/repository_setup.h"
 
 namespace drover::api {
 namespace {

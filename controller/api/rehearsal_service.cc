@@ -9,7 +9,7 @@
 #include "controller/jobs/await.h"
 #include "controller/jobs/messages.h"
 #include "controller/opensearch/upgrade_snapshots.h"
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::api {
 namespace {

@@ -6,7 +6,7 @@
 #include "controller/jobs/messages.h"
 #include "controller/jobs/restore_run.h"
 #include "controller/opensearch/ism.h"
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::api {
 namespace {

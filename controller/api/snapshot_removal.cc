@@ -9,7 +9,7 @@
 #include "controller/jobs/messages.h"
 #include "controller/jobs/parts.h"
 #include "controller/opensearch/upgrade_snapshots.h"
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/rollback/rollback.h"
 
 namespace drover::api {

@@ -11,7 +11,7 @@
 #include "controller/api/snapshots.h"
 #include "controller/api/unary.h"
 #include "controller/opensearch/upgrade_snapshots.h"
-#include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 
 namespace drover::api {
 namespace {

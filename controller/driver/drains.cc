@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "controller/driver/open_times.h"
-#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/planning/same_members.h"
 #include "controller/rollout/planning/windows.h"
 

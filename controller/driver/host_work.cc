@@ -11,7 +11,7 @@
 #include "controller/driver/open_times.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
-#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/planning/drain_plan.h"
 #include "controller/rollout/planning/windows.h"
 

@@ -11,10 +11,10 @@
 #include "controller/driver/open_times.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
-#include "controller/rollout/hook_undo.h"
-#include "controller/rollout/planning/backup.h"
+#include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/services.h"
+#include "controller/rollout/planning/snapshots/backup.h"
 
 namespace drover::driver {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "common/base/log.h"
-#include "controller/rollout/hook_undo.h"
-#include "controller/rollout/host_locks.h"
+#include "controller/rollout/gate/host_locks.h"
+#include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/missed_time.h"
 
 namespace drover::driver {

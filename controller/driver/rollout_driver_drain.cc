@@ -4,7 +4,7 @@
 
 #include "controller/driver/rollout_driver.h"
 #include "controller/rollout/control.h"
-#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/drain/drain_peers.h"
 
 namespace drover::driver {
 

@@ -18,8 +18,8 @@
 #include "controller/opensearch/settled.h"
 #include "controller/opensearch/upgrade_snapshots.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/sharing.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 
 namespace drover::driver {
 namespace {

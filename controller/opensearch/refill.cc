@@ -4,7 +4,7 @@
 
 #include "controller/opensearch/ism.h"
 #include "controller/opensearch/repositories.h"
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::opensearch {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "controller/opensearch/repositories.h"
-#include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 
 namespace drover::opensearch {
 namespace {

@@ -30,7 +30,7 @@ drover_room(drover_planning
     checks/removed_settings.cc
     checks/repository_state.cc
     checks/waivers.cc
-    planning/backup.cc
+    planning/snapshots/backup.cc
     planning/batches.cc
     planning/drain_plan.cc
     planning/fingerprint.cc
@@ -39,18 +39,18 @@ drover_room(drover_planning
     planning/grouping.cc
     planning/inventory.cc
     planning/match.cc
-    planning/own_repository.cc
+    planning/snapshots/own_repository.cc
     planning/paths.cc
     planning/plan.cc
     planning/planned_members.cc
-    planning/repository_setup.cc
-    planning/restore.cc
+    planning/snapshots/repository_setup.cc
+    planning/snapshots/restore.cc
     planning/same_members.cc
     planning/services.cc
     planning/shard_copies.cc
     planning/shard_map.cc
     planning/sharing.cc
-    planning/snapshot_cost.cc
+    planning/snapshots/snapshot_cost.cc
     planning/stay.cc
     planning/wanted_image.cc
     planning/windows.cc
@@ -60,46 +60,46 @@ drover_room(drover_planning
 # The engine: Step.
 drover_room(drover_rollout
   SOURCES
-    cleanup.cc
-    closing.cc
-    companions.cc
-    comparing.cc
+    phases/cleanup.cc
+    phases/closing.cc
+    phases/companions.cc
+    phases/comparing.cc
     control.cc
-    drain_peers.cc
-    draining.cc
+    drain/drain_peers.cc
+    drain/draining.cc
     engine.cc
-    evidence.cc
-    external_files.cc
-    failing.cc
-    finishing.cc
+    node/evidence.cc
+    gate/external_files.cc
+    node/failing.cc
+    phases/finishing.cc
     full_restart/full_stop.cc
-    gate_step.cc
+    gate/gate_step.cc
     holds.cc
-    hook_orders.cc
-    hook_undo.cc
-    hooks.cc
-    host_action.cc
-    host_locks.cc
+    hooks/hook_orders.cc
+    hooks/hook_undo.cc
+    hooks/hooks.cc
+    drain/host_action.cc
+    gate/host_locks.cc
     identity.cc
-    interrupting.cc
-    joining.cc
-    kept.cc
-    leaving.cc
-    majors.cc
-    members.cc
-    membership.cc
+    phases/interrupting.cc
+    node/joining.cc
+    node/kept.cc
+    phases/leaving.cc
+    gate/majors.cc
+    node/members.cc
+    gate/membership.cc
     missed_time.cc
     names.cc
-    node_state.cc
-    opening.cc
-    pausing.cc
+    node/node_state.cc
+    gate/opening.cc
+    phases/pausing.cc
     pending_cleanup.cc
     polling.cc
-    preparing.cc
-    pulling.cc
-    recheck.cc
-    recovering.cc
-    restoring.cc
+    phases/preparing.cc
+    phases/pulling.cc
+    gate/recheck.cc
+    phases/recovering.cc
+    phases/restoring.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
     rollback/revert_plan.cc
@@ -110,19 +110,19 @@ drover_room(drover_rollout
     rollback/undo_plan.cc
     rollback/undo_validation.cc
     rollback/undoing.cc
-    rolling.cc
+    phases/rolling.cc
     rolling/rolling_steps.cc
     rolling/voting.cc
-    running_tasks.cc
+    gate/running_tasks.cc
     service/serving.cc
     settings.cc
-    shared_files.cc
-    snapshotting.cc
-    starting.cc
+    node/shared_files.cc
+    phases/snapshotting.cc
+    phases/starting.cc
     step.cc
-    stop_gate.cc
+    gate/stop_gate.cc
     telling.cc
-    volumes.cc
+    node/volumes.cc
     wait.cc
     waits.cc
   DEPENDS drover_planning drover_base)

@@ -14,7 +14,7 @@
 #include "controller/model/cluster_spec.h"
 #include "controller/model/observation.h"
 #include "controller/model/operation.h"
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
 

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-#include "controller/rollout/closing.h"
-#include "controller/rollout/drain_peers.h"
-#include "controller/rollout/draining.h"
+#include "controller/rollout/drain/drain_peers.h"
+#include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/hook_undo.h"
-#include "controller/rollout/hooks.h"
-#include "controller/rollout/opening.h"
-#include "controller/rollout/recheck.h"
+#include "controller/rollout/gate/opening.h"
+#include "controller/rollout/gate/recheck.h"
+#include "controller/rollout/hooks/hook_undo.h"
+#include "controller/rollout/hooks/hooks.h"
+#include "controller/rollout/phases/closing.h"
 
 namespace drover::rollout {
 namespace {

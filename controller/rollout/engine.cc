@@ -1,5 +1,5 @@
 #include "controller/rollout/engine.h"
-#include "controller/rollout/majors.h"
+#include "controller/rollout/gate/majors.h"
 
 #include <algorithm>
 #include <utility>

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "controller/rollout/action.h"
-#include "controller/rollout/drain_state.h"
+#include "controller/rollout/drain/drain_state.h"
 #include "controller/rollout/holds.h"
-#include "controller/rollout/hook_state.h"
-#include "controller/rollout/node_state.h"
+#include "controller/rollout/hooks/hook_state.h"
+#include "controller/rollout/node/node_state.h"
 #include "controller/rollout/pending_cleanup.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/wait.h"

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/comparing.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/evidence.h"
-#include "controller/rollout/hooks.h"
+#include "controller/rollout/gate/majors.h"
+#include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/identity.h"
-#include "controller/rollout/interrupting.h"
-#include "controller/rollout/majors.h"
+#include "controller/rollout/node/evidence.h"
+#include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/phases/interrupting.h"
 
 namespace drover::rollout {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "controller/rollout/event.h"
-#include "controller/rollout/stop_gate.h"
+#include "controller/rollout/gate/stop_gate.h"
 
 namespace drover::rollout {
 

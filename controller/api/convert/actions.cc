@@ -7,10 +7,10 @@
 #include "common/base/words.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
-#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/drain/drain_peers.h"
+#include "controller/rollout/gate/opening.h"
 #include "controller/rollout/holds.h"
-#include "controller/rollout/hook_undo.h"
-#include "controller/rollout/opening.h"
+#include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 

@@ -1,7 +1,7 @@
 #include "controller/api/convert/drain.h"
 
 #include "controller/rollout/control.h"
-#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/drain/drain_peers.h"
 
 namespace drover::api {
 namespace {

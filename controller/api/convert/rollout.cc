@@ -8,8 +8,8 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
-#include "controller/rollout/hook_undo.h"
-#include "controller/rollout/planning/backup.h"
+#include "controller/rollout/hooks/hook_undo.h"
+#include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/rollback/rollback.h"
 
 namespace drover::api {

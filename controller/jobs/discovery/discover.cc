@@ -12,8 +12,8 @@
 #include "controller/jobs/discovery/node_groups.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/mounts.h"
-#include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::jobs {

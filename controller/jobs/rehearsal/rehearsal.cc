@@ -8,7 +8,7 @@
 #include "controller/model/version.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/paths.h"
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {

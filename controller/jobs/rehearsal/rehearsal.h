@@ -11,7 +11,7 @@
 
 #include "common/base/status.h"
 #include "controller/rollout/planning/plan.h"
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
 

@@ -2,9 +2,9 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/repository_state.h"
-#include "controller/rollout/planning/backup.h"
-#include "controller/rollout/planning/own_repository.h"
 #include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 
 namespace drover::rollout {
 namespace {

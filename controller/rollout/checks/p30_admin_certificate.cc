@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/backup.h"
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/backup.h"
 #include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/planning/snapshots/backup.h"
 
 namespace drover::rollout {
 namespace {

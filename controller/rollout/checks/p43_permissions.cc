@@ -1,8 +1,8 @@
 #include <string>
 #include <vector>
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/backup.h"
-#include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 
 namespace drover::rollout {
 namespace {

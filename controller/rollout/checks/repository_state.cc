@@ -7,7 +7,7 @@
 
 #include "common/base/quoting.h"
 #include "controller/rollout/checks/mounts.h"
-#include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 
 namespace drover::rollout {
 namespace {

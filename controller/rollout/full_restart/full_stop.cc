@@ -5,12 +5,12 @@
 // managers start and, once they have found each other, the others.
 #include <algorithm>
 
-#include "controller/rollout/cleanup.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/gate/running_tasks.h"
+#include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
-#include "controller/rollout/running_tasks.h"
 
 namespace drover::rollout {
 namespace {

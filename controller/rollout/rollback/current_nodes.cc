@@ -1,8 +1,8 @@
 #include "controller/rollout/rollback/current_nodes.h"
 
 #include "controller/rollout/checks/mounts.h"
-#include "controller/rollout/evidence.h"
-#include "controller/rollout/membership.h"
+#include "controller/rollout/gate/membership.h"
+#include "controller/rollout/node/evidence.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/rollback/undo_plan.h"
 

@@ -5,10 +5,10 @@
 
 #include "controller/model/version.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/planning/backup.h"
-#include "controller/rollout/planning/restore.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_validation.h"

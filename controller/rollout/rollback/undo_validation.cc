@@ -6,7 +6,7 @@
 #include <vector>
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/repository_state.h"
-#include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {

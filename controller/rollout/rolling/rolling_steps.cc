@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <set>
 #include "controller/rollout/engine.h"
-#include "controller/rollout/majors.h"
+#include "controller/rollout/gate/majors.h"
 #include "controller/rollout/planning/grouping.h"
 
 namespace drover::rollout {

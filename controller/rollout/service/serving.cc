@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "controller/rollout/draining.h"
-#include "controller/rollout/hooks.h"
+#include "controller/rollout/drain/draining.h"
+#include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {

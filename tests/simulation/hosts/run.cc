@@ -6,7 +6,7 @@
 #include <set>
 
 #include "common/base/words.h"
-#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/holds.h"
 #include "tests/simulation/hosts/controller.h"
 #include "tests/simulation/run.h"

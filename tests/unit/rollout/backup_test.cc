@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/rollout/planning/backup.h"
+#include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"

@@ -7,7 +7,7 @@
 
 #include "common/base/capabilities.h"
 #include "controller/rollout/control.h"
-#include "controller/rollout/drain_peers.h"
+#include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/planning/drain_plan.h"
 #include "controller/rollout/planning/windows.h"
 #include "tests/unit/rollout/matchers.h"

@@ -4,7 +4,7 @@
 
 #include "common/base/capabilities.h"
 #include "controller/rollout/control.h"
-#include "controller/rollout/hook_undo.h"
+#include "controller/rollout/hooks/hook_undo.h"
 #include "tests/unit/rollout/service_runs.h"
 #include "tests/unit/rollout/undo_runs.h"
 

@@ -1,5 +1,5 @@
 // Two clusters whose members are on the same hosts, upgraded at once.
-#include "controller/rollout/host_locks.h"
+#include "controller/rollout/gate/host_locks.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // The inventory, and the tasks that a stop would interrupt.
 #include <gmock/gmock.h>
 #include "common/base/words.h"
-#include "controller/rollout/comparing.h"
+#include "controller/rollout/phases/comparing.h"
 #include "tests/unit/rollout/undo_runs.h"
 
 namespace drover::rollout::testing {

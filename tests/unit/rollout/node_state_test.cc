@@ -1,4 +1,4 @@
-#include "controller/rollout/node_state.h"
+#include "controller/rollout/node/node_state.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // An upgrade's snapshot in a repository of its own: which, when, and what is left of it.
-#include "controller/rollout/planning/own_repository.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

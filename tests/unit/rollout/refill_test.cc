@@ -1,7 +1,7 @@
 // What comes back into a cluster that began empty, and what stands in its way.
 #include <gmock/gmock.h>
 
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {

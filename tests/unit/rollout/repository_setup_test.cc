@@ -1,5 +1,5 @@
 // The lines that `drover snapshot setup` prints, for what there is.
-#include "controller/rollout/planning/repository_setup.h"
+#include "controller/rollout/planning/snapshots/repository_setup.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "controller/rollout/planning/restore.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 #include <gmock/gmock.h>
 

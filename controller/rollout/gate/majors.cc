@@ -1,0 +1,104 @@
+// What an upgrade to the next major version needs beside the steps of every upgrade (opensearch.md
+// M2 c and e).
+#include <algorithm>
+#include <string_view>
+
+#include "controller/model/version.h"
+#include "controller/rollout/checks/removed_settings.h"
+#include "controller/rollout/engine.h"
+#include "controller/rollout/gate/majors.h"
+#include "controller/rollout/planning/snapshots/backup.h"
+
+namespace drover::rollout {
+
+bool CrossesMajor(const Plan& plan) {
+  const auto from = ParseVersion(plan.from_version);
+  const auto to = ParseVersion(plan.request.to_version);
+  return from && to && from->major < to->major;
+}
+
+namespace {
+
+// Whether no node of the old major version is left in the cluster once `stopping` have stopped:
+// then none may join any more (OpenSearch, JoinTaskExecutor.ensureMajorVersionBarrier).
+bool IsNoReturn(const Engine& e, const std::vector<int>& stopping,
+                const ClusterObservation& cluster) {
+  const auto to = ParseVersion(e.plan().request.to_version);
+  return std::all_of(cluster.nodes.begin(), cluster.nodes.end(), [&](const NodeView& node) {
+    const auto version = ParseVersion(node.version);
+    if (version && version->major >= to->major) return true;
+    return std::any_of(stopping.begin(), stopping.end(),
+                       [&](int i) { return NodeOf(e, i, cluster.nodes) == &node; });
+  });
+}
+
+bool ReachesNoReturn(const StopGate& gate) {
+  const Engine& e = gate.e;
+  return gate.first_pass && !e.r().no_return_announced && !gate.batch.empty() &&
+         CrossesMajor(e.plan()) && IsNoReturn(e, gate.batch, gate.world.cluster);
+}
+
+// A person's pause comes first: the question is asked once that is over.
+bool AsksLater(const Engine& e) { return !e.plan().request.accept_no_return && IsPauseDue(e); }
+
+std::string DescribeNoReturn(const Engine& e, const std::vector<int>& stopping) {
+  const std::string old = std::to_string(ParseVersion(e.plan().from_version)->major) + ".x";
+  const std::string backup =
+      e.plan().mixed_versions     ? "a backup from before the first node was upgraded"
+      : e.plan().snapshot.empty() ? "your own backup " + OwnBackupOf(e.plan())
+                                  : "the snapshot " + e.r().SnapshotName();
+  return "the point of no return: " + NamesOf(e, stopping) + " is the last to run " + old +
+         "; once stopped, no node of " + old + " can join, and the only rollback is " + backup +
+         ", restored into a new cluster";
+}
+
+}  // namespace
+
+RuleVerdict NoReturnIsAccepted(const StopGate& gate) {
+  if (!ReachesNoReturn(gate) || gate.e.plan().request.accept_no_return) return verdict::Pass{};
+  if (AsksLater(gate.e)) return verdict::DoFirst{PauseForHolds};
+  return verdict::Pause{DescribeNoReturn(gate.e, gate.batch), PauseCause::kNoReturn};
+}
+
+void AnnounceNoReturn(Engine& e, const StopGate& gate) {
+  if (!ReachesNoReturn(gate) || AsksLater(e)) return;
+  e.r().no_return_announced = true;
+  e.Say("rollout.no_return", DescribeNoReturn(e, gate.batch), kOwnSlot,
+        {{"accepted", e.plan().request.accept_no_return ? "true" : "false"}});
+}
+
+void NoteArchived(Engine& e, const std::string& error) {
+  if (error.find("archived.") != std::string::npos) e.r().clear_archived = true;
+}
+
+void OnArchivedCleared(Engine& e, const CallEnded& ended) {
+  // Where it failed, the change of settings that comes next says whether it has to be tried again.
+  e.r().clear_archived = false;
+  if (ended.names.empty()) return;
+  constexpr std::string_view kArchived = "archived.";
+  std::string names;
+  for (const std::string& name : ended.names) {
+    names += (names.empty() ? "" : ", ") + name;
+    const std::string before = name.starts_with(kArchived) ? name.substr(kArchived.size()) : name;
+    std::vector<std::string>& lost = e.r().lost_settings;
+    if (std::find(lost.begin(), lost.end(), before) == lost.end()) lost.push_back(before);
+  }
+  e.Say("settings.archived",
+        "removed the settings that the new version had archived as unknown: " + names, kOwnSlot,
+        {{"names", names}});
+}
+
+std::string DescribeSettings(const Engine& e) {
+  const auto version = ParseVersion(e.plan().Target());
+  std::string names;
+  for (const std::string& name : e.r().lost_settings) {
+    const RemovedSetting* rule = version ? FindUnknown(name, *version) : nullptr;
+    const std::string successor = rule == nullptr ? "" : rule->successor;
+    names += (names.empty() ? "" : ", ") + name +
+             (successor.empty() ? "" : " (it is called " + successor + ")");
+  }
+  if (names.empty()) return "";
+  return "those that " + e.plan().Target() + " does not support were removed: " + names;
+}
+
+}  // namespace drover::rollout

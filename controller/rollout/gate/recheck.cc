@@ -1,0 +1,179 @@
+#include "controller/rollout/gate/recheck.h"
+#include <algorithm>
+#include <string>
+#include <vector>
+#include "common/base/capabilities.h"
+#include "controller/rollout/checks/calls.h"
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/match.h"
+#include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/windows.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr Millis kPreflightValidFor{5 * 60'000};
+constexpr Check kRecheck{.id = "R1", .title = "Changes since the preflight checks"};
+
+bool IsUntouched(const MemberState& m) {
+  return m.step == MemberStep::kPending && !m.skipped && !m.node.stopped() && !m.NewImageRan();
+}
+
+// Empty if the agent has compared the whole container.
+std::string WhyNotCompared(const PlannedMember& member, const World& world) {
+  const HostView* host = world.Host(member.host);
+  if (host == nullptr || !host->connected)
+    return "the agent of " + member.host + " is not connected";
+  const ProjectView* project = world.Project(member.host, member.project);
+  if (project != nullptr && !project->error.empty()) return project->error;
+  const ServiceView* service = world.Service(member.host, member.project, member.service);
+  if (service != nullptr && !service->container) return "";
+  if (service == nullptr || !service->comparison)
+    return "the agent of " + member.host + " did not inspect it";
+  return Join(service->comparison->gaps);
+}
+
+// A rollout that an earlier release began may have agents that can never answer.
+bool CanBeAwaited(const Engine& e, const PlannedMember& member, const World& world) {
+  const HostView* host = world.Host(member.host);
+  const bool too_old = host != nullptr && host->connected &&
+                       !host->capabilities.contains(capability::kContainerComparison);
+  return !too_old && !e.Lost(member.host) && NodeOf(member, world.cluster.nodes) != nullptr;
+}
+
+struct Rechecked {
+  std::vector<Problem> blocks;
+  std::vector<std::string> awaited;  // unknown, and needed for the next stop
+  std::vector<std::string> unknown;
+  std::vector<std::string> warnings;
+  std::vector<std::string> passes;
+};
+
+void RecheckContainers(Engine& e, const World& world, Rechecked* found) {
+  Plan left = e.plan();
+  left.members.clear();
+  for (int i = 0; i < e.members(); ++i) {
+    if (!IsUntouched(e.member(i))) continue;
+    const PlannedMember& member = e.planned(i);
+    const std::string why = WhyNotCompared(member, world);
+    if (why.empty() || left.request.Waives("P31")) {
+      left.members.push_back(member);
+    } else {
+      const bool awaited = member.batch == e.r().batch && CanBeAwaited(e, member, world);
+      (awaited ? found->awaited : found->unknown)
+          .push_back("the container of " + member.name + " was not compared: " + why);
+    }
+  }
+  const CheckResult result = CheckRecreated(left, world);
+  if (result.verdict == Verdict::kBlock) {
+    found->blocks.push_back({result.evidence, result.remedy + " (a waiver needs a new rollout)"});
+  } else {
+    (result.verdict == Verdict::kPass ? found->passes : found->warnings).push_back(result.evidence);
+  }
+}
+
+void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
+  const std::string what = "snapshot " + e.r().SnapshotName();
+  const bool same_cluster = world.cluster.cluster_uuid == e.plan().ClusterUuid();
+  const bool unregistered = world.way_back_unregistered && same_cluster;
+  if (unregistered || (world.way_back && !IsWhole(*world.way_back))) {
+    found->blocks.push_back(
+        {what + " is no longer in repository " + e.plan().SnapshotRepository(),
+         "bring it back, or start again after drover rollout abort " + e.r().id.str()});
+  } else if (world.way_back) {
+    found->passes.push_back(what + " exists");
+  } else if (!world.way_back_error.empty()) {
+    // A cluster that an earlier rollback created may not know the repository.
+    (e.plan().undo && !same_cluster ? found->unknown : found->awaited)
+        .push_back(what + " could not be read: " + world.way_back_error);
+  }
+}
+
+void RecheckSettings(const Engine& e, const ClusterObservation& cluster, Rechecked* found) {
+  for (const RecordedSetting& setting : e.r().cleanup.settings()) {
+    if (cluster.transient_settings.contains(setting.name) && !e.plan().undo) {
+      found->blocks.push_back(
+          {setting.name + " has a transient value, which overrides the rollout's",
+           "remove it: " + PutClusterSettings("transient", {{setting.name, std::nullopt}})});
+    }
+    const auto stored = cluster.persistent_settings.find(setting.name);
+    const auto now =
+        stored == cluster.persistent_settings.end() ? std::nullopt : std::optional(stored->second);
+    if (setting.changed || now == setting.before) continue;
+    const std::string what = setting.name + " is now " + now.value_or("unset") +
+                             ", and the rollout resets it to " +
+                             setting.before.value_or("its default");
+    // Drover's own value may come from a request that took effect late, and "all" is the default.
+    if (now == RollingValue(e, setting.name) || now.value_or("all") == "all") {
+      found->warnings.push_back(what);
+    } else {
+      found->blocks.push_back(
+          {what, "find out who set it; to continue: " +
+                     PutClusterSettings("persistent", {{setting.name, setting.before}})});
+    }
+  }
+}
+
+void RecordRecheck(Engine& e, const Finding& finding) {
+  Replace(Judge(kRecheck, finding, {}), &e.r().checks);
+}
+
+void ListAsNotChecked(Engine& e, const std::string& reason) {
+  RecordRecheck(e, NotChecked(reason, "nothing to do: it runs before the next stop"));
+}
+
+}  // namespace
+
+void RequireRecheck(Engine& e) {
+  if (std::ranges::none_of(e.r().members, IsUntouched)) return;
+  if (FindCheck(e.r().checks, kRecheck.id) == nullptr) e.r().checks.emplace_back().id = kRecheck.id;
+  ListAsNotChecked(e, "they may have been changed since they were compared");
+}
+
+void RequireRecheckIfLate(Engine& e) {
+  if (e.now() - e.r().started_at.value_or(e.now()) > kPreflightValidFor) RequireRecheck(e);
+}
+
+void AskForRecheck(const Engine& e, ObserveWorld* look) {
+  const CheckResult* found = FindCheck(e.r().checks, kRecheck.id);
+  if (found == nullptr || found->verdict != Verdict::kNotChecked) return;
+  for (const int i : e.Batch()) {
+    if (!IsUntouched(e.r().members[static_cast<size_t>(i)]))
+      return;  // nodes that are down come first
+  }
+  const Plan& plan = e.plan();
+  look->with_hosts = look->with_images = true;
+  look->with_way_back =
+      plan.undo ? plan.undo->tier == 3 : plan.ChangesVersion() && !plan.snapshot.empty();
+}
+
+bool RecheckHolds(Engine& e, const World& world) {
+  if (!world.cluster_error.empty()) return false;
+  Rechecked found;
+  RecheckContainers(e, world, &found);
+  RecheckSnapshot(e, world, &found);
+  RecheckSettings(e, world.cluster, &found);
+  if (!found.blocks.empty()) {
+    const Finding block = BlockOf(found.blocks);
+    RecordRecheck(e, block);
+    Pause(e, "R1: changed since the start: " + block.evidence + "; " + block.remedy);
+    return true;
+  }
+  if (!found.awaited.empty()) {
+    StopGate gate{e, e.Batch(), world};
+    ApplyVerdict(e, &gate, kRecheck.id, verdict::Wait{found.awaited});
+    return true;
+  }
+  if (!found.unknown.empty()) {
+    found.unknown.insert(found.unknown.begin(), found.warnings.begin(), found.warnings.end());
+    ListAsNotChecked(e, Join(found.unknown));
+  } else if (!found.warnings.empty()) {
+    RecordRecheck(e, Warn(Join(found.warnings), "pause the rollout if that is not intended"));
+    e.Say("check.warning", "R1: " + Join(found.warnings), kOwnSlot, {{"check", kRecheck.id}});
+  } else {
+    RecordRecheck(e, Pass(Join(found.passes)));
+  }
+  return false;
+}
+
+}  // namespace drover::rollout

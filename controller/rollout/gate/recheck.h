@@ -1,0 +1,23 @@
+// Check R1: containers, snapshot and settings are checked again when people have had time to change
+// them.
+#ifndef DROVER_CONTROLLER_ROLLOUT_GATE_RECHECK_H_
+#define DROVER_CONTROLLER_ROLLOUT_GATE_RECHECK_H_
+
+#include "controller/rollout/engine.h"
+
+namespace drover::rollout {
+
+// Lists R1 as not checked, so that the next gate runs it.
+void RequireRecheck(Engine& e);
+// The same, if the preflight checks are more than a few minutes old.
+void RequireRecheckIfLate(Engine& e);
+
+// If R1 is due, adds what it needs to the observation for the gate, which then has `with_images`.
+void AskForRecheck(const Engine& e, ObserveWorld* look);
+
+// Runs R1 on that observation. True if the rollout has paused or waits because of it.
+bool RecheckHolds(Engine& e, const World& world);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_GATE_RECHECK_H_

@@ -1,0 +1,165 @@
+#include "controller/rollout/gate/stop_gate.h"
+
+#include <algorithm>
+
+#include "controller/rollout/drain/draining.h"
+#include "controller/rollout/engine.h"
+#include "controller/rollout/gate/external_files.h"
+#include "controller/rollout/gate/membership.h"
+#include "controller/rollout/gate/opening.h"
+#include "controller/rollout/gate/running_tasks.h"
+#include "controller/rollout/hooks/hooks.h"
+#include "controller/rollout/node/evidence.h"
+#include "controller/rollout/phases/recovering.h"
+#include "controller/rollout/phases/snapshotting.h"
+#include "controller/rollout/planning/windows.h"
+#include "controller/rollout/polling.h"
+
+namespace drover::rollout {
+namespace {
+
+struct VerdictEffect {
+  Engine& e;
+  StopGate& gate;
+  const char* rule;
+
+  // While allocation is restricted, a missing replica cannot come back. PENDING lifts that.
+  void ReturnToPending() const {
+    for (const int i : gate.batch) e.EnterStep(i, MemberStep::kPending);
+  }
+
+  void operator()(const verdict::Pass& pass) const {
+    if (pass.only.empty()) return;
+    WorkOnlyOn(e, gate.batch, pass.only);
+    gate.batch = pass.only;
+  }
+
+  void operator()(const verdict::Wait& wait) const {
+    const ClusterObservation& cluster = gate.world.cluster;
+    const RecoveryView& recovery = cluster.recovery;
+    const Millis limit = e.rules().recover_stall;
+    const std::string why = NamesOf(e, gate.batch) + " may not stop yet: " + wait.reasons.front();
+    const std::string mark =
+        why + std::to_string(wait.reasons.size()) + "/" + std::to_string(recovery.bytes_done) +
+        "/" + std::to_string(recovery.files_done) + "/" + std::to_string(recovery.translog_done);
+    const bool allocates = gate.first_pass && !e.plan().StopsAll();
+    if (allocates && MayRecoverIfAsked(cluster) && BeginsCopiesAnew(e, mark, cluster)) return;
+    if (e.Stalled(mark, limit)) {
+      return Pause(e, why + "; nothing changed for " + FormatDuration(limit));
+    }
+    ReturnToPending();
+    e.WaitFor(kOwnSlot, "the gate: " + why + " (rule: " + rule + ")", RecoverUntil(e),
+              {WaitKind::kGate});
+    e.RetryLater(kOwnSlot, GateInterval(e));
+  }
+
+  void operator()(const verdict::WaitForAnswer& /*wait*/) const {
+    const std::string& error = gate.world.cluster_error;
+    if (PausesOfSilence(e, error)) return;
+    LookAtSoleManager(e, gate.batch);
+    e.WaitFor(kOwnSlot, "the cluster: " + error, RecoverUntil(e), {WaitKind::kCluster});
+    e.RetryLater(kOwnSlot, GateInterval(e));
+  }
+
+  void operator()(const verdict::WaitForRollout& wait) const {
+    ReturnToPending();
+    e.r().progress_at.reset();
+    e.WaitFor(kOwnSlot, wait.reason, std::nullopt, {wait.kind});
+    e.RetryLater(kOwnSlot, wait.retry);
+  }
+
+  void operator()(const verdict::Retry& /*retry*/) const { ReturnToPending(); }
+
+  void operator()(const verdict::Reorder& order) const {
+    if (!order.text.empty()) e.Say("rollout.order", order.text, kOwnSlot, order.fields);
+    ReturnToPending();
+    for (const int i : order.first) e.member(i).held = false;
+    for (const int i : order.later) e.member(i).held = true;
+    if (!order.batch) return;
+    e.r().batch = *order.batch;
+    e.r().rolling.rerouted = false;
+    e.r().wait.reset();
+    e.r().progress_at.reset();
+  }
+
+  void operator()(const verdict::DoFirst& first) const { first.work(e); }
+
+  void operator()(const verdict::Pause& pause) const { Pause(e, pause.reason, pause.cause); }
+
+  void operator()(const verdict::End& end) const {
+    if (end.blocking_check) {
+      Replace(*end.blocking_check, &e.r().checks);
+      e.r().refused = Refused::kCheck;
+    }
+    BeginRestore(e, end.phase, end.reason);
+  }
+};
+
+// Running nodes wait while another cluster's nodes are down on their hosts.
+RuleVerdict HostsAreFree(const StopGate& gate) {
+  const World& world = gate.world;
+  for (const int i : gate.batch) {
+    const auto busy = world.busy_hosts.find(gate.e.planned(i).host);
+    if (!gate.first_pass || busy == world.busy_hosts.end()) continue;
+    if (NodeOf(gate.e, i, world.cluster.nodes) == nullptr) continue;
+    return verdict::WaitForRollout{
+        "host " + busy->first + ", on which " + busy->second + " is restarting a node",
+        WaitKind::kHosts, StateInterval(gate.e.plan())};
+  }
+  return verdict::Pass{};
+}
+
+RuleVerdict ImagesArePulled(const StopGate& gate) {
+  if (gate.first_pass && AwaitsImage(gate.e, gate.batch)) return verdict::Retry{};
+  return verdict::Pass{};
+}
+
+constexpr GateRule kFirstRules[] = {
+    {"drain", DrainGoesOn, ForgetDrainGate},
+    {"maintenance window", WindowIsOpen},  // in both passes: the flush can outlast the window
+    {"node membership", PlanFitsMembership,
+     [](Engine& e, const StopGate& gate) { NoteMembership(e, gate.world); }},
+    {"shared hosts", HostsAreFree},
+    {"images", ImagesArePulled},
+    {"Compose files", NobodyElseDeploys, RecordRecreatedContainers},
+    {"evidence", nullptr, [](Engine& e, const StopGate& gate) { ApplyEvidence(e, gate.world); }}};
+
+constexpr GateRule kLastRules[] = {{"other clusters", OtherGatesAreOpen, RecordDrainGate},
+                                   {"hooks", HooksAllowStop}};
+
+}  // namespace
+
+RuleVerdict Require(const GateVerdict& condition) {
+  if (condition.holds) return verdict::Pass{};
+  return verdict::Wait{condition.reasons};
+}
+
+bool ApplyVerdict(Engine& e, StopGate* gate, const char* rule, const RuleVerdict& decision) {
+  std::visit(VerdictEffect{e, *gate, rule}, decision);
+  return std::holds_alternative<verdict::Pass>(decision);
+}
+
+void OnGate(Engine& e, const World& world, bool first_pass) {
+  StopGate gate{e, e.Batch(), world, first_pass};
+  const auto passes = [&](const GateRule& rule) {
+    const RuleVerdict decision = rule.decide == nullptr ? verdict::Pass{} : rule.decide(gate);
+    if (rule.record != nullptr) rule.record(e, gate);
+    return ApplyVerdict(e, &gate, rule.name, decision);
+  };
+  if (!std::ranges::all_of(kFirstRules, passes) || !std::ranges::all_of(e.steps().gate, passes) ||
+      !std::ranges::all_of(kLastRules, passes)) {
+    return;
+  }
+  e.r().progress_at.reset();
+  e.r().rolling.rerouted = false;
+  const MemberStep next = first_pass ? e.steps().after_first_pass : MemberStep::kStop;
+  if (next == MemberStep::kStop) {
+    RecordInterruptedTasks(e, world.cluster);
+    NoteOperationsBeforeStop(e, world);
+  } else if (RefreshesSnapshot(e, world.cluster)) {
+    return;
+  }
+  for (const int i : gate.batch) e.EnterStep(i, next);
+}
+
+}  // namespace drover::rollout

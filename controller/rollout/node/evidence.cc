@@ -1,0 +1,86 @@
+#include "controller/rollout/node/evidence.h"
+
+#include "controller/rollout/engine.h"
+
+namespace drover::rollout {
+namespace {
+
+// For a node that the rollout believes to be down. Without a container, nothing shows what ran.
+bool MayHaveRunSinceStop(const MemberState& m, const std::optional<ContainerView>& container) {
+  return !container || container->state == "running" ||
+         container->started_at > m.operated_at.value_or(Time{});
+}
+
+// OpenSearch refuses data that a newer version has opened, so the new image has not opened it.
+void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
+  MemberState& m = e.member(i);
+  m.node.OldVersionServes(container.id);
+  if (e.plan().EditsFiles()) m.node.FileMayHaveChanged();
+  m.crashed = false;
+  m.version = e.plan().from_version;
+  m.container = container.id;
+  e.r().rollback.clear();
+  if (!m.cold_copy.empty()) e.r().offline_backups.copies_outdated = true;
+  if (!NewImageRan(e.r())) e.r().snapshot.outdated = true;
+  e.Say("member.old_volume",
+        e.planned(i).name + " serves on " + m.version +
+            " again, started by somebody else; the new version has not changed its data",
+        i);
+}
+
+void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const World& world) {
+  MemberState& m = e.member(i);
+  const PlannedMember& planned = e.planned(i);
+  const std::optional<ContainerView>& container = service.container;
+  const bool believed_down = !m.NewImageRan() || m.crashed;
+  if (!m.cold_copy.empty() && believed_down && MayHaveRunSinceStop(m, container)) {
+    e.r().offline_backups.copies_outdated = true;
+  }
+  NoteNewImage(e, i, container);
+
+  const NodeView* node = world.cluster.NodeWithId(planned.node_id);
+  const bool runs = container && container->state == "running";
+  // An abort has to start it again, whoever has stopped it since.
+  if (node == nullptr && !runs && e.r().phase == Phase::kPaused && IsUnfinished(m)) {
+    m.node.FoundDown();
+  }
+  if (node == nullptr || !runs) return;
+  m.node.FoundRunning();
+  const bool old_image = container->image != planned.to_image || HasOldImage(planned, *container);
+  if (m.NewImageRan() && e.plan().ChangesVersion() && old_image &&
+      node->version == e.plan().from_version) {
+    NoteOldVersionServes(e, i, *container);
+  }
+}
+
+// The node's service as its agent has just inspected it; null if it could not.
+const ServiceView* InspectedService(const PlannedMember& node, const World& world) {
+  const ProjectView* project = world.Project(node.host, node.project);
+  const ServiceView* service = project == nullptr ? nullptr : project->Service(node.service);
+  return service != nullptr && (service->container || project->error.empty()) ? service : nullptr;
+}
+
+}  // namespace
+
+bool ApplyEvidence(Engine& e, const World& world) {
+  // Both images have run before a rollback. A drain watches its own containers.
+  if (e.plan().undo || e.plan().OfService() || e.plan().request.drain) return false;
+  bool changed = false;
+  for (int i = 0; i < e.members(); ++i) {
+    const ServiceView* service = InspectedService(e.planned(i), world);
+    if (service == nullptr || e.Busy(i)) continue;
+    const MemberState& m = e.member(i);
+    const auto before = std::pair(m.node.stopped(), m.node.new_image());
+    ApplyEvidenceOfNode(e, i, *service, world);
+    changed = changed || before != std::pair(m.node.stopped(), m.node.new_image());
+  }
+  return changed;
+}
+
+Rollout WithEvidence(const Rollout& rollout, const World& world) {
+  Engine e(rollout, world.at);
+  ApplyEvidence(e, world);
+  return std::move(e).Finish().next;
+}
+
+}  // namespace drover::rollout

@@ -1,0 +1,196 @@
+#include "controller/rollout/phases/comparing.h"
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <memory>
+#include "common/base/words.h"
+#include "controller/rollout/checks/calls.h"
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/gate/majors.h"
+#include "controller/rollout/identity.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr size_t kMostObjects = 100;
+
+bool ReplacedAllData(const Rollout& rollout) {
+  return rollout.plan->undo && rollout.plan->StopsAll() && NewImageRan(rollout);
+}
+
+void AppendAll(const std::vector<std::string>& more, std::vector<std::string>* all) {
+  all->insert(all->end(), more.begin(), more.end());
+}
+
+// Takes the indexes that were deleted on request out of `missing`. A rollback deletes indexes
+// itself, to restore them.
+std::vector<std::string> TakeDeleted(const Rollout& rollout, const World& world,
+                                     const Inventory& before, std::vector<std::string>* missing) {
+  std::vector<std::string> deleted;
+  const auto indices = before.sections.find(kIndexSection);
+  if (ReplacedAllData(rollout) || indices == before.sections.end()) return deleted;
+  for (const auto& [name, at] : world.contents.deleted_indices) {
+    const std::string object = IndexObject(name);
+    if (at < before.at || !indices->second.objects.contains(object)) continue;
+    deleted.push_back(std::erase(*missing, object) > 0 ? object : object + " (and created again)");
+  }
+  return deleted;
+}
+
+void AddRegistrations(const Inventory& before, const Inventory& now,
+                      std::vector<std::string>* lines) {
+  SectionChanges changes = CompareSection(kRepositorySection, before, now);
+  AppendAll(changes.changed, &changes.missing);
+  for (const RepositorySpec& one : before.repositories) {
+    if (std::erase(changes.missing, RepositoryObject(one.repository)) == 0) continue;
+    lines->push_back(
+        "to register repository " + one.repository + " as it was: " +
+        PutRepository(one.repository, one.type, {one.settings.begin(), one.settings.end()}));
+  }
+}
+
+}  // namespace
+
+void RecordInventory(Engine& e, const World& world) {
+  if (e.plan().OfService()) return;
+  const auto& adopted = e.plan().adopted;
+  e.r().inventory = std::make_shared<const Inventory>(
+      adopted ? TakeInventory(e.plan().spec, WithSettingsBefore(world, *adopted))
+              : TakeInventory(e.plan().spec, world));
+}
+
+Inventory ExpectedInventory(const Rollout& rollout) {
+  Inventory at_start = rollout.inventory ? *rollout.inventory : Inventory();
+  if (!ReplacedAllData(rollout)) return at_start;
+  Inventory expected = rollout.plan->undo->expected;
+  for (const auto& [name, section] : at_start.sections) {
+    if (name.starts_with(kServiceSections)) expected.sections[name] = section;
+  }
+  // A cluster that an earlier rollback created may not have its repositories back.
+  if (UuidAtStart(*rollout.plan) == rollout.plan->ClusterUuid()) {
+    TakeRepositories(at_start, &expected);
+  }
+  return expected;
+}
+
+void TakeRepositoriesOfAttempts(const std::vector<Rollout>& newest, Rollout* upgrade) {
+  for (const Rollout& attempt : newest) {
+    if (!ReplacedAllData(attempt) || attempt.plan->undo->rollout != upgrade->id.str()) continue;
+    Inventory inventory = upgrade->inventory ? *upgrade->inventory : attempt.plan->undo->expected;
+    TakeRepositories(ExpectedInventory(attempt), &inventory);
+    upgrade->inventory = std::make_shared<const Inventory>(std::move(inventory));
+    return;
+  }
+}
+
+std::string CompareSettings(const Engine& e, const World& world) {
+  SectionChanges changes = CompareSection(kSettingSection, ExpectedInventory(e.r()),
+                                          TakeInventory(e.plan().spec, world));
+  std::vector<std::string> parts;
+  if (std::string removed = DescribeSettings(e); !removed.empty()) parts.push_back(removed);
+  if (const std::string foreign = ForeignSettings(e, world.cluster); !foreign.empty()) {
+    parts.push_back("changed by somebody else meanwhile: " + foreign);
+  }
+  AppendAll(changes.added, &changes.changed);
+  // The two parts above cover these.
+  std::vector<std::string> covered = e.r().lost_settings;
+  for (const RecordedSetting& setting : e.r().cleanup.settings()) covered.push_back(setting.name);
+  for (const std::string& name : covered) {
+    std::erase(changes.missing, SettingObject(name));
+    std::erase(changes.changed, SettingObject(name));
+  }
+  if (!changes.missing.empty()) parts.push_back("missing: " + Join(changes.missing, kMostObjects));
+  if (!changes.changed.empty()) parts.push_back("changed: " + Join(changes.changed, kMostObjects));
+  const std::string rest = changes.error.empty() ? "as before" : "not compared: " + changes.error;
+  parts.push_back(parts.empty() ? rest : "the others are " + rest);
+  return "settings: " + Joined(parts, "; ");
+}
+
+std::vector<std::string> CompareContents(Engine& e, const World& world) {
+  if (e.plan().OfService()) return {};
+  const Inventory before = ExpectedInventory(e.r());
+  const Inventory now = TakeInventory(e.plan().spec, world);
+  std::vector<std::string> missing, changed, same, lines;
+  std::map<std::string, std::vector<std::string>> unread;  // sections, by the reason
+  for (const auto& [name, section] : now.sections) {
+    if (name == kSettingSection) continue;
+    const SectionChanges changes = CompareSection(name, before, now);
+    AppendAll(changes.missing, &missing);
+    AppendAll(changes.changed, &changed);
+    if (!changes.error.empty()) {
+      unread[changes.error].push_back(name);
+    } else if (changes.missing.empty() && changes.changed.empty()) {
+      same.push_back(name);
+    }
+  }
+  const std::vector<std::string> deleted = TakeDeleted(e.r(), world, before, &missing);
+  if (!deleted.empty()) std::erase(same, kIndexSection);
+  if (e.plan().adopted)
+    lines.emplace_back("compared with the cluster as it was when it was adopted");
+  if (!same.empty()) lines.push_back("as before: " + Join(same, 7));
+  if (!deleted.empty()) lines.push_back("deleted by clients: " + Join(deleted, kMostObjects));
+  if (!changed.empty()) lines.push_back("changed: " + Join(changed, kMostObjects));
+  if (!missing.empty()) {
+    lines.push_back("missing: " + Join(missing, kMostObjects));
+    e.Say("inventory.missing", lines.back(), kOwnSlot, {{"count", std::to_string(missing.size())}});
+  }
+  AddRegistrations(before, now, &lines);
+  for (const auto& [id, task] : e.r().interrupted_tasks) {
+    lines.push_back("interrupted: " + task + "; check its result and run it again");
+  }
+  for (const auto& [reason, names] : unread) {
+    lines.push_back("not compared: " + Join(names) + ": " + reason);
+  }
+  return lines;
+}
+
+std::vector<std::string> CompareDocuments(const Engine& e, const World& world) {
+  std::map<std::string, uint64_t> before = ExpectedInventory(e.r()).documents;
+  std::map<std::string, uint64_t> now = world.contents.documents;
+  if (before.empty()) before = e.plan().documents;
+  const bool counted_before = !before.empty();
+  std::vector<std::string> uncounted, lines;
+  for (const IndexView& index : world.cluster.indices) {
+    if (index.docs) now.emplace(index.name, *index.docs);
+    const bool counted = counted_before && now.contains(index.name);
+    if (index.open && !counted) uncounted.push_back(index.name);
+    if (!index.open || !counted) before.erase(index.name);
+  }
+  if (!uncounted.empty()) {
+    lines.push_back("not compared: documents of " + Join(uncounted) + ": there is no count from " +
+                    (counted_before ? "now" : "before"));
+    if (before.empty()) return lines;
+  }
+  uint64_t sum_before = 0, sum_now = 0;
+  for (const auto& [index, docs] : before) {
+    sum_before += docs;
+    sum_now += now[index];
+    if (now[index] >= docs) continue;
+    lines.push_back("index " + index + ": " + std::to_string(now[index]) + " documents, " +
+                    std::to_string(docs) + " before: check whether clients deleted them");
+  }
+  lines.push_back("documents: " + std::to_string(sum_before) + " before, " +
+                  std::to_string(sum_now) + " now");
+  return lines;
+}
+
+bool RestoresMetadata(Engine& e) {
+  if (!ReplacedAllData(e.r()) || e.r().finishing.metadata_restored) return false;
+  const Inventory expected = ExpectedInventory(e.r());
+  RestoreMetadata order{expected.repositories, {}};
+  std::erase_if(order.repositories, LacksSecret);
+  // A restore opens every index.
+  if (e.plan().undo->tier == 3) order.closed_indices = ClosedIndices(expected);
+  // The action also reloads the security configuration, and after tier 3 attaches ISM policies.
+  const bool does_more = e.plan().spec.HasCredentials() || e.plan().undo->tier == 3;
+  if (order == RestoreMetadata() && !does_more) return false;
+  e.Do(kOwnSlot, "metadata", std::move(order));
+  return true;
+}
+
+void OnMetadataRestored(Engine& e, const CallEnded& ended) {
+  e.r().finishing.metadata_restored = ended.error.empty();
+  AppendAll(ended.names, &e.r().outcome);
+}
+
+}  // namespace drover::rollout

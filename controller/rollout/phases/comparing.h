@@ -1,0 +1,31 @@
+// The inventory of a rollout: recorded at its start, compared at its end.
+#ifndef DROVER_CONTROLLER_ROLLOUT_PHASES_COMPARING_H_
+#define DROVER_CONTROLLER_ROLLOUT_PHASES_COMPARING_H_
+
+#include <string>
+#include <vector>
+#include "controller/rollout/engine.h"
+
+namespace drover::rollout {
+
+void RecordInventory(Engine& e, const World& world);
+
+// What the cluster should contain at the end.
+Inventory ExpectedInventory(const Rollout& rollout);
+
+// Lines for the outcome. `world` was observed with the inventory.
+std::string CompareSettings(const Engine& e, const World& world);
+std::vector<std::string> CompareContents(Engine& e, const World& world);
+std::vector<std::string> CompareDocuments(const Engine& e, const World& world);
+
+// True while a rollback has repositories to register or indexes to close.
+bool RestoresMetadata(Engine& e);
+void OnMetadataRestored(Engine& e, const CallEnded& ended);
+
+// Updates the repositories in the inventory of `upgrade` to those that earlier rollbacks of it
+// found, since its cluster may be gone by now. `newest` has the newest rollout first.
+void TakeRepositoriesOfAttempts(const std::vector<Rollout>& newest, Rollout* upgrade);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PHASES_COMPARING_H_

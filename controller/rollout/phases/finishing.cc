@@ -1,0 +1,247 @@
+// FINISHING: settings and policies put back, versions and documents checked (opensearch.md M1
+// step 19).
+#include <algorithm>
+#include <utility>
+
+#include "controller/rollout/checks/repository_state.h"
+#include "controller/rollout/drain/draining.h"
+#include "controller/rollout/engine.h"
+#include "controller/rollout/gate/membership.h"
+#include "controller/rollout/hooks/hooks.h"
+#include "controller/rollout/phases/cleanup.h"
+#include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/planning/gates.h"
+#include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/planning/snapshots/own_repository.h"
+#include "controller/rollout/planning/snapshots/restore.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr Millis kFinalRetry{2'000};
+
+std::string WrongVersions(const Engine& e, const ClusterObservation& cluster) {
+  std::string wrong;
+  std::set<const NodeView*> judged;
+  for (int i = 0; i < e.members(); ++i) {
+    const PlannedMember& member = e.planned(i);
+    if (e.r().WasRemoved(member)) continue;
+    const NodeView* node = NodeOf(e, i, cluster.nodes);
+    judged.insert(node);
+    const bool there = node != nullptr && node->version == e.plan().TargetOf(member);
+    const bool renewed = e.r().members[static_cast<size_t>(i)].node.renewed();
+    if (there && (e.plan().ChangesVersion() || renewed)) continue;
+    wrong += (wrong.empty() ? "" : ", ") + member.name + " " +
+             (node == nullptr ? "is not in the cluster"
+              : there         ? "was not restarted"
+                              : "is at " + node->version);
+    if (e.r().members[static_cast<size_t>(i)].skipped) wrong += " (skipped)";
+  }
+  // A revert may return to mixed versions.
+  if (!e.plan().ChangesVersion() || e.plan().Reverts()) return wrong;
+  for (const NodeView& node : cluster.nodes) {
+    if (judged.contains(&node) || node.version == e.plan().Target()) continue;
+    wrong += (wrong.empty() ? "" : ", ") + node.name + " is at " + node.version;
+  }
+  return wrong;
+}
+
+bool AnySkipped(const Engine& e) {
+  return std::any_of(e.r().members.begin(), e.r().members.end(),
+                     [](const MemberState& m) { return m.skipped; });
+}
+
+// These run the target, but the operator has skipped them after a `verify` hook failed.
+std::string UnverifiedNodes(const Engine& e) {
+  std::vector<int> nodes;
+  for (int i = 0; i < e.members() && !e.plan().spec.hooks.verify.empty(); ++i) {
+    const MemberState& m = e.member(i);
+    if (m.skipped && m.failure && m.failure->step >= MemberStep::kThaw) nodes.push_back(i);
+  }
+  return NamesOf(e, nodes);
+}
+
+// Of a cluster that was filled from its snapshot: what did not come back, closed indexes too, whose
+// documents nobody counts.
+void AddMissing(Engine& e, const World& world) {
+  if (!world.way_back || !IsWhole(*world.way_back)) return;
+  for (const std::string& name : world.way_back->indices) {
+    const auto& indices = world.cluster.indices;
+    const bool there = std::any_of(indices.begin(), indices.end(),
+                                   [&name](const IndexView& index) { return index.name == name; });
+    if (there) continue;
+    e.r().outcome.push_back(
+        "index " + name + " of the snapshot is not in the new cluster: drover " +
+        "snapshot restore " + e.plan().spec.name + " " + e.plan().snapshot + " " + name);
+  }
+}
+
+// The files that a restart brings in may be what the repository has waited for.
+bool OwesRepositoryLook(const Engine& e) {
+  const bool restart = !e.plan().ChangesVersion();
+  return restart && !e.r().finishing.repository_looked &&
+         !e.plan().spec.snapshot.repository.empty();
+}
+
+// Whatever it is, the restart is done.
+void NoteRepository(Engine& e, const World& world) {
+  if (!OwesRepositoryLook(e) || world.repository.name.empty()) return;
+  e.r().finishing.repository_looked = true;
+  const ClusterSpec& spec = e.plan().spec;
+  const std::vector<Match> matches = MatchMembers(spec, world);
+  const Finding found = JudgeRepository({e.plan().request, spec, world, matches}).finding;
+  std::string text = "repository " + spec.snapshot.repository + ": ";
+  if (found.verdict == Verdict::kBlock) {
+    text += "not usable yet: " + found.evidence + "; " + found.remedy;
+  } else {
+    const size_t verified = world.repository.verified_node_ids.size();
+    const size_t missing = NotVerifiedBy(world.cluster.nodes, world.repository).size();
+    text += "verified by " + std::to_string(verified) + " of " +
+            std::to_string(verified + missing) + " nodes";
+  }
+  e.r().outcome.push_back(std::move(text));
+}
+
+// Of a rollback: what it cost, and what is kept of before.
+void AddUndone(Engine& e) {
+  if (!e.plan().undo) return;
+  e.r().outcome.push_back((e.plan().Reverts()
+                               ? "reverted rollback " + e.plan().undo->reverts
+                               : "rollback of " + e.plan().undo->rollout + ": tier " +
+                                     std::to_string(e.plan().undo->tier)) +
+                          ", " + e.plan().undo->loss);
+  if (const uint64_t lost = e.r().offline_backups.operations_lost.value_or(0); lost > 0) {
+    e.r().outcome.push_back(
+        "operations that were not restored, as counted at the stop: " + std::to_string(lost) +
+        "; drover rollout revert " + e.r().id.str() + " returns to the data that has them");
+  }
+  for (int i = 0; i < e.members(); ++i) {
+    if (e.member(i).aside.empty()) continue;
+    e.r().outcome.push_back("kept: the volume of " + e.planned(i).name + " from before, in " +
+                            e.member(i).aside + " on " + e.planned(i).host + " (drover leftovers)");
+  }
+}
+
+void AddMembershipChanges(Engine& e, const World& world) {
+  const MembershipChanges& changes = e.r().membership;
+  if (!changes.removed_nodes.empty()) {
+    e.r().outcome.push_back("removed from the cluster meanwhile: " + Join(changes.removed_nodes));
+  }
+  if (changes.added_nodes.empty()) return;
+  const bool is_listed = CurrentFile(e.plan(), world).members.size() >= world.cluster.nodes.size();
+  e.r().outcome.push_back(
+      "joined the cluster after the plan was made: " + Join(changes.added_nodes) +
+      (is_listed ? "" : "; list every node under members, and apply the cluster file"));
+}
+
+// `versions` is what is not as it should be.
+void SayOutcome(Engine& e, const World& world, const std::string& versions) {
+  // What the repository's look has said, which is not repeated.
+  const std::vector<std::string> repository = std::exchange(e.r().outcome, {});
+  if (versions.empty() && !e.plan().Reverts()) {
+    const auto is_left = [&e](const PlannedMember& one) { return !e.r().WasRemoved(one); };
+    const std::string all = std::to_string(e.plan().ChangesVersion()
+                                               ? std::ssize(world.cluster.nodes)
+                                               : std::ranges::count_if(e.plan().members, is_left));
+    e.r().outcome.push_back((e.plan().ChangesVersion()
+                                 ? "versions: all " + all + " nodes at "
+                                 : "restarted: " + all + " nodes, still at ") +
+                            e.plan().Target());
+  } else {
+    e.r().outcome = WhoRunsWhat(e, world);
+  }
+  AddMembershipChanges(e, world);
+  e.r().outcome.push_back(CompareSettings(e, world));
+  for (std::string& line : CompareContents(e, world)) e.r().outcome.push_back(std::move(line));
+  const GateVerdict recovered =
+      HasRecovered(world.cluster, e.plan().homeless, Missing(e, world.cluster));
+  for (const std::string& why : recovered.explained) {
+    e.r().outcome.push_back("yellow: " + why);
+  }
+  for (std::string& line : CompareDocuments(e, world)) e.r().outcome.push_back(std::move(line));
+  AddMissing(e, world);
+  if (!world.cluster.security_upgrade.empty() && !e.plan().undo) {
+    e.r().outcome.push_back("security: " + world.cluster.security_upgrade);
+  }
+  if (!e.plan().snapshot.empty()) {
+    e.r().outcome.push_back("snapshot: " + e.r().SnapshotName() + " in " +
+                            e.plan().SnapshotRepository());
+  } else if (!e.plan().undo) {
+    e.r().outcome.push_back("backup: " + DescribeBackup(e.plan()));
+  }
+  e.r().outcome.insert(e.r().outcome.end(), repository.begin(), repository.end());
+}
+
+// Every member is done; what is left to do has a limit.
+void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_when) {
+  if (e.Stalled(e.rules().recover_stall)) {
+    e.r().resume_phase = Phase::kFinishing;
+    return Pause(e, "every node is done, but for " + FormatDuration(e.rules().recover_stall) +
+                        " the final cleanup and verification failed: " + error);
+  }
+  e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
+            ends_when);
+  e.RetryLater(kOwnSlot, kFinalRetry);
+}
+
+}  // namespace
+
+void AdvanceFinishing(Engine& e) {
+  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e)) return;
+  e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
+  // With the hosts where a member was left out: the outcome says how it stands there.
+  const bool repository = OwesRepositoryLook(e);
+  ObserveWorld look{AnySkipped(e) || repository, repository, true};
+  look.with_operations = e.plan().StopsAll();
+  look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
+  look.with_inventory = true;
+  e.Do(kOwnSlot, "verify", look);
+}
+
+void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& error) {
+  if (!error.empty()) {
+    if (!std::holds_alternative<StartPolicies>(action)) NoteLostAnswer(e);
+    return OnSilence(e, error, {WaitKind::kRefusedRequest});
+  }
+  e.r().progress_at.reset();
+}
+
+void OnFinishingObserved(Engine& e, const Observed& seen) {
+  const ClusterObservation& cluster = seen.world.cluster;
+  if (!seen.world.cluster_error.empty()) {
+    return OnSilence(e, seen.world.cluster_error, {WaitKind::kCluster});
+  }
+  e.r().progress_at.reset();
+  NoteRepository(e, seen.world);
+  NoteMembership(e, seen.world);
+  NoteOperations(e, seen.world);
+  NoteWayBack(e, seen.world);
+  if (MarkLate(e, cluster) || MarkLateExclusions(e, cluster)) return;
+  const std::string versions = WrongVersions(e, cluster);
+  const std::string settings = ForeignSettings(e, cluster);
+  if ((!versions.empty() || !settings.empty()) && ++e.r().attempts < kMaxAttempts) {
+    return e.RetryLater(kOwnSlot, kFinalRetry);
+  }
+  SayOutcome(e, seen.world, versions);
+  const std::string left = CompanionsLeft(e);
+  if (!left.empty()) e.r().outcome.push_back("companions left as they were (skipped): " + left);
+  AddUndone(e);
+  if (const std::string unverified = UnverifiedNodes(e); versions.empty() && !unverified.empty()) {
+    e.r().reason = "these nodes were skipped, and have not passed the verify hooks: " + unverified;
+    return e.Enter(Phase::kFailed);
+  }
+  if (versions.empty() && left.empty()) {
+    CheckReturnedHost(e, seen.world);
+    return e.plan().undo ? e.Enter(Phase::kRolledBack) : EndWithNodesDone(e);
+  }
+  if (versions.empty()) {
+    e.r().reason = "every node is done, but these companions were skipped: " + left;
+    return e.Enter(Phase::kFailed);
+  }
+  e.r().reason = (e.plan().ChangesVersion() ? "not every node runs " + e.plan().Target()
+                                            : std::string("not every node was restarted")) +
+                 ": " + versions;
+  e.Enter(Phase::kFailed);
+}
+
+}  // namespace drover::rollout

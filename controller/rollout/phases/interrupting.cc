@@ -1,0 +1,91 @@
+#include "controller/rollout/phases/interrupting.h"
+
+#include "controller/rollout/control.h"
+#include "controller/rollout/drain/draining.h"
+
+namespace drover::rollout {
+namespace {
+
+// A pause lets the nodes in progress finish as long as one reaches its next step this often.
+constexpr Millis kNodeStepGrace{30'000};
+constexpr Millis kOtherWaitGrace{5'000};
+
+bool IsInProgress(const MemberState& m) {
+  return m.step != MemberStep::kPending && m.step != MemberStep::kDone && !m.skipped;
+}
+
+// Pulls and backups are canceled. Anything else that a host has begun could be left half done.
+bool HostIsChanging(const Engine& e) {
+  return std::ranges::any_of(e.r().outstanding, [&e](const Outstanding& o) {
+    const auto* start = std::get_if<StartOperation>(&o.action);
+    return start != nullptr && !e.Lost(start->order.host) &&
+           !std::holds_alternative<PullImage>(start->order.verb) &&
+           !std::holds_alternative<CopyVolume>(start->order.verb);
+  });
+}
+
+// No value: a pause has to wait for another event.
+std::optional<Time> WhenPauseInterrupts(const Engine& e) {
+  // The other clusters on a drained host rely on these nodes staying down; undrain ends that.
+  if (HostIsChanging(e) || (StopsToHold(e) && HasStopped(e.r()))) return std::nullopt;
+  std::optional<Time> last_step;
+  for (int i = 0; i < e.slots(); ++i) {
+    const MemberState& m = e.member(i);
+    if (!IsInProgress(m)) continue;
+    // A container that serves would get its previous image back.
+    if (m.wait && m.wait->ends_when == WaitCondition{WaitKind::kServing, kSteadyWait}) return {};
+    last_step = std::max(last_step, m.step_since);
+  }
+  if (last_step) return *last_step + kNodeStepGrace;
+  const std::optional<Wait>& wait = e.r().wait;
+  const Time since = std::min(wait ? wait->since : e.now(), e.r().progress_at.value_or(e.now()));
+  return since + kOtherWaitGrace;
+}
+
+// The node that has been down the longest without its agent; -1 if there is none.
+int NodeDownWithoutAgent(const Engine& e) {
+  int found = -1;
+  for (int i = 0; i < e.slots(); ++i) {
+    const MemberState& m = e.member(i);
+    const bool is_down = m.node.stopped() && IsInProgress(m) && m.step != MemberStep::kHeld;
+    if (!is_down || !e.Lost(e.planned(i).host)) continue;
+    if (found < 0 || e.ProgressSince(i) < e.ProgressSince(found)) found = i;
+  }
+  return found;
+}
+
+void PauseWithoutAgent(Engine& e, int i) {
+  const PlannedMember& planned = e.planned(i);
+  e.r().resume_phase = Phase::kRolling;
+  Pause(e, planned.name + " is down, and the agent of " + planned.host +
+               " has been disconnected for " + FormatDuration(e.rules().join_timeout) +
+               ". Bring the host back, or remove the node from the cluster file; then resume");
+}
+
+}  // namespace
+
+void InterruptWaits(Engine& e) {
+  const Phase phase = e.r().phase;
+  if (phase != Phase::kSnapshotting && phase != Phase::kPrefetching && phase != Phase::kRolling &&
+      phase != Phase::kFinishing) {
+    return;
+  }
+  std::optional<Time> alarm;
+  if (const int i = NodeDownWithoutAgent(e); i >= 0) {
+    alarm = e.ProgressSince(i) + e.rules().join_timeout;
+    if (*alarm <= e.now()) return PauseWithoutAgent(e, i);
+  }
+  if (HasHold(e.r(), PauseCause::kOperator)) {
+    const std::optional<Time> at = WhenPauseInterrupts(e);
+    if (at && *at <= e.now()) {
+      // A snapshot that has begun runs on in the cluster, and a resume follows it again.
+      if (phase == Phase::kSnapshotting && !e.r().snapshot.state.empty()) e.Drop(kOwnSlot);
+      e.r().resume_phase = phase;
+      return PauseForHolds(e);
+    }
+    if (at) alarm = std::min(alarm.value_or(*at), *at);
+  }
+  e.SetAlarm("interrupt", alarm);
+}
+
+}  // namespace drover::rollout

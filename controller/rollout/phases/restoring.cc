@@ -1,0 +1,248 @@
+// RESTORING: the way from anywhere to a pause, an abort or a failure with nothing left behind
+// (promise 6): settings and policies are as they were, members that were stopped run again. The
+// settings come first: no member and no host that does not answer keeps them from being put back.
+#include <algorithm>
+
+#include "controller/rollout/control.h"
+#include "controller/rollout/engine.h"
+#include "controller/rollout/hooks/hooks.h"
+#include "controller/rollout/phases/cleanup.h"
+#include "controller/rollout/phases/snapshotting.h"
+#include "controller/rollout/service/serving.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr Millis kRejoinWait{3'000};
+constexpr Millis kDownPatience{20'000};
+
+// Pulls and copies: what they made so far is of no harm, and they can take long.
+bool CanBeCanceled(const Outstanding& o) {
+  const auto* start = std::get_if<StartOperation>(&o.action);
+  return start != nullptr && (std::holds_alternative<PullImage>(start->order.verb) ||
+                              std::holds_alternative<CopyVolume>(start->order.verb));
+}
+
+// What changes the world is awaited, as its effect could else land after it was undone: verbs, and
+// calls that change the cluster. What only looks or waits is forgotten, and so is a flush.
+bool MustEnd(const Outstanding& o) {
+  return (std::holds_alternative<StartOperation>(o.action) && !CanBeCanceled(o)) ||
+         std::holds_alternative<PutSettings>(o.action) ||
+         std::holds_alternative<AddVotingExclusion>(o.action) ||
+         std::holds_alternative<ClearVotingExclusions>(o.action) ||
+         std::holds_alternative<StopPolicies>(o.action) ||
+         std::holds_alternative<StartPolicies>(o.action) ||
+         std::holds_alternative<RegisterRepository>(o.action) ||
+         std::holds_alternative<RestoreSnapshot>(o.action) ||
+         std::holds_alternative<TakeSnapshot>(o.action) ||
+         std::holds_alternative<DeleteSnapshot>(o.action);
+}
+
+// A verb of a member runs, or is still to be ordered.
+bool AnyStarting(const Engine& e) {
+  for (int i = 0; i < e.slots(); ++i) {
+    if (e.Busy(i) || (!e.IsCompanion(i) && StartsAgain(e, e.member(i)))) return true;
+  }
+  return false;
+}
+
+void AwaitMembers(Engine& e) {
+  if (e.plan().OfService()) return AwaitServingAgain(e);
+  std::string names;
+  for (int i = 0; i < e.members(); ++i) {
+    if (e.member(i).restoring.awaited) names += (names.empty() ? "" : ", ") + e.planned(i).name;
+  }
+  HealthCondition condition;
+  condition.nodes = e.r().NodeCount();
+  for (const MemberState& m : e.r().members) {
+    if (m.node.stopped() && !m.restoring.awaited) --*condition.nodes;
+  }
+  e.WaitFor(kOwnSlot, names + " in the cluster again", OverdueAt(e), {WaitKind::kNodeRejoins});
+  e.Do(kOwnSlot, "rejoin", AwaitHealth{condition, kRejoinWait, {}});
+}
+
+// Settings are recorded before the first change of anything.
+bool WasTouched(const Rollout& rollout) {
+  return !rollout.cleanup.settings().empty() || (rollout.plan->undo && rollout.snapshot_done);
+}
+
+void End(Engine& e) {
+  e.r().restoring.restore_since.reset();
+  // The last hold was released on the way to the pause.
+  if (e.r().after_restore == Phase::kPaused && e.r().holds.empty()) return Resume(e);
+  e.Enter(e.r().after_restore);
+  if (e.r().phase == Phase::kPaused) AwaitOperator(e);
+}
+
+// Shortly after the next time at which a node is given up.
+std::optional<Time> NextOverdue(const Engine& e) {
+  std::optional<Time> next;
+  for (int i = 0; i < e.slots(); ++i) {
+    const Time at = e.Busy(i) ? OverdueAt(e, i) : OverdueAt(e);
+    if (e.now() <= at) next = std::min(next.value_or(at), at);
+  }
+  return next ? std::optional(*next + Millis(1'000)) : std::nullopt;
+}
+
+// Not before it is known whether a snapshot has begun: an abort would have to delete it.
+std::optional<Time> WhenPauseStopsWaiting(const Engine& e) {
+  const bool begins_snapshot = std::ranges::any_of(e.r().outstanding, [](const Outstanding& o) {
+    return std::holds_alternative<TakeSnapshot>(o.action);
+  });
+  return begins_snapshot || e.r().holds.empty() ? std::nullopt : e.r().restoring.pause_by;
+}
+
+// PAUSED keeps trying the cleanup.
+void PauseWithoutCluster(Engine& e) {
+  OwesWhatIsUnsure(e);
+  LeaveWhatCanBeLeft(e);
+  AddRestartResults(e, &e.r().outcome);
+  End(e);
+}
+
+// The cluster takes nothing back, or does not say so. On the way to a pause that has a limit; an
+// end is not reached before everything is as it was.
+void OnRefused(Engine& e, const std::string& error) {
+  const bool pauses = e.r().after_restore == Phase::kPaused;
+  // A cluster that this rollout took down answers nobody.
+  const bool down = e.plan().StopsAll() || !SoleManagerDown(e).empty();
+  const Millis patience =
+      down ? std::min(kDownPatience, e.rules().recover_stall) : e.rules().recover_stall;
+  const bool stalled = e.Stalled(patience);
+  if (pauses && stalled && !AnyStarting(e)) {
+    for (int i = 0; i < e.members(); ++i) {
+      if (!e.member(i).restoring.awaited) continue;
+      GiveUpOn(e, i, "was started again; the cluster does not say whether it has joined");
+    }
+    AddRestartResults(e, &e.r().outcome);
+    e.Drop(kClockSlot);
+    End(e);
+    return TryDebtLater(e);
+  }
+  std::optional<Time> until;
+  if (pauses) until = *e.r().progress_at + patience;
+  e.WaitFor(kOwnSlot, "the cluster: " + error + SoleManagerDown(e), until, {WaitKind::kCleanup});
+  e.RetryLater(kOwnSlot, kRetryDelay);
+}
+
+}  // namespace
+
+void LeaveWhatCanBeLeft(Engine& e) {
+  for (const Outstanding& o : e.r().outstanding) {
+    if (!CanBeCanceled(o)) continue;
+    const OperationOrder& order = std::get<StartOperation>(o.action).order;
+    e.Perform(CancelOperation{order.host, order.id});
+  }
+  std::erase_if(e.r().outstanding, [](const Outstanding& o) { return !MustEnd(o); });
+}
+
+std::string SoleManagerDown(const Engine& e) {
+  for (int i = 0; i < e.members(); ++i) {
+    const MemberState& m = e.r().members[static_cast<size_t>(i)];
+    if (!TakesClusterDown(e.plan(), i) || !m.node.stopped() || m.restoring.awaited ||
+        StartsAgain(e, m))
+      continue;
+    const std::string id = e.r().id.str();
+    return "; its only cluster manager " + e.planned(i).name +
+           " is down: fix the cause, then drover rollout resume " + id +
+           (m.failure && m.failure->other_data
+                ? ""
+                : "; or drover rollout abort " + id + " starts it as it is");
+  }
+  return "";
+}
+
+void BeginRestore(Engine& e, Phase after, const std::string& reason) {
+  OwePoliciesOfLostAnswer(e);
+  e.r().after_restore = after;
+  e.r().reason = reason;
+  if (after != Phase::kPaused) e.r().holds.clear();
+  e.r().rolling.flushed = false;
+  e.r().attempts = 0;
+  e.r().outcome.clear();
+  e.r().restoring = {.restore_since = e.now()};
+  for (int i = e.members(); i < e.slots(); ++i) {
+    e.member(i).wait.reset();
+    e.member(i).attempts = 0;
+    e.member(i).restoring.fate.clear();
+  }
+  for (MemberState& m : e.r().members) {
+    m.wait.reset();
+    m.attempts = 0;
+    m.restoring.fate.clear();
+    m.restoring.examined = false;
+    m.held = false;
+    // An operator may have edited it in a pause, another controller at any time.
+    if (m.node.stopped() && e.plan().EditsFiles()) m.node.FileMayHaveChanged();
+  }
+  LeaveWhatCanBeLeft(e);
+  e.Enter(Phase::kRestoring);
+}
+
+void AdvanceRestoring(Engine& e) {
+  StartOnceMore(e);
+  bool starting = false;
+  for (int i = 0; i < e.slots(); ++i) starting = AdvanceStart(e, i) || starting;
+  if (starting || AnyAwaited(e)) {
+    e.SetAlarm("overdue", NextOverdue(e));
+  } else if (const std::optional<Time> by = WhenPauseStopsWaiting(e); by && *by <= e.now()) {
+    return PauseWithoutCluster(e);
+  } else {
+    e.SetAlarm("interrupt", by);
+  }
+  if (e.Busy(kOwnSlot) || AdvanceCleanup(e)) return;
+  if (e.r().snapshot.started_at && !e.r().snapshot_done && !IsPausing(e.r())) {
+    e.Do(kOwnSlot, "delete-snapshot", SnapshotRemoval(e.r()));
+  } else if (starting) {
+    // Their own waits are shown.
+  } else if (AnyAwaited(e)) {
+    AwaitMembers(e);
+  } else if (AwaitsUndo(e)) {
+    // Each is tried once.
+  } else if (!e.r().restoring.looked && WasTouched(e.r())) {
+    e.WaitFor(kOwnSlot, "the final check of versions and settings", std::nullopt,
+              {WaitKind::kObservation});
+    ObserveWorld look{true, false};
+    look.with_inventory = e.r().after_restore != Phase::kPaused;
+    look.with_way_back = e.r().snapshot_done && !e.plan().snapshot.empty() && !e.plan().undo;
+    e.Do(kOwnSlot, "look", look);
+  } else {
+    End(e);
+  }
+}
+
+void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ended) {
+  const std::string& error = ended.error;
+  if (std::holds_alternative<DeleteSnapshot>(action)) {
+    for (const std::string& left : ended.names) e.r().outcome.push_back("snapshot: " + left);
+    if (!error.empty() && ++e.r().attempts < kMaxAttempts) {
+      return e.RetryLater(kOwnSlot, kRetryDelay);
+    }
+    if (!error.empty()) {
+      e.r().outcome.push_back("snapshot: " + e.r().SnapshotName() +
+                              " is unfinished and could not be deleted: " + error);
+    }
+    e.r().attempts = 0;
+    SnapshotProgress none;
+    none.name = e.r().snapshot.name;
+    e.r().snapshot = none;
+    return;
+  }
+  // One that was under way when the rollout left: its error is no reason to wait.
+  if (!error.empty()) NoteLostAnswer(e);
+  if (std::holds_alternative<StopPolicies>(action)) return;
+  if (std::holds_alternative<AddVotingExclusion>(action)) return;
+  // Asked for again where it goes on.
+  if (std::holds_alternative<RegisterRepository>(action)) return;
+  if (std::holds_alternative<RestoreSnapshot>(action)) return;
+  if (!error.empty()) return OnRefused(e, error);
+  e.r().progress_at.reset();
+  e.r().wait.reset();
+}
+
+// The snapshot was being begun: now it is known whether it was, and what is there is deleted.
+void OnRestoringSnapshot(Engine& e, const Outstanding& action) { e.Take(action.id); }
+
+void OnRestoringHealth(Engine& e, const HealthSeen&) { e.Do(kOwnSlot, "nodes", ReadNodes{}); }
+
+}  // namespace drover::rollout

@@ -1,0 +1,122 @@
+#include "controller/rollout/planning/snapshots/backup.h"
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "controller/rollout/checks/repository_state.h"
+#include "controller/rollout/planning/shard_copies.h"
+
+namespace drover::rollout {
+namespace {
+
+// Below the state folder of an agent, as the package has it.
+constexpr char kCopies[] = "/var/lib/drover-agent/files/copies/";
+
+// "FOLDER on h1, h2 and h3".
+std::string PlacesOfCopies(const Plan& plan) {
+  std::map<std::string, std::vector<std::string>> hosts;  // by folder
+  for (const PlannedMember& member : plan.members) {
+    if (member.cold_copy.empty()) continue;
+    hosts[kCopies + member.project + "/" + member.service].push_back(member.host);
+  }
+  std::vector<std::string> places;
+  places.reserve(hosts.size());
+  for (const auto& [folder, names] : hosts) places.push_back(folder + " on " + Join(names));
+  return Join(places);
+}
+
+bool HasEarlierSnapshot(const PlanRequest& request) {
+  return request.drain && !request.drain->earlier_snapshot.empty();
+}
+
+std::string Describe(const Plan& plan) {
+  if (const auto& drain = plan.request.drain; drain && HasEarlierSnapshot(plan.request)) {
+    return "snapshot " + drain->earlier_snapshot +
+           ", from the campaign's first host of the cluster";
+  }
+  const std::string copies = plan.request.strategy == Strategy::kFull
+                                 ? "offline backups of every volume, in " + PlacesOfCopies(plan)
+                                 : "";
+  const std::string with_copies = copies.empty() ? "" : "; and " + copies;
+  switch (plan.backup) {
+    case Backup::kSnapshot:
+      return "snapshot " + plan.snapshot + " of the whole cluster, in repository " +
+             plan.SnapshotRepository() + with_copies;
+    case Backup::kColdCopies:
+      return copies + "; " + WhyNoSnapshot(plan.checks);
+    case Backup::kElsewhere:
+      return OwnBackupOf(plan) + " (" + plan.request.own_backup->reason +
+             "), which Drover cannot restore; no snapshot is taken" + with_copies;
+    case Backup::kNone:
+      return std::string("none is needed, because the ") +
+             (plan.ChangesImages() ? "version" : "image") + " and data do not change; " +
+             WhyNoSnapshot(plan.checks);
+  }
+  return "";
+}
+
+}  // namespace
+
+Backup ChooseBackup(const CheckInput& in) {
+  if (in.request.adopt) return Backup::kSnapshot;  // the one that is there
+  if (in.request.own_backup) return Backup::kElsewhere;
+  if (HasEarlierSnapshot(in.request)) return Backup::kNone;
+  const bool restart = in.request.kind == Kind::kRestart;
+  const bool usable = JudgeRepository(in).Usable();
+  // Of some indexes there can be no snapshot (P35): a restart does without.
+  if (usable && (!restart || SearchOnlyIndices(in.world.cluster).empty())) return Backup::kSnapshot;
+  if (restart) return Backup::kNone;
+  // One that is there and does not work is mended first.
+  const bool there = !in.spec.snapshot.repository.empty() && IsRegistered(in.world.repository);
+  const bool copies = in.request.strategy == Strategy::kFull && !there;
+  return copies ? Backup::kColdCopies : Backup::kSnapshot;
+}
+
+std::string WhyNoSnapshot(const std::vector<CheckResult>& checks) {
+  const auto found = std::find_if(checks.begin(), checks.end(),
+                                  [](const CheckResult& check) { return check.id == "P17"; });
+  return found == checks.end() ? "no snapshot is taken" : found->evidence;
+}
+
+std::string Name(Backup backup) {
+  switch (backup) {
+    case Backup::kSnapshot:
+      return "snapshot";
+    case Backup::kColdCopies:
+      return "volume backups";
+    case Backup::kElsewhere:
+      return "elsewhere";
+    case Backup::kNone:
+      return "none";
+  }
+  return "unknown";
+}
+
+std::string DescribeBackup(const Plan& plan) {
+  if (plan.undo || plan.OfService()) return "";
+  const bool older = plan.backup == Backup::kElsewhere && plan.hops.size() > 1;
+  return Describe(plan) + (older ? ". All hops rely on this backup: restoring it returns to the "
+                                   "state before the first hop"
+                                 : "");
+}
+
+std::string OwnBackupOf(const Plan& plan) {
+  if (plan.backup != Backup::kElsewhere || !plan.request.own_backup) return "";
+  return "'" + plan.request.own_backup->name + "' of " + plan.request.own_backup->by;
+}
+
+Status CheckOwnBackup(const PlanRequest& request) {
+  if (!request.own_backup) return OkStatus();
+  if (request.own_backup->name.empty()) {
+    return InvalidArgument("--own-backup requires the name of the backup");
+  }
+  if (request.own_backup->reason.empty()) {
+    return InvalidArgument("relying on the backup '" + request.own_backup->name +
+                           "' requires a reason: add --reason TEXT");
+  }
+  if (!request.adopt) return OkStatus();
+  return InvalidArgument("an adopted upgrade already has a snapshot: omit --own-backup");
+}
+
+}  // namespace drover::rollout
