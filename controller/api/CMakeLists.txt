@@ -15,42 +15,42 @@ drover_room(drover_api
     access_service.cc
     attention_monitor.cc
     attention_service.cc
-    authorize.cc
-    call_pools.cc
-    campaign_draft.cc
-    campaign_service.cc
-    campaign_view.cc
-    campaign_watch.cc
-    campaign_waves.cc
-    cluster_changes.cc
-    cluster_service.cc
+    server/authorize.cc
+    server/call_pools.cc
+    campaigns/campaign_draft.cc
+    campaigns/campaign_service.cc
+    campaigns/campaign_view.cc
+    campaigns/campaign_watch.cc
+    campaigns/campaign_waves.cc
+    clusters/cluster_changes.cc
+    clusters/cluster_service.cc
     control_server.cc
-    control_socket.cc
-    desk.cc
+    server/control_socket.cc
+    server/desk.cc
     event_service.cc
-    fleet_service.cc
-    host_campaign.cc
-    host_drains.cc
-    host_list.cc
-    host_watch.cc
-    index_service.cc
-    log_tail.cc
+    hosts/fleet_service.cc
+    campaigns/host_campaign.cc
+    hosts/host_drains.cc
+    hosts/host_list.cc
+    hosts/host_watch.cc
+    clusters/index_service.cc
+    hosts/log_tail.cc
     metrics_service.cc
-    outlook.cc
-    outlooks.cc
-    plan_request.cc
-    prepare_repository.cc
-    rehearsal_service.cc
-    restores.cc
-    rollout_service.cc
-    rollout_watch.cc
-    rpcs.cc
-    service.cc
+    clusters/outlook.cc
+    clusters/outlooks.cc
+    rollouts/plan_request.cc
+    snapshots/prepare_repository.cc
+    clusters/rehearsal_service.cc
+    snapshots/restores.cc
+    rollouts/rollout_service.cc
+    rollouts/rollout_watch.cc
+    server/rpcs.cc
+    server/service.cc
     sign_ins.cc
-    snapshot_removal.cc
-    snapshot_service.cc
-    snapshots.cc
-    stream.cc
-    unary.cc
+    snapshots/snapshot_removal.cc
+    snapshots/snapshot_service.cc
+    snapshots/snapshots.cc
+    server/stream.cc
+    server/unary.cc
   DEPENDS drover_attention drover_jobs drover_driver drover_convert drover_opensearch drover_campaign drover_rollout drover_rpc drover_crypto drover_control_proto
           drover_base)

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "controller/api/fleet_service.h"
-#include "controller/api/unary.h"
+#include "controller/api/hosts/fleet_service.h"
+#include "controller/api/server/unary.h"
 
 namespace drover::api {
 namespace {

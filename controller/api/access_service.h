@@ -4,7 +4,7 @@
 #include <string>
 
 #include "controller/api/convert/convert.h"
-#include "controller/api/service.h"
+#include "controller/api/server/service.h"
 #include "controller/api/sign_ins.h"
 #include "controller/fleet/operator_admin.h"
 #include "controller/jobs/parts.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/base/log.h"
-#include "controller/api/campaign_view.h"
+#include "controller/api/campaigns/campaign_view.h"
 #include "controller/api/convert/convert.h"
 #include "controller/jobs/controllers.h"
 

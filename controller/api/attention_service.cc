@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/base/person_name.h"
-#include "controller/api/unary.h"
+#include "controller/api/server/unary.h"
 
 namespace drover::api {
 namespace {

@@ -3,7 +3,7 @@
 #define DROVER_CONTROLLER_API_ATTENTION_SERVICE_H_
 
 #include "controller/api/attention_monitor.h"
-#include "controller/api/service.h"
+#include "controller/api/server/service.h"
 #include "drover/control/v1/attention.pb.h"
 
 namespace drover::api {

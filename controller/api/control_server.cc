@@ -6,15 +6,15 @@
 #include "common/rpc/channel.h"
 #include "controller/api/access_service.h"
 #include "controller/api/attention_service.h"
-#include "controller/api/campaign_service.h"
-#include "controller/api/cluster_service.h"
+#include "controller/api/campaigns/campaign_service.h"
+#include "controller/api/clusters/cluster_service.h"
+#include "controller/api/clusters/index_service.h"
+#include "controller/api/clusters/rehearsal_service.h"
 #include "controller/api/event_service.h"
-#include "controller/api/fleet_service.h"
-#include "controller/api/index_service.h"
+#include "controller/api/hosts/fleet_service.h"
 #include "controller/api/metrics_service.h"
-#include "controller/api/rehearsal_service.h"
-#include "controller/api/rollout_service.h"
-#include "controller/api/snapshot_service.h"
+#include "controller/api/rollouts/rollout_service.h"
+#include "controller/api/snapshots/snapshot_service.h"
 
 namespace drover::api {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "controller/api/desk.h"
-#include "controller/driver/campaigns.h"
+#include "controller/api/server/desk.h"
+#include "controller/driver/campaigns/campaigns.h"
 #include "controller/fleet/operator_admin.h"
 #include "controller/jobs/parts.h"
 #include "controller/store/attention_store.h"

@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "controller/api/stream.h"
-#include "controller/api/unary.h"
+#include "controller/api/server/stream.h"
+#include "controller/api/server/unary.h"
 #include "controller/jobs/selection.h"
 
 namespace drover::api {

@@ -2,7 +2,7 @@
 #define DROVER_CONTROLLER_API_EVENT_SERVICE_H_
 
 #include "controller/api/convert/convert.h"
-#include "controller/api/service.h"
+#include "controller/api/server/service.h"
 #include "controller/jobs/parts.h"
 #include "drover/control/v1/event.pb.h"
 

@@ -1,6 +1,6 @@
 #include "controller/api/metrics_service.h"
 
-#include "controller/api/unary.h"
+#include "controller/api/server/unary.h"
 
 namespace drover::api {
 

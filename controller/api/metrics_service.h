@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "controller/api/service.h"
+#include "controller/api/server/service.h"
 #include "drover/control/v1/metrics.pb.h"
 
 namespace drover::api {

@@ -9,7 +9,7 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
-#include "controller/api/authorize.h"
+#include "controller/api/server/authorize.h"
 
 namespace drover::api {
 

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "controller/cli/screen.h"
 #include "controller/cli/session.h"
+#include "controller/cli/watch/screen.h"
 
 namespace drover::cli {
 

@@ -1,14 +1,14 @@
 drover_room(drover_driver
   SOURCES
-    campaign_driver.cc campaign_views.cc campaign_work.cc
+    campaigns/campaign_driver.cc campaigns/campaign_views.cc campaigns/campaign_work.cc
     cluster_locks.cc clusters.cc
     coordinator_undo.cc
     drains.cc
     event_intake.cc
     find_rollout.cc
     fleet_history.cc
-    host_work.cc
-    live_campaigns.cc
+    campaigns/host_work.cc
+    campaigns/live_campaigns.cc
     live_coordinator.cc
     live_effects.cc
     open_times.cc

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "common/base/log.h"
-#include "controller/opensearch/refill.h"
-#include "controller/opensearch/repositories.h"
-#include "controller/opensearch/upgrade_snapshots.h"
+#include "controller/opensearch/snapshots/refill.h"
+#include "controller/opensearch/snapshots/repositories.h"
+#include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/polling.h"

@@ -1,6 +1,6 @@
 drover_room(drover_fleet
-  SOURCES agent_port.cc authority.cc comparison.cc convert.cc gateway.cc gateway_admin.cc gateway_enrolment.cc
-    gateway_leftovers.cc gateway_query.cc gateway_service.cc gateway_stream.cc host_table.cc identity.cc
-    gateway_rehearsal.cc gateway_tunnels.cc operators.cc
-          output_upload.cc queries.cc session.cc shared_identities.cc standby_gateway.cc tunnel_hub.cc
+  SOURCES agent_port.cc authority.cc comparison.cc convert.cc gateway/gateway.cc gateway/gateway_admin.cc gateway/gateway_enrolment.cc
+    gateway/gateway_leftovers.cc gateway/gateway_query.cc gateway/gateway_service.cc gateway/gateway_stream.cc host_table.cc identity.cc
+    gateway/gateway_rehearsal.cc gateway/gateway_tunnels.cc operators.cc
+          gateway/output_upload.cc gateway/queries.cc gateway/session.cc shared_identities.cc gateway/standby_gateway.cc tunnel_hub.cc
   DEPENDS drover_base drover_crypto drover_rpc drover_tunnel drover_rollout drover_agent_proto)

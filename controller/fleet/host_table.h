@@ -15,7 +15,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/fleet/fleet_admin.h"
-#include "controller/fleet/session.h"
+#include "controller/fleet/gateway/session.h"
 #include "controller/store/fleet_store.h"
 
 namespace drover::fleet {

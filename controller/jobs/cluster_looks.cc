@@ -9,7 +9,7 @@
 
 #include "common/base/words.h"
 #include "controller/jobs/gathering.h"
-#include "controller/opensearch/cancel_scope.h"
+#include "controller/opensearch/http/cancel_scope.h"
 #include "controller/rollout/planning/match.h"
 
 namespace drover::jobs {

@@ -12,7 +12,7 @@
 #include "common/base/quoting.h"
 #include "common/rpc/channel.h"
 #include "controller/driver/find_rollout.h"
-#include "controller/opensearch/upgrade_snapshots.h"
+#include "controller/opensearch/snapshots/upgrade_snapshots.h"
 
 namespace drover::jobs {
 namespace {

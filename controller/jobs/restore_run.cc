@@ -6,7 +6,7 @@
 #include "common/base/log.h"
 #include "common/base/words.h"
 #include "common/rpc/channel.h"
-#include "controller/opensearch/ism.h"
+#include "controller/opensearch/snapshots/ism.h"
 
 namespace drover::jobs {
 namespace {

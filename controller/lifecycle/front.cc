@@ -4,7 +4,7 @@
 
 #include "common/rpc/channel.h"
 #include "common/rpc/refuse_call.h"
-#include "controller/api/authorize.h"
+#include "controller/api/server/authorize.h"
 #include "controller/fleet/identity.h"
 #include "controller/lifecycle/relay.h"
 

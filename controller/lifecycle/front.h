@@ -15,7 +15,7 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
-#include "controller/fleet/standby_gateway.h"
+#include "controller/fleet/gateway/standby_gateway.h"
 #include "controller/lifecycle/peers.h"
 
 namespace drover::lifecycle {

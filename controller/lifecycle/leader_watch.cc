@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "controller/opensearch/change_guard.h"
+#include "controller/opensearch/http/change_guard.h"
 #include "controller/store/postgres/lease_rules.h"
 
 namespace drover::lifecycle {

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-#include "controller/api/control_socket.h"
+#include "controller/api/server/control_socket.h"
 
 namespace drover::lifecycle {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "controller/api/authorize.h"
+#include "controller/api/server/authorize.h"
 
 namespace drover::lifecycle {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "common/base/time_zone.h"
 #include "controller/clusterfile/cluster_file.h"
-#include "controller/opensearch/connection_settings.h"
+#include "controller/opensearch/http/connection_settings.h"
 
 namespace drover::lifecycle {
 namespace {

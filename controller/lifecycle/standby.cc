@@ -6,7 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/base/notify.h"
-#include "controller/api/control_socket.h"
+#include "controller/api/server/control_socket.h"
 
 namespace drover::lifecycle {
 namespace {

@@ -1,9 +1,9 @@
 drover_room(drover_opensearch
   SOURCES
-    change_guard.cc ism.cc repositories.cc
-    ask_urls.cc connection_settings.cc contents.cc curl_lane.cc endpoint_pool.cc inspect.cc json_access.cc no_home.cc observe.cc parse_cluster.cc
-    parse_indices.cc parse_nodes.cc parse_snapshots.cc refill.cc
-    parse_tasks.cc permissions.cc refusal.cc
-    rest_client.cc rest_cluster_api.cc restore_calls.cc retry_shards.cc searchable_snapshots.cc security_check.cc settled.cc
-    settings_calls.cc snapshot_calls.cc transfer_failure.cc tunnel_routing.cc upgrade_snapshots.cc version_id.cc
+    http/change_guard.cc snapshots/ism.cc snapshots/repositories.cc
+    http/ask_urls.cc http/connection_settings.cc contents.cc http/curl_lane.cc http/endpoint_pool.cc inspect.cc parse/json_access.cc no_home.cc observe.cc parse/parse_cluster.cc
+    parse/parse_indices.cc parse/parse_nodes.cc parse/parse_snapshots.cc snapshots/refill.cc
+    parse/parse_tasks.cc permissions.cc http/refusal.cc
+    http/rest_client.cc rest_cluster_api.cc snapshots/restore_calls.cc retry_shards.cc snapshots/searchable_snapshots.cc security_check.cc settled.cc
+    settings_calls.cc snapshots/snapshot_calls.cc http/transfer_failure.cc http/tunnel_routing.cc snapshots/upgrade_snapshots.cc parse/version_id.cc
   DEPENDS drover_base drover_rollout CURL::libcurl)

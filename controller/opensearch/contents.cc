@@ -3,10 +3,10 @@
 #include <map>
 #include <set>
 #include <string>
-#include "controller/opensearch/json_access.h"
 #include "controller/opensearch/observe.h"
-#include "controller/opensearch/parse_snapshots.h"
-#include "controller/opensearch/repositories.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/parse/parse_snapshots.h"
+#include "controller/opensearch/snapshots/repositories.h"
 
 namespace drover::opensearch {
 namespace {

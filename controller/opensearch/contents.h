@@ -3,7 +3,7 @@
 #define DROVER_CONTROLLER_OPENSEARCH_CONTENTS_H_
 
 #include <nlohmann/json_fwd.hpp>
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 #include "controller/rollout/planning/inventory.h"
 
 namespace drover::opensearch {

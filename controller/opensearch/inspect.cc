@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "controller/model/version.h"
-#include "controller/opensearch/json_access.h"
+#include "controller/opensearch/parse/json_access.h"
 
 namespace drover::opensearch {
 namespace {

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "controller/model/observation.h"
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 
 namespace drover::opensearch {
 

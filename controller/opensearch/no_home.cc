@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "common/base/log.h"
-#include "controller/opensearch/json_access.h"
+#include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/planning/shard_copies.h"
 
 namespace drover::opensearch {

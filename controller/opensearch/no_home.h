@@ -5,7 +5,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "controller/model/observation.h"
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 
 namespace drover::opensearch {
 

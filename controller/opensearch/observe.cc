@@ -6,12 +6,12 @@
 
 #include "common/base/log.h"
 #include "controller/model/version.h"
-#include "controller/opensearch/json_access.h"
 #include "controller/opensearch/no_home.h"
-#include "controller/opensearch/parse_cluster.h"
-#include "controller/opensearch/parse_indices.h"
-#include "controller/opensearch/parse_nodes.h"
-#include "controller/opensearch/parse_tasks.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/parse/parse_cluster.h"
+#include "controller/opensearch/parse/parse_indices.h"
+#include "controller/opensearch/parse/parse_nodes.h"
+#include "controller/opensearch/parse/parse_tasks.h"
 
 namespace drover::opensearch {
 namespace {

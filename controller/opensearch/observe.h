@@ -7,7 +7,7 @@
 
 #include "common/base/status.h"
 #include "controller/model/observation.h"
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 
 namespace drover::opensearch {
 

@@ -4,7 +4,7 @@
 
 #include <vector>
 #include "controller/model/observation.h"
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 
 namespace drover::opensearch {
 

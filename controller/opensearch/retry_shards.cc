@@ -1,8 +1,8 @@
 #include "controller/opensearch/retry_shards.h"
 
-#include "controller/opensearch/json_access.h"
 #include "controller/opensearch/observe.h"
-#include "controller/opensearch/parse_indices.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/parse/parse_indices.h"
 
 namespace drover::opensearch {
 namespace {

@@ -2,7 +2,7 @@
 #ifndef DROVER_CONTROLLER_OPENSEARCH_RETRY_SHARDS_H_
 #define DROVER_CONTROLLER_OPENSEARCH_RETRY_SHARDS_H_
 
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 
 namespace drover::opensearch {
 

@@ -4,7 +4,7 @@
 
 #include "common/base/words.h"
 #include "controller/opensearch/inspect.h"
-#include "controller/opensearch/json_access.h"
+#include "controller/opensearch/parse/json_access.h"
 
 namespace drover::opensearch {
 namespace {

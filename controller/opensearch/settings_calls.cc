@@ -1,7 +1,7 @@
 #include "controller/opensearch/settings_calls.h"
-#include "controller/opensearch/json_access.h"
 #include "controller/opensearch/observe.h"
-#include "controller/opensearch/parse_cluster.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/parse/parse_cluster.h"
 
 namespace drover::opensearch {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 #include "controller/opensearch/cluster_api.h"
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 
 namespace drover::opensearch {
 

@@ -5,14 +5,14 @@ drover_room(drover_store
     backup_note.cc
     campaigns.cc
     clusters.cc
-    convert_campaign.cc
-    convert_enums.cc
-    convert_rollout.cc
-    codec.cc
+    convert/convert_campaign.cc
+    convert/convert_enums.cc
+    convert/convert_rollout.cc
+    convert/codec.cc
     data_folder.cc
     database.cc
     entries.cc
-    earlier_records.cc
+    convert/earlier_records.cc
     epochs.cc
     fleet.cc
     open_store.cc

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "controller/store/convert_campaign.h"
+#include "controller/store/convert/convert_campaign.h"
 #include "controller/store/sql_store.h"
 
 namespace drover::store {

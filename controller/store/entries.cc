@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/store/convert_enums.h"
+#include "controller/store/convert/convert_enums.h"
 #include "controller/store/sql_store.h"
 
 namespace drover::store {

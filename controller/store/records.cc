@@ -2,7 +2,7 @@
 #include <limits>
 #include <utility>
 
-#include "controller/store/convert_rollout.h"
+#include "controller/store/convert/convert_rollout.h"
 #include "controller/store/sql_store.h"
 
 namespace drover::store {

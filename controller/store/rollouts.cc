@@ -2,8 +2,8 @@
 #include <limits>
 #include <utility>
 
-#include "controller/store/convert_plan.h"
-#include "controller/store/convert_rollout.h"
+#include "controller/store/convert/convert_plan.h"
+#include "controller/store/convert/convert_rollout.h"
 #include "controller/store/sql_store.h"
 #include "controller/store/timings.h"
 

@@ -82,10 +82,12 @@ const std::vector<Room> kRooms = {
       "sqlite3.h", "postgresql/", "dlfcn.h"}},
     {"controller/lifecycle",
      {"common/", "controller/config/", "controller/store/", "controller/fleet/authority.h",
-      "controller/fleet/agent_port.h", "controller/fleet/identity.h", "controller/api/authorize.h",
-      "controller/api/control_socket.h", "controller/clusterfile/", "controller/jobs/controllers.h",
-      "controller/opensearch/change_guard.h", "controller/opensearch/connection_settings.h",
-      "controller/model/cluster_spec.h", "controller/fleet/standby_gateway.h", "google/", "grpc"}},
+      "controller/fleet/agent_port.h", "controller/fleet/identity.h",
+      "controller/api/server/authorize.h", "controller/api/server/control_socket.h",
+      "controller/clusterfile/", "controller/jobs/controllers.h",
+      "controller/opensearch/http/change_guard.h",
+      "controller/opensearch/http/connection_settings.h", "controller/model/cluster_spec.h",
+      "controller/fleet/gateway/standby_gateway.h", "google/", "grpc"}},
     // x509_vfy.h: the numbers by which curl reports why a certificate was refused.
     {"controller/opensearch",
      {"common/base/", "common/tunnel/protocol.h", "controller/fleet/tunnels.h", "controller/model/",
@@ -151,7 +153,7 @@ const std::vector<Library> kLibraries = {
     {"xxhash.h", {"agent/volumes/tree_digest.cc"}},
     {"curl/", {"controller/opensearch/", "web/notify/curl_sender.cc"}},
     {"boost/",
-     {"agent/docker/", "common/tunnel/io_loop.cc", "controller/store/stored_fields.h",
+     {"agent/docker/", "common/tunnel/io_loop.cc", "controller/store/convert/stored_fields.h",
       "web/server/connection.h", "web/server/server.cc"}},
     {"zlib.h", {"web/server/pages.cc"}},
     {"openssl/", {"common/crypto/", "controller/opensearch/"}},
@@ -309,7 +311,7 @@ TEST(IncludeLintTest, BreachesAreFound) {
               Contains(HasSubstr("must not know")));
   EXPECT_THAT(walls("controller/opensearch/x.cc", "controller/driver/effects.h"),
               Contains(HasSubstr("must not know")));
-  EXPECT_THAT(walls("controller/jobs/x.cc", "controller/api/desk.h"),
+  EXPECT_THAT(walls("controller/jobs/x.cc", "controller/api/server/desk.h"),
               Contains(HasSubstr("must not know")));
   EXPECT_THAT(walls("agent/session/x.cc", "controller/rollout/planning/plan.h"),
               Contains(HasSubstr("must not know")));
@@ -323,7 +325,7 @@ TEST(IncludeLintTest, BreachesAreFound) {
   EXPECT_THAT(walls("agent/main.cc", "controller/rollout/planning/plan.h"),
               Contains(HasSubstr("only some rooms")));
   EXPECT_THAT(walls("controller/main.cc", "curl/curl.h"), Contains(HasSubstr("only some rooms")));
-  EXPECT_THAT(walls("web/site/x.cc", "controller/api/authorize.h"),
+  EXPECT_THAT(walls("web/site/x.cc", "controller/api/server/authorize.h"),
               Contains(HasSubstr("only some rooms")));
   EXPECT_THAT(walls("web/server/x.cc", "common/crypto/crypto.h"),
               Contains(HasSubstr("must not know")));

@@ -1,4 +1,4 @@
-// Fills and compares every field that controller/store/stored_fields.h lists.
+// Fills and compares every field that controller/store/convert/stored_fields.h lists.
 #ifndef DROVER_TESTS_SUPPORT_FIELDS_H_
 #define DROVER_TESTS_SUPPORT_FIELDS_H_
 
@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include "controller/store/stored_fields.h"
+#include "controller/store/convert/stored_fields.h"
 
 namespace drover::testing {
 

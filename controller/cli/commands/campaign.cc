@@ -2,11 +2,11 @@
 
 #include <memory>
 
-#include "controller/cli/campaign_watch.h"
-#include "controller/cli/hops_watch.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/watch/campaign_watch.h"
+#include "controller/cli/watch/hops_watch.h"
 
 namespace drover::cli {
 namespace {

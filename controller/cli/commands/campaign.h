@@ -8,7 +8,7 @@
 
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/commands/waves.h"
-#include "controller/cli/watch.h"
+#include "controller/cli/watch/watch.h"
 
 namespace drover::cli {
 

@@ -1,5 +1,5 @@
 #include "controller/cli/commands/commands.h"
-#include "controller/cli/watch_output.h"
+#include "controller/cli/watch/watch_output.h"
 
 namespace drover::cli {
 namespace {

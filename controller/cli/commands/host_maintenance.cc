@@ -10,11 +10,11 @@
 #include "common/base/words.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/commands.h"
-#include "controller/cli/drain_watch.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/watch/drain_watch.h"
 
 namespace drover::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/render/text.h"
-#include "controller/cli/watch.h"
+#include "controller/cli/watch/watch.h"
 
 namespace drover::cli {
 namespace {

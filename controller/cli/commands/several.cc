@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "controller/cli/render/outlook.h"
-#include "controller/cli/screen.h"
+#include "controller/cli/watch/screen.h"
 
 namespace drover::cli {
 namespace {

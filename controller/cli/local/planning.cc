@@ -11,7 +11,7 @@
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
-#include "controller/cli/watch.h"
+#include "controller/cli/watch/watch.h"
 
 namespace drover::cli::local {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "controller/fleet/rehearsal_hosts.h"
-#include "controller/opensearch/transport.h"
+#include "controller/opensearch/http/transport.h"
 
 namespace drover::jobs {
 

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "controller/jobs/rehearsal/rehearsal.h"
-#include "controller/opensearch/json_access.h"
+#include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/observe.h"
-#include "controller/opensearch/parse_snapshots.h"
-#include "controller/opensearch/rest_client.h"
-#include "controller/opensearch/restore_calls.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/parse/parse_snapshots.h"
+#include "controller/opensearch/snapshots/restore_calls.h"
 
 namespace drover::opensearch {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "controller/opensearch/cluster_api.h"
-#include "controller/opensearch/transport.h"
+#include "controller/opensearch/http/transport.h"
 
 namespace drover::opensearch {
 

@@ -9,7 +9,7 @@
 #include "controller/jobs/reindex/reindex_fit.h"
 #include "controller/jobs/reindex/reindex_proof.h"
 #include "controller/opensearch/cluster_api.h"
-#include "controller/opensearch/json_access.h"
+#include "controller/opensearch/parse/json_access.h"
 
 namespace drover::opensearch {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "controller/jobs/reindex/reindex_fit.h"
-#include "controller/opensearch/json_access.h"
-#include "controller/opensearch/version_id.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/parse/version_id.h"
 
 namespace drover::opensearch {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <optional>
 
-#include "controller/opensearch/json_access.h"
 #include "controller/opensearch/observe.h"
+#include "controller/opensearch/parse/json_access.h"
 
 namespace drover::opensearch {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "controller/jobs/reindex/reindex.h"
 #include "controller/model/version.h"
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 
 namespace drover::opensearch {
 

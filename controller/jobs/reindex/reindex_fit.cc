@@ -4,7 +4,7 @@
 
 #include "common/base/quoting.h"
 #include "controller/jobs/reindex/reindex_body.h"
-#include "controller/opensearch/json_access.h"
+#include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/planning/paths.h"
 
 namespace drover::opensearch {

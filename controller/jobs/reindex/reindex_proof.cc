@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "controller/opensearch/json_access.h"
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
+#include "controller/opensearch/parse/json_access.h"
 
 namespace drover::opensearch {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "controller/driver/campaign_driver.h"
-#include "controller/driver/campaign_views.h"
-#include "controller/driver/campaign_work.h"
+#include "controller/driver/campaigns/campaign_driver.h"
+#include "controller/driver/campaigns/campaign_views.h"
+#include "controller/driver/campaigns/campaign_work.h"
 #include "controller/driver/open_times.h"
 #include "controller/driver/rollout_driver.h"
 #include "controller/rollout/control.h"

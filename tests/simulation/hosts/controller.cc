@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "controller/driver/campaign_driver.h"
-#include "controller/driver/campaign_views.h"
+#include "controller/driver/campaigns/campaign_driver.h"
+#include "controller/driver/campaigns/campaign_views.h"
+#include "controller/driver/campaigns/host_work.h"
 #include "controller/driver/drains.h"
-#include "controller/driver/host_work.h"
 #include "tests/simulation/campaigns/coordinator.h"
 
 namespace drover::simulation {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/api/campaign_view.h"
+#include "controller/api/campaigns/campaign_view.h"
 #include "drover/control/v1/rollout.grpc.pb.h"
 #include "tests/unit/api/served.h"
 

@@ -1,4 +1,4 @@
-#include "controller/api/authorize.h"
+#include "controller/api/server/authorize.h"
 
 #include <grpcpp/generic/generic_stub.h>
 #include <gtest/gtest.h>

@@ -5,7 +5,7 @@
 
 #include "controller/api/convert/actions.h"
 #include "controller/api/convert/convert.h"
-#include "controller/api/prepare_repository.h"
+#include "controller/api/snapshots/prepare_repository.h"
 #include "drover/control/v1/rollout.grpc.pb.h"
 #include "tests/unit/api/served.h"
 

@@ -1,10 +1,10 @@
 // Which clusters a campaign gets, and how they are divided into waves.
-#include "controller/api/campaign_draft.h"
+#include "controller/api/campaigns/campaign_draft.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/api/campaign_view.h"
+#include "controller/api/campaigns/campaign_view.h"
 #include "tests/unit/api/fakes.h"
 
 namespace drover::api {

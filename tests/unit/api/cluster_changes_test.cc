@@ -1,4 +1,4 @@
-#include "controller/api/cluster_changes.h"
+#include "controller/api/clusters/cluster_changes.h"
 
 #include <gtest/gtest.h>
 

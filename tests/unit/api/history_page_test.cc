@@ -1,4 +1,4 @@
-#include "controller/api/history_page.h"
+#include "controller/api/rollouts/history_page.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,12 +1,12 @@
 // Drains in host lists, and the hosts of a campaign.
-#include "controller/api/host_drains.h"
+#include "controller/api/hosts/host_drains.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
 
-#include "controller/api/campaign_draft.h"
+#include "controller/api/campaigns/campaign_draft.h"
 #include "drover/control/v1/cluster.grpc.pb.h"
 #include "drover/control/v1/fleet.grpc.pb.h"
 #include "tests/unit/api/served.h"

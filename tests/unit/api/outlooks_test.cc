@@ -6,7 +6,7 @@
 #include <map>
 #include <thread>
 
-#include "controller/api/outlooks.h"
+#include "controller/api/clusters/outlooks.h"
 #include "drover/control/v1/cluster.grpc.pb.h"
 #include "tests/unit/api/served.h"
 

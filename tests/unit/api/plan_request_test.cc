@@ -1,4 +1,4 @@
-#include "controller/api/plan_request.h"
+#include "controller/api/rollouts/plan_request.h"
 
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>

@@ -2,11 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include "controller/cli/follower.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/line.h"
-#include "controller/cli/screen.h"
 #include "controller/cli/suggest.h"
+#include "controller/cli/watch/follower.h"
+#include "controller/cli/watch/screen.h"
 
 namespace drover::cli {
 namespace {

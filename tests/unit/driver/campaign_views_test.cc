@@ -1,5 +1,5 @@
 // Which facts of plans and rollouts a campaign goes by.
-#include "controller/driver/campaign_views.h"
+#include "controller/driver/campaigns/campaign_views.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -6,11 +6,11 @@
 #include <set>
 #include <utility>
 
-#include "controller/driver/campaign_work.h"
-#include "controller/driver/live_campaigns.h"
+#include "controller/driver/campaigns/campaign_work.h"
+#include "controller/driver/campaigns/live_campaigns.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
-#include "controller/store/convert_campaign.h"
+#include "controller/store/convert/convert_campaign.h"
 #include "tests/support/memory_store.h"
 #include "tests/support/sample_rollout.h"
 

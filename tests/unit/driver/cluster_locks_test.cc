@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/driver/campaign_views.h"
+#include "controller/driver/campaigns/campaign_views.h"
 #include "controller/driver/live_coordinator.h"
 #include "tests/support/memory_store.h"
 #include "tests/unit/driver/silent_hosts.h"

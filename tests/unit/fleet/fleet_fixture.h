@@ -18,7 +18,7 @@
 #include "common/rpc/channel.h"
 #include "controller/fleet/agent_port.h"
 #include "controller/fleet/authority.h"
-#include "controller/fleet/gateway.h"
+#include "controller/fleet/gateway/gateway.h"
 #include "drover/agent/v1/gateway.grpc.pb.h"
 #include "tests/support/memory_store.h"
 #include "tests/support/temp_folder.h"

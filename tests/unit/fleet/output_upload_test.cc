@@ -1,4 +1,4 @@
-#include "controller/fleet/output_upload.h"
+#include "controller/fleet/gateway/output_upload.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "controller/opensearch/ask_urls.h"
+#include "controller/opensearch/http/ask_urls.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

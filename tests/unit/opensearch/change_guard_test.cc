@@ -1,4 +1,4 @@
-#include "controller/opensearch/change_guard.h"
+#include "controller/opensearch/http/change_guard.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <atomic>
 #include <future>
 
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 #include "tests/unit/opensearch/helpers.h"
 
 namespace drover::opensearch {

@@ -1,4 +1,4 @@
-#include "controller/opensearch/endpoint_pool.h"
+#include "controller/opensearch/http/endpoint_pool.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "controller/opensearch/cluster_api.h"
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 #include "tests/unit/opensearch/http_server.h"
 
 namespace drover::opensearch {

@@ -2,9 +2,9 @@
 #include <gmock/gmock.h>
 #include <atomic>
 #include "controller/opensearch/contents.h"
-#include "controller/opensearch/json_access.h"
-#include "controller/opensearch/parse_snapshots.h"
-#include "controller/opensearch/parse_tasks.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/parse/parse_snapshots.h"
+#include "controller/opensearch/parse/parse_tasks.h"
 #include "tests/unit/opensearch/helpers.h"
 
 namespace drover::opensearch {

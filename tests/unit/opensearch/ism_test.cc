@@ -1,5 +1,5 @@
 // Restores against a fake of Index State Management, written from the plugin's replies and source.
-#include "controller/opensearch/ism.h"
+#include "controller/opensearch/snapshots/ism.h"
 
 #include <gmock/gmock.h>
 
@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "controller/model/ism_index.h"
-#include "controller/opensearch/refill.h"
+#include "controller/opensearch/snapshots/refill.h"
 #include "tests/unit/opensearch/helpers.h"
 #include "tests/unit/opensearch/unused_cluster_api.h"
 

@@ -2,11 +2,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "controller/opensearch/json_access.h"
-#include "controller/opensearch/parse_cluster.h"
-#include "controller/opensearch/parse_indices.h"
-#include "controller/opensearch/parse_nodes.h"
-#include "controller/opensearch/parse_snapshots.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/parse/parse_cluster.h"
+#include "controller/opensearch/parse/parse_indices.h"
+#include "controller/opensearch/parse/parse_nodes.h"
+#include "controller/opensearch/parse/parse_snapshots.h"
 
 namespace drover::opensearch {
 namespace {

@@ -1,4 +1,4 @@
-#include "controller/opensearch/refill.h"
+#include "controller/opensearch/snapshots/refill.h"
 
 #include <gmock/gmock.h>
 

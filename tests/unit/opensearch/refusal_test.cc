@@ -1,4 +1,4 @@
-#include "controller/opensearch/refusal.h"
+#include "controller/opensearch/http/refusal.h"
 
 #include <gmock/gmock.h>
 

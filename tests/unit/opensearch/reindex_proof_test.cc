@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/jobs/reindex/reindex_fit.h"
-#include "controller/opensearch/json_access.h"
+#include "controller/opensearch/parse/json_access.h"
 
 namespace drover::opensearch {
 namespace {

@@ -1,12 +1,12 @@
 // Registrations against a fake of an S3 repository that gives the replies of a real node.
-#include "controller/opensearch/repositories.h"
+#include "controller/opensearch/snapshots/repositories.h"
 
 #include <gmock/gmock.h>
 
 #include <mutex>
 
-#include "controller/opensearch/refill.h"
-#include "controller/opensearch/upgrade_snapshots.h"
+#include "controller/opensearch/snapshots/refill.h"
+#include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "tests/unit/opensearch/helpers.h"
 
 namespace drover::opensearch {

@@ -1,4 +1,4 @@
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 
 #include <gmock/gmock.h>
 

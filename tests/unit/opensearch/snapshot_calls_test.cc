@@ -1,5 +1,5 @@
 // Snapshots by their names: one name is one snapshot, and a deletion is sent once.
-#include "controller/opensearch/snapshot_calls.h"
+#include "controller/opensearch/snapshots/snapshot_calls.h"
 
 #include <gmock/gmock.h>
 

@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "controller/opensearch/parse_snapshots.h"
+#include "controller/opensearch/parse/parse_snapshots.h"
 #include "tests/unit/opensearch/helpers.h"
 
 namespace drover::opensearch {

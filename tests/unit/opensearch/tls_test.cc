@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 
 #include "common/crypto/crypto.h"
+#include "controller/opensearch/http/rest_client.h"
 #include "controller/opensearch/observe.h"
-#include "controller/opensearch/rest_client.h"
 #include "tests/unit/opensearch/helpers.h"
 
 namespace drover::opensearch {

@@ -1,5 +1,5 @@
 // Repositories of single upgrades, against a server that keeps repositories as a cluster does.
-#include "controller/opensearch/upgrade_snapshots.h"
+#include "controller/opensearch/snapshots/upgrade_snapshots.h"
 
 #include <gmock/gmock.h>
 

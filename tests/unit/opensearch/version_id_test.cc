@@ -1,4 +1,4 @@
-#include "controller/opensearch/version_id.h"
+#include "controller/opensearch/parse/version_id.h"
 
 #include <gtest/gtest.h>
 

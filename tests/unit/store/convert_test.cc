@@ -3,9 +3,9 @@
 #include <google/protobuf/reflection.h>
 #include <gtest/gtest.h>
 
-#include "controller/store/convert_campaign.h"
-#include "controller/store/convert_plan.h"
-#include "controller/store/convert_rollout.h"
+#include "controller/store/convert/convert_campaign.h"
+#include "controller/store/convert/convert_plan.h"
+#include "controller/store/convert/convert_rollout.h"
 #include "tests/support/fields.h"
 #include "tests/support/sample_rollout.h"
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "agent/session/session.h"
-#include "controller/opensearch/rest_client.h"
+#include "controller/opensearch/http/rest_client.h"
 #include "tests/unit/fleet/fleet_fixture.h"
 #include "tests/unit/opensearch/http_server.h"
 

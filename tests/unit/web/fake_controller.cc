@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "common/rpc/channel.h"
-#include "controller/api/authorize.h"
+#include "controller/api/server/authorize.h"
 #include "drover/control/v1/access.pb.h"
 
 namespace drover::web {

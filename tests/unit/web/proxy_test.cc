@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/api/authorize.h"
+#include "controller/api/server/authorize.h"
 #include "drover/control/v1/access.pb.h"
 #include "tests/unit/web/served_site.h"
 

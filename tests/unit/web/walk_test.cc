@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "controller/api/authorize.h"
+#include "controller/api/server/authorize.h"
 #include "tests/unit/web/served_site.h"
 #include "web/bridge/calls.h"
 

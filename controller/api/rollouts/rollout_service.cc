@@ -1,0 +1,289 @@
+#include "controller/api/rollouts/rollout_service.h"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "controller/api/rollouts/approver.h"
+#include "controller/api/rollouts/history_page.h"
+#include "controller/api/rollouts/plan_request.h"
+#include "controller/api/rollouts/rollout_out.h"
+#include "controller/api/rollouts/rollout_watch.h"
+#include "controller/api/server/unary.h"
+#include "controller/driver/find_rollout.h"
+#include "controller/driver/open_times.h"
+#include "controller/rollout/rollback/rollback.h"
+
+namespace drover::api {
+namespace {
+
+// The answer of every call that steers a rollout: the rollout as it is then.
+template <typename Response>
+grpc::Status Answer(const jobs::Parts& parts, const Caller& caller,
+                    const StatusOr<rollout::Rollout>& rollout, Response* response) {
+  if (!rollout.ok()) return rpc::ToGrpc(rollout.status());
+  ShowTo(caller, *rollout, parts.clock->Now(), response->mutable_rollout());
+  return grpc::Status::OK;
+}
+
+template <typename Request, typename Response>
+grpc::Status Ask(const jobs::Parts& parts, const Caller& caller, rollout::Request what,
+                 const std::string& reason, const Request& question, Response* answer,
+                 const std::string& skip = "") {
+  const rollout::Asked asked{what, caller.name, reason, skip};
+  return Answer(parts, caller, parts.coordinator->Ask(question.id(), asked), answer);
+}
+
+// The rollback that has undone it; empty where none has.
+std::string UndoneBy(const jobs::Parts& parts, const rollout::Rollout& rollout) {
+  if (!HasEnded(rollout.phase)) return "";
+  const auto newest = driver::LoadRollouts(
+      *parts.rollouts,
+      {.cluster = rollout.plan->spec.name, .ended_as = {rollout::Phase::kRolledBack}});
+  if (!newest.ok()) return "";
+  const rollout::Rollout* rollback = rollout::UndoneBy(rollout.id.str(), *newest);
+  return rollback == nullptr ? "" : rollback->id.str();
+}
+
+Status ListRolloutPage(const jobs::Parts& parts, const Caller& caller,
+                       pb::ListRolloutsRequest request, pb::ListRolloutsResponse* response) {
+  static const std::map<int, rollout::Phase> kFinalStates = {
+      {pb::ROLLOUT_STATE_SUCCEEDED, rollout::Phase::kSucceeded},
+      {pb::ROLLOUT_STATE_FAILED, rollout::Phase::kFailed},
+      {pb::ROLLOUT_STATE_ABORTED, rollout::Phase::kAborted},
+      {pb::ROLLOUT_STATE_ROLLED_BACK, rollout::Phase::kRolledBack}};
+  const std::set<int> states(request.states().begin(), request.states().end());
+  store::EntryQuery query{.cluster = request.cluster()};
+  for (const int state : states) {
+    if (state == pb::ROLLOUT_STATE_UNSPECIFIED || !pb::RolloutState_IsValid(state)) {
+      return InvalidArgument("states: " + std::to_string(state) + " is not a rollout state");
+    }
+    if (kFinalStates.contains(state)) query.ended_as.push_back(kFinalStates.at(state));
+  }
+  if (!states.empty() && query.ended_as.empty()) request.set_open_only(true);
+  const auto load = [&](const std::string& id, pb::Rollout* out) -> Status {
+    DROVER_ASSIGN_OR_RETURN(const auto rollout, parts.rollouts->LoadRollout(RolloutId(id)));
+    ShowTo(caller, rollout, parts.clock->Now(), out);
+    return states.empty() || states.contains(out->state()) ? OkStatus() : NotFound(id);
+  };
+  return FillPage(*parts.rollouts, query, request, load, response->mutable_rollouts(), response);
+}
+
+// Tier 0: no volume was opened by the new image, so that an end of the rollout is the way back.
+bool OnlyStops(const rollout::Rollout& rollout) {
+  const bool active = !HasEnded(rollout.phase) && rollout.plan->ChangesVersion();
+  return active && !rollout.plan->undo && !rollout::NewImageRan(rollout);
+}
+
+// Where a rollout that has stopped no member would begin to outside of a maintenance window.
+Status CheckWindow(const jobs::Parts& parts, const std::string& id) {
+  const auto rollout = parts.coordinator->Get(id);
+  // Whoever asks it next says what is wrong.
+  if (!rollout.ok()) return OkStatus();
+  return driver::MayResume(*rollout, parts.clock->Now(),
+                           parts.coordinator->AppliedFile(rollout->plan->spec.name));
+}
+
+Status CheckResume(const jobs::Parts& parts, const Caller& caller,
+                   const pb::ResumeRolloutRequest& question) {
+  if (!question.outside_window()) return CheckWindow(parts, question.id());
+  if (question.reason().empty()) {
+    return InvalidArgument("resuming outside the maintenance window requires --reason");
+  }
+  return Authorize(caller, "RolloutService/WaiveCheck");
+}
+
+// Who is asked for by another program may hold a token for approvals alone, and who names where the
+// approval comes from means one: neither goes on from a failure.
+rollout::Asked Approval(const Caller& caller, const std::string& by) {
+  rollout::Asked asked{rollout::Request::kApprove, caller.name, ""};
+  asked.approved_by = by;
+  asked.only_answers = !caller.person.empty() || !by.empty();
+  return asked;
+}
+
+// What StartRollout would say now, as far as that is known without contacting the cluster.
+void DescribeStart(const jobs::Parts& parts, const rollout::Plan& plan, pb::GetPlanResponse* out) {
+  out->set_started(parts.coordinator->Get(plan.id.str()).ok());
+  if (out->started() || !plan.Startable()) return;
+  driver::Refusal refusal;
+  const auto applied = parts.coordinator->AppliedFile(plan.spec.name);
+  out->set_start_refusal(Message(driver::MayStart(plan, parts.clock->Now(), &refusal, applied)));
+  const auto newest = parts.coordinator->List(plan.spec.name, 1);
+  // A rollback ends the rollout that it undoes.
+  if (plan.undo || !newest.ok() || newest->empty() || HasEnded(newest->front().phase)) return;
+  out->set_start_refusal("rollout " + newest->front().id.str() +
+                         " of this cluster must finish first");
+}
+
+grpc::Status NotYet(const std::string& what) { return {grpc::StatusCode::UNIMPLEMENTED, what}; }
+
+}  // namespace
+
+Handler RolloutService::CreatePlan() {
+  return Unary<pb::CreatePlanRequest, pb::CreatePlanResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        if (question.cluster().empty()) {
+          return rpc::ToGrpc(InvalidArgument("the cluster's name is missing"));
+        }
+        const auto wanted = ReadPlanRequest(caller, question);
+        if (!wanted.ok()) return rpc::ToGrpc(wanted.status());
+        const auto plan = parts_.coordinator->CreatePlan(*wanted, caller.name);
+        if (!plan.ok()) return rpc::ToGrpc(plan.status());
+        ToProto(**plan, answer->mutable_plan());
+        return grpc::Status(grpc::Status::OK);
+      });
+}
+
+Handler RolloutService::GetPlan() {
+  return Unary<pb::GetPlanRequest, pb::GetPlanResponse>(
+      [this](const Caller&, const auto& question, auto* answer) {
+        const auto plan = parts_.coordinator->GetPlan(question.id());
+        if (!plan.ok()) return rpc::ToGrpc(plan.status());
+        ToProto(**plan, answer->mutable_plan());
+        WritePlanRequest(**plan, answer);
+        DescribeStart(parts_, **plan, answer);
+        return grpc::Status(grpc::Status::OK);
+      });
+}
+
+Handler RolloutService::StartRollout() {
+  return Unary<pb::StartRolloutRequest, pb::StartRolloutResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        driver::Refusal refusal;
+        const auto rollout = parts_.coordinator->Start(question.plan_id(), caller.name, &refusal);
+        if (!rollout.ok()) return ToGrpc(rollout.status(), refusal);
+        return Answer(parts_, caller, rollout, answer);
+      });
+}
+
+Handler RolloutService::GetRollout() {
+  return Unary<pb::GetRolloutRequest, pb::GetRolloutResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        const auto rollout = parts_.coordinator->Get(question.id());
+        if (!rollout.ok()) return rpc::ToGrpc(rollout.status());
+        ShowTo(caller, *rollout, parts_.clock->Now(), answer->mutable_rollout(),
+               UndoneBy(parts_, *rollout));
+        return grpc::Status(grpc::Status::OK);
+      });
+}
+
+Handler RolloutService::ListRollouts() {
+  return Unary<pb::ListRolloutsRequest, pb::ListRolloutsResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        return rpc::ToGrpc(ListRolloutPage(parts_, caller, question, answer));
+      });
+}
+
+Handler RolloutService::WatchRollout() {
+  return Streaming<pb::WatchRolloutRequest, pb::WatchRolloutResponse>(
+      [this](const Caller& caller, const pb::WatchRolloutRequest& question, const auto& stream) {
+        return MakeRolloutWatch(parts_, caller, question.id(), question.since_sequence(), stream);
+      });
+}
+
+Handler RolloutService::PauseRollout() {
+  return Unary<pb::PauseRolloutRequest, pb::PauseRolloutResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        return Ask(parts_, caller, rollout::Request::kPause, "", question, answer);
+      });
+}
+
+Handler RolloutService::ResumeRollout() {
+  return Unary<pb::ResumeRolloutRequest, pb::ResumeRolloutResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        const Status may = CheckResume(parts_, caller, question);
+        if (!may.ok()) return rpc::ToGrpc(may);
+        const rollout::Asked asked{rollout::Request::kResume, caller.name, question.reason(),
+                                   question.skip(), question.outside_window()};
+        return Answer(parts_, caller, parts_.coordinator->Ask(question.id(), asked), answer);
+      });
+}
+
+Handler RolloutService::AbortRollout() {
+  return Unary<pb::AbortRolloutRequest, pb::AbortRolloutResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        return Ask(parts_, caller, rollout::Request::kAbort, question.reason(), question, answer);
+      });
+}
+
+Handler RolloutService::CloseRollout() {
+  return Unary<pb::CloseRolloutRequest, pb::CloseRolloutResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        return Ask(parts_, caller, rollout::Request::kClose, question.reason(), question, answer);
+      });
+}
+
+Handler RolloutService::WaiveUndo() {
+  return Unary<pb::WaiveUndoRequest, pb::WaiveUndoResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        if (question.reason().empty())
+          return rpc::ToGrpc(InvalidArgument("waiving an undo needs a reason: --reason TEXT"));
+        const rollout::Asked asked{rollout::Request::kWaiveUndo, caller.name, question.reason(),
+                                   question.node()};
+        return Answer(parts_, caller, parts_.coordinator->Ask(question.id(), asked), answer);
+      });
+}
+
+Handler RolloutService::ApproveRollout() {
+  return Unary<pb::ApproveRolloutRequest, pb::ApproveRolloutResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        Status may = CheckApprover(question.by());
+        if (may.ok()) may = CheckWindow(parts_, question.id());
+        if (!may.ok()) return rpc::ToGrpc(may);
+        const rollout::Asked asked = Approval(caller, question.by());
+        return Answer(parts_, caller, parts_.coordinator->Ask(question.id(), asked), answer);
+      });
+}
+
+Handler RolloutService::DenyRollout() {
+  return Unary<pb::DenyRolloutRequest, pb::DenyRolloutResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        if (const Status valid = CheckApprover(question.by()); !valid.ok())
+          return rpc::ToGrpc(valid);
+        rollout::Asked asked{rollout::Request::kDeny, caller.name, question.reason()};
+        asked.approved_by = question.by();
+        return Answer(parts_, caller, parts_.coordinator->Ask(question.id(), asked), answer);
+      });
+}
+
+Handler RolloutService::RollBackRollout() {
+  return Unary<pb::RollBackRolloutRequest, pb::RollBackRolloutResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        const auto undone = parts_.coordinator->GetInspected(question.id());
+        if (!undone.ok()) return rpc::ToGrpc(undone.status());
+        ShowTo(caller, *undone, parts_.clock->Now(), answer->mutable_rollout());
+        if (!question.revert() && question.tier() == 0 && OnlyStops(*undone)) {
+          return grpc::Status(grpc::Status::OK);
+        }
+        const auto waivers = WaiversOf(question, caller.name);
+        Status may = waivers.empty() ? OkStatus() : Authorize(caller, "RolloutService/WaiveCheck");
+        if (may.ok()) may = rollout::CheckWaivers(waivers);
+        if (!may.ok()) return rpc::ToGrpc(may);
+        const auto plan =
+            question.revert()
+                ? parts_.coordinator->PlanRevert(undone->id.str(), caller.name, waivers)
+                : parts_.coordinator->PlanUndo(undone->id.str(),
+                                               static_cast<int>(std::min(question.tier(), 9U)),
+                                               caller.name, waivers);
+        if (!plan.ok()) return rpc::ToGrpc(plan.status());
+        ToProto(**plan, answer->mutable_plan());
+        return grpc::Status(grpc::Status::OK);
+      });
+}
+
+Handler RolloutService::WaiveCheck() {
+  return Unary<pb::WaiveCheckRequest, pb::WaiveCheckResponse>(
+      [](const Caller&, const auto& question, auto*) {
+        const std::string check = question.check_id().empty() ? "ID" : question.check_id();
+        return NotYet(
+            "checks can be waived only when the plan is created: drover plan NAME --to VERSION "
+            "--waive " +
+            check + " --reason TEXT");
+      });
+}
+
+}  // namespace drover::api

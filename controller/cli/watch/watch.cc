@@ -1,0 +1,73 @@
+#include "controller/cli/watch/watch.h"
+
+#include "controller/cli/render/format.h"
+#include "controller/cli/render/rollout.h"
+#include "controller/cli/watch/following.h"
+#include "controller/cli/watch/watch_output.h"
+
+namespace drover::cli {
+namespace {
+
+class RolloutWatch {
+ public:
+  RolloutWatch(Session& session, const WatchOptions& options)
+      : session_(session),
+        options_(options),
+        output_(session, options.since,
+                [this](const View& view) {
+                  return rollout_.id().empty() ? Lines() : RenderRollout(rollout_, view);
+                }),
+        stream_(session, [this](grpc::ClientContext* context) { return Open(context); }) {}
+
+  Exit Run() {
+    const FollowEnd end = output_.Follow(
+        stream_, [this](v1::WatchRolloutResponse& message) { return Take(message); });
+    if (end == FollowEnd::kOver) return Finish();
+    return output_.Leave(end, stream_.status(), "rollout", options_.id);
+  }
+
+ private:
+  std::unique_ptr<grpc::ClientReaderInterface<v1::WatchRolloutResponse>> Open(
+      grpc::ClientContext* context) {
+    v1::WatchRolloutRequest request;
+    request.set_id(options_.id);
+    request.set_since_sequence(output_.since());
+    return session_.connection().rollouts().WatchRollout(context, request);
+  }
+
+  bool Take(v1::WatchRolloutResponse& message) {
+    if (message.has_rollout()) rollout_.Swap(message.mutable_rollout());
+    output_.Take(message.events());
+    if (HasEnded(rollout_.state())) return true;
+    if (rollout_.state() != v1::ROLLOUT_STATE_PAUSED || options_.through_pauses) return false;
+    return !options_.resumed_at || rollout_.sequence() > *options_.resumed_at;
+  }
+
+  Exit Finish() {
+    if (!output_.has_screen()) {
+      if (session_.options().format == Format::kJson ||
+          session_.options().format == Format::kYaml) {
+        session_.Show(rollout_, {});
+      }
+      Line head = StateBadge(rollout_.state());
+      head.Add(" " + KindWord(rollout_.kind()) + " " + rollout_.id() + " · " + rollout_.cluster());
+      session_.SayLines({head});
+      session_.SayLines(RenderEnding(rollout_, session_.ErrView()));
+    }
+    return ExitOf(rollout_);
+  }
+
+  Session& session_;
+  const WatchOptions options_;
+  v1::Rollout rollout_;
+  WatchOutput output_;
+  Following<v1::WatchRolloutResponse> stream_;
+};
+
+}  // namespace
+
+Exit Watch(Session& session, const WatchOptions& options) {
+  return RolloutWatch(session, options).Run();
+}
+
+}  // namespace drover::cli

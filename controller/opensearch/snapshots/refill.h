@@ -1,0 +1,32 @@
+// Fills a cluster that began on empty volumes from a snapshot (opensearch.md M4, tier 3).
+#ifndef DROVER_CONTROLLER_OPENSEARCH_SNAPSHOTS_REFILL_H_
+#define DROVER_CONTROLLER_OPENSEARCH_SNAPSHOTS_REFILL_H_
+
+#include "controller/opensearch/cluster_api.h"
+#include "controller/rollout/action.h"
+
+namespace drover::opensearch {
+
+// Begins to restore what the order means for the cluster as it is (rollout::PlanRefill), after what
+// plugins of the new cluster have made in its place was deleted. The global state comes whether or
+// not an index is missing. May be called again for the same order, whatever became of the first
+// call. FAILED_PRECONDITION names what stands in the way, for an operator to take away.
+// The last order returns UNAVAILABLE until users can log in.
+Status RefillFromSnapshot(ClusterApi& api, const rollout::RestoreSnapshot& order);
+
+// Restores what a restore leaves out. If the cluster was filled from a snapshot (else both names
+// are empty), that includes the ISM policies of its indexes. Returns sentences for the outcome, one
+// for each request that the cluster refused; UNAVAILABLE if it did not answer.
+StatusOr<std::vector<std::string>> RestoreMetadata(ClusterApi& api,
+                                                   const rollout::RestoreMetadata& order,
+                                                   const std::string& repository,
+                                                   const std::string& snapshot);
+
+// Validates, on the cluster that runs now, the requests that would fill an empty one: the restores,
+// and the registration of the repository with its `stored` settings.
+Status ValidateRefill(ClusterApi& api, const rollout::SnapshotView& snapshot,
+                      const rollout::RepositoryView& stored);
+
+}  // namespace drover::opensearch
+
+#endif  // DROVER_CONTROLLER_OPENSEARCH_SNAPSHOTS_REFILL_H_

@@ -1,0 +1,89 @@
+#include "controller/opensearch/snapshots/repositories.h"
+
+#include "controller/rollout/checks/calls.h"
+
+namespace drover::opensearch {
+namespace {
+
+// A missing snapshot is no error, so asking for any name tests whether the repository can be read.
+constexpr char kAnySnapshot[] = "drover-probe";
+
+Status FindSnapshotIn(ClusterApi& api, const std::string& repository, const std::string& snapshot) {
+  DROVER_ASSIGN_OR_RETURN(const rollout::SnapshotView found,
+                          api.GetSnapshot(repository, snapshot.empty() ? kAnySnapshot : snapshot));
+  if (snapshot.empty() || !found.state.empty()) return OkStatus();
+  return FailedPrecondition("it does not contain snapshot " + snapshot);
+}
+
+bool HasStoredSettings(const rollout::RepositoryView& now, const rollout::RepositorySpec& stored) {
+  return now.exists && now.type == stored.type && now.settings == stored.settings;
+}
+
+Status WithRegistrationAdvice(const Status& status, const rollout::RepositorySpec& stored) {
+  if (status.code() != StatusCode::kFailedPrecondition || stored.type == "fs") return status;
+  return FailedPrecondition(
+      Message(status) +
+      "; if its keys were in its settings, add them to this request and send it: " +
+      rollout::PutRepository(stored.repository, stored.type,
+                             {stored.settings.begin(), stored.settings.end()}));
+}
+
+}  // namespace
+
+Status ProbeRepository(ClusterApi& api, const rollout::RepositorySpec& stored,
+                       const std::string& snapshot) {
+  if (rollout::LacksSecret(stored)) {
+    return FailedPrecondition("its settings contain a secret, which Drover does not store");
+  }
+  rollout::RepositorySpec copy = stored;
+  copy.repository = kProbeRepository;
+  copy.settings["readonly"] = "true";
+  Status status = api.RegisterRepository(copy);
+  if (status.ok()) status = FindSnapshotIn(api, kProbeRepository, snapshot);
+  // A registration stays even if its verification fails.
+  const Status removed = api.DeleteRepository(kProbeRepository);
+  if (!status.ok() || removed.ok() || removed.code() == StatusCode::kNotFound) return status;
+  return Unavailable("repository " + copy.repository +
+                     " was not removed; the next check removes it: " + Message(removed));
+}
+
+Status EnsureReadableRepository(ClusterApi& api, const rollout::RepositorySpec& stored,
+                                const std::string& snapshot) {
+  DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView now, api.GetRepository(stored.repository));
+  if (now.exists) {
+    const Status found = FindSnapshotIn(api, stored.repository, snapshot);
+    // The same request again would change nothing, except to remove keys that the owner has added.
+    if (found.code() != StatusCode::kFailedPrecondition || HasStoredSettings(now, stored)) {
+      return WithRegistrationAdvice(Annotate(found, "repository " + stored.repository), stored);
+    }
+  }
+  return WithRegistrationAdvice(api.RegisterRepository(stored), stored);
+}
+
+Status RestoreRegistration(ClusterApi& api, const rollout::RepositorySpec& stored) {
+  DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView now, api.GetRepository(stored.repository));
+  if (HasStoredSettings(now, stored)) return OkStatus();
+  Status status = now.exists && stored.type != "fs" ? api.ProbeRepository(stored, "") : OkStatus();
+  if (status.ok()) status = api.RegisterRepository(stored);
+  return WithRegistrationAdvice(status, stored);
+}
+
+// BlobStoreRepository words it in one way when it notices the change, and in another afterwards.
+bool IsRepositoryDisabled(const Status& status) {
+  const std::string message = Message(status);
+  return message.find("do not match its expected state") != std::string::npos ||
+         message.find("concurrent modification of the index-N file") != std::string::npos;
+}
+
+std::optional<rollout::SnapshotView> AsFailedSnapshot(const Status& status) {
+  if (!IsRepositoryDisabled(status)) return std::nullopt;
+  rollout::SnapshotView view;
+  view.state = "FAILED";
+  view.failures = {
+      "another cluster may be writing to the repository. Give each cluster its own location or "
+      "base_path, then unregister the repository and register it again (" +
+      Message(status) + ")"};
+  return view;
+}
+
+}  // namespace drover::opensearch

@@ -1,0 +1,262 @@
+#include "controller/opensearch/snapshots/restore_calls.h"
+
+#include <nlohmann/json.hpp>
+#include <set>
+#include <utility>
+
+#include "controller/opensearch/observe.h"
+#include "controller/opensearch/parse/json_access.h"
+#include "controller/opensearch/parse/parse_cluster.h"
+
+namespace drover::opensearch {
+namespace {
+
+using nlohmann::json;
+
+constexpr Millis kBeginTimeout{60'000};
+constexpr Millis kCountTimeout{60'000};
+constexpr size_t kMostFailures = 5;
+// index.allocation.max_retries: the cluster tries a shard so often, then no more by itself.
+constexpr int64_t kLastAttempt = 5;
+// With this one the cluster itself counts the restore of the shard as failed, be it that no node
+// may hold it or that its files are damaged (RestoreService.unassignedInfoUpdated).
+constexpr char kRefusedByAll[] = "deciders_no";
+// How the security plugin refuses what no role may do (SystemIndexAccessEvaluator): it names none.
+constexpr char kNoRoleHelps[] = "no permissions for []";
+// What refuses a shard once its restore has failed. It hides why that is, and its advice is an
+// empty primary.
+constexpr char kAftermath[] = "restore_in_progress";
+
+// A sentence where the cluster has given the primary up; empty where it still tries.
+std::string GivenUp(RestClient& client, const std::string& index, const std::string& number,
+                    const json& copy) {
+  if (Text(At(copy, {"state"})) != "UNASSIGNED") return "";
+  const json& info = At(copy, {"unassigned_info"});
+  const std::string by_itself = index + "[" + number + "]: " + Text(At(info, {"details"}));
+  if (Text(At(info, {"allocation_status"})) != kRefusedByAll) {
+    return Integer(At(info, {"failed_attempts"})) >= kLastAttempt ? by_itself : "";
+  }
+  const json shard = {{"index", index}, {"shard", Integer(json(number))}, {"primary", true}};
+  const StatusOr<json> explained =
+      AskJson(client, {.method = "POST",
+                       .path = "/_cluster/allocation/explain?include_yes_decisions=false",
+                       .body = Dump(shard)});
+  return explained.ok() ? ExplainShard(*explained) : by_itself;
+}
+
+// Primaries of one index by the routing table.
+void AddShards(RestClient& client, const std::string& index, const json& routing,
+               RestoreProgress* progress) {
+  const json& shards = At(routing, {"shards"});
+  if (!shards.is_object()) {
+    ++progress->shards_total;
+    return;
+  }
+  for (const auto& [number, copies] : shards.items()) {
+    ++progress->shards_total;
+    for (const json& copy : copies) {
+      if (!Truth(At(copy, {"primary"}))) continue;
+      const std::string state = Text(At(copy, {"state"}));
+      if (state == "STARTED" || state == "RELOCATING") ++progress->shards_done;
+      if (progress->failures.size() >= kMostFailures) continue;
+      std::string failure = GivenUp(client, index, number, copy);
+      if (!failure.empty()) progress->failures.push_back(std::move(failure));
+    }
+  }
+}
+
+void AddBytes(const json& recovery, RestoreProgress* progress) {
+  for (const json& shard : At(recovery, {"shards"})) {
+    if (Text(At(shard, {"type"})) != "SNAPSHOT") continue;
+    progress->bytes_total += Unsigned(At(shard, {"index", "size", "total_in_bytes"}));
+    progress->bytes_done += Unsigned(At(shard, {"index", "size", "recovered_in_bytes"}));
+  }
+}
+
+// Those of the plan's streams that the cluster does not have: one that is there may hold newer
+// indexes than the snapshot's, and a restore would take them out of it.
+StatusOr<std::vector<std::string>> MissingStreams(RestClient& client,
+                                                  const rollout::RestorePlan& plan) {
+  if (plan.streams.empty()) return std::vector<std::string>();
+  DROVER_ASSIGN_OR_RETURN(const json answer,
+                          AskJson(client, {.path = "/_data_stream?filter_path=data_streams.name",
+                                           .timeout = kCountTimeout}));
+  std::set<std::string> there;
+  for (const json& stream : At(answer, {"data_streams"})) there.insert(Text(At(stream, {"name"})));
+  std::vector<std::string> missing;
+  for (const std::string& stream : plan.streams) {
+    if (!there.contains(stream)) missing.push_back(stream);
+  }
+  return missing;
+}
+
+// What the request asks for: a stream by its own name, which stands for its backing indexes.
+std::string NamesOf(const rollout::RestorePlan& plan, const std::vector<std::string>& streams) {
+  std::vector<std::string> planned;
+  for (const rollout::RestoredIndex& index : plan.indices) planned.push_back(index.name);
+  std::set<std::string> of_streams;
+  for (const std::string& stream : streams) {
+    for (const std::string& index : rollout::BackingIndices(stream, planned)) {
+      of_streams.insert(index);
+    }
+  }
+  std::string names;
+  for (const std::string& stream : streams) names += (names.empty() ? "" : ",") + stream;
+  for (const std::string& index : planned) {
+    if (!of_streams.contains(index)) names += (names.empty() ? "" : ",") + index;
+  }
+  // An empty list would be every index.
+  return names.empty() ? "-*" : names;
+}
+
+// Whether the security plugin refuses a restore of these: it judges before the cluster does. The
+// cluster carries this one out in no case, as no index can be without its number of shards
+// (RestoreService.updateIndexSettings).
+bool AreKept(RestClient& client, const std::string& path, const std::vector<std::string>& indices) {
+  std::string names;
+  for (const std::string& index : indices) names += (names.empty() ? "" : ",") + index;
+  const json body = {{"indices", names},
+                     {"include_global_state", false},
+                     {"include_aliases", false},
+                     {"partial", false},
+                     {"ignore_index_settings", {"index.number_of_shards"}}};
+  const Status refused =
+      client.Call({.method = "POST", .path = path, .body = Dump(body), .timeout = kBeginTimeout})
+          .status();
+  return refused.code() == StatusCode::kPermissionDenied &&
+         Message(refused).find(kNoRoleHelps) != std::string::npos;
+}
+
+// The list is halved until each that is refused stands alone.
+void FindKept(RestClient& client, const std::string& path, const std::vector<std::string>& indices,
+              std::vector<std::string>* kept) {
+  if (indices.empty() || !AreKept(client, path, indices)) return;
+  if (indices.size() == 1) return kept->push_back(indices.front());
+  const auto middle = indices.begin() + static_cast<std::ptrdiff_t>(indices.size() / 2);
+  FindKept(client, path, {indices.begin(), middle}, kept);
+  FindKept(client, path, {middle, indices.end()}, kept);
+}
+
+std::string RestorePath(const std::string& repository, const std::string& snapshot) {
+  return "/_snapshot/" + Escape(repository) + "/" + Escape(snapshot) +
+         "/_restore?wait_for_completion=false";
+}
+
+}  // namespace
+
+std::string ExplainShard(json explanation) {
+  bool hidden = false, refused = false;
+  if (explanation.is_object() && explanation.contains("node_allocation_decisions")) {
+    for (json& node : explanation["node_allocation_decisions"]) {
+      if (!At(node, {"deciders"}).is_array()) continue;
+      json others = json::array();
+      for (const json& decider : node["deciders"]) {
+        if (Text(At(decider, {"decider"})) != kAftermath) others.push_back(decider);
+      }
+      hidden = hidden || others.size() < node["deciders"].size();
+      refused = refused || !others.empty();
+      node["deciders"] = std::move(others);
+    }
+  }
+  const std::string text = ParseExplanation(explanation);
+  const std::string details = Text(At(explanation, {"unassigned_info", "details"}));
+  return hidden && !refused && !details.empty() ? text + "; " + details : text;
+}
+
+std::vector<std::string> KeptForAdmin(RestClient& client, const std::string& repository,
+                                      const std::string& snapshot,
+                                      const std::vector<std::string>& indices) {
+  std::vector<std::string> kept;
+  FindKept(client, RestorePath(repository, snapshot), indices, &kept);
+  return kept;
+}
+
+Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool sample,
+                    bool unmanaged) {
+  DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> streams, MissingStreams(client, plan));
+  const bool renamed = !plan.prefix.empty();
+  json body = {{"indices", NamesOf(plan, streams)},
+               {"ignore_unavailable", false},
+               {"include_global_state", plan.global_state && !plan.separate_state},
+               {"include_aliases", !renamed},
+               {"partial", false}};
+  if (renamed) {
+    body["rename_pattern"] = "(.+)";
+    body["rename_replacement"] = plan.prefix + "$1";
+  }
+  if (sample) {
+    body["index_settings"] = {{"index.number_of_replicas", 0},
+                              {"index.auto_expand_replicas", "false"},
+                              {"index.hidden", true}};
+    // With them it might find no node, or could not be deleted again.
+    body["ignore_index_settings"] = {"index.blocks.*", "index.routing.allocation.*"};
+  }
+  if (unmanaged) {
+    // Most versions of ISM skip an index only if both are false.
+    body["index_settings"]["index.plugins.index_state_management.auto_manage"] = false;
+    body["index_settings"]["index.opendistro.index_state_management.auto_manage"] = false;
+  }
+  // Sent once: a second one would fail on the indexes of the first.
+  RestRequest request{.method = "POST",
+                      .path = RestorePath(plan.repository, plan.snapshot),
+                      .body = Dump(body),
+                      .timeout = kBeginTimeout,
+                      .repeatable = false};
+  DROVER_RETURN_IF_ERROR(AskJson(client, request).status());
+  if (!plan.separate_state) return OkStatus();
+  request.body = Dump({{"indices", "-*"}, {"include_global_state", true}});
+  const Status state = AskJson(client, request).status();
+  return state.ok() ? state
+                    : Annotate(state, "the indexes are being restored, the global state is not");
+}
+
+// As in AreKept, the request fails at its first index, after the metadata of all were read.
+Status ValidateRestore(RestClient& client, const rollout::RestorePlan& plan) {
+  // Without an index nothing would keep the global state from being restored.
+  if (plan.indices.empty()) return OkStatus();
+  const json body = {{"indices", NamesOf(plan, plan.streams)},
+                     {"ignore_unavailable", false},
+                     {"include_global_state", plan.global_state && !plan.separate_state},
+                     {"partial", false},
+                     {"ignore_index_settings", {"index.number_of_shards"}}};
+  const Status refusal = AskJson(client, {.method = "POST",
+                                          .path = RestorePath(plan.repository, plan.snapshot),
+                                          .body = Dump(body),
+                                          .timeout = kBeginTimeout})
+                             .status();
+  const bool as_intended =
+      Message(refusal).find("[index.number_of_shards] on restore") != std::string::npos;
+  return as_intended ? OkStatus() : refusal;
+}
+
+StatusOr<RestoreProgress> LookAtRestore(RestClient& client,
+                                        const std::vector<std::string>& indices) {
+  // Of all indexes: thousands of names do not fit into an address.
+  DROVER_ASSIGN_OR_RETURN(
+      const json state,
+      AskJson(client, {.path = "/_cluster/state/routing_table?filter_path="
+                               "routing_table.indices.*.shards.*.state,"
+                               "routing_table.indices.*.shards.*.primary,"
+                               "routing_table.indices.*.shards.*.unassigned_info"}));
+  DROVER_ASSIGN_OR_RETURN(
+      const json recovery,
+      AskJson(client, {.path = "/_recovery?filter_path=*.shards.type,*.shards.index.size"}));
+  RestoreProgress progress;
+  for (const std::string& index : indices) {
+    AddShards(client, index, At(state, {"routing_table", "indices", index.c_str()}), &progress);
+    AddBytes(At(recovery, {index.c_str()}), &progress);
+  }
+  return progress;
+}
+
+StatusOr<uint64_t> CountDocuments(RestClient& client, const std::string& index) {
+  const RestRequest refresh{
+      .method = "POST", .path = "/" + Escape(index) + "/_refresh", .timeout = kCountTimeout};
+  DROVER_RETURN_IF_ERROR(AskJson(client, refresh).status());
+  DROVER_ASSIGN_OR_RETURN(
+      const json count,
+      AskJson(client, {.path = "/" + Escape(index) + "/_count", .timeout = kCountTimeout}));
+  return Unsigned(At(count, {"count"}));
+}
+
+}  // namespace drover::opensearch

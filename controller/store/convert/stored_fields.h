@@ -1,0 +1,176 @@
+// The fields of each stored struct, listed once for saving, loading and the round-trip test.
+//
+// A field is stored in the message field of the same name, with "_ms" for a time or a duration. A
+// struct without such a field is flattened into its parent. "Only N names provided for structured
+// binding" means that a struct has a new field: list it here and add it to proto/drover/store/v1.
+#ifndef DROVER_CONTROLLER_STORE_CONVERT_STORED_FIELDS_H_
+#define DROVER_CONTROLLER_STORE_CONVERT_STORED_FIELDS_H_
+
+#include <boost/preprocessor/seq/enum.hpp>
+#include <boost/preprocessor/seq/transform.hpp>
+#include <boost/preprocessor/variadic/to_seq.hpp>
+#include <tuple>
+
+#include "controller/campaign/campaign.h"
+#include "controller/rollout/event.h"
+#include "controller/rollout/rollout.h"
+
+namespace drover::store {
+
+template <typename Struct>
+struct StoredFields {};
+
+template <typename Struct>
+concept HasFields = requires {
+  StoredFields<Struct>::kNames;
+};
+
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names
+#define DROVER_MEMBER(unused, object, name) object.name
+#define DROVER_STORED(Struct, ...)                                                              \
+  template <>                                                                                   \
+  struct StoredFields<Struct> {                                                                 \
+    static constexpr char kNames[] = #__VA_ARGS__;                                              \
+    static void ListsAll(const Struct& self) {                                                  \
+      [[maybe_unused]] const auto& [__VA_ARGS__] = self;                                        \
+    }                                                                                           \
+    static auto Of(auto& self) {                                                                \
+      return std::tie(BOOST_PP_SEQ_ENUM(                                                        \
+          BOOST_PP_SEQ_TRANSFORM(DROVER_MEMBER, self, BOOST_PP_VARIADIC_TO_SEQ(__VA_ARGS__)))); \
+    }                                                                                           \
+  };
+// NOLINTEND(bugprone-macro-parentheses)
+
+DROVER_STORED(rollout::CheckResult, id, title, verdict, evidence, remedy, waived_by, waived_reason,
+              not_checked)
+DROVER_STORED(rollout::Waiver, check, reason, by)
+DROVER_STORED(rollout::MemberSpec, host, project, service, node)
+DROVER_STORED(rollout::CompanionSpec, host, project, service, image)
+DROVER_STORED(rollout::RepositorySpec, repository, type, settings, shared_folder, auto_folder)
+DROVER_STORED(rollout::TlsSpec, ca, client_certificate, client_key, server_name, trust_agent)
+DROVER_STORED(rollout::AuthSpec, username, password_file)
+DROVER_STORED(rollout::Rules, max_unavailable, join_timeout, recover_stall, snapshot_stall,
+              stop_timeout, pull_timeout, pause_after, recovery_concurrency,
+              max_unavailable_percent, whole_zones, min_copies, request_timeout, connect_timeout)
+DROVER_STORED(rollout::ServiceSpec, image, url, steady, no_data)
+DROVER_STORED(rollout::Window, days, from, to, zone)
+DROVER_STORED(rollout::HooksSpec, around, verify)
+DROVER_STORED(rollout::ClusterSpec, name, endpoints, tls, auth, snapshot, members, companions,
+              service, rules, labels, stay, windows, external_files, hooks)
+DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, always,
+              booted_before, campaign, earlier_snapshot, outage, hides_cluster)
+DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
+              accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
+              tier, own_backup, image_pattern, from_files, wait_for_window, drain)
+DROVER_STORED(rollout::OwnBackup, name, reason, by)
+DROVER_STORED(rollout::InventorySection, objects, error)
+DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
+DROVER_STORED(rollout::Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations,
+              copies, restore, basis, start_uuid, expected, reverts)
+DROVER_STORED(rollout::HopNeed, kind, text, names)
+DROVER_STORED(rollout::Hop, from, to, needs)
+DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings,
+              policies, images, mixed_versions)
+DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, roles, from_image,
+              to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
+              image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
+              restores_image, added)
+DROVER_STORED(rollout::KeptOut, rule, other, reason)
+DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
+              verify_error)
+DROVER_STORED(rollout::Plan, id, request, spec, from_version, members, companions, others, batches,
+              checks, repository, backup, snapshot, own_repository, repositories_in_use,
+              observed_nodes, documents, expected, expected_from, created_at, created_by,
+              fingerprint, adopted, downtime_of, downtime, homeless, hops, undo, managers_answer,
+              slowed_by, mixed_versions, snapshot_cost, preparation, observed_shards)
+DROVER_STORED(rollout::SnapshotCost, total_bytes, copy_bytes, expected, basis)
+DROVER_STORED(rollout::HomelessReplicas, index, shard, replicas)
+
+DROVER_STORED(rollout::Hold, cause, campaign, by, denied_by, reason)
+DROVER_STORED(rollout::WaitCondition, kind, subject)
+DROVER_STORED(rollout::Wait, reason, since, until, ends_when, before, before_since, told)
+DROVER_STORED(rollout::CellTimes, started_at, ended_at, failed, text)
+DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, aftermath, other_data)
+DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
+DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, volume_changed_,
+              new_image_)
+DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
+              node, unclean_stop, crashed, cold_copy, copied_at, aside, container, skipped, held,
+              restoring, progress_mark, progress_at, wait, failure, attempts, late_stops,
+              step_since, operated_at, join_error)
+DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
+DROVER_STORED(rollout::VotingExclusion, node, set)
+DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,
+              bytes_done, bytes_total, started_at, ended_at, progress_at, name, outdated)
+DROVER_STORED(rollout::PullImage, service, image, local, retain_as, restore)
+DROVER_STORED(rollout::SetImage, service, image, expect, along, or_leave)
+DROVER_STORED(rollout::RestoreFile, operation_id)
+DROVER_STORED(rollout::Kept, paths, image, image_id, in_file)
+DROVER_STORED(rollout::StopService, service, timeout, process, kept)
+DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former)
+DROVER_STORED(rollout::DownProject, timeout)
+DROVER_STORED(rollout::CopyVolume, service, path, name)
+DROVER_STORED(rollout::RestoreVolume, service, path, name, aside)
+DROVER_STORED(rollout::SetAsideVolume, service, path, name)
+DROVER_STORED(rollout::RunHook, name, part, cluster, node, service, key, serving)
+DROVER_STORED(rollout::OperationOrder, id, host, project, verb, deadline, begin_by)
+DROVER_STORED(rollout::ObserveWorld, with_hosts, with_repository, with_explanation, with_images,
+              with_operations, with_way_back, with_inventory)
+DROVER_STORED(rollout::StartOperation, order)
+DROVER_STORED(rollout::CancelOperation, host, operation)
+DROVER_STORED(rollout::TakeSnapshot, repository, name, parent)
+DROVER_STORED(rollout::DeleteSnapshot, repository, name, with_repository)
+DROVER_STORED(rollout::PutSettings, persistent)
+DROVER_STORED(rollout::Flush, times)
+DROVER_STORED(rollout::RegisterRepository, name, type, settings)
+DROVER_STORED(rollout::RestoreSnapshot, repository, snapshot, indices, global_state, rest)
+DROVER_STORED(rollout::RestoreMetadata, repositories, closed_indices)
+DROVER_STORED(rollout::AddVotingExclusion, nodes)
+DROVER_STORED(rollout::StopPolicies, names)
+DROVER_STORED(rollout::StartPolicies, names)
+DROVER_STORED(rollout::HealthCondition, nodes, status, no_initializing_shards, no_relocating_shards)
+DROVER_STORED(rollout::AwaitHealth, condition, timeout, avoid_nodes)
+DROVER_STORED(rollout::ReadContainer, host, project, service, fresh, url)
+DROVER_STORED(rollout::ReadLog, host, project, service, lines)
+DROVER_STORED(rollout::SetTimer, at)
+DROVER_STORED(rollout::Outstanding, id, action, member)
+DROVER_STORED(rollout::Record, kind, member, host, text, fields)
+DROVER_STORED(rollout::RollingState, flushed, rerouted, observed_at, window_opens)
+DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
+DROVER_STORED(rollout::RestoringState, looked, restore_since, pause_by)
+DROVER_STORED(rollout::OfflineBackupState, copies_taken_at, copies_outdated, operations_provisional,
+              operations_lost)
+DROVER_STORED(rollout::MembershipChanges, added_nodes, removed_nodes)
+DROVER_STORED(rollout::DrainState, stage, gate_passed_at, confirmed_at, drained_at, until,
+              had_map_count, host_problem, action, action_result, boot_id)
+DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
+DROVER_STORED(rollout::PendingCleanup, settings_, exclusions_, stopped_policies_, policies_stopped_)
+DROVER_STORED(rollout::MemberHooks, stage, next, failures, refusals, operation, not_before)
+DROVER_STORED(rollout::PendingUndo, hook, key, node, node_id, host, project, service, due_since,
+              serving, next_try, left_out, unverified, error, output)
+DROVER_STORED(rollout::HookState, members, pending, timeouts)
+// The plan, the checks and the inventory have rows of their own.
+DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, reason, holds,
+              refused, changes, batch, members, companions, cleanup, hooks, clear_archived,
+              lost_settings, no_return_announced, snapshot, snapshot_done, rolling, restoring,
+              drain, attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
+              lost_hosts, rollback, operations, finishing, refill, copies, new_uuid,
+              interrupted_tasks, next_action, sequence, created_at, started_at, ended_at,
+              started_by, outcome, checks, inventory, offline_backups, membership)
+
+DROVER_STORED(campaign::Amount, number, percent)
+DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)
+DROVER_STORED(campaign::Partner, name, apart)
+DROVER_STORED(campaign::Limits, clusters, hosts, failed, unreachable)
+DROVER_STORED(campaign::ClusterState, name, wave, apart, standing, reason, since, from, runs, hops,
+              plan, hosts, attempt, settling, misses, downtime_approved, touched, open, held,
+              pending, seen, accepted, opens_at, followed, began_at, wait, retry_at, pause,
+              denied_by, asked_by, skipped, damaged, up_to_date)
+DROVER_STORED(campaign::Campaign, id, wanted, selector, waves, limits, check, clusters, partners,
+              phase, reason, wave, approved, passed, retried, refusals, hold_all, sample,
+              unanswered, sampled_at, next_look, wake, sequence, created_at, started_at, ended_at,
+              started_by, asked_by)
+
+}  // namespace drover::store
+
+#endif  // DROVER_CONTROLLER_STORE_CONVERT_STORED_FIELDS_H_
