@@ -22,7 +22,7 @@ struct Transition {
 Rollout NewRollout(std::shared_ptr<const Plan> plan, Time now);
 
 // Pure: no clock, no I/O, no randomness; the same input gives the same output. The table of state
-// and event is docs/internals/state-machine.md.
+// and event is tests/unit/rollout/state_table.md.
 Transition Step(const Rollout& rollout, const Event& event);
 
 }  // namespace drover::rollout

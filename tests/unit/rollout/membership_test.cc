@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/rollout/control.h"
+#include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/undo_runs.h"

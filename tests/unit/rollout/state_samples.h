@@ -1,4 +1,4 @@
-// Named states and events: what docs/internals/state-machine.md speaks of, as structs.
+// Named states and events: what tests/unit/rollout/state_table.md speaks of, as structs.
 #ifndef DROVER_TESTS_UNIT_ROLLOUT_STATE_SAMPLES_H_
 #define DROVER_TESTS_UNIT_ROLLOUT_STATE_SAMPLES_H_
 
