@@ -3,6 +3,8 @@
 // own room.
 #include <gtest/gtest.h>
 
+#include <future>
+
 #include "common/base/log.h"
 #include "tests/simulation/campaigns/run.h"
 
@@ -53,12 +55,13 @@ TEST(CampaignSimulation, NoNodeStopsIfTheWindowClosesBetweenThePassesOfItsGate) 
 
 TEST(CampaignSimulation, SameSeedSameHistory) {
   for (uint64_t seed : {3u, 7u, 19u, 104u}) {
-    const CampaignScenario scenario = MakeCampaignScenario(seed);
-    const CampaignOutcome first = SimulateCampaign(scenario, true);
-    const CampaignOutcome second = SimulateCampaign(scenario, true);
-    ASSERT_FALSE(first.history.empty());
-    EXPECT_EQ(first.history.size(), second.history.size()) << Describe(scenario);
-    EXPECT_EQ(first.took, second.took);
+    // Rollout IDs and epochs continue from run to run within a thread.
+    const auto history = [scenario = MakeCampaignScenario(seed)] {
+      return std::async(std::launch::async, SimulateCampaign, scenario, true).get().history;
+    };
+    const std::vector<std::string> first = history();
+    ASSERT_FALSE(first.empty());
+    EXPECT_EQ(first, history()) << "seed " << seed;
   }
 }
 

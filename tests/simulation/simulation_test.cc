@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <future>
 
 #include "tests/simulation/simulation.h"
 
@@ -41,13 +42,13 @@ TEST(Simulation, MembersThatShareAFileKeepThePromises) {
 
 TEST(Simulation, SameSeedSameHistory) {
   for (uint64_t seed : {7u, 19u, 23u, 104u}) {
-    const Scenario scenario = MakeScenario(seed);
-    Outcome first = Simulate(scenario, true), second = Simulate(scenario, true);
-    ASSERT_FALSE(first.history.empty());
-    ASSERT_EQ(first.history.size(), second.history.size()) << Describe(scenario);
-    EXPECT_EQ(first.took, second.took);
-    EXPECT_EQ(first.commits, second.commits);
-    EXPECT_EQ(first.phase, second.phase);
+    // Rollout IDs and epochs continue from run to run within a thread.
+    const auto history = [seed] {
+      return std::async(std::launch::async, Simulate, MakeScenario(seed), true).get().history;
+    };
+    const std::vector<std::string> first = history();
+    ASSERT_FALSE(first.empty());
+    EXPECT_EQ(first, history()) << "seed " << seed;
   }
 }
 
