@@ -290,7 +290,6 @@ Scenario MakeScenario(uint64_t seed) {
   ChooseBackup(seed, &scenario);
   scenario.major =
       random.Chance(25) && !scenario.restart && (scenario.undo == 0 || scenario.full_stop);
-  // The seeds of found_test.cc keep their meaning.
   if (seed % 16 == 3 || seed % 16 == 6) ChooseImageMode(&scenario);
   if (seed % 16 == 1 || seed % 16 == 12) ChooseHooks(&scenario);
   return scenario;
@@ -309,37 +308,6 @@ std::string Describe(const Fault& fault) {
     text += " at " + Seconds(fault.at);
   if (info.shape == Shape::kSpan) text += " for " + Seconds(fault.lasts);
   return text;
-}
-
-std::string Describe(const Scenario& scenario) {
-  std::string text = "seed " + std::to_string(scenario.seed) + ": " +
-                     std::to_string(scenario.members) + " members, max_unavailable " +
-                     std::to_string(scenario.max_unavailable);
-  if (scenario.companions > 0) text += ", companions " + std::to_string(scenario.companions);
-  if (scenario.managers != 3) text += ", managers " + std::to_string(scenario.managers);
-  if (scenario.via_agents) text += ", through the agents";
-  if (scenario.restart) text += scenario.restart_one ? ", restart of os-2" : ", restart";
-  if (scenario.pause_after_first) text += ", pause_after first";
-  if (scenario.unreplicated_index) text += ", an index without replicas";
-  if (scenario.allocation_was_set) text += ", allocation set before";
-  if (scenario.major) text += ", to the next major version";
-  if (scenario.full_stop) text += ", full stop";
-  if (scenario.shared) text += ", one version in one file";
-  if (scenario.external_files) text += ", external files";
-  if (scenario.built) text += ", a built image";
-  if (scenario.same_version) text += ", another image of the same version";
-  if (scenario.hooks) text += ", hooks";
-  if (scenario.owner) text += ", an impatient owner";
-  if (scenario.adds_node) text += " who adds a node";
-  if (scenario.removes_node) text += " who removes a node";
-  if (scenario.no_repository) text += ", no repository";
-  if (scenario.homeless_replica) text += ", a replica without a home";
-  if (scenario.search_replica) text += ", a search replica";
-  if (scenario.waits_for_window) text += ", waits for its window";
-  if (scenario.waits_for_approval) text += ", waits for an approval";
-  if (scenario.undo > 0) text += ", undone by tier " + std::to_string(scenario.undo);
-  for (const Fault& fault : scenario.faults) text += "\n  " + Describe(fault);
-  return text + Describe(scenario.standbys);
 }
 
 }  // namespace drover::simulation

@@ -86,11 +86,13 @@ struct Fault {
   int count = 0;   // for faults that strike at the n-th write
   int host = 0;    // index
   Millis lasts{};  // for faults that end by themselves
+  bool operator==(const Fault&) const = default;
 };
 
 // From the start of a run to its maintenance window.
 inline constexpr Millis kLongWait{580'000};
 
+// Add a new field to scenario_text.cc too.
 struct Scenario {
   uint64_t seed = 0;
   int members = 3;
@@ -131,6 +133,7 @@ struct Scenario {
   bool adds_node = false, removes_node = false;
   std::vector<Fault> faults;
   StandbySetup standbys = {};
+  bool operator==(const Scenario&) const = default;
 };
 
 // The same seed, the same scenario.
@@ -156,7 +159,6 @@ Fault MakeFault(FaultKind kind, int members, Random& random);
 std::string Name(FaultKind kind);
 // "h2 LinkDown at 12.3 s for 20 s"
 std::string Describe(const Fault& fault);
-std::string Describe(const Scenario& scenario);
 
 }  // namespace drover::simulation
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/files.h"
 #include "common/base/log.h"
 #include "tests/simulation/campaigns/run.h"
 #include "tests/simulation/hosts/run.h"
@@ -21,6 +22,7 @@ struct Options {
   bool standbys = false, lost_commits = false, without_fence = false, without_guard = false;
   bool damage_only = false, owner = false;
   int controllers = 0;
+  std::string scenario_file;
 };
 
 // What one seed came to.
@@ -87,7 +89,22 @@ End RunHosts(uint64_t seed, const Options& options, bool reports) {
   return end;
 }
 
+int Replay(const std::string& path) {
+  const StatusOr<std::string> text = ReadFile(path);
+  const StatusOr<Scenario> scenario = text.ok() ? ParseScenario(*text) : text.status();
+  if (!scenario.ok()) {
+    std::cerr << path << ": " << Message(scenario.status()) << "\n";
+    return 2;
+  }
+  const Outcome outcome = Simulate(*scenario, true);
+  for (const std::string& line : outcome.history) std::cout << "  " << line << "\n";
+  if (outcome.violation.empty()) return 0;
+  std::cout << "broken: " << outcome.violation << "\n";
+  return 1;
+}
+
 int Run(const Options& options) {
+  if (!options.scenario_file.empty()) return Replay(options.scenario_file);
   std::map<std::string, uint64_t> ends;
   LeaseCounts lease;
   uint64_t runs = 0, failed = 0, touched = 0;
@@ -154,6 +171,9 @@ int main(int argc, char** argv) {
       ->needs(standbys);
   app.add_flag("--undisturbed", options.undisturbed, "Without faults: how fast whole runs are");
   app.add_flag("--history", options.history, "The history of each run, however it ends");
+  app.add_option("--scenario", options.scenario_file,
+                 "Instead of seeds, run the scenario that a failed run printed")
+      ->type_name("FILE");
   CLI11_PARSE(app, argc, argv);
   drover::SetLogLevel(drover::LogLevel::kError);  // a run has a history of its own
   return drover::simulation::Run(options);

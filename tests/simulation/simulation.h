@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "controller/rollout/rollout.h"
-#include "tests/simulation/scenario.h"
+#include "tests/simulation/scenario_text.h"
 #include "tests/simulation/standbys/database.h"
 
 namespace drover::simulation {

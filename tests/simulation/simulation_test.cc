@@ -52,6 +52,28 @@ TEST(Simulation, SameSeedSameHistory) {
   }
 }
 
+TEST(ScenarioText, KeepsEveryField) {
+  for (uint64_t seed = 0; seed < 1'000; ++seed) {
+    Scenario scenario = seed % 5 == 0 ? MakeOwnerScenario(seed) : MakeScenario(seed);
+    scenario.waits_for_window = seed % 7 == 1;
+    scenario.waits_for_approval = seed % 7 == 2;
+    if (seed % 3 == 1) {
+      ChooseStandbys(&scenario);
+      ChooseLostCommits(&scenario);
+      scenario.standbys.fence = scenario.standbys.guard = scenario.standbys.checks_terms = false;
+    }
+    const StatusOr<Scenario> parsed = ParseScenario(Describe(scenario));
+    ASSERT_TRUE(parsed.ok() && *parsed == scenario) << Describe(scenario);
+  }
+}
+
+TEST(ScenarioText, RejectsWhatItDoesNotUnderstand) {
+  for (const char* text : {"", "sead=1", "seed=1x", "seed", "hooks=0", "seed=1\nLinkUp",
+                           "seed=1\nLinkDown host=3", "seed=1\nlease Frozen trigger=never"}) {
+    EXPECT_FALSE(ParseScenario(text).ok()) << text;
+  }
+}
+
 // Each kind of fault does reach the rollout: over the seeds that have it alone, some run differs
 // from the same seed without it.
 TEST(Simulation, EveryFaultIsFelt) {

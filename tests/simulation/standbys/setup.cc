@@ -54,14 +54,18 @@ StandbySetup DrawStandbys(Random& random, int rollouts) {
   return setup;
 }
 
-std::string Describe(const LeaseFault& fault) {
+std::string Name(LeaseFault::Kind kind) {
   constexpr std::array kNames = {"MachineLost",  "MachineReboots",   "Stopped",    "HandOver",
                                  "Frozen",       "FrozenUnkillable", "Suspended",  "CutOff",
                                  "DatabaseDown", "DatabaseFlaky",    "CommitLost", "AnswerLost",
                                  "CommitLate",   "CommitsForgotten"};
+  return kNames.at(static_cast<size_t>(kind));
+}
+
+std::string Describe(const LeaseFault& fault) {
   constexpr std::array kTriggers = {" at ", " at commit ", " before change ", " before order "};
   std::string text = fault.of_standby ? "standby " : "";
-  text += kNames.at(static_cast<size_t>(fault.kind));
+  text += Name(fault.kind);
   if (fault.forgotten > 0) text += " " + std::to_string(fault.forgotten);
   text += kTriggers.at(static_cast<size_t>(fault.trigger));
   text += fault.trigger == LeaseFault::Trigger::kTime ? std::to_string(fault.at.count()) + " ms"

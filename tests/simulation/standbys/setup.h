@@ -40,7 +40,9 @@ struct LeaseFault {
   Millis lasts{};
   bool of_standby = false;  // instead of the leader
   int forgotten = 0;
+  bool operator==(const LeaseFault&) const = default;
 };
+inline constexpr int kLeaseFaultKinds = static_cast<int>(LeaseFault::Kind::kCommitsForgotten) + 1;
 
 struct StandbySetup {
   int controllers = 0;  // 0: one controller on SQLite, without a lease
@@ -49,11 +51,13 @@ struct StandbySetup {
   bool fence = true, guard = true;
   // Off: a stale term is noticed only by the damage that it does.
   bool checks_terms = true;
+  bool operator==(const StandbySetup&) const = default;
 };
 
 // For a run of about as many `rollouts`. It never has kCommitsForgotten.
 StandbySetup DrawStandbys(Random& random, int rollouts);
 
+std::string Name(LeaseFault::Kind kind);
 std::string Describe(const LeaseFault& fault);
 // One line for each part, each after a line break; empty without standbys.
 std::string Describe(const StandbySetup& setup);
