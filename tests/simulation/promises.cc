@@ -32,16 +32,26 @@ bool Changes(const rollout::Verb& verb) {
 
 }  // namespace
 
-bool TriesOn(const rollout::Rollout& rollout) {
-  return rollout.phase == Phase::kPaused && !rollout.outstanding.empty() && rollout.wait &&
-         rollout.wait->reason.find("not restored yet") != std::string::npos;
-}
-
 Promises::Promises(Schedule& schedule, SimCluster& cluster)
     : schedule_(schedule), cluster_(cluster), settings_before_(cluster.settings) {}
 
 void Promises::Violated(const std::string& text) {
   if (violation_.empty()) violation_ = text;
+}
+
+bool Promises::Exempt(Exemption exemption, bool applies) {
+  if (applies) exemptions_.insert(exemption);
+  return applies;
+}
+
+bool Promises::MayOweCleanup(const rollout::Rollout& rollout) {
+  const bool tries = !rollout::HasEnded(rollout.phase) && !rollout.outstanding.empty();
+  const Millis outage = HasHold(rollout, rollout::PauseCause::kOperator)
+                            ? kClusterOutageInOperatorPause
+                            : kClusterOutage;
+  const Time now = schedule_.now();
+  return Exempt(Exemption::kSettingsClusterUnavailable,
+                tries && cluster_outages_.Lasted(outage, now, now));
 }
 
 void Promises::OnNextRollout(const std::string& version) {
@@ -123,17 +133,18 @@ void Promises::CheckLook(const rollout::Rollout& committed, const rollout::Outst
     Violated("3: " + action.id.str() + " rests on the look of an earlier stop");
   }
   // Each controller flushes before its own look.
-  if (observed_at_ <= flushed_at_ && !two_controllers_) {
+  if (observed_at_ <= flushed_at_ && !Exempt(Exemption::kOrderTwoControllers, two_controllers_)) {
     Violated("3: " + action.id.str() + " rests on a look from before the flush");
   }
   it->second = observed_at_;
 }
 
 void Promises::OnUp(const OperationId& id, const std::string& image) {
-  if (two_controllers_ || wanted_version_.empty()) return;
+  if (wanted_version_.empty()) return;
   if (id.str().find("/up/") == std::string::npos) return;
   const std::string tag = rollout::ParseImage(image).tag;
-  if (tag != wanted_version_) Violated("8: " + id.str() + " starts " + image);
+  if (tag == wanted_version_ || Exempt(Exemption::kFileTwoControllers, two_controllers_)) return;
+  Violated("8: " + id.str() + " starts " + image);
 }
 
 void Promises::OnVerb(const OperationId& id, const rollout::Verb& verb) {
@@ -163,7 +174,8 @@ void Promises::OnVerb(const OperationId& id, const rollout::Verb& verb) {
   // start.
   const auto* set = std::get_if<rollout::SetImage>(&verb);
   const bool new_image = set != nullptr && rollout::ParseImage(set->image).tag == wanted_version_;
-  if (new_image && CopiesAreMissing() && !copies_given_up_) {
+  if (new_image && CopiesAreMissing() && !MayBeTornApart() &&
+      !Exempt(Exemption::kBackupAbandoned, copies_given_up_)) {
     Violated("5: " + id.str() + " acts in a full stop, and not every member has a copy");
   }
 }
@@ -183,7 +195,12 @@ bool Promises::MayStop() const {
 }
 
 bool Promises::CopiesAreMissing() const {
-  return full_stop_ && undo_ == 0 && copied_.size() < cluster_.NodeCount() && !torn_apart_;
+  return full_stop_ && undo_ == 0 && copied_.size() < cluster_.NodeCount();
+}
+
+bool Promises::MayBeTornApart() {
+  return Exempt(Exemption::kBackupStartedByHand, started_by_hand_) ||
+         Exempt(Exemption::kBackupTwoControllers, torn_apart_);
 }
 
 void Promises::OnCompanionStops() {
@@ -202,12 +219,16 @@ void Promises::BeforeStop() {
 void Promises::AfterStop(const OperationId& id) {
   if (full_stop_) return;
   const auto it = observed_before_.find(id);
-  const bool excused =
+  const bool disturbed =
       disturbed_at_ && (it == observed_before_.end() || *disturbed_at_ >= it->second);
-  if (excused) return;
   // The id of a stop names its member.
-  if (!downtime_of_.empty() && id.str().find("/" + downtime_of_ + "/") != std::string::npos) return;
-  if (cluster_.DeadShards() > dead_before_) {
+  const bool accepted =
+      !downtime_of_.empty() && id.str().find("/" + downtime_of_ + "/") != std::string::npos;
+  const auto exempt = [&] {
+    return Exempt(Exemption::kStopOfOnlyManager, accepted) ||
+           Exempt(Exemption::kStopAfterDisturbance, disturbed);
+  };
+  if (cluster_.DeadShards() > dead_before_ && !exempt()) {
     std::string copies;
     for (const rollout::ShardView& shard : cluster_.Observe().shards) {
       copies += " " + shard.index + std::to_string(shard.shard) + (shard.primary ? "p" : "r") +
@@ -221,12 +242,15 @@ void Promises::AfterStop(const OperationId& id) {
     ++voters;
     for (const rollout::NodeView& node : cluster_.Nodes()) live += node.id == voter ? 1 : 0;
   }
-  if (manager_before_ && live < voters / 2 + 1) Violated("3: " + id.str() + " took the quorum");
+  if (manager_before_ && live < voters / 2 + 1 && !exempt()) {
+    Violated("3: " + id.str() + " took the quorum");
+  }
 }
 
 void Promises::OnCopied(const std::string& member) {
   const bool serves = full_stop_ && !cluster_.Nodes().empty();
-  if (serves && !copying_.empty() && !copies_ordered_.contains(copying_)) {
+  const bool abandoned = !copying_.empty() && !copies_ordered_.contains(copying_);
+  if (serves && Exempt(Exemption::kBackupAbandoned, abandoned)) {
     late_copies_[member].insert("/copies/" + copy_name_);
     return;
   }
@@ -261,9 +285,8 @@ void Promises::OnJoined(const std::string& member, const std::string& version) {
     copied_.clear();
     copies_given_up_ = true;
   }
-  if (torn_apart_) return;
   for (const rollout::NodeView& node : cluster_.Nodes()) {
-    if (node.version == version || node.version == kOtherVersion) continue;
+    if (node.version == version || node.version == kOtherVersion || MayBeTornApart()) continue;
     Violated("5: in a full stop " + member + " of " + version + " joins " + node.name + " of " +
              node.version);
   }
@@ -276,10 +299,11 @@ void Promises::OnVolumeOpened(const std::string& member, const std::string& befo
     Violated("5: " + now + " opens the volume of " + member +
              ", a cluster manager, without a copy");
   }
-  if (full_stop_ && fresh > old && !copied && !started_by_hand_) {
+  if (full_stop_ && fresh > old && !copied &&
+      !Exempt(Exemption::kBackupStartedByHand, started_by_hand_)) {
     Violated("5: " + now + " opens the volume of " + member + " in a full stop, without a copy");
   }
-  if (fresh > old && CopiesAreMissing()) {
+  if (fresh > old && CopiesAreMissing() && !MayBeTornApart()) {
     Violated("5: " + now + " opens the volume of " + member +
              " in a full stop, and not every member has a copy");
   }
@@ -296,12 +320,15 @@ void Promises::OnCommitted(const rollout::Rollout& rollout) {
   const bool aborts =
       rollout.phase == Phase::kRestoring && rollout.after_restore == Phase::kAborted;
   if (aborts && both_work_) torn_apart_ = true;
+  if (rollout.phase == Phase::kRestoring && rollout.phase != last_phase_) {
+    restoring_since_ = schedule_.now();
+  }
   if (Rests(rollout) && rollout.phase != last_phase_) CheckRest(rollout);
   last_phase_ = rollout.phase;
 }
 
 void Promises::CheckOrder(const rollout::Rollout& rollout) {
-  if (rollout.phase != Phase::kRolling || full_stop_ || two_controllers_) return;
+  if (rollout.phase != Phase::kRolling || full_stop_) return;
   std::string elected, left;
   for (size_t i = 0; i < rollout.members.size(); ++i) {
     const rollout::MemberState& member = rollout.members[i];
@@ -312,6 +339,7 @@ void Promises::CheckOrder(const rollout::Rollout& rollout) {
     if (member.step == rollout::MemberStep::kPending && !member.skipped) left = name;
   }
   if (elected.empty() || left.empty()) return;
+  if (Exempt(Exemption::kOrderTwoControllers, two_controllers_)) return;
   Violated("order: " + elected + ", the elected cluster manager, goes before " + left);
 }
 
@@ -332,17 +360,15 @@ void Promises::CheckWaits(const rollout::Rollout& rollout) {
 }
 
 void Promises::CheckRest(const rollout::Rollout& rollout) {
-  if (TriesOn(rollout)) return;
-  // Between two clusters there are no settings to judge.
-  if (undo_ > 1 && rollout.phase == Phase::kPaused) return;
-  if (!two_controllers_ && cluster_.settings != settings_before_) {
-    std::string now;
-    for (const auto& [name, value] : cluster_.settings) now += " " + name + "=" + value;
-    Violated("6: " + Name(rollout.phase) + " (" + rollout.reason + ") with the settings" + now);
+  if (cluster_.settings == settings_before_ && cluster_.exclusions.empty()) return;
+  if (Exempt(Exemption::kSettingsBetweenClusters, undo_ > 1 && rollout.phase == Phase::kPaused) ||
+      MayOweCleanup(rollout) || Exempt(Exemption::kSettingsTwoControllers, two_controllers_)) {
+    return;
   }
-  if (!two_controllers_ && !cluster_.exclusions.empty()) {
-    Violated("6: " + Name(rollout.phase) + " (" + rollout.reason + ") with a voting exclusion");
-  }
+  std::string now;
+  for (const auto& [name, value] : cluster_.settings) now += " " + name + "=" + value;
+  if (!cluster_.exclusions.empty()) now += " and a voting exclusion";
+  Violated("6: " + Name(rollout.phase) + " (" + rollout.reason + ") with the settings" + now);
 }
 
 }  // namespace drover::simulation

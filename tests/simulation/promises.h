@@ -9,14 +9,12 @@
 #include <string>
 
 #include "controller/rollout/rollout.h"
+#include "tests/simulation/exemptions.h"
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/sim_cluster.h"
 #include "tests/simulation/sim_hooks.h"
 
 namespace drover::simulation {
-
-// A pause that says what the cluster does not take back, and tries it on: it is no rest yet.
-bool TriesOn(const rollout::Rollout& rollout);
 
 class Promises {
  public:
@@ -26,11 +24,21 @@ class Promises {
   // The first violation; empty where there is none.
   const std::string& violation() const { return violation_; }
   void Violated(const std::string& text);
+  // Call only where an invariant does not hold. Returns `applies`, and records the use.
+  bool Exempt(Exemption exemption, bool applies);
+  const Exemptions& exemptions() const { return exemptions_; }
+
+  Outages& cluster_outages() { return cluster_outages_; }
+  Outages& host_outages(int host) { return host_outages_[host]; }
+  // When a rollout last entered RESTORING.
+  Time restoring_since() const { return restoring_since_; }
+  // A pause may leave settings changed while the cluster is unavailable, if it keeps trying.
+  bool MayOweCleanup(const rollout::Rollout& rollout);
 
   // Something that Drover did not order took a node away or broke an index.
   // The owner has started a container. The loss that a rollback announces is checked instead of
   // the order of backups and starts.
-  void OnStartByHand() { torn_apart_ = started_by_hand_ = true; }
+  void OnStartByHand() { started_by_hand_ = true; }
   void OnDisturbance() { disturbed_at_ = schedule_.now(); }
   // A controller reads the whole cluster.
   void OnObserved() { observed_at_ = schedule_.now(); }
@@ -103,12 +111,18 @@ class Promises {
   bool MayStop() const;
   // In a full stop some member's volume has no copy yet.
   bool CopiesAreMissing() const;
+  // Backups and versions of a full stop may be out of order.
+  bool MayBeTornApart();
 
   Schedule& schedule_;
   SimCluster& cluster_;
   SimHooks hooks_{*this, cluster_};
   std::map<std::string, std::string> settings_before_;
   std::string violation_;
+  Exemptions exemptions_;
+  Outages cluster_outages_;
+  std::map<int, Outages> host_outages_;
+  Time restoring_since_{};
   std::optional<FirstStop> first_stop_;
   std::optional<Time> disturbed_at_;
   Time observed_at_{}, flushed_at_{};

@@ -257,6 +257,43 @@ TEST_F(PromisesTest, PausedWithASettingOfOurs) {
   EXPECT_TRUE(Broken("6")) << promises_.violation();
 }
 
+// The rollout pauses with a changed setting, says so, and keeps trying.
+class OwedSettingTest : public PromisesTest {
+ protected:
+  void SetUp() override { cluster_.settings["cluster.routing.allocation.enable"] = "primaries"; }
+  void Pass(Millis time, bool unavailable) {
+    promises_.cluster_outages().Record(schedule_.now(), unavailable);
+    schedule_.After(time, [] {});
+    schedule_.RunNext();
+  }
+  void Pause() {
+    rollout_.phase = rollout::Phase::kPaused;
+    rollout_.wait = rollout::Wait{"not restored yet", {}, {}, {.subject = "resume"}};
+    rollout_.outstanding = {{rollout::ActionId("r/-/restore/1"), rollout::PutSettings{}}};
+    promises_.OnCommitted(rollout_);
+  }
+};
+
+TEST_F(OwedSettingTest, ALongOutageExemptsIt) {
+  Pass(kClusterOutage, true);
+  Pause();
+  EXPECT_EQ(promises_.violation(), "");
+  EXPECT_EQ(promises_.exemptions(), Exemptions{Exemption::kSettingsClusterUnavailable});
+}
+
+TEST_F(OwedSettingTest, AShortOutageDoesNot) {
+  Pass(kClusterOutage / 2, true);
+  Pause();
+  EXPECT_TRUE(Broken("6")) << promises_.violation();
+}
+
+TEST_F(OwedSettingTest, AnOutageThatIsOverDoesNot) {
+  Pass(kClusterOutage, true);
+  Pass(2 * Outages::kGap, false);
+  Pause();
+  EXPECT_TRUE(Broken("6")) << promises_.violation();
+}
+
 TEST_F(PromisesTest, NodeExcludedFromVotingAndNotRecorded) {
   const rollout::Outstanding add{rollout::ActionId("r/-/exclude/1"),
                                  rollout::AddVotingExclusion{{"os-1"}}, -1};

@@ -84,11 +84,15 @@ class Simulation {
   void OperatorStarts();
   void OperatorLooks();
   void FollowSuggestion(bool gives_up);
-  void CheckFormers();
+  bool HostWasUnavailable(const SimHost& host, Time since);
+  bool ClusterWasUnavailable();
+  bool MayStayStopped(const SimHost& host);
+  void CheckStoppedNodes();
   void CheckSuccess();
   void CheckUndisturbed();
   bool ChangedOnce(const SimHost& host, bool* edited) const;
   void CheckFileIsSaid(const SimHost& host, const std::string& outcome);
+  void CheckCompanion(const SimHost& host, const std::string& outcome);
   void CheckEnd();
 
   // run_owner.cc

@@ -1,5 +1,6 @@
 // What must hold at rests and at the end of a run.
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "tests/simulation/run.h"
@@ -8,22 +9,67 @@ namespace drover::simulation {
 
 using rollout::Phase;
 
-// Where a host makes no new container, a member whose volume the new image has never opened serves
-// again in the one that it had.
-void Simulation::CheckFormers() {
+namespace {
+
+std::string OutcomeText(const rollout::Rollout& rollout) {
+  std::string text;
+  for (const std::string& line : rollout.outcome) text += line + "\n";
+  return text;
+}
+
+// As whole words: "os-1" is not mentioned by "os-10" or "r/os-1/stop".
+bool Mentions(const std::string& text, const std::string& words) {
+  const std::string padded = " " + text + " ";
+  const auto separates = [](char c) {
+    return std::string_view(" \n,:;()").find(c) != std::string_view::npos;
+  };
+  for (size_t at = padded.find(words); at != std::string::npos; at = padded.find(words, at + 1)) {
+    if (separates(padded[at - 1]) && separates(padded[at + words.size()])) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+// For long enough to give up. A pause does so sooner, because a resume tries again.
+bool Simulation::HostWasUnavailable(const SimHost& host, Time since) {
+  return promises_.host_outages(host.index())
+      .Lasted(Ended() ? kHostOutage : kThreeTries, since,
+              Active().rollout().ended_at.value_or(schedule_.now()));
+}
+
+// During the cleanup of the rollout that has ended.
+bool Simulation::ClusterWasUnavailable() {
+  const Time end = Active().rollout().ended_at.value_or(schedule_.now());
+  return promises_.cluster_outages().Lasted(kThreeTries, promises_.restoring_since(), end);
+}
+
+bool Simulation::MayStayStopped(const SimHost& host) {
+  // In a pause, an earlier outage may have hidden whether the new image has run.
+  const Time restoring = promises_.restoring_since();
+  const Time since = Ended() ? restoring : std::min(restoring, host.stopped_at());
+  const auto may_be_upgraded = [&](const auto& other) {
+    return !other->has_its_former() || HostWasUnavailable(*other, since);
+  };
+  const bool between_versions =
+      scenario_.undo > 1 || (scenario_.full_stop && std::ranges::any_of(hosts_, may_be_upgraded));
+  return promises_.Exempt(Exemption::kNodeHostUnavailable, HostWasUnavailable(host, since)) ||
+         promises_.Exempt(Exemption::kNodeStartFailed,
+                          !host.has_its_former() && host.failed_at() >= restoring) ||
+         promises_.Exempt(Exemption::kNodeBetweenVersions, between_versions) ||
+         promises_.Exempt(Exemption::kNodeTwoControllers, Restored());
+}
+
+// A rollout that has ended has started every node that it stopped. A pause has started those whose
+// previous container can serve.
+void Simulation::CheckStoppedNodes() {
   const rollout::Rollout& rollout = Active().rollout();
-  const bool rests = rollout.phase == Phase::kPaused || Ended();
-  if (!Begun() || !rests || Restored() || scenario_.full_stop || scenario_.undo > 0) return;
-  std::string outcome;
-  for (const std::string& line : rollout.outcome) outcome += line + "\n";
+  if (!Begun() || (rollout.phase != Phase::kPaused && !Ended())) return;
   for (const auto& each : hosts_) {
-    const std::string node = "os-" + std::to_string(each->index() + 1);
-    // Its agent was away for too long.
-    const bool excused =
-        outcome.find(node + " on " + each->name() + " was left as it is") != std::string::npos;
-    if (!each->lacks_its_former() || excused) continue;
-    promises_.Violated("at rest as " + Name(rollout.phase) + " and " + node +
-                       " does not run, although its previous container could: " + outcome);
+    if (!each->stopped_by_verb() || (!Ended() && !each->has_its_former())) continue;
+    if (MayStayStopped(*each)) continue;
+    promises_.Violated(Name(rollout.phase) + " and " + each->node() +
+                       " is stopped, although it could be started: " + OutcomeText(rollout));
   }
 }
 
@@ -67,18 +113,36 @@ bool Simulation::ChangedOnce(const SimHost& host, bool* edited) const {
 // Members that share a file: where it names what others run, the outcome says so. One that was
 // refused has touched nothing: the rollout before it has said it.
 void Simulation::CheckFileIsSaid(const SimHost& host, const std::string& outcome) {
-  const bool ahead = host.file_image() != host.Container().image;
-  const bool unseen = outcome.find("the cluster does not answer") != std::string::npos;
-  const bool refused = Active().rollout().refused != rollout::Refused::kNone;
+  const bool untouched = std::ranges::all_of(
+      hosts_, [](const auto& each) { return each->changes() == HostChanges{}; });
+  if (!scenario_.shared || host.file_image() == host.Container().image) return;
+  if (untouched && Active().rollout().refused != rollout::Refused::kNone) return;
+  if (Mentions(outcome, "the file of " + host.node()) ||
+      Mentions(outcome, host.node() + " on " + host.name()))
+    return;
   // What the other tool does after the last observation cannot be said.
   const bool changes =
       std::ranges::count(scenario_.faults, FaultKind::kFileChanges, &Fault::kind) > 0;
-  if (!scenario_.shared || changes || !ahead || unseen || Restored() || refused) return;
-  const bool said = outcome.find("the file of " + host.node()) != std::string::npos ||
-                    outcome.find(host.node() + " on h1") != std::string::npos;
-  if (!said)
-    promises_.Violated("ended, and nobody said that the file of " + host.node() + " names " +
-                       host.file_image());
+  if (promises_.Exempt(Exemption::kFileChangedExternally, changes) ||
+      promises_.Exempt(Exemption::kFileClusterUnavailable, ClusterWasUnavailable()) ||
+      promises_.Exempt(Exemption::kFileTwoControllers, Restored())) {
+    return;
+  }
+  promises_.Violated("ended, and nobody said that the file of " + host.node() + " names " +
+                     host.file_image());
+}
+
+void Simulation::CheckCompanion(const SimHost& host, const std::string& outcome) {
+  if (host.companion() == nullptr || !host.companion()->stopped_by_verb()) return;
+  const std::string name = std::string(kCompanionService) + "@" + host.name();
+  const bool reported = Mentions(outcome, name + " on " + host.name());
+  if (reported && promises_.Exempt(Exemption::kNodeHostUnavailable,
+                                   HostWasUnavailable(host, promises_.restoring_since())))
+    return;
+  if (promises_.Exempt(Exemption::kNodeTwoControllers, outlived_ || (reported && Restored())))
+    return;
+  promises_.Violated("ended and " + name + " was left stopped" +
+                     (reported ? ": " + outcome : ", unsaid"));
 }
 
 void Simulation::CheckEnd() {
@@ -90,40 +154,40 @@ void Simulation::CheckEnd() {
   promises_.hooks().CheckEnd(rollout);
   // A controller that runs on beside a newer one, until it is fenced, may freeze after that has
   // ended.
-  if (cluster_.settings != promises_.settings_before() && !outlived_) {
+  if (cluster_.settings != promises_.settings_before() &&
+      !promises_.Exempt(Exemption::kSettingsTwoControllers, outlived_)) {
     promises_.Violated("6: ended as " + state + " and the settings are not as before");
   }
-  if (!cluster_.exclusions.empty() && !outlived_) {
+  if (!cluster_.exclusions.empty() &&
+      !promises_.Exempt(Exemption::kSettingsTwoControllers, outlived_)) {
     promises_.Violated("6: ended as " + state + " and a node is excluded from voting");
   }
   if (!cluster_.stopped_policies.empty()) {
     promises_.Violated("6: ended as " + state + " and a policy is still stopped");
   }
-  std::string outcome;
-  for (const std::string& line : rollout.outcome) outcome += line + "\n";
-  if (cluster_.HasRuins() && outcome.find("could not be deleted") == std::string::npos) {
+  const std::string outcome = OutcomeText(rollout);
+  if (cluster_.HasRuins() && !Mentions(outcome, "could not be deleted")) {
     promises_.Violated("a snapshot that is no backup was left behind, unsaid");
   }
+  if (cluster_.HasRuins() &&
+      !promises_.Exempt(Exemption::kSnapshotClusterUnavailable, ClusterWasUnavailable())) {
+    promises_.Violated(
+        "a snapshot that is no backup was left behind, although the cluster was available");
+  }
+  CheckStoppedNodes();
   // One that went on after that end says itself what it has stopped.
-  std::string said = outcome;
-  if (outlived_) said += (&Active() == &first_ ? *second_ : first_).rollout().reason;
+  const std::string other =
+      outlived_ ? (&Active() == &first_ ? *second_ : first_).rollout().reason : "";
   for (const auto& each : hosts_) {
-    const std::string node = "os-" + std::to_string(each->index() + 1);
     CheckFileIsSaid(*each, outcome);
-    if (each->stopped_by_verb() && said.find(node) == std::string::npos) {
-      promises_.Violated("ended as " + state + " and " + node + " was left stopped, unsaid");
-    }
-    const SimCompanion* companion = each->companion();
-    // Why it could not be helped, and not only that it is old or does not run.
-    const std::string name =
-        std::string(kCompanionService) + "@" + each->name() + " on " + each->name();
-    const bool explained =
-        outcome.find(name + " could not be started") != std::string::npos ||
-        outcome.find(name + " was left as it is") != std::string::npos ||
-        (Restored() && outcome.find(name + " does not run") != std::string::npos);
-    if (companion != nullptr && companion->stopped_by_verb() && !outlived_ && !explained) {
-      promises_.Violated("ended as " + state + " and " + name + " was left stopped, unsaid");
-    }
+    CheckCompanion(*each, outcome);
+    if (!each->stopped_by_verb() || Mentions(outcome, each->node() + " on " + each->name()))
+      continue;
+    // It cannot know what the other controller has stopped without asking the cluster.
+    const bool unknown = Restored() && ClusterWasUnavailable();
+    if (promises_.Exempt(Exemption::kNodeTwoControllers, unknown || Mentions(other, each->node())))
+      continue;
+    promises_.Violated("ended as " + state + " and " + each->node() + " was left stopped, unsaid");
   }
 }
 
@@ -137,7 +201,8 @@ void Simulation::CheckSuccess() {
                       "sha256:" + version + (scenario_.same_version ? kNewDigest : "");
     const SimCompanion* companion = each->companion();
     // The other controller may be at work on it until it is fenced.
-    if (companion != nullptr && !companion->Runs(version) && !outlived_) {
+    if (companion != nullptr && !companion->Runs(version) &&
+        !promises_.Exempt(Exemption::kNodeTwoControllers, outlived_)) {
       promises_.Violated("ended as SUCCEEDED and the companion of " + each->name() +
                          " does not run " + version);
     }

@@ -1,6 +1,8 @@
 // An owner whose search is down does not wait: during a pause they start either version by hand,
 // stop it again, and type one of the commands that Drover offers. Clients write all the time.
 // Other owners add or remove a node.
+#include <sstream>
+
 #include "controller/rollout/control.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -40,11 +42,14 @@ void Simulation::CheckAnnouncedLoss() {
   if (!plan.ok() || !plan->undo) return promises_.Violated("no plan: " + plan.status().ToString());
   const rollout::Undo& undo = *plan->undo;
   const uint64_t lost = cluster_.operations() - hosts_.front()->OperationsIn(undo.copies);
-  const bool is_counted = undo.loss.find("could not count") == std::string::npos;
-  const std::string count = "loses ";
-  const uint64_t announced =
-      undo.lossy && is_counted ? std::stoull(undo.loss.substr(count.size())) : 0;
-  if (!is_counted || announced >= lost) return;
+  // "loses 3 operations ...", or no number.
+  std::string word;
+  uint64_t announced = 0;
+  if (undo.lossy) std::istringstream(undo.loss) >> word >> announced;
+  if (announced >= lost) return;
+  if (promises_.Exempt(Exemption::kLossClusterUnavailable,
+                       undo.lossy && announced == 0 && !cluster_.HasManager()))
+    return;
   promises_.Violated("a rollback would lose " + std::to_string(lost) +
                      " operations, and says: " + undo.loss);
 }

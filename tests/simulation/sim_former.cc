@@ -125,13 +125,12 @@ void SimHost::StopByHand() {
   ++life_;
 }
 
-bool SimHost::lacks_its_former() const {
+bool SimHost::has_its_former() const {
   const std::string& image = former_ ? former_->image : image_;
   const std::string& content = former_ ? former_->content : content_;
   // A built image keeps its name.
   const bool is_old = image == base_image_ && (!built_ || content == base_content_);
-  return compose_fails_ && up_ && engine_up_ && stopped_by_verb_ && !running_ && is_old &&
-         opened_by_ == content && !made_again_;
+  return is_old && opened_by_ == content && !made_again_;
 }
 
 }  // namespace drover::simulation

@@ -45,6 +45,10 @@ bool SimHooks::Serves(const std::string& node) const {
   return std::ranges::count(cluster_.Nodes(), node, &rollout::NodeView::name) > 0;
 }
 
+bool SimHooks::Exempt(const std::string&) {
+  return promises_.Exempt(Exemption::kHooksTwoControllers, two_controllers_);
+}
+
 void SimHooks::SetFailing(const std::string& node, bool failing) {
   failing_.erase(node);
   if (failing) failing_.insert(node);
@@ -85,7 +89,7 @@ void SimHooks::OnCommitted(const rollout::Rollout& rollout) {
     gated_stops_.clear();
   }
   for (const auto& [node, hook] : applied_) {
-    if (two_controllers_ || PendingOf(rollout, node, hook) != nullptr) continue;
+    if (PendingOf(rollout, node, hook) != nullptr || Exempt(node)) continue;
     promises_.Violated("hooks: " + hook + " has run for " + node + ", and no undo is pending");
   }
 }
@@ -95,7 +99,7 @@ rollout::OperationEnd SimHooks::Act(const OperationId& id, const rollout::RunHoo
   const Key key = {hook.node, hook.name};
   if (!acted_.insert(id).second) promises_.Violated("7: " + id.str() + " acted twice");
   if (hook.part == HookPart::kRun) {
-    if (!ran_.insert({key, attempt_of_run_[id]}).second && !two_controllers_) {
+    if (!ran_.insert({key, attempt_of_run_[id]}).second && !Exempt(hook.node)) {
       promises_.Violated("hooks: " + id.str() + " repeats a run without a resume or an undo");
     }
     applied_.insert(key);
@@ -106,7 +110,7 @@ rollout::OperationEnd SimHooks::Act(const OperationId& id, const rollout::RunHoo
     return HookFailed("hook " + hook.name + " exited with status 1");
   }
   if (hook.part != HookPart::kUndo) return {};
-  if (hook.serving && stopped && !two_controllers_) {
+  if (hook.serving && stopped && !Exempt(hook.node)) {
     promises_.Violated("hooks: " + id.str() + " says that a stopped node serves");
   }
   if (hook.serving) applied_.erase(key);
@@ -115,19 +119,18 @@ rollout::OperationEnd SimHooks::Act(const OperationId& id, const rollout::RunHoo
 }
 
 void SimHooks::OnStop(const OperationId& id, const std::string& node) {
-  if (two_controllers_ || !gated_stops_.contains(id)) return;
+  if (!gated_stops_.contains(id)) return;
   for (const std::string& hook : kSimHooks.around) {
-    if (applied_.contains({node, hook})) continue;
+    if (applied_.contains({node, hook}) || Exempt(node)) continue;
     promises_.Violated("hooks: " + id.str() + " stops a serving node without hook " + hook);
   }
 }
 
 void SimHooks::CheckEnd(const rollout::Rollout& rollout) {
   for (const auto& [node, hook] : applied_) {
-    if (two_controllers_) return;
     const rollout::PendingUndo* undo = PendingOf(rollout, node, hook);
     const bool stays_out = !Serves(node) || (undo != nullptr && undo->unverified);
-    if (stays_out && told_down_.contains({node, hook})) continue;
+    if ((stays_out && told_down_.contains({node, hook})) || Exempt(node)) continue;
     promises_.Violated("hooks: " + hook + " was never undone for " + node);
   }
 }

@@ -44,6 +44,7 @@ class SimHooks {
   using Key = std::pair<std::string, std::string>;  // node, hook
 
   bool Serves(const std::string& node) const;
+  bool Exempt(const std::string& node);
 
   Promises& promises_;
   const SimCluster& cluster_;

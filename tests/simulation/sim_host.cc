@@ -158,6 +158,7 @@ void SimHost::EndContainer(int exit_code, bool by_verb) {
 
 void SimHost::StopByVerb(const OperationId& id) {
   ++changes_.stops;
+  stopped_at_ = schedule_.now();
   promises_.BeforeStop();
   EndContainer(143, true);
   promises_.AfterStop(id);
@@ -196,6 +197,7 @@ struct SimHost::Verbs {
     end.exit_code = 143;
     if (!h.running_) {
       h.stopped_by_verb_ = true;  // the restart policy leaves it alone from now on
+      h.stopped_at_ = h.schedule_.now();
       ++h.life_;
       return end;
     }
@@ -268,6 +270,8 @@ OperationEnd SimHost::Act(const OperationId& id, const rollout::Verb& verb) {
   const bool of_companion = companion_ && IsOfCompanion(verb);
   OperationEnd end = of_companion ? companion_->Act(verb) : std::visit(Verbs{*this, id}, verb);
   end.started_at = end.ended_at = schedule_.now();
+  const bool starts = writes || std::holds_alternative<rollout::UpService>(verb);
+  if (starts && !of_companion && end.state == OperationState::kFailed) failed_at_ = schedule_.now();
   return end;
 }
 

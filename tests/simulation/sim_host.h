@@ -103,8 +103,11 @@ class SimHost {
   bool retired() const { return retired_; }
   // How many operations the cluster had when that copy of the volume was made.
   uint64_t OperationsIn(const std::string& copy) const { return copied_operations_.at(copy); }
-  // Compose makes nothing here, and the member whose container could serve as it is does not run.
-  bool lacks_its_former() const;
+  // The container from before the rollout exists, and could serve as it is.
+  bool has_its_former() const;
+  // When a verb last stopped the node, and when one last failed to edit its file or to start it.
+  Time stopped_at() const { return stopped_at_; }
+  Time failed_at() const { return failed_at_; }
 
  private:
   struct Verbs;
@@ -169,6 +172,7 @@ class SimHost {
   std::string image_, content_;
   bool running_ = true, hung_ = false, stopped_by_verb_ = false, restarts_ = true;
   Time created_at_{}, started_at_{};  // of the container
+  Time stopped_at_{}, failed_at_{};
   int exit_code_ = 0, restart_count_ = 0;
   bool made_again_ = false;
   uint64_t life_ = 1;

@@ -47,6 +47,11 @@ class SimNetwork {
     return links_[static_cast<size_t>(host)].agent->highest_epoch();
   }
   bool IsConnected(const ControllerPort* to, int host) const;
+  // Connected to any controller, and its messages are on time.
+  bool IsReachable(int host) const {
+    const Link& l = links_[static_cast<size_t>(host)];
+    return l.connected != nullptr && !l.late;
+  }
   // From an agent.
   void SendEnd(int host, const OperationId& id, const rollout::OperationEnd& end);
 

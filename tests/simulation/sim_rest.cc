@@ -13,14 +13,14 @@ constexpr Millis kClientTimeout{5'000};
 
 void SimRest::Send(Call call, Reply reply) {
   if (calls_fail && random_.Chance(70)) {
-    schedule_.After(random_.Between(1, 1'500),
+    schedule_.After(Delayed(random_.Between(1, 1'500)),
                     [call, reply] { reply(call.failed("connection refused")); });
     return;
   }
   if (calls_late && random_.Chance(50)) {
-    schedule_.After(kClientTimeout, [call, reply] { reply(call.failed("timed out")); });
+    schedule_.After(Delayed(kClientTimeout), [call, reply] { reply(call.failed("timed out")); });
     if (via_agents) return HoldInFrozenAgent(call);
-    schedule_.After(kClientTimeout + random_.Between(1, 20'000),
+    schedule_.After(Delayed(kClientTimeout + random_.Between(1, 20'000)),
                     [this, call] { Arrive(call, [](const rollout::EventBody&) {}); });
     return;
   }
@@ -32,7 +32,7 @@ void SimRest::Send(Call call, Reply reply) {
 void SimRest::HoldInFrozenAgent(const Call& call) {
   const Millis frozen = random_.Between(1, random_.Chance(50) ? 12'000 : 180'000);
   if (tunnel::IsTooOld(frozen)) return;
-  schedule_.After(frozen + random_.Between(1, 30'000),
+  schedule_.After(Delayed(frozen + random_.Between(1, 30'000)),
                   [this, call] { Arrive(call, [](const rollout::EventBody&) {}); });
 }
 
@@ -58,7 +58,7 @@ void SimRest::Arrive(const Call& call, const Reply& reply) {
   const bool lost = replies_lost && random_.Chance(60);
   call.execute([this, lost, call, reply](const rollout::EventBody& body) {
     if (lost) {
-      schedule_.After(kClientTimeout, [call, reply] { reply(call.failed("timed out")); });
+      schedule_.After(Delayed(kClientTimeout), [call, reply] { reply(call.failed("timed out")); });
     } else {
       schedule_.After(Latency(), [reply, body] { reply(body); });
     }

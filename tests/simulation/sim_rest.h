@@ -2,6 +2,7 @@
 #ifndef DROVER_TESTS_SIMULATION_SIM_REST_H_
 #define DROVER_TESTS_SIMULATION_SIM_REST_H_
 
+#include <algorithm>
 #include <functional>
 #include <string>
 
@@ -29,13 +30,25 @@ class SimRest {
   // `reply` is called once, however often the call is executed (not at all, once, or late).
   void Send(Call call, Reply reply);
 
+  // A fault affects new calls, or one that it has affected is still under way.
+  bool Faulty() const {
+    return calls_fail || replies_lost || calls_late || calls_slow || settings_refused ||
+           schedule_.now() < delayed_until_;
+  }
+
   bool calls_fail = false, replies_lost = false, calls_late = false, calls_slow = false;
   bool settings_refused = false;
   bool via_agents = false;
 
  private:
   Millis Latency() {
-    return random_.Between(2, 20) + (calls_slow ? random_.Between(0, 5'000) : Millis(0));
+    const Millis usual = random_.Between(2, 20);
+    return calls_slow ? Delayed(usual + random_.Between(0, 5'000)) : usual;
+  }
+  // Records a delay that a fault causes, and returns it.
+  Millis Delayed(Millis delay) {
+    delayed_until_ = std::max(delayed_until_, schedule_.now() + delay);
+    return delay;
   }
   void HoldInFrozenAgent(const Call& call);
   void Arrive(const Call& call, const Reply& reply);
@@ -43,6 +56,7 @@ class SimRest {
   Schedule& schedule_;
   Random& random_;
   SimCluster& cluster_;
+  Time delayed_until_{};
 };
 
 }  // namespace drover::simulation

@@ -33,6 +33,8 @@ class SimStore final : public store::RolloutStore {
     committed_ = std::move(earlier);
     return inner_.Commit(&committed_, at, {}, nullptr);
   }
+  // The last commit failed.
+  bool failing() const { return failing_; }
   int commits() const { return commits_; }
   // The newest state that is durable.
   const rollout::Rollout& committed() const { return committed_; }
@@ -41,6 +43,7 @@ class SimStore final : public store::RolloutStore {
                 std::vector<store::StoredRecord>* new_records) override {
     ++commits_;
     if (die_before_.contains(commits_)) throw ControllerDied{};
+    failing_ = true;
     if (full_) return MakeStatus(StatusCode::kResourceExhausted, "database or disk is full");
     const auto write = [&] { return Write(next, at, records, new_records); };
     const auto detach = [&]() -> ControllerMachine::Write {
@@ -49,6 +52,7 @@ class SimStore final : public store::RolloutStore {
       };
     };
     DROVER_RETURN_IF_ERROR(machine_ == nullptr ? write() : machine_->Commit(write, detach));
+    failing_ = false;
     if (die_after_.contains(commits_)) throw ControllerDied{};
     return OkStatus();
   }
@@ -108,7 +112,7 @@ class SimStore final : public store::RolloutStore {
   std::function<void(const rollout::Rollout&)> on_commit_;
   ControllerMachine* machine_ = nullptr;
   int commits_ = 0;
-  bool full_ = false;
+  bool full_ = false, failing_ = false;
   std::set<int> die_before_, die_after_;
   rollout::Rollout committed_;
 };

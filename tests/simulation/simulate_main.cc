@@ -1,5 +1,6 @@
 // drover_simulate: runs seeds of the simulation and reports the first that breaks a promise.
 #include <CLI/CLI.hpp>
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <iostream>
@@ -31,6 +32,7 @@ struct End {
   bool touched = false;
   std::vector<std::string> history;
   std::string report;  // of one that failed
+  Exemptions exemptions;
   LeaseCounts lease = {};
 };
 
@@ -53,7 +55,7 @@ End RunRollout(uint64_t seed, const Options& options, bool reports) {
   Adjust(options, &scenario.standbys);
   const Outcome outcome = Simulate(scenario, options.history);
   End end{Name(outcome.phase), outcome.violation, outcome.touched, outcome.history, "",
-          outcome.lease};
+          outcome.exemptions,  outcome.lease};
   if (reports && !end.violation.empty()) end.report = Report(scenario);
   return end;
 }
@@ -69,12 +71,8 @@ End RunCampaign(uint64_t seed, const Options& options, bool reports) {
   if (options.standbys) ChooseStandbys(&scenario);
   Adjust(options, &scenario.standbys);
   const CampaignOutcome outcome = SimulateCampaign(scenario, options.history);
-  End end{Name(outcome.campaign.phase),
-          outcome.violation,
-          outcome.touched > 0,
-          outcome.history,
-          "",
-          outcome.lease};
+  End end{Name(outcome.campaign.phase), outcome.violation, outcome.touched > 0, outcome.history, "",
+          outcome.exemptions,           outcome.lease};
   if (reports && !end.violation.empty()) end.report = Report(scenario);
   return end;
 }
@@ -83,8 +81,12 @@ End RunHosts(uint64_t seed, const Options& options, bool reports) {
   HostScenario scenario = MakeHostScenario(seed);
   if (options.undisturbed) scenario.faults.clear();
   const HostOutcome outcome = SimulateHosts(scenario, options.history);
-  End end{scenario.action.empty() ? "drains" : scenario.action, outcome.violation,
-          outcome.drained + outcome.actions > 0, outcome.history, ""};
+  End end{scenario.action.empty() ? "drains" : scenario.action,
+          outcome.violation,
+          outcome.drained + outcome.actions > 0,
+          outcome.history,
+          "",
+          outcome.exemptions};
   if (reports && !end.violation.empty()) end.report = Report(scenario);
   return end;
 }
@@ -107,6 +109,7 @@ int Run(const Options& options) {
   if (!options.scenario_file.empty()) return Replay(options.scenario_file);
   std::map<std::string, uint64_t> ends;
   LeaseCounts lease;
+  std::array<uint64_t, kExemptionNames.size()> exempted{};
   uint64_t runs = 0, failed = 0, touched = 0;
   const auto begin = std::chrono::steady_clock::now();
   for (uint64_t seed = options.from; seed < options.from + options.seeds; ++seed) {
@@ -118,6 +121,7 @@ int Run(const Options& options) {
     ++runs;
     ++ends[end.phase];
     for (const auto& [name, count] : end.lease) lease[name] += count;
+    for (const Exemption used : end.exemptions) ++exempted.at(static_cast<size_t>(used));
     touched += end.touched ? 1 : 0;
     if (end.violation.empty()) continue;
     ++failed;
@@ -128,7 +132,12 @@ int Run(const Options& options) {
       std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
   for (const auto& [name, count] : lease) std::cout << name << " " << count << "; ";
   if (!lease.empty()) std::cout << "\n";
-  std::cout << runs << " runs, " << failed << " failed, " << touched << " stopped a member, "
+  std::cout << "runs with exemptions:";
+  for (size_t i = 0; i < exempted.size(); ++i) {
+    if (exempted.at(i) > 0) std::cout << " " << kExemptionNames.at(i) << " " << exempted.at(i);
+  }
+  std::cout << "\n"
+            << runs << " runs, " << failed << " failed, " << touched << " stopped a member, "
             << seconds << " s, " << static_cast<double>(runs) / seconds << " runs/s;";
   for (const auto& [name, count] : ends) std::cout << " " << name << " " << count;
   std::cout << "\n";

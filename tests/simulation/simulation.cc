@@ -7,6 +7,7 @@
 #include "controller/api/convert/actions.h"
 #include "controller/rollout/control.h"
 #include "tests/simulation/run.h"
+#include "tests/simulation/world_faults.h"
 
 namespace drover::simulation {
 namespace {
@@ -224,7 +225,7 @@ void Simulation::FollowSuggestion(bool gives_up) {
 // ended.
 void Simulation::OperatorLooks() {
   schedule_.After(kOperatorLooks, [this] { OperatorLooks(); });
-  CheckFormers();
+  CheckStoppedNodes();
   if (scenario_.owner) OwnerActs();
   if (Ended()) return;
   if (calm_ && Active().rollout().phase == Phase::kPaused) {
@@ -278,10 +279,12 @@ Outcome Simulation::Run() {
           (Active().rollout().wait ? ", waits for " + Active().rollout().wait->reason : ""));
     }
     schedule_.RunNext();
+    RecordOutages(around_, Active().answers() && !Active().store().failing());
     if (group_) AfterEventWithStandbys();
   }
   if (promises_.violation().empty()) CheckEnd();
   outcome_.violation = promises_.violation();
+  outcome_.exemptions = promises_.exemptions();
   const bool undoes = !Active().rollout().hooks.pending.empty();
   if (!outcome_.violation.empty() || second_ || undoes) LeaveStore();
   outcome_.phase = Active().rollout().phase;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "controller/rollout/rollout.h"
+#include "tests/simulation/exemptions.h"
 #include "tests/simulation/scenario_text.h"
 #include "tests/simulation/standbys/database.h"
 
@@ -34,6 +35,7 @@ struct Outcome {
   std::vector<HostChanges> changes;     // by verbs, a host
   std::vector<std::string> history;     // where it was asked for
   LeaseCounts lease;                    // with standbys
+  Exemptions exemptions;
 };
 
 // The same scenario gives the same outcome.

@@ -121,4 +121,17 @@ void EndFault(const Surroundings& around, const Fault& fault) {
   }
 }
 
+void RecordOutages(const Surroundings& around, bool controller_works) {
+  const Time now = around.schedule.now();
+  bool has_endpoint = !around.rest.via_agents;
+  for (const auto& host : around.hosts) {
+    const bool reachable = controller_works && around.network.IsReachable(host->index());
+    around.promises.host_outages(host->index()).Record(now, !reachable || !host->engine_up());
+    has_endpoint = has_endpoint || (reachable && host->running());
+  }
+  const bool available =
+      controller_works && has_endpoint && around.cluster.HasManager() && !around.rest.Faulty();
+  around.promises.cluster_outages().Record(now, !available);
+}
+
 }  // namespace drover::simulation

@@ -12,6 +12,9 @@ namespace drover::simulation {
 void BeginFault(const Surroundings& around, SimAgent& agent, const Fault& fault);
 void EndFault(const Surroundings& around, const Fault& fault);
 
+// Call after every event. While the controller does not work, it reaches no host and no cluster.
+void RecordOutages(const Surroundings& around, bool controller_works);
+
 }  // namespace drover::simulation
 
 #endif  // DROVER_TESTS_SIMULATION_WORLD_FAULTS_H_

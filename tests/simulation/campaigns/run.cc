@@ -309,9 +309,9 @@ void CampaignRun::CheckCluster(int i, const campaign::ClusterState& cluster) {
   const bool rests = rollout.id.str().empty() || settles ||
                      rollout.phase == rollout::Phase::kPaused || rollout::HasEnded(rollout.phase);
   if (!rests) judge_.Violated(is + " and its rollout is " + Name(rollout.phase));
-  if (settles || TriesOn(rollout)) return;
   if (site.cluster().settings != site.promises().settings_before() ||
       !site.cluster().exclusions.empty() || !site.cluster().stopped_policies.empty()) {
+    if (site.promises().MayOweCleanup(rollout)) return;
     judge_.Violated("6: at the end the settings of " + cluster.name + " are not as before");
   }
 }
@@ -354,10 +354,12 @@ CampaignOutcome CampaignRun::Run() {
       judge_.Violated("no end: it is " + Name(campaign().phase) + " " + campaign().reason);
     }
     schedule_.RunNext();
+    RecordOutages(sites_, Newest().port(0)->answers() && !Newest().rollouts().failing());
     if (scenario_.shared_hosts) CheckHosts();
   }
   if (Violation().empty()) CheckEnd();
   outcome_.violation = Violation();
+  outcome_.exemptions = ExemptionsOf(sites_);
   outcome_.campaign = campaign();
   if (group_) outcome_.lease = group_->world().counts;
   outcome_.took = schedule_.elapsed();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tests/simulation/campaigns/scenario.h"
+#include "tests/simulation/exemptions.h"
 #include "tests/simulation/standbys/database.h"
 
 namespace drover::simulation {
@@ -19,6 +20,7 @@ struct CampaignOutcome {
   Millis took{};                // virtual
   std::vector<std::string> history = {};
   LeaseCounts lease = {};  // with standbys
+  Exemptions exemptions = {};
 };
 
 // The same scenario gives the same outcome.

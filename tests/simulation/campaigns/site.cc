@@ -112,4 +112,17 @@ bool Site::Answers() {
   return !troubled || random_.Chance(50);
 }
 
+void RecordOutages(const Sites& sites, bool controller_works) {
+  for (const auto& site : sites) RecordOutages(site->around(), controller_works);
+}
+
+Exemptions ExemptionsOf(const Sites& sites) {
+  Exemptions all;
+  for (const auto& site : sites) {
+    const Exemptions& used = site->promises().exemptions();
+    all.insert(used.begin(), used.end());
+  }
+  return all;
+}
+
 }  // namespace drover::simulation

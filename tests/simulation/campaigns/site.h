@@ -66,6 +66,9 @@ class Site {
 
 using Sites = std::vector<std::unique_ptr<Site>>;
 
+void RecordOutages(const Sites& sites, bool controller_works);
+Exemptions ExemptionsOf(const Sites& sites);
+
 }  // namespace drover::simulation
 
 #endif  // DROVER_TESTS_SIMULATION_CAMPAIGNS_SITE_H_

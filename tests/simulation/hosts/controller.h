@@ -34,6 +34,7 @@ class HostController final : public driver::Effects {
 
   void Start();
   void Die();
+  bool alive() const { return life_ != nullptr; }
   SimStore& rollout_store() { return rollouts_; }
   SimCampaignStore& campaign_store() { return campaigns_; }
 

@@ -292,7 +292,9 @@ void HostRun::CheckEnd() {
     }
     for (const auto& host : site->around().hosts) {
       if (host->made_again()) Violated(site->name() + "/" + host->node() + " was recreated");
-      if (host->stopped_by_verb() && !any_gone && scenario_.faults.empty()) {
+      if (host->stopped_by_verb() &&
+          !site->promises().Exempt(Exemption::kDrainFaults,
+                                   any_gone || !scenario_.faults.empty())) {
         Violated(site->name() + "/" + host->node() + " is left stopped");
       }
     }
@@ -323,9 +325,11 @@ HostOutcome HostRun::Run() {
   while (Violation().empty() && !is_over()) {
     if (schedule_.elapsed() > kLongestHostRun) Violated("the maintenance does not come to an end");
     schedule_.RunNext();
+    RecordOutages(sites_, controller_.alive() && !controller_.rollout_store().failing());
   }
   if (Violation().empty()) CheckEnd();
   outcome_.violation = Violation();
+  outcome_.exemptions = ExemptionsOf(sites_);
   outcome_.commits = controller_.rollout_store().commits();
   outcome_.campaign = controller_.campaign();
   return outcome_;

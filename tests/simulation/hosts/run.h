@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controller/campaign/campaign.h"
+#include "tests/simulation/exemptions.h"
 #include "tests/simulation/hosts/scenario.h"
 
 namespace drover::simulation {
@@ -18,6 +19,7 @@ struct HostOutcome {
   int actions = 0;
   int commits = 0;  // of rollouts
   campaign::Campaign campaign;
+  Exemptions exemptions = {};
 };
 
 HostOutcome SimulateHosts(const HostScenario& scenario, bool with_history = false);
