@@ -1,6 +1,7 @@
 #include "tests/simulation/promises.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "controller/model/version.h"
 
@@ -54,6 +55,18 @@ bool Promises::MayOweCleanup(const rollout::Rollout& rollout) {
                 tries && cluster_outages_.Lasted(outage, now, now));
 }
 
+void Promises::OnOneController() {
+  two_controllers_ = both_work_ = false;
+  one_controller_since_ = schedule_.now();
+  inherited_settings_ = ChangedSettings();
+  inherited_exclusions_ = !cluster_.exclusions.empty();
+  for (const auto& [id, look] : observed_before_) inherited_stops_.insert(id);
+  // These may be the other controller's.
+  flushed_at_ = {};
+  elected_.clear();
+  hooks_.OnOneController();
+}
+
 void Promises::OnNextRollout(const std::string& version) {
   wanted_version_ = version;
   look_of_stop_.clear();
@@ -74,6 +87,7 @@ void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outsta
   }
   if (const auto* put = std::get_if<rollout::PutSettings>(&action.action)) {
     for (const auto& [name, value] : put->persistent) {
+      inherited_settings_.erase(name);
       const auto it =
           std::find_if(committed.cleanup.settings().begin(), committed.cleanup.settings().end(),
                        [&n = name](const auto& s) { return s.name == n; });
@@ -92,6 +106,8 @@ void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outsta
       if (!durable) Violated("6: " + node + " is excluded from voting, and that is not durable");
     }
   }
+  if (std::holds_alternative<rollout::ClearVotingExclusions>(action.action))
+    inherited_exclusions_ = false;
   hooks_.OnAction(committed, action);
   if (std::holds_alternative<rollout::Flush>(action.action)) flushed_at_ = schedule_.now();
   const rollout::Verb* verb = VerbOf(action.action);
@@ -104,7 +120,7 @@ void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outsta
   if (std::holds_alternative<rollout::StopService>(*verb)) {
     const auto [look, fresh] = observed_before_.try_emplace(action.id, observed_at_);
     // A second controller comes to the same id, by a look of its own.
-    if (two_controllers_) look->second = observed_at_;
+    if (two_controllers_ || inherited_stops_.erase(action.id) > 0) look->second = observed_at_;
     const int member = action.member;
     if (member < 0) return Violated("a stop that belongs to no member: " + action.id.str());
     if (fresh) CheckLook(committed, action);
@@ -359,10 +375,22 @@ void Promises::CheckWaits(const rollout::Rollout& rollout) {
   Violated("10: " + Name(rollout.phase) + " waits and does not say for what; members" + steps);
 }
 
+std::set<std::string> Promises::ChangedSettings() const {
+  std::vector<std::pair<std::string, std::string>> differences;
+  std::ranges::set_symmetric_difference(cluster_.settings, settings_before_,
+                                        std::back_inserter(differences));
+  std::set<std::string> names;
+  for (const auto& [name, value] : differences) names.insert(name);
+  return names;
+}
+
 void Promises::CheckRest(const rollout::Rollout& rollout) {
   if (cluster_.settings == settings_before_ && cluster_.exclusions.empty()) return;
+  const bool inherited = std::ranges::includes(inherited_settings_, ChangedSettings()) &&
+                         (cluster_.exclusions.empty() || inherited_exclusions_);
   if (Exempt(Exemption::kSettingsBetweenClusters, undo_ > 1 && rollout.phase == Phase::kPaused) ||
-      MayOweCleanup(rollout) || Exempt(Exemption::kSettingsTwoControllers, two_controllers_)) {
+      MayOweCleanup(rollout) ||
+      Exempt(Exemption::kSettingsTwoControllers, two_controllers_ || inherited)) {
     return;
   }
   std::string now;

@@ -62,12 +62,18 @@ class Promises {
   void OnCopied(const std::string& member);
   // A member's node is in the cluster; of a tag that was moved nothing is said.
   void OnJoined(const std::string& member, const std::string& version);
-  // A second controller works too: settings are judged at the end only.
+  // Another controller continues from an older state.
   void OnSecondController() {
     two_controllers_ = both_work_ = true;
     hooks_.OnSecondController();
   }
   void OnFenced() { both_work_ = false; }
+  // One controller is left, and no request of the other is under way. From now on, only what the
+  // other may have left behind is exempt.
+  void OnOneController();
+  bool two_controllers() const { return two_controllers_; }
+  // Whether the remaining controller may not know of something that happened then.
+  bool MayBeUnknown(Time at) const { return two_controllers_ || at <= one_controller_since_; }
   // A companion is stopped: only once no node runs the old version any more.
   void OnCompanionStops();
   // What there has to be to go back to before anything is stopped; a snapshot where nothing is
@@ -104,6 +110,8 @@ class Promises {
   void CheckWaits(const rollout::Rollout& rollout);
   // The elected cluster manager goes last of those that are left, by the newest look.
   void CheckOrder(const rollout::Rollout& rollout);
+  // Those that differ from before.
+  std::set<std::string> ChangedSettings() const;
   void CheckRest(const rollout::Rollout& rollout);
   // A late cold copy that nobody counts on is of no harm.
   void CheckCopies(const rollout::Rollout& rollout);
@@ -134,6 +142,11 @@ class Promises {
   int dead_before_ = 0;
   bool manager_before_ = false;
   bool two_controllers_ = false, both_work_ = false;
+  Time one_controller_since_{};
+  // As they were then. Each is dropped when the remaining controller changes or orders it itself.
+  std::set<std::string> inherited_settings_;
+  bool inherited_exclusions_ = false;
+  std::set<OperationId> inherited_stops_;
   // It was aborted at one of two controllers that both work: that one starts the members whose
   // hosts it sees with the old image, the other one goes on with the rest.
   bool torn_apart_ = false;

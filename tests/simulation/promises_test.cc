@@ -314,6 +314,20 @@ TEST_F(PromisesTest, PausedWithANodeExcludedFromVoting) {
   EXPECT_TRUE(Broken("6")) << promises_.violation();
 }
 
+TEST_F(PromisesTest, AFencedControllerExemptsOnlyTheSettingsThatItLeft) {
+  promises_.OnSecondController();
+  cluster_.settings["left"] = "1";
+  promises_.OnOneController();
+  rollout_.phase = rollout::Phase::kPaused;
+  rollout_.wait = rollout::Wait{"an operator", {}, {}, {.subject = "resume"}};
+  promises_.OnCommitted(rollout_);
+  EXPECT_EQ(promises_.violation(), "");
+  cluster_.settings["changed later"] = "1";
+  rollout_.phase = rollout::Phase::kAborted;
+  promises_.OnCommitted(rollout_);
+  EXPECT_TRUE(Broken("6")) << promises_.violation();
+}
+
 TEST_F(PromisesTest, RestartThatPulls) {
   promises_.ForbidImages();
   promises_.OnVerb(OperationId("a"), rollout::PullImage{});

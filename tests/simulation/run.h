@@ -79,6 +79,7 @@ class Simulation {
   void StartCopy();
   void StartSecond();
   void RestoreBackup();
+  void WatchOtherController();
   void Calm();
   bool OperatorWaits();
   void OperatorStarts();
@@ -165,6 +166,8 @@ class Simulation {
   int pauses_ = 0;  // an operator may need several commands to end one
   bool paused_ = false;
   bool told_paused_ = false, told_aborted_ = false, forgot_ = false;
+  uint64_t forgetting_epoch_ = 0;  // of the leader whose commits were lost
+  Time other_controller_at_{};     // when it could last have an effect
   struct Replicated {
     store::Leadership row;
     rollout::Rollout rollout;

@@ -57,7 +57,8 @@ bool Simulation::MayStayStopped(const SimHost& host) {
          promises_.Exempt(Exemption::kNodeStartFailed,
                           !host.has_its_former() && host.failed_at() >= restoring) ||
          promises_.Exempt(Exemption::kNodeBetweenVersions, between_versions) ||
-         promises_.Exempt(Exemption::kNodeTwoControllers, Restored());
+         promises_.Exempt(Exemption::kNodeTwoControllers,
+                          promises_.MayBeUnknown(host.stopped_at()));
 }
 
 // A rollout that has ended has started every node that it stopped. A pause has started those whose
@@ -184,7 +185,7 @@ void Simulation::CheckEnd() {
     if (!each->stopped_by_verb() || Mentions(outcome, each->node() + " on " + each->name()))
       continue;
     // It cannot know what the other controller has stopped without asking the cluster.
-    const bool unknown = Restored() && ClusterWasUnavailable();
+    const bool unknown = promises_.MayBeUnknown(each->stopped_at()) && ClusterWasUnavailable();
     if (promises_.Exempt(Exemption::kNodeTwoControllers, unknown || Mentions(other, each->node())))
       continue;
     promises_.Violated("ended as " + state + " and " + each->node() + " was left stopped, unsaid");

@@ -102,6 +102,18 @@ void Simulation::StartCopy() {
   second_->Start();
 }
 
+// It has no more effect once it has stopped, every agent has seen a newer epoch, and its last
+// requests have arrived.
+void Simulation::WatchOtherController() {
+  constexpr Millis kLastRequest{1'000};
+  const bool stopped =
+      second_ ? first_.stopped() != second_->stopped() : Active().epoch() > forgetting_epoch_;
+  const bool fenced = std::ranges::all_of(
+      hosts_, [this](const auto& each) { return network_.IsConnected(&Active(), each->index()); });
+  if (!stopped || !fenced || rest_.Faulty()) other_controller_at_ = schedule_.now();
+  if (schedule_.now() - other_controller_at_ > kLastRequest) promises_.OnOneController();
+}
+
 // The data folder is copied as it is and started on another machine; agents come over one by one,
 // and may fall back to the first as long as that one runs.
 void Simulation::StartSecond() {

@@ -86,6 +86,7 @@ void Simulation::ForgetCommits(int commits) {
   replicated_.clear();
   // What is promised from here on is what is promised after a restore.
   forgot_ = true;
+  forgetting_epoch_ = Active().epoch();
   told_paused_ = told_aborted_ = false;
   promises_.OnSecondController();
 }

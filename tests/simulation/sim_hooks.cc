@@ -45,8 +45,14 @@ bool SimHooks::Serves(const std::string& node) const {
   return std::ranges::count(cluster_.Nodes(), node, &rollout::NodeView::name) > 0;
 }
 
-bool SimHooks::Exempt(const std::string&) {
-  return promises_.Exempt(Exemption::kHooksTwoControllers, two_controllers_);
+bool SimHooks::Exempt(const std::string& node) {
+  return promises_.Exempt(Exemption::kHooksTwoControllers,
+                          two_controllers_ || inherited_.contains(node));
+}
+
+void SimHooks::OnOneController() {
+  two_controllers_ = false;
+  for (const auto& [key, attempt] : attempt_) inherited_.insert(key.first);
 }
 
 void SimHooks::SetFailing(const std::string& node, bool failing) {

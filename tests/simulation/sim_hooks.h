@@ -29,6 +29,8 @@ class SimHooks {
   void SetFailing(const std::string& node, bool failing);
   // Two controllers know nothing of each other's hooks.
   void OnSecondController() { two_controllers_ = true; }
+  // The checks apply again, except to nodes whose hooks either controller has ordered.
+  void OnOneController();
 
   void OnAction(const rollout::Rollout& committed, const rollout::Outstanding& action);
   void OnCommitted(const rollout::Rollout& rollout);
@@ -48,7 +50,7 @@ class SimHooks {
 
   Promises& promises_;
   const SimCluster& cluster_;
-  std::set<std::string> failing_;
+  std::set<std::string> failing_, inherited_;
   std::map<std::string, bool> found_down_;  // when the node's last `run` was ordered
   std::set<std::string> failed_while_down_;
   bool two_controllers_ = false, ever_failed_ = false;

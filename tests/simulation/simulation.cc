@@ -280,6 +280,7 @@ Outcome Simulation::Run() {
     }
     schedule_.RunNext();
     RecordOutages(around_, Active().answers() && !Active().store().failing());
+    if (promises_.two_controllers()) WatchOtherController();
     if (group_) AfterEventWithStandbys();
   }
   if (promises_.violation().empty()) CheckEnd();
