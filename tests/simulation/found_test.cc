@@ -308,33 +308,5 @@ TEST(Found, AMemberThatTheOtherControllerLeftStopped) {
   ExpectKept(scenario);
 }
 
-TEST(Found, Issue32AnElectionBetweenTheGateAndTheStop) { ExpectKept(MakeScenario(3100079721)); }
-
-TEST(Found, Issue32ABackupFromBeforeTheFirstChangeOfSettings) {
-  ExpectKept(MakeScenario(3100014463));
-}
-
-TEST(Found, Issue32ACrashedNodeRestartsOnItsEmptiedVolume) { ExpectKept(MakeScenario(6100004880)); }
-
-TEST(Found, Issue32ALateRequestThatTheBackupDoesNotKnow) { ExpectKept(MakeScenario(6700070037)); }
-
-TEST(Found, Issue32AResumeWhileAnAgentIsAway) { ExpectKept(MakeScenario(6700086580)); }
-
-TEST(Found, Issue32AnAbortWhileTheEngineOfASharedFileIsDown) {
-  ExpectKept(MakeScenario(6800016389));
-}
-
-TEST(Found, AnotherControllerHasUpgradedNodesSinceTheirBackup) {
-  ExpectKept(MakeScenario(6800180509));
-  ExpectKept(MakeScenario(6800218180));
-}
-
-TEST(Found, AJournalRepeatsAStopOfANodeThatRunsAgain) {
-  ExpectKept(MakeScenario(7000087927));
-  ExpectKept(MakeScenario(7000180346));
-}
-
-TEST(Found, ANodeThatWasDownServesWhenItsStopArrives) { ExpectKept(MakeScenario(7564)); }
-
 }  // namespace
 }  // namespace drover::simulation

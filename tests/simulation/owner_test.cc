@@ -13,10 +13,5 @@ TEST(OwnerTest, EveryLossIsAnnouncedAndEveryRolloutEnds) {
   }
 }
 
-TEST(OwnerTest, AnAbortNoticesTheNewVersionThatWasStartedByHand) {
-  const Scenario scenario = MakeOwnerScenario(4812271875);
-  EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
-}
-
 }  // namespace
 }  // namespace drover::simulation

@@ -1,5 +1,5 @@
 // 10,000 seeds, ten cases of a thousand; `scripts/simulate` runs more. A seed that fails prints its
-// shortest list of faults; each one found is kept in found_test.cc.
+// shortest list of faults; each one found is kept in regressions_test.cc.
 #include <gtest/gtest.h>
 
 #include <algorithm>

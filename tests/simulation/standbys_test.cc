@@ -104,14 +104,6 @@ TEST(Standbys, WithoutTheGuardAWokenLeaderChangesTheSettingsOfAFinishedRollout) 
   EXPECT_THAT(Simulate(scenario).violation, HasSubstr("the settings are not as before"));
 }
 
-// The snapshot ends right after the takeover, before the last agent has connected.
-TEST(Standbys, TheImageCheckWaitsForAgentsInTheNextPhaseToo) {
-  for (const uint64_t seed : {14'771U, 24'310U}) {
-    const Scenario scenario = WithStandbys(seed);
-    EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
-  }
-}
-
 // With standbys, the leader would restart.
 TEST(Standbys, NoNodeStopsOnAnObservationFromBeforeAnOutage) {
   for (int commit = 10; commit <= 45; ++commit) {
@@ -133,27 +125,6 @@ TEST(Standbys, OnlyAMachineWhoseClockStopsSendsAChangeAfterItsTerm) {
     EXPECT_EQ(Simulate(scenario).violation,
               kind == LeaseKind::kSuspended ? "lease: term 1 changes the cluster in term 2" : "");
   }
-}
-
-TEST(Standbys, AStoppedNodeStartsAgainAfterADockerEngineOutage) {
-  const Scenario scenario = WithStandbys(561'607);
-  EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
-}
-
-TEST(Standbys, TheTimeThatALeaderWasFrozenDoesNotCountAsAStall) {
-  const Scenario scenario = WithStandbys(800'497);
-  EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
-}
-
-TEST(Standbys, AHookOfANodeThatIsFoundDownIsUndoneBeforeItRunsAgain) {
-  const Scenario scenario = WithStandbys(853'852);
-  EXPECT_EQ(Simulate(scenario).violation, "") << Report(scenario);
-}
-
-TEST(Standbys, AnAbortedRollbackNamesASharedFileThatItCannotRead) {
-  Scenario scenario = MakeScenario(110290);
-  ChooseStandbys(&scenario);
-  EXPECT_EQ(Simulate(scenario).violation, "");
 }
 
 }  // namespace

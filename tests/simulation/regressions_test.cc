@@ -1,0 +1,199 @@
+// Runs that once failed, as the simulator prints them (scenario_text.h).
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/simulation/simulation.h"
+
+namespace drover::simulation {
+namespace {
+
+void ExpectNoViolation(const std::string& text) {
+  const StatusOr<Scenario> scenario = ParseScenario(text);
+  ASSERT_TRUE(scenario.ok()) << scenario.status();
+  EXPECT_EQ(Simulate(*scenario).violation, "") << Report(*scenario);
+}
+
+TEST(Regression, AnElectionBetweenTheGateAndTheStop) {
+  ExpectNoViolation(R"(
+    seed=3100079721 members=5 max_unavailable=2 unreplicated_index allocation_was_set shared
+    NodeNeverJoins host=1 at=46874
+    CallsLate at=17662 lasts=9711
+    CallsLate at=28591 lasts=6541
+    ElectionMoves at=34748)");
+}
+
+TEST(Regression, ABackupFromBeforeTheFirstChangeOfSettings) {
+  ExpectNoViolation(R"(
+    seed=3100014463 companions=1 no_repository
+    AgentDiesAfterWrite count=7
+    Resume at=3083
+    CallsSlow at=20373 lasts=16027
+    RepliesLost at=44851 lasts=13610
+    RepliesLost at=4963 lasts=8009
+    NoManager at=37375 lasts=14202
+    NodeKilled host=2 at=43380
+    EngineDown host=2 at=6798 lasts=34911
+    ElectionMoves at=13523
+    RestoredBackup at=16995)");
+}
+
+TEST(Regression, ACrashedNodeRestartsOnItsEmptiedVolume) {
+  ExpectNoViolation(R"(
+    seed=6100004880 undo=1 pause_after_first
+    MessagesDoubled host=1 at=55719 lasts=45568
+    SettingsRefused at=12322 lasts=1156
+    AgentDiesBeforeWrite host=1 count=5
+    NodeKilled host=1 at=4536)");
+}
+
+TEST(Regression, ALateRequestThatTheBackupDoesNotKnow) {
+  ExpectNoViolation(R"(
+    seed=6700070037
+    CallsLate at=19528 lasts=16026
+    IndexRed at=56115 lasts=35215
+    NodeEndsAtBoot host=1 at=57734
+    HostSlow at=1320 lasts=8145
+    RestoredBackup at=15003)");
+}
+
+TEST(Regression, AResumeWhileAnAgentIsAway) {
+  ExpectNoViolation(R"(
+    seed=6700086580 members=5 max_unavailable=2 managers=2 allocation_was_set homeless_replica search_replica
+    EngineDown host=3 at=8274 lasts=18038
+    StartFails host=1 at=7857
+    MessagesLate host=3 at=32896 lasts=5087
+    SecondController at=9255
+    ComposeFails host=2 at=67419 lasts=22267)");
+}
+
+TEST(Regression, AnAbortWhileTheEngineOfASharedFileIsDown) {
+  ExpectNoViolation(R"(
+    seed=6800016389 companions=1 unreplicated_index major shared
+    Abort at=58264
+    RepliesLost at=3285 lasts=14808
+    RecoveryStuck at=52012 lasts=44300
+    RegistryDown at=2140 lasts=2874
+    AgentDies at=31877
+    ControllerDiesBeforeCommit count=91
+    EngineDown host=1 at=32695 lasts=25825)");
+}
+
+TEST(Regression, AnotherControllerHasUpgradedNodesSinceTheirBackup) {
+  ExpectNoViolation(R"(
+    seed=6800180509 members=5 full_stop
+    Abort at=12377
+    NodeKilled at=19798
+    Pause at=63790
+    ComposeFails at=23026 lasts=115195
+    ElectionMoves at=19091
+    RestoredBackup at=6188)");
+  ExpectNoViolation(R"(
+    seed=6800218180 managers=2 companions=2 full_stop no_repository
+    Approve at=36900
+    AgentDiesAfterWrite host=1 count=12
+    HostReboots host=2 at=42912 lasts=69993
+    ComposeFails host=2 at=13924 lasts=93738
+    RestoredBackup at=6322)");
+}
+
+TEST(Regression, AJournalRepeatsAStopOfANodeThatRunsAgain) {
+  ExpectNoViolation(R"(
+    seed=7000087927 managers=2 companions=2 full_stop no_repository
+    Abort at=59134
+    ControllerDiesBeforeCommit count=12
+    RegistryDown at=2907 lasts=19052
+    ComposeFails host=1 at=23804 lasts=27007
+    RestoredBackup at=15063)");
+  ExpectNoViolation(R"(
+    seed=7000180346 major full_stop no_repository homeless_replica
+    SnapshotPartial at=57934
+    RegistryDown at=8778 lasts=35517
+    DiskFull at=50013 lasts=43124
+    ComposeFails at=3180 lasts=33831
+    ElectionMoves at=29165
+    RestoredBackup at=3596)");
+}
+
+TEST(Regression, ANodeThatWasDownServesWhenItsStopArrives) {
+  ExpectNoViolation(R"(
+    seed=7564 allocation_was_set major hooks
+    AgentDiesBeforeWrite host=2 count=5
+    NodeNeverJoins at=55013
+    HostReboots host=2 at=13838 lasts=58167
+    SnapshotStalls at=65018 lasts=2331)");
+}
+
+TEST(Regression, AnAbortNoticesTheNewVersionThatWasStartedByHand) {
+  ExpectNoViolation(R"(
+    seed=4812271875 members=1 managers=1 full_stop owner
+    StartFails)");
+}
+
+// The snapshot ends right after the takeover, before the last agent has connected.
+TEST(Regression, TheImageCheckWaitsForAgentsInTheNextPhaseToo) {
+  ExpectNoViolation(R"(
+    seed=14771 managers=2 restart external_files same_version controllers=2
+    lease CommitLate at=36668 lasts=959
+    lease FrozenUnkillable trigger=change count=11 at=49805 lasts=9477
+    lease CutOff of_standby at=25287 lasts=12182
+    lease CommitLate trigger=commit count=38 at=29023 lasts=42412
+    lease MachineLost at=2474 lasts=53135)");
+  ExpectNoViolation(R"(
+    seed=24310 restart via_agents external_files same_version controllers=3
+    lease DatabaseDown at=1511 lasts=50989)");
+}
+
+TEST(Regression, AStoppedNodeStartsAgainAfterADockerEngineOutage) {
+  ExpectNoViolation(R"(
+    seed=561607 members=1 managers=1 controllers=3
+    Abort at=58783
+    EngineDown at=6896 lasts=23285
+    CallsLate at=64535 lasts=13271
+    ComposeFails at=3197 lasts=65740
+    lease CutOff trigger=change count=5 at=31827 lasts=33564
+    lease CommitLate trigger=commit count=45 at=44693 lasts=10013)");
+}
+
+TEST(Regression, TheTimeThatALeaderWasFrozenDoesNotCountAsAStall) {
+  ExpectNoViolation(R"(
+    seed=800497 allocation_was_set restart restart_one hooks controllers=2
+    lease Frozen of_standby at=9597 lasts=9502
+    lease FrozenUnkillable trigger=order count=10 at=21251 lasts=57256
+    lease MachineLost at=23047 lasts=7047
+    lease FrozenUnkillable trigger=order count=7 at=28270 lasts=55988
+    lease DatabaseDown at=37621 lasts=56991
+    lease CommitLost trigger=commit count=90 at=31264 lasts=27450
+    lease CutOff trigger=commit count=90 at=31264 lasts=28527)");
+}
+
+TEST(Regression, AHookOfANodeThatIsFoundDownIsUndoneBeforeItRunsAgain) {
+  ExpectNoViolation(R"(
+    seed=853852 restart hooks controllers=3
+    SnapshotStalls at=66757 lasts=56786
+    NodeKilled at=32927
+    NoManager at=45419 lasts=38535
+    NodeJoinsAndLeaves host=2 at=62389
+    WrongVersion host=1 at=20361
+    HostReboots host=2 at=31106 lasts=32827
+    lease Frozen at=35266 lasts=8587)");
+}
+
+TEST(Regression, AnAbortedRollbackNamesASharedFileThatItCannotRead) {
+  ExpectNoViolation(R"(
+    seed=110290 undo=1 pause_after_first shared no_repository controllers=3
+    MessagesDoubled at=10774 lasts=47483
+    IndexRed at=1235 lasts=6195
+    EngineDown host=1 at=40757 lasts=25237
+    WrongVersion host=1 at=17508
+    OtherVolume host=2 at=60194 lasts=73489
+    ElectionMoves at=67061
+    Abort at=21908
+    lease CommitLate trigger=commit count=20 at=52416 lasts=2655
+    lease CommitLate at=12617 lasts=13705
+    lease CutOff at=12617 lasts=14231
+    lease MachineLost at=20394 lasts=42508)");
+}
+
+}  // namespace
+}  // namespace drover::simulation
