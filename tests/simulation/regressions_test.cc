@@ -130,6 +130,13 @@ TEST(Regression, AnAbortNoticesTheNewVersionThatWasStartedByHand) {
     StartFails)");
 }
 
+TEST(Regression, ARollbackPlanAnnouncesALossWhileAHostCannotBeInspected) {
+  ExpectNoViolation(R"(
+    seed=4913000122 members=1 managers=1 full_stop no_repository owner
+    NodeRejectsOptions
+    HostReboots at=62760 lasts=132528)");
+}
+
 // The snapshot ends right after the takeover, before the last agent has connected.
 TEST(Regression, TheImageCheckWaitsForAgentsInTheNextPhaseToo) {
   ExpectNoViolation(R"(

@@ -294,8 +294,9 @@ struct SimReach::Performer {
     if (seen.engine_down) seen.error = "cannot connect to the Engine";
     seen.connected = answers && !seen.engine_down;
     const bool of_companion = read.service == kCompanionService && at.companion() != nullptr;
-    seen.container = of_companion ? at.companion()->Container() : at.Container();
-    if (read.fresh && !of_companion) seen.file_image = at.file_image();
+    if (seen.connected)
+      seen.container = of_companion ? at.companion()->Container() : at.Container();
+    if (seen.connected && read.fresh && !of_companion) seen.file_image = at.file_image();
     self.around_.schedule.After(Millis(5),
                                 [&self = self, life = life, seen] { self.Answer(life, seen); });
   }

@@ -31,7 +31,8 @@ struct Surroundings {
 class SimReach : public ControllerPort {
  public:
   // The world as a plan is made of it.
-  rollout::World Observe(bool with_hosts);
+  // A host that is not connected shows no projects, unless `assume_connected`.
+  rollout::World Observe(bool with_hosts, bool assume_connected = false);
   // The same where the cluster does not answer: its hosts still do.
   rollout::World ObserveDown(bool with_hosts, const std::string& error);
 

@@ -38,7 +38,7 @@ void AddProject(const SimHost& host, rollout::World* world) {
 
 }  // namespace
 
-rollout::World SimReach::Observe(bool with_hosts) {
+rollout::World SimReach::Observe(bool with_hosts, bool assume_connected) {
   rollout::World world;
   world.at = around_.schedule.now();
   world.open = driver::OpenTimesOf(around_.windows, world.at);
@@ -55,7 +55,7 @@ rollout::World SimReach::Observe(bool with_hosts) {
       rollout::HostView view;
       view.name = host->name();
       view.known = true;
-      view.connected = AllConnected(host->name());
+      view.connected = assume_connected || AllConnected(host->name());
       view.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison,
                            capability::kLocalImages, capability::kHooks};
       view.hooks = {{"silence", {Millis(20'000), true}},
@@ -67,6 +67,12 @@ rollout::World SimReach::Observe(bool with_hosts) {
     if (host->service() != host->node()) world.hosts.back().projects = {host->Project()};
     if (host->companion() == nullptr) continue;
     world.projects[{host->name(), kCompanionService}] = host->companion()->Project();
+  }
+  for (auto& [key, project] : world.projects) {
+    if (world.Host(key.first)->connected) continue;
+    project = {};
+    project.name = key.second;
+    project.error = "the agent of " + key.first + " is not connected";
   }
   return world;
 }

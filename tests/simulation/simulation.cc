@@ -155,8 +155,7 @@ void Simulation::Plan() {
     request.accept_downtime = true;
     promises_.AcceptDowntimeOf("os-1");
   }
-  rollout::World world = first_.Observe(true);
-  for (rollout::HostView& view : world.hosts) view.connected = true;
+  const rollout::World world = first_.Observe(true, /*assume_connected=*/true);
   StatusOr<rollout::Plan> plan =
       rollout::MakePlan(PlanId(NextRolloutId()), request, SpecOf(scenario_), world, {});
   if (!plan.ok()) return promises_.Violated("no plan: " + plan.status().ToString());
