@@ -80,6 +80,11 @@ bool ApplyEvidence(Engine& e, const World& world) {
 Rollout WithEvidence(const Rollout& rollout, const World& world) {
   Engine e(rollout, world.at);
   ApplyEvidence(e, world);
+  // A node that cannot be inspected may have been started since its backup.
+  for (int i = 0; i < e.members(); ++i) {
+    if (e.member(i).cold_copy.empty() || InspectedService(e.planned(i), world) != nullptr) continue;
+    e.r().offline_backups.copies_outdated = true;
+  }
   return std::move(e).Finish().next;
 }
 
