@@ -50,11 +50,22 @@ bool GoesOnRegardless(const Engine& e) {
   });
 }
 
-// Clients may have written while the rollback waited: then the plan's promise does not hold. Once a
-// volume was changed there is nothing left to compare.
+// Whether what the cluster shows is still the data that the rollback replaces. An order to replace
+// it proves nothing: it may have failed, and the owner may have started the node since.
+bool ShowsDataToReplace(const Engine& e, const World& world) {
+  if (!e.plan().undo) return false;
+  if (!NewImageRan(e.r())) return true;
+  for (int i = 0; i < e.members(); ++i) {
+    if (!AwaitsReplacement(e.planned(i), e.member(i))) continue;
+    if (!world.cluster_error.empty() || NodeOf(e, i, world.cluster.nodes) != nullptr) return true;
+  }
+  return false;
+}
+
+// Clients may have written while the rollback waited: then the plan's promise does not hold.
 RuleVerdict LosesNoMoreThanPlanned(const StopGate& gate) {
   const Engine& e = gate.e;
-  if (!e.plan().undo || NewImageRan(e.r())) return verdict::Pass{};
+  if (!ShowsDataToReplace(e, gate.world)) return verdict::Pass{};
   const std::string why = WhyNotLossless(e.plan(), e.r().members, gate.world);
   if (why.empty()) return verdict::Pass{};
   return verdict::Pause{why +
@@ -64,7 +75,8 @@ RuleVerdict LosesNoMoreThanPlanned(const StopGate& gate) {
 
 void RecordLoss(Engine& e, const StopGate& gate) {
   const std::optional<Undo>& undo = e.plan().undo;
-  if (!undo || !undo->operations || NewImageRan(e.r()) || !gate.world.cluster_error.empty()) return;
+  if (!undo || !undo->operations || !gate.world.cluster_error.empty()) return;
+  if (!ShowsDataToReplace(e, gate.world)) return;
   e.r().offline_backups.operations_lost = WrittenSince(*undo->operations, gate.world.cluster);
 }
 

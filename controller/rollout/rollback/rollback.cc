@@ -272,6 +272,10 @@ std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_s
   return written + (at_stop.size() - known);
 }
 
+bool AwaitsReplacement(const PlannedMember& node, const MemberState& state) {
+  return node.volume != VolumeChange::kNone && state.aside.empty();
+}
+
 bool PromisesNoLoss(const Plan& plan) {
   return plan.undo && plan.undo->tier == 2 && !plan.undo->lossy;
 }
@@ -291,6 +295,8 @@ std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& sta
     const PlannedMember& member = plan.members[i];
     const ServiceView* service = world.Service(member.host, member.project, member.service);
     if (service == nullptr || !service->container) continue;
+    if (i < states.size() && states[i].NewImageRan() && !AwaitsReplacement(member, states[i]))
+      continue;
     const std::optional<Time> stopped = i < states.size() ? states[i].operated_at : std::nullopt;
     const ContainerView& container = *service->container;
     const Time ran_at =

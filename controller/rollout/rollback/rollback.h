@@ -46,6 +46,9 @@ std::string RebuildObstacle(const ClusterObservation& cluster,
 // A shard that no node has a started copy of; empty where each has one.
 std::string ShardWithoutCopy(const ClusterObservation& cluster);
 
+// Whether a rollback replaces the node's data, and its host has not confirmed that yet.
+bool AwaitsReplacement(const PlannedMember& node, const MemberState& state);
+
 // Whether the plan is a rollback by cold copies of which it says that nothing is lost.
 bool PromisesNoLoss(const Plan& plan);
 // Why that no longer holds; empty if it does, or if the plan does not say so. `states` is empty

@@ -88,5 +88,45 @@ TEST(LossTest, NodesThatRunAndWereNotSeenMayHaveServed) {
   EXPECT_THAT(way.loss, HasSubstr("loses every write since"));
 }
 
+// A rollback that has stopped the nodes, and whose backups were refused before anything was moved.
+Harness RefusedRestore(const Harness& undone) {
+  Harness h = Back(undone, *UndoOf(undone));
+  h.override = [](const Outstanding& action) -> std::optional<EventBody> {
+    const auto* start = std::get_if<StartOperation>(&action.action);
+    if (start == nullptr || !std::holds_alternative<RestoreVolume>(start->order.verb)) return {};
+    OperationEnd end;
+    end.state = OperationState::kFailed;
+    end.error = OperationErrorCode::kFileChanged;
+    return OperationEnded{action.id, end};
+  };
+  h.Ask(Request::kStart);
+  h.Run([&] { return h.rollout().phase == Phase::kPaused; });
+  h.override = nullptr;
+  return h;
+}
+
+void StartAllByHand(Harness& h) {
+  h.Advance(Millis(60'000));
+  for (auto& [name, member] : h.members) {
+    member.running = true;
+    member.container->state = "running";
+    member.container->started_at = h.now();
+  }
+}
+
+TEST(LossTest, WritesAfterARefusedRestoreAreSeenOnResume) {
+  Harness undone = FullStop();
+  undone.Run();
+  Harness h = RefusedRestore(undone);
+  ASSERT_EQ(h.rollout().phase, Phase::kPaused);
+  StartAllByHand(h);
+  for (IndexView& index : h.world.cluster.indices) index.operations = 390;
+  h.Ask(Request::kResume);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("290 operations would be lost"));
+  EXPECT_EQ(h.Count("StopService os-1"), 1);
+}
+
 }  // namespace
 }  // namespace drover::rollout
