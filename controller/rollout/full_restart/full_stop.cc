@@ -270,7 +270,7 @@ void NoteOperationsBeforeStop(Engine& e, const World& world) {
   if (!world.cluster_error.empty() || !WrittenSince({}, world.cluster)) return;
   std::map<std::string, uint64_t>& operations = e.r().operations.emplace();
   for (const IndexView& index : world.cluster.indices) {
-    if (CountsAsWritten(index)) operations[index.name] = *index.operations;
+    if (CountsAsWritten(index)) operations[OperationsKey(index)] = *index.operations;
   }
 }
 
@@ -286,7 +286,8 @@ void NoteOperations(Engine& e, const World& world) {
   std::map<std::string, uint64_t> at_stop;
   for (const IndexView& index : world.cluster.indices) {
     if (!CountsAsWritten(index)) continue;
-    at_stop[index.name] = *index.operations - std::min(*index.operations, index.new_operations);
+    at_stop[OperationsKey(index)] =
+        *index.operations - std::min(*index.operations, index.new_operations);
   }
   e.r().operations = std::move(at_stop);
 }

@@ -194,6 +194,14 @@ WayBack OfTier(const Rollout& rollout, const ClusterObservation* cluster, int ti
   return none;
 }
 
+// Earlier releases stored no UUID, and an observation may lack it. Then the name decides.
+auto FindIndex(const std::map<std::string, uint64_t>& at_stop, const IndexView& index) {
+  if (const auto named = at_stop.find(index.name); named != at_stop.end()) return named;
+  if (!index.uuid.empty()) return at_stop.find(OperationsKey(index));
+  const auto next = at_stop.lower_bound(index.name + "/");
+  return next != at_stop.end() && next->first.starts_with(index.name + "/") ? next : at_stop.end();
+}
+
 }  // namespace
 
 std::string WayBack::ToString() const {
@@ -249,6 +257,10 @@ bool CountsAsWritten(const IndexView& index) {
   return index.operations && !IsPluginLog(index.name);
 }
 
+std::string OperationsKey(const IndexView& index) {
+  return index.uuid.empty() ? index.name : index.name + "/" + index.uuid;
+}
+
 std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_stop,
                                      const ClusterObservation& cluster) {
   uint64_t written = 0;
@@ -257,7 +269,7 @@ std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_s
   for (const IndexView& index : cluster.indices) {
     asked = asked || index.operations.has_value();
     if (!CountsAsWritten(index)) continue;
-    const auto before = at_stop.find(index.name);
+    const auto before = FindIndex(at_stop, index);
     if (before == at_stop.end()) {
       written += std::max<uint64_t>(1, *index.operations);
     } else {

@@ -70,6 +70,9 @@ std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObserva
 // Whether operations on the index are its clients': the nodes write to indexes of their own.
 bool CountsAsWritten(const IndexView& index);
 
+// "NAME/UUID", so that an index that was deleted and created again counts as a new one.
+std::string OperationsKey(const IndexView& index);
+
 // How many operations clients have made since the primaries had `at_stop`; nothing where the
 // cluster did not tell. An index that is new or gone counts as one more at least.
 std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_stop,

@@ -128,5 +128,19 @@ TEST(LossTest, WritesAfterARefusedRestoreAreSeenOnResume) {
   EXPECT_EQ(h.Count("StopService os-1"), 1);
 }
 
+TEST(LossTest, AnIndexThatWasCreatedAgainCountsInFull) {
+  ClusterObservation cluster;
+  IndexView& index = cluster.indices.emplace_back();
+  index.name = "b";
+  index.uuid = "first";
+  index.operations = 500;
+  const std::map<std::string, uint64_t> at_stop = {{OperationsKey(index), 500}};
+  EXPECT_EQ(WrittenSince(at_stop, cluster), uint64_t{0});
+  EXPECT_EQ(WrittenSince({{"b", 500}}, cluster), uint64_t{0}) << "as earlier releases stored it";
+  index.uuid = "second";
+  index.operations = 480;
+  EXPECT_EQ(WrittenSince(at_stop, cluster), uint64_t{481}) << "its writes, and the deletion";
+}
+
 }  // namespace
 }  // namespace drover::rollout
