@@ -115,6 +115,11 @@ void AddUndone(Engine& e) {
         "operations that were not restored, as counted at the stop: " + std::to_string(lost) +
         "; drover rollout revert " + e.r().id.str() + " returns to the data that has them");
   }
+  if (e.r().inventory && e.plan().StopsAll()) {
+    const SectionChanges indexes =
+        CompareSection(kIndexSection, ExpectedInventory(e.r()), *e.r().inventory);
+    if (!indexes.added.empty()) e.r().outcome.push_back("not kept: " + Join(indexes.added, 20));
+  }
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).aside.empty()) continue;
     e.r().outcome.push_back("kept: the volume of " + e.planned(i).name + " from before, in " +

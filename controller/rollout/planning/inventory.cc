@@ -164,6 +164,16 @@ SectionChanges CompareSection(const std::string& section, const Inventory& befor
   return changes;
 }
 
+std::vector<std::string> NewerObjects(const Inventory& before, const Inventory& now) {
+  std::vector<std::string> newer;
+  for (const char* section : {kIndexSection, kMetadataSection, kSettingSection}) {
+    const SectionChanges changes = CompareSection(section, before, now);
+    newer.insert(newer.end(), changes.added.begin(), changes.added.end());
+    newer.insert(newer.end(), changes.changed.begin(), changes.changed.end());
+  }
+  return newer;
+}
+
 void TakeRepositories(const Inventory& newer, Inventory* older) {
   const auto section = newer.sections.find(kRepositorySection);
   if (section == newer.sections.end() || !section->second.error.empty()) return;

@@ -79,6 +79,9 @@ struct SectionChanges {
 SectionChanges CompareSection(const std::string& section, const Inventory& before,
                               const Inventory& now);
 
+// The indexes, metadata and settings that were added or changed after `before`.
+std::vector<std::string> NewerObjects(const Inventory& before, const Inventory& now);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_INVENTORY_H_

@@ -152,6 +152,17 @@ void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan) {
       }
     }
   }
+  Undo& undo = *plan->undo;
+  const auto is_replaced = [](const PlannedMember& one) {
+    return one.volume != VolumeChange::kNone;
+  };
+  if (std::ranges::none_of(plan->members, is_replaced)) {
+    undo.lossy = false;
+    undo.loss = "no loss";
+  }
+  const std::vector<std::string> newer =
+      NewerObjects(undo.expected, TakeInventory(plan->spec, world));
+  if (undo.lossy && !newer.empty()) undo.loss += "; not kept: " + Join(newer, 20);
   plan->checks = RunUndoChecks(*plan, world);
 }
 
@@ -174,7 +185,8 @@ Finding CheckRetainedData(const Plan& plan, const World& world) {
     }
   }
   if (!plan.undo->lossy) return Pass("each host has the retained data");
-  return Warn(plan.undo->loss, "nothing to do: the current data is retained too");
+  return Warn(plan.undo->loss,
+              "continue only if you accept this loss; the current data is retained");
 }
 
 }  // namespace drover::rollout

@@ -119,7 +119,7 @@ void CountLoss(const Rollout& rollout, const ClusterObservation* cluster, WayBac
   } else {
     way->loss = "loses " + std::to_string(*written) +
                 (*written == 1 ? " operation that a client has" : " operations that clients have") +
-                " made since " + Stopped(rollout);
+                " made since " + Stopped(rollout) + ", and any that follow";
   }
 }
 
@@ -289,7 +289,7 @@ bool AwaitsReplacement(const PlannedMember& node, const MemberState& state) {
 }
 
 bool PromisesNoLoss(const Plan& plan) {
-  return plan.undo && plan.undo->tier == 2 && !plan.undo->lossy;
+  return plan.undo && plan.undo->tier == 2 && !plan.undo->lossy && !plan.Reverts();
 }
 
 std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& states,

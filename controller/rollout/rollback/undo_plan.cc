@@ -300,11 +300,14 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
         "the actions of that state";
   }
   if (!answers) return;
-  std::vector<std::string> newer;
-  for (const char* section : {kIndexSection, kMetadataSection, kSettingSection}) {
-    const SectionChanges changes = CompareSection(section, undo.expected, now);
-    newer.insert(newer.end(), changes.added.begin(), changes.added.end());
-    newer.insert(newer.end(), changes.changed.begin(), changes.changed.end());
+  std::vector<std::string> newer = NewerObjects(undo.expected, now);
+  for (const auto& [name, at] : world.contents.deleted_indices) {
+    const std::string object = IndexObject(name);
+    const bool is_back = now.sections.at(kIndexSection).objects.contains(object);
+    if (is_back && undone.inventory && at >= undo.expected.at &&
+        std::ranges::count(newer, object) == 0) {
+      newer.push_back(object);
+    }
   }
   for (const RecordedSetting& ours : undone.cleanup.settings())
     std::erase(newer, SettingObject(ours.name));

@@ -142,5 +142,18 @@ TEST(LossTest, AnIndexThatWasCreatedAgainCountsInFull) {
   EXPECT_EQ(WrittenSince(at_stop, cluster), uint64_t{481}) << "its writes, and the deletion";
 }
 
+TEST(LossTest, TheOutcomeNamesAnIndexThatWasCreatedAfterThePlan) {
+  Harness undone = FullStop();
+  undone.Run();
+  for (IndexView& index : undone.world.cluster.indices) index.operations = 107;
+  Harness h = Back(undone, *UndoOf(undone));
+  EXPECT_THAT(h.rollout().plan->undo->loss, HasSubstr("and any that follow"));
+  h.world.cluster.indices.push_back(h.world.cluster.indices.front());
+  h.world.cluster.indices.back().name = "late";
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_THAT(h.rollout().outcome, ::testing::Contains("not kept: index late"));
+}
+
 }  // namespace
 }  // namespace drover::rollout
