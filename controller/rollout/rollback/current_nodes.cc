@@ -1,5 +1,6 @@
 #include "controller/rollout/rollback/current_nodes.h"
 
+#include "controller/model/version.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/node/evidence.h"
@@ -59,6 +60,23 @@ void AddNode(const Match& match, const Plan& upgrade, const World& world, Plan* 
 }
 
 }  // namespace
+
+std::string NewestVersion(const Plan& upgrade, const World& world) {
+  std::string newest = upgrade.Target();
+  for (const PlannedMember& member : upgrade.members) {
+    const NodeView* node = NodeOf(member, world.cluster.nodes);
+    const ServiceView* service = world.Service(member.host, member.project, member.service);
+    const bool has_run =
+        service != nullptr && service->container && service->container->started_at != Time{};
+    // A tag is a version only if the upgrade's own was.
+    const bool tag_tells = has_run && ParseImage(member.to_image).tag == upgrade.Target();
+    const std::string version = node != nullptr ? node->version
+                                : tag_tells     ? ParseImage(service->container->image).tag
+                                                : "";
+    if (ParseVersion(version) > ParseVersion(newest)) newest = version;
+  }
+  return newest;
+}
 
 Rollout WithCurrentNodes(const Rollout& upgrade, const ClusterSpec& file, const World& world) {
   Rollout now = WithEvidence(upgrade, world);

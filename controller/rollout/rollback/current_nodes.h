@@ -10,6 +10,9 @@ namespace drover::rollout {
 // `membership.removed_nodes` names the nodes that this leaves out.
 Rollout WithCurrentNodes(const Rollout& upgrade, const ClusterSpec& file, const World& world);
 
+// The upgrade's target, or a newer version that the owner has started on its nodes since.
+std::string NewestVersion(const Plan& upgrade, const World& world);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_CURRENT_NODES_H_

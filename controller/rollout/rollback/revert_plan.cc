@@ -3,6 +3,8 @@
 #include <set>
 #include <utility>
 #include "common/base/capabilities.h"
+#include "controller/model/version.h"
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/rollback/undo_files.h"
@@ -19,8 +21,10 @@ std::set<std::string> NodesWithReplacedData(const Rollout& rollback) {
   return names;
 }
 
-// The member of a rollback, on its way to the image and the data that it had before.
-PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& upgrade) {
+// The member of a rollback, on its way to the image and the data that it had before. `version` ran
+// on that data last.
+PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& upgrade,
+                       const std::string& version) {
   std::swap(member.from_image, member.to_image);
   if (member.added && member.from_image == member.to_image) {
     member.to_version = upgrade.plan->from_version;
@@ -31,7 +35,9 @@ PlannedMember Reversed(PlannedMember member, bool data_replaced, const Rollout& 
     // Nodes that share an image line are all recreated from it, and only the newer version reads
     // all data.
     const bool upgraded = upgrade.members[i].NewImageRan() || !was.along.empty();
-    member.to_image = upgraded ? was.to_image : member.from_image;
+    const std::string image =
+        version == upgrade.plan->Target() ? was.to_image : WithTag(was.to_image, version);
+    member.to_image = upgraded ? image : member.from_image;
     if (!upgraded) member.to_version = upgrade.plan->from_version;
   }
   member.volume = data_replaced ? VolumeChange::kRestore : VolumeChange::kNone;
@@ -108,7 +114,7 @@ Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgra
   plan.members.clear();
   for (size_t i = 0; i < rollback.members.size(); ++i) {
     const bool replaced = rollback.members[i].node.volume_changed();
-    PlannedMember member = Reversed(rollback.plan->members[i], replaced, upgrade);
+    PlannedMember member = Reversed(rollback.plan->members[i], replaced, upgrade, plan.Target());
     if (!plan.StopsAll() && !replaced) {
       plan.others.push_back(std::move(member));
     } else {

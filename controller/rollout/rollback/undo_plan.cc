@@ -163,7 +163,8 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   // An earlier rollback may have given it another one, and a revert returns to the present one.
   const NodeView* node = NodeOf(was, world.cluster.nodes);
   if (node != nullptr && was.node_id.empty()) member.roles = node->roles;
-  if (node != nullptr && change == VolumeChange::kSetAside && node->version == undone.Target()) {
+  if (node != nullptr && change == VolumeChange::kSetAside &&
+      node->version != undone.from_version) {
     member.node_id = node->id;
   }
   if (member.data_path.empty() && change != VolumeChange::kNone) {
@@ -405,7 +406,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   plan.request = request;
   plan.spec = spec;
   plan.created_at = world.at;
-  plan.from_version = undone.plan->Target();
+  plan.from_version = NewestVersion(*undone.plan, world);
   plan.repository = StoredRepository(*undone.plan);
   plan.snapshot = undone.SnapshotName();
   plan.own_repository = undone.plan->own_repository;

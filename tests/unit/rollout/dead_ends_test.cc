@@ -72,6 +72,20 @@ TEST(RevertTest, Issue32EachNodeReturnsToItsDataAndVersion) {
   }
 }
 
+TEST(RevertTest, ReturnsToAPatchThatTheOwnerInstalledByHand) {
+  Harness upgrade = Finished(Harness());
+  for (auto& [name, member] : upgrade.members) {
+    member.running_version = member.opened = "2.19.4";
+    member.container->image = member.file_image = ImageAt("2.19.4");
+  }
+  const Harness rollback = FailedRollback(upgrade);
+  EXPECT_EQ(rollback.rollout().plan->from_version, "2.19.4");
+  const Plan revert =
+      DraftRevert(PlanId("c0c0c0c0"), rollback.rollout(), upgrade.rollout(), HealthySpec());
+  EXPECT_EQ(revert.Target(), "2.19.4");
+  EXPECT_EQ(revert.members.front().to_image, ImageAt("2.19.4"));
+}
+
 TEST(RevertTest, OfTierOneOnlyTheRebuiltNodeStops) {
   std::string name;
   const Harness rollback = TierOne([](const Harness&) { return false; }, &name);
