@@ -90,8 +90,8 @@ class Coordinator {
                                          const rollout::Asked& asked) = 0;
 
   virtual StatusOr<rollout::Rollout> Get(const std::string& rollout_id) = 0;
-  // The same, after a paused upgrade has learned what was started and stopped by hand. Waits for
-  // the cluster and its hosts.
+  // The same, after a paused upgrade or rollback has learned what was started and stopped by hand.
+  // Waits for the cluster and its hosts.
   virtual StatusOr<rollout::Rollout> GetInspected(const std::string& rollout_id) {
     return Get(rollout_id);
   }

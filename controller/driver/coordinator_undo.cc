@@ -87,8 +87,7 @@ std::string RolloutInTheWay(const std::vector<rollout::Rollout>& rollouts) {
 
 StatusOr<rollout::Rollout> LiveCoordinator::GetInspected(const std::string& rollout_id) {
   DROVER_ASSIGN_OR_RETURN(rollout::Rollout paused, Get(rollout_id));
-  const bool is_upgrade = paused.plan->request.kind == rollout::Kind::kUpgrade;
-  if (paused.phase != rollout::Phase::kPaused || !is_upgrade) return paused;
+  if (paused.phase != rollout::Phase::kPaused || !paused.plan->ChangesVersion()) return paused;
   const rollout::World world = observer_.Observe(
       paused.plan->spec,
       {.repository = false, .reconnected = true, .identity = rollout::IdentityOf(paused)});

@@ -252,15 +252,13 @@ std::string StandsBetween(const Rollout& rollout) {
     return text + "To stop the rollout and choose how to go on: drover rollout pause " + id;
   }
   text += "To continue: drover rollout resume " + id;
-  if (rollout.plan->undo) {
-    if (IsRevertible(rollout))
-      text += "; or return to the state before: drover rollout revert " + id;
-    if (rollout.plan->snapshot.empty()) return text;
-    return text + "; or roll back to the snapshot: drover rollout rollback " +
-           rollout.plan->undo->rollout + " --tier 3";
+  if (!rollout.plan->undo) text += "; or roll back: drover rollout rollback " + id;
+  if (IsRevertible(rollout)) text += "; or return to the state before: drover rollout revert " + id;
+  if (rollout.plan->undo && !rollout.plan->snapshot.empty()) {
+    text += "; or roll back to the snapshot: drover rollout rollback " +
+            rollout.plan->undo->rollout + " --tier 3";
   }
-  return text + "; or roll back: drover rollout rollback " + id +
-         ". If you have started the nodes yourself, abort once they are all in the cluster";
+  return text + ". If you have started the nodes yourself, abort once they are all in the cluster";
 }
 
 void NoteOperationsBeforeStop(Engine& e, const World& world) {

@@ -53,6 +53,16 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
   }
 }
 
+// In a paused rollback. Both images have run before it, so a container says nothing about the data.
+void NoteWhetherItServes(Engine& e, int i, const ServiceView& service, const World& world) {
+  NodeState& node = e.member(i).node;
+  if (!service.container || service.container->state != "running") {
+    if (IsUnfinished(e.member(i))) node.FoundDown();
+  } else if (NodeOf(e, i, world.cluster.nodes) != nullptr) {
+    node.FoundRunning();
+  }
+}
+
 // The node's service as its agent has just inspected it; null if it could not.
 const ServiceView* InspectedService(const PlannedMember& node, const World& world) {
   const ProjectView* project = world.Project(node.host, node.project);
@@ -63,15 +73,17 @@ const ServiceView* InspectedService(const PlannedMember& node, const World& worl
 }  // namespace
 
 bool ApplyEvidence(Engine& e, const World& world) {
-  // Both images have run before a rollback. A drain watches its own containers.
-  if (e.plan().undo || e.plan().OfService() || e.plan().request.drain) return false;
+  // A drain watches its own containers.
+  if (e.plan().OfService() || e.plan().request.drain) return false;
+  if (e.plan().undo && e.r().phase != Phase::kPaused) return false;
   bool changed = false;
   for (int i = 0; i < e.members(); ++i) {
     const ServiceView* service = InspectedService(e.planned(i), world);
     if (service == nullptr || e.Busy(i)) continue;
     const MemberState& m = e.member(i);
     const auto before = std::pair(m.node.stopped(), m.node.new_image());
-    ApplyEvidenceOfNode(e, i, *service, world);
+    e.plan().undo ? NoteWhetherItServes(e, i, *service, world)
+                  : ApplyEvidenceOfNode(e, i, *service, world);
     changed = changed || before != std::pair(m.node.stopped(), m.node.new_image());
   }
   return changed;

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/rollout/control.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/undo_runs.h"
@@ -153,6 +154,19 @@ TEST(LossTest, TheOutcomeNamesAnIndexThatWasCreatedAfterThePlan) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_THAT(h.rollout().outcome, ::testing::Contains("not kept: index late"));
+}
+
+TEST(LossTest, ARollbackCanBeAbortedOnceTheOwnerHasStartedTheNodes) {
+  Harness undone = FullStop();
+  undone.Run();
+  Harness h = RefusedRestore(undone);
+  EXPECT_FALSE(CanAsk(h.rollout(), Request::kAbort).ok());
+  StartAllByHand(h);
+  h.Give(Observed{{}, h.Now()});
+  h.Ask(Request::kAbort);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kAborted);
+  EXPECT_EQ(h.Count("UpService os-1"), 0);
 }
 
 }  // namespace
