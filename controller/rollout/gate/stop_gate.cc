@@ -114,6 +114,25 @@ RuleVerdict ImagesArePulled(const StopGate& gate) {
   return verdict::Pass{};
 }
 
+// The agent would refuse the edit, but only after the stop.
+RuleVerdict FilesCanBeEdited(const StopGate& gate) {
+  const Engine& e = gate.e;
+  for (const int i : gate.batch) {
+    const PlannedMember& planned = e.planned(i);
+    const ServiceView* service = gate.world.Service(planned.host, planned.project, planned.service);
+    const NodeView* node = NodeOf(e, i, gate.world.cluster.nodes);
+    if (!e.plan().EditsFiles() || service == nullptr || node == nullptr || IsDone(e, i, *node))
+      continue;
+    const std::string& image = service->image;
+    if (image.empty() || image == planned.from_image || image == planned.to_image) continue;
+    return verdict::Pause{"the Compose file of " + planned.name + " now names " + image +
+                          ", which is not in the plan, so the node was not stopped. To keep it: "
+                          "drover rollout abort " +
+                          e.r().id.str()};
+  }
+  return verdict::Pass{};
+}
+
 constexpr GateRule kFirstRules[] = {
     {"drain", DrainGoesOn, ForgetDrainGate},
     {"maintenance window", WindowIsOpen},  // in both passes: the flush can outlast the window
@@ -122,6 +141,7 @@ constexpr GateRule kFirstRules[] = {
     {"shared hosts", HostsAreFree},
     {"images", ImagesArePulled},
     {"Compose files", NobodyElseDeploys, RecordRecreatedContainers},
+    {"Compose edits", FilesCanBeEdited},
     {"evidence", nullptr, [](Engine& e, const StopGate& gate) { ApplyEvidence(e, gate.world); }}};
 
 constexpr GateRule kLastRules[] = {{"other clusters", OtherGatesAreOpen, RecordDrainGate},

@@ -169,5 +169,17 @@ TEST(LossTest, ARollbackCanBeAbortedOnceTheOwnerHasStartedTheNodes) {
   EXPECT_EQ(h.Count("UpService os-1"), 0);
 }
 
+TEST(LossTest, NoNodeStopsWhoseFileNamesAThirdImage) {
+  Harness undone = FullStop();
+  undone.Run();
+  Harness h = RefusedRestore(undone);
+  StartAllByHand(h);
+  h.members.at("os-2").file_image = std::string(testing::kImage) + ":2.19.4";
+  h.Ask(Request::kResume);
+  h.Run();
+  EXPECT_THAT(h.rollout().reason, HasSubstr("os-2 now names"));
+  EXPECT_EQ(h.Count("StopService os-2"), 1);
+}
+
 }  // namespace
 }  // namespace drover::rollout
