@@ -114,6 +114,12 @@ RuleVerdict ImagesArePulled(const StopGate& gate) {
   return verdict::Pass{};
 }
 
+// The request may have come while the cluster was being observed or flushed.
+RuleVerdict NoPauseWasAsked(const StopGate& gate) {
+  if (!HasHold(gate.e.r(), PauseCause::kOperator)) return verdict::Pass{};
+  return verdict::DoFirst{PauseForHolds};
+}
+
 // The agent would refuse the edit, but only after the stop.
 RuleVerdict FilesCanBeEdited(const StopGate& gate) {
   const Engine& e = gate.e;
@@ -135,6 +141,7 @@ RuleVerdict FilesCanBeEdited(const StopGate& gate) {
 
 constexpr GateRule kFirstRules[] = {
     {"drain", DrainGoesOn, ForgetDrainGate},
+    {"pause", NoPauseWasAsked},
     {"maintenance window", WindowIsOpen},  // in both passes: the flush can outlast the window
     {"node membership", PlanFitsMembership,
      [](Engine& e, const StopGate& gate) { NoteMembership(e, gate.world); }},

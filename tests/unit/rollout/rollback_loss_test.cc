@@ -181,5 +181,17 @@ TEST(LossTest, NoNodeStopsWhoseFileNamesAThirdImage) {
   EXPECT_EQ(h.Count("StopService os-2"), 1);
 }
 
+TEST(LossTest, APauseDuringTheLastObservationStopsNothing) {
+  Harness undone = FullStop();
+  undone.Run();
+  Harness h = Back(undone, *UndoOf(undone));
+  h.Ask(Request::kStart);
+  h.Run([&] { return h.rollout().phase == Phase::kRolling; });
+  h.Ask(Request::kPause);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_EQ(h.most_down, 0U);
+}
+
 }  // namespace
 }  // namespace drover::rollout
