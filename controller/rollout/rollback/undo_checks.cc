@@ -44,9 +44,15 @@ std::vector<Problem> UnreachableData(const Plan& plan, const World& world) {
   std::vector<Problem> problems;
   for (const PlannedMember& member : plan.members) {
     const ServiceView* service = world.Service(member.host, member.project, member.service);
-    if (member.volume == VolumeChange::kNone || service == nullptr || !service->container ||
-        !service->comparison)
-      continue;
+    if (member.volume == VolumeChange::kNone || service == nullptr) continue;
+    const ProjectView* project = world.Project(member.host, member.project);
+    if (!service->container && project->error.empty()) {
+      problems.push_back(
+          {member.name + " has no container, so Drover cannot tell where its data is",
+           "create one without starting it: run docker compose up --no-start " +
+               ShellWord(member.service) + " in " + project->working_dir + " on " + member.host});
+    }
+    if (!service->container || !service->comparison) continue;
     const MountView* mount = MountOf(*service->container, member.data_path);
     const auto& unreachable = service->comparison->unreachable_mounts;
     if (mount == nullptr || !unreachable.contains(mount->destination)) continue;

@@ -86,6 +86,16 @@ TEST(RevertTest, ReturnsToAPatchThatTheOwnerInstalledByHand) {
   EXPECT_EQ(revert.members.front().to_image, ImageAt("2.19.4"));
 }
 
+TEST(RollbackValidationTest, ANodeWithoutAContainerBlocksWithTheCommandThatCreatesIt) {
+  Harness upgrade = Finished(Harness());
+  upgrade.members.at("os-2").container.reset();
+  upgrade.members.at("os-2").running = false;
+  const auto plan = UndoOf(upgrade, 3);
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  EXPECT_EQ(FindCheck(plan->checks, "B2")->verdict, Verdict::kBlock);
+  EXPECT_THAT(FindCheck(plan->checks, "B2")->remedy, HasSubstr("docker compose up --no-start"));
+}
+
 TEST(RevertTest, OfTierOneOnlyTheRebuiltNodeStops) {
   std::string name;
   const Harness rollback = TierOne([](const Harness&) { return false; }, &name);
