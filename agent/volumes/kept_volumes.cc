@@ -152,7 +152,7 @@ Status KeptVolumes::MoveAside(const VolumePlace& place, KeptRecord* record,
   if (!record->restored.empty() && !HasName(opened.kept, staging)) {
     return FailedPrecondition(opened.KeptPath() + "/" + staging +
                               " is missing, so it cannot replace the data in " + opened.path +
-                              "; restore the snapshot instead");
+                              "; if the upgrade took a snapshot, roll back with --tier 3");
   }
   DROVER_RETURN_IF_ERROR(still_stopped());
   DROVER_RETURN_IF_ERROR(records_.Save(place, *record));
@@ -217,9 +217,9 @@ Status KeptVolumes::Stage(const VolumePlace& place, const std::string& source,
   DROVER_RETURN_IF_ERROR(MakeFolderIn(opened.kept, name, path).status());
   StatusOr<TreeSum> sum = CopyTree(copy.data(), path, options);
   if (sum.ok() && sum->sha256 != copy.sum.sha256) {
-    sum = DataLoss(
-        "The volume backup " + copy.path +
-        " has changed since it was created; nothing was moved: restore the snapshot instead");
+    sum = DataLoss("The volume backup " + copy.path +
+                   " has changed since it was created; nothing was moved. If the upgrade took a "
+                   "snapshot, roll back with --tier 3");
   }
   Status staged = sum.ok() ? SyncDisk(opened.kept, path) : sum.status();
   if (staged.ok()) staged = still_stopped();

@@ -185,7 +185,11 @@ void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end) {
       return Settle(e, i, "its container was stopped, so that clients do not write to it");
     }
     e.member(i).crashed = true;
-    return Settle(e, i, "its container kept exiting and was stopped; its volume is kept");
+    const bool was_started = e.member(i).failure->step >= MemberStep::kUp;
+    return Settle(e, i,
+                  std::string("its container ") +
+                      (was_started ? "kept exiting and was stopped" : "stays stopped") +
+                      "; its volume is kept");
   }
   if (++e.member(i).attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
   Settle(e, i, "its container could not be stopped: " + end.message);

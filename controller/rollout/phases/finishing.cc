@@ -70,9 +70,11 @@ void AddMissing(Engine& e, const World& world) {
     const bool there = std::any_of(indices.begin(), indices.end(),
                                    [&name](const IndexView& index) { return index.name == name; });
     if (there) continue;
-    e.r().outcome.push_back(
-        "index " + name + " of the snapshot is not in the new cluster: drover " +
-        "snapshot restore " + e.plan().spec.name + " " + e.plan().snapshot + " " + name);
+    e.r().outcome.push_back("index " + name +
+                            " of the snapshot is not in the new cluster: drover " +
+                            "snapshot restore " + e.plan().spec.name + " " + e.plan().snapshot +
+                            " " + name + "; if that fails too, drover rollout revert " +
+                            e.r().id.str() + " returns to the data from before");
   }
 }
 

@@ -140,13 +140,13 @@ bool OnFreshClusterObserved(Engine& e, const World& world) {
   const auto& [why, index, primary] = world.cluster.explanation;
   const bool explained = primary && index == lost->index;
   e.r().resume_phase = Phase::kRolling;
-  Pause(e,
-        "the cluster gave up restoring " +
-            (explained ? why
-                       : "shard " + std::to_string(lost->shard) + " of " + lost->index +
-                             ": no node may hold it") +
-            ". Delete index " + lost->index +
-            ", then resume: the rollback's outcome says how to restore it once the cause is fixed");
+  Pause(e, "the cluster gave up restoring " +
+               (explained ? why
+                          : "shard " + std::to_string(lost->shard) + " of " + lost->index +
+                                ": the snapshot may be damaged, or no node may hold the shard") +
+               ". To return to the data from before the rollback: drover rollout revert " +
+               e.r().id.str() + ". To continue without index " + lost->index +
+               ", delete it and resume");
   return true;
 }
 

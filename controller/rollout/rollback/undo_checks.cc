@@ -84,7 +84,10 @@ Finding HostsAllow(const Plan& plan, const World& world) {
   for (const PlannedMember& member : plan.members) {
     const ProjectView* project = world.Project(member.host, member.project);
     if (project == nullptr) continue;
-    if (!project->error.empty()) said.insert(member.host + ": " + project->error);
+    if (!project->error.empty()) {
+      return Block(member.host + ": " + project->error,
+                   "restore the project's files and directory, then create a new plan");
+    }
     for (const std::string& denial : project->denials) said.insert(member.host + ": " + denial);
     const ImageEdit* edit = project->Edit(member.service, member.to_image);
     if (edit != nullptr && !edit->error.empty() && plan.EditsFiles())
@@ -174,8 +177,10 @@ Finding WayHolds(const Plan& plan, const World& world) {
   }
   if (const std::string missing = MissingCopies(plan, world); !missing.empty()) {
     return Block("the offline backup " + CopiesOf(plan) + " is gone: of " + missing,
-                 "see the other rollback options and what they lose: drover rollout rollback " +
-                     undo.rollout + " --plan");
+                 plan.snapshot.empty()
+                     ? "put it back if you have a copy; the upgrade made no other backup"
+                     : "see what a rollback from the snapshot loses: drover rollout rollback " +
+                           undo.rollout + " --tier 3 --plan");
   }
   if (const std::string why = WhyNotLossless(plan, {}, world); !why.empty()) {
     return Block(

@@ -55,8 +55,9 @@ Status CheckUndoable(const Rollout& undone) {
   if (undone.plan->undo) {
     return FailedPrecondition(
         "rollout " + id + " is itself a rollback; to use another tier: " +
-        "drover rollout rollback " + undone.plan->undo->rollout +
-        " --tier N; to return to the state before it: drover rollout revert " + id);
+        "drover rollout rollback " + undone.plan->undo->rollout + " --tier N" +
+        (IsRevertible(undone) ? "; to return to the state before it: drover rollout revert " + id
+                              : ""));
   }
   if (!undone.plan->ChangesImages()) {
     return FailedPrecondition(

@@ -303,7 +303,7 @@ TEST_F(FreshClusterTest, APrimaryThatIsGivenUpPausesAtOnceWithTheReason) {
   h.Ask(Request::kStart);
   h.Run([&] { return h.rollout().phase == Phase::kRestoring; });
   EXPECT_THAT(h.rollout().reason, HasSubstr("no node has box:warm"));
-  EXPECT_THAT(h.rollout().reason, HasSubstr("Delete index boxed, then resume"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("without index boxed, delete it and resume"));
   EXPECT_LT(h.now() - begun, h.rollout().plan->spec.rules.recover_stall);
 }
 
