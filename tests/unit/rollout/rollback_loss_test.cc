@@ -122,11 +122,12 @@ TEST(LossTest, WritesAfterARefusedRestoreAreSeenOnResume) {
   ASSERT_EQ(h.rollout().phase, Phase::kPaused);
   StartAllByHand(h);
   for (IndexView& index : h.world.cluster.indices) index.operations = 390;
+  const int stops = h.Count("StopService os-1");
   h.Ask(Request::kResume);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_THAT(h.rollout().reason, HasSubstr("290 operations would be lost"));
-  EXPECT_EQ(h.Count("StopService os-1"), 1);
+  EXPECT_EQ(h.Count("StopService os-1"), stops);
 }
 
 TEST(LossTest, AnIndexThatWasCreatedAgainCountsInFull) {
@@ -175,10 +176,11 @@ TEST(LossTest, NoNodeStopsWhoseFileNamesAThirdImage) {
   Harness h = RefusedRestore(undone);
   StartAllByHand(h);
   h.members.at("os-2").file_image = std::string(testing::kImage) + ":2.19.4";
+  const int stops = h.Count("StopService os-2");
   h.Ask(Request::kResume);
   h.Run();
   EXPECT_THAT(h.rollout().reason, HasSubstr("os-2 now names"));
-  EXPECT_EQ(h.Count("StopService os-2"), 1);
+  EXPECT_EQ(h.Count("StopService os-2"), stops);
 }
 
 TEST(LossTest, APauseDuringTheLastObservationStopsNothing) {
