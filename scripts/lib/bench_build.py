@@ -25,6 +25,8 @@ def cpu_seconds(commit: str, folder: Path, log) -> float:
     folder.mkdir()
     with subprocess.Popen(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE) as archive:
         subprocess.run(["tar", "-x", "-C", folder], stdin=archive.stdout, check=True)
+    # An older commit may need packages that this one does not.
+    subprocess.run([folder / "scripts/setup", "build"], stdout=log, stderr=log, check=True)
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     done = subprocess.run([folder / "scripts/build", "release"], stdout=log, stderr=log, check=False,
                           env=os.environ | {"CCACHE_DISABLE": "1", "DROVER_BUILD_JOBS": "1"})
