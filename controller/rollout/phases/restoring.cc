@@ -235,6 +235,8 @@ void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ende
   // Asked for again where it goes on.
   if (std::holds_alternative<RegisterRepository>(action)) return;
   if (std::holds_alternative<RestoreSnapshot>(action)) return;
+  // The next request removes the cause, and an operator's pause may have little time left.
+  if (!error.empty() && e.r().clear_archived && ++e.r().attempts == 1) return;
   if (!error.empty()) return OnRefused(e, error);
   e.r().progress_at.reset();
   e.r().wait.reset();
