@@ -1,6 +1,7 @@
 #include "controller/rollout/gate/recheck.h"
 #include <algorithm>
 #include <string>
+#include <string_view>
 #include <vector>
 #include "common/base/capabilities.h"
 #include "controller/rollout/checks/calls.h"
@@ -114,6 +115,17 @@ void RecheckSettings(const Engine& e, const ClusterObservation& cluster, Recheck
   }
 }
 
+// A node that was alone at the preflight checks may now have others to find.
+void RecheckDiscovery(const Engine& e, const World& world, Rechecked* found) {
+  const Plan& plan = e.plan();
+  const auto check = std::ranges::find(AllChecks(), std::string_view("P34"), &Check::id);
+  if (plan.undo || plan.OfService() || plan.request.Waives(check->id)) return;
+  const std::vector<Match> matches = MatchMembers(plan.spec, world);
+  const Finding finding = check->run({plan.request, plan.spec, world, matches});
+  if (finding.verdict == Verdict::kBlock)
+    found->blocks.push_back({finding.evidence, finding.remedy});
+}
+
 void RecordRecheck(Engine& e, const Finding& finding) {
   Replace(Judge(kRecheck, finding, {}), &e.r().checks);
 }
@@ -153,6 +165,7 @@ bool RecheckHolds(Engine& e, const World& world) {
   RecheckContainers(e, world, &found);
   RecheckSnapshot(e, world, &found);
   RecheckSettings(e, world.cluster, &found);
+  RecheckDiscovery(e, world, &found);
   if (!found.blocks.empty()) {
     const Finding block = BlockOf(found.blocks);
     RecordRecheck(e, block);

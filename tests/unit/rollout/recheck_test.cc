@@ -105,6 +105,17 @@ TEST(RecheckTest, ATransientValueSetDuringAPauseBlocks) {
   EXPECT_THAT(h.rollout().reason, HasSubstr("allocation.enable has a transient value"));
 }
 
+TEST(RecheckTest, ANodeThatWouldNotFindTheOthersIsNotStopped) {
+  Harness h = PausedRoll();
+  LastService(h).environment["discovery.seed_hosts"] = "os-1";
+  ResumeAndRun(h);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("os-1 would not discover other nodes"));
+  EXPECT_EQ(h.Count("StopService os-1"), 0);
+  LastService(h).environment["discovery.seed_hosts"] = "os-1,os-2";
+  ResumeAndRun(h);
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+}
+
 TEST(TransientSettingsTest, ThePlanWarnsIfAllClusterManagersStop) {
   World world = HealthyWorld();
   world.cluster.transient_settings["search.max_buckets"] = "7";
