@@ -329,6 +329,11 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
       offer.Add("Shows the cluster as it is.", "drover cluster show " + rollout.plan->spec.name);
       offer.Show();
       if (rollout.phase == Phase::kSucceeded && CanRollBack(rollout)) offer.RollBack();
+      // The upgrade that is back had not reached these nodes.
+      if (rollout.plan->Reverts() && !rollout.plan->others.empty()) {
+        offer.Add("Upgrades the remaining nodes.",
+                  "drover upgrade " + rollout.plan->spec.name + " --to " + rollout.plan->Target());
+      }
       break;
     case Phase::kPlanned:
       offer.Add("Starts it.", "drover apply " + rollout.id.str());

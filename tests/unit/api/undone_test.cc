@@ -58,5 +58,17 @@ TEST_F(UndoneTest, ARollbackThatFailedHasUndoneNothing) {
   EXPECT_THAT(shown.next_commands(), ::testing::Contains(HasSubstr("rollout rollback 7f3c9a1e")));
 }
 
+TEST_F(UndoneTest, ARevertThatLeavesTwoVersionsOffersTheRestOfTheUpgrade) {
+  rollout::Rollout revert = TestRollout();
+  rollout::Plan plan = *revert.plan;
+  plan.undo.emplace().reverts = "b0b0b0b0";
+  plan.others.emplace_back().name = "os-9";
+  revert.plan = std::make_shared<const rollout::Plan>(plan);
+  revert.phase = Phase::kRolledBack;
+  served_.coordinator.Commit(revert, {});
+  EXPECT_THAT(Show().next_commands(),
+              ::testing::Contains("drover upgrade " + plan.spec.name + " --to " + plan.Target()));
+}
+
 }  // namespace
 }  // namespace drover::api
