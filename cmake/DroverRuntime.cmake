@@ -8,7 +8,7 @@ add_library(drover_shared_runtime INTERFACE)
 target_link_libraries(drover_shared_runtime INTERFACE
   gRPC::grpc++ protobuf::libprotobuf
   absl::status absl::statusor absl::synchronization absl::time absl::strings
-  SQLiteCpp SQLite::SQLite3 yaml-cpp xxhash re2 OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
+  SQLiteCpp SQLite::SQLite3 yaml-cpp xxhash re2 z OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
 
 add_library(drover_tsan_grpc OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/support/tsan_grpc.cc)
 if(DROVER_SANITIZER STREQUAL thread)

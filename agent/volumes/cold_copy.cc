@@ -10,6 +10,7 @@
 
 #include "agent/volumes/descriptor.h"
 #include "common/base/files.h"
+#include "common/crypto/crypto.h"
 
 namespace drover::agent {
 namespace {
@@ -37,6 +38,91 @@ Time ChangedAt(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) return {};
   return FromUnixMillis(info.st_mtim.tv_sec * 1000 + info.st_mtim.tv_nsec / 1'000'000);
+}
+
+// The directory in kKeptFolder that holds the data of the copy at `path`.
+std::string NameInSource(const std::string& path) {
+  std::string name = fs::path(path).filename();
+  if (name.starts_with(kRemoving)) name.erase(0, sizeof(kRemoving) - 1);
+  return ".backup-" + name;
+}
+
+std::string LocationIn(const std::string& source, const std::string& path) {
+  return source + "/" + kKeptFolder + "/" + NameInSource(path);
+}
+
+// With its data, wherever that is. The container's user can write to the source, so no symbolic
+// link in it is followed.
+void RemoveCopyAt(const std::string& path, std::error_code& error) {
+  if (const StatusOr<std::string> source = ReadFile(path + "/location"); source.ok()) {
+    StatusOr<Descriptor> kept = OpenFolder(*source);
+    if (kept.ok()) kept = OpenFolderIn(*kept, kKeptFolder, *source);
+    if (kept.ok()) fs::remove_all(kept->ProcPath() + "/" + NameInSource(path), error);
+  }
+  if (!error) fs::remove_all(path, error);
+}
+
+// Creates the empty directory for the data of `copy`.
+StatusOr<Descriptor> MakeDataFolder(const ColdCopies::Copy& copy) {
+  std::error_code error;
+  RemoveCopyAt(copy.path, error);
+  if (!error) fs::create_directories(copy.path, error);
+  if (error) return Internal(copy.path + " cannot be created: " + error.message());
+  if (copy.location.empty()) {
+    DROVER_ASSIGN_OR_RETURN(const Descriptor folder, OpenFolder(copy.path));
+    return MakeFolderIn(folder, "data", copy.data());
+  }
+  DROVER_RETURN_IF_ERROR(WriteFileAtomically(copy.path + "/location", copy.source, 0600));
+  DROVER_ASSIGN_OR_RETURN(const Descriptor source, OpenFolder(copy.source));
+  DROVER_ASSIGN_OR_RETURN(const Descriptor kept, MakeFolderIn(source, kKeptFolder, copy.data()));
+  return MakeFolderIn(kept, NameInSource(copy.path), copy.data());
+}
+
+StatusOr<ColdCopies::Copy> FillByLinks(ColdCopies::Copy copy, const WriteOnceFiles& write_once,
+                                       const CopyOptions& options) {
+  DROVER_ASSIGN_OR_RETURN(const Descriptor folder, MakeDataFolder(copy));
+  DROVER_RETURN_IF_ERROR(CheckRoom(copy.data(), 0, "The volume backup of " + copy.source));
+  DROVER_ASSIGN_OR_RETURN(const LinkedTree tree,
+                          LinkTree(copy.source, copy.data(), write_once, options));
+  DROVER_RETURN_IF_ERROR(SyncDisk(folder, copy.data()));
+  const std::string manifest = FormatManifest(tree.manifest);
+  DROVER_RETURN_IF_ERROR(WriteFileAtomically(copy.path + "/manifest", manifest, 0600));
+  copy.sum = tree.sum;
+  copy.manifest_sha256 = crypto::Sha256Hex(manifest);
+  copy.checksum_marker = write_once.checksum_marker;
+  copy.shared_bytes = tree.shared_bytes;
+  return copy;
+}
+
+StatusOr<ColdCopies::Copy> FillCopy(ColdCopies::Copy copy, const WriteOnceFiles& write_once,
+                                    const CopyOptions& options) {
+  const std::string& source = copy.source;
+  DROVER_ASSIGN_OR_RETURN(const TreeLook look, LookAtTree(source));
+  // A node's data is never without a file: this is a mount point without its mount.
+  if (look.files == 0) {
+    return FailedPrecondition(source +
+                              " is empty and was not backed up: an OpenSearch data directory is "
+                              "never empty, so check that its disk is mounted");
+  }
+  if (!write_once.patterns.empty()) {
+    StatusOr<ColdCopies::Copy> linked = FillByLinks(copy, write_once, options);
+    if (linked.status().code() != StatusCode::kUnimplemented) return linked;
+    linked =
+        FillByLinks({source, copy.path, {}, LocationIn(source, copy.path)}, write_once, options);
+    if (linked.ok() || !options.go_on().ok()) return linked;
+  }
+  DROVER_ASSIGN_OR_RETURN(const Descriptor folder, MakeDataFolder(copy));
+  DROVER_RETURN_IF_ERROR(CheckRoom(copy.path, look.bytes, "The volume backup of " + source));
+  DROVER_ASSIGN_OR_RETURN(copy.sum, CopyTree(source, copy.data(), options));
+  DROVER_RETURN_IF_ERROR(SyncDisk(folder, copy.path));
+  return copy;
+}
+
+StatusOr<Manifest> ReadManifest(const ColdCopies::Copy& copy) {
+  const std::string path = copy.path + "/manifest";
+  DROVER_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, size_t{1} << 30));
+  if (crypto::Sha256Hex(text) != copy.manifest_sha256) return DataLoss(path + " is damaged");
+  return ParseManifest(text);
 }
 
 }  // namespace
@@ -76,8 +162,14 @@ StatusOr<ColdCopies::Copy> ColdCopies::Read(const std::string& path) const {
   }
   try {
     const json about = json::parse(*text);
-    return Copy{
-        about.at("source"), path, {about.at("bytes"), about.at("files"), about.at("sha256")}};
+    Copy copy{about.at("source"), path, {about.at("bytes"), about.at("files"), about.at("sha256")}};
+    if (!about.contains("manifest_sha256")) return copy;
+    if (about.at("in_source")) copy.location = LocationIn(copy.source, path);
+    copy.manifest_sha256 = about.at("manifest_sha256");
+    const std::vector<unsigned char> marker = about.at("checksum_marker");
+    copy.checksum_marker.assign(marker.begin(), marker.end());
+    copy.shared_bytes = about.at("shared_bytes");
+    return copy;
   } catch (const json::exception&) {
     return DataLoss(path + "/copy.json is damaged; inspect the backup and move it elsewhere");
   }
@@ -92,49 +184,79 @@ StatusOr<ColdCopies::Copy> ColdCopies::FindOrClear(const VolumePlace& place) con
   StatusOr<Copy> copy = Read(path);
   if (copy.status().code() != StatusCode::kNotFound) return copy;
   std::error_code error;
-  fs::remove_all(path, error);
+  RemoveCopyAt(path, error);
   if (error)
     return Internal(path + " is an incomplete backup and cannot be removed: " + error.message());
   return copy;
 }
 
-Status ColdCopies::Fill(const std::string& path, const std::string& source,
-                        const CopyOptions& options, TreeSum* sum) const {
-  DROVER_ASSIGN_OR_RETURN(const TreeLook look, LookAtTree(source));
-  // A node's data is never without a file: this is a mount point without its mount.
-  if (look.files == 0) {
-    return FailedPrecondition(source +
-                              " is empty and was not backed up: an OpenSearch data directory is "
-                              "never empty, so check that its disk is mounted");
-  }
-  DROVER_RETURN_IF_ERROR(CheckRoom(path, look.bytes, "The volume backup of " + source));
-  DROVER_ASSIGN_OR_RETURN(const Descriptor folder, OpenFolder(path));
-  DROVER_RETURN_IF_ERROR(MakeFolderIn(folder, "data", path + "/data").status());
-  DROVER_ASSIGN_OR_RETURN(*sum, CopyTree(source, path + "/data", options));
-  return SyncDisk(folder, path);
-}
-
 StatusOr<ColdCopies::Copy> ColdCopies::Make(const VolumePlace& place, const std::string& source,
-                                            const CopyOptions& options) {
-  StatusOr<Copy> found = FindOrClear(place);
-  if (found.status().code() != StatusCode::kNotFound) return found;
+                                            const CopyOptions& options,
+                                            const WriteOnceFiles& write_once) {
+  StatusOr<Copy> copy = FindOrClear(place);
+  if (copy.status().code() != StatusCode::kNotFound) return copy;
   const std::string path = PathOf(place);
   std::error_code error;
   fs::create_directories(path, error);
   if (error) return Internal(path + " cannot be created: " + error.message());
   fs::permissions(folder_, fs::perms::owner_all, error);
-  TreeSum sum;
-  Status filled = Fill(path, source, options, &sum);
+  copy = FillCopy({source, path, {}}, write_once, options);
+  Status filled = copy.status();
   if (filled.ok()) {
-    const json about = {
+    const TreeSum& sum = copy->sum;
+    json about = {
         {"source", source}, {"bytes", sum.bytes}, {"files", sum.files}, {"sha256", sum.sha256}};
+    if (const std::string& marker = copy->checksum_marker; !copy->manifest_sha256.empty()) {
+      about.update({{"manifest_sha256", copy->manifest_sha256},
+                    {"in_source", !copy->location.empty()},
+                    {"checksum_marker", std::vector<unsigned char>(marker.begin(), marker.end())},
+                    {"shared_bytes", copy->shared_bytes}});
+    }
     filled = WriteFileAtomically(path + "/copy.json", about.dump() + "\n", 0600);
   }
-  if (!filled.ok()) {
-    fs::remove_all(path, error);
-    return filled;
+  if (filled.ok()) return copy;
+  error.clear();
+  RemoveCopyAt(path, error);
+  return filled;
+}
+
+Status ColdCopies::Extract(const Copy& copy, const std::string& target,
+                           const CopyOptions& options) {
+  const auto extract = [&]() -> StatusOr<TreeSum> {
+    if (copy.manifest_sha256.empty()) return CopyTree(copy.data(), target, options);
+    DROVER_ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(copy));
+    return RestoreLinkedTree(copy.data(), target, manifest, copy.checksum_marker, options);
+  };
+  const StatusOr<TreeSum> sum = extract();
+  if (sum.ok() ? sum->sha256 == copy.sum.sha256 : sum.status().code() != StatusCode::kDataLoss) {
+    return sum.status();
   }
-  return Copy{source, path, sum};
+  return DataLoss("The volume backup " + copy.path + " has changed since it was created" +
+                  (sum.ok() ? "" : " (" + Message(sum.status()) + ")") +
+                  "; nothing was moved. If the upgrade took a snapshot, roll back with --tier 3");
+}
+
+StatusOr<ManifestEntry> ColdCopies::TopOf(const Copy& copy) {
+  if (!copy.manifest_sha256.empty()) {
+    DROVER_ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(copy));
+    return manifest.at("");
+  }
+  struct stat info {};
+  if (::stat(copy.data().c_str(), &info) != 0) return FileFailure(copy.data(), "inspected");
+  return ManifestEntryOf(info, false);
+}
+
+StatusOr<std::string> ColdCopies::FindAdded(const Copy& copy, const std::string& source,
+                                            const std::vector<std::string>& patterns) {
+  std::error_code error;
+  for (fs::recursive_directory_iterator it(source, error), end; !error && it != end;
+       it.increment(error)) {
+    const std::string path = it->path().lexically_relative(source);
+    if (path == kKeptFolder) it.disable_recursion_pending();
+    if (MatchesAny(patterns, path) && !IsFile(copy.data() + "/" + path)) return path;
+  }
+  if (error) return Internal(source + " cannot be read: " + error.message());
+  return "";
 }
 
 std::vector<ColdCopies::Listed> ColdCopies::List() const {
@@ -159,13 +281,13 @@ Status ColdCopies::Remove(const VolumePlace& place) {
       PathOf({place.project, place.service, std::string(kRemoving) + place.name});
   std::error_code error;
   const bool begun = fs::exists(removing, error);
-  if (begun) fs::remove_all(removing, error);
+  if (begun) RemoveCopyAt(removing, error);
   const Status whole = Read(path).status();
   if (begun && !error && whole.code() == StatusCode::kNotFound) return OkStatus();
   DROVER_RETURN_IF_ERROR(whole);
   // By another name first: half of it is no copy any more.
   if (!error) fs::rename(path, removing, error);
-  if (!error) fs::remove_all(removing, error);
+  if (!error) RemoveCopyAt(removing, error);
   return error ? Internal(path + " cannot be removed: " + error.message()) : OkStatus();
 }
 

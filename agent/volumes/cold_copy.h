@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/volumes/linked_tree.h"
 #include "agent/volumes/tree.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
@@ -27,13 +28,21 @@ Status CheckRoom(const std::string& folder, uint64_t bytes, const std::string& w
 // Below one folder, a copy each: FOLDER/PROJECT/SERVICE/NAME/data and its copy.json. A copy is
 // whole where copy.json is there; anything else in its place was cut off. Thread safe as long as no
 // two calls name the same copy.
+//
+// A linked copy also has a `manifest`. If its files can be linked only within the source, its data
+// is in SOURCE/.drover-kept/.backup-NAME, and the file `location` names that source.
 class ColdCopies {
  public:
   struct Copy {
     std::string source;  // the folder that was copied
     std::string path;    // of the copy
     TreeSum sum;
-    std::string data() const { return path + "/data"; }
+    std::string location = {};  // of its data, if that is not below `path`
+    // Of a linked copy.
+    std::string manifest_sha256 = {};
+    std::string checksum_marker = {};
+    uint64_t shared_bytes = 0;
+    std::string data() const { return location.empty() ? path + "/data" : location; }
   };
   struct Listed {
     VolumePlace place;
@@ -46,8 +55,17 @@ class ColdCopies {
   // CopyTree of `source`, synced. A whole copy that is there already is given back untouched.
   // RESOURCE_EXHAUSTED where the disk has not the room, FAILED_PRECONDITION where `source` holds no
   // file: nothing is begun then. What was cut off or failed is removed.
+  // `write_once` files are linked where that is possible.
   StatusOr<Copy> Make(const VolumePlace& place, const std::string& source,
-                      const CopyOptions& options);
+                      const CopyOptions& options, const WriteOnceFiles& write_once = {});
+
+  // Fills the empty directory `target`. DATA_LOSS if the copy is not what it was.
+  static Status Extract(const Copy& copy, const std::string& target, const CopyOptions& options);
+  // The owner and mode that the copied directory itself had.
+  static StatusOr<ManifestEntry> TopOf(const Copy& copy);
+  // The first file in `source` that matches a pattern and is not in the copy; empty if none.
+  static StatusOr<std::string> FindAdded(const Copy& copy, const std::string& source,
+                                         const std::vector<std::string>& patterns);
 
   // The whole copy; NOT_FOUND, which names its folder, where there is none. INTERNAL where it
   // cannot be read now, DATA_LOSS where its copy.json is damaged. Removes nothing.
@@ -67,8 +85,6 @@ class ColdCopies {
 
  private:
   StatusOr<Copy> Read(const std::string& path) const;
-  Status Fill(const std::string& path, const std::string& source, const CopyOptions& options,
-              TreeSum* sum) const;
 
   const std::string folder_;
 };

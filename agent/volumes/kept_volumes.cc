@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
@@ -61,6 +62,19 @@ Status MoveAll(const Descriptor& from, const std::string& from_path, const Descr
     }
   }
   return SyncDisk(to, to_path);
+}
+
+// The directory itself stays when its contents move, so its owner and mode follow them.
+Status PassOnOwner(const Descriptor& from, const Descriptor& to, const std::string& to_path) {
+  struct stat info {};
+  if (::fstat(from.get(), &info) != 0) return FileFailure(to_path, "inspected");
+  // Earlier releases retained data in a directory that only the agent can read.
+  if (info.st_uid == ::geteuid() && (info.st_mode & 07777) == 0700) return OkStatus();
+  if (::fchown(to.get(), info.st_uid, info.st_gid) == 0 &&
+      ::fchmod(to.get(), info.st_mode & 07777) == 0) {
+    return OkStatus();
+  }
+  return errno == EPERM ? OkStatus() : FileFailure(to_path, "given its owner and mode");
 }
 
 // A mount inside the volume cannot be renamed with the rest.
@@ -158,6 +172,7 @@ Status KeptVolumes::MoveAside(const VolumePlace& place, KeptRecord* record,
   DROVER_RETURN_IF_ERROR(records_.Save(place, *record));
   DROVER_ASSIGN_OR_RETURN(const Descriptor aside,
                           MakeFolderIn(opened.kept, place.name, aside_path));
+  DROVER_RETURN_IF_ERROR(PassOnOwner(opened.volume, aside, aside_path));
   DROVER_RETURN_IF_ERROR(MoveAll(opened.volume, opened.path, aside, aside_path));
   record->state = record->restored.empty() ? KeptState::kKept : KeptState::kPlacing;
   return records_.Save(place, *record);
@@ -174,6 +189,7 @@ Status KeptVolumes::PutInPlace(const VolumePlace& place, KeptRecord* record,
     DROVER_RETURN_IF_ERROR(records_.Save(place, *record));
     const std::string path = opened.KeptPath() + "/" + staging;
     DROVER_ASSIGN_OR_RETURN(const Descriptor from, OpenFolderIn(opened.kept, staging, path));
+    DROVER_RETURN_IF_ERROR(PassOnOwner(from, opened.volume, opened.path));
     DROVER_RETURN_IF_ERROR(MoveAll(from, path, opened.volume, opened.path));
     DROVER_RETURN_IF_ERROR(RemoveIn(opened.kept, staging, path));
   }
@@ -213,15 +229,11 @@ Status KeptVolumes::Stage(const VolumePlace& place, const std::string& source,
   const std::string name = kStaging + place.name;
   const std::string path = opened.KeptPath() + "/" + name;
   DROVER_RETURN_IF_ERROR(RemoveIn(opened.kept, name, path));
-  DROVER_RETURN_IF_ERROR(CheckRoom(source, copy.sum.bytes, "Restoring " + copy.path + " there"));
+  DROVER_RETURN_IF_ERROR(
+      CheckRoom(source, copy.sum.bytes - copy.shared_bytes, "Restoring " + copy.path + " there"));
   DROVER_RETURN_IF_ERROR(MakeFolderIn(opened.kept, name, path).status());
-  StatusOr<TreeSum> sum = CopyTree(copy.data(), path, options);
-  if (sum.ok() && sum->sha256 != copy.sum.sha256) {
-    sum = DataLoss("The volume backup " + copy.path +
-                   " has changed since it was created; nothing was moved. If the upgrade took a "
-                   "snapshot, roll back with --tier 3");
-  }
-  Status staged = sum.ok() ? SyncDisk(opened.kept, path) : sum.status();
+  Status staged = ColdCopies::Extract(copy, path, options);
+  if (staged.ok()) staged = SyncDisk(opened.kept, path);
   if (staged.ok()) staged = still_stopped();
   if (!staged.ok()) (void)RemoveIn(opened.kept, name, path);
   return staged;
@@ -291,6 +303,11 @@ StatusOr<KeptVolumes::Kept> KeptVolumes::Find(const VolumePlace& place) const {
   if (record && record->state == KeptState::kKept) return Told(*record, place);
   return NotFound("Service " + place.project + "/" + place.service +
                   " has no retained data named " + place.name);
+}
+
+bool KeptVolumes::MayBeHalfMoved(const VolumePlace& place) const {
+  const StatusOr<std::optional<KeptRecord>> record = LoadMoved(place);
+  return !record.ok() || (*record && (*record)->state != KeptState::kKept);
 }
 
 std::vector<KeptVolumes::Listed> KeptVolumes::List() const {

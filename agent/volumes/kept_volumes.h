@@ -61,6 +61,8 @@ class KeptVolumes {
   // What is done; NOT_FOUND where nothing of that name is, or is half done.
   StatusOr<Kept> Find(const VolumePlace& place) const;
 
+  bool MayBeHalfMoved(const VolumePlace& place) const;
+
   // What is still there.
   std::vector<Listed> List() const;
 

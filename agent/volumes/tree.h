@@ -2,6 +2,8 @@
 #ifndef DROVER_AGENT_VOLUMES_TREE_H_
 #define DROVER_AGENT_VOLUMES_TREE_H_
 
+#include <sys/stat.h>
+
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -22,7 +24,8 @@ struct TreeLook {
 };
 
 // Everything in `folder` but kKeptFolder. Reads no contents.
-StatusOr<TreeLook> LookAtTree(const std::string& folder);
+// A new hard link changes a file's ctime, which `with_ctime` includes in the state.
+StatusOr<TreeLook> LookAtTree(const std::string& folder, bool with_ctime = true);
 
 struct TreeSum {
   uint64_t bytes = 0;  // of files; one with several names once
@@ -32,11 +35,22 @@ struct TreeSum {
   std::string sha256;
 };
 
+struct Entry;
+
+// Sees each entry before it is copied; `path` is relative to the top, and empty for the top itself.
+// The copy gets the owner and mode that it leaves in `info`. If it returns true, the entry is not
+// copied, and only its name is in the sum.
+using EntryHandler =
+    std::function<StatusOr<bool>(const Entry& entry, const std::string& path, struct stat* info)>;
+
 struct CopyOptions {
   // Asked at each piece: OK, or why the copy ends early.
   std::function<Status()> go_on = [] { return OkStatus(); };
   // Told at each piece how many bytes are done.
   std::function<void(uint64_t bytes)> progress = [](uint64_t) {};
+  EntryHandler handler = nullptr;
+  // The source is in use, and the copy need not be of one moment.
+  bool may_change = false;
 };
 
 // Copies all in `source` but kKeptFolder into `target`, which is an empty folder: contents, links,

@@ -55,6 +55,11 @@ class Copier {
       if (::fstatat(folder->from.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
         return FileFailure(entry.path, "inspected");
       }
+      if (options_.handler) {
+        DROVER_ASSIGN_OR_RETURN(const bool handled,
+                                options_.handler(entry, folder->inside + name, &info));
+        if (handled) continue;
+      }
       if (S_ISREG(info.st_mode)) {
         DROVER_ASSIGN_OR_RETURN(const auto copy, CopyFile(entry, info, folder->inside + name));
         begun_.push_back({folder, name, info, copy});
@@ -167,7 +172,10 @@ class Copier {
 
 StatusOr<TreeSum> CopyTree(const std::string& source, const std::string& target,
                            const CopyOptions& options) {
-  DROVER_ASSIGN_OR_RETURN(const TreeLook before, LookAtTree(source));
+  const auto look = [&] {
+    return options.may_change ? TreeLook() : LookAtTree(source, options.handler == nullptr);
+  };
+  DROVER_ASSIGN_OR_RETURN(const TreeLook before, look());
   const auto top = std::make_shared<Folder>();
   top->path = source;
   DROVER_ASSIGN_OR_RETURN(top->from, OpenFolder(source));
@@ -179,9 +187,11 @@ StatusOr<TreeSum> CopyTree(const std::string& source, const std::string& target,
   DROVER_RETURN_IF_ERROR(copied);
   struct stat info {};
   if (::fstat(top->from.get(), &info) != 0) return FileFailure(source, "inspected");
-  DROVER_RETURN_IF_ERROR(CopyAttributes({top->from, top->to, ".", source}, info));
+  const Entry self{top->from, top->to, ".", source};
+  if (options.handler) DROVER_RETURN_IF_ERROR(options.handler(self, "", &info).status());
+  DROVER_RETURN_IF_ERROR(CopyAttributes(self, info));
   DROVER_ASSIGN_OR_RETURN(const TreeSum sum, copier.Finish());
-  DROVER_ASSIGN_OR_RETURN(const TreeLook after, LookAtTree(source));
+  DROVER_ASSIGN_OR_RETURN(const TreeLook after, look());
   if (after.state != before.state) return Changed(source);
   return sum;
 }

@@ -13,6 +13,8 @@ namespace {
 
 class Looker {
  public:
+  explicit Looker(bool with_ctime) : with_ctime_(with_ctime) {}
+
   Status Look(const Descriptor& folder, const std::string& path, const std::string& without) {
     DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(folder, path));
     for (const std::string& name : names) {
@@ -39,10 +41,11 @@ class Looker {
  private:
   void Add(const std::string& name, const struct stat& info) {
     digest_.Add(name + '\0');
+    const struct timespec ctime = with_ctime_ ? info.st_ctim : timespec{};
     for (const int64_t fact :
          {int64_t{info.st_mode}, int64_t{info.st_uid}, int64_t{info.st_gid}, int64_t{info.st_size},
-          int64_t{info.st_mtim.tv_sec}, int64_t{info.st_mtim.tv_nsec}, int64_t{info.st_ctim.tv_sec},
-          int64_t{info.st_ctim.tv_nsec}}) {
+          int64_t{info.st_mtim.tv_sec}, int64_t{info.st_mtim.tv_nsec}, int64_t{ctime.tv_sec},
+          int64_t{ctime.tv_nsec}}) {
       digest_.Add(std::to_string(fact) + " ");
     }
     if (!S_ISREG(info.st_mode)) return;
@@ -51,6 +54,7 @@ class Looker {
     if (first) look_.bytes += static_cast<uint64_t>(info.st_size);
   }
 
+  const bool with_ctime_;
   TreeLook look_;
   crypto::Sha256 digest_;
   std::set<std::pair<dev_t, ino_t>> seen_;
@@ -58,9 +62,9 @@ class Looker {
 
 }  // namespace
 
-StatusOr<TreeLook> LookAtTree(const std::string& folder) {
+StatusOr<TreeLook> LookAtTree(const std::string& folder, bool with_ctime) {
   DROVER_ASSIGN_OR_RETURN(const Descriptor top, OpenFolder(folder));
-  Looker looker;
+  Looker looker(with_ctime);
   DROVER_RETURN_IF_ERROR(looker.Look(top, folder, kKeptFolder));
   return looker.Result();
 }

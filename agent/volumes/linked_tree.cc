@@ -1,0 +1,195 @@
+#include "agent/volumes/linked_tree.h"
+
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
+#include <sys/sendfile.h>
+#include <unistd.h>
+#include <zlib.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <optional>
+#include <utility>
+
+#include "agent/volumes/cold_copy.h"
+#include "agent/volumes/entry_copy.h"
+
+namespace drover::agent {
+namespace {
+
+// Small files are copied until this much is used. They include the commit points, and a copy
+// survives a program that overwrites the original.
+constexpr int64_t kSmallFileBytes = int64_t{1} << 20;
+constexpr int64_t kSmallFileBudget = int64_t{8} << 20;
+constexpr int64_t kChunkBytes = int64_t{1} << 20;
+constexpr int64_t kChecksumBytes = 8;
+
+Descriptor OpenOriginal(const Entry& entry) {
+  return Descriptor(::openat(entry.from.get(), entry.name.c_str(),
+                             O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+}
+
+Descriptor CreateCopy(const Entry& entry) {
+  return Descriptor(::openat(entry.to.get(), entry.name.c_str(),
+                             O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
+}
+
+Status CheckRoomFor(const Entry& entry, const struct stat& info, const std::string& target) {
+  if (info.st_size <= kSmallFileBytes) return OkStatus();
+  return CheckRoom(target, static_cast<uint64_t>(info.st_size), "The copy of " + entry.path);
+}
+
+// Makes reflinks until one fails, and hard links from then on.
+class FileSharer {
+ public:
+  // False if the two directories allow neither.
+  StatusOr<bool> Share(const Entry& entry, const struct stat& info) {
+    if (reflinks_) {
+      const Descriptor from = OpenOriginal(entry);
+      const Descriptor to = CreateCopy(entry);
+      if (!from.open() || !to.open()) return FileFailure("The copy of " + entry.path, "created");
+      if (::ioctl(to.get(), FICLONE, from.get()) == 0) {
+        DROVER_RETURN_IF_ERROR(CopyAttributes(entry, info));
+        return true;
+      }
+      reflinks_ = false;
+      ::unlinkat(entry.to.get(), entry.name.c_str(), 0);
+    }
+    const char* name = entry.name.c_str();
+    if (::linkat(entry.from.get(), name, entry.to.get(), name, 0) == 0) return true;
+    if (errno == EXDEV || errno == EPERM || errno == EMLINK || errno == ENOTSUP) return false;
+    return FileFailure(entry.path, "linked");
+  }
+
+ private:
+  bool reflinks_ = true;
+};
+
+Status CopyWholeFile(const Entry& entry, const struct stat& info, const CopyOptions& options) {
+  const Descriptor from = OpenOriginal(entry);
+  const Descriptor to = CreateCopy(entry);
+  if (!from.open() || !to.open()) return FileFailure("The copy of " + entry.path, "created");
+  for (off_t at = 0; at < info.st_size;) {
+    DROVER_RETURN_IF_ERROR(options.go_on());
+    if (::sendfile(to.get(), from.get(), &at, 16 * kChunkBytes) <= 0) {
+      return FileFailure("The copy of " + entry.path, "written");
+    }
+  }
+  return CopyAttributes(entry, info);
+}
+
+// No value: the file has no checksum.
+std::optional<uint64_t> ChecksumInFooter(const Descriptor& file, int64_t size,
+                                         const std::string& marker) {
+  std::string footer(marker.size() + kChecksumBytes, '\0');
+  const int64_t at = size - std::ssize(footer);
+  if (marker.empty() || at < 0 ||
+      ::pread(file.get(), footer.data(), footer.size(), at) != std::ssize(footer) ||
+      !footer.starts_with(marker)) {
+    return std::nullopt;
+  }
+  uint64_t checksum = 0;
+  for (const char byte : footer.substr(marker.size())) {
+    checksum = (checksum << 8) | static_cast<unsigned char>(byte);
+  }
+  return checksum;
+}
+
+StatusOr<bool> IsIntact(const Entry& entry, const struct stat& info, const ManifestEntry& recorded,
+                        const std::string& marker, const CopyOptions& options) {
+  const ManifestEntry now = ManifestEntryOf(info, true);
+  if (!S_ISREG(info.st_mode) || now.size != recorded.size) return false;
+  // It is still the live file, and nothing has touched it.
+  if (info.st_nlink > 1 && now == recorded) return true;
+  const Descriptor file = OpenOriginal(entry);
+  if (!file.open()) return FileFailure(entry.path, "read");
+  const std::optional<uint64_t> expected = ChecksumInFooter(file, now.size, marker);
+  if (!expected) return now.mtime_ns == recorded.mtime_ns;
+  std::vector<Bytef> chunk(kChunkBytes);
+  uLong checksum = 0;
+  for (int64_t at = 0, end = now.size - kChecksumBytes; at < end;) {
+    DROVER_RETURN_IF_ERROR(options.go_on());
+    const auto wanted = static_cast<size_t>(std::min(kChunkBytes, end - at));
+    const ssize_t size = ::pread(file.get(), chunk.data(), wanted, at);
+    if (size <= 0) return FileFailure(entry.path, "read");
+    checksum = ::crc32(checksum, chunk.data(), static_cast<uInt>(size));
+    at += size;
+  }
+  return checksum == *expected;
+}
+
+}  // namespace
+
+bool MatchesAny(const std::vector<std::string>& patterns, const std::string& path) {
+  return std::ranges::any_of(patterns, [&path](const std::string& pattern) {
+    return ::fnmatch(pattern.c_str(), path.c_str(), FNM_PATHNAME) == 0;
+  });
+}
+
+StatusOr<LinkedTree> LinkTree(const std::string& source, const std::string& target,
+                              const WriteOnceFiles& files, CopyOptions options) {
+  LinkedTree tree;
+  FileSharer sharer;
+  int64_t budget = kSmallFileBudget;
+  uint64_t shared_files = 0;
+  options.handler = [&](const Entry& entry, const std::string& path,
+                        struct stat* info) -> StatusOr<bool> {
+    tree.manifest[path] = ManifestEntryOf(*info, false);
+    if (!S_ISREG(info->st_mode)) return false;
+    if (!MatchesAny(files.patterns, path)) {
+      DROVER_RETURN_IF_ERROR(CheckRoomFor(entry, *info, target));
+      return false;
+    }
+    if (const int64_t used = info->st_blocks * 512; used <= std::min(kSmallFileBytes, budget)) {
+      budget -= used;
+      return false;
+    }
+    DROVER_ASSIGN_OR_RETURN(const bool shared, sharer.Share(entry, *info));
+    if (!shared) return MakeStatus(StatusCode::kUnimplemented, entry.path + " cannot be linked");
+    struct stat linked {};
+    if (::fstatat(entry.to.get(), entry.name.c_str(), &linked, AT_SYMLINK_NOFOLLOW) != 0) {
+      return FileFailure("The copy of " + entry.path, "inspected");
+    }
+    tree.manifest[path] = ManifestEntryOf(linked, true);
+    tree.shared_bytes += static_cast<uint64_t>(linked.st_size);
+    ++shared_files;
+    return true;
+  };
+  DROVER_ASSIGN_OR_RETURN(tree.sum, CopyTree(source, target, options));
+  tree.sum.bytes += tree.shared_bytes;
+  tree.sum.files += shared_files;
+  return tree;
+}
+
+StatusOr<TreeSum> RestoreLinkedTree(const std::string& source, const std::string& target,
+                                    const Manifest& manifest, const std::string& checksum_marker,
+                                    CopyOptions options) {
+  FileSharer sharer;
+  options.handler = [&](const Entry& entry, const std::string& path,
+                        struct stat* info) -> StatusOr<bool> {
+    const auto found = manifest.find(path);
+    if (found == manifest.end()) return false;  // the sum will differ
+    const ManifestEntry& recorded = found->second;
+    const struct stat now = *info;
+    info->st_uid = recorded.uid;
+    info->st_gid = recorded.gid;
+    info->st_mode = (now.st_mode & S_IFMT) | (recorded.mode & 07777);
+    if (!recorded.shared) return false;
+    DROVER_ASSIGN_OR_RETURN(const bool intact,
+                            IsIntact(entry, now, recorded, checksum_marker, options));
+    if (!intact) return DataLoss(entry.path + " is damaged");
+    // Changing the owner of a hard link would change the data that is being replaced too.
+    if (now.st_uid == info->st_uid && now.st_gid == info->st_gid && now.st_mode == info->st_mode) {
+      DROVER_ASSIGN_OR_RETURN(const bool shared, sharer.Share(entry, *info));
+      if (shared) return true;
+    }
+    DROVER_RETURN_IF_ERROR(CheckRoomFor(entry, now, target));
+    DROVER_RETURN_IF_ERROR(CopyWholeFile(entry, *info, options));
+    return true;
+  };
+  return CopyTree(source, target, options);
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,43 @@
+// Copies of a directory tree that share its write-once files, so that they take almost no time or
+// disk space. See docs/adr/2026-12-27-backups-are-hard-links.md.
+#ifndef DROVER_AGENT_VOLUMES_LINKED_TREE_H_
+#define DROVER_AGENT_VOLUMES_LINKED_TREE_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "agent/volumes/manifest.h"
+#include "agent/volumes/tree.h"
+
+namespace drover::agent {
+
+// Which files are never modified after they were written.
+struct WriteOnceFiles {
+  std::vector<std::string> patterns = {};  // as for fnmatch(3), relative to the top
+  // If a file ends with these bytes and 8 more, those 8 are the CRC-32 of the rest, big-endian.
+  std::string checksum_marker = {};
+};
+
+struct LinkedTree {
+  TreeSum sum;  // `bytes` and `files` include the shared files
+  uint64_t shared_bytes = 0;
+  Manifest manifest;
+};
+
+bool MatchesAny(const std::vector<std::string>& patterns, const std::string& path);
+
+// As CopyTree, but write-once files become reflinks or hard links, and are not read.
+// UNIMPLEMENTED if neither is possible between `source` and `target`.
+StatusOr<LinkedTree> LinkTree(const std::string& source, const std::string& target,
+                              const WriteOnceFiles& files, CopyOptions options);
+
+// Fills `target` from a tree that LinkTree made, with the owners and modes of its manifest.
+// DATA_LOSS if a shared file is damaged. The caller compares the sum.
+StatusOr<TreeSum> RestoreLinkedTree(const std::string& source, const std::string& target,
+                                    const Manifest& manifest, const std::string& checksum_marker,
+                                    CopyOptions options);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_VOLUMES_LINKED_TREE_H_

@@ -1,0 +1,146 @@
+#include <gmock/gmock.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <zlib.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "agent/volumes/kept_volumes.h"
+#include "common/base/files.h"
+#include "tests/unit/agent/compose/temp_folder.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr char kSegment[] = "volume/nodes/0/indices/a/0/index/_0.cfs";
+constexpr char kTranslog[] = "volume/nodes/0/indices/a/0/translog/translog-1.tlog";
+constexpr char kMarker[] = "FOOTER";
+
+// Too large to be copied as a small file.
+std::string SegmentContents() {
+  std::string bytes = std::string(size_t{2} << 20, 's') + kMarker;
+  const std::vector<Bytef> data(bytes.begin(), bytes.end());
+  const uint64_t checksum = crc32_z(0, data.data(), data.size());
+  for (int shift = 56; shift >= 0; shift -= 8) bytes += static_cast<char>(checksum >> shift);
+  return bytes;
+}
+
+struct stat StatOf(const std::string& path) {
+  struct stat info {};
+  EXPECT_EQ(::lstat(path.c_str(), &info), 0) << path;
+  return info;
+}
+
+class LinkedBackupTest : public testing::Test {
+ protected:
+  class StillClock final : public Clock {
+    Time Now() override { return FromUnixMillis(1'800'000'000'000); }
+  };
+
+  LinkedBackupTest() {
+    folder_.Write(kSegment, SegmentContents());
+    folder_.Write(kTranslog, "old");
+    std::filesystem::permissions(folder_.At("volume"), static_cast<std::filesystem::perms>(0750));
+  }
+
+  ColdCopies::Copy BackUp(ColdCopies* copies) {
+    const auto copy = copies->Make(backup_, folder_.At("volume"), {},
+                                   {{"nodes/*/indices/*/*/index/_*"}, kMarker});
+    EXPECT_TRUE(copy.ok()) << copy.status();
+    return copy.value_or(ColdCopies::Copy());
+  }
+  Status Restore(const ColdCopies& copies, const std::string& aside = "aside",
+                 const std::string& from = "backup") {
+    return kept_
+        .Restore({"lab", "os1", aside}, folder_.At("volume"), from, copies, {},
+                 [] { return OkStatus(); })
+        .status();
+  }
+  void ExpectOldData() {
+    EXPECT_TRUE(ReadFile(folder_.At(kSegment)).value_or("") == SegmentContents());
+    EXPECT_EQ(ReadFile(folder_.At(kTranslog)).value_or(""), "old");
+  }
+  void ChownAll(uid_t owner) {
+    ASSERT_EQ(::chown(folder_.At("volume").c_str(), owner, owner), 0);
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(folder_.At("volume"))) {
+      ASSERT_EQ(::lchown(entry.path().c_str(), owner, owner), 0);
+    }
+  }
+
+  TempFolder folder_;
+  StillClock clock_;
+  const VolumePlace backup_{"lab", "os1", "backup"};
+  ColdCopies copies_{folder_.At("copies")};
+  KeptVolumes kept_{folder_.At("kept"), &clock_};
+};
+
+TEST_F(LinkedBackupTest, RestoresAfterTheIndexWasDeleted) {
+  const ColdCopies::Copy copy = BackUp(&copies_);
+  EXPECT_EQ(copy.shared_bytes, SegmentContents().size());
+  EXPECT_EQ(copy.sum.files, 2U);
+  std::ofstream(folder_.At(kTranslog), std::ios::app) << " and new";
+  std::filesystem::remove_all(folder_.At("volume/nodes/0/indices/a/0/index"));
+  ASSERT_EQ(Restore(copies_), OkStatus());
+  ExpectOldData();
+}
+
+TEST_F(LinkedBackupTest, RefusesAFileThatWasOverwrittenEvenWithItsOldTime) {
+  const std::string file = BackUp(&copies_).data() + "/nodes/0/indices/a/0/index/_0.cfs";
+  std::filesystem::remove(folder_.At(kSegment));
+  const auto time = std::filesystem::last_write_time(file);
+  std::fstream(file, std::ios::in | std::ios::out) << "damage";
+  std::filesystem::last_write_time(file, time);
+  const Status restored = Restore(copies_);
+  EXPECT_EQ(restored.code(), StatusCode::kDataLoss);
+  EXPECT_THAT(Message(restored), testing::HasSubstr("_0.cfs is damaged"));
+  EXPECT_TRUE(IsFile(folder_.At(kTranslog)));
+}
+
+TEST_F(LinkedBackupTest, RestoresOwnersAndLeavesThoseOfTheRetainedData) {
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root";
+  ChownAll(1000);
+  BackUp(&copies_);
+  ChownAll(1001);
+  ASSERT_EQ(Restore(copies_), OkStatus());
+  ExpectOldData();
+  for (const char* path : {"volume", "volume/nodes", kSegment, kTranslog}) {
+    EXPECT_EQ(StatOf(folder_.At(path)).st_uid, 1000U) << path;
+  }
+  EXPECT_EQ(StatOf(folder_.At("volume")).st_mode & 0777, 0750U);
+  ASSERT_EQ(Restore(copies_, "revert", "aside"), OkStatus());
+  for (const char* path : {"volume", kSegment})
+    EXPECT_EQ(StatOf(folder_.At(path)).st_uid, 1001U) << path;
+}
+
+TEST_F(LinkedBackupTest, StaysInTheVolumeIfTheStateIsOnAnotherFileSystem) {
+  const std::string state = "/dev/shm/drover-linked-" + std::to_string(::getpid());
+  ColdCopies elsewhere(state);
+  const ColdCopies::Copy copy = BackUp(&elsewhere);
+  EXPECT_EQ(copy.data(), folder_.At("volume/.drover-kept/.backup-backup"));
+  std::filesystem::remove_all(folder_.At("volume/nodes"));
+  EXPECT_EQ(Restore(elsewhere), OkStatus());
+  ExpectOldData();
+  EXPECT_EQ(elsewhere.Remove(backup_), OkStatus());
+  EXPECT_FALSE(std::filesystem::exists(copy.data()));
+
+  // Without its last file, as after a power failure.
+  std::filesystem::remove(BackUp(&elsewhere).path + "/copy.json");
+  EXPECT_EQ(elsewhere.FindOrClear(backup_).status().code(), StatusCode::kNotFound);
+  EXPECT_FALSE(std::filesystem::exists(copy.data()));
+  std::filesystem::remove_all(state);
+}
+
+TEST_F(LinkedBackupTest, FindsAFileThatWasAddedSince) {
+  const ColdCopies::Copy copy = BackUp(&copies_);
+  const std::vector<std::string> translogs = {"nodes/*/indices/*/*/translog/*.tlog"};
+  folder_.Write("volume/nodes/0/_state/new", "");
+  std::filesystem::remove(folder_.At(kTranslog));
+  EXPECT_EQ(ColdCopies::FindAdded(copy, copy.source, translogs).value_or("failed"), "");
+  folder_.Write("volume/nodes/0/indices/b/0/translog/translog-1.tlog", "");
+  EXPECT_EQ(ColdCopies::FindAdded(copy, copy.source, translogs).value_or("failed"),
+            "nodes/0/indices/b/0/translog/translog-1.tlog");
+}
+
+}  // namespace
+}  // namespace drover::agent
