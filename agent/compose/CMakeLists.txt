@@ -2,13 +2,15 @@ drover_room(drover_compose
   SOURCES
     compose_verbs.cc
     make_host_verbs.cc
+    containers/dry_run_up.cc
     containers/guarded_compose.cc
     containers/mount_identity.cc
     containers/next_container.cc
     containers/settle.cc
     containers/stopped_folder.cc
+    containers/temporary_container.cc
     editing/foresee.cc
-    editing/image_editor.cc
+    editing/image_editor.cc editing/variables_after_edit.cc
     editing/kept_files.cc
     editing/shared_place.cc
     editing/traced_image.cc
@@ -26,6 +28,7 @@ drover_room(drover_compose
     inspection/report.cc
     inspection/watch.cc
     inspection/writable_layer.cc
+    operations/await_answer.cc
     operations/data_directories.cc
     operations/examine.cc
     operations/job.cc
@@ -33,6 +36,8 @@ drover_room(drover_compose
     operations/local_images.cc
     operations/operation_runner.cc
     operations/operation_validator.cc
+    operations/restore_container.cc
+    operations/saved_container.cc
     operations/signal_relay.cc
     operations/verb_copy.cc
     operations/verb_pull.cc
@@ -41,6 +46,9 @@ drover_room(drover_compose
     operations/verb_up.cc
     operations/verb_volume.cc
     rehearsal/rehearsals.cc
+    trial/trial_memory.cc
+    trial/trial_mounts.cc
+    trial/trials.cc
     tunnel/container_addresses.cc
     tunnel/container_dialer.cc
     project/accounts.cc

@@ -22,10 +22,12 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
       stops_({parts.engine, parts.compose, &catalog_, parts.policy, parts.clock, &guarded_,
               &mounts_, &files_, parts.state_dir, parts.terminate}),
       starts_({parts.engine, &catalog_, &guarded_, &mounts_, parts.state_dir}),
-      volumes_({&folders_, &retained_}),
+      volumes_({&folders_, &retained_, parts.engine, &catalog_}),
+      trials_({parts.engine, &catalog_, &guarded_, parts.policy, &retained_, parts.state_dir,
+               parts.proc}),
       validator_({&catalog_, parts.policy, parts.clock, &files_}),
       runner_({parts.engine, &catalog_, parts.clock, &validator_, &images_, &files_, &stops_,
-               &starts_, &volumes_, parts.engine_wait}),
+               &starts_, &volumes_, &trials_, parts.engine_wait, parts.proc}),
       image_inspector_({parts.engine, parts.policy}),
       edits_({parts.engine, &catalog_, parts.policy, parts.may_replace}),
       comparer_({parts.engine, parts.compose, &catalog_, &guarded_, &mounts_, parts.proc}),
@@ -108,6 +110,7 @@ Status ComposeVerbs::FollowLog(const v1::TailLog& request, const StopRequest& st
 bool ComposeVerbs::WaitForChange(Millis timeout) {
   // Called all the time, connected or not.
   rehearsals_.Tend();
+  trials_.RemoveLeftovers();
   return watcher_.WaitForChange(timeout);
 }
 

@@ -64,6 +64,7 @@ class ComposeVerbs final : public HostVerbs {
   StopOperations stops_;
   StartOperations starts_;
   VolumeOperations volumes_;
+  Trials trials_;
   OperationValidator validator_;
   OperationRunner runner_;
 

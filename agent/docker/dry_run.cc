@@ -114,6 +114,7 @@ HttpAnswer DryRun::Write(const HttpRequest& request) {
 HttpAnswer DryRun::Create(const HttpRequest& request) {
   json body = json::parse(request.json);
   json& host = body["HostConfig"];
+  preview_.request = request.json;
   preview_.mounts = RequestedMounts(host);
   const json withheld = {
       {"HostConfig", {{"VolumesFrom", host["VolumesFrom"]}}},

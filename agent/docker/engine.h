@@ -53,6 +53,7 @@ struct VolumeDetail {
   std::string name;
   std::string driver;                          // "local", or a plugin's name
   std::map<std::string, std::string> options;  // what its driver was given: "type", "device", "o"
+  std::string mountpoint = {};
 };
 
 struct ContainerPort {
@@ -126,6 +127,7 @@ struct ContainerPreview {
   std::vector<ContainerMount> mounts = {};
   // The command would first have removed this network. If set, nothing else is.
   std::string removed_network = {};
+  std::string request = {};  // the body of POST /containers/create; may hold secrets
 };
 
 // A container to be made: without privileges, published ports, a restart policy or a volume of its
@@ -253,6 +255,15 @@ class Engine {
                                             const CallLimits& limits) = 0;
   // The id. NOT_FOUND where the image is not on the host.
   virtual StatusOr<std::string> CreateContainer(const NewContainer& container) = 0;
+  // The body of a request that would create this container again, with the same anonymous volumes.
+  // May hold secrets.
+  virtual StatusOr<std::string> ReadDefinition(const std::string& id) = 0;
+  // The ID of a new container, which is connected to all networks in `request`.
+  virtual StatusOr<std::string> CreateFromRequest(const std::string& name,
+                                                  const std::string& request) = 0;
+  // Copies a file to the same path in another container.
+  virtual Status CopyFile(const std::string& from_id, const std::string& path,
+                          const std::string& to_id) = 0;
   virtual Status StartContainer(const std::string& id) = 0;
   // Gives its main process `grace` to end, then starts it again.
   virtual Status RestartContainer(const std::string& id, Millis grace) = 0;

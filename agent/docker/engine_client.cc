@@ -2,6 +2,8 @@
 #include <filesystem>
 #include <optional>
 
+#include "agent/docker/create_container.h"
+#include "agent/docker/create_request.h"
 #include "agent/docker/engine.h"
 #include "agent/docker/engine_api.h"
 #include "agent/docker/engine_guard.h"
@@ -204,12 +206,23 @@ class EngineClient final : public Engine {
   StatusOr<std::string> CreateContainer(const NewContainer& container) override {
     DROVER_ASSIGN_OR_RETURN(const ImageReference checked, ParseReferenceOrId(container.image));
     (void)checked;
-    const CallLimits limits = Within(kContainerTimeout);
-    DROVER_ASSIGN_OR_RETURN(auto created,
-                            api_.Open("POST", "/containers/create?name=" + Escaped(container.name),
-                                      limits, NewContainerJson(container)));
-    DROVER_ASSIGN_OR_RETURN(const std::string text, ReadAll(*created, limits));
-    return ParseCreated(text);
+    return PostContainer(&api_, container.name, NewContainerJson(container));
+  }
+
+  StatusOr<std::string> ReadDefinition(const std::string& id) override {
+    DROVER_ASSIGN_OR_RETURN(const std::string text,
+                            api_.Get("/containers/" + Escaped(id) + "/json"));
+    return RequestOfContainer(text);
+  }
+
+  StatusOr<std::string> CreateFromRequest(const std::string& name,
+                                          const std::string& request) override {
+    return CreateConnected(&api_, name, request);
+  }
+
+  Status CopyFile(const std::string& from_id, const std::string& path,
+                  const std::string& to_id) override {
+    return CopyBetweenContainers(&api_, from_id, path, to_id);
   }
 
   Status StartContainer(const std::string& id) override {

@@ -251,7 +251,8 @@ StatusOr<FileStat> ParseFileStat(const std::string& base64) {
 
 StatusOr<VolumeDetail> ParseVolume(const std::string& text) {
   return Parsed<VolumeDetail>(text, "a volume", [](const json& object) {
-    return VolumeDetail{Text(object, "Name"), Text(object, "Driver"), TextMap(object, "Options")};
+    return VolumeDetail{Text(object, "Name"), Text(object, "Driver"), TextMap(object, "Options"),
+                        Text(object, "Mountpoint")};
   });
 }
 

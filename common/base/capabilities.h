@@ -17,9 +17,14 @@ inline constexpr char kLocalImages[] = "local-images";
 // Supports RunHook and CheckAction, reports its boot time, and starts no node on an emptied bind
 // mount.
 inline constexpr char kHooks[] = "hooks";
+// Supports TrialStart and AwaitAnswer.
+inline constexpr char kStartChecks[] = "start-checks";
+// Links write-once files in CopyVolume, and supports CompareVolume and RestoreContainer.
+inline constexpr char kLinkedBackups[] = "linked-backups";
 
 inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison, kRetainedRestore,
-                                       kTunnels,         kLocalImages,         kHooks};
+                                       kTunnels,         kLocalImages,         kHooks,
+                                       kStartChecks,     kLinkedBackups};
 
 }  // namespace drover::capability
 

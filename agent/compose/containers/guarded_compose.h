@@ -34,6 +34,9 @@ class GuardedCompose {
                                  GuardRules rules);
   Status GuardedUp(const ProjectPlace& place, const ProjectFiles& files, UpRequest request,
                    const GuardRules& rules, const RunOptions& options);
+  // The container that `up` would create. `guarded` is the guard of a dry run (dry_run_up.cc).
+  StatusOr<ContainerPreview> DryRunUp(const ProjectPlace& place, const std::string& service,
+                                      const Guarded& guarded, const RunOptions& options);
 
   // As CommandFailure, but ENGINE_DOWN if the Engine no longer responds, whatever Compose printed.
   Status FailureOf(const std::string& what, const StatusOr<CommandResult>& result);

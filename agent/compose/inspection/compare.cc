@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
+#include "agent/compose/containers/dry_run_up.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/stopped_folder.h"
-#include "agent/compose/editing/image_editor.h"
+#include "agent/compose/editing/variables_after_edit.h"
 #include "agent/compose/inspection/container_comparer.h"
 #include "agent/compose/inspection/field_differences.h"
 #include "agent/compose/inspection/writable_layer.h"
@@ -24,16 +25,12 @@ void AddDifferences(std::vector<v1::Difference> differences, v1::Service* servic
     *service->add_differences() = std::move(difference);
 }
 
-// An edit of a Compose file changes only images. An edit of an env file can change anything, so
-// Compose gets the new values in its environment, which overrides the file.
-Variables::Environment VariablesAfterEdit(const v1::InspectProject& query, const ReadWay& way,
-                                          const Variables::Environment& environment) {
+Variables::Environment VariablesAfterEdits(const v1::InspectProject& query, const ReadWay& way,
+                                           const Variables::Environment& environment) {
   Variables::Environment changed;
   for (const v1::WantedImage& wanted : query.wanted_images()) {
-    const std::string now = ResolveImage(*way.files, wanted.service()).value_or("");
-    const StatusOr<ImageEdit> edit = PlanImageEdit(way.place, *way.files, environment,
-                                                   {wanted.service(), wanted.image(), now, true});
-    if (edit.ok()) changed.insert(edit->variables.begin(), edit->variables.end());
+    changed.merge(
+        VariablesAfterEdit(way.place, *way.files, environment, wanted.service(), wanted.image()));
   }
   return changed;
 }
@@ -53,16 +50,6 @@ void ExplainMounts(const ProjectFiles& files, const Variables::Environment& edit
       difference.set_fix(ValidUtf8("if " + ListInWords(unset) +
                                    " was set only in a shell, add it to " + files.env_file));
     }
-  }
-}
-
-// The Engine, not Compose, resolves volumes_from.
-void AddSharedVolumes(const ContainerDetail& container, ContainerPreview* next) {
-  const std::vector<std::string> field = {"HostConfig", "VolumesFrom"};
-  if (!next->fields.contains(field)) return;
-  for (const ContainerMount& mount : container.mounts) {
-    if (std::ranges::count(next->mounts, mount.destination, &ContainerMount::destination) == 0)
-      next->mounts.push_back(mount);
   }
 }
 
@@ -104,18 +91,6 @@ void DescribeManualRecreate(ProjectPlace place, Compose* compose, v1::ManualRecr
   manual->set_new_file(ValidUtf8(place.files.back()));
   manual->set_new_file_is_default(is_default);
   for (const std::string& name : place.exported) manual->add_shell_variables(ValidUtf8(name));
-}
-
-StatusOr<std::set<std::string>> ContainerIds(Engine* engine, const std::string& project,
-                                             const std::string& service) {
-  DROVER_ASSIGN_OR_RETURN(const std::vector<ContainerSummary> containers,
-                          engine->ListContainers({std::string(kProjectLabel) + "=" + project,
-                                                  std::string(kServiceLabel) + "=" + service}));
-  std::set<std::string> ids;
-  for (const ContainerSummary& container : containers) {
-    if (IsServiceContainer(container.labels)) ids.insert(container.id);
-  }
-  return ids;
 }
 
 // Services in the network namespace of `service` are recreated with it.
@@ -169,7 +144,7 @@ void ContainerComparer::Compare(const v1::InspectProject& query, const ProjectVi
   for (const v1::Difference& difference : service->differences())
     before_edit.insert(difference.name());
   const Variables::Environment edited =
-      VariablesAfterEdit(query, *way, parts_.catalog->environment());
+      VariablesAfterEdits(query, *way, parts_.catalog->environment());
   ReadWay after = *way;
   for (const auto& [name, value] : edited) after.place.shell[name] = value;
   const Status compared = CompareByDryRun(query.layer_rules(), after, *container, options, service);
@@ -177,38 +152,6 @@ void ContainerComparer::Compare(const v1::InspectProject& query, const ProjectVi
   ExplainMounts(*way->files, edited, before_edit, service);
   NoteUnusedOverride(way->place, service);
   DescribeManualRecreate(way->place, parts_.compose, comparison.mutable_manual_recreate());
-}
-
-StatusOr<ContainerPreview> ContainerComparer::DryRunUp(const ReadWay& way,
-                                                       const std::string& service,
-                                                       const Guarded& guarded,
-                                                       const RunOptions& options) {
-  DROVER_ASSIGN_OR_RETURN(const auto before, ContainerIds(parts_.engine, way.place.name, service));
-  // It always fails: the guard refuses whatever follows the creation.
-  const auto result =
-      parts_.compose->Up(way.place, {service, true, false, guarded.socket}, options);
-  DROVER_ASSIGN_OR_RETURN(const auto after, ContainerIds(parts_.engine, way.place.name, service));
-  if (before != after) {
-    return FailedPrecondition(
-        "its container was replaced during the dry run of Compose. Unless someone else did that, "
-        "this host's Compose ignores the socket that Drover gives it: check the node, and install "
-        "Docker's own Compose plugin");
-  }
-  Status failure = parts_.guarded->FailureOf("the dry run of Compose for " + service, result);
-  if (!result.ok() || result->timed_out || result->canceled) return failure;
-  if (!guarded.guard->used()) {
-    return FailedPrecondition(
-        "Compose sent no request to Drover's socket in the dry run" +
-        (failure.ok()
-             ? ", so it may have used the Engine directly; install Docker's own Compose plugin"
-             : ": " + Message(failure)));
-  }
-  StatusOr<ContainerPreview> next = guarded.guard->preview();
-  // To recreate a network, Compose first stops the containers on it.
-  if (next.ok() && !next->removed_network.empty()) return next;
-  DROVER_RETURN_IF_ERROR(guarded.guard->refusal());
-  if (next.status().code() == StatusCode::kNotFound) DROVER_RETURN_IF_ERROR(failure);
-  return next;
 }
 
 Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,
@@ -229,7 +172,7 @@ Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const Rea
   }
   DROVER_ASSIGN_OR_RETURN(const Guarded guarded,
                           parts_.guarded->GuardService(way.place.name, name, dry));
-  StatusOr<ContainerPreview> next = DryRunUp(way, name, guarded, options);
+  StatusOr<ContainerPreview> next = parts_.guarded->DryRunUp(way.place, name, guarded, options);
   DROVER_RETURN_IF_ERROR(next.status());
   if (!next->removed_network.empty()) {
     v1::Difference& difference = *service->add_differences();

@@ -34,8 +34,6 @@ class ContainerComparer {
   Status CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,
                          const ContainerDetail& container, const RunOptions& options,
                          v1::Service* service);
-  StatusOr<ContainerPreview> DryRunUp(const ReadWay& way, const std::string& service,
-                                      const Guarded& guarded, const RunOptions& options);
 
   const Parts parts_;
 };

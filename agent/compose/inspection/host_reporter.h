@@ -34,7 +34,6 @@ class HostReporter {
   v1::Project ReportProject(const HostScan& scan, const ProjectPlace& place);
   void AddDisks(const HostScan& scan, v1::HostReport* report);
   static void AddKernelSettings(v1::HostReport* report);
-  static void AddMemory(v1::HostReport* report);
   // To a Hello or a HostReport.
   void AddVersions(auto* message);
 
@@ -43,6 +42,9 @@ class HostReporter {
   std::optional<SteadyTime> asked_spellings_at_;
   std::string engine_version_;  // at that time
 };
+
+// In bytes; 0 if it is not known.
+uint64_t AvailableMemory();
 
 // The files, services and containers of a project.
 v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectPlace& place,

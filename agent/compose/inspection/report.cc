@@ -166,13 +166,12 @@ void HostReporter::AddKernelSettings(v1::HostReport* report) {
   }
 }
 
-void HostReporter::AddMemory(v1::HostReport* report) {
+uint64_t AvailableMemory() {
   static constexpr char kName[] = "MemAvailable:";
   const StatusOr<std::string> text = ReadFile("/proc/meminfo", 16 * 1024);
   const size_t at = text.ok() ? text->find(kName) : std::string::npos;
-  if (at == std::string::npos) return;
-  report->set_memory_available_bytes(
-      std::strtoull(text->c_str() + at + sizeof(kName) - 1, nullptr, 10) * 1024);
+  if (at == std::string::npos) return 0;
+  return std::strtoull(text->c_str() + at + sizeof(kName) - 1, nullptr, 10) * 1024;
 }
 
 void HostReporter::AddVersions(auto* message) {
@@ -216,7 +215,7 @@ v1::HostReport HostReporter::Report() {
     }
     AddDisks(scan, &report);
     AddKernelSettings(&report);
-    AddMemory(&report);
+    report.set_memory_available_bytes(AvailableMemory());
     AddVersions(&report);
   } catch (const std::exception& error) {
     report.set_engine_error(std::string("Inspecting the host failed: ") + error.what());

@@ -61,6 +61,11 @@ StatusOr<v1::OperationEnd> OperationRunner::DispatchExamine(const v1::StartOpera
   }
   // Ordered again it leaves alone what runs.
   if (verb.has_start_former() || verb.has_use_local_image()) return Interrupted();
+  if (verb.has_trial_start()) parts_.trials->RemoveLeftovers();
+  if (verb.has_trial_start() || verb.has_compare_volume() || verb.has_restore_container() ||
+      verb.has_await_answer()) {
+    return Interrupted();
+  }
   Prepared prepared;
   prepared.scan = parts_.catalog->Scan();
   DROVER_RETURN_IF_ERROR(prepared.scan.engine);

@@ -2,6 +2,7 @@
 
 #include <exception>
 
+#include "agent/compose/operations/await_answer.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 #include "common/base/log.h"
@@ -53,6 +54,14 @@ StatusOr<v1::OperationEnd> OperationRunner::Dispatch(const Job& job, const Prepa
       return parts_.volumes->RestoreVolume(job);
     case v1::Verb::kSetAsideVolume:
       return parts_.volumes->SetAsideVolume(job);
+    case v1::Verb::kTrialStart:
+      return parts_.trials->Run(job, prepared);
+    case v1::Verb::kCompareVolume:
+      return parts_.volumes->Compare(job);
+    case v1::Verb::kRestoreContainer:
+      return parts_.volumes->RestoreContainer(job, prepared);
+    case v1::Verb::kAwaitAnswer:
+      return AwaitAnswer(job, parts_.engine, parts_.catalog, parts_.proc);
     case v1::Verb::kRunHook:  // see HookRunner
     case v1::Verb::VERB_NOT_SET:
       break;

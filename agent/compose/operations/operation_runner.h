@@ -10,6 +10,7 @@
 #include "agent/compose/operations/start_operations.h"
 #include "agent/compose/operations/stop_operations.h"
 #include "agent/compose/operations/volume_operations.h"
+#include "agent/compose/trial/trials.h"
 
 namespace drover::agent {
 
@@ -26,10 +27,12 @@ class OperationRunner {
     StopOperations* stops = nullptr;
     StartOperations* starts = nullptr;
     VolumeOperations* volumes = nullptr;
+    Trials* trials = nullptr;
     Millis engine_wait{};
+    std::string proc;
   };
 
-  explicit OperationRunner(Parts parts) : parts_(parts) {}
+  explicit OperationRunner(Parts parts) : parts_(std::move(parts)) {}
 
   // As in HostVerbs.
   v1::OperationEnd Run(const v1::StartOperation& order, const HostVerbs::Progress& progress,

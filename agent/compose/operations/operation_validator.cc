@@ -56,6 +56,19 @@ std::optional<Named> NamedBy(const v1::Verb& verb) {
       return Named{"RestoreVolume", verb.restore_volume().service(), {}, {}};
     case v1::Verb::kSetAsideVolume:
       return Named{"SetAsideVolume", verb.set_aside_volume().service(), {}, {}};
+    case v1::Verb::kTrialStart: {
+      const v1::TrialStart& trial = verb.trial_start();
+      return Named{"UpService",
+                   trial.service(),
+                   trial.image().empty() ? std::nullopt : std::optional(trial.image()),
+                   {}};
+    }
+    case v1::Verb::kCompareVolume:
+      return Named{"CopyVolume", verb.compare_volume().service(), {}, {}};
+    case v1::Verb::kRestoreContainer:
+      return Named{"RestoreVolume", verb.restore_container().volume().service(), {}, {}};
+    case v1::Verb::kAwaitAnswer:
+      return Named{"UpService", verb.await_answer().service(), {}, {}};
     case v1::Verb::kRunHook:  // see HookRunner
     case v1::Verb::VERB_NOT_SET:
       break;

@@ -35,6 +35,8 @@ class StartOperations {
                      const std::optional<ContainerDetail>& before);
   Status MayStart(const v1::UpService& verb, const std::optional<ContainerDetail>& before,
                   const std::string& id);
+  std::string StartWithHooks(const Job& job, const Prepared& prepared,
+                             const ContainerDetail& container);
   StatusOr<v1::OperationEnd> StartAsItIs(const Job& job, const Prepared& prepared,
                                          const ContainerDetail& container);
   // A sentence that says what was done; empty: nothing.

@@ -1,6 +1,9 @@
+#include "agent/compose/operations/saved_container.h"
 #include "agent/compose/operations/volume_operations.h"
 #include "agent/compose/operations/volume_order.h"
 #include "agent/compose/project/outcome.h"
+#include "common/base/files.h"
+#include "common/base/log.h"
 
 namespace drover::agent {
 namespace {
@@ -13,6 +16,7 @@ v1::OperationEnd Told(const ColdCopies::Copy& copy) {
   result->set_source(copy.source);
   result->set_copy(copy.path);
   result->set_bytes(copy.sum.bytes);
+  result->set_shared_bytes(copy.shared_bytes);
   result->set_files(copy.sum.files);
   result->set_sha256(copy.sum.sha256);
   return end;
@@ -45,17 +49,23 @@ StatusOr<v1::OperationEnd> VolumeOperations::Copy(const Job& job) {
                           parts_.folders->StoppedFolder(job.order.project(), verb.service(),
                                                         verb.path(), /*to_change=*/false));
   const auto lock = parts_.retained->BlockRemoval();
-  const StatusOr<ColdCopies::Copy> copy =
-      parts_.retained->copies().Make(PlaceOf(job.order), source, CopyOptionsOf(job));
+  const StatusOr<ColdCopies::Copy> copy = parts_.retained->copies().Make(
+      PlaceOf(job.order), source, CopyOptionsOf(job),
+      {{verb.write_once().begin(), verb.write_once().end()}, verb.checksum_marker()});
   if (!copy.ok()) return copy.status();
+  // Only RestoreContainer needs it.
+  const auto container = parts_.catalog->FindContainer(job.order.project(), verb.service());
+  const Status saved =
+      container.ok() ? SaveContainer(parts_.engine, *container, copy->path) : container.status();
+  if (!saved.ok()) LogWarning("compose", "the container was not saved: " + Message(saved));
   return Told(*copy);
 }
 
 // At the agent's start, when nothing is being copied: what is half there was cut off.
 StatusOr<v1::OperationEnd> VolumeOperations::ExamineCopy(const v1::StartOperation& order) const {
   const StatusOr<ColdCopies::Copy> copy = parts_.retained->copies().FindOrClear(PlaceOf(order));
-  if (copy.ok()) return Told(*copy);
-  if (copy.status().code() != StatusCode::kNotFound) return copy.status();
+  if (copy.ok() && IsFile(copy->path + "/container.json")) return Told(*copy);
+  if (!copy.ok() && copy.status().code() != StatusCode::kNotFound) return copy.status();
   v1::OperationEnd end;
   end.set_state(v1::OPERATION_STATE_INTERRUPTED);
   return end;

@@ -96,13 +96,40 @@ std::string StartOperations::BringNeighbours(const Job& job, const Prepared& pre
   return done;
 }
 
+// Only Compose runs `post_start` hooks. Says why they failed; empty if they ran, or if the
+// service has none.
+std::string StartOperations::StartWithHooks(const Job& job, const Prepared& prepared,
+                                            const ContainerDetail& container) {
+  const std::string service = Label(container.labels, kServiceLabel);
+  // The container has to start without its files too.
+  StatusOr<ProjectPlace> place = ProjectCatalog::Find(prepared.scan, job.order.project(), service);
+  if (!place.ok()) return "";
+  StatusOr<ProjectFiles> files = parts_.catalog->Open(*place);
+  if (!files.ok()) return "";
+  parts_.catalog->AddShell(prepared.scan, {service}, &*files, &*place);
+  const auto config = parts_.catalog->Resolve(*place, *files, OptionsOf(job));
+  if (!config.ok()) return "";
+  const auto found = (*config)->services.find(service);
+  if (found == (*config)->services.end() || !found->second.has_post_start) return "";
+  GuardRules rules;
+  rules.keep = container.id;
+  rules.aside = NameAside(container.name);
+  const Status started = parts_.guarded->GuardedUp(
+      *place, *files, {.service = service, .no_recreate = true}, rules, OptionsOf(job));
+  return started.ok() ? "" : "its post_start hooks failed: " + Message(started);
+}
+
 StatusOr<v1::OperationEnd> StartOperations::StartAsItIs(const Job& job, const Prepared& prepared,
                                                         const ContainerDetail& container) {
+  std::string hooks;
   if (container.state != "running") {
     DROVER_RETURN_IF_ERROR(CheckDataDirectories(parts_.state_dir, container));
     // Docker resolves the paths again, also for an existing container.
     DROVER_RETURN_IF_ERROR(KeepsDirectories(container, parts_.mounts->Of(container).mounts));
-    const Status started = parts_.engine->StartContainer(container.id);
+    hooks = StartWithHooks(job, prepared, container);
+    DROVER_ASSIGN_OR_RETURN(const auto after, parts_.engine->InspectContainer(container.id));
+    const Status started =
+        after.state == "running" ? OkStatus() : parts_.engine->StartContainer(container.id);
     if (!started.ok()) {
       return Annotate(started, "The container " + container.name + " could not be started again");
     }
@@ -110,7 +137,9 @@ StatusOr<v1::OperationEnd> StartOperations::StartAsItIs(const Job& job, const Pr
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail now, parts_.engine->InspectContainer(container.id));
   v1::OperationEnd end = CameUp(now, &container);
   end.mutable_up_service()->set_former(true);
-  end.mutable_up_service()->set_followed(BringNeighbours(job, prepared, now.id, now.id));
+  const std::string others = BringNeighbours(job, prepared, now.id, now.id);
+  end.mutable_up_service()->set_followed(hooks + (hooks.empty() || others.empty() ? "" : "; ") +
+                                         others);
   return end;
 }
 

@@ -22,8 +22,15 @@ VolumeArguments ArgumentsOf(const v1::Verb& verb) {
               {verb.restore_volume().name(), verb.restore_volume().aside()}};
     case v1::Verb::kSetAsideVolume:
       return {verb.set_aside_volume().path(), {verb.set_aside_volume().name()}};
+    case v1::Verb::kCompareVolume:
+      return {"/", {verb.compare_volume().name()}};
+    case v1::Verb::kRestoreContainer: {
+      const v1::RestoreVolume& volume = verb.restore_container().volume();
+      return {volume.path(), {volume.name(), volume.aside()}};
+    }
     default:
-      return {"/", {}};
+      if (verb.trial_start().backup().empty()) return {"/", {}};
+      return {"/", {verb.trial_start().backup()}};
   }
 }
 

@@ -1,4 +1,5 @@
-// CopyVolume (verb_copy.cc), RestoreVolume and SetAsideVolume (verb_volume.cc).
+// CopyVolume (verb_copy.cc), RestoreVolume and SetAsideVolume (verb_volume.cc), CompareVolume and
+// RestoreContainer (restore_container.cc).
 #ifndef DROVER_AGENT_COMPOSE_OPERATIONS_VOLUME_OPERATIONS_H_
 #define DROVER_AGENT_COMPOSE_OPERATIONS_VOLUME_OPERATIONS_H_
 
@@ -14,6 +15,8 @@ class VolumeOperations {
   struct Parts {
     StoppedFolders* folders = nullptr;
     RetainedData* retained = nullptr;
+    Engine* engine = nullptr;
+    ProjectCatalog* catalog = nullptr;
   };
 
   explicit VolumeOperations(Parts parts) : parts_(parts) {}
@@ -25,7 +28,14 @@ class VolumeOperations {
   StatusOr<v1::OperationEnd> SetAsideVolume(const Job& job);
   StatusOr<v1::OperationEnd> ExamineVolume(const v1::StartOperation& order) const;
 
+  StatusOr<v1::OperationEnd> Compare(const Job& job) const;
+  v1::OperationEnd RestoreContainer(const Job& job, const Prepared& prepared);
+
  private:
+  Status RestoreDataAndContainer(const Job& job, const Prepared& prepared,
+                                 v1::RestoreContainerResult* result);
+  Status RestoreUnlessUsed(const Job& job, const ColdCopies::Copy& backup,
+                           const ContainerDetail& failed, v1::RestoreContainerResult* result);
   CopyOptions CopyOptionsOf(const Job& job) const;
 
   const Parts parts_;

@@ -30,6 +30,7 @@ struct UpRequest {
   bool pull = false;
   // Where Compose reaches the Engine; empty: at its own socket.
   std::string engine_socket = {};
+  bool no_recreate = false;
 };
 
 // Each call blocks; its RunOptions bound it. A call that ran is OK whatever its exit status;

@@ -221,6 +221,7 @@ StatusOr<ResolvedConfig> ParseComposeConfig(const std::string& text, const std::
     for (const auto& [key, service] : services.items()) {
       ResolvedService& resolved = config.services[key] = ReadService(service, names);
       resolved.host_program = HostProgram(services, key);
+      resolved.has_post_start = !Field(service, "post_start").empty();
       resolved.built = !Field(service, "build").is_null();
       if (resolved.built && resolved.image.empty())
         resolved.image = DefaultImage(name, key, is_json);

@@ -29,6 +29,7 @@ struct ResolvedService {
   std::set<std::string> configs;           // where its configs and secrets are in the container
   // The attribute for which `up --no-deps` runs a program on the host; empty if there is none.
   std::string host_program;
+  bool has_post_start = false;
 };
 
 struct ResolvedConfig {

@@ -16,7 +16,7 @@ bool IsNameByte(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 
 bool IsBlank(char c) { return c == ' ' || c == '\t'; }
 bool IsEnd(char c) { return c == '\n' || c == '\r'; }
 
-struct Entry {
+struct EnvEntry {
   std::string name;
   TracedText value;
   bool literal = false;
@@ -30,9 +30,9 @@ class EnvFileReader {
   }
 
   // The next entry; nothing at the end. Lines that are none are passed over.
-  std::optional<Entry> Next() {
+  std::optional<EnvEntry> Next() {
     while (at_ < text_.size()) {
-      std::optional<Entry> entry = Line();
+      std::optional<EnvEntry> entry = Line();
       if (entry) return entry;
     }
     return std::nullopt;
@@ -48,7 +48,7 @@ class EnvFileReader {
     if (More()) ++at_;
   }
 
-  std::optional<Entry> Line() {
+  std::optional<EnvEntry> Line() {
     while (More() && std::isspace(static_cast<unsigned char>(text_[at_])) != 0) ++at_;
     if (text_.compare(at_, 7, "export ") == 0 || text_.compare(at_, 7, "export\t") == 0) {
       at_ += 7;
@@ -56,7 +56,7 @@ class EnvFileReader {
     }
     const size_t begin = at_;
     while (More() && (IsNameByte(text_[at_]) || text_[at_] == '.' || text_[at_] == '-')) ++at_;
-    Entry entry;
+    EnvEntry entry;
     entry.name = text_.substr(begin, at_ - begin);
     SkipBlanks();
     if (entry.name.empty() || !More() || (text_[at_] != '=' && text_[at_] != ':')) {
@@ -74,7 +74,7 @@ class EnvFileReader {
     return entry;
   }
 
-  void Plain(Entry* entry) {
+  void Plain(EnvEntry* entry) {
     const size_t begin = at_;
     size_t end = at_;
     while (More() && !IsEnd(text_[at_])) {
@@ -85,7 +85,7 @@ class EnvFileReader {
     entry->value = TracedText::Of(text_.substr(begin, end - begin), file_, begin);
   }
 
-  void Quoted(Entry* entry) {
+  void Quoted(EnvEntry* entry) {
     const char quote = text_[at_++];
     entry->literal = quote == '\'';
     while (More() && text_[at_] != quote) {
@@ -150,7 +150,7 @@ void Variables::AddFixed(const std::string& name, const std::string& value) {
 void Variables::AddFile(const std::string& text, int file) {
   std::map<std::string, Value> found;
   EnvFileReader reader(text, file);
-  while (std::optional<Entry> entry = reader.Next()) {
+  while (std::optional<EnvEntry> entry = reader.Next()) {
     found[entry->name] = Value{std::move(entry->value), entry->literal};
   }
   values_.merge(found);

@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 #include "common/base/log.h"
@@ -17,23 +18,10 @@ using std::chrono::steady_clock;
 
 constexpr char kRoom[] = "rehearsal";
 constexpr uint32_t kLogLines = 40;
-constexpr size_t kLogBytes = 64 * 1024;
 constexpr size_t kMaxAnswer = 1024 * 1024;
-constexpr Millis kRehearsalReadTimeout{15'000};
 constexpr Millis kLongestCall{60'000};
 constexpr Millis kShortestLease{10'000};
 constexpr Millis kLongestLease{15 * 60 * 1000};
-
-std::vector<std::string> LinesOf(const std::string& bytes) {
-  std::vector<std::string> lines;
-  size_t begin = 0;
-  while (begin < bytes.size()) {
-    const size_t end = std::min(bytes.find('\n', begin), bytes.size());
-    lines.push_back(ShowableLine(bytes.substr(begin, end - begin)));
-    begin = end + 1;
-  }
-  return lines;
-}
 
 Status NotKnown(const std::string& id) {
   return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
@@ -49,13 +37,6 @@ Status CheckCall(const v1::CallRehearsal& call) {
   const bool good = RE2::FullMatch(call.method(), methods) && path.starts_with('/') &&
                     std::none_of(path.begin(), path.end(), is_odd);
   return good ? OkStatus() : InvalidArgument("The request to the rehearsal container is invalid");
-}
-
-std::string AddressOf(const ContainerDetail& detail) {
-  for (const ContainerNetwork& network : detail.networks) {
-    if (!network.address.empty()) return network.address;
-  }
-  return "";
 }
 
 }  // namespace
@@ -273,15 +254,8 @@ void Rehearsals::AddEnd(const ContainerDetail& detail, v1::Rehearsal* view) {
   view->set_state(v1::REHEARSAL_STATE_ENDED);
   view->set_exit_code(detail.exit_code);
   view->set_oom_killed(detail.oom_killed);
-  std::string bytes;
-  const Status read = parts_.engine->ReadLog(detail, kLogLines, /*follow=*/false, Time{},
-                                             {steady_clock::now() + kRehearsalReadTimeout},
-                                             [&bytes](const std::string& piece) {
-                                               bytes += piece;
-                                               return bytes.size() < kLogBytes;
-                                             });
-  if (!read.ok()) bytes += "its log cannot be read: " + Message(read);
-  for (const std::string& line : LinesOf(bytes)) view->add_log(line);
+  for (const std::string& line : ReadLastLines(parts_.engine, detail, kLogLines))
+    view->add_log(line);
 }
 
 StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
@@ -333,12 +307,7 @@ Status Rehearsals::Remove(const std::shared_ptr<Present>& present) {
 
 Status Rehearsals::Sweep(const std::string& but) {
   swept_ = false;
-  DROVER_ASSIGN_OR_RETURN(const auto left, parts_.engine->ListContainers({kRehearsalLabel}));
-  for (const ContainerSummary& container : left) {
-    if (!but.empty() && container.labels.at(kRehearsalLabel) == but) continue;
-    DROVER_RETURN_IF_ERROR(parts_.engine->RemoveContainer(container.id));
-    LogInfo(kRoom, "removed the container " + container.name);
-  }
+  DROVER_RETURN_IF_ERROR(RemoveLabelled(parts_.engine, kRehearsalLabel, but));
   swept_ = true;
   return OkStatus();
 }

@@ -195,6 +195,10 @@ pb::OperationEnd PlayedDocker::Run(const pb::StartOperation& order, const Progre
     Up(order.project(), member, verb.up_service(), &end);
   } else if (verb.has_copy_volume()) {
     end.mutable_copy_volume()->set_copy("/var/lib/drover-agent/" + verb.copy_volume().name());
+  } else if (verb.has_trial_start()) {
+    end.mutable_trial_start()->mutable_next()->set_outcome(pb::TRIAL_OUTCOME_STARTED);
+  } else if (verb.has_await_answer()) {
+    end.mutable_await_answer()->set_status_code(200);
   } else if (verb.has_run_hook()) {
     tell_(pb::HookPart_Name(verb.run_hook().part()) + " " + order.project() + " " + member.node);
     end.mutable_run_hook();

@@ -163,6 +163,19 @@ class FakeEngine final : public Engine {
     return detail.id;
   }
 
+  StatusOr<std::string> ReadDefinition(const std::string& id) override {
+    DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, InspectContainer(id));
+    return R"({"Image":")" + container.image + R"("})";
+  }
+
+  StatusOr<std::string> CreateFromRequest(const std::string&, const std::string&) override {
+    return Internal("only a real Engine creates containers from requests");
+  }
+
+  Status CopyFile(const std::string&, const std::string&, const std::string&) override {
+    return Internal("only a real Engine copies files");
+  }
+
   Status StartContainer(const std::string& id) override {
     if (!start_result.ok()) return start_result;
     for (ContainerDetail& c : containers) {

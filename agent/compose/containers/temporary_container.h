@@ -1,0 +1,27 @@
+// What the temporary containers of rehearsals and trial starts share.
+#ifndef DROVER_AGENT_COMPOSE_CONTAINERS_TEMPORARY_CONTAINER_H_
+#define DROVER_AGENT_COMPOSE_CONTAINERS_TEMPORARY_CONTAINER_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "agent/docker/engine.h"
+
+namespace drover::agent {
+
+// The last `count` lines of the container's log, without secrets. If it cannot be read, a line
+// says why.
+std::vector<std::string> ReadLastLines(Engine* engine, const ContainerDetail& container,
+                                       uint32_t count);
+
+// Removes the containers with `label` ("name" or "name=value"), except those where its value is
+// `except`.
+Status RemoveLabelled(Engine* engine, const std::string& label, const std::string& except = "");
+
+// Its address in one of its networks; empty if it has none.
+std::string AddressOf(const ContainerDetail& container);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_CONTAINERS_TEMPORARY_CONTAINER_H_

@@ -1,0 +1,62 @@
+#include "agent/compose/operations/await_answer.h"
+
+#include <algorithm>
+#include <thread>
+
+#include "agent/compose/containers/temporary_container.h"
+#include "agent/compose/wire_time.h"
+#include "agent/docker/container_http.h"
+#include "agent/docker/listening_ports.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr Millis kAnswerPoll{500};
+constexpr Millis kRequestTimeout{5'000};
+constexpr size_t kLongestAnswer = size_t{1} << 20;
+// A port that is open and gives no HTTP answer so often probably uses TLS.
+constexpr int kMostFailedRequests = 4;
+
+}  // namespace
+
+StatusOr<v1::OperationEnd> AwaitAnswer(const Job& job, Engine* engine, ProjectCatalog* catalog,
+                                       const std::string& proc) {
+  const v1::AwaitAnswer& verb = job.order.verb().await_answer();
+  const auto is_odd = [](char c) { return static_cast<unsigned char>(c) <= ' '; };
+  if (!verb.path().starts_with('/') || std::ranges::any_of(verb.path(), is_odd)) {
+    return InvalidArgument("The path of the request is invalid");
+  }
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail first,
+                          catalog->FindContainer(job.order.project(), verb.service()));
+  const std::string address = AddressOf(first);
+  if (first.state == "running" &&
+      (address.empty() || engine->Info().value_or(EngineInfo()).rootless)) {
+    return FailedPrecondition("its container has no address of its own that the agent can reach");
+  }
+  const SteadyTime until =
+      std::min(job.deadline, std::chrono::steady_clock::now() + SpanOnWire(verb.timeout()));
+  v1::OperationEnd end = Succeeded();
+  v1::AwaitAnswerResult& result = *end.mutable_await_answer();
+  for (int failures = 0; std::chrono::steady_clock::now() < until;
+       std::this_thread::sleep_for(kAnswerPoll)) {
+    if (job.stop.canceled) return Aborted("The wait was canceled");
+    DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, engine->InspectContainer(first.id));
+    if (container.state != "running" || container.started_at != first.started_at) break;
+    DROVER_ASSIGN_OR_RETURN(const std::set<uint32_t> ports, ListeningPorts(proc, container));
+    if (ports.empty()) continue;
+    const uint32_t port = ports.contains(verb.port()) ? verb.port() : *ports.begin();
+    const StatusOr<HttpAnswer> answer =
+        CallContainer({address, static_cast<uint16_t>(port), "GET", verb.path()},
+                      {std::chrono::steady_clock::now() + kRequestTimeout}, kLongestAnswer);
+    if (answer.ok()) {
+      result.set_status_code(static_cast<uint32_t>(answer->status_code));
+      if (answer->status_code < 500) break;
+    } else if (result.status_code() == 0 && ++failures >= kMostFailedRequests) {
+      return FailedPrecondition("it listens on port " + std::to_string(port) +
+                                ", but does not answer plain HTTP there");
+    }
+  }
+  return end;
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,241 @@
+#include "agent/compose/trial/trials.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <thread>
+
+#include "agent/compose/containers/dry_run_up.h"
+#include "agent/compose/containers/settle.h"
+#include "agent/compose/containers/temporary_container.h"
+#include "agent/compose/editing/variables_after_edit.h"
+#include "agent/compose/inspection/host_reporter.h"
+#include "agent/compose/operations/image_operations.h"
+#include "agent/compose/project/outcome.h"
+#include "agent/compose/trial/trial_memory.h"
+#include "agent/compose/wire_time.h"
+#include "agent/docker/create_request.h"
+#include "agent/docker/listening_ports.h"
+#include "common/base/log.h"
+#include "common/base/secret_names.h"
+#include "common/crypto/crypto.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr Millis kTrialPoll{250};
+constexpr uint32_t kTrialLinesRead = 1000;
+constexpr size_t kTrialLinesKept = 60;
+
+std::string FieldOf(const ContainerFields& fields, const std::vector<std::string>& path) {
+  const auto found = fields.find(path);
+  return found == fields.end() ? "" : found->second;
+}
+
+// The names by which the container reaches itself in its networks.
+std::vector<std::string> OwnNames(const ContainerFields& fields, const std::string& service) {
+  std::vector<std::string> names = {service};
+  if (const std::string name = FieldOf(fields, {"Name"}); !name.empty()) {
+    names.push_back(NameBefore(name));
+  }
+  for (const auto& [path, value] : fields) {
+    if (path.size() == 4 && path[0] == "Networks" && path[2] == "Aliases") names.push_back(path[3]);
+  }
+  return names;
+}
+
+// The demo installer prints a password that it rejects.
+std::string WithoutSecretValues(std::string line, const std::vector<std::string>& environment) {
+  constexpr size_t kShortestSecret = 4;
+  for (const std::string& entry : environment) {
+    const size_t equals = entry.find('=');
+    const std::string value = entry.substr(equals + 1);
+    if (value.size() < kShortestSecret || !NamesSecret(entry.substr(0, equals))) continue;
+    for (size_t at = line.find(value); at != std::string::npos; at = line.find(value, at + 3)) {
+      line.replace(at, value.size(), "***");
+    }
+  }
+  return line;
+}
+
+void AddLog(Engine* engine, const ContainerDetail& container, v1::TrialRun* run) {
+  std::vector<std::string> lines = ReadLastLines(engine, container, kTrialLinesRead);
+  std::erase_if(lines, [](const std::string& line) {
+    return line.empty() || line.starts_with("at ") || line.starts_with("... ");
+  });
+  const size_t first = lines.size() - std::min(lines.size(), kTrialLinesKept);
+  for (size_t i = first; i < lines.size(); ++i) {
+    run->add_log(ValidUtf8(WithoutSecretValues(lines[i], container.environment)));
+  }
+}
+
+bool UsesDataPaths(Engine* engine, const v1::TrialStart& verb, const std::string& id) {
+  return std::ranges::none_of(verb.data_paths(), [&](const std::string& path) {
+    return engine->StatFile(id, path + "/" + verb.lock_file()).status().code() ==
+           StatusCode::kNotFound;
+  });
+}
+
+}  // namespace
+
+Status Trials::Clear() {
+  is_clear_ = false;
+  DROVER_RETURN_IF_ERROR(
+      RemoveLabelled(parts_.engine, std::string(kTrialLabel) + "=" + parts_.state_dir));
+  std::error_code error;
+  std::filesystem::remove_all(parts_.state_dir + "/trial", error);
+  if (error) return Internal(parts_.state_dir + "/trial cannot be removed: " + error.message());
+  is_clear_ = true;
+  return OkStatus();
+}
+
+void Trials::RemoveLeftovers() {
+  const std::unique_lock turn(turn_, std::try_to_lock);
+  if (!turn || is_clear_) return;
+  // It exists before a container is created, and is removed after it.
+  std::error_code error;
+  is_clear_ = !std::filesystem::exists(parts_.state_dir + "/trial", error);
+  if (is_clear_) return;
+  if (const Status cleared = Clear(); !cleared.ok()) LogDebug("trial", Message(cleared));
+}
+
+StatusOr<ContainerPreview> Trials::NextDefinition(const Job& job, const Prepared& prepared,
+                                                  const std::string& image_id) {
+  const v1::TrialStart& verb = job.order.verb().trial_start();
+  ProjectPlace place = prepared.place;
+  if (!verb.image().empty()) {
+    for (const auto& [name, value] : VariablesAfterEdit(
+             place, prepared.files, parts_.catalog->environment(), verb.service(), verb.image())) {
+      place.shell[name] = value;
+    }
+  }
+  DROVER_ASSIGN_OR_RETURN(const auto config,
+                          parts_.catalog->Resolve(place, prepared.files, OptionsOf(job)));
+  DROVER_RETURN_IF_ERROR(RefuseHostProgram(*config, verb.service()));
+  GuardRules rules;
+  rules.dry_run_image = image_id;
+  DROVER_ASSIGN_OR_RETURN(const Guarded guarded,
+                          parts_.guarded->GuardService(place.name, verb.service(), rules));
+  StatusOr<ContainerPreview> next =
+      parts_.guarded->DryRunUp(place, verb.service(), guarded, OptionsOf(job));
+  if (!next.ok() || next->removed_network.empty()) return next;
+  return FailedPrecondition("Compose would recreate the network " + next->removed_network);
+}
+
+bool Trials::HasStarted(const v1::TrialStart& verb, const ContainerDetail& container) const {
+  const StatusOr<std::set<uint32_t>> ports = ListeningPorts(parts_.proc, container);
+  if (ports.ok() && ports->contains(verb.port())) return true;
+  return std::ranges::any_of(
+      ReadLastLines(parts_.engine, container, kTrialLinesKept),
+      [&verb](const std::string& line) { return line.ends_with(verb.ready_text()); });
+}
+
+StatusOr<v1::TrialRun> Trials::Watch(const Job& job, const std::string& id) {
+  const v1::TrialStart& verb = job.order.verb().trial_start();
+  const SteadyTime until =
+      std::min(job.deadline, std::chrono::steady_clock::now() + SpanOnWire(verb.timeout()));
+  v1::TrialRun run;
+  run.set_outcome(v1::TRIAL_OUTCOME_EXITED);
+  if (Status started = parts_.engine->StartContainer(id); !started.ok()) {
+    if (started.code() == StatusCode::kUnavailable) return started;
+    run.set_exit_code(parts_.engine->InspectContainer(id).value_or(ContainerDetail()).exit_code);
+    run.add_log(ShowableLine(Message(started)));
+    return run;
+  }
+  for (;; std::this_thread::sleep_for(kTrialPoll)) {
+    if (job.stop.canceled) return Aborted("The trial start was canceled");
+    DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, parts_.engine->InspectContainer(id));
+    const bool runs = container.state == "running";
+    if (runs && HasStarted(verb, container)) {
+      run.set_outcome(UsesDataPaths(parts_.engine, verb, id) ? v1::TRIAL_OUTCOME_STARTED
+                                                             : v1::TRIAL_OUTCOME_DATA_UNUSED);
+      return run;
+    }
+    if (runs && std::chrono::steady_clock::now() < until) continue;
+    if (runs) run.set_outcome(v1::TRIAL_OUTCOME_TIMED_OUT);
+    run.set_exit_code(container.exit_code);
+    run.set_oom_killed(container.oom_killed);
+    AddLog(parts_.engine, container, &run);
+    return run;
+  }
+}
+
+StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& definition,
+                                   const std::string& image_id, const TrialData& data) {
+  const v1::TrialStart& verb = job.order.verb().trial_start();
+  const std::string& variable = verb.java_options_variable();
+  const std::string entry = FieldOf(definition.fields, {"Config", "Env", variable});
+  const uint64_t limit =
+      std::strtoull(FieldOf(definition.fields, {"HostConfig", "Memory"}).c_str(), nullptr, 10);
+  DROVER_ASSIGN_OR_RETURN(const TrialMemory memory,
+                          FitTrial(entry.substr(entry.find('=') + 1), limit, AvailableMemory()));
+  Isolation isolation{
+      .image = image_id,
+      // An image that Compose has built passes these two labels on.
+      .labels = {{kTrialLabel, parts_.state_dir}, {kProjectLabel, ""}, {kServiceLabel, ""}},
+      .environment = {verb.environment().begin(), verb.environment().end()},
+      .local_names = OwnNames(definition.fields, verb.service()),
+      .memory_bytes = memory.lower_limit};
+  if (!memory.java_options.empty()) isolation.environment[variable] = memory.java_options;
+  const std::string scratch = parts_.state_dir + "/trial";
+  const auto start = [&]() -> StatusOr<v1::TrialRun> {
+    std::filesystem::create_directories(scratch);
+    std::filesystem::permissions(scratch, std::filesystem::perms::owner_all);
+    DROVER_ASSIGN_OR_RETURN(isolation.mounts,
+                            MakeTrialMounts(parts_.engine, definition.mounts, data, scratch));
+    DROVER_ASSIGN_OR_RETURN(const std::string request,
+                            IsolatedRequest(definition.request, isolation));
+    const std::string name = "drover-trial-" + crypto::Sha256Hex(parts_.state_dir).substr(0, 8);
+    DROVER_ASSIGN_OR_RETURN(const std::string id, parts_.engine->CreateFromRequest(name, request));
+    return Watch(job, id);
+  };
+  if (!is_clear_) DROVER_RETURN_IF_ERROR(Clear());
+  is_clear_ = false;
+  StatusOr<v1::TrialRun> run = start();
+  if (const Status cleared = Clear(); !cleared.ok()) LogWarning("trial", Message(cleared));
+  if (!run.ok()) return run;
+  run->set_memory_limit_bytes(limit);
+  run->set_heap_bytes(memory.heap_bytes);
+  run->set_small_heap(!memory.java_options.empty());
+  run->set_lower_limit(memory.lower_limit > 0);
+  return run;
+}
+
+StatusOr<v1::OperationEnd> Trials::Run(const Job& job, const Prepared& prepared) {
+  const v1::TrialStart& verb = job.order.verb().trial_start();
+  std::string reference = verb.image();
+  if (reference.empty()) {
+    DROVER_ASSIGN_OR_RETURN(reference, ImageToStart(parts_.catalog, prepared, verb.service()));
+    DROVER_RETURN_IF_ERROR(parts_.policy->Current()->AllowsImage(reference));
+  }
+  DROVER_ASSIGN_OR_RETURN(const ImageDetail image, parts_.engine->InspectImage(reference));
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail current,
+                          parts_.catalog->FindContainer(job.order.project(), verb.service()));
+  DROVER_ASSIGN_OR_RETURN(ContainerPreview next, NextDefinition(job, prepared, image.id));
+  AddSharedVolumes(current, &next);
+  const TrialData real{{verb.data_paths().begin(), verb.data_paths().end()}, verb.metadata()};
+  TrialData data = verb.empty_data() ? TrialData{real.paths} : real;
+  if (!verb.backup().empty()) {
+    DROVER_ASSIGN_OR_RETURN(
+        const ColdCopies::Copy backup,
+        parts_.retained->copies().Find({job.order.project(), verb.service(), verb.backup()}));
+    DROVER_ASSIGN_OR_RETURN(data.owner, ColdCopies::TopOf(backup));
+  }
+  std::unique_lock turn(turn_, std::defer_lock);
+  while (!turn.try_lock_for(kTrialPoll)) {
+    if (job.stop.canceled) return Aborted("The trial start was canceled");
+  }
+  v1::OperationEnd end = Succeeded();
+  v1::TrialStartResult& result = *end.mutable_trial_start();
+  DROVER_ASSIGN_OR_RETURN(*result.mutable_next(), Try(job, next, image.id, data));
+  if (result.next().outcome() != v1::TRIAL_OUTCOME_EXITED) return end;
+  const StatusOr<std::string> request = parts_.engine->ReadDefinition(current.id);
+  if (!request.ok()) return end;
+  ContainerPreview running{.fields = current.fields, .mounts = current.mounts, .request = *request};
+  running.fields[{"Name"}] = current.name;
+  const StatusOr<v1::TrialRun> control = Try(job, running, current.image_id, real);
+  if (control.ok()) *result.mutable_current() = *control;
+  return end;
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,166 @@
+#include "agent/docker/create_request.h"
+
+#include <nlohmann/json.hpp>
+#include <set>
+
+namespace drover::agent {
+namespace {
+
+using nlohmann::json;
+
+constexpr char kTrialHostname[] = "drover-trial";
+
+template <typename Result, typename Edit>
+StatusOr<Result> EditRequest(const std::string& text, const Edit& edit) {
+  try {
+    json body = json::parse(text);
+    return edit(body);
+  } catch (const json::exception&) {
+    return Internal("The definition of the container is not the expected JSON");
+  }
+}
+
+std::string StringOf(const json& value) {
+  return value.is_string() ? value.get<std::string>() : "";
+}
+
+// Names the volumes that the Engine has created for the container.
+void KeepAnonymousVolumes(json& mounted, json& host) {
+  std::set<std::string> bound;
+  for (const json& bind : host["Binds"]) {
+    const std::string rest = StringOf(bind).substr(StringOf(bind).find(':') + 1);
+    bound.insert(CleanPath(rest.substr(0, rest.find(':'))));
+  }
+  for (json& mount : mounted) {
+    const std::string name = StringOf(mount["Name"]);
+    const std::string target = CleanPath(StringOf(mount["Destination"]));
+    if (mount["Type"] != "volume") continue;
+    for (json& requested : host["Mounts"]) {
+      if (CleanPath(StringOf(requested["Target"])) != target) continue;
+      requested["Source"] = name;
+      bound.insert(target);
+    }
+    if (bound.contains(target)) continue;
+    host["Binds"].push_back(
+        std::string(name).append(":").append(target).append(mount["RW"] == false ? ":ro" : ":rw"));
+  }
+}
+
+json EndpointsOf(json& networks, const std::string& id) {
+  json endpoints = json::object();
+  for (const auto& [name, network] : networks.items()) {
+    json& endpoint = endpoints[name];
+    for (const char* field : {"IPAMConfig", "Links", "DriverOpts"})
+      endpoint[field] = network[field];
+    for (const json& alias : network["Aliases"]) {
+      if (alias != id.substr(0, 12)) endpoint["Aliases"].push_back(alias);
+    }
+  }
+  return endpoints;
+}
+
+json IsolatedMounts(json& requested, const std::vector<ContainerMount>& mounts) {
+  json result = json::array();
+  for (json& mount : requested) {
+    if (mount["Type"] != "bind" && mount["Type"] != "volume") result.push_back(mount);
+  }
+  for (const ContainerMount& mount : mounts) {
+    json entry = {{"Type", mount.type},
+                  {"Source", mount.type == "volume" ? mount.name : mount.source},
+                  {"Target", mount.destination},
+                  {"ReadOnly", !mount.writable}};
+    // The Engine would fill an empty volume from the image.
+    if (mount.type == "volume" && !mount.name.empty()) entry["VolumeOptions"]["NoCopy"] = true;
+    if (!mount.subpath.empty()) entry["VolumeOptions"]["Subpath"] = mount.subpath;
+    result.push_back(std::move(entry));
+  }
+  return result;
+}
+
+json WithVariables(const json& entries, const std::map<std::string, std::string>& variables) {
+  json result = json::array();
+  for (const json& entry : entries) {
+    const std::string text = StringOf(entry);
+    if (!variables.contains(text.substr(0, text.find('=')))) result.push_back(entry);
+  }
+  for (const auto& [name, value] : variables) {
+    result.push_back(std::string(name).append("=").append(value));
+  }
+  return result;
+}
+
+void IsolateFromHost(json& host, const std::string& hostname, const Isolation& isolation) {
+  for (const char* field : {"Binds", "VolumesFrom", "Links", "PortBindings", "PublishAllPorts",
+                            "RestartPolicy", "AutoRemove", "Privileged", "Devices",
+                            "DeviceRequests", "DeviceCgroupRules", "PidMode", "IpcMode", "UTSMode",
+                            "CgroupnsMode", "CgroupParent", "ContainerIDFile", "OomKillDisable"}) {
+    host.erase(field);
+  }
+  host["NetworkMode"] = "none";
+  host["Mounts"] = IsolatedMounts(host["Mounts"], isolation.mounts);
+  host["LogConfig"] = {{"Type", "json-file"}};
+  host["OomScoreAdj"] = 1000;  // if the host runs out of memory, this container is killed first
+  host["ExtraHosts"].push_back(hostname + ":127.0.0.1");
+  for (const std::string& name : isolation.local_names) {
+    host["ExtraHosts"].push_back(name + ":127.0.0.1");
+  }
+  if (isolation.memory_bytes == 0) return;
+  host["Memory"] = host["MemorySwap"] = isolation.memory_bytes;
+  host.erase("MemoryReservation");
+}
+
+}  // namespace
+
+StatusOr<std::string> RequestOfContainer(const std::string& inspected) {
+  return EditRequest<std::string>(inspected, [](json& container) {
+    const std::string id = StringOf(container["Id"]);
+    json body = container.at("Config");
+    if (body["Hostname"] == id.substr(0, 12)) body.erase("Hostname");
+    body["HostConfig"] = container.at("HostConfig");
+    KeepAnonymousVolumes(container["Mounts"], body["HostConfig"]);
+    body["NetworkingConfig"]["EndpointsConfig"] =
+        EndpointsOf(container["NetworkSettings"]["Networks"], id);
+    return body.dump();
+  });
+}
+
+StatusOr<std::string> WithImage(const std::string& request, const std::string& image) {
+  return EditRequest<std::string>(request, [&image](json& body) {
+    body["Image"] = image;
+    return body.dump();
+  });
+}
+
+StatusOr<SplitRequest> SplitNetworks(const std::string& request) {
+  return EditRequest<SplitRequest>(request, [](json& body) {
+    SplitRequest split;
+    std::string mode = StringOf(body["HostConfig"]["NetworkMode"]);
+    if (mode == "default") mode = "bridge";
+    json& endpoints = body["NetworkingConfig"]["EndpointsConfig"];
+    // The mode can also be a network's ID.
+    if (!endpoints.empty() && !endpoints.contains(mode)) {
+      body["HostConfig"]["NetworkMode"] = mode = endpoints.begin().key();
+    }
+    for (const auto& [name, endpoint] : endpoints.items()) {
+      if (name != mode) split.endpoints[name] = endpoint.dump();
+    }
+    for (const auto& [name, endpoint] : split.endpoints) endpoints.erase(name);
+    split.create = body.dump();
+    return split;
+  });
+}
+
+StatusOr<std::string> IsolatedRequest(const std::string& request, const Isolation& isolation) {
+  return EditRequest<std::string>(request, [&isolation](json& body) {
+    for (const char* field : {"NetworkingConfig", "MacAddress"}) body.erase(field);
+    if (StringOf(body["Hostname"]).empty()) body["Hostname"] = kTrialHostname;
+    body["Image"] = isolation.image;
+    body["Labels"] = isolation.labels;
+    body["Env"] = WithVariables(body["Env"], isolation.environment);
+    body["Healthcheck"] = {{"Test", {"NONE"}}};
+    IsolateFromHost(body["HostConfig"], StringOf(body["Hostname"]), isolation);
+    return body.dump();
+  });
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,43 @@
+// Derives one body of POST /containers/create from another, or from an existing container. These
+// bodies can hold secrets, so no error quotes them.
+#ifndef DROVER_AGENT_DOCKER_CREATE_REQUEST_H_
+#define DROVER_AGENT_DOCKER_CREATE_REQUEST_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "agent/docker/engine.h"
+
+namespace drover::agent {
+
+// See Engine::ReadDefinition. `inspected` is the answer to `docker inspect`.
+StatusOr<std::string> RequestOfContainer(const std::string& inspected);
+
+StatusOr<std::string> WithImage(const std::string& request, const std::string& image);
+
+// Before API version 1.44, a container is created with one network and connected to the others.
+struct SplitRequest {
+  std::string create;
+  std::map<std::string, std::string> endpoints;  // network → its EndpointConfig
+};
+StatusOr<SplitRequest> SplitNetworks(const std::string& request);
+
+struct Isolation {
+  std::string image = {};
+  std::map<std::string, std::string> labels = {};
+  std::map<std::string, std::string> environment = {};  // added or replaced
+  // These replace all bind mounts and volumes. A volume without a name is a new one.
+  std::vector<ContainerMount> mounts = {};
+  std::vector<std::string> local_names = {};  // resolve to 127.0.0.1, as its host name does
+  uint64_t memory_bytes = 0;                  // a lower limit than its own; 0: none
+};
+
+// The same container without a network, ports, devices, the host's namespaces, a restart policy,
+// a health check or its own labels.
+StatusOr<std::string> IsolatedRequest(const std::string& request, const Isolation& isolation);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_DOCKER_CREATE_REQUEST_H_

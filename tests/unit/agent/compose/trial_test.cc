@@ -1,0 +1,64 @@
+#include <gmock/gmock.h>
+
+#include <filesystem>
+
+#include "agent/compose/trial/trial_memory.h"
+#include "agent/compose/trial/trial_mounts.h"
+#include "common/base/files.h"
+#include "tests/unit/agent/compose/fake_engine.h"
+#include "tests/unit/agent/compose/temp_folder.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr uint64_t kGiB = uint64_t{1} << 30;
+
+TEST(TrialMemoryTest, TakesAtMostHalfOfWhatIsAvailable) {
+  const TrialMemory limited = FitTrial("-Xmx1g", 2 * kGiB, 8 * kGiB).value();
+  EXPECT_EQ(limited.lower_limit, 0U);
+  EXPECT_EQ(limited.java_options, "");
+  const TrialMemory fits = FitTrial("-Xmx64g -Xmx1024m", 0, 8 * kGiB).value();
+  EXPECT_EQ(fits.heap_bytes, kGiB);
+  EXPECT_EQ(fits.lower_limit, 4 * kGiB);
+  EXPECT_EQ(fits.java_options, "");
+  EXPECT_EQ(FitTrial("-Xmx8G", 0, 8 * kGiB).value().java_options, "-Xmx8G -Xms512m -Xmx512m");
+  EXPECT_EQ(FitTrial("-Xmx8g", 0, kGiB).status().code(), StatusCode::kResourceExhausted);
+}
+
+TEST(TrialMountsTest, NoWritableMountIsTheRealOne) {
+  TempFolder folder;
+  FakeEngine engine;
+  for (const char* file :
+       {"data/nodes/0/_state/node-1.st", "data/nodes/0/node.lock",
+        "data/nodes/0/indices/a/0/index/_0.cfs", "conf/a.yml", "one.yml", "snap/big"}) {
+    folder.Write(file, "x");
+  }
+  std::filesystem::resize_file(folder.At("snap/big"), kGiB);
+  const auto mounts = MakeTrialMounts(&engine,
+                                      {{"bind", "", folder.At("data"), "/data"},
+                                       {"bind", "", folder.At("conf"), "/conf"},
+                                       {"bind", "", folder.At("one.yml"), "/one.yml"},
+                                       {"bind", "", folder.At("snap"), "/snap"},
+                                       {"bind", "", folder.At("missing"), "/missing"},
+                                       {"bind", "", "/dev/null", "/device", false},
+                                       {"bind", "", folder.At("conf"), "/read", false}},
+                                      {{"/data"}, "nodes/0/_state"}, folder.At("scratch"));
+  ASSERT_TRUE(mounts.ok()) << mounts.status();
+  std::map<std::string, std::string> sources;
+  for (const ContainerMount& mount : *mounts) sources[mount.destination] = mount.source;
+  std::vector<std::string> files;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder.At("scratch"))) {
+    if (entry.is_regular_file()) files.push_back(entry.path());
+  }
+  EXPECT_THAT(files,
+              testing::UnorderedElementsAre(sources["/data"] + "/nodes/0/_state/node-1.st",
+                                            sources["/conf"] + "/a.yml", sources["/one.yml"]));
+  EXPECT_TRUE(std::filesystem::is_empty(sources["/data"] + "/nodes/0/indices/a/0"));
+  EXPECT_THAT(sources["/snap"], testing::StartsWith(folder.At("scratch")));
+  EXPECT_EQ(sources["/missing"], "");
+  EXPECT_EQ(sources["/read"], folder.At("conf"));
+  EXPECT_FALSE(sources.contains("/device"));
+}
+
+}  // namespace
+}  // namespace drover::agent

@@ -1,0 +1,60 @@
+#include "agent/docker/create_request.h"
+
+#include <gmock/gmock.h>
+
+#include <nlohmann/json.hpp>
+
+namespace drover::agent {
+namespace {
+
+constexpr char kInspected[] = R"({
+  "Id": "0123456789abcdef",
+  "Config": {"Hostname": "0123456789ab", "Image": "os:1", "Env": ["A=1", "B=2"],
+             "Labels": {"com.docker.compose.project": "shop"}},
+  "HostConfig": {"NetworkMode": "front", "Binds": ["/srv/conf:/conf:rw"], "Privileged": true,
+                 "PortBindings": {"9200/tcp": [{"HostPort": "9200"}]}, "PidMode": "host",
+                 "RestartPolicy": {"Name": "always"}, "LogConfig": {"Type": "syslog"},
+                 "Mounts": [{"Type": "volume", "Target": "/logs"}, {"Type": "tmpfs", "Target": "/tmp"}]},
+  "Mounts": [{"Type": "volume", "Name": "v1", "Destination": "/data", "RW": true},
+             {"Type": "volume", "Name": "v2", "Destination": "/logs", "RW": true}],
+  "NetworkSettings": {"Networks": {"back": {"IPAMConfig": {"IPv4Address": "10.0.0.5"}},
+                                   "front": {"Aliases": ["os", "0123456789ab"], "IPAddress": "10.1.0.2"}}}
+})";
+
+TEST(CreateRequestTest, AContainerIsCreatedAgainWithItsVolumesAndNetworks) {
+  const auto split = SplitNetworks(RequestOfContainer(kInspected).value_or(""));
+  ASSERT_TRUE(split.ok()) << split.status();
+  nlohmann::json body = nlohmann::json::parse(split->create);
+  EXPECT_FALSE(body.contains("Hostname"));
+  EXPECT_EQ(body["HostConfig"]["Binds"].dump(), R"(["/srv/conf:/conf:rw","v1:/data:rw"])");
+  EXPECT_EQ(body["HostConfig"]["Mounts"][0]["Source"], "v2");
+  EXPECT_EQ(body["NetworkingConfig"]["EndpointsConfig"].size(), 1U);
+  EXPECT_EQ(body["NetworkingConfig"]["EndpointsConfig"]["front"]["Aliases"].dump(), R"(["os"])");
+  EXPECT_THAT(split->endpoints.at("back"), testing::HasSubstr("10.0.0.5"));
+}
+
+TEST(CreateRequestTest, AnIsolatedContainerReachesNothingOfTheOriginal) {
+  const Isolation isolation{.image = "sha256:2",
+                            .labels = {{"drover.trial", "x"}},
+                            .environment = {{"B", "3"}},
+                            .mounts = {{"bind", "", "/scratch/0", "/data"}}};
+  const std::string text =
+      IsolatedRequest(RequestOfContainer(kInspected).value_or(""), isolation).value_or("");
+  for (const char* gone : {"/srv/conf", "v1", "v2", "front", "back", "shop", "9200", "always",
+                           "syslog", "Privileged", "PidMode", "B=2"}) {
+    EXPECT_THAT(text, testing::Not(testing::HasSubstr(gone)));
+  }
+  for (const char* there :
+       {R"("NetworkMode":"none")", "drover-trial:127.0.0.1", "/scratch/0", "tmpfs", "A=1", "B=3"}) {
+    EXPECT_THAT(text, testing::HasSubstr(there));
+  }
+}
+
+TEST(CreateRequestTest, AnErrorDoesNotQuoteTheRequest) {
+  const Status status = IsolatedRequest(R"({"Env": ["PASSWORD=secret")", {}).status();
+  EXPECT_FALSE(status.ok());
+  EXPECT_THAT(Message(status), testing::Not(testing::HasSubstr("secret")));
+}
+
+}  // namespace
+}  // namespace drover::agent
