@@ -44,6 +44,19 @@ void ContinueWait(const pb::CampaignCluster& before, pb::CampaignCluster* row) {
   }
 }
 
+void DropServicesThatRun(fleet::FleetAdmin& fleet, pb::Rollout* rollout) {
+  const auto runs = [&fleet](const pb::StackProblem& problem) {
+    if (!problem.has_service()) return false;
+    const StatusOr<fleet::HostStatus> host = fleet.GetHost(problem.service().host());
+    const auto* project = host.ok() ? host->view.Project(problem.service().project()) : nullptr;
+    const auto* service =
+        project == nullptr ? nullptr : project->Service(problem.service().service());
+    return service != nullptr && service->container && service->container->state == "running";
+  };
+  auto& problems = *rollout->mutable_problems();
+  problems.erase(std::remove_if(problems.begin(), problems.end(), runs), problems.end());
+}
+
 }  // namespace
 
 AttentionMonitor::AttentionMonitor(const jobs::Parts& parts, fleet::OperatorAdmin& operators,
@@ -207,6 +220,9 @@ void AttentionMonitor::ReadInfrastructure() {
     }
     return true;
   });
+  for (auto& [name, cluster] : state_.clusters) {
+    for (pb::Rollout& rollout : cluster.rollouts) DropServicesThatRun(*parts_.fleet, &rollout);
+  }
   state_.operators.clear();
   for (const store::OperatorRecord& record : operators_.List()) {
     if (!record.revoked_at)

@@ -183,6 +183,18 @@ void AddPendingUndo(const pb::Rollout& rollout, bool rests, Time now, Result* re
           result);
 }
 
+void AddStackProblems(const State& state, const pb::Rollout& rollout, Result* result) {
+  if (rollout.problems().empty()) return;
+  std::vector<std::string> reasons;
+  for (const pb::StackProblem& problem : rollout.problems()) reasons.push_back(problem.text());
+  const ItemText text = TextOf(rollout, " stack", "has left a problem", Joined(reasons, "; "));
+  if (state.closed.contains(text.subject)) return;
+  const Time since = ToTime(rollout.has_ended_at() ? rollout.ended_at() : rollout.wait().since());
+  auto& item =
+      AddItem(pb::ATTENTION_KIND_ROLLOUT_PROBLEM, pb::SEVERITY_WARNING, text, since, result);
+  AllowDismissal(text.subject, &item, result);
+}
+
 void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& rollout,
                 Result* result) {
   const int first = result->list.items_size();
@@ -199,6 +211,7 @@ void AddRollout(const State& state, const Cluster& cluster, const pb::Rollout& r
       AddLateWait(rollout, state.now, result);
     AddLongRestriction(cluster, rollout, state.now, result);
   }
+  AddStackProblems(state, rollout, result);
   AddPendingUndo(rollout, paused || rollout.has_ended_at(), state.now, result);
   for (int i = first; i < result->list.items_size(); ++i) {
     pb::AttentionItem& item = *result->list.mutable_items(i);

@@ -8,6 +8,7 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_basis.h"
@@ -55,8 +56,10 @@ Status CheckNewest(const rollout::Rollout& undone, const std::vector<rollout::Ro
 Status SetRollbackWaivers(const std::vector<rollout::Waiver>& waivers,
                           rollout::PlanRequest* request) {
   for (const rollout::Waiver& waiver : waivers) {
-    if (waiver.check == "P31" || waiver.check == "P42" || waiver.check == "P44") continue;
-    return InvalidArgument("a rollback can waive only P31, P42 and P44, not " + waiver.check);
+    if (waiver.check == "P31" || waiver.check == "P42" || waiver.check == "P44" ||
+        waiver.check == rollout::kTrialCheck)
+      continue;
+    return InvalidArgument("a rollback can waive only P31, P42, P44 and T1, not " + waiver.check);
   }
   request->waivers = waivers;
   return OkStatus();

@@ -96,6 +96,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   std::string CommitProblem() const { return intake_.Problem(); }
 
  private:
+  StatusOr<rollout::Plan> DraftFor(const rollout::PlanRequest& wanted,
+                                   const rollout::ClusterSpec& spec);
   StatusOr<rollout::World> ObserveForPlan(const rollout::PlanRequest& request,
                                           const rollout::ClusterSpec& spec, bool with_cost,
                                           std::optional<rollout::Version> version = std::nullopt);

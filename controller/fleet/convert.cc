@@ -6,6 +6,8 @@
 #include "common/base/capabilities.h"
 #include "controller/fleet/agents.h"
 #include "controller/fleet/comparison.h"
+#include "controller/fleet/convert_start.h"
+#include "controller/model/node_files.h"
 
 namespace drover::fleet {
 namespace {
@@ -68,6 +70,9 @@ void Fill(const rollout::CopyVolume& verb, pb::Verb* out) {
   out->mutable_copy_volume()->set_service(verb.service);
   out->mutable_copy_volume()->set_path(verb.path);
   out->mutable_copy_volume()->set_name(verb.name);
+  for (const char* files : rollout::kWriteOnceFiles)
+    out->mutable_copy_volume()->add_write_once(files);
+  out->mutable_copy_volume()->set_checksum_marker(std::string(rollout::kLuceneFooter));
 }
 void Fill(const rollout::RestoreVolume& verb, pb::Verb* out) {
   out->mutable_restore_volume()->set_service(verb.service);
@@ -157,6 +162,7 @@ void ApplyResult(const pb::OperationEnd& end, rollout::OperationEnd* out) {
     case pb::OperationEnd::kCopyVolume:
       out->copy = end.copy_volume().copy();
       out->bytes = end.copy_volume().bytes();
+      out->shared_bytes = end.copy_volume().shared_bytes();
       out->new_sha256 = end.copy_volume().sha256();
       return;
     case pb::OperationEnd::kRestoreVolume:
@@ -173,6 +179,11 @@ void ApplyResult(const pb::OperationEnd& end, rollout::OperationEnd* out) {
       out->result_unknown = end.run_hook().unknown();
       out->nothing_to_undo = end.run_hook().nothing_to_undo();
       return;
+    case pb::OperationEnd::kTrialStart:
+    case pb::OperationEnd::kCompareVolume:
+    case pb::OperationEnd::kRestoreContainer:
+    case pb::OperationEnd::kAwaitAnswer:
+      return ApplyStartResult(end, out);
     case pb::OperationEnd::kDownProject:
     case pb::OperationEnd::RESULT_NOT_SET:
       return;

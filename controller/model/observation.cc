@@ -24,11 +24,21 @@ struct NameOfVerb {
   std::string operator()(const RestoreVolume&) const { return "RestoreVolume"; }
   std::string operator()(const SetAsideVolume&) const { return "SetAsideVolume"; }
   std::string operator()(const RunHook&) const { return "RunHook"; }
+  std::string operator()(const TrialStart&) const { return "TrialStart"; }
+  std::string operator()(const CompareVolume&) const { return "CompareVolume"; }
+  std::string operator()(const RestoreContainer&) const { return "RestoreContainer"; }
+  std::string operator()(const AwaitAnswer&) const { return "AwaitAnswer"; }
 };
 
 }  // namespace
 
 std::string VerbName(const Verb& verb) { return std::visit(NameOfVerb{}, verb); }
+
+bool IsCancelable(const Verb& verb) {
+  return std::holds_alternative<PullImage>(verb) || std::holds_alternative<CopyVolume>(verb) ||
+         std::holds_alternative<TrialStart>(verb) || std::holds_alternative<CompareVolume>(verb) ||
+         std::holds_alternative<AwaitAnswer>(verb);
+}
 
 const ImageEdit* ProjectView::Edit(const std::string& service, const std::string& image) const {
   const auto it = std::find_if(edits.begin(), edits.end(), [&](const ImageEdit& edit) {

@@ -231,6 +231,7 @@ struct ClusterObservation {
   // Indexes that other clusters follow (cross-cluster replication).
   StatusOr<int> replicated_indices = 0;
   std::string low_disk_watermark;  // effective: "85%"
+  std::string high_disk_watermark, flood_disk_watermark;
   bool disk_threshold_enabled = true;
   StatusOr<std::vector<SnapshotPolicyView>> snapshot_policies = std::vector<SnapshotPolicyView>();
   bool snapshot_running = false;

@@ -94,8 +94,39 @@ struct RunHook {
   bool serving = false;
   bool operator==(const RunHook&) const = default;
 };
+// These four are described in drover.agent.v1. What they need to know about OpenSearch's files is
+// added from node_files.h when they are sent.
+struct TrialStart {
+  std::string service, image;
+  std::vector<std::string> data_paths = {};
+  bool empty_data = false;
+  std::string backup = {};
+  Millis timeout{};
+  bool operator==(const TrialStart&) const = default;
+};
+// Whether a shard was opened since the backup `name`.
+struct CompareVolume {
+  std::string service, name;
+  bool operator==(const CompareVolume&) const = default;
+};
+struct RestoreContainer {
+  RestoreVolume volume;
+  std::string image_id;
+  bool operator==(const RestoreContainer&) const = default;
+};
+struct AwaitAnswer {
+  std::string service;
+  int port = 0;
+  std::string path = {};
+  Millis timeout{};
+  bool operator==(const AwaitAnswer&) const = default;
+};
 using Verb = std::variant<PullImage, SetImage, RestoreFile, StopService, UpService, DownProject,
-                          CopyVolume, RestoreVolume, SetAsideVolume, RunHook>;
+                          CopyVolume, RestoreVolume, SetAsideVolume, RunHook, TrialStart,
+                          CompareVolume, RestoreContainer, AwaitAnswer>;
+
+// Whether it leaves nothing half done if it is canceled.
+bool IsCancelable(const Verb& verb);
 
 // "PullImage", "SetImage", …: as a host's policy file spells it.
 std::string VerbName(const Verb& verb);
@@ -134,6 +165,20 @@ enum class OperationErrorCode {
   kHookFailed
 };
 
+// In the order of drover.agent.v1.TrialOutcome.
+enum class TrialOutcome { kNone, kStarted, kExited, kTimedOut, kDataUnused };
+
+// See drover.agent.v1.TrialRun.
+struct TrialRun {
+  TrialOutcome outcome = TrialOutcome::kNone;
+  int exit_code = 0;
+  bool oom_killed = false;
+  std::vector<std::string> log = {};
+  uint64_t memory_limit_bytes = 0, heap_bytes = 0;
+  bool small_heap = false, lower_limit = false;
+  bool operator==(const TrialRun&) const = default;
+};
+
 struct OperationEnd {
   OperationState state = OperationState::kSucceeded;
   OperationErrorCode error = OperationErrorCode::kNone;
@@ -158,6 +203,12 @@ struct OperationEnd {
   std::vector<std::string> left_for = {};
   bool result_unknown = false;   // RunHook: it timed out or was cut off, and may have taken effect
   bool nothing_to_undo = false;  // RunHook: the hook has no `undo`
+  TrialRun trial = {}, current_trial = {};  // TrialStart
+  uint64_t shared_bytes = 0;                // CopyVolume
+  std::string added = {};                   // CompareVolume
+  // RestoreContainer, which also sets `container_id` and `aside`, and `path` to the saved log.
+  bool intact = false;
+  int status_code = 0;  // AwaitAnswer
   bool operator==(const OperationEnd&) const = default;
 };
 

@@ -99,7 +99,7 @@ const std::vector<RestRequest>& Questions() {
                "nodes.*.process.cpu.percent"},
       {.path = StatePath()},
       {.path = "/_cluster/settings?flat_settings=true&include_defaults=true&filter_path=persistent,"
-               "transient,defaults.*watermark*low,defaults.*disk.threshold_enabled,"
+               "transient,defaults.*disk.watermark*,defaults.*disk.threshold_enabled,"
                "defaults.*max_shards_per_node,defaults.*max_remote_capable_shards_per_node"},
       {.path = "/_recovery?active_only=true&filter_path=*.shards.index.size,*.shards.index.files,"
                "*.shards.translog.recovered"},

@@ -30,6 +30,7 @@ drover_room(drover_planning
     checks/removed_settings.cc
     checks/repository_state.cc
     checks/waivers.cc
+    checks/write_blocks.cc
     planning/snapshots/backup.cc
     planning/batches.cc
     planning/drain_plan.cc
@@ -45,6 +46,7 @@ drover_room(drover_planning
     planning/planned_members.cc
     planning/snapshots/repository_setup.cc
     planning/snapshots/restore.cc
+    planning/safeguards.cc
     planning/same_members.cc
     planning/services.cc
     planning/shard_copies.cc
@@ -100,6 +102,7 @@ drover_room(drover_rollout
     gate/recheck.cc
     phases/recovering.cc
     phases/restoring.cc
+    full_restart/return_to_service.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
     rollback/revert_plan.cc
@@ -118,10 +121,13 @@ drover_room(drover_rollout
     settings.cc
     node/shared_files.cc
     phases/snapshotting.cc
+    phases/stack.cc
     phases/starting.cc
     step.cc
     gate/stop_gate.cc
     telling.cc
+    trial/trial_starts.cc
+    trial/trial_verdict.cc
     node/volumes.cc
     wait.cc
     waits.cc

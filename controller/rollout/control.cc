@@ -5,11 +5,13 @@
 #include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/closing.h"
+#include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
 namespace {
@@ -211,7 +213,9 @@ void Resume(Engine& e) {
   e.r().reason.clear();
   e.r().outcome.clear();
   e.r().finishing.repository_looked = false;  // what it said is gone with the outcome
-  if (e.r().resume_phase == Phase::kRolling) PrepareResume(e);
+  if (e.r().resume_phase == Phase::kRolling && !ResumesReturn(e)) PrepareResume(e);
+  ForgetTrials(e);
+  e.r().stack = {};
   if (!e.r().snapshot_done && e.r().snapshot.started_at) e.r().snapshot.progress_at = e.now();
   // The new version may have run more than once by the end.
   if (MixesVersions(e)) e.r().offline_backups.operations_provisional = false;

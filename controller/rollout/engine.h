@@ -139,6 +139,7 @@ void AdvanceChecking(Engine& e);
 void RecordSettings(Engine& e, const ClusterObservation& cluster);
 void BeginWithBackup(Engine& e, const World& world);
 void CheckNewImages(Engine& e, const World& world);
+void SayWaived(Engine& e, const std::vector<CheckResult>& checks);
 void BeginRolling(Engine& e);
 void AdvancePrefetching(Engine& e);
 void OnPrefetchingObserved(Engine& e, const World& world);
@@ -246,6 +247,7 @@ bool OweCompanions(const Engine& e);
 void AdvanceCompanions(Engine& e);
 void OnCompanionDone(Engine& e, int i, const Verb& verb, const OperationEnd& end);
 void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen);
+void OnCompanionAnswered(Engine& e, int i, const OperationEnd& end);
 // RESTORING on its way to an end: true while it has something to do.
 bool AdvanceCompanionStart(Engine& e, int i);
 void OnCompanionStarted(Engine& e, int i);

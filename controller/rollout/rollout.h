@@ -90,6 +90,16 @@ struct MemberRestoring {
   bool operator==(const MemberRestoring&) const = default;
 };
 
+// The result of a node's trial start, or of the request to Dashboards.
+struct StartCheck {
+  Verdict verdict = Verdict::kNotChecked;
+  std::string evidence = {};
+  bool operator==(const StartCheck&) const = default;
+};
+
+// How far a node is in a return to service. The numbers are stored.
+enum class ReturnStep { kNone, kCompare, kStop, kCompareAgain, kRestore, kRestored };
+
 struct MemberState {
   MemberStep step = MemberStep::kPending;
   std::array<CellTimes, kCells> cells;
@@ -120,6 +130,8 @@ struct MemberState {
   // When the rollout last stopped or started its container. A later start was somebody else's.
   std::optional<Time> operated_at;
   std::string join_error;  // why the cluster cannot be asked whether the node has joined
+  std::optional<StartCheck> start_check;
+  ReturnStep return_step = ReturnStep::kNone;
   bool operator==(const MemberState&) const = default;
 
   bool NewImageRan() const { return node.NewImageRan(); }
@@ -191,6 +203,24 @@ struct MembershipChanges {
   std::vector<std::string> removed_nodes;  // gone from the cluster and from its file
 };
 
+// The return to service after the latest failure.
+struct ReturnState {
+  std::string obstacle;           // why it was given up; empty if it was not
+  std::vector<std::string> kept;  // where the failed nodes' data and logs are
+};
+
+// Something around the nodes that does not work, although the rollout has done its part.
+struct StackProblem {
+  std::string text = {}, command = {};
+  std::string host = {}, project = {}, service = {};  // if it is a service that does not run
+};
+
+struct StackState {
+  std::vector<std::string> started;  // "HOST/PROJECT/SERVICE" of those that had exited
+  std::optional<Time> waiting_since;
+  std::vector<StackProblem> problems;
+};
+
 struct Rollout {
   RolloutId id;
   std::shared_ptr<const Plan> plan;  // never changes; stored once
@@ -241,6 +271,8 @@ struct Rollout {
   std::string copies;
   OfflineBackupState offline_backups;
   MembershipChanges membership;
+  ReturnState returning;
+  StackState stack;
   // Of the cluster that a tier 3 rollback has created; empty until it has formed.
   std::string new_uuid;
   // Tasks that were running when a node stopped: ID → description.
@@ -270,6 +302,9 @@ struct Rollout {
     return snapshot.name.empty() ? plan->snapshot : snapshot.name;
   }
 };
+
+// Whether the previous version has its data and containers back after the latest failure.
+bool HasReturned(const Rollout& rollout);
 
 }  // namespace drover::rollout
 

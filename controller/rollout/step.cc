@@ -4,12 +4,15 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/majors.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/interrupting.h"
+#include "controller/rollout/phases/stack.h"
+#include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
 namespace {
@@ -92,6 +95,7 @@ struct Dispatch {
   }
 
   void AwaitAgent(const std::string& host) {
+    ForgetServiceStarts(e, host);
     for (const Outstanding& o : e.r().outstanding) {
       const auto* start = std::get_if<StartOperation>(&o.action);
       if (start == nullptr || start->order.host != host || o.member < 0) continue;
@@ -127,7 +131,8 @@ struct Dispatch {
 
   void operator()(const OperationEnded& event) {
     const Outstanding* found = e.Find(event.id);
-    if (found == nullptr || found->member == kOwnSlot) return;
+    if (found == nullptr) return;
+    if (found->member == kOwnSlot) return OnServiceStarted(e, *found, event.end);
     if (event.end.error == OperationErrorCode::kStaleEpoch) return OnFenced(*found, event.end);
     const std::optional<Outstanding> o = e.Take(event.id);
     const auto* start = std::get_if<StartOperation>(&o->action);
@@ -139,7 +144,12 @@ struct Dispatch {
     if (operates && event.end.state == OperationState::kSucceeded) {
       e.member(o->member).operated_at = event.end.ended_at;
     }
-    if (e.r().phase == Phase::kRestoring) {
+    if (OnReturnOperationEnded(e, o->member, start->order.verb, event.end)) return;
+    if (std::holds_alternative<TrialStart>(start->order.verb)) {
+      OnTrialEnded(e, o->member, event.end);
+    } else if (std::holds_alternative<AwaitAnswer>(start->order.verb)) {
+      OnCompanionAnswered(e, o->member, event.end);
+    } else if (e.r().phase == Phase::kRestoring) {
       OnRestoringOperationEnded(e, o->member, *o, event.end);
     } else if (std::holds_alternative<PullImage>(start->order.verb)) {
       OnPullEnded(e, o->member, event.end);
@@ -164,6 +174,7 @@ struct Dispatch {
 
   void SayEnd(const Outstanding& o, const std::string& verb, const OperationEnd& end) {
     const bool ok = end.state == OperationState::kSucceeded;
+    if (verb == VerbName(TrialStart{})) return;  // it has an event of its own
     if (!ok && !IsNews(e, o.member, verb + " failed: " + end.message)) return;
     e.Say("operation.ended", verb + (ok ? " done" : " failed: " + end.message), o.member,
           {{"verb", verb},

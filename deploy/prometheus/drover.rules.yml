@@ -48,6 +48,13 @@ groups:
           summary: "A rollout of {{ $labels.cluster }} has not undone its hooks"
           description: "Run drover rollout show {{ $labels.cluster }}."
           runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverundopending
+      - alert: DroverStackProblem
+        expr: max without (kind, severity) (drover_attention{kind="rollout_problem",severity!="unknown"})
+        labels: {severity: warning}
+        annotations:
+          summary: "A rollout of {{ $labels.cluster }} has left a service down, or writes blocked"
+          description: "Run drover rollout show {{ $labels.cluster }}."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverstackproblem
       - alert: DroverClusterDown
         expr: >-
           max without (kind, severity) (drover_attention{kind=~"cluster_red|cluster_unreachable",severity!="unknown"})

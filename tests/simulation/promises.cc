@@ -28,7 +28,8 @@ bool IsOutstanding(const rollout::Rollout& rollout, const rollout::ActionId& id)
 }
 
 bool Changes(const rollout::Verb& verb) {
-  return !std::holds_alternative<rollout::PullImage>(verb) && HookOf(verb) == nullptr;
+  return !std::holds_alternative<rollout::PullImage>(verb) &&
+         !std::holds_alternative<rollout::TrialStart>(verb) && HookOf(verb) == nullptr;
 }
 
 }  // namespace
@@ -179,7 +180,8 @@ void Promises::OnVerb(const OperationId& id, const rollout::Verb& verb) {
     Violated("1: " + id.str() + " acts and no snapshot has ended as SUCCESS");
   }
   const bool images = !std::holds_alternative<rollout::StopService>(verb) &&
-                      !std::holds_alternative<rollout::UpService>(verb);
+                      !std::holds_alternative<rollout::UpService>(verb) &&
+                      !std::holds_alternative<rollout::TrialStart>(verb);
   if (images_forbidden_ && images) Violated("a restart orders " + VerbName(verb) + ": " + id.str());
   if (const auto* copy = std::get_if<rollout::CopyVolume>(&verb)) {
     copying_ = id;

@@ -23,6 +23,31 @@ TEST(Regression, AnElectionBetweenTheGateAndTheStop) {
     ElectionMoves at=34748)");
 }
 
+TEST(Regression, AnExternalFileOnAHostThatIsDownAtTheEnd) {
+  ExpectNoViolation(R"(
+    seed=5027202470 managers=1 companions=1 allocation_was_set via_agents shared external_files
+    HostReboots host=1 at=1812 lasts=46090)");
+}
+
+TEST(Regression, APauseWhileALateRequestMayStillLand) {
+  ExpectNoViolation(R"(
+    seed=4496 full_stop
+    Pause at=12756
+    CallsLate at=2330 lasts=1888)");
+}
+
+TEST(Regression, AResumeAfterAReturnThatWasGivenUp) {
+  ExpectNoViolation(R"(
+    seed=5027300749 managers=2 full_stop no_repository
+    NodeCrashLoops at=3249)");
+}
+
+TEST(Regression, AnAbortAfterAFailedTrialStartsWhatTheOwnerStopped) {
+  ExpectNoViolation(R"(
+    seed=5027300295 members=1 managers=1 full_stop no_repository owner
+    NodeRejectsOptions)");
+}
+
 TEST(Regression, ABackupFromBeforeTheFirstChangeOfSettings) {
   ExpectNoViolation(R"(
     seed=3100014463 companions=1 no_repository

@@ -16,6 +16,10 @@ struct ServiceOf {
   std::string operator()(const rollout::CopyVolume& verb) const { return verb.service; }
   std::string operator()(const rollout::RestoreVolume& verb) const { return verb.service; }
   std::string operator()(const rollout::SetAsideVolume& verb) const { return verb.service; }
+  std::string operator()(const rollout::TrialStart& verb) const { return verb.service; }
+  std::string operator()(const rollout::CompareVolume& verb) const { return verb.service; }
+  std::string operator()(const rollout::RestoreContainer&) const { return ""; }
+  std::string operator()(const rollout::AwaitAnswer& verb) const { return verb.service; }
   std::string operator()(const rollout::RunHook&) const { return ""; }
   std::string operator()(const rollout::RestoreFile&) const { return ""; }
   std::string operator()(const rollout::DownProject&) const { return ""; }
@@ -88,6 +92,14 @@ struct SimCompanion::Verbs {
   OperationEnd operator()(const rollout::CopyVolume&) { return {}; }
   OperationEnd operator()(const rollout::RestoreVolume&) { return {}; }
   OperationEnd operator()(const rollout::SetAsideVolume&) { return {}; }
+  OperationEnd operator()(const rollout::TrialStart&) { return {}; }
+  OperationEnd operator()(const rollout::CompareVolume&) { return {}; }
+  OperationEnd operator()(const rollout::RestoreContainer&) { return {}; }
+  OperationEnd operator()(const rollout::AwaitAnswer&) {
+    OperationEnd end;
+    end.status_code = c.running_ ? 200 : 0;
+    return end;
+  }
   OperationEnd operator()(const rollout::RunHook&) { return {}; }
   OperationEnd operator()(const rollout::RestoreFile&) { return {}; }
   OperationEnd operator()(const rollout::DownProject&) { return {}; }

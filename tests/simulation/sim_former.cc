@@ -35,7 +35,8 @@ bool SimHost::StartFormer(const std::string& id) {
     created_at_ = former_->created_at;
     started_at_ = former_->started_at;
     former_.reset();
-  } else if ((!id.empty() && id != ContainerId()) || started_at_ == Time{}) {
+  } else if ((!id.empty() && id != ContainerId()) ||
+             (started_at_ == Time{} && container_ != returned_container_)) {
     return false;
   }
   if (running_) return true;
@@ -123,6 +124,12 @@ void SimHost::StopByHand() {
   restarts_ = false;
   EndContainer(143, false);
   ++life_;
+}
+
+void SimHost::KillNode() {
+  if (!running_) return;
+  restarts_ = random_.Chance(50);
+  EndContainer(137, false);
 }
 
 bool SimHost::has_its_former() const {

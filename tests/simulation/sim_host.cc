@@ -93,6 +93,7 @@ void SimHost::StartContainer() {
 }
 
 void SimHost::Join() {
+  ++joins_;
   cluster_.Join(index_, content_);
   promises_.OnJoined(node_, content_);
 }
@@ -218,6 +219,7 @@ struct SimHost::Verbs {
     if (h.copies_.try_emplace(copy.name, h.opened_by_).second) {
       h.cluster_.Copied(h.index_);
       h.copied_operations_[copy.name] = h.cluster_.operations();
+      h.saved_[copy.name] = {h.image_, h.content_, h.joins_};
       h.promises_.OnCopied(h.node_);
     }
     OperationEnd end;
@@ -248,6 +250,10 @@ struct SimHost::Verbs {
     end.aside = "/kept/" + aside.name;
     return end;
   }
+  OperationEnd operator()(const rollout::TrialStart&) { return h.Try(); }
+  OperationEnd operator()(const rollout::CompareVolume& compare) { return h.Compare(compare.name); }
+  OperationEnd operator()(const rollout::RestoreContainer& restore) { return h.Return(restore); }
+  OperationEnd operator()(const rollout::AwaitAnswer&) { return {}; }
   OperationEnd operator()(const rollout::RunHook&) {
     return Failed(OperationErrorCode::kPolicyDenied, "the simulated policy has no such hook");
   }
@@ -278,6 +284,7 @@ OperationEnd SimHost::Act(const OperationId& id, const rollout::Verb& verb) {
 OperationEnd SimHost::Examine(const OperationId& id, const rollout::Verb& verb, Time began) const {
   if (const rollout::RunHook* hook = HookOf(verb)) return promises_.hooks().Examine(*hook);
   if (companion_ && IsOfCompanion(verb) && engine_up_) return companion_->Examine(verb);
+  if (IsSafeguard(verb)) return Interrupted();
   OperationEnd done;
   done.started_at = began;
   done.ended_at = schedule_.now();
@@ -392,12 +399,6 @@ void SimHost::Reboot(Millis away) {
     up_ = true;
     if (engine_up_ && !running_ && !stopped_by_verb_ && restarts_) StartContainer();
   });
-}
-
-void SimHost::KillNode() {
-  if (!running_) return;
-  restarts_ = random_.Chance(50);
-  EndContainer(137, false);
 }
 
 // The operator's hand: whatever was wrong is mended; where a container had ended by itself, half of

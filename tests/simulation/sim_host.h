@@ -117,6 +117,16 @@ class SimHost {
     std::string image, content;
     Time created_at{}, started_at{};
   };
+  // What a volume backup holds beside the data.
+  struct Saved {
+    std::string image, content;
+    int joins = 0;
+  };
+  // sim_safeguards.cc
+  static bool IsSafeguard(const rollout::Verb& verb);
+  rollout::OperationEnd Try();
+  rollout::OperationEnd Compare(const std::string& backup) const;
+  rollout::OperationEnd Return(const rollout::RestoreContainer& restore);
   std::string ContainerId() const { return "c" + std::to_string(container_); }
   // Compose makes nothing while its container is down.
   bool ComposeFails() const { return compose_fails_ && !running_; }
@@ -168,6 +178,7 @@ class SimHost {
   bool built_ = false;
 
   int container_ = 1, containers_ = 1;
+  int returned_container_ = 0;  // it can be started although it never ran
   std::optional<Former> former_;
   std::string image_, content_;
   bool running_ = true, hung_ = false, stopped_by_verb_ = false, restarts_ = true;
@@ -182,6 +193,8 @@ class SimHost {
   bool told_how_to_begin_ = false;             // how a new cluster forms, by its Compose file
   std::map<std::string, std::string> copies_;  // cold copies of the volume → opened_by_ then
   std::map<std::string, uint64_t> copied_operations_;
+  std::map<std::string, Saved> saved_;
+  int joins_ = 0;  // each opens its shards
   bool retired_ = false;
   bool owner_downgraded_ = false;    // the owner has started a version that is too old for the data
   std::set<std::string> set_aside_;  // what the volume held before

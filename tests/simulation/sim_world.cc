@@ -57,7 +57,8 @@ rollout::World SimReach::Observe(bool with_hosts, bool assume_connected) {
       view.known = true;
       view.connected = assume_connected || AllConnected(host->name());
       view.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison,
-                           capability::kLocalImages, capability::kHooks};
+                           capability::kLocalImages,     capability::kHooks,
+                           capability::kStartChecks,     capability::kLinkedBackups};
       view.hooks = {{"silence", {Millis(20'000), true}},
                     {"lb", {Millis(20'000), true}},
                     {"smoke", {Millis(20'000)}}};

@@ -412,6 +412,16 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   }
   out->set_sequence(rollout.sequence);
   for (const auto& line : rollout.outcome) out->add_outcome(line);
+  for (const rollout::StackProblem& problem : rollout.stack.problems) {
+    pb::StackProblem& shown = *out->add_problems();
+    shown.set_text(problem.text);
+    shown.set_command(problem.command);
+    if (problem.service.empty()) continue;
+    shown.mutable_service()->set_host(problem.host);
+    shown.mutable_service()->set_project(problem.project);
+    shown.mutable_service()->set_service(problem.service);
+  }
+  out->set_returned_to_service(rollout::HasReturned(rollout));
   DrainToProto(rollout, out);
   for (const auto& check : rollout.checks) ToProto(check, out->add_checks());
   out->set_refusal(ToProto(rollout.refused));

@@ -28,6 +28,8 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
     return InvalidArgument("the kind of rollout is missing: expected upgrade or restart");
   }
   if (request.strategy() == pb::STRATEGY_FULL) plan.strategy = rollout::Strategy::kFull;
+  plan.any_strategy = request.strategy() == pb::STRATEGY_UNSPECIFIED;
+  plan.leave_failed = request.leave_failed();
   plan.waivers = WaiversOf(request, caller.name);
   if (!request.own_backup().empty()) {
     plan.own_backup =
@@ -73,6 +75,7 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
   for (const std::string& version : asked.via) request->add_via(version);
   request->set_accept_no_return(asked.accept_no_return);
   request->set_wait_for_window(asked.wait_for_window);
+  request->set_leave_failed(asked.leave_failed);
   add_waivers(request);
   if (asked.own_backup) {
     request->set_own_backup(asked.own_backup->name);

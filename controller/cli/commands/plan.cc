@@ -174,9 +174,15 @@ Exit Roll(Session& session, const SeveralArgs& args) {
 
 // Tier 0: nothing has to be undone but the rollout itself.
 Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout& rollout) {
-  session.Say("rollback of " + rollout.id() + ": tier 0, the new image has opened no volume. " +
-              "Drover aborts the rollout and starts the nodes that it stopped with the old image. "
-              "No data is lost.");
+  const bool returned = rollout.returned_to_service();
+  session.Say(
+      "rollback of " + rollout.id() +
+      (returned
+           ? ": Drover has already returned to the old version, so this only ends the rollout. "
+           : ": tier 0, the new image has opened no volume. "
+             "Drover aborts the rollout and starts the nodes that it stopped with the old "
+             "image. ") +
+      "No data is lost.");
   if (args.plan_only) return Exit::kOk;
   if (!session.Confirm("\nabort rollout " + rollout.id() + " now?", args.yes)) return Exit::kError;
   v1::AbortRolloutRequest request;
@@ -188,7 +194,8 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
   if (!status.ok()) return session.Fail(status);
   PlanArgs follow;
   follow.detach = args.detach;
-  return Follow(session, follow, response.rollout());
+  const Exit exit = Follow(session, follow, response.rollout());
+  return returned && exit == Exit::kAborted ? Exit::kRolledBack : exit;
 }
 
 bool LooksLikePlanId(const std::string& text) {

@@ -40,7 +40,11 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
   v1::CreatePlanRequest request;
   request.set_cluster(args.cluster);
   request.set_kind(args.kind);
-  request.set_strategy(args.strategy == "full" ? v1::STRATEGY_FULL : v1::STRATEGY_ROLLING);
+  // It may choose only for an upgrade with downtime.
+  if (!args.strategy.empty() || !args.accept_downtime || args.kind != v1::ROLLOUT_KIND_UPGRADE) {
+    request.set_strategy(args.strategy == "full" ? v1::STRATEGY_FULL : v1::STRATEGY_ROLLING);
+  }
+  request.set_leave_failed(args.leave_failed);
   request.set_to_version(args.to);
   request.set_image(args.image);
   request.set_adopt(args.adopt);
@@ -99,7 +103,8 @@ std::string UpgradeCommand(const PlanArgs& args) {
   for (const std::string& version : args.via) command += " --via " + version;
   if (!args.image.empty()) command += " --image " + args.image;
   if (args.accept_no_return) command += " --accept-no-return";
-  if (args.strategy != "rolling") command += " --strategy " + args.strategy;
+  if (!args.strategy.empty()) command += " --strategy " + args.strategy;
+  if (args.leave_failed) command += " --leave-failed";
   if (args.accept_downtime) command += " --accept-downtime";
   const WaiveArgs& waive = args.waive;
   for (const std::string& check : waive.checks) command += " --waive " + check;
@@ -117,9 +122,10 @@ void AddDowntime(ArgParser* sub, PlanArgs& args) {
 
 ArgOption* AddStrategy(ArgParser* sub, PlanArgs& args) {
   return sub
-      ->add_option("--strategy", args.strategy,
-                   "rolling (default), or full: a full-cluster restart with an offline backup of "
-                   "each volume")
+      ->add_option(
+          "--strategy", args.strategy,
+          "rolling, or full: a full-cluster restart with a backup of each volume (default: "
+          "full for one node, and in single-host mode without a repository)")
       ->OneOf({"rolling", "full"})
       ->type_name("STRATEGY");
 }
@@ -185,6 +191,8 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
                   "current image with a new tag)")
       ->type_name("REF");
   AddStrategy(sub, args);
+  sub->add_flag("--leave-failed", args.leave_failed,
+                "If the new version does not start, do not return to the old one");
   AddExceptions(sub, args);
   AddDowntime(sub, args);
 }

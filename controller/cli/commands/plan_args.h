@@ -24,7 +24,7 @@ struct PlanArgs {
   Choice choice;  // of `plan` and `cluster check`
   std::string to;
   std::string image;
-  std::string strategy = "rolling";
+  std::string strategy;  // empty: the controller chooses
   // Of `restart`: the members; none: all.
   std::vector<std::string> members;
   bool accept_downtime = false;
@@ -36,6 +36,7 @@ struct PlanArgs {
   bool from_files = false;
   bool one_hop = false;
   bool accept_no_return = false;
+  bool leave_failed = false;
   WaiveArgs waive;  // its reason serves the two below as well
   std::string own_backup;
   bool outside_window = false;

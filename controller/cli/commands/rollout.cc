@@ -115,7 +115,7 @@ Exit Control(Session& session, const RolloutArgs& args, v1::CampaignRequest what
     return Watch(session, options);
   }
   Line line("rollout " + Sanitize(rollout.id()) + " of " + Sanitize(rollout.cluster()) + " ");
-  line.Add(StateBadge(rollout.state()));
+  line.Add(StateBadge(rollout));
   if (!rollout.reason().empty()) line.Add(": " + Sanitize(rollout.reason()));
   const Exit exit = session.Show(rollout, {line});
   if (!HasEnded(rollout.state())) {
@@ -129,7 +129,10 @@ Exit Pause(Session& session, const RolloutArgs& args) {
                  &Rollouts::PauseRollout);
 }
 
-Exit Resume(Session& session, const RolloutArgs& args) {
+Exit Resume(Session& session, const RolloutArgs& given) {
+  RolloutArgs args = given;
+  // Scripts rely on its returning at once.
+  args.watch = args.watch || session.OutView().width > 0;
   v1::ResumeRolloutRequest request;
   request.set_skip(args.skip);
   request.set_outside_window(args.outside_window);
@@ -265,7 +268,7 @@ void AddRollouts(ArgParser& app, Command& selected) {
   ArgOption* const reason = sub->add_option("--reason", args->reason, "Justification to record");
   outside->needs(reason->type_name("TEXT"));
   reason->needs(outside);
-  sub->add_flag("-w,--watch", args->watch, "Watch the rollout afterwards");
+  sub->add_flag("-w,--watch", args->watch, "Watch the rollout afterwards (default in a terminal)");
   sub = AddOne(group, selected, args, "abort",
                "Abort a rollout: restore cluster settings and start stopped nodes. Upgraded nodes "
                "are not rolled back",

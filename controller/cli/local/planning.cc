@@ -126,6 +126,9 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
     return Exit::kOk;
   }
   session.Say(what + " has already started; attaching to it");
+  if (open->images.size() == 1 && open->kind == v1::ROLLOUT_KIND_UPGRADE) {
+    session.Say("its image is " + *open->images.begin() + "; to use another, end it first");
+  }
   WatchOptions options;
   options.id = open->id;
   return open->is_campaign ? FollowCampaign(session, options).value_or(Exit::kError)
@@ -141,7 +144,7 @@ void ExplainImpact(Session& session, const v1::Plan& plan) {
   };
   if (HasDowntime(plan)) {
     add(std::string("downtime: OpenSearch is unavailable while ") +
-            (plan.strategy() == v1::STRATEGY_FULL ? "all nodes are stopped and their data is copied"
+            (plan.strategy() == v1::STRATEGY_FULL ? "all nodes restart together"
                                                   : "its only cluster manager restarts"),
         Tone::kWarn);
     const StatusOr<v1::Host> host = GetLocalHost(session.connection());

@@ -195,6 +195,13 @@ Line StateBadge(v1::RolloutState state) {
   }
 }
 
+Line StateBadge(const v1::Rollout& rollout) {
+  if (rollout.state() != v1::ROLLOUT_STATE_SUCCEEDED || rollout.problems().empty()) {
+    return StateBadge(rollout.state());
+  }
+  return Line("! " + StateWord(rollout.state()) + " with problems", Tone::kWarn);
+}
+
 Line HealthWord(const std::string& health) {
   const Tone tone = health == "green"    ? Tone::kGood
                     : health == "yellow" ? Tone::kWarn

@@ -76,6 +76,8 @@ bool HasEnded(v1::RolloutState state);
 
 // The sign and the word of a state in its tone: "✔ SUCCEEDED".
 Line StateBadge(v1::RolloutState state);
+// A success with problems has no check mark.
+Line StateBadge(const v1::Rollout& rollout);
 // "green" in green.
 Line HealthWord(const std::string& health);
 

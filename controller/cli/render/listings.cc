@@ -240,9 +240,9 @@ Lines RenderRollouts(const google::protobuf::RepeatedPtrField<v1::Rollout>& roll
     }
     table.Add({Line(Sanitize(rollout.id()), Tone::kBold), Line(KindOf(rollout)),
                Line(Sanitize(rollout.cluster())),
-               Line(Versions(rollout.from_version(), rollout.to_version())),
-               StateBadge(rollout.state()), Line(Moment(rollout.started_at(), view.now)),
-               Line(took), Line(Sanitize(rollout.started_by())),
+               Line(Versions(rollout.from_version(), rollout.to_version())), StateBadge(rollout),
+               Line(Moment(rollout.started_at(), view.now)), Line(took),
+               Line(Sanitize(rollout.started_by())),
                Line(Truncate(Sanitize(rollout.reason()), 60))});
   }
   return table.Fit(view, {"BY", "KIND", "TOOK"});

@@ -39,7 +39,7 @@ void AppendHeader(Lines& out, const v1::Rollout& rollout, const View& view) {
   const std::string clock = ElapsedText(rollout, view);
   if (!clock.empty()) progress.push_back(clock);
   const std::string tail = progress.empty() ? "" : " · " + Join(progress, " · ");
-  const Line badge = StateBadge(rollout.state());
+  const Line badge = StateBadge(rollout);
   Line start(KindOf(rollout) + " " + Sanitize(rollout.id()), Tone::kBold);
   start.Add(" · " + Join(what, " · "));
   Line line = start;
@@ -228,6 +228,10 @@ Lines Outcome(const v1::Rollout& rollout, const View& view) {
   Lines out;
   const Tone tone = rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ? Tone::kGood : Tone::kPlain;
   for (const std::string& text : rollout.outcome()) AppendWrapped(out, text, 0, tone, view);
+  for (const v1::StackProblem& problem : rollout.problems()) {
+    AppendWrapped(out, "problem: " + problem.text(), 0, Tone::kWarn, view);
+    if (!problem.command().empty()) AppendWrapped(out, problem.command(), 2, Tone::kBold, view);
+  }
   return out;
 }
 

@@ -49,7 +49,7 @@ class RolloutWatch {
           session_.options().format == Format::kYaml) {
         session_.Show(rollout_, {});
       }
-      Line head = StateBadge(rollout_.state());
+      Line head = StateBadge(rollout_);
       head.Add(" " + KindWord(rollout_.kind()) + " " + rollout_.id() + " · " + rollout_.cluster());
       session_.SayLines({head});
       session_.SayLines(RenderEnding(rollout_, session_.ErrView()));

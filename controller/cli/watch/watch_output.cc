@@ -59,7 +59,7 @@ Exit WatchOutput::Leave(FollowEnd end, const grpc::Status& status, const std::st
   } else {
     const bool by_time = end == FollowEnd::kTimeout;
     session_.Say(std::string(by_time ? "the watch timed out" : "detached") +
-                 ": nothing was stopped");
+                 ": it was not canceled");
   }
   session_.Say("the " + what + " continues; follow it with: drover rollout watch " + id +
                (screen_ ? "" : " --since " + std::to_string(since_)));

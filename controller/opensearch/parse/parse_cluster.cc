@@ -9,6 +9,8 @@ constexpr size_t kMostExplanation = 600;
 constexpr char kMaxShards[] = "cluster.max_shards_per_node";
 constexpr char kMaxRemoteShards[] = "cluster.max_remote_capable_shards_per_node";
 constexpr char kLowWatermark[] = "cluster.routing.allocation.disk.watermark.low";
+constexpr char kHighWatermark[] = "cluster.routing.allocation.disk.watermark.high";
+constexpr char kFloodWatermark[] = "cluster.routing.allocation.disk.watermark.flood_stage";
 constexpr char kDiskThreshold[] = "cluster.routing.allocation.disk.threshold_enabled";
 
 int Count(const nlohmann::json& answer, const char* key) {
@@ -58,6 +60,8 @@ void AddClusterSettings(const nlohmann::json& answer, rollout::ClusterObservatio
   cluster.max_shards_per_node = EffectiveInt(answer, cluster, kMaxShards);
   cluster.max_remote_shards_per_node = EffectiveInt(answer, cluster, kMaxRemoteShards);
   cluster.low_disk_watermark = Effective(answer, cluster, kLowWatermark);
+  cluster.high_disk_watermark = Effective(answer, cluster, kHighWatermark);
+  cluster.flood_disk_watermark = Effective(answer, cluster, kFloodWatermark);
   cluster.disk_threshold_enabled = Effective(answer, cluster, kDiskThreshold) != "false";
 }
 

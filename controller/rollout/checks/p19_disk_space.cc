@@ -7,6 +7,7 @@
 
 #include "controller/model/byte_size.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/write_blocks.h"
 
 namespace drover::rollout {
 namespace {
@@ -49,7 +50,58 @@ std::string NotLookedAt(const ClusterObservation& cluster) {
   return data_nodes <= 1 ? "there is one data node" : "";
 }
 
-Finding RunP19(const CheckInput& in) {
+// What the pull adds to the node's disk. Disks of the same size are taken to be the same one.
+double PulledBytes(const Match& match, double total) {
+  if (match.host == nullptr || match.host->disks.empty() || match.project == nullptr ||
+      match.service == nullptr || !match.service->container) {
+    return 0;
+  }
+  const auto& images = match.project->images;
+  const bool same_disk =
+      std::abs(static_cast<double>(match.host->disks.front().total_bytes) - total) < total / 1000;
+  const bool pulls = !images.empty() && std::ranges::none_of(images, &ImageView::present);
+  return same_disk && pulls ? static_cast<double>(match.service->container->image_bytes) : 0;
+}
+
+// Above the high watermark no index can be created, and above the flood stage every write fails.
+std::optional<Finding> JudgeGrowth(const CheckInput& in, const Match& match) {
+  const ClusterObservation& cluster = in.world.cluster;
+  const NodeView* node = match.node;
+  if (node == nullptr || !node->HoldsData() || node->disk_used_percent.value_or(kAll) >= kAll)
+    return {};
+  const auto free = static_cast<double>(node->disk_free_bytes);
+  const double total = free * kAll / (kAll - *node->disk_used_percent);
+  const auto exceeds = [&](const std::string& text, double added) {
+    const Watermark mark = ParseWatermark(text);
+    return total > 0 && (kAll * (total - free + added) / total >= mark.used_percent ||
+                         free - added < mark.free_bytes);
+  };
+  const std::string high =
+      cluster.high_disk_watermark.empty() ? "90%" : cluster.high_disk_watermark;
+  const std::string flood =
+      cluster.flood_disk_watermark.empty() ? "95%" : cluster.flood_disk_watermark;
+  const std::string disk =
+      "the disk of " + node->name + " is " + Percent(*node->disk_used_percent) + " full";
+  const double pulled = PulledBytes(match, total);
+  for (const std::string& mark : {flood, high}) {
+    if (exceeds(mark, 0) || !exceeds(mark, pulled)) continue;
+    return Block(disk + ", and the new image would take it past the watermark of " + mark +
+                     ", where OpenSearch blocks writes",
+                 "free disk space first, for example with docker image prune");
+  }
+  const auto stored = in.world.inspection.stored_bytes.find(node->id);
+  if (in.request.strategy != Strategy::kFull || stored == in.world.inspection.stored_bytes.end() ||
+      !exceeds(high, pulled + static_cast<double>(stored->second))) {
+    return {};
+  }
+  return Warn(disk +
+                  ", and its volume backup grows as OpenSearch merges segments, at most to the "
+                  "size of the data; that is past the high watermark (" +
+                  high + ")",
+              "remove the backup once the new version works: drover leftovers " + in.spec.name);
+}
+
+Finding JudgeLowWatermark(const CheckInput& in) {
   const std::string& text = in.world.cluster.low_disk_watermark;
   const Watermark watermark = ParseWatermark(text);
   const bool by_bytes = watermark.free_bytes > 0;
@@ -87,14 +139,27 @@ Finding RunP19(const CheckInput& in) {
   return Pass(seen + ", low watermark " + limit);
 }
 
+Finding RunP19(const CheckInput& in) {
+  Finding worst = JudgeLowWatermark(in);
+  if (worst.verdict == Verdict::kBlock) return worst;
+  const bool grows = in.request.HasTarget() && in.world.cluster.disk_threshold_enabled;
+  for (const Match& match : in.matches) {
+    const std::optional<Finding> found = grows ? JudgeGrowth(in, match) : std::nullopt;
+    if (found && found->verdict == Verdict::kBlock) return *found;
+    if (found) worst = *found;
+  }
+  const Problem blocks = WriteBlocks(in.world.cluster);
+  return blocks.empty() ? worst : Warn(blocks.what, blocks.remedy);
+}
+
 }  // namespace
 
 Check P19() {
   return {.id = "P19",
           .title = "Disk watermarks",
           .asks =
-              "GET _nodes/stats/fs; cluster.routing.allocation.disk.watermark.low and "
-              "threshold_enabled",
+              "GET _nodes/stats/fs; cluster.routing.allocation.disk.watermark.* and "
+              "threshold_enabled; disk blocks",
           .run = &RunP19};
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/capabilities.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -13,6 +14,8 @@ namespace {
 // Pulled layers lie beside what is unpacked of them until a pull ends.
 constexpr uint64_t kTimes = 2;
 constexpr uint64_t kMega = 1024 * 1024;
+// The small files that are copied, and what the agent leaves free.
+constexpr uint64_t kLinkedBackupBytes = 72 * kMega;
 
 std::string InMegabytes(uint64_t bytes) { return std::to_string(bytes / kMega) + " MB"; }
 
@@ -54,7 +57,9 @@ std::map<std::string, Need> NeedsOfHosts(const CheckInput& in) {
     }
     need.unknown |=
         match.node == nullptr && !in.spec.service && (copies || !in.world.cluster_error.empty());
-    if (copies && match.node != nullptr && (of_all || match.node->ManagerEligible())) {
+    if (match.host->capabilities.contains(capability::kLinkedBackups)) {
+      if (copies) need.copies += kLinkedBackupBytes;
+    } else if (copies && match.node != nullptr && (of_all || match.node->ManagerEligible())) {
       const auto& stored = in.world.inspection.stored_bytes;
       const auto found = stored.find(match.node->id);
       if (found != stored.end()) need.copies += found->second;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/safeguards.h"
 
 namespace drover::rollout {
 namespace {
@@ -20,7 +21,8 @@ const Check* CheckNamed(const std::string& id) {
 }
 
 Status CheckWaiver(const Waiver& waiver) {
-  const Check* check = CheckNamed(waiver.check);
+  static constexpr Check kTrial{.id = kTrialCheck};
+  const Check* check = waiver.check == kTrialCheck ? &kTrial : CheckNamed(waiver.check);
   if (check == nullptr) {
     return InvalidArgument("there is no check " + waiver.check +
                            " to waive; list the checks with: drover cluster check --list");

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/running_tasks.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/planning/gates.h"
@@ -228,6 +229,7 @@ Steps FullRestartSteps() {
   steps.gate = kFullRestartGate;
   steps.may_begin = MayBegin;
   steps.left = {AskWhetherStopped, OnStoppedContainer};
+  steps.on_failure = DescribeReturn;
   return steps;
 }
 

@@ -77,6 +77,10 @@ void AddUndeployedFiles(const Engine& e, const World& world, std::vector<std::st
   bool any = false;
   for (int i = 0; i < e.slots(); ++i) {
     const ServiceView* service = ObservedService(e, i, world);
+    if (service == nullptr && e.member(i).step != MemberStep::kDone) {
+      lines->push_back("the file of " + e.planned(i).name + " could not be read, and may name " +
+                       e.planned(i).to_image + "; check it before you run `docker compose up`");
+    }
     if (service == nullptr || !ImageDiffers(*service)) continue;
     any = true;
     lines->push_back(

@@ -6,6 +6,7 @@
 #include "common/base/capabilities.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/windows.h"
@@ -155,6 +156,7 @@ void AskForRecheck(const Engine& e, ObserveWorld* look) {
   }
   const Plan& plan = e.plan();
   look->with_hosts = look->with_images = true;
+  look->with_inventory = RenewsInventory(e);
   look->with_way_back =
       plan.undo ? plan.undo->tier == 3 : plan.ChangesVersion() && !plan.snapshot.empty();
 }
@@ -177,6 +179,7 @@ bool RecheckHolds(Engine& e, const World& world) {
     ApplyVerdict(e, &gate, kRecheck.id, verdict::Wait{found.awaited});
     return true;
   }
+  if (RenewsInventory(e)) RenewInventory(e, world);
   if (!found.unknown.empty()) {
     found.unknown.insert(found.unknown.begin(), found.warnings.begin(), found.warnings.end());
     ListAsNotChecked(e, Join(found.unknown));

@@ -30,9 +30,12 @@ void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
   e.NoteProgress(
       i, container.id + ", restarted " + std::to_string(container.restart_count) + " times");
   if (IsDown(container) || container.restart_count > 0) {
+    // The Engine resets the exit code at each restart.
+    const std::string code =
+        container.state == "running" ? "" : ", exit code " + std::to_string(container.exit_code);
     FailMember(
         e, i,
-        "its container exited at startup, exit code " + std::to_string(container.exit_code) +
+        "its container exited at startup" + code +
             (container.restart_count > 0
                  ? ", restarted " + std::to_string(container.restart_count) + " times"
                  : ""),

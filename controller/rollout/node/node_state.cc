@@ -51,6 +51,13 @@ void NodeState::OldVersionServes(std::string container) {
   former_ = std::move(container);
 }
 
+void NodeState::BackupRestored(std::string container) {
+  DataFitsOldImage();
+  stopped_ = true;
+  renewed_ = false;
+  former_ = std::move(container);
+}
+
 void NodeState::VolumeChangeOrdered() {
   volume_changed_ = true;
   new_image_ = NewImage::kYes;

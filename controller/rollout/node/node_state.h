@@ -63,6 +63,8 @@ class NodeState {
   void DataFitsOldImage();
   // The old version serves in `container`. OpenSearch refuses data that a newer one has opened.
   void OldVersionServes(std::string container);
+  // Its data is that of the backup again, and `container` has the previous definition.
+  void BackupRestored(std::string container);
   // The volume may be half replaced from now on, so the previous image never starts on it again.
   void VolumeChangeOrdered();
 

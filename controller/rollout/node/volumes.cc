@@ -119,7 +119,8 @@ void OnCopied(Engine& e, int i, const OperationEnd& end) {
   e.member(i).cold_copy = end.copy;
   if (e.plan().StopsAll()) e.member(i).copied_at = end.started_at;
   e.Say("member.copied",
-        e.planned(i).name + ": offline backup of its volume, " + SizeOf(end.bytes) + ", in " +
+        e.planned(i).name + ": offline backup of its volume, " + SizeOf(end.bytes) +
+            (end.shared_bytes > 0 ? " (" + SizeOf(end.shared_bytes) + " linked)" : "") + ", in " +
             end.copy + " on " + e.planned(i).host,
         i, {{"copy", end.copy}, {"bytes", std::to_string(end.bytes)}});
 }

@@ -11,6 +11,8 @@ namespace {
 constexpr Millis kCompanionEditLimit{120'000};
 constexpr Millis kCompanionUpLimit{300'000};
 constexpr Millis kCompanionRetry{1'000};
+constexpr int kDashboardsPort = 5601;
+constexpr char kDashboardsStatus[] = "/api/status";
 
 std::vector<int> Open(const Engine& e) {
   std::vector<int> open;
@@ -140,6 +142,12 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
                         "container " + container.name + " of image " + container.image + " is " +
                             container.state);
     }
+    if (container.state == "running" && e.planned(i).checks_start && !m.start_check) {
+      const AwaitAnswer await{e.planned(i).service, kDashboardsPort, kDashboardsStatus,
+                              e.rules().join_timeout};
+      e.Order(i, "answer", await, await.timeout + kCompanionUpLimit);
+      return;
+    }
     if (container.state == "running" && (health.empty() || health == "healthy")) {
       m.node.FoundRunning();
       m.failure.reset();
@@ -155,6 +163,23 @@ void OnCompanionContainer(Engine& e, int i, const ContainerSeen& seen) {
                       "container of " + e.planned(i).service + " on " + e.planned(i).host);
   }
   e.RetryLater(i, kCompanionRetry);
+}
+
+// With the Security plugin, Dashboards asks for a login once it is ready, and answers 503 before.
+void OnCompanionAnswered(Engine& e, int i, const OperationEnd& end) {
+  MemberState& m = e.member(i);
+  if (IsPassing(end) && ++m.attempts < kMaxAttempts) return;
+  const int status = end.status_code;
+  const std::string answer = std::string("GET ") + kDashboardsStatus + ": " +
+                             (status == 0 ? "no answer" : "HTTP " + std::to_string(status));
+  if (end.state != OperationState::kSucceeded) {
+    m.start_check = {Verdict::kNotChecked, end.message};
+  } else if (status == 0 || status >= 500) {
+    FailMember(e, i, "did not become ready", answer);
+  } else {
+    m.start_check = {status <= 403 && status != 400 ? Verdict::kPass : Verdict::kNotChecked,
+                     answer};
+  }
 }
 
 bool AdvanceCompanionStart(Engine& e, int i) {

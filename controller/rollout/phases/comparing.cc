@@ -59,6 +59,22 @@ void RecordInventory(Engine& e, const World& world) {
               : TakeInventory(e.plan().spec, world));
 }
 
+bool RenewsInventory(const Engine& e) {
+  const Plan& plan = e.plan();
+  return e.r().inventory && plan.StopsAll() && !plan.undo && plan.snapshot.empty() &&
+         !NewImageRan(e.r());
+}
+
+void RenewInventory(Engine& e, const World& world) {
+  Inventory inventory = TakeInventory(e.plan().spec, world);
+  for (const auto& [name, section] : e.r().inventory->sections) {
+    if (name == kSettingSection || name.starts_with(kServiceSections)) {
+      inventory.sections[name] = section;
+    }
+  }
+  e.r().inventory = std::make_shared<const Inventory>(std::move(inventory));
+}
+
 Inventory ExpectedInventory(const Rollout& rollout) {
   Inventory at_start = rollout.inventory ? *rollout.inventory : Inventory();
   if (!ReplacedAllData(rollout)) return at_start;

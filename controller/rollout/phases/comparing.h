@@ -9,6 +9,10 @@
 namespace drover::rollout {
 
 void RecordInventory(Engine& e, const World& world);
+// Volume backups contain what the cluster has when it stops, which can be long after the start.
+// The settings and the running services stay those from before the rollout.
+bool RenewsInventory(const Engine& e);
+void RenewInventory(Engine& e, const World& world);
 
 // What the cluster should contain at the end.
 Inventory ExpectedInventory(const Rollout& rollout);

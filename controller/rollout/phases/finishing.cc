@@ -10,6 +10,7 @@
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
@@ -229,7 +230,9 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   if ((!versions.empty() || !settings.empty()) && ++e.r().attempts < kMaxAttempts) {
     return e.RetryLater(kOwnSlot, kFinalRetry);
   }
+  if (RevivesServices(e, seen.world)) return;
   SayOutcome(e, seen.world, versions);
+  ReportStack(e, seen.world);
   const std::string left = CompanionsLeft(e);
   if (!left.empty()) e.r().outcome.push_back("companions left as they were (skipped): " + left);
   AddUndone(e);

@@ -14,13 +14,10 @@ bool IsInProgress(const MemberState& m) {
   return m.step != MemberStep::kPending && m.step != MemberStep::kDone && !m.skipped;
 }
 
-// Pulls and backups are canceled. Anything else that a host has begun could be left half done.
 bool HostIsChanging(const Engine& e) {
   return std::ranges::any_of(e.r().outstanding, [&e](const Outstanding& o) {
     const auto* start = std::get_if<StartOperation>(&o.action);
-    return start != nullptr && !e.Lost(start->order.host) &&
-           !std::holds_alternative<PullImage>(start->order.verb) &&
-           !std::holds_alternative<CopyVolume>(start->order.verb);
+    return start != nullptr && !e.Lost(start->order.host) && !IsCancelable(start->order.verb);
   });
 }
 

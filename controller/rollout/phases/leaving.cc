@@ -6,6 +6,7 @@
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/closing.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/phases/stack.h"
 
 namespace drover::rollout {
 namespace {
@@ -166,6 +167,10 @@ void OnRestoringObserved(Engine& e, const World& world) {
   }
   NoteWayBack(e, world);
   if (MarkLate(e, world.cluster) || MarkLateExclusions(e, world.cluster)) return;
+  if (HasReturned(e.r())) {
+    if (RevivesServices(e, world)) return;
+    ReportStack(e, world);
+  }
   std::vector<std::string> lines = WhoRunsWhat(e, world);
   AddFilesAhead(e, world, &lines);
   const std::string foreign = ForeignSettings(e, world.cluster);

@@ -9,6 +9,7 @@
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
 namespace {
@@ -59,17 +60,6 @@ bool AwaitsAgents(Engine& e, const World& world) {
             *e.r().progress_at + kReconnect, {WaitKind::kAgentConnects, lost.front()});
   e.RetryLater(kOwnSlot, kAgentRetry);
   return true;
-}
-
-void SayWaived(Engine& e, const std::vector<CheckResult>& checks) {
-  for (const CheckResult& check : checks) {
-    if (check.verdict != Verdict::kWaived) continue;
-    e.Say("check.waived",
-          check.id + " " + check.title + ": waived by " + check.waived_by + ": " +
-              check.waived_reason,
-          kOwnSlot,
-          {{"check", check.id}, {"by", check.waived_by}, {"reason", check.waived_reason}});
-  }
 }
 
 // The plan counts on a snapshot that cannot be taken now, and P17 does not block for it.
@@ -146,9 +136,21 @@ void BeginAdopted(Engine& e, const World& world) {
 
 }  // namespace
 
+void SayWaived(Engine& e, const std::vector<CheckResult>& checks) {
+  for (const CheckResult& check : checks) {
+    if (check.verdict != Verdict::kWaived) continue;
+    e.Say("check.waived",
+          check.id + " " + check.title + ": waived by " + check.waived_by + ": " +
+              check.waived_reason,
+          kOwnSlot,
+          {{"check", check.id}, {"by", check.waived_by}, {"reason", check.waived_reason}});
+  }
+}
+
 // Everything is there, and nothing has stopped. Where a person has asked for a pause that one comes
 // first: the rule asks once it is resumed.
 void BeginRolling(Engine& e) {
+  if (TrialRefuses(e)) return;
   const bool asks = AsksAtStart(e.plan());
   if (asks && PausesIfAsked(e)) return;
   e.r().resume_phase = Phase::kRolling;
@@ -248,6 +250,7 @@ void BeginWithBackup(Engine& e, const World& world) {
 
 void AdvancePrefetching(Engine& e) {
   StartPulls(e);
+  const bool trials_run = AwaitsTrials(e);
   std::map<std::string, std::pair<std::string, std::string>> digest_of;  // image → digest, host
   for (int i = 0; i < e.slots(); ++i) {
     if (!e.plan().ChangesImages()) break;
@@ -264,6 +267,7 @@ void AdvancePrefetching(Engine& e) {
                               e.planned(i).host + ": the tag was moved; pull it again everywhere");
     }
   }
+  if (trials_run) return e.r().wait.reset();  // each node shows its own
   if (e.Busy(kOwnSlot)) return;
   // A rollback has checked the images that it did not pull. Of a service's image nothing is known.
   if ((e.plan().undo && digest_of.empty()) || e.plan().OfService()) return BeginRolling(e);

@@ -5,6 +5,7 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/snapshotting.h"
@@ -16,11 +17,10 @@ namespace {
 constexpr Millis kRejoinWait{3'000};
 constexpr Millis kDownPatience{20'000};
 
-// Pulls and copies: what they made so far is of no harm, and they can take long.
+// The rollout's own operations start other services, which no cleanup depends on.
 bool CanBeCanceled(const Outstanding& o) {
   const auto* start = std::get_if<StartOperation>(&o.action);
-  return start != nullptr && (std::holds_alternative<PullImage>(start->order.verb) ||
-                              std::holds_alternative<CopyVolume>(start->order.verb));
+  return start != nullptr && (IsCancelable(start->order.verb) || o.member == kOwnSlot);
 }
 
 // What changes the world is awaited, as its effect could else land after it was undone: verbs, and
@@ -180,6 +180,12 @@ void BeginRestore(Engine& e, Phase after, const std::string& reason) {
 }
 
 void AdvanceRestoring(Engine& e) {
+  // This wait is short, and a pause that skipped it could leave the settings changed.
+  std::optional<Time>& pause_by = e.r().restoring.pause_by;
+  if (pause_by && e.r().settle_until && e.r().wait &&
+      e.r().wait->ends_when == WaitCondition{WaitKind::kLateRequest}) {
+    pause_by = std::max(*pause_by, *e.r().settle_until + kDownPatience);
+  }
   StartOnceMore(e);
   bool starting = false;
   for (int i = 0; i < e.slots(); ++i) starting = AdvanceStart(e, i) || starting;
@@ -190,7 +196,11 @@ void AdvanceRestoring(Engine& e) {
   } else {
     e.SetAlarm("interrupt", by);
   }
-  if (e.Busy(kOwnSlot) || AdvanceCleanup(e)) return;
+  if (e.Busy(kOwnSlot)) return;
+  // Nobody can accept the cleanup before these nodes are back.
+  if (HasReturned(e.r()) && starting) return;
+  if (HasReturned(e.r()) && AnyAwaited(e)) return AwaitMembers(e);
+  if (AdvanceCleanup(e)) return;
   if (e.r().snapshot.started_at && !e.r().snapshot_done && !IsPausing(e.r())) {
     e.Do(kOwnSlot, "delete-snapshot", SnapshotRemoval(e.r()));
   } else if (starting) {

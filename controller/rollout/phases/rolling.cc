@@ -4,11 +4,13 @@
 
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/recovering.h"
+#include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
 namespace {
@@ -127,7 +129,7 @@ void OnBatchFailed(Engine& e, const std::vector<int>& batch) {
       settled = false;
     }
   }
-  if (!settled) return;
+  if (!settled || AdvanceReturn(e)) return;
   e.r().resume_phase = Phase::kRolling;
   reason += e.steps().on_failure(e);
   Pause(e, reason);
@@ -164,7 +166,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     e.r().resume_phase = Phase::kRolling;
     if (PausesIfAsked(e) || AwaitsWindow(e)) return;
     StartPulls(e);
-    if (AwaitsImage(e, batch)) return;
+    if (AwaitsImage(e, batch) || AwaitsTrialsOfBatch(e, batch)) return;
     // After a pause they run again, and a snapshot must not meet a member that restarts.
     const bool down = e.plan().StopsAll() && AnyStopped(e);
     if (!e.r().cleanup.policies().empty() && !e.r().cleanup.policies_stopped() && !down) {

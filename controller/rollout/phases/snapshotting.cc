@@ -13,6 +13,7 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/polling.h"
+#include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
 namespace {
@@ -148,6 +149,7 @@ void OnSnapshottingObserved(Engine& e, const World& world) {
 
 void AdvanceSnapshotting(Engine& e) {
   StartPulls(e);
+  StartTrials(e);
   if (e.Busy(kOwnSlot)) return;
   const bool is_refresh = !e.r().snapshot.name.empty();
   if (e.r().snapshot_done) {

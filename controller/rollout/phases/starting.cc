@@ -334,7 +334,8 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
       m.version = node->version;
       m.restoring.fate = planned.name + " was started again and runs " + node->version;
       if (e.plan().ChangesImages() && !m.NewImageRan()) {
-        m.restoring.fate += e.plan().ChangesVersion()
+        m.restoring.fate += m.return_step == ReturnStep::kRestored ? " with all its data"
+                            : e.plan().ChangesVersion()
                                 ? ": the new image never ran on its volume (tier 0)"
                                 : " with its previous image";
       }

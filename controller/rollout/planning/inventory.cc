@@ -56,6 +56,11 @@ void ListRepositories(const ClusterContents& contents, Inventory* inventory) {
   }
 }
 
+std::string ServiceObject(const std::string& host, const std::string& project,
+                          const std::string& service) {
+  return "running service " + host + "/" + project + "/" + service;
+}
+
 // The running services of the nodes' projects, other than those that the rollout recreates.
 void ListServices(const ClusterSpec& spec, const World& world, Inventory* inventory) {
   std::set<std::tuple<std::string, std::string, std::string>> recreated;
@@ -72,9 +77,7 @@ void ListServices(const ClusterSpec& spec, const World& world, Inventory* invent
     for (const ServiceView& service : project->services) {
       if (!service.container || service.container->state != "running") continue;
       if (recreated.contains({member.host, member.project, service.name})) continue;
-      section
-          .objects["running service " + member.host + "/" + member.project + "/" + service.name] =
-          "";
+      section.objects[ServiceObject(member.host, member.project, service.name)] = "";
     }
   }
 }
@@ -126,6 +129,13 @@ Inventory TakeInventory(const ClusterSpec& spec, const World& world) {
   }
   ListServices(spec, world, &inventory);
   return inventory;
+}
+
+bool ListsRunningService(const Inventory& inventory, const std::string& host,
+                         const std::string& project, const std::string& service) {
+  const auto section = inventory.sections.find(kServiceSections + host);
+  return section != inventory.sections.end() &&
+         section->second.objects.contains(ServiceObject(host, project, service));
 }
 
 std::vector<std::string> ClosedIndices(const Inventory& inventory) {

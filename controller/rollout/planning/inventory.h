@@ -82,6 +82,9 @@ SectionChanges CompareSection(const std::string& section, const Inventory& befor
 // The indexes, metadata and settings that were added or changed after `before`.
 std::vector<std::string> NewerObjects(const Inventory& before, const Inventory& now);
 
+bool ListsRunningService(const Inventory& inventory, const std::string& host,
+                         const std::string& project, const std::string& service);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_INVENTORY_H_

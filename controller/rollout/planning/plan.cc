@@ -12,6 +12,7 @@
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/paths.h"
 #include "controller/rollout/planning/planned_members.h"
+#include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/sharing.h"
@@ -362,6 +363,7 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
     DROVER_RETURN_IF_ERROR(AddHops(world, &plan));
   if (request.adopt) Adopt(world, &plan);
   CompleteDrainPlan(world, &plan);
+  AddSafeguards(world, &plan);
   Expect(world, history, &plan);
   Replace(AsPlanned(CheckWindows(request, spec, world, plan.ExpectedInWindow())), &plan.checks);
   return plan;

@@ -86,6 +86,8 @@ struct PlannedMember {
   bool retains_image = false;
   std::string restores_image = {};  // the retained image that `to_image` is moved back to
   bool added = false;               // in a rollback: the upgrade did not know this node
+  // A node gets a trial start, and Dashboards is asked for its status. Older agents do neither.
+  bool checks_start = false;
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -141,6 +143,9 @@ struct PlanRequest {
   // Take the snapshot and pull the images now, and stop the first node in a maintenance window.
   bool wait_for_window = false;
   std::optional<DrainRequest> drain = {};  // of a restart: its nodes stay down for their host
+  // The operator has named no strategy, so a single node may get a full-cluster restart.
+  bool any_strategy = false;
+  bool leave_failed = false;  // no return to service
 
   bool Waives(const std::string& check) const;
   // An upgrade, or a restart with another image: its `to_version` is the one that runs.
@@ -308,6 +313,8 @@ struct Plan {
   SnapshotCost snapshot_cost = {};
   Millis preparation{};     // the part of `expected` before the first stop
   int observed_shards = 0;  // copies
+  // If the new version does not start, the previous containers get their data back and start again.
+  bool returns_to_service = false;
 
   // What has to fit into a maintenance window.
   Millis ExpectedInWindow() const {

@@ -358,6 +358,10 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
   if (!plan.adopted && !plan.mixed_versions) {
     ways.push_back("until a node starts " + plan.Target() + ": abort, no loss (tier 0)");
   }
+  if (plan.returns_to_service) {
+    ways.push_back("if " + plan.Target() + " does not start: Drover returns to " + old +
+                   " by itself");
+  }
   if (plan.StopsAll()) {
     ways.emplace_back(
         "from then on: the offline backups of all nodes, no loss until a client writes (tier 2)");

@@ -12,6 +12,7 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/planned_members.h"
+#include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -319,8 +320,7 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
 }
 
 void Expect(const Rollout& undone, const History& history, Plan* plan) {
-  constexpr Millis kGuessMember{15'000};
-  const Millis member = history.rollouts > 0 ? history.member : kGuessMember;
+  const Millis member = history.rollouts > 0 ? history.member : Millis(15'000);
   plan->expected = member * plan->batches;
   // A copy comes back as fast as it was made.
   if (plan->request.tier == 2) plan->expected += member;
@@ -436,6 +436,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   AddMembers(undone, world, &plan, &status);
   DROVER_RETURN_IF_ERROR(status);
   AddCompanions(undone, world, &plan);
+  AddSafeguards(world, &plan);
   if (const auto uuid = undone.plan->fingerprint.find("cluster uuid");
       uuid != undone.plan->fingerprint.end()) {
     plan.fingerprint.insert(*uuid);

@@ -61,7 +61,8 @@ DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, a
               booted_before, campaign, earlier_snapshot, outage, hides_cluster)
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
-              tier, own_backup, image_pattern, from_files, wait_for_window, drain)
+              tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
+              leave_failed)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
@@ -74,7 +75,7 @@ DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_v
 DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, roles, from_image,
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
-              restores_image, added)
+              restores_image, added, checks_start)
 DROVER_STORED(rollout::KeptOut, rule, other, reason)
 DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
               verify_error)
@@ -82,7 +83,8 @@ DROVER_STORED(rollout::Plan, id, request, spec, from_version, members, companion
               checks, repository, backup, snapshot, own_repository, repositories_in_use,
               observed_nodes, documents, expected, expected_from, created_at, created_by,
               fingerprint, adopted, downtime_of, downtime, homeless, hops, undo, managers_answer,
-              slowed_by, mixed_versions, snapshot_cost, preparation, observed_shards)
+              slowed_by, mixed_versions, snapshot_cost, preparation, observed_shards,
+              returns_to_service)
 DROVER_STORED(rollout::SnapshotCost, total_bytes, copy_bytes, expected, basis)
 DROVER_STORED(rollout::HomelessReplicas, index, shard, replicas)
 
@@ -97,7 +99,8 @@ DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, 
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
               node, unclean_stop, crashed, cold_copy, copied_at, aside, container, skipped, held,
               restoring, progress_mark, progress_at, wait, failure, attempts, late_stops,
-              step_since, operated_at, join_error)
+              step_since, operated_at, join_error, start_check, return_step)
+DROVER_STORED(rollout::StartCheck, verdict, evidence)
 DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
 DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,
@@ -113,6 +116,10 @@ DROVER_STORED(rollout::CopyVolume, service, path, name)
 DROVER_STORED(rollout::RestoreVolume, service, path, name, aside)
 DROVER_STORED(rollout::SetAsideVolume, service, path, name)
 DROVER_STORED(rollout::RunHook, name, part, cluster, node, service, key, serving)
+DROVER_STORED(rollout::TrialStart, service, image, data_paths, empty_data, backup, timeout)
+DROVER_STORED(rollout::CompareVolume, service, name)
+DROVER_STORED(rollout::RestoreContainer, volume, image_id)
+DROVER_STORED(rollout::AwaitAnswer, service, port, path, timeout)
 DROVER_STORED(rollout::OperationOrder, id, host, project, verb, deadline, begin_by)
 DROVER_STORED(rollout::ObserveWorld, with_hosts, with_repository, with_explanation, with_images,
               with_operations, with_way_back, with_inventory)
@@ -141,6 +148,9 @@ DROVER_STORED(rollout::RestoringState, looked, restore_since, pause_by)
 DROVER_STORED(rollout::OfflineBackupState, copies_taken_at, copies_outdated, operations_provisional,
               operations_lost)
 DROVER_STORED(rollout::MembershipChanges, added_nodes, removed_nodes)
+DROVER_STORED(rollout::ReturnState, obstacle, kept)
+DROVER_STORED(rollout::StackProblem, text, command, host, project, service)
+DROVER_STORED(rollout::StackState, started, waiting_since, problems)
 DROVER_STORED(rollout::DrainState, stage, gate_passed_at, confirmed_at, drained_at, until,
               had_map_count, host_problem, action, action_result, boot_id)
 DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
@@ -156,7 +166,7 @@ DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, re
               drain, attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
               lost_hosts, rollback, operations, finishing, refill, copies, new_uuid,
               interrupted_tasks, next_action, sequence, created_at, started_at, ended_at,
-              started_by, outcome, checks, inventory, offline_backups, membership)
+              started_by, outcome, checks, inventory, offline_backups, membership, returning, stack)
 
 DROVER_STORED(campaign::Amount, number, percent)
 DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)

@@ -14,7 +14,7 @@ TEST(PlanRequestTest, EveryFieldSurvivesPlanningTheFirstHop) {
       R"(cluster: "logs" kind: ROLLOUT_KIND_UPGRADE strategy: STRATEGY_FULL to_version: "3.1.0"
          image: "opensearch:{version}-plugins" members: "os-1" accept_downtime: true follow_path: true
          via: "2.19.1" accept_no_return: true waive: "P16" waive: "P40" waive_reason: "incident"
-         own_backup: "tape" own_backup_reason: "verified" wait_for_window: true)",
+         own_backup: "tape" own_backup_reason: "verified" wait_for_window: true leave_failed: true)",
       &request));
   std::vector<const google::protobuf::FieldDescriptor*> set;
   pb::CreatePlanRequest::GetReflection()->ListFields(request, &set);

@@ -383,6 +383,17 @@ struct Model {
     }
     void operator()(const DownProject&) { member.running = false; }
     void operator()(const RunHook&) {}
+    void operator()(const TrialStart&) { end->trial.outcome = TrialOutcome::kStarted; }
+    void operator()(const CompareVolume&) {}
+    void operator()(const RestoreContainer& restore) {
+      (*this)(restore.volume);
+      member.container.emplace();
+      member.container->id = end->container_id = "new-" + std::to_string(++h.containers_);
+      member.container->image = std::string(kImage) + ":" + member.copied;
+      member.container->state = "created";
+      member.boot = Harness::Member::Boot::kJoins;
+    }
+    void operator()(const AwaitAnswer&) { end->status_code = 200; }
   };
 };
 

@@ -1,0 +1,101 @@
+// The checks and plans of upgrades and restarts. Those of rollbacks are in coordinator_undo.cc.
+#include "controller/driver/find_rollout.h"
+#include "controller/driver/live_coordinator.h"
+#include "controller/driver/new_id.h"
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/hooks/hook_undo.h"
+#include "controller/rollout/planning/from_files.h"
+#include "controller/rollout/planning/safeguards.h"
+#include "controller/rollout/planning/services.h"
+#include "controller/rollout/planning/snapshots/backup.h"
+
+namespace drover::driver {
+
+StatusOr<rollout::World> LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& request,
+                                                         const rollout::ClusterSpec& spec,
+                                                         bool with_cost,
+                                                         std::optional<rollout::Version> version) {
+  rollout::World world = observer_.Observe(spec, {.settled = true,
+                                                  .reconnected = true,
+                                                  .images = true,
+                                                  .inspection = true,
+                                                  .preflight = true,
+                                                  .request = request,
+                                                  .snapshot_base = with_cost,
+                                                  .version = version});
+  if (!spec.hooks.empty()) {
+    DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, 1));
+    if (!newest.empty() && rollout::HasEnded(newest.front().phase)) {
+      world.unverified_nodes = rollout::NodesLeftDrained(newest.front());
+    }
+  }
+  DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(store_, request.cluster));
+  for (const rollout::Rollout& rollout : open) {
+    world.other_rollout = rollout.id.str();
+    const auto& drain = rollout.plan->request.drain;
+    if (drain) world.other_drains = drain->host;
+    world.other_works = drain || rollout.phase != rollout::Phase::kPaused;
+  }
+  return world;
+}
+
+StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
+    const rollout::PlanRequest& request) {
+  DROVER_RETURN_IF_ERROR(rollout::CheckWaivers(request.waivers));
+  DROVER_RETURN_IF_ERROR(rollout::CheckOwnBackup(request));
+  DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(request.cluster));
+  DROVER_RETURN_IF_ERROR(rollout::CheckServiceRequest(request, spec));
+  const rollout::PlanRequest wanted = rollout::CompletedByFile(request, spec);
+  if (rollout::TargetsImages(wanted) && wanted.HasTarget()) {
+    DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(wanted));
+    return std::move(plan.checks);
+  }
+  DROVER_ASSIGN_OR_RETURN(const rollout::World world, ObserveForPlan(wanted, spec, false));
+  return rollout::RunChecks(wanted, spec, world);
+}
+
+StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wanted) {
+  DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(wanted.cluster));
+  if (rollout::PrefersFullRestart(wanted, spec)) {
+    rollout::PlanRequest full = wanted;
+    full.strategy = rollout::Strategy::kFull;
+    StatusOr<rollout::Plan> plan = DraftFor(full, spec);
+    if (plan.ok() && plan->Startable()) return plan;
+  }
+  return DraftFor(wanted, spec);
+}
+
+StatusOr<rollout::Plan> LiveCoordinator::DraftFor(const rollout::PlanRequest& wanted,
+                                                  const rollout::ClusterSpec& spec) {
+  rollout::PlanRequest request = rollout::CompletedByFile(wanted, spec);
+  std::optional<rollout::Version> version;
+  if (request.follow_path) {
+    // Hosts are asked about the image of the first hop, so that has to be known before.
+    const rollout::World world = observer_.ObserveNodes(spec);
+    version = rollout::LowestVersion(world.cluster);
+    DROVER_ASSIGN_OR_RETURN(request, rollout::FirstHop(wanted, spec, world));
+  }
+  if (rollout::TargetsImages(request)) {
+    // The hosts are asked whether the images contain that version.
+    request = rollout::ResolveTarget(
+        request, spec, observer_.Observe(spec, {.repository = false, .reconnected = true}));
+  }
+  DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(request.cluster));
+  const bool with_cost = !request.adopt && !request.own_backup;
+  DROVER_ASSIGN_OR_RETURN(const auto world, ObserveForPlan(request, spec, with_cost, version));
+  return rollout::MakePlan(PlanId(NewId()), request, spec, world, history);
+}
+
+StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::CreatePlan(
+    const rollout::PlanRequest& request, const std::string& by) {
+  DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(request));
+  plan.created_by = by;
+  DROVER_RETURN_IF_ERROR(store_.SavePlan(plan));
+  return std::make_shared<const rollout::Plan>(std::move(plan));
+}
+
+StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::GetPlan(const std::string& id) {
+  return store_.LoadPlan(PlanId(id));
+}
+
+}  // namespace drover::driver

@@ -1,0 +1,78 @@
+#include "controller/fleet/convert_start.h"
+
+#include "controller/fleet/convert.h"
+#include "controller/model/agent_endpoint.h"
+#include "controller/model/node_files.h"
+
+namespace drover::fleet {
+namespace {
+
+rollout::TrialRun ToTrialRun(const agent::v1::TrialRun& run) {
+  static_assert(static_cast<int>(rollout::TrialOutcome::kDataUnused) ==
+                agent::v1::TrialOutcome_MAX);
+  if (!agent::v1::TrialOutcome_IsValid(run.outcome())) return {};
+  return {static_cast<rollout::TrialOutcome>(run.outcome()),
+          run.exit_code(),
+          run.oom_killed(),
+          {run.log().begin(), run.log().end()},
+          run.memory_limit_bytes(),
+          run.heap_bytes(),
+          run.small_heap(),
+          run.lower_limit()};
+}
+
+}  // namespace
+
+void Fill(const rollout::TrialStart& verb, agent::v1::Verb* out) {
+  agent::v1::TrialStart& trial = *out->mutable_trial_start();
+  trial.set_service(verb.service);
+  trial.set_image(verb.image);
+  trial.mutable_data_paths()->Add(verb.data_paths.begin(), verb.data_paths.end());
+  trial.set_metadata(rollout::kNodeMetadata);
+  trial.set_lock_file(rollout::kNodeLockFile);
+  trial.set_empty_data(verb.empty_data);
+  trial.set_backup(verb.backup);
+  trial.set_port(rollout::kDefaultHttpPort);
+  trial.set_ready_text(rollout::kNodeStartedText);
+  (*trial.mutable_environment())[rollout::kInitialStateTimeout] = "0s";
+  trial.set_java_options_variable(rollout::kJavaOptionsVariable);
+  *trial.mutable_timeout() = ToProto(verb.timeout);
+}
+
+void Fill(const rollout::CompareVolume& verb, agent::v1::Verb* out) {
+  agent::v1::CompareVolume& compare = *out->mutable_compare_volume();
+  compare.set_service(verb.service);
+  compare.set_name(verb.name);
+  compare.add_patterns(rollout::kTranslogFiles);
+}
+
+void Fill(const rollout::RestoreContainer& verb, agent::v1::Verb* out) {
+  agent::v1::RestoreContainer& restore = *out->mutable_restore_container();
+  restore.mutable_volume()->set_service(verb.volume.service);
+  restore.mutable_volume()->set_path(verb.volume.path);
+  restore.mutable_volume()->set_name(verb.volume.name);
+  restore.mutable_volume()->set_aside(verb.volume.aside);
+  restore.set_image_id(verb.image_id);
+  restore.add_unless_added(rollout::kTranslogFiles);
+}
+
+void Fill(const rollout::AwaitAnswer& verb, agent::v1::Verb* out) {
+  agent::v1::AwaitAnswer& await = *out->mutable_await_answer();
+  await.set_service(verb.service);
+  await.set_port(static_cast<uint32_t>(verb.port));
+  await.set_path(verb.path);
+  *await.mutable_timeout() = ToProto(verb.timeout);
+}
+
+void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd* out) {
+  out->trial = ToTrialRun(end.trial_start().next());
+  out->current_trial = ToTrialRun(end.trial_start().current());
+  out->added = end.compare_volume().added();
+  out->container_id = end.restore_container().container_id();
+  out->aside = end.restore_container().aside();
+  out->path = end.restore_container().log();
+  out->intact = end.restore_container().intact();
+  out->status_code = static_cast<int>(end.await_answer().status_code());
+}
+
+}  // namespace drover::fleet

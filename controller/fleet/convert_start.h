@@ -1,0 +1,19 @@
+// Converts the operations that check a start, or undo one that has failed.
+#ifndef DROVER_CONTROLLER_FLEET_CONVERT_START_H_
+#define DROVER_CONTROLLER_FLEET_CONVERT_START_H_
+
+#include "controller/model/operation.h"
+#include "drover/agent/v1/operation.pb.h"
+
+namespace drover::fleet {
+
+void Fill(const rollout::TrialStart& verb, agent::v1::Verb* out);
+void Fill(const rollout::CompareVolume& verb, agent::v1::Verb* out);
+void Fill(const rollout::RestoreContainer& verb, agent::v1::Verb* out);
+void Fill(const rollout::AwaitAnswer& verb, agent::v1::Verb* out);
+
+void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd* out);
+
+}  // namespace drover::fleet
+
+#endif  // DROVER_CONTROLLER_FLEET_CONVERT_START_H_

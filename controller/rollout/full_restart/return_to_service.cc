@@ -1,0 +1,159 @@
+#include "controller/rollout/full_restart/return_to_service.h"
+
+#include <algorithm>
+
+#include "common/base/words.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr Millis kCompareLimit{10 * 60'000};
+constexpr Millis kRestoreLimit{4 * 3'600'000};
+
+// Why a write cannot be ruled out, or there is nothing to return to. Empty if a return may begin.
+std::string ReturnObstacle(const Engine& e) {
+  if (e.r().offline_backups.copies_outdated) return "a node may have run since the backups";
+  for (int i = 0; i < e.members(); ++i) {
+    const MemberState& m = e.member(i);
+    const std::string& name = e.planned(i).name;
+    if (m.skipped) return name + " was skipped";
+    const bool has_joined = !m.version.empty() && m.version != e.plan().from_version;
+    if (has_joined || !m.node.stopped() || (m.failure && m.failure->other_data)) {
+      return name + " has served, so clients may have written";
+    }
+    if (m.NewImageRan() && m.cold_copy.empty()) return name + " has no volume backup";
+  }
+  return "";
+}
+
+// The step of the node that is furthest behind; kNone if no return has begun.
+ReturnStep EarliestReturnStep(const Rollout& rollout) {
+  ReturnStep earliest = ReturnStep::kNone;
+  for (const MemberState& m : rollout.members) {
+    if (m.return_step == ReturnStep::kNone) continue;
+    if (earliest == ReturnStep::kNone || m.return_step < earliest) earliest = m.return_step;
+  }
+  return earliest;
+}
+
+bool BeginReturn(Engine& e) {
+  // Otherwise the pause starts the previous containers, which still exist.
+  if (!e.plan().returns_to_service || !NewImageRan(e.r())) return false;
+  e.r().returning = {ReturnObstacle(e), {}};
+  if (!e.r().returning.obstacle.empty()) return false;
+  for (MemberState& m : e.r().members) {
+    if (m.NewImageRan()) m.return_step = ReturnStep::kCompare;
+    m.attempts = 0;
+  }
+  e.Say("rollout.returning",
+        e.plan().Target() + " did not start; returning to " + e.plan().from_version);
+  return true;
+}
+
+void OrderReturnStep(Engine& e, int i) {
+  const PlannedMember& planned = e.planned(i);
+  const std::string& backup = e.r().copies;
+  if (e.member(i).return_step == ReturnStep::kStop) return OrderStop(e, i, "stop-failed", {});
+  if (e.member(i).return_step != ReturnStep::kRestore) {
+    e.Order(i, "compare", CompareVolume{planned.service, backup}, kCompareLimit);
+    return;
+  }
+  const RestoreVolume volume{planned.service, planned.cold_copy, backup, backup + "-failed"};
+  e.Order(i, "return", RestoreContainer{volume, planned.image_id}, kRestoreLimit);
+}
+
+void OnBackupRestored(Engine& e, int i, const OperationEnd& end) {
+  MemberState& m = e.member(i);
+  const PlannedMember& planned = e.planned(i);
+  m.node.BackupRestored(end.container_id);
+  m.crashed = false;
+  m.return_step = ReturnStep::kRestored;
+  e.r().snapshot.outdated = true;
+  e.r().returning.kept.push_back(end.aside + (end.path.empty() ? "" : " and " + end.path) + " on " +
+                                 planned.host);
+  e.Say("member.returned", planned.name + ": its backup and its previous container are restored", i,
+        {{"aside", end.aside}, {"log", end.path}});
+}
+
+void OnReturnStepFailed(Engine& e, int i, const OperationEnd& end) {
+  MemberState& m = e.member(i);
+  const bool may_pass = IsPassing(end) || end.error == OperationErrorCode::kEngineDown;
+  if (may_pass && ++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
+  e.r().returning.obstacle = e.planned(i).name + ": " + end.message;
+  // A refused request has not begun, but an earlier one may have.
+  const bool untouched = end.state == OperationState::kRefused && m.attempts == 0;
+  if (end.intact || untouched) m.return_step = ReturnStep::kCompare;
+}
+
+}  // namespace
+
+bool HasReturned(const Rollout& rollout) {
+  return EarliestReturnStep(rollout) == ReturnStep::kRestored && !NewImageRan(rollout);
+}
+
+// All nodes take each step together. A running node is compared before it is stopped, because it
+// may serve clients that Drover cannot see.
+bool AdvanceReturn(Engine& e) {
+  if (EarliestReturnStep(e.r()) == ReturnStep::kNone && !BeginReturn(e)) return false;
+  const ReturnStep step = EarliestReturnStep(e.r());
+  if (step == ReturnStep::kRestored || !e.r().returning.obstacle.empty()) return false;
+  for (int i = 0; i < e.members(); ++i) {
+    if (e.member(i).return_step == step) OrderReturnStep(e, i);
+  }
+  return true;
+}
+
+bool OnReturnOperationEnded(Engine& e, int i, const Verb& verb, const OperationEnd& end) {
+  MemberState& m = e.member(i);
+  const bool restores = std::holds_alternative<RestoreContainer>(verb);
+  const bool compares = std::holds_alternative<CompareVolume>(verb);
+  const bool stops =
+      std::holds_alternative<StopService>(verb) && m.return_step == ReturnStep::kStop;
+  if (!restores && !compares && !stops) return false;
+  if (end.state != OperationState::kSucceeded) {
+    OnReturnStepFailed(e, i, end);
+    return true;
+  }
+  m.attempts = 0;
+  if (restores) {
+    OnBackupRestored(e, i, end);
+  } else if (stops) {
+    m.crashed = true;
+    m.return_step = ReturnStep::kCompareAgain;
+  } else if (!end.added.empty()) {
+    e.r().offline_backups.copies_outdated = true;
+    e.r().returning.obstacle =
+        e.planned(i).name + " has opened its shards, so clients may have written";
+  } else {
+    m.return_step =
+        m.return_step == ReturnStep::kCompare ? ReturnStep::kStop : ReturnStep::kRestore;
+  }
+  return true;
+}
+
+std::string DescribeReturn(Engine& e) {
+  const ReturnState& state = e.r().returning;
+  if (HasReturned(e.r())) {
+    return ". Drover has put back the data and containers of " + e.plan().from_version +
+           ", and no write was lost. The data and log of the failed start are in " +
+           Joined(state.kept, "; ");
+  }
+  if (state.obstacle.empty()) return "";
+  return ". Drover did not return to " + e.plan().from_version + " by itself: " + state.obstacle;
+}
+
+bool ResumesReturn(Engine& e) {
+  const auto any_at = [&e](ReturnStep step) {
+    return std::ranges::count(e.r().members, step, &MemberState::return_step) > 0;
+  };
+  // A node is ready for its restore before the others have been compared.
+  const bool given_up = e.r().offline_backups.copies_outdated && !any_at(ReturnStep::kRestored);
+  const bool unfinished = any_at(ReturnStep::kRestore) && !given_up;
+  e.r().returning.obstacle.clear();
+  if (unfinished) return true;
+  e.r().returning = {};
+  for (MemberState& m : e.r().members) m.return_step = ReturnStep::kNone;
+  return false;
+}
+
+}  // namespace drover::rollout

@@ -1,0 +1,142 @@
+#include "controller/rollout/phases/stack.h"
+
+#include <algorithm>
+#include <set>
+
+#include "common/base/words.h"
+#include "controller/rollout/checks/write_blocks.h"
+
+namespace drover::rollout {
+namespace {
+
+// How long a service that was started has to keep running.
+constexpr Millis kServiceSettles{3'000};
+// Docker's restart policy waits for up to a minute.
+constexpr Millis kRestartBackoff{65'000};
+
+struct StoppedService {
+  std::string host, project, name;
+  const ContainerView* container = nullptr;
+  std::string Path() const { return host + "/" + project + "/" + name; }
+};
+
+// A job that has finished exits with 0, and a container that was stopped by hand with a signal.
+bool HasFailed(const ContainerView& container) {
+  const int code = container.exit_code;
+  return container.state == "restarting" ||
+         (IsDown(container) && (container.oom_killed || (code != 0 && code != 137 && code != 143)));
+}
+
+// Those of the nodes' projects that ran when the rollout began.
+std::vector<StoppedService> FailedServices(const Engine& e, const World& world) {
+  std::vector<StoppedService> failed;
+  if (!e.r().inventory || e.plan().request.drain) return failed;
+  std::set<std::pair<std::string, std::string>> projects;
+  for (const MemberSpec& node : e.plan().spec.members) projects.emplace(node.host, node.project);
+  for (const auto& [name, project_name] : projects) {
+    const HostView* host = world.Host(name);
+    const ProjectView* project =
+        host != nullptr && host->connected ? host->Project(project_name) : nullptr;
+    if (project == nullptr) continue;
+    for (const ServiceView& service : project->services) {
+      if (!service.container || !HasFailed(*service.container)) continue;
+      const StoppedService one{name, project_name, service.name, &*service.container};
+      const bool is_companion = std::ranges::any_of(e.plan().companions, [&](const auto& other) {
+        return other.host == one.host && other.project == one.project && other.service == one.name;
+      });
+      if (!is_companion &&
+          ListsRunningService(*e.r().inventory, name, project_name, service.name)) {
+        failed.push_back(one);
+      }
+    }
+  }
+  return failed;
+}
+
+void StartService(Engine& e, const StoppedService& service) {
+  constexpr Millis kStartServiceLimit{60'000};
+  e.r().stack.started.push_back(service.Path());
+  e.r().stack.waiting_since.reset();
+  StartOperation start;
+  start.order.host = service.host;
+  start.order.project = service.project;
+  start.order.verb = UpService{.service = service.name, .former = service.container->id};
+  start.order.deadline = e.now() + kStartServiceLimit;
+  e.r().wait.reset();
+  e.Do(kOwnSlot, "start-service", std::move(start));
+}
+
+}  // namespace
+
+bool RevivesServices(Engine& e, const World& world) {
+  StackState& stack = e.r().stack;
+  bool restarts = false;
+  for (const StoppedService& service : FailedServices(e, world)) {
+    if (!IsDown(*service.container)) {
+      restarts = true;
+    } else if (std::ranges::count(stack.started, service.Path()) == 0) {
+      StartService(e, service);
+      return true;
+    }
+  }
+  if (!restarts && stack.started.empty()) return false;
+  const Time since = stack.waiting_since.value_or(e.now());
+  const Time until = since + (restarts ? kRestartBackoff : kServiceSettles);
+  stack.waiting_since = since;
+  if (e.now() >= until) return false;
+  e.WaitFor(kOwnSlot, "the other services of the project to run again", until,
+            {WaitKind::kContainerHealthy});
+  e.RetryLater(kOwnSlot, kServiceSettles);
+  return true;
+}
+
+void OnServiceStarted(Engine& e, Outstanding action, const OperationEnd& end) {
+  const auto* start = std::get_if<StartOperation>(&action.action);
+  if (start == nullptr) return;
+  e.Take(action.id);
+  const auto* up = std::get_if<UpService>(&start->order.verb);
+  if (up == nullptr) return;
+  const bool ok = end.state == OperationState::kSucceeded;
+  e.Say("service.started",
+        "the service " + up->service + " on " + start->order.host + " had exited, and " +
+            (ok ? "was started again" : "could not be started: " + end.message),
+        kOwnSlot, {{"host", start->order.host}, {"service", up->service}});
+}
+
+void ForgetServiceStarts(Engine& e, const std::string& host) {
+  std::erase_if(e.r().outstanding, [&host](const Outstanding& o) {
+    const auto* start = std::get_if<StartOperation>(&o.action);
+    return o.member == kOwnSlot && start != nullptr && start->order.host == host;
+  });
+}
+
+void ReportStack(Engine& e, const World& world) {
+  StackState& stack = e.r().stack;
+  stack.problems.clear();
+  if (e.plan().OfService() || e.plan().request.drain) return;
+  if (const Problem blocks = WriteBlocks(world.cluster); !blocks.empty()) {
+    stack.problems.push_back({blocks.what + "; " + blocks.remedy});
+  }
+  std::vector<std::string> started = stack.started;
+  for (const StoppedService& service : FailedServices(e, world)) {
+    std::erase(started, service.Path());
+    stack.problems.push_back({"the service " + service.name + " on " + service.host +
+                                  " ran before, and has exited with code " +
+                                  std::to_string(service.container->exit_code) +
+                                  "; once it is fixed, run there: docker start " +
+                                  ShellWord(service.container->name),
+                              "drover logs " + ShellWord(service.Path()) + " --tail 20",
+                              service.host, service.project, service.name});
+  }
+  if (!started.empty()) {
+    e.r().outcome.push_back("exited during the rollout, and started again: " + Join(started));
+  }
+  for (int i = 0; i < e.slots(); ++i) {
+    const std::optional<StartCheck>& check = e.member(i).start_check;
+    if (!e.IsCompanion(i) || !check || check->verdict == Verdict::kPass) continue;
+    e.r().outcome.push_back("not checked: whether " + e.planned(i).name +
+                            " answers: " + check->evidence);
+  }
+}
+
+}  // namespace drover::rollout

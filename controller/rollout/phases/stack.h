@@ -1,0 +1,24 @@
+// Whether the stack around the nodes works: writes are accepted, Dashboards answers, and the
+// services that ran before still run.
+#ifndef DROVER_CONTROLLER_ROLLOUT_PHASES_STACK_H_
+#define DROVER_CONTROLLER_ROLLOUT_PHASES_STACK_H_
+
+#include <string>
+
+#include "controller/rollout/engine.h"
+
+namespace drover::rollout {
+
+// Starts a service that has exited during the rollout, or waits for those that were started. If it
+// returns true, the caller observes again afterwards.
+bool RevivesServices(Engine& e, const World& world);
+void OnServiceStarted(Engine& e, Outstanding action, const OperationEnd& end);
+// The agent of `host` is gone, and the rollout does not wait for it to start a service.
+void ForgetServiceStarts(Engine& e, const std::string& host);
+
+// Records the problems, and adds to the outcome what was done or could not be checked.
+void ReportStack(Engine& e, const World& world);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PHASES_STACK_H_

@@ -1,0 +1,151 @@
+#include "controller/rollout/trial/trial_starts.h"
+
+#include <algorithm>
+
+#include "common/base/words.h"
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/safeguards.h"
+#include "controller/rollout/planning/windows.h"
+#include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/trial/trial_verdict.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr Millis kLongestTrial{120'000};
+// A host runs one trial at a time.
+constexpr Millis kTrialOrderLimit{30 * 60'000};
+
+// A node that is down has nothing to lose by a real start. A revert is the last way out.
+bool NeedsTrial(const Engine& e, int i) {
+  const MemberState& m = e.member(i);
+  return e.planned(i).checks_start && !m.start_check && m.step == MemberStep::kPending &&
+         !m.skipped && !m.node.stopped() && !m.NewImageRan() && !e.plan().Reverts();
+}
+
+// True while node `i` has no result.
+bool AdvanceTrial(Engine& e, int i) {
+  if (!NeedsTrial(e, i) || e.plan().request.Waives(kTrialCheck)) return false;
+  if (e.Busy(i) || (e.plan().ChangesImages() && !e.member(i).prefetched)) return true;
+  const PlannedMember& planned = e.planned(i);
+  TrialStart trial{.service = planned.service,
+                   .image = e.plan().ChangesImages() ? planned.to_image : "",
+                   .data_paths = KeptOf(e, i, true).paths,
+                   .empty_data = planned.volume != VolumeChange::kNone,
+                   .timeout = std::min(kLongestTrial, e.rules().join_timeout)};
+  if (planned.volume == VolumeChange::kRestore) trial.backup = CopiesOf(e.plan());
+  e.Order(i, "trial", std::move(trial), kTrialOrderLimit);
+  return true;
+}
+
+// Nodes with the same result share a line.
+std::vector<std::string> DescribeTrials(const Engine& e, Verdict verdict) {
+  std::map<std::string, std::vector<std::string>> nodes;
+  for (int i = 0; i < e.members(); ++i) {
+    const std::optional<StartCheck>& check = e.member(i).start_check;
+    if (check && check->verdict == verdict) nodes[check->evidence].push_back(e.planned(i).name);
+  }
+  std::vector<std::string> lines;
+  lines.reserve(nodes.size());
+  for (const auto& [evidence, names] : nodes) {
+    lines.push_back(Join(names) + (evidence.empty() ? " started" : ": " + evidence));
+  }
+  return lines;
+}
+
+std::string TrialRemedy(const Engine& e) {
+  const CheckResult* drift = FindCheck(e.r().checks, "P31");
+  const bool differs = drift != nullptr && drift->verdict != Verdict::kPass;
+  return std::string("fix the cause and try again") +
+         (differs ? "; it may be among these differences: " + drift->evidence : "") +
+         ". If only the trial fails, start a new rollout with --waive T1 --reason TEXT";
+}
+
+std::optional<CheckResult> TrialCheck(const Engine& e) {
+  CheckResult check{kTrialCheck, "Trial start", Verdict::kPass, "", ""};
+  const std::vector<Waiver>& waivers = e.plan().request.waivers;
+  if (const auto waiver = std::ranges::find(waivers, kTrialCheck, &Waiver::check);
+      waiver != waivers.end()) {
+    return CheckResult{check.id, check.title, Verdict::kWaived, "no trial was made",
+                       "",       waiver->by,  waiver->reason};
+  }
+  for (const Verdict verdict : {Verdict::kBlock, Verdict::kNotChecked, Verdict::kPass}) {
+    const std::vector<std::string> lines = DescribeTrials(e, verdict);
+    if (lines.empty()) continue;
+    check.verdict = verdict;
+    check.not_checked = verdict == Verdict::kNotChecked;
+    check.evidence = (check.not_checked ? "inconclusive: " : "") + Joined(lines, "; ");
+    if (verdict == Verdict::kBlock) check.remedy = TrialRemedy(e);
+    return check;
+  }
+  return std::nullopt;
+}
+
+void RemoveTrialCheck(Engine& e) {
+  std::erase_if(e.r().checks, [](const CheckResult& check) { return check.id == kTrialCheck; });
+}
+
+}  // namespace
+
+void StartTrials(Engine& e) { AwaitsTrials(e); }
+
+bool AwaitsTrials(Engine& e) {
+  bool waits = false;
+  for (int i = 0; i < e.members(); ++i) waits = AdvanceTrial(e, i) || waits;
+  return waits;
+}
+
+bool AwaitsTrialsOfBatch(Engine& e, const std::vector<int>& batch) {
+  // Nodes that are down come first.
+  if (std::ranges::any_of(batch, [&e](int i) { return e.member(i).node.stopped(); })) return false;
+  bool waits = false;
+  for (const int i : batch) waits = AdvanceTrial(e, i) || waits;
+  return waits || TrialRefuses(e);
+}
+
+void OnTrialEnded(Engine& e, int i, const OperationEnd& end) {
+  MemberState& m = e.member(i);
+  const bool may_pass = IsPassing(end) || end.error == OperationErrorCode::kEngineDown;
+  if (may_pass && ++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
+  m.attempts = 0;
+  const StartCheck check = JudgeTrial(end);
+  const std::string result = check.verdict == Verdict::kPass    ? "started"
+                             : check.verdict == Verdict::kBlock ? "failed"
+                                                                : "inconclusive";
+  const bool explains = check.verdict == Verdict::kNotChecked;
+  e.Say("member.trial",
+        e.planned(i).name + ": trial start: " + result + (explains ? ": " + check.evidence : ""), i,
+        {{"result", result}, {"evidence", check.evidence}});
+  m.start_check = check;
+}
+
+bool TrialRefuses(Engine& e) {
+  const std::optional<CheckResult> check = TrialCheck(e);
+  if (!check) return false;
+  const bool is_new = FindCheck(e.r().checks, kTrialCheck) == nullptr;
+  if (is_new) e.r().checks.push_back(*check);
+  Replace(*check, &e.r().checks);
+  if (is_new && check->verdict == Verdict::kWaived) SayWaived(e, {*check});
+  if (check->verdict != Verdict::kBlock) return false;
+  if (e.r().phase == Phase::kRolling || e.plan().undo) {
+    // It does not block the cleanup, and the next stop gets a trial of its own.
+    RemoveTrialCheck(e);
+    e.r().resume_phase = e.r().phase;
+    Pause(e, "the trial start failed, so no further node was stopped: " + check->evidence + "; " +
+                 check->remedy);
+  } else {
+    e.r().refused = Refused::kCheck;
+    BeginRestore(e, Phase::kFailed,
+                 "the trial start failed, so nothing was stopped: " + check->evidence);
+  }
+  return true;
+}
+
+void ForgetTrials(Engine& e) {
+  for (int i = 0; i < e.slots(); ++i) {
+    if (e.member(i).step != MemberStep::kDone) e.member(i).start_check.reset();
+  }
+  if (!e.plan().request.Waives(kTrialCheck)) RemoveTrialCheck(e);
+}
+
+}  // namespace drover::rollout

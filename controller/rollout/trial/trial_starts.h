@@ -1,0 +1,26 @@
+// Before a node stops, its next container is started beside it. See
+// docs/adr/2026-12-27-trial-starts.md.
+#ifndef DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_STARTS_H_
+#define DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_STARTS_H_
+
+#include "controller/rollout/engine.h"
+
+namespace drover::rollout {
+
+// Orders the trials of all nodes whose image is there.
+void StartTrials(Engine& e);
+// The same. True while one is running.
+bool AwaitsTrials(Engine& e);
+// For the current batch, whose definitions may have changed in a pause.
+bool AwaitsTrialsOfBatch(Engine& e, const std::vector<int>& batch);
+void OnTrialEnded(Engine& e, int i, const OperationEnd& end);
+
+// Lists the results among the checks. True if one has failed: then the rollout ends or pauses.
+bool TrialRefuses(Engine& e);
+
+// After a pause. Nodes that are still to be stopped get another trial.
+void ForgetTrials(Engine& e);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_STARTS_H_

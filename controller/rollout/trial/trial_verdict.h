@@ -1,0 +1,20 @@
+// What the result of a trial start means.
+#ifndef DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_VERDICT_H_
+#define DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_VERDICT_H_
+
+#include <string>
+#include <vector>
+
+#include "controller/rollout/rollout.h"
+
+namespace drover::rollout {
+
+// The lines of a log that say why a node did not start, in one line; empty if the log is.
+std::string RootCause(const std::vector<std::string>& log);
+
+// kPass, kBlock, or kNotChecked if the trial was inconclusive.
+StartCheck JudgeTrial(const OperationEnd& end);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_VERDICT_H_

@@ -1,0 +1,242 @@
+// Trial starts, the return to service, and the stack around the nodes.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "common/base/capabilities.h"
+#include "controller/rollout/trial/trial_verdict.h"
+#include "tests/unit/rollout/harness.h"
+
+namespace drover::rollout {
+namespace {
+
+using testing::Harness;
+using ::testing::HasSubstr;
+
+Harness Safeguarded(PlanRequest request, Strategy strategy, World world = testing::HealthyWorld()) {
+  for (HostView& host : world.hosts) {
+    host.capabilities.insert({capability::kStartChecks, capability::kLinkedBackups});
+  }
+  request.strategy = strategy;
+  StatusOr<Plan> plan = MakePlan(PlanId("7f3c9a1e"), request, testing::HealthySpec(), world, {});
+  EXPECT_TRUE(plan.ok()) << plan.status();
+  Harness h(*plan, world);
+  h.Ask(Request::kStart);
+  return h;
+}
+
+template <typename Wanted>
+Harness::Override Ending(const OperationEnd& end) {
+  return [end](const Outstanding& action) -> std::optional<EventBody> {
+    const auto* start = std::get_if<StartOperation>(&action.action);
+    if (start == nullptr || !std::holds_alternative<Wanted>(start->order.verb)) return {};
+    return OperationEnded{action.id, end};
+  };
+}
+
+OperationEnd FailedWith(std::string message) {
+  OperationEnd end;
+  end.state = OperationState::kFailed;
+  end.message = std::move(message);
+  return end;
+}
+
+OperationEnd ExitedTrial(std::vector<std::string> log, TrialOutcome current) {
+  OperationEnd end;
+  end.trial = {.outcome = TrialOutcome::kExited, .exit_code = 1, .log = std::move(log)};
+  end.current_trial.outcome = current;
+  return end;
+}
+
+TEST(TrialVerdictTest, BlamesTheTrialOnlyIfTheCauseMayBeItsOwn) {
+  const auto verdict = [](const char* line, TrialOutcome current) {
+    return JudgeTrial(ExitedTrial({line}, current)).verdict;
+  };
+  EXPECT_EQ(verdict("Password *** failed validation", TrialOutcome::kStarted), Verdict::kBlock);
+  EXPECT_EQ(verdict("curl: (7) failed to connect", TrialOutcome::kExited), Verdict::kNotChecked);
+  EXPECT_EQ(verdict("java.net.UnknownHostException: artifacts", TrialOutcome::kStarted),
+            Verdict::kNotChecked);
+  EXPECT_EQ(verdict("CertificateExpiredException: NotAfter", TrialOutcome::kExited),
+            Verdict::kBlock);
+}
+
+TEST(TrialVerdictTest, AKillCountsOnlyUnderTheContainersOwnLimit) {
+  OperationEnd end = ExitedTrial({}, TrialOutcome::kStarted);
+  end.trial.oom_killed = true;
+  end.trial.memory_limit_bytes = 120 << 20;
+  EXPECT_THAT(JudgeTrial(end).evidence, HasSubstr("memory limit is 120 MiB"));
+  end.trial.lower_limit = true;
+  EXPECT_EQ(JudgeTrial(end).verdict, Verdict::kNotChecked);
+}
+
+TEST(TrialVerdictTest, TheCauseIsSaidOnceAndWithoutWarnings) {
+  EXPECT_EQ(
+      RootCause(
+          {"[2026-01-01T00:00:00][WARN ][o.o.d] [os] failed to resolve host",
+           "java.net.UnknownHostException: os-2",
+           "[2026-01-01T00:00:01][ERROR][o.o.b] [os] uncaught exception in thread [main]",
+           "org.opensearch.bootstrap.StartupException: SettingsException: unknown setting [a]",
+           "Caused by: SettingsException: unknown setting [a]"}),
+      "SettingsException: unknown setting [a]");
+}
+
+TEST(TrialTest, AFailureRefusesTheRolloutBeforeAnyStop) {
+  Harness h = Safeguarded(testing::UpgradeRequest(), Strategy::kRolling);
+  h.override =
+      Ending<TrialStart>(ExitedTrial({"Unrecognized VM option 'X'"}, TrialOutcome::kStarted));
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kFailed);
+  EXPECT_EQ(h.rollout().refused, Refused::kCheck);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("Unrecognized VM option"));
+  EXPECT_EQ(h.most_down, 0U);
+}
+
+TEST(TrialTest, AnInconclusiveOrWaivedOneDoesNot) {
+  Harness h = Safeguarded(testing::UpgradeRequest(), Strategy::kRolling);
+  h.override = Ending<TrialStart>(FailedWith("no room"));
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded);
+  EXPECT_THAT(h.rollout().checks.back().evidence,
+              ::testing::AllOf(HasSubstr("inconclusive"), HasSubstr("no room")));
+
+  PlanRequest request = testing::UpgradeRequest();
+  request.waivers = {{"T1", "known", "tester"}};
+  Harness waived = Safeguarded(request, Strategy::kRolling);
+  waived.Run();
+  EXPECT_EQ(waived.rollout().phase, Phase::kSucceeded);
+  EXPECT_EQ(waived.Count("TrialStart os-1"), 0);
+}
+
+TEST(TrialTest, IsRepeatedAfterAPause) {
+  Harness h = Safeguarded(testing::UpgradeRequest(), Strategy::kRolling);
+  h.Run([&] { return h.rollout().phase == Phase::kRolling; });
+  h.Ask(Request::kPause);
+  h.Run();
+  h.override = Ending<TrialStart>(ExitedTrial({"edited"}, TrialOutcome::kStarted));
+  h.Ask(Request::kResume);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("the trial start failed"));
+  EXPECT_EQ(h.most_down, 0U);
+}
+
+Harness CrashingUpgrade(const PlanRequest& request = testing::UpgradeRequest()) {
+  Harness h = Safeguarded(request, Strategy::kFull);
+  for (auto& [name, member] : h.members) member.boot = Harness::Member::Boot::kCrashes;
+  return h;
+}
+
+void RunToPause(Harness& h) {
+  h.Run([&] { return h.rollout().phase == Phase::kPaused; });
+}
+
+TEST(ReturnTest, TheOldVersionServesAgainAndResumeCompletes) {
+  Harness h = CrashingUpgrade();
+  RunToPause(h);
+  EXPECT_TRUE(HasReturned(h.rollout())) << h.rollout().reason;
+  for (const auto& [name, member] : h.members) {
+    EXPECT_TRUE(member.running) << name;
+    EXPECT_THAT(member.file_image, ::testing::EndsWith(testing::kOld));
+  }
+  EXPECT_TRUE(h.settings.empty());
+  h.Ask(Request::kResume);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_EQ(h.Count("CopyVolume os-1"), 2);
+}
+
+TEST(ReturnTest, NothingIsRestoredIfAShardWasOpened) {
+  Harness h = CrashingUpgrade();
+  OperationEnd opened;
+  opened.added = "translog-2.tlog";
+  h.override = Ending<CompareVolume>(opened);
+  RunToPause(h);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("clients may have written"));
+  EXPECT_EQ(h.Count("RestoreContainer os-1"), 0);
+}
+
+TEST(ReturnTest, ResumeGoesForwardIfAShardWasOpenedJustBeforeTheStop) {
+  Harness h = CrashingUpgrade();
+  OperationEnd opened;
+  opened.added = "translog-2.tlog";
+  h.override = [&](const Outstanding& action) {
+    const bool is_late =
+        action.member == 0 && h.rollout().members[0].return_step == ReturnStep::kCompareAgain;
+    return is_late ? Ending<CompareVolume>(opened)(action) : std::nullopt;
+  };
+  RunToPause(h);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("clients may have written"));
+  for (auto& [name, member] : h.members) member.boot = {};
+  h.Ask(Request::kResume);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+}
+
+TEST(ReturnTest, AnOptionLeavesTheFailedNodes) {
+  PlanRequest request = testing::UpgradeRequest();
+  request.leave_failed = true;
+  Harness h = CrashingUpgrade(request);
+  RunToPause(h);
+  EXPECT_EQ(h.Count("CompareVolume os-1"), 0);
+}
+
+TEST(ReturnTest, NoNodeStartsOnHalfRestoredData) {
+  Harness h = CrashingUpgrade();
+  h.override = Ending<RestoreContainer>(FailedWith("I/O error"));
+  RunToPause(h);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("I/O error"));
+  h.override = nullptr;
+  h.Ask(Request::kResume);
+  RunToPause(h);
+  EXPECT_TRUE(HasReturned(h.rollout())) << h.rollout().reason;
+  EXPECT_EQ(h.Count("CopyVolume os-1"), 1);
+}
+
+// An upgrade during which the service `app` exits with that code, and stays down.
+Harness WithExitingApp(int exit_code, int* starts) {
+  World world = testing::HealthyWorld();
+  ServiceView app;
+  app.name = "app";
+  app.container.emplace().state = "running";
+  app.container->id = app.container->name = "app-1";
+  world.hosts[0].projects.emplace_back().name = "search";
+  world.hosts[0].projects.back().services = {app};
+  Harness h = Safeguarded(testing::UpgradeRequest(), Strategy::kFull, world);
+  h.Run([&] { return h.rollout().phase == Phase::kRolling; });
+  ContainerView& container = *h.world.hosts[0].projects.back().services[0].container;
+  container.state = "exited";
+  container.exit_code = exit_code;
+  h.override = [starts](const Outstanding& action) -> std::optional<EventBody> {
+    if (action.member >= 0 || !std::holds_alternative<StartOperation>(action.action)) return {};
+    ++*starts;
+    return OperationEnded{action.id, {}};
+  };
+  h.Run();
+  return h;
+}
+
+TEST(StackTest, AServiceThatHasFailedIsStartedOnceAndThenReported) {
+  int starts = 0;
+  const Harness h = WithExitingApp(1, &starts);
+  EXPECT_EQ(starts, 1);
+  ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
+  EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("docker start app-1"));
+}
+
+TEST(StackTest, AJobThatHasFinishedIsNotRunAgain) {
+  int starts = 0;
+  EXPECT_TRUE(WithExitingApp(0, &starts).rollout().stack.problems.empty());
+  EXPECT_EQ(starts, 0);
+}
+
+TEST(StackTest, ADiskBlockIsAWarningBeforeAndAProblemAfter) {
+  World world = testing::HealthyWorld();
+  world.cluster.indices[0].settings["index.blocks.read_only_allow_delete"] = "true";
+  testing::ExpectWarns(testing::RunOne("P19", world), "flood-stage block on logs");
+  Harness h = Safeguarded(testing::UpgradeRequest(), Strategy::kRolling, world);
+  h.Run();
+  ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
+  EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("writes are refused"));
+}
+
+}  // namespace
+}  // namespace drover::rollout
