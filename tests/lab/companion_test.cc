@@ -113,10 +113,9 @@ TEST_F(CompanionTest, AllStopAfterTheLastMemberAndOneStartsFirst) {
   ExpectServing(kTo);
   ExpectAfterTheLastMember();
   std::vector<std::string> history = History();
-  ASSERT_EQ(history.size(), 6u) << testing::PrintToString(history);
+  ASSERT_EQ(history.size(), 4u) << testing::PrintToString(history);
   std::sort(history.begin(), history.begin() + 2);  // these two stop side by side
-  EXPECT_EQ(history, (std::vector<std::string>{"h1 die", "h3 die", "h1 start", "h1 healthy",
-                                               "h3 start", "h3 healthy"}));
+  EXPECT_EQ(history, (std::vector<std::string>{"h1 die", "h3 die", "h1 start", "h3 start"}));
 }
 
 using LongCompanionTest = CompanionTest;
@@ -135,8 +134,8 @@ TEST_F(LongCompanionTest, OneThatNeverServesPausesTheRolloutAtItsEnd) {
   const Outcome upgrade = Drover({"upgrade", name(), "--to", kTo, "--yes"});
 
   EXPECT_EQ(upgrade.exit_code, kPaused) << upgrade.out << upgrade.err;
-  EXPECT_THAT(upgrade.Text(), AllOf(HasSubstr("dashboards@h1: was not ready within"),
-                                    HasSubstr("running, unhealthy"), HasSubstr("made to fail")));
+  EXPECT_THAT(upgrade.Text(), AllOf(HasSubstr("dashboards@h1: did not become ready"),
+                                    HasSubstr("HTTP 503"), HasSubstr("made to fail")));
   const json paused = MustLab({"evidence", "compare", name()}).Json();
   EXPECT_TRUE(paused["settings"]["equal"]) << paused["settings"];
   for (const auto& [node, version] : paused["versions"]["after"].items()) {

@@ -27,7 +27,8 @@ class DeadEndTest : public RollTest {
   }
 
   std::string Upgrade(int expected) {
-    return Expect(expected, {"upgrade", name(), "--to", "2.19.1", "--accept-downtime", "--yes"});
+    return Expect(expected, {"upgrade", name(), "--to", "2.19.1", "--strategy", "rolling",
+                             "--accept-downtime", "--yes"});
   }
   std::string Show() { return Drover({"rollout", "show", name()}).Text(); }
   void AwaitShown(const std::string& text) {
@@ -80,7 +81,8 @@ TEST_F(DeadEndTest, ARollbackKeepsEverythingAndCanBeReverted) {
 
 TEST_F(DeadEndTest, FollowsACorrectedEndpointAndLeavesAnotherClusterAlone) {
   ASSERT_NO_FATAL_FAILURE(BringOneNode());
-  Expect(0, {"upgrade", name(), "--to", "2.19.1", "--accept-downtime", "--yes", "--detach"});
+  Expect(0, {"upgrade", name(), "--to", "2.19.1", "--strategy", "rolling", "--accept-downtime",
+             "--yes", "--detach"});
   WaitUntil(
       "the stop",
       [&] {

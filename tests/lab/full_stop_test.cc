@@ -45,8 +45,9 @@ class LongFullStopTest : public FullStopTest {};
 TEST_F(LongFullStopTest, ComesBackFromAnImageThatDoesNotBoot) {
   ASSERT_NO_FATAL_FAILURE(Bring("full", "2.17.1", {"2.19.1"}, {"--style", "plain"}));
   MustLab({"tag", "2.19.1-broken", "--of", "2.19.1", "--env", "no.such.setting=true"});
-  ASSERT_NO_FATAL_FAILURE(
-      BeginFullStop("2.19.1", {"--image", "registry.lab:5000/opensearch:2.19.1-broken"}));
+  ASSERT_NO_FATAL_FAILURE(BeginFullStop(
+      "2.19.1", {"--image", "registry.lab:5000/opensearch:2.19.1-broken", "--leave-failed",
+                 "--waive", "T1", "--reason", "fails in the cluster"}));
   feed().Await("COPY", Step("COPY"));
   HoldClients();
   EXPECT_EQ(AwaitEnd(id_), 5);

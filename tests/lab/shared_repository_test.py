@@ -27,7 +27,7 @@ class RepositoryCase(unittest.TestCase):
         self.addCleanup(clusters.remove, NAME)
         self.addCleanup(drover.cli, "cluster", "remove", NAME, "--yes", check=False)
         clusters.bring_up(NAME, old, [HOST], 1, "256m", "plain", None)
-        self.old, self.target = old, [NAME, "--to", new, "--accept-downtime", "--accept-no-return"]
+        self.old, self.target = old, [NAME, "--to", new, "--strategy", "rolling", "--accept-downtime", "--accept-no-return"]
         self.call = specs.load(NAME).client.call
         # Sizes are cached for ten seconds by default.
         self.call("PUT", "/_template/sizes", {"index_patterns": ["*"], "settings": {"store.stats_refresh_interval": "0s"}})

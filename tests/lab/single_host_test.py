@@ -95,7 +95,8 @@ class SingleHostCase(unittest.TestCase):
         return {c["Config"]["Labels"]["com.docker.compose.service"]: c for c in json.loads(hosts.docker(HOST, "inspect", *ids))}
 
     def snapshot(self):
-        files = {path: path.read_bytes() for path in self.directory.rglob("*") if path.is_file() and "data" not in path.parts}
+        files = {path: path.read_bytes() for path in self.directory.rglob("*")
+                 if path.is_file() and not any(part.endswith("data") for part in path.parts)}
         return files, {name: (c["Id"], c["State"]["StartedAt"]) for name, c in self.containers().items()}
 
     def call(self, *request):

@@ -134,7 +134,8 @@ TEST_F(OneNodeTest, IsUpgradedOnlyWhereItsDowntimeIsAccepted) {
   const json untouched = MustLab({"evidence", "compare", name()}).Json();
   EXPECT_TRUE(untouched["untouched"]) << untouched;
 
-  const Outcome accepted = Drover({"upgrade", name(), "--to", kTo, "--accept-downtime", "--yes"});
+  const Outcome accepted = Drover(
+      {"upgrade", name(), "--to", kTo, "--strategy", "rolling", "--accept-downtime", "--yes"});
   EXPECT_EQ(accepted.exit_code, 0) << accepted.out << accepted.err;
   EXPECT_THAT(accepted.Text(), AllOf(HasSubstr("the cluster does not serve while os-1 restarts"),
                                      Not(HasSubstr("no shard without a started copy"))));

@@ -1,4 +1,4 @@
-"""Companions of a cluster: a stand-in for OpenSearch Dashboards with a health check, its image, its projects.
+"""Companions of a cluster: a stand-in for OpenSearch Dashboards, its image, its projects.
 
 `up` writes a Compose project NAME-dashboards on each of the hosts and names it under `companions` in the cluster file.
 """
@@ -20,7 +20,7 @@ SERVICE = "dashboards"
 PROGRAM = RECIPE / "companion.pl"
 PORT = 5601
 HEALTH_PATIENCE = 60
-# A check leaves three events, and an Engine remembers the last 256: an upgrade must fit in.
+# Like the real image, it has no health check.
 DOCKERFILE = """ARG BASE
 FROM ${BASE}
 ARG VERSION
@@ -28,7 +28,6 @@ COPY companion.pl /srv/companion.pl
 USER 1000
 ENV COMPANION_VERSION=${VERSION}
 EXPOSE 5601
-HEALTHCHECK --interval=5s --timeout=5s --retries=2 CMD ["/usr/bin/perl", "/srv/companion.pl", "check"]
 ENTRYPOINT ["/usr/bin/perl", "/srv/companion.pl", "serve"]
 """
 COMPOSE = """# What people look at cluster {cluster} with, on {host}.
@@ -41,7 +40,7 @@ services:
       - OPENSEARCH_HOSTS={endpoints}
     ports: ["{address}:{port}:5601"]
 """
-ACTIONS = ("die", "start", "health_status: healthy")
+ACTIONS = ("die", "start")
 
 
 def add_commands(commands, group, add) -> None:
@@ -49,7 +48,7 @@ def add_commands(commands, group, add) -> None:
     own = group(commands, "companion", "a stand-in for Dashboards beside a cluster: up, status, history, down")
     for name, action, text in (("up", _up, "start it on hosts, and name it in the cluster file"),
                                ("status", _status, "its containers, as JSON"),
-                               ("history", _history, "their ends, starts and healthy moments since `lab evidence save`"),
+                               ("history", _history, "their ends and starts since `lab evidence save`"),
                                ("down", _down, "remove it")):
         command = add(own, name, action, text)
         command.add_argument("name", metavar="NAME", help="the cluster")
@@ -137,7 +136,7 @@ def history(name: str) -> list:
     except OSError as e:
         raise LabError(f"nothing was saved of cluster {name}: run `lab evidence save {name}` first") from e
     found = [{"host": host, **event} for host in _hosts(name) for event in evidence.engine_events(host, project(name), since)]
-    return sorted(({"host": e["host"], "action": e["action"].removeprefix("health_status: "), "at": e["at"]}
+    return sorted(({"host": e["host"], "action": e["action"], "at": e["at"]}
                    for e in found if e["action"] in ACTIONS), key=lambda e: e["at"])
 
 
@@ -148,8 +147,9 @@ def _container(host: str, name: str) -> dict:
     if not own:
         return {"image": "", "state": "", "health": ""}
     detail = json.loads(run([DOCKER, "inspect", own[0]], env=environment).stdout)[0]
+    asked = run([DOCKER, "exec", own[0], "/usr/bin/perl", "/srv/companion.pl", "check"], env=environment, check=False)
     return {"image": detail["Config"]["Image"], "state": detail["State"]["Status"],
-            "health": detail["State"].get("Health", {}).get("Status", "")}
+            "health": "healthy" if asked.returncode == 0 else "unhealthy"}
 
 
 def _hosts(name: str) -> list:

@@ -16,7 +16,9 @@ from .rest import Access, Cluster
 from .shell import LabError, retry, run, say, wait_until, write_file
 
 REPOSITORY = "opensearch-distribution"
-VERSIONS = ("2.19.1", "2.19.4")
+VERSIONS = ("2.19.1", "2.19.4", "3.5.0")
+# Maven Central has no Security plugin for these versions, and this one works with them.
+SECURITY_VERSIONS = {"3.5.0": "3.4.0"}
 RECIPE = base_image.RECIPE / "distribution"
 ROLE = settings.SOURCE.parent.parent / "deploy/opensearch/drover-role.json"
 ADMIN_PASSWORD = "lab-Owner-52e8d4!"
@@ -73,7 +75,7 @@ def make_user(client: Cluster) -> None:
 
 def _recipe_hash() -> str:
     files = [path.read_text() for path in sorted(RECIPE.iterdir())]
-    return hashlib.sha256(json.dumps([images.recipe_hash(), MODULES, PAINLESS_POLICY, files]).encode()).hexdigest()
+    return hashlib.sha256(json.dumps([images.recipe_hash(), MODULES, PAINLESS_POLICY, SECURITY_VERSIONS, files]).encode()).hexdigest()
 
 
 def _build(version: str) -> None:
@@ -90,8 +92,26 @@ def _build(version: str) -> None:
 def _assemble(version: str, context: Path) -> None:
     _unpack(f"org.opensearch.distribution.integ-test-zip:opensearch:{version}:zip", context)
     home = (context / f"opensearch-{version}").rename(context / "home")
-    _unpack(f"{secured.PLUGIN}:{version}.0:zip", home / "plugins/opensearch-security")
-    (home / "plugins/opensearch-security/config").rename(home / "config/opensearch-security")
+    security, built_for = home / "plugins/opensearch-security", SECURITY_VERSIONS.get(version, version)
+    _unpack(f"{secured.PLUGIN}:{built_for}.0:zip", security)
+    (security / "config").rename(home / "config/opensearch-security")
+    descriptor = security / "plugin-descriptor.properties"
+    descriptor.write_text(descriptor.read_text().replace(f"opensearch.version={built_for}", f"opensearch.version={version}"))
+    shutil.copy(home / "config/jvm.options", home / "jvm.options.stock")
+    for file in (base_image.RECIPE / "opensearch.yml", base_image.RECIPE / "log4j2.properties"):
+        shutil.copy(file, home / "config")
+    for script in RECIPE.glob("*.sh"):
+        shutil.copy(script, home)
+    shutil.copy(RECIPE / "Dockerfile", context)
+    if version.startswith("2."):
+        _add_modules(version, home)
+        shutil.copy(RECIPE / "jvm.options", home / "config")
+    else:
+        # 3.x has its modules, and keeps its jvm.options, whose Java agent rules out a class archive.
+        (home / "make-class-archive.sh").write_text("#!/bin/sh\n")
+
+
+def _add_modules(version: str, home: Path) -> None:
     for name, (artifact, plugin) in MODULES.items():
         module = home / "modules" / name
         node_home._copy_dependencies([("org.opensearch.plugin", artifact, version)], module)
@@ -99,11 +119,6 @@ def _assemble(version: str, context: Path) -> None:
             (module / jar.name).unlink(missing_ok=True)
         node_home.describe_module(version, module, plugin)
     write_file(home / "modules/lang-painless/plugin-security.policy", PAINLESS_POLICY)
-    for file in (base_image.RECIPE / "opensearch.yml", base_image.RECIPE / "log4j2.properties", RECIPE / "jvm.options"):
-        shutil.copy(file, home / "config")
-    for script in RECIPE.glob("*.sh"):
-        shutil.copy(script, home)
-    shutil.copy(RECIPE / "Dockerfile", context)
 
 
 def _unpack(coordinates: str, target: Path) -> None:

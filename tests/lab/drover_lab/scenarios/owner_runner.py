@@ -80,8 +80,10 @@ class OwnerRunner(Runner):
     def _take(self, step: str) -> None:
         match step.split("-", 1):
             case ["upgrade", *_]:
-                strategy = ["--strategy", "full"] if step == "upgrade-full" else []
-                if self._drover("upgrade", *self._target, "--to", self.scenario.versions[1], *strategy, *_consent("upgrade")):
+                options = ["--strategy", "full" if step == "upgrade-full" else "rolling", *self._past_trial("upgrade")]
+                # Only even seeds return to service by themselves. In the other scenarios, the owner finds the node down.
+                options += [] if self.scenario.name.endswith(tuple("02468")) else ["--leave-failed"]
+                if self._drover("upgrade", *self._target, "--to", self.scenario.versions[1], *options, *_consent("upgrade")):
                     raise LabError("the upgrade did not start")
                 self._upgrade = self._wait()["id"]
             case ["wait"]:
@@ -98,6 +100,10 @@ class OwnerRunner(Runner):
                 self._expect(what)
             case _:
                 self._act(step)
+
+    def _past_trial(self, verb: str) -> list[str]:
+        """The owner's faults stand for those that a trial start does not find."""
+        return ["--waive", "T1", "--reason", "scenario"] if self.owner.fault and verb in ("upgrade", "rollback") else []
 
     def _list_nodes(self) -> None:
         specs.save(self.site.spec)
@@ -131,7 +137,7 @@ class OwnerRunner(Runner):
         before = self._rollout()
         situation, quiet = self._situation(before), _rests(before) and self.owner.serves()
         start, began = len(self.output), time.time()
-        code = self._drover(*command.words, *_consent(command.verb))
+        code = self._drover(*command.words, *self._past_trial(command.verb), *_consent(command.verb))
         self._blocked = command if code == REFUSED else None
         output = self.output[start:].partition("\n")[2]
         self._reject_usage_error(code, output)

@@ -170,11 +170,11 @@ class Runner:
         upgrade = ["upgrade", *self._target, *target, "--accept-no-return", *consent]
         match step.split("-"):
             case ["upgrade", "and", "pause"]:
-                return self._drover(*upgrade, "--detach") or self._pause_after_first_node()
+                return self._drover(*upgrade, "--strategy", "rolling", "--detach") or self._pause_after_first_node()
             case ["upgrade", "full"]:
                 return self._drover(*upgrade, "--strategy", "full")
             case ["upgrade", *_]:
-                return self._drover(*upgrade)
+                return self._drover(*upgrade, "--strategy", "rolling")
             case ["restart"]:
                 return self._drover("restart", *self._target, *consent)
             case ["new", "image"]:

@@ -29,6 +29,8 @@ class Result:
     on_volume: bool = False
     crosses_2_12: bool = False
     seconds: int = 0
+    trials: int = 0
+    inconclusive: int = 0
 
     def line(self, name: str) -> str:
         data = "" if self.outcome == NOT_STARTED else "volume" if self.on_volume else "no volume"
@@ -58,6 +60,7 @@ def summarize(results: dict[str, Result], projects: int) -> tuple[list[str], boo
         f"  of the {len(direct)}, {sum(bool(r.detail) for r in direct)} needed an option that a refusal named, and "
         f"{sum(r.crosses_2_12 for r in direct)} would need an admin password if they came from their own version (P33)",
         f"data not on a volume: {other[REMEDY]} of {other.total()} upgraded after a remedy, {other[FAILED]} failed",
+        f"trial starts: {sum(r.trials for r in started)}, of which {sum(r.inconclusive for r in started)} inconclusive",
         f"not started: {len(results) - volume.total() - other.total()}; not run: {projects - len(results)}",
     ]
     return lines, bool(results) and not volume[FAILED] and not other[FAILED] and (len(results) < projects or share >= REQUIRED_SHARE)
@@ -98,7 +101,7 @@ def _set_up(arguments: argparse.Namespace) -> None:
     with exclusive():
         if not arguments.start_only:
             drover.choose_programs(arguments.bin)
-        distribution.ensure(distribution.VERSIONS)
+        distribution.ensure(distribution.VERSIONS[:2])
         hosts.bring_up(max(map(settings.host_number, arguments.hosts)), "h2")
     for host in arguments.hosts:
         _clear(host)
@@ -156,6 +159,7 @@ def _visit(site: running.Running, start_only: bool) -> Result:
     except LabError as error:
         return Result(NOT_STARTED, str(error))
     outcome, detail = STARTED, ""
+    trials: list[str] = []
     if not start_only:
         upgrade = Upgrade(site, drover.program("drover").parent)
         try:
@@ -163,4 +167,6 @@ def _visit(site: running.Running, start_only: bool) -> Result:
             outcome, detail = REMEDY if upgrade.remedies else ONE_COMMAND, "; ".join(dict.fromkeys(upgrade.remedies + upgrade.options))
         except LabError as error:
             outcome, detail = FAILED, str(error)
-    return Result(outcome, detail, on_volume, site.project.crosses_2_12, round(time.monotonic() - began))
+        trials = upgrade.trials
+    seconds = round(time.monotonic() - began)
+    return Result(outcome, detail, on_volume, site.project.crosses_2_12, seconds, len(trials), trials.count("inconclusive"))

@@ -12,7 +12,7 @@ from .. import settings, terminal
 from ..distribution import ADMIN_PASSWORD, VERSIONS
 from ..shell import LabError, run
 
-OLD, NEW = VERSIONS
+OLD, NEW = VERSIONS[:2]
 HOME = settings.LAB / "walk"
 OFFICIAL = "opensearchproject/opensearch"
 DEFAULT_FILES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")

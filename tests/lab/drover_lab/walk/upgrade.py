@@ -22,6 +22,7 @@ class Upgrade:
     programs: Path
     options: list[str] = field(default_factory=list)  # those that refusals asked for
     remedies: list[str] = field(default_factory=list)  # what had to be done by hand
+    trials: list[str] = field(default_factory=list)  # the result of each trial start
 
     def run(self) -> None:
         clusters = self.running.clusters()
@@ -56,9 +57,10 @@ class Upgrade:
             before = self._state()
             # As with sudo, the variables of the owner's shell do not reach Drover.
             done = self.running.type(command, local.variables(self.running.host))
+            output = done.stdout + done.stderr
+            self.trials += re.findall(r": trial start: (\w+)", output)
             if done.returncode == 0:
                 return
-            output = done.stdout + done.stderr
             if done.returncode == REFUSED and self._state() != before:
                 raise LabError("a refusal changed files or containers")
             options = self._follow(output, cluster, command) if self._state() == before else None
