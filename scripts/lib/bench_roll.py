@@ -24,6 +24,7 @@ NAME, FROM, TO, HOSTS = "bench", "2.17.1", "2.19.1", "h1,h2,h3"
 WAYS = ("plain loop", "Ansible", "Drover")
 LIMITS = {"plain loop": 0.95, "Ansible": 0.65, "reaction p50": 20.0, "reaction p99": 100.0, "rss": 18.0, "cpu": 0.2}
 LARGE_LIMITS = {"plain loop": 0.8, "Ansible": 0.5, "bytes": 1.05}
+DISTURBED_LIMIT = 0.8
 OTHER = "the other build"
 REACTIONS = re.compile(r"rollout (\S+) reactions n=(\d+) p50=([\d.]+) ms p99=([\d.]+) ms")
 
@@ -56,7 +57,9 @@ def fresh_cluster(log, data: LargeData | None = None) -> None:
 
 def by_plain_loop(log) -> dict:
     """The loop of tests/lab/drover_lab/baseline.py."""
-    return json.loads(lab("baseline", NAME, "--to", TO, log=log))
+    result = json.loads(lab("baseline", NAME, "--to", TO, log=log))
+    phases = [lap["phase"] for lap in result["phases"]]
+    return dict(result, disturbed=sum(lap["seconds"] for lap in result["phases"][phases.index("h1 stop"):]))
 
 
 def by_ansible(log) -> dict:
@@ -74,14 +77,22 @@ def by_drover(log, programs: Path = BIN) -> dict:
     seconds = round(time.monotonic() - began, 2)
     if done.returncode != 0:
         sys.exit(f"bench: drover upgrade ended with {done.returncode}: see {log.name}")
-    return {"way": "drover", "seconds": seconds, "reactions": reactions(), "profile": profile(drover, seconds)}
-
-
-def profile(drover: list, total: float) -> dict:
-    """Seconds in each state and node step, by the times of the rollout's events."""
     text = subprocess.run([*drover, "events", "--output", "ndjson"], capture_output=True, text=True, check=True).stdout
+    events = [json.loads(line) for line in text.splitlines()]
+    return {"way": "drover", "seconds": seconds, "reactions": reactions(), "profile": profile(events, seconds),
+            "disturbed": first_stop_to_green(events)}
+
+
+def first_stop_to_green(events: list) -> float:
+    """A node is DONE once the cluster is green again."""
+    steps = [(e["fields"]["to"], datetime.fromisoformat(e["time"]).timestamp()) for e in events if e["kind"] == "member.step"]
+    return max(at for step, at in steps if step == "DONE") - min(at for step, at in steps if step == "STOP")
+
+
+def profile(events: list, total: float) -> dict:
+    """Seconds in each state and node step, by the times of the rollout's events."""
     spent, name, since = {}, None, None
-    for event in map(json.loads, text.splitlines()):
+    for event in events:
         if event["kind"] not in ("rollout.state", "member.step"):
             continue
         at = datetime.fromisoformat(event["time"]).timestamp()
@@ -129,7 +140,7 @@ def measure(runs: int, other: Path | None, data: LargeData | None, log) -> dict:
     return result
 
 
-def ratio_row(what: str, ratio: float, limit: float) -> tuple:
+def ratio_row(what: str, ratio: float, limit: float) -> tuple[str, str, str, bool]:
     return (what, f"{ratio:.2f}", f"≤ {limit}", ratio <= limit)
 
 
@@ -139,6 +150,9 @@ def rows(result: dict) -> list:
     limits = LIMITS if rest else LARGE_LIMITS
     found = [(f"{way}, seconds", f"{median:.1f}", "", True) for way, median in seconds.items()]
     found += [ratio_row(f"Drover / {way}", seconds["Drover"] / seconds[way], limits[way]) for way in WAYS[:2]]
+    disturbed = {way: statistics.median(r["disturbed"] for r in runs[way]) for way in runs if way != "Ansible"}
+    found += [(f"first stop to green: {way}, seconds", f"{median:.1f}", "", True) for way, median in disturbed.items()]
+    found.append(ratio_row("first stop to green: Drover / plain loop", disturbed["Drover"] / disturbed["plain loop"], DISTURBED_LIMIT))
     if OTHER in seconds:
         found += [(f"{OTHER} / {way}", f"{seconds[OTHER] / seconds[way]:.2f}", "", True) for way in WAYS]
     if not rest:

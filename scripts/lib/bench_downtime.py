@@ -1,0 +1,131 @@
+#!/usr/bin/python3
+"""The downtime and the disk space of one node's upgrade, by Drover and by `docker compose up -d`, for scripts/bench."""
+
+import itertools
+import json
+import os
+import statistics
+import sys
+import threading
+import time
+from subprocess import run
+from typing import TextIO
+
+from bench_data import INDEXES, LargeData
+from bench_options import option_parser
+from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, put_part, ratio_row, say, table
+from drover_lab import baseline, hosts, local, specs
+from drover_lab.shell import LabError, wait_until
+
+HOST = "h1"
+DOWNTIME_LIMIT, SPACE_LIMIT = 1.15, 1.05
+PLAIN, DROVER = "docker compose up -d", "Drover"
+
+
+def answers() -> bool:
+    """Whether a search of every shard succeeds."""
+    try:
+        shards = specs.load(NAME).client.call("GET", "/bulk-*/_search?size=0&terminate_after=1", timeout=2)["_shards"]
+    except LabError:
+        return False
+    return bool(shards["successful"] == shards["total"] > 0)
+
+
+class Client(threading.Thread):
+    """Searches 20 times per second."""
+
+    def __init__(self) -> None:
+        super().__init__(daemon=True)
+        self.answered = [time.monotonic()]
+        self.done = threading.Event()
+
+    def run(self) -> None:
+        while not self.done.wait(0.05):
+            if answers():
+                self.answered.append(time.monotonic())
+
+    def longest_gap(self) -> float:
+        """Waits for one more answer."""
+        now = time.monotonic()
+        wait_until("the node", lambda: self.answered[-1] > now, 300, every=0.1)
+        self.done.set()
+        return max(after - before for before, after in itertools.pairwise(self.answered))
+
+
+def disk_bytes(*paths: str) -> int:
+    """Counts a file with several names once."""
+    done = run(["du", "--summarize", "--total", "--block-size=1", *paths], capture_output=True, text=True, check=True)
+    return int(done.stdout.split()[-2])
+
+
+def upgrade(way: str, log: TextIO) -> float:
+    client = Client()
+    client.start()
+    if way == PLAIN:
+        baseline.by_hand(NAME, HOST, TO)
+    else:
+        command = [BIN / "drover", "upgrade", specs.load(NAME).folder(HOST), "--to", TO, "--yes", "--accept-downtime"]
+        run([LAB, "host", "exec", HOST, "--", *command], env=os.environ | local.variables(HOST), stdout=log, stderr=log, check=True)
+    return client.longest_gap()
+
+
+def measure(gigabytes: float, runs: int, log: TextIO) -> list[tuple[str, str, str, bool]]:
+    """Each run starts from the same files, in the page cache as far as a running node has read them."""
+    lab("down", log=log)
+    lab("up", "--hosts", "1", log=log)
+    lab("images", FROM, TO, log=log)
+    lab("cluster", "up", NAME, "--version", FROM, "--hosts", HOST, "--style", "plain", log=log)
+    data, spec = LargeData(NAME, gigabytes, HOME), specs.load(NAME)
+    settings = {"number_of_replicas": 0, "merge.policy.segments_per_tier": 10_000}
+    for index in INDEXES:
+        data.call("PUT", f"/{index}", {"settings": settings, "mappings": {"enabled": False}})
+    data.write(data.size, seed=0)
+    container = json.loads(hosts.docker(HOST, "inspect", *hosts.docker(HOST, "ps", "-q").split()))[0]
+    [volume] = [mount["Source"] for mount in container["Mounts"] if mount["Destination"].endswith("/data")]
+    hosts.docker(HOST, "pull", "-q", container["Config"]["Image"].replace(FROM, TO))
+    files = {path: path.read_bytes() for path in spec.folder(HOST).iterdir() if path.is_file()}
+    hosts.compose(HOST, NAME, "stop")
+    run(["cp", "--archive", f"{volume}/nodes", HOME / "nodes"], check=True)
+    gaps: dict[str, list[float]] = {PLAIN: [], DROVER: []}
+    growth = []
+    for number, way in itertools.product(range(1, runs + 1), gaps):
+        hosts.compose(HOST, NAME, "down", "--timeout", "0")
+        local.remove(HOST)
+        run(["rm", "-rf", f"{volume}/nodes"], check=True)
+        run(["cp", "--archive", HOME / "nodes", volume], check=True)
+        for path, text in files.items():
+            path.write_bytes(text)
+        hosts.compose(HOST, NAME, "up", "-d")
+        wait_until("the node", answers, 300, every=0.2)
+        run(["sync"], check=True)
+        before = disk_bytes(volume)
+        gaps[way].append(upgrade(way, log))
+        if way == DROVER:
+            growth.append(disk_bytes(volume, str(local.directory(HOST))) / before)
+        say(f"{gigabytes:g} GB, run {number} of {runs}: {way} {gaps[way][-1]:.2f} s")
+    local.remove(HOST)
+    medians = {way: statistics.median(seconds) for way, seconds in gaps.items()}
+    return [*((f"{gigabytes:g} GB: {way}, seconds", f"{median:.1f}", "", True) for way, median in medians.items()),
+            ratio_row(f"{gigabytes:g} GB: downtime, Drover / plain", medians[DROVER] / medians[PLAIN], DOWNTIME_LIMIT),
+            ratio_row(f"{gigabytes:g} GB: disk space, after / before", statistics.median(growth), SPACE_LIMIT)]
+
+
+def main() -> int:
+    """Prints the table; returns 1 if a limit was exceeded."""
+    parser = option_parser("downtime", runs=3)
+    parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.4, 4])
+    arguments = parser.parse_args()
+    with open(arguments.log, "a", encoding="utf-8") as log:
+        rows = [row for size in arguments.gigabytes for row in measure(size, arguments.runs, log)]
+        lab("down", log=log)
+    print(table(rows))
+    if arguments.record:
+        head = ("## Downtime of one node (`scripts/bench downtime`)\n\n"
+                f"The longest gap between two complete answers to a client that searches five indexes, in an upgrade from {FROM} to {TO}\n"
+                "in single-host mode. The image is on the host. Disk space is that of the volume and Drover's state directory.")
+        put_part("<!-- downtime -->\n", "<!-- /downtime -->\n", head, f"median of {arguments.runs}", table(rows))
+    return 0 if all(kept for *_, kept in rows) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
