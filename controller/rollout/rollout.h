@@ -97,8 +97,9 @@ struct StartCheck {
   bool operator==(const StartCheck&) const = default;
 };
 
-// How far a node is in a return to service. The numbers are stored.
-enum class ReturnStep { kNone, kCompare, kStop, kCompareAgain, kRestore, kRestored };
+// How far a node is in a return to service. From kRestore on, its data may have been changed. The
+// numbers are stored.
+enum class ReturnStep { kNone, kCompare, kStop, kCompareAgain, kCompared, kRestore, kRestored };
 
 struct MemberState {
   MemberStep step = MemberStep::kPending;

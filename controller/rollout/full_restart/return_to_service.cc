@@ -97,8 +97,11 @@ bool AdvanceReturn(Engine& e) {
   if (EarliestReturnStep(e.r()) == ReturnStep::kNone && !BeginReturn(e)) return false;
   const ReturnStep step = EarliestReturnStep(e.r());
   if (step == ReturnStep::kRestored || !e.r().returning.obstacle.empty()) return false;
+  const ReturnStep next = step == ReturnStep::kCompared ? ReturnStep::kRestore : step;
   for (int i = 0; i < e.members(); ++i) {
-    if (e.member(i).return_step == step) OrderReturnStep(e, i);
+    ReturnStep& own = e.member(i).return_step;
+    if (own == step) own = next;
+    if (own == next) OrderReturnStep(e, i);
   }
   return true;
 }
@@ -126,7 +129,7 @@ bool OnReturnOperationEnded(Engine& e, int i, const Verb& verb, const OperationE
         e.planned(i).name + " has opened its shards, so clients may have written";
   } else {
     m.return_step =
-        m.return_step == ReturnStep::kCompare ? ReturnStep::kStop : ReturnStep::kRestore;
+        m.return_step == ReturnStep::kCompare ? ReturnStep::kStop : ReturnStep::kCompared;
   }
   return true;
 }
@@ -143,14 +146,10 @@ std::string DescribeReturn(Engine& e) {
 }
 
 bool ResumesReturn(Engine& e) {
-  const auto any_at = [&e](ReturnStep step) {
-    return std::ranges::count(e.r().members, step, &MemberState::return_step) > 0;
-  };
-  // A node is ready for its restore before the others have been compared.
-  const bool given_up = e.r().offline_backups.copies_outdated && !any_at(ReturnStep::kRestored);
-  const bool unfinished = any_at(ReturnStep::kRestore) && !given_up;
   e.r().returning.obstacle.clear();
-  if (unfinished) return true;
+  if (std::ranges::count(e.r().members, ReturnStep::kRestore, &MemberState::return_step) > 0) {
+    return true;
+  }
   e.r().returning = {};
   for (MemberState& m : e.r().members) m.return_step = ReturnStep::kNone;
   return false;

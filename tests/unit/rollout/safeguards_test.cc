@@ -191,6 +191,26 @@ TEST(ReturnTest, NoNodeStartsOnHalfRestoredData) {
   EXPECT_EQ(h.Count("CopyVolume os-1"), 1);
 }
 
+TEST(ReturnTest, NoNodeStartsOnHalfRestoredDataAfterAnotherHasOpenedItsShards) {
+  Harness h = CrashingUpgrade();
+  OperationEnd untouched = FailedWith("no space");
+  untouched.intact = true;
+  h.override = [&](const Outstanding& action) {
+    return Ending<RestoreContainer>(action.member == 0 ? FailedWith("I/O error")
+                                                       : untouched)(action);
+  };
+  RunToPause(h);
+  OperationEnd opened;
+  opened.added = "translog-2.tlog";
+  h.override = Ending<CompareVolume>(opened);
+  for (int resumes = 0; resumes < 2; ++resumes) {
+    h.Ask(Request::kResume);
+    RunToPause(h);
+  }
+  EXPECT_EQ(h.Count("CopyVolume os-1"), 1);
+  EXPECT_FALSE(h.members["os-1"].running);
+}
+
 // An upgrade during which the service `app` exits with that code, and stays down.
 Harness WithExitingApp(int exit_code, int* starts) {
   World world = testing::HealthyWorld();
