@@ -17,7 +17,8 @@ Status CanAsk(const Rollout& rollout, const Asked& asked);
 // Whether it puts back what it changed, to pause then.
 bool IsPausing(const Rollout& rollout);
 
-// Whether a full stop stands between two versions: it goes on, or back, and is not left like that.
+// Whether a full stop stands between two versions, or on empty volumes: it goes on, or back, and is
+// not left like that.
 bool MustGoOnOrBack(const Rollout& rollout);
 
 // Whether a stop of a member was ever ordered.

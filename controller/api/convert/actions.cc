@@ -173,8 +173,7 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
     return offer->Ask({Request::kApprove, "", ""}, "Goes past " + rollout.reason + ".");
   }
   if (MustGoOnOrBack(rollout)) {
-    return offer->Ask(resume,
-                      "Continues after your fix; the cluster cannot stay between two versions.");
+    return offer->Ask(resume, "Continues after your fix; the cluster cannot stay as it is.");
   }
   if (failed.empty()) {
     const PauseCause cause = PauseCauseOf(rollout);

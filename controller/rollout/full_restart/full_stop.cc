@@ -246,16 +246,20 @@ std::string StandsBetween(const Rollout& rollout) {
     changed = changed || m.NewImageRan();
     down = down || m.node.stopped();
   }
-  if (!down || (!changed && !rollout.plan->undo)) return "";
+  const bool is_between = down && (changed || rollout.plan->undo);
+  if (!is_between && !LacksSnapshotData(rollout)) return "";
   const std::string id = rollout.id.str();
   std::string text =
-      "the cluster is down between two versions, whose nodes would not form one cluster. ";
+      is_between
+          ? "the cluster is down between two versions, whose nodes would not form one cluster. "
+          : "the nodes run on empty volumes, and the snapshot has not been restored yet. ";
   if (rollout.phase != Phase::kPaused && rollout.phase != Phase::kRestoring) {
     return text + "To stop the rollout and choose how to go on: drover rollout pause " + id;
   }
   text += "To continue: drover rollout resume " + id;
   if (!rollout.plan->undo) text += "; or roll back: drover rollout rollback " + id;
   if (IsRevertible(rollout)) text += "; or return to the state before: drover rollout revert " + id;
+  if (LacksSnapshotData(rollout)) return text;
   if (rollout.plan->undo && !rollout.plan->snapshot.empty()) {
     text += "; or roll back to the snapshot: drover rollout rollback " +
             rollout.plan->undo->rollout + " --tier 3";

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
 namespace {
@@ -82,6 +83,12 @@ void AwaitPrimaries(Engine& e) {
 }
 
 }  // namespace
+
+bool LacksSnapshotData(const Rollout& rollout) {
+  const std::optional<Undo>& undo = rollout.plan->undo;
+  return undo && undo->tier == 3 && NewImageRan(rollout) &&
+         rollout.refill.restored_groups <= std::ssize(undo->restore);
+}
 
 bool AdvanceFreshCluster(Engine& e) {
   if (!NeedsData(e)) return false;

@@ -59,6 +59,9 @@ std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& sta
 // Whether the new image of the rollout has run on any member.
 bool NewImageRan(const Rollout& rollout);
 
+// Whether a rollback has started nodes on empty volumes, and not yet asked for all of the snapshot.
+bool LacksSnapshotData(const Rollout& rollout);
+
 // The one of `rollouts` that has undone the rollout `id`; null where none has, or if that was
 // reverted. `rollouts` are the newest first.
 const Rollout* UndoneBy(const std::string& id, const std::vector<Rollout>& rollouts);
