@@ -175,6 +175,8 @@ void OnRecoveredHealth(Engine& e, const HealthSeen& seen);
 // members.cc: what each member does
 // Worth ordering again: the verb did not act, or the world was examined and it is safe.
 bool IsPassing(const OperationEnd& end);
+// True if it has set a timer to order the operation again: it was interrupted, or met no Engine.
+bool RetriesOperation(Engine& e, int i, const OperationEnd& end);
 void AdvanceMember(Engine& e, int i);
 void AskWhetherLeft(Engine& e, int i);
 void LookAtLingering(Engine& e, int i, const ContainerSeen& seen);

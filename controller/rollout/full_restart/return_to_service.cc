@@ -77,8 +77,7 @@ void OnBackupRestored(Engine& e, int i, const OperationEnd& end) {
 
 void OnReturnStepFailed(Engine& e, int i, const OperationEnd& end) {
   MemberState& m = e.member(i);
-  const bool may_pass = IsPassing(end) || end.error == OperationErrorCode::kEngineDown;
-  if (may_pass && ++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
+  if (RetriesOperation(e, i, end)) return;
   e.r().returning.obstacle = e.planned(i).name + ": " + end.message;
   // A refused request has not begun, but an earlier one may have.
   const bool untouched = end.state == OperationState::kRefused && m.attempts == 0;

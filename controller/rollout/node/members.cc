@@ -211,6 +211,13 @@ bool IsPassing(const OperationEnd& end) {
          end.error == OperationErrorCode::kDeadlinePassed;
 }
 
+bool RetriesOperation(Engine& e, int i, const OperationEnd& end) {
+  const bool may_pass = IsPassing(end) || end.error == OperationErrorCode::kEngineDown;
+  if (!may_pass || ++e.member(i).attempts >= kMaxAttempts) return false;
+  e.RetryLater(i, kRetryDelay);
+  return true;
+}
+
 void AwaitAgent(Engine& e, int i, const std::string& what_for) {
   e.WaitFor(i, "the agent of " + e.planned(i).host + ", " + what_for, std::nullopt,
             {WaitKind::kAgentConnects, e.planned(i).host});

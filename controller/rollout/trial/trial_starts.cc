@@ -105,8 +105,7 @@ bool AwaitsTrialsOfBatch(Engine& e, const std::vector<int>& batch) {
 
 void OnTrialEnded(Engine& e, int i, const OperationEnd& end) {
   MemberState& m = e.member(i);
-  const bool may_pass = IsPassing(end) || end.error == OperationErrorCode::kEngineDown;
-  if (may_pass && ++m.attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
+  if (RetriesOperation(e, i, end)) return;
   m.attempts = 0;
   const StartCheck check = JudgeTrial(end);
   const std::string result = check.verdict == Verdict::kPass    ? "started"
