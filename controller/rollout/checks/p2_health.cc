@@ -28,6 +28,7 @@ Finding RunP2(const CheckInput& in) {
   // What no node could take is no better off afterwards, and holds no member up.
   const GateVerdict whole = HasRecovered(in.world.cluster);
   if (whole.holds && !whole.explained.empty()) {
+    if (HasOneDataNode(in.world.cluster)) return Pass(evidence + ": one node holds no replicas");
     return Warn(evidence + ", and they cannot be allocated to any node: " + Join(whole.explained),
                 "lower the number of replicas of those indexes, or accept that they stay "
                 "unassigned after the rollout");

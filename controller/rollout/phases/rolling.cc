@@ -216,8 +216,10 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     }
     e.WaitFor(kOwnSlot, "the shards of " + NamesOf(e, batch) + " to recover", RecoverUntil(e),
               {WaitKind::kGreen});
-    HealthCondition green{e.NodesWithout({}), "green", true, true};
-    e.Do(kOwnSlot, "recovered", AwaitHealth{green, kRecoverWait, {}});
+    // A single node whose indexes have replicas never turns green.
+    HealthCondition whole{e.NodesWithout({}), e.r().NodeCount() == 1 ? "yellow" : "green", true,
+                          true};
+    e.Do(kOwnSlot, "recovered", AwaitHealth{whole, kRecoverWait, {}});
   }
 }
 

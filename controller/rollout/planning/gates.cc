@@ -168,6 +168,10 @@ GateVerdict MayStop(const ClusterObservation& cluster, const std::set<std::strin
   return verdict;
 }
 
+bool HasOneDataNode(const ClusterObservation& cluster) {
+  return std::ranges::count_if(cluster.nodes, &NodeView::HoldsData) == 1;
+}
+
 GateVerdict HasRecovered(const ClusterObservation& cluster,
                          const std::vector<HomelessReplicas>& homeless,
                          const std::vector<NodeView>& missing) {

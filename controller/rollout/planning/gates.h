@@ -47,6 +47,9 @@ int MostVotersAway(const ClusterObservation& cluster, const std::vector<NodeView
 GateVerdict MayStop(const ClusterObservation& cluster, const std::set<std::string>& node_ids,
                     const std::vector<NodeView>& missing = {}, const Allowances& allowed = {});
 
+// Then replicas are always unassigned, and yellow is the cluster's normal state.
+bool HasOneDataNode(const ClusterObservation& cluster);
+
 // Whether the cluster is whole again: green, or yellow with nothing moving and no node that could
 // take what is unassigned (shard_copies.h). Search replicas are awaited too, and named apart.
 GateVerdict HasRecovered(const ClusterObservation& cluster,

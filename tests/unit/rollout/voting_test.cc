@@ -209,9 +209,9 @@ TEST(OneManager, IsStoppedLastAndNobodyIsAskedWhetherItHasLeft) {
   EXPECT_FALSE(asked);
 }
 
-TEST(OneNode, IsYellowBeforeAndAfterAndThatIsSaid) {
+TEST(OneNode, IsYellowBeforeAndAfterWithoutAWarning) {
   const World world = OneNode();
-  EXPECT_EQ(RunOne("P2", world, OneMember(), Accepting()).verdict, Verdict::kWarn);
+  EXPECT_EQ(RunOne("P2", world, OneMember(), Accepting()).verdict, Verdict::kPass);
   const Plan plan = PlanOf(world, Accepting(), OneMember());
   EXPECT_THAT(plan.homeless, ElementsAre(HomelessReplicas{"logs", 0, 1}));
   Harness h(plan, world);

@@ -31,6 +31,16 @@ TEST(P2Test, YellowForWantOfAPlaceWarns) {
   ExpectWarns(RunOne("P2", world), "too many copies of the shard in zone a");
 }
 
+TEST(P2Test, TheReplicasOfASingleNodeAreNoWarning) {
+  World world = HealthyWorld();
+  world.cluster.nodes.resize(1);
+  world.cluster.health.status = "yellow";
+  world.cluster.health.unassigned = 1;
+  world.cluster.shards = {testing::CopyOf("logs", true, world.cluster.nodes[0].id),
+                          testing::CopyOf("logs", false)};
+  EXPECT_EQ(RunOne("P2", world).verdict, Verdict::kPass);
+}
+
 TEST(P2Test, ACopyThatRecoversIsWaitedForOrBegunAnew) {
   World world = HealthyWorld();
   world.cluster.health.status = "yellow";
