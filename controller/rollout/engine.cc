@@ -10,9 +10,22 @@ namespace {
 
 // Three steps are named after what they wait for, which may never happen.
 std::string DescribeStep(MemberStep step) {
-  if (step == MemberStep::kLeft) return "waiting to leave";
-  if (step == MemberStep::kJoined) return "waiting to join";
-  return step == MemberStep::kRecovered ? "waiting for shard recovery" : Name(step);
+  static const std::map<MemberStep, std::string> kWords = {
+      {MemberStep::kPending, "waiting for its turn"},
+      {MemberStep::kFreeze, "restricting shard allocation"},
+      {MemberStep::kFlush, "flushing"},
+      {MemberStep::kStop, "stopping"},
+      {MemberStep::kLeft, "waiting to leave"},
+      {MemberStep::kHeld, "staying down for the maintenance"},
+      {MemberStep::kCopy, "backing up or restoring its data"},
+      {MemberStep::kSetImage, "changing its image"},
+      {MemberStep::kUp, "starting"},
+      {MemberStep::kJoined, "waiting to join"},
+      {MemberStep::kThaw, "restoring shard allocation"},
+      {MemberStep::kRecovered, "waiting for shard recovery"},
+      {MemberStep::kDone, "done"},
+      {MemberStep::kFailed, "failed"}};
+  return kWords.at(step);
 }
 
 Steps StepsOf(const Plan& plan) {

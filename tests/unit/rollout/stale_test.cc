@@ -28,7 +28,7 @@ EventBody Ended(const Outstanding& action, OperationState state, OperationErrorC
 
 int Gates(const Harness& h) {
   return static_cast<int>(std::count_if(h.records.begin(), h.records.end(), [](const Record& r) {
-    return r.kind == "member.step" && r.text == "os-2 FREEZE";
+    return r.kind == "member.step" && r.text == "os-2 restricting shard allocation";
   }));
 }
 
