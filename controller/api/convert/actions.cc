@@ -188,6 +188,8 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
   for (const PlannedMember* member : failed) names.push_back(member->name);
   offer->Ask(resume, "Tries " + ListInWords(names) + " again, after your fix.",
              names.size() == 1 ? names.front() : "");
+  // Without its only node, a rollout has nothing to continue with.
+  if (rollout.members.size() == 1 && failed.front() == rollout.plan->members.data()) return;
   for (const std::string& name : names) {
     offer->Ask({Request::kResume, "", "", name},
                "Continues without " + name + "; the rollout can then only end as FAILED.");
@@ -198,7 +200,7 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
 void AddPaused(const Rollout& rollout, Offer* offer) {
   const std::vector<const PlannedMember*> failed = FailedOf(rollout);
   GoOn(rollout, failed, offer);
-  const bool none_down = failed.empty() && !HoldsNodes(rollout);
+  const bool none_down = (failed.empty() || HasReturned(rollout)) && !HoldsNodes(rollout);
   offer->Ask({Request::kAbort, "", ""},
              (none_down ? "Ends here." : "Starts stopped nodes, then aborts.") + WhoStays(rollout));
   offer->Revert();
@@ -328,6 +330,7 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
       offer.Add("Shows the cluster as it is.", "drover cluster show " + rollout.plan->spec.name);
       offer.Show();
       if (rollout.phase == Phase::kSucceeded && CanRollBack(rollout)) offer.RollBack();
+      offer.Revert();
       // The upgrade that is back had not reached these nodes.
       if (rollout.plan->Reverts() && !rollout.plan->others.empty()) {
         offer.Add("Upgrades the remaining nodes.",
