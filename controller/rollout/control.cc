@@ -212,6 +212,7 @@ void Resume(Engine& e) {
   LeaveRestoring(e);
   e.r().reason.clear();
   e.r().outcome.clear();
+  e.r().summary = {};
   e.r().finishing.repository_looked = false;  // what it said is gone with the outcome
   if (e.r().resume_phase == Phase::kRolling && !ResumesReturn(e)) PrepareResume(e);
   ForgetTrials(e);

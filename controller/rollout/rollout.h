@@ -66,6 +66,7 @@ struct CellTimes {
   std::optional<Time> started_at, ended_at;
   bool failed = false;
   std::string text;
+  uint64_t bytes_done = 0, bytes_total = 0;
   bool operator==(const CellTimes&) const = default;
 };
 
@@ -222,6 +223,12 @@ struct StackState {
   std::vector<StackProblem> problems;
 };
 
+struct OutcomeSummary {
+  std::vector<std::string> routine;   // lines of the outcome that only confirm the plan
+  std::optional<uint64_t> documents;  // set if every open index has as many as expected
+  int indexes = 0;
+};
+
 struct Rollout {
   RolloutId id;
   std::shared_ptr<const Plan> plan;  // never changes; stored once
@@ -285,6 +292,7 @@ struct Rollout {
   std::optional<Time> started_at, ended_at;
   std::string started_by;
   std::vector<std::string> outcome;
+  OutcomeSummary summary;
   std::vector<CheckResult> checks;  // of the last time they ran
   // From before the first change; stored with the checks. Null if an earlier release began the
   // rollout.

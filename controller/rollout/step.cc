@@ -124,6 +124,8 @@ struct Dispatch {
     CellTimes& cell = e.member(o->member).cells[static_cast<size_t>(Cell::kPrefetch)];
     cell.text = event.progress.text;
     if (event.progress.total_bytes > 0) {
+      cell.bytes_done = static_cast<uint64_t>(event.progress.current_bytes);
+      cell.bytes_total = static_cast<uint64_t>(event.progress.total_bytes);
       cell.text =
           std::to_string(100 * event.progress.current_bytes / event.progress.total_bytes) + " %";
     }

@@ -117,6 +117,8 @@ void ToProto(rollout::Cell column, const rollout::CellTimes& times, pb::Cell* ou
   if (times.started_at) ToProto(*times.started_at, out->mutable_started_at());
   if (times.ended_at) ToProto(*times.ended_at, out->mutable_ended_at());
   out->set_text(times.text);
+  out->set_bytes_done(times.bytes_done);
+  out->set_bytes_total(times.bytes_total);
 }
 
 void ToProto(const rollout::MemberFailure& failure, pb::MemberFailure* out) {
@@ -309,6 +311,17 @@ void UndoToProto(const rollout::Rollout& rollout, const rollout::PendingUndo& un
   out->mutable_output()->Add(undo.output.begin(), undo.output.end());
 }
 
+void OutcomeToProto(const rollout::Rollout& rollout, pb::Rollout* out) {
+  if (rollout.outcome.empty()) return;
+  pb::OutcomeSummary& summary = *out->mutable_summary();
+  for (const std::string& line : rollout.outcome) {
+    out->add_outcome(line);
+    if (std::ranges::count(rollout.summary.routine, line) == 0) summary.add_notes(line);
+  }
+  if (rollout.summary.documents) summary.set_documents(*rollout.summary.documents);
+  summary.set_indexes(Count(rollout.summary.indexes));
+}
+
 }  // namespace
 
 void ToProto(const rollout::Plan& plan, pb::Plan* out) {
@@ -370,6 +383,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
     for (const auto& way : rollout::WaysBackAhead(plan)) out->add_ways_back(way);
     out->set_backup(rollout::DescribeBackup(plan));
   }
+  if (plan.request.own_backup) out->set_own_backup(plan.request.own_backup->name);
   out->set_startable(plan.Startable());
   HopsToProto(plan, out);
   if (plan.undo) {
@@ -411,7 +425,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
                      std::ranges::any_of(rollout.companions, begun));
   }
   out->set_sequence(rollout.sequence);
-  for (const auto& line : rollout.outcome) out->add_outcome(line);
+  OutcomeToProto(rollout, out);
   for (const rollout::StackProblem& problem : rollout.stack.problems) {
     pb::StackProblem& shown = *out->add_problems();
     shown.set_text(problem.text);

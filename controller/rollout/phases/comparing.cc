@@ -99,7 +99,13 @@ void TakeRepositoriesOfAttempts(const std::vector<Rollout>& newest, Rollout* upg
   }
 }
 
-std::string CompareSettings(const Engine& e, const World& world) {
+std::string Routine(Engine& e, std::string line) {
+  std::vector<std::string>& routine = e.r().summary.routine;
+  if (std::ranges::count(routine, line) == 0) routine.push_back(line);
+  return line;
+}
+
+std::string CompareSettings(Engine& e, const World& world) {
   SectionChanges changes = CompareSection(kSettingSection, ExpectedInventory(e.r()),
                                           TakeInventory(e.plan().spec, world));
   std::vector<std::string> parts;
@@ -117,6 +123,7 @@ std::string CompareSettings(const Engine& e, const World& world) {
   }
   if (!changes.missing.empty()) parts.push_back("missing: " + Join(changes.missing, kMostObjects));
   if (!changes.changed.empty()) parts.push_back("changed: " + Join(changes.changed, kMostObjects));
+  if (parts.empty() && changes.error.empty()) return Routine(e, "settings: as before");
   const std::string rest = changes.error.empty() ? "as before" : "not compared: " + changes.error;
   parts.push_back(parts.empty() ? rest : "the others are " + rest);
   return "settings: " + Joined(parts, "; ");
@@ -143,7 +150,7 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
   if (!deleted.empty()) std::erase(same, kIndexSection);
   if (e.plan().adopted)
     lines.emplace_back("compared with the cluster as it was when it was adopted");
-  if (!same.empty()) lines.push_back("as before: " + Join(same, 7));
+  if (!same.empty()) lines.push_back(Routine(e, "as before: " + Join(same, 7)));
   if (!deleted.empty()) lines.push_back("deleted by clients: " + Join(deleted, kMostObjects));
   if (!changed.empty()) lines.push_back("changed: " + Join(changed, kMostObjects));
   if (!missing.empty()) {
@@ -160,7 +167,7 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
   return lines;
 }
 
-std::vector<std::string> CompareDocuments(const Engine& e, const World& world) {
+std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   std::map<std::string, uint64_t> before = ExpectedInventory(e.r()).documents;
   std::map<std::string, uint64_t> now = world.contents.documents;
   if (before.empty()) before = e.plan().documents;
@@ -185,8 +192,13 @@ std::vector<std::string> CompareDocuments(const Engine& e, const World& world) {
     lines.push_back("index " + index + ": " + std::to_string(now[index]) + " documents, " +
                     std::to_string(docs) + " before: check whether clients deleted them");
   }
-  lines.push_back("documents: " + std::to_string(sum_before) + " before, " +
-                  std::to_string(sum_now) + " now");
+  const std::string sums =
+      "documents: " + std::to_string(sum_before) + " before, " + std::to_string(sum_now) + " now";
+  if (lines.empty()) {
+    e.r().summary.documents = sum_now;
+    e.r().summary.indexes = static_cast<int>(before.size());
+  }
+  lines.push_back(lines.empty() ? Routine(e, sums) : sums);
   return lines;
 }
 

@@ -17,10 +17,13 @@ void RenewInventory(Engine& e, const World& world);
 // What the cluster should contain at the end.
 Inventory ExpectedInventory(const Rollout& rollout);
 
+// Returns `line`, which a short outcome then leaves out: it only confirms what the plan said.
+std::string Routine(Engine& e, std::string line);
+
 // Lines for the outcome. `world` was observed with the inventory.
-std::string CompareSettings(const Engine& e, const World& world);
+std::string CompareSettings(Engine& e, const World& world);
 std::vector<std::string> CompareContents(Engine& e, const World& world);
-std::vector<std::string> CompareDocuments(const Engine& e, const World& world);
+std::vector<std::string> CompareDocuments(Engine& e, const World& world);
 
 // True while a rollback has repositories to register or indexes to close.
 bool RestoresMetadata(Engine& e);

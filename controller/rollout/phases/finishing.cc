@@ -108,15 +108,14 @@ void NoteRepository(Engine& e, const World& world) {
 // Of a rollback: what it cost, and what is kept of before.
 void AddUndone(Engine& e) {
   if (!e.plan().undo) return;
-  e.r().outcome.push_back((e.plan().Reverts()
-                               ? "reverted rollback " + e.plan().undo->reverts
-                               : "rollback of " + e.plan().undo->rollout + ": tier " +
-                                     std::to_string(e.plan().undo->tier)) +
-                          ", " + e.plan().undo->loss);
+  const Undo& undo = *e.plan().undo;
+  const std::string what =
+      e.plan().Reverts() ? "reverted rollback " + undo.reverts
+                         : "rollback of " + undo.rollout + ": tier " + std::to_string(undo.tier);
+  e.r().outcome.push_back(Routine(e, what + ", " + undo.loss));
   if (const uint64_t lost = e.r().offline_backups.operations_lost.value_or(0); lost > 0) {
-    e.r().outcome.push_back(
-        "operations that were not restored, as counted at the stop: " + std::to_string(lost) +
-        "; drover rollout revert " + e.r().id.str() + " returns to the data that has them");
+    e.r().outcome.push_back("operations that were not restored, as counted at the stop: " +
+                            std::to_string(lost));
   }
   if (e.r().inventory && e.plan().StopsAll()) {
     const SectionChanges indexes =
@@ -125,8 +124,9 @@ void AddUndone(Engine& e) {
   }
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).aside.empty()) continue;
-    e.r().outcome.push_back("kept: the volume of " + e.planned(i).name + " from before, in " +
-                            e.member(i).aside + " on " + e.planned(i).host + " (drover leftovers)");
+    e.r().outcome.push_back(Routine(e, "kept: the volume of " + e.planned(i).name +
+                                           " from before, in " + e.member(i).aside + " on " +
+                                           e.planned(i).host + " (drover leftovers)"));
   }
 }
 
@@ -148,13 +148,13 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   const std::vector<std::string> repository = std::exchange(e.r().outcome, {});
   if (versions.empty() && !e.plan().Reverts()) {
     const auto is_left = [&e](const PlannedMember& one) { return !e.r().WasRemoved(one); };
-    const std::string all = std::to_string(e.plan().ChangesVersion()
-                                               ? std::ssize(world.cluster.nodes)
-                                               : std::ranges::count_if(e.plan().members, is_left));
-    e.r().outcome.push_back((e.plan().ChangesVersion()
-                                 ? "versions: all " + all + " nodes at "
-                                 : "restarted: " + all + " nodes, still at ") +
-                            e.plan().Target());
+    const auto count = e.plan().ChangesVersion() ? std::ssize(world.cluster.nodes)
+                                                 : std::ranges::count_if(e.plan().members, is_left);
+    const std::string nodes = count == 1 ? "the node" : std::to_string(count) + " nodes";
+    const std::string line = !e.plan().ChangesVersion() ? "restarted: " + nodes + ", still at "
+                             : count == 1               ? "version: "
+                                                        : "versions: all " + nodes + " at ";
+    e.r().outcome.push_back(Routine(e, line + e.plan().Target()));
   } else {
     e.r().outcome = WhoRunsWhat(e, world);
   }
@@ -164,7 +164,8 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   const GateVerdict recovered =
       HasRecovered(world.cluster, e.plan().homeless, Missing(e, world.cluster));
   for (const std::string& why : recovered.explained) {
-    e.r().outcome.push_back("yellow: " + why);
+    const std::string line = "yellow: " + why;
+    e.r().outcome.push_back(HasOneDataNode(world.cluster) ? Routine(e, line) : line);
   }
   for (std::string& line : CompareDocuments(e, world)) e.r().outcome.push_back(std::move(line));
   AddMissing(e, world);
@@ -172,10 +173,10 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
     e.r().outcome.push_back("security: " + world.cluster.security_upgrade);
   }
   if (!e.plan().snapshot.empty()) {
-    e.r().outcome.push_back("snapshot: " + e.r().SnapshotName() + " in " +
-                            e.plan().SnapshotRepository());
+    e.r().outcome.push_back(
+        Routine(e, "snapshot: " + e.r().SnapshotName() + " in " + e.plan().SnapshotRepository()));
   } else if (!e.plan().undo) {
-    e.r().outcome.push_back("backup: " + DescribeBackup(e.plan()));
+    e.r().outcome.push_back(Routine(e, "backup: " + DescribeBackup(e.plan())));
   }
   e.r().outcome.insert(e.r().outcome.end(), repository.begin(), repository.end());
 }

@@ -89,7 +89,7 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   }
   const bool compares = e.r().after_restore != Phase::kPaused && !e.plan().OfService();
   lines.push_back(compares && world.cluster_error.empty() ? CompareSettings(e, world)
-                                                          : "settings: restored");
+                                                          : Routine(e, "settings: restored"));
   if (compares) {
     for (std::string& line : CompareContents(e, world)) lines.push_back(std::move(line));
   }

@@ -91,7 +91,7 @@ DROVER_STORED(rollout::HomelessReplicas, index, shard, replicas)
 DROVER_STORED(rollout::Hold, cause, campaign, by, denied_by, reason)
 DROVER_STORED(rollout::WaitCondition, kind, subject)
 DROVER_STORED(rollout::Wait, reason, since, until, ends_when, before, before_since, told)
-DROVER_STORED(rollout::CellTimes, started_at, ended_at, failed, text)
+DROVER_STORED(rollout::CellTimes, started_at, ended_at, failed, text, bytes_done, bytes_total)
 DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, aftermath, other_data)
 DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
 DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, volume_changed_,
@@ -151,6 +151,7 @@ DROVER_STORED(rollout::MembershipChanges, added_nodes, removed_nodes)
 DROVER_STORED(rollout::ReturnState, obstacle, kept)
 DROVER_STORED(rollout::StackProblem, text, command, host, project, service)
 DROVER_STORED(rollout::StackState, started, waiting_since, problems)
+DROVER_STORED(rollout::OutcomeSummary, routine, documents, indexes)
 DROVER_STORED(rollout::DrainState, stage, gate_passed_at, confirmed_at, drained_at, until,
               had_map_count, host_problem, action, action_result, boot_id)
 DROVER_STORED(rollout::RefillState, repository_registered, restored_groups)
@@ -166,7 +167,8 @@ DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, re
               drain, attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
               lost_hosts, rollback, operations, finishing, refill, copies, new_uuid,
               interrupted_tasks, next_action, sequence, created_at, started_at, ended_at,
-              started_by, outcome, checks, inventory, offline_backups, membership, returning, stack)
+              started_by, outcome, checks, inventory, offline_backups, membership, returning, stack,
+              summary)
 
 DROVER_STORED(campaign::Amount, number, percent)
 DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)

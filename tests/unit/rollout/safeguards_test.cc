@@ -9,6 +9,7 @@
 namespace drover::rollout {
 namespace {
 
+using ::testing::Contains;
 using testing::Harness;
 using ::testing::HasSubstr;
 
@@ -240,6 +241,24 @@ TEST(StackTest, AServiceThatHasFailedIsStartedOnceAndThenReported) {
   EXPECT_EQ(starts, 1);
   ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
   EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("docker start app-1"));
+}
+
+TEST(SummaryTest, OnlyWhatDiffersFromThePlanIsNotRoutine) {
+  Harness h = Safeguarded(testing::UpgradeRequest(), Strategy::kFull);
+  h.Run([&] { return h.rollout().phase == Phase::kRolling; });
+  Harness losing = h;
+  h.Run();
+  for (const std::string& line : h.rollout().outcome) {
+    const bool is_routine = std::ranges::count(h.rollout().summary.routine, line) > 0;
+    EXPECT_NE(is_routine, line.starts_with("not compared")) << line;
+  }
+  EXPECT_TRUE(h.rollout().summary.documents.has_value());
+
+  losing.Run([&] { return losing.rollout().phase == Phase::kFinishing; });
+  losing.world.cluster.indices[0].docs = 0;
+  losing.Run();
+  EXPECT_FALSE(losing.rollout().summary.documents.has_value());
+  EXPECT_THAT(losing.rollout().summary.routine, Not(Contains(HasSubstr("documents"))));
 }
 
 TEST(StackTest, AJobThatHasFinishedIsNotRunAgain) {
