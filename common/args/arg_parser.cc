@@ -68,6 +68,11 @@ ArgOption* ArgOption::check(const ArgCheck& problem) {
 
 size_t ArgOption::count() const { return option_->count(); }
 
+ArgOption* ArgOption::group(string_view heading) {
+  option_->group(string(heading));
+  return this;
+}
+
 ArgOption* ArgOption::Hide() {
   option_->group("");
   return this;

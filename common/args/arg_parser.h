@@ -30,6 +30,7 @@ class ArgOption {
 
   ArgOption* description(std::string_view text);
   ArgOption* type_name(std::string_view name);
+  ArgOption* group(std::string_view heading);
   ArgOption* envname(std::string_view variable);
   ArgOption* capture_default_str();
   ArgOption* required(bool value = true);

@@ -38,7 +38,7 @@ def describe(program: list[str], words: list[str]) -> Iterator[str]:
         heading = block.partition("\n")[0]
         if heading == "Subcommands:":
             subcommands = [entry[1].split(",")[0] for entry in ENTRY.finditer(block)]
-        elif heading in ("Options:", "Positionals:"):
+        elif heading in ("Options:", "Positionals:") or heading.endswith(" options:"):
             for term, first, more in ENTRY.findall(block):
                 if not (words and "--help" in term):
                     yield from (".TP", f"\\fB{escape(term)}\\fR", escape(" ".join((first + more).split())))
