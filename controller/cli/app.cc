@@ -7,6 +7,7 @@
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/completion.h"
 #include "controller/cli/examples.h"
+#include "controller/cli/help.h"
 #include "controller/cli/local/local.h"
 #include "controller/cli/local/supervisor.h"
 #include "controller/cli/session.h"
@@ -55,7 +56,8 @@ void AddGlobals(ArgParser& app, GlobalOptions& options) {
          "Time limit for a request or a watch")
       ->type_name("DURATION");
   app.add_flag("--no-color", options.no_color, "Disable colors");
-  app.add_flag("-v,--verbose", options.verbose, "Also show passed checks and gRPC error details");
+  app.add_flag("-v,--verbose", options.verbose,
+               "Show every step and check, and gRPC error details");
 }
 
 Exit PrintVersion(Session& session, const LocalArgs&) {
@@ -87,6 +89,7 @@ void AddCommands(ArgParser& app, Command& selected) {
   AddMetrics(app, selected);
   AddClusters(app, selected);
   AddPlans(app, selected);
+  AddRollBack(app, selected);
   AddIndexes(app, selected);
   AddRollouts(app, selected);
   AddSnapshots(app, selected);
@@ -178,8 +181,7 @@ Exit ExplainParseError(ArgParser& app, const ParseStop& stop, Environment& env) 
 
 std::unique_ptr<ArgParser> MakeApp(GlobalOptions& options, Command& selected,
                                    const std::string& version) {
-  auto app = std::make_unique<ArgParser>(
-      "Upgrade and restart OpenSearch clusters that run on Docker Compose", "drover");
+  auto app = std::make_unique<ArgParser>(kDescription, "drover");
   // Global options may stand anywhere on the line.
   app->fallthrough();
   app->require_subcommand(1);
@@ -188,6 +190,7 @@ std::unique_ptr<ArgParser> MakeApp(GlobalOptions& options, Command& selected,
   AddCommands(*app, selected);
   local::AddOptions(*app, options);
   AcceptYesEverywhere(*app);
+  GroupOptions(*app);
   AddExamples(*app, "drover");
   return app;
 }

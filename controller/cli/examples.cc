@@ -37,6 +37,7 @@ constexpr const char* kExamples[] = {
     "drover plan search --to 2.19.1 -o plan.json",
     "drover apply plan.json",
     "drover restart search --members os-2",
+    "drover rollback search",
     "drover index ls search --too-old-for 3.8.0",
     "drover index reindex search logs-2021 --keep-old",
     "drover rollout ls --cluster search",
@@ -77,6 +78,8 @@ std::string LocalExample(const std::string& command) {
       {"drover plan", "plan /srv/search --to 2.19.4 --user admin --password-file admin.txt"},
       {"drover restart", "restart . --yes --accept-downtime"},
       {"drover cluster check", "cluster check . --to 2.19.4"},
+      {"drover rollback", "rollback ."},
+      {"drover status", "status ."},
       {"drover rollout rollback", "--local rollout rollback 7f3c9a1e"}};
   const auto found = kByCommand.find(command);
   return found == kByCommand.end() ? "" : "\n  sudo drover " + found->second;

@@ -21,7 +21,7 @@ enum class Exit {
   kHostsUnreachable = 8,
   // The watch ended before the rollout did; the rollout goes on.
   kWatchEnded = 9,
-  // The rollout has succeeded, but writes are blocked or a service that ran before does not.
+  // The rollout has done its part, but writes are blocked or a service that ran before does not.
   kProblems = 10,
 };
 
@@ -47,9 +47,9 @@ inline Exit ExitOf(v1::RolloutState state) {
 inline Exit ExitOf(const v1::Rollout& rollout) {
   const bool by_check = rollout.state() == v1::ROLLOUT_STATE_FAILED &&
                         rollout.refusal() == v1::ERROR_REASON_REFUSED_BY_CHECK;
-  if (rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED && !rollout.problems().empty()) {
-    return Exit::kProblems;
-  }
+  const bool is_done = rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
+                       rollout.state() == v1::ROLLOUT_STATE_ROLLED_BACK;
+  if (is_done && !rollout.problems().empty()) return Exit::kProblems;
   return by_check ? Exit::kRefused : ExitOf(rollout.state());
 }
 

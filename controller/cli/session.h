@@ -41,6 +41,8 @@ class Session {
   // For text on stdout and on stderr.
   View OutView() const;
   View ErrView() const;
+  // Whether plans, progress and outcomes are shown in their short form.
+  bool is_short() const { return local_ != nullptr && !options_.verbose; }
   bool is_table() const { return options_.format == Format::kTable; }
 
   // A call with a deadline: --timeout, else `timeout`.

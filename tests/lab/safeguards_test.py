@@ -101,7 +101,8 @@ class OneNodeTest(SafeguardCase):
 
         self.edit("cluster.nmae", "node.attr.added")
         output = self.fail_and_return(1)
-        self.assertIn("linked", output)
+        self.assertIn(f"Search is up, on {OLD}", output)
+        self.assertIn("linked", self.drover("--local", "events").stdout)
         self.assertNotIn("node.attr.added=x", self.containers()["opensearch"]["Config"]["Env"])
         self.assertEqual(self.containers()["app"]["State"]["Status"], "running")
 
@@ -109,8 +110,7 @@ class OneNodeTest(SafeguardCase):
         self.fix_and_resume(output, 1)
         self.assertEqual(self.containers()["app"]["State"]["Status"], "running")
         self.call("DELETE", "/large")
-        rollback = self.type_hint(output.replace("resume", "rollback"), r"rollout rollback \w+", "--yes")
-        self.assertNotIn("index returned", self.expect(rollback, 0, "tier 2, loses 1 operation"))
+        self.assertNotIn("index returned", self.expect(self.drover("rollback", ".", "--yes"), 0, "loses 1 operation"))
         self.assert_cluster(OLD)
         self.assertEqual([self.call("GET", f"/{index}/_count")["count"] for index in ("large", "returned")], [3, 1])
 
@@ -133,13 +133,13 @@ class LongReturnTest(SafeguardCase):
         self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node"))
         self.seed()
         self.write_large_index()
-        output = self.expect(self.drover(*UPGRADE), 0, "linked")
+        output = self.expect(self.drover(*UPGRADE, "-v"), 0, "linked")
         data = self.directory / "opensearch-data"
         self.assertTrue(list(data.glob(".drover-kept/.backup-*")))
         self.call("POST", "/large/_forcemerge?max_num_segments=1")
         self.shell(*self.compose, "stop")
         run(["chown", "-R", "1001:1001", data])
-        self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes"), 0, "ROLLED BACK")
+        self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes"), 0, "Rolled back")
         self.assert_cluster(OLD)
         self.assertEqual(self.call("GET", "/large/_count")["count"], 3)
 
@@ -236,7 +236,7 @@ class LongTrialTest(SafeguardCase):
         self.edit(variable, f'"plugins.security.ssl.http.enable_openssl_if_available=false", {variable}')
         self.expect_refusal("enable_openssl_if_available", *upgrade)
         self.edit('"plugins.security.ssl.http.enable_openssl_if_available=false", ', "")
-        self.expect(self.drover(*upgrade), 0, "trial start: started")
+        self.expect(self.drover(*upgrade), 0, "✔ Trial start")
         self.assert_cluster("3.5.0")
 
     def test_an_expired_ca_stops_nothing(self):

@@ -8,6 +8,7 @@ import json
 import os
 import pty
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -78,17 +79,26 @@ class SingleHostCase(unittest.TestCase):
         return self.expect(terminal.execute(HOST, argv, self.directory, variables), 0)
 
     def drover(self, *arguments, directory=None):
-        return terminal.execute(HOST, [str(BIN / "drover"), *arguments], directory or self.directory, self.variables)
+        done = terminal.execute(HOST, [str(BIN / "drover"), *arguments], directory or self.directory, self.variables)
+        if "-o" not in arguments:
+            self.assert_commands_parse(done.stdout + done.stderr)
+        return done
+
+    def assert_commands_parse(self, output):
+        """Those that end a line. An unknown context stops a command after its parsing."""
+        for words in re.findall(rf"DROVER_LOCAL_DIR=\S+ {BIN}/drover ((?:(?! [#(]|[;,)]|\. ).)*)(?:   #.*)?$", output, re.MULTILINE):
+            parsed = run([BIN / "drover", "--context=unknown", *shlex.split(words)], check=False)
+            self.assertIn("cannot be combined with --address", parsed.stderr, words)
 
     def start_drover(self, *arguments, **streams):
         command = entered(network.namespace_path(HOST), [BIN / "drover", *arguments])
         return subprocess.Popen(command, env=hosts.environment(HOST) | self.variables, cwd=self.directory, text=True, **streams)
 
     def type_hint(self, output, pattern, *more):
-        """Types a printed command in another directory, in a shell without the test's variables."""
-        hint = re.search(rf"DROVER_LOCAL_DIR=\S+ \S+ --local {pattern}", output)
+        """Types a printed command in a shell without the test's variables; with --local, in another directory."""
+        hint = re.search(rf"DROVER_LOCAL_DIR=\S+ \S+ (--local )?{pattern}", output)
         self.assertTrue(hint, output)
-        return terminal.paste(HOST, " ".join([hint[0], *more]), Path("/"))
+        return terminal.paste(HOST, " ".join([hint[0], *more]), Path("/") if hint[1] else self.directory)
 
     def containers(self):
         ids = hosts.docker(HOST, "ps", "-aq", "--filter", "label=com.docker.compose.project=single-host").split()
@@ -161,13 +171,13 @@ class OwnProjectTest(SingleHostCase):
         self.seed()
         before = self.snapshot()
         self.expect(self.drover(*UPGRADE, directory=self.directory.parent.parent / "bin"), 1, f"the project in {self.directory}/docker")
-        self.expect(self.drover(*UPGRADE[:-1]), 2, "downtime", "cannot reach it meanwhile: dashboards", "--accept-downtime")
+        self.expect(self.drover(*UPGRADE[:-1]), 2, "downtime", "affects dashboards", "--accept-downtime")
         self.assertEqual(self.snapshot(), before)
 
         master, slave = pty.openpty()
         with self.start_drover(*UPGRADE[:4], stdin=slave, stderr=slave, stdout=subprocess.PIPE) as command:
             os.write(master, b"y\n")
-            self.assertTrue(any("CHECKING" in line for line in command.stdout))
+            self.assertTrue(any("Pulled" in line for line in command.stdout))
             command.send_signal(signal.SIGHUP)
         self.assertEqual(os.read(master, 65536).count(b"[y/N]"), 1)
         self.expect(self.drover("upgrade", ".", "--to", "2.19.5"), 2, f"to {NEW} has not finished")
@@ -178,6 +188,39 @@ class OwnProjectTest(SingleHostCase):
         output = self.expect(self.drover(*UPGRADE), 0, f"already runs {NEW}")
         self.expect(self.type_hint(output, r"rollout show \w+"), 0, "SUCCEEDED")
         self.assert_joins_fleet()
+
+
+class ScreensTest(SingleHostCase):
+    def converse(self, *arguments):
+        status, screen = terminal.converse(HOST, [str(BIN / "drover"), *arguments], self.directory, self.variables)
+        print(screen, file=sys.stderr)
+        self.assertEqual(status, 0)
+        screen = re.sub(r"^    .* waits for .*\n(    .*\n)*", "", screen, flags=re.MULTILINE)  # on a slow machine
+        self.assertLessEqual(len(screen.splitlines()), 25)
+        self.assert_commands_parse(screen)
+        screen = screen.replace(f"DROVER_LOCAL_DIR={self.state} {BIN}/drover", "sudo drover")
+        return f"$ sudo drover {' '.join(arguments)}\n" + screen.replace(images.reference(""), f"{OFFICIAL}:")
+
+    def assert_in_manual(self, screen, page):
+        def words(text):
+            return " ".join(re.sub(r"(\d+ min )?\d+ s\b|\d+ passed|\d{4}-\S+Z|\b[0-9a-f]{8}\b", "VARIES", text).split())
+        self.assertIn(words(screen), words((settings.SOURCE.parents[1] / page).read_text()), f"update {page}")
+
+    def test_an_upgrade_and_a_rollback_print_what_the_manual_shows(self):
+        write_file(self.directory / "compose.yaml", PROJECT.replace("environment: [", "restart: always\n    environment: [cluster.name=search, "))
+        write_file(self.directory / ".env", f"VERSION={OLD}\n")
+        self.shell(*self.compose, "up", "-d")
+        self.seed()
+        self.call("PUT", "/books/_settings", {"number_of_replicas": 1})
+        self.expect(self.drover("rollback", ".", "--yes"), 1, "nothing to roll back")
+        upgrade = self.converse("upgrade", ".", "--to", NEW)
+        self.call("PUT", "/books/_doc/later?refresh", {})
+        self.expect(self.drover("status", "."), 0, "nothing needs attention", NEW)
+        rollback = self.converse("rollback", ".")
+        self.assert_cluster(OLD)
+        self.expect(self.drover("rollback", ".", "--yes"), 1, "undone")
+        self.assert_in_manual(upgrade, "README.md")
+        self.assert_in_manual(rollback, "docs/getting-started/single-host.md")
 
 
 class LongOfficialSampleTest(SingleHostCase):
@@ -215,7 +258,7 @@ class LongOfficialSampleTest(SingleHostCase):
             if path.is_file() and "copies" not in path.parts:
                 self.assertNotIn(distribution.ADMIN_PASSWORD.encode(), path.read_bytes(), path)
 
-        self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes"), 0, "ROLLED BACK")
+        self.expect(self.type_hint(output, r"rollback \.", "--yes"), 0, f"Rolled back to {OLD}")
         self.assert_cluster(OLD, nodes=2)
         self.assertEqual({c["State"]["Status"] for c in self.containers().values()}, {"running"})
 

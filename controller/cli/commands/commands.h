@@ -72,6 +72,8 @@ struct RollBackArgs {
   bool revert = false;
 };
 Exit RollBack(Session& session, const RollBackArgs& args);
+void AddRollBackOptions(ArgParser* sub, RollBackArgs& args);
+void AddRollBack(ArgParser& app, Command& selected);
 // plan, apply, upgrade, restart.
 void AddPlans(ArgParser& app, Command& selected);
 // `drover cluster adopt`: a plan as well.

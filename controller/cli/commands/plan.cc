@@ -46,7 +46,7 @@ Exit MakePlan(Session& session, const PlanArgs& given) {
     const Status written = WriteFileAtomically(args.out, ToJson(plan));
     if (!written.ok()) return session.Fail(written);
   }
-  const Exit exit = session.Show(plan, RenderPlan(plan, session.OutView()));
+  const Exit exit = session.Show(plan, local::PlanLines(session, plan, session.OutView()));
   if (exit != Exit::kOk) return exit;
   if (IsBlocked(plan)) return Exit::kRefused;
   if (ChangesNothing(plan)) return Exit::kOk;
@@ -75,7 +75,8 @@ Exit Follow(Session& session, const PlanArgs& args, const v1::Rollout& rollout) 
 
 // Shows the plan and asks for it. Nothing: it may start.
 std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Plan& plan) {
-  session.Explain(RenderPlan(plan, session.is_table() ? session.OutView() : session.ErrView()));
+  session.Explain(
+      local::PlanLines(session, plan, session.is_table() ? session.OutView() : session.ErrView()));
   if (IsBlocked(plan)) {
     session.Say("error: refused: a check blocks; nothing was changed", Tone::kBad);
     return Exit::kRefused;
@@ -92,8 +93,9 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
   const std::string versions =
       Versions(plan.from_version(), is_way ? plan.final_version() : plan.to_version());
   const std::string hops = is_way ? ", in " + std::to_string(plan.hops_size()) + " hops," : "";
-  if (!session.Confirm("\n" + KindWord(plan.kind()) + " " + plan.cluster() +
-                           (versions.empty() ? "" : " " + versions) + hops + " now?",
+  const std::string what = KindWord(plan.kind()) + " " + plan.cluster() +
+                           (versions.empty() ? "" : " " + versions) + hops;
+  if (!session.Confirm("\n" + (session.is_short() && !is_way ? "Start" : what) + " now?",
                        args.yes)) {
     session.Say("not started: nothing was changed; to start it later: " +
                 (is_way ? UpgradeCommand(args) : "drover apply " + plan.id()));
@@ -116,7 +118,7 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   const grpc::Status status = session.Call(session.connection().rollouts(), &Rollouts::StartRollout,
                                            request, response, kObserveTimeout);
   if (status.ok()) {
-    session.Explain({Line()});
+    if (args.yes || !session.is_short()) session.Explain({Line()});
     const Exit exit = Follow(session, args, response.rollout());
     // That is what was asked for; to `rollout watch` it is 6.
     return exit == Exit::kRolledBack ? Exit::kOk : exit;
@@ -179,7 +181,7 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
       "rollback of " + rollout.id() +
       (returned
            ? ": Drover has already returned to the old version, so this only ends the rollout. "
-           : ": tier 0, the new image has opened no volume. "
+           : ": the new image has opened no volume (tier 0). "
              "Drover aborts the rollout and starts the nodes that it stopped with the old "
              "image. ") +
       "No data is lost.");
@@ -259,7 +261,8 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   }
   if (!response.has_plan()) return AbortInstead(session, args, response.rollout());
   if (!args.plan_only) return Start(session, start, response.plan());
-  const Exit exit = session.Show(response.plan(), RenderPlan(response.plan(), session.OutView()));
+  const Exit exit =
+      session.Show(response.plan(), local::PlanLines(session, response.plan(), session.OutView()));
   if (exit != Exit::kOk) return exit;
   if (IsBlocked(response.plan())) return Exit::kRefused;
   session.Say("nothing was changed; start it with: drover apply " + response.plan().id());

@@ -156,7 +156,9 @@ Exit SkipCluster(Session& session, const RolloutArgs& args) {
   return AskOfCampaign(session, args, v1::CAMPAIGN_REQUEST_SKIP).value_or(Exit::kError);
 }
 
-Exit Abort(Session& session, const RolloutArgs& args) {
+Exit Abort(Session& session, const RolloutArgs& given) {
+  RolloutArgs args = given;
+  args.watch = args.watch || session.OutView().width > 0;
   v1::AbortRolloutRequest request;
   request.set_reason(args.reason);
   return Control(session, args, v1::CAMPAIGN_REQUEST_ABORT, request, &Rollouts::AbortRollout);
@@ -215,22 +217,14 @@ ArgParser* AddOne(ArgParser* group, Command& selected, std::shared_ptr<RolloutAr
   return sub;
 }
 
-void AddRollBackOptions(ArgParser* sub, Command& selected,
-                        const std::shared_ptr<RollBackArgs>& back) {
-  AddWaive(sub, back->waive);
-  sub->add_flag("--plan", back->plan_only, "Only print the plan; start it later with drover apply");
-  sub->add_flag("-y,--yes", back->yes, "Do not ask for confirmation");
-  sub->add_flag("--detach", back->detach, "Start the rollout without watching it");
-  OnRun(sub, selected, back, &RollBack);
-}
-
 void AddRevert(ArgParser* group, Command& selected) {
   auto args = std::make_shared<RollBackArgs>();
   args->revert = true;
   ArgParser* sub =
       group->add_subcommand("revert", "Return to the data and version from before a rollback");
   AddName(sub, "id", args->id, "ROLLOUT", "Rollback ID, ID prefix or cluster name");
-  AddRollBackOptions(sub, selected, args);
+  AddRollBackOptions(sub, *args);
+  OnRun(sub, selected, args, &RollBack);
 }
 
 void AddNow(ArgParser* sub, RolloutArgs& args) {
@@ -275,7 +269,7 @@ void AddRollouts(ArgParser& app, Command& selected) {
                &Abort);
   sub->add_option("--reason", args->reason, "Reason to record");
   AddNow(sub, *args);
-  sub->add_flag("-w,--watch", args->watch, "Watch the rollout afterwards");
+  sub->add_flag("-w,--watch", args->watch, "Watch the rollout afterwards (default in a terminal)");
   sub =
       AddOne(group, selected, args, "close",
              "Close a rollout that cannot finish, and print the remaining manual steps", &CloseOne);
@@ -315,11 +309,8 @@ void AddRollouts(ArgParser& app, Command& selected) {
       "rollback", "Roll back to the previous version, after showing the method and any data loss");
   AddName(sub, "id", back->id, "ROLLOUT",
           "ID, ID prefix or cluster name of the rollout to roll back");
-  sub->add_option("--tier", back->tier,
-                  "1: rebuild nodes from replicas; 2: restore volume backups; 3: restore the "
-                  "snapshot into a new cluster (default: the best available)")
-      ->type_name("N");
-  AddRollBackOptions(sub, selected, back);
+  AddRollBackOptions(sub, *back);
+  OnRun(sub, selected, back, &RollBack);
   AddRevert(group, selected);
 }
 

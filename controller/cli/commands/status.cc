@@ -4,6 +4,7 @@
 #include "controller/cli/attention_list.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/local/mode.h"
 #include "controller/cli/output.h"
 #include "controller/cli/render/text.h"
 #include "drover/control/v1/attention.grpc.pb.h"
@@ -12,8 +13,10 @@ namespace drover::cli {
 namespace {
 
 // The newest rollouts, and all open ones.
-grpc::Status FetchRecentRollouts(Session& session, v1::ListRolloutsResponse& list) {
+grpc::Status FetchRecentRollouts(Session& session, const std::string& cluster,
+                                 v1::ListRolloutsResponse& list) {
   v1::ListRolloutsRequest request;
+  request.set_cluster(cluster);
   request.set_page_size(20);
   do {
     v1::ListRolloutsResponse page;
@@ -68,9 +71,19 @@ Exit FailOrShowOutage(Session& session, StatusData& data, const grpc::Status& fa
   return Exit::kError;
 }
 
-Exit RunStatus(Session& session, const NoArgs&) {
+struct StatusArgs {
+  std::string cluster;  // empty: all
+};
+
+Exit RunStatus(Session& session, const StatusArgs& args) {
   Connection& connection = session.connection();
+  const std::string cluster = local::ClusterNamed(session.local(), args.cluster);
+  if (!cluster.empty()) {
+    if (const grpc::Status found = FindCluster(session, cluster); !found.ok())
+      return session.Fail(found);
+  }
   StatusData data;
+  data.is_short = session.is_short();
   data.address = connection.target().address;
   grpc::Status status = session.Call(connection.fleet(), &v1::FleetService::Stub::GetController,
                                      v1::GetControllerRequest(), data.controller);
@@ -80,10 +93,15 @@ Exit RunStatus(Session& session, const NoArgs&) {
   status = session.Call(connection.clusters(), &v1::ClusterService::Stub::ListClusters,
                         v1::ListClustersRequest(), data.clusters);
   if (!status.ok()) return FailOrShowOutage(session, data, status);
+  auto& clusters = *data.clusters.mutable_clusters();
+  const auto is_other = [&cluster](const v1::Cluster& one) {
+    return !cluster.empty() && one.name() != cluster;
+  };
+  clusters.erase(std::remove_if(clusters.begin(), clusters.end(), is_other), clusters.end());
   // After ListClusters, whose health checks it includes.
   status = FetchAttention(session, data.attention);
   if (!status.ok()) return FailOrShowOutage(session, data, status);
-  status = FetchRecentRollouts(session, data.rollouts);
+  status = FetchRecentRollouts(session, cluster, data.rollouts);
   if (!status.ok()) return FailOrShowOutage(session, data, status);
   data.campaigns = KnownCampaigns(session);
   return ShowStatus(session, data);
@@ -109,7 +127,9 @@ Exit RunDismiss(Session& session, const DismissArgs& args) {
 void AddStatus(ArgParser& app, Command& selected) {
   ArgParser* sub =
       app.add_subcommand("status", "Show what needs attention, hosts, clusters and open rollouts");
-  OnRun(sub, selected, std::make_shared<NoArgs>(), &RunStatus);
+  const auto of_status = std::make_shared<StatusArgs>();
+  AddName(sub, "name", of_status->cluster, "CLUSTER", "List only this cluster")->required(false);
+  OnRun(sub, selected, of_status, &RunStatus);
   const auto args = std::make_shared<DismissArgs>();
   sub =
       app.add_subcommand("dismiss", "Accept a problem that status lists, such as a failed rollout");

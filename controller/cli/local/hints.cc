@@ -33,7 +33,12 @@ Hints::Hints(const Environment& env, const LocalState& state, std::set<std::stri
   if (state.directory != kLocalDirectory) {
     prefix_ += std::string(kLocalDirectoryVariable) + "=" + ShellWord(state.directory) + " ";
   }
-  prefix_ += ProgramWord(env) + " --local ";
+  prefix_ += ProgramWord(env) + " ";
+}
+
+void Hints::KeepPathCommand(const std::string& words) {
+  Replace(std::string(kProgramName) + words, prefix_ + words);
+  Replace(prefix_ + words, prefix_ + words);
 }
 
 std::string Hints::Rewrite(const std::string& text) const {
@@ -52,7 +57,7 @@ std::string Hints::Rewrite(const std::string& text) const {
       const std::string_view next = rest.substr(kProgramName.size());
       const size_t length = next.find_first_not_of("abcdefghijklmnopqrstuvwxyz-");
       if (commands_.contains(std::string(next.substr(0, length)))) {
-        result += prefix_;
+        result += prefix_ + "--local ";
         at += kProgramName.size();
         continue;
       }

@@ -24,6 +24,9 @@ class Hints {
   // Adds a phrase for Rewrite to replace.
   void Replace(const std::string& phrase, const std::string& by) { replacements_[phrase] = by; }
 
+  // `words` follow "drover" and hold a path, so Rewrite does not add --local to them.
+  void KeepPathCommand(const std::string& words);
+
   // "drover status" becomes "sudo drover --local status", and the path of a fleet agent's backups
   // becomes that of the local agent's. Rewriting a text again does not change it.
   std::string Rewrite(const std::string& text) const;

@@ -32,7 +32,8 @@ constexpr Millis kNodeStartPoll{1'000};
 // The parsed command, such as `cluster check`.
 class Invocation {
  public:
-  explicit Invocation(const ArgParser& app) : command_(&app.Innermost()) {}
+  explicit Invocation(const ArgParser& app)
+      : command_(&app.Innermost()), is_top_level_(app.ParsedSubcommand() == command_) {}
 
   const std::string& name() const { return command_->get_name(); }
   bool Has(const std::string& option) const { return Find(option) != nullptr; }
@@ -50,7 +51,11 @@ class Invocation {
     return "";
   }
 
-  bool TakesPath() const { return command_->get_option("--cluster-file") != nullptr; }
+  // These work on a cluster that Drover knows, whether or not its nodes run.
+  bool UsesHistory() const { return is_top_level_ && (name() == "status" || name() == "rollback"); }
+  bool TakesPath() const {
+    return command_->get_option("--cluster-file") != nullptr || UsesHistory();
+  }
 
   // Empty unless a path stands in place of the cluster's name, which cannot look like one.
   std::string Path() const {
@@ -69,6 +74,7 @@ class Invocation {
   }
 
   const ArgParser* command_;
+  bool is_top_level_;
 };
 
 Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
@@ -80,7 +86,7 @@ Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
   }
   if (!path.empty() && !command.TakesPath()) {
     return InvalidArgument(
-        "only upgrade, plan, restart and cluster check take a path; use --local and the cluster's "
+        "this command takes no path; use --local and the cluster's "
         "name, which drover --local cluster ls shows");
   }
   if (!options.password_file.empty() && options.password_file != "-" &&
@@ -165,9 +171,11 @@ StatusOr<std::optional<ClusterFile>> PrepareNamedCluster(Session& session,
   return std::optional(*file);
 }
 
-StatusOr<std::optional<ClusterFile>> PrepareProject(Session& session,
+StatusOr<std::optional<ClusterFile>> PrepareProject(Session& session, const Invocation& command,
                                                     const Inspection& inspection) {
-  DROVER_ASSIGN_OR_RETURN(const ClusterFile file, RegisterProject(session, inspection));
+  DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
+                          RegisterProject(session, inspection, command.UsesHistory()));
+  if (session.is_short()) return std::optional(file);
   for (const auto& [project, directory] : inspection.directories) {
     if (file.HasMemberIn({project}))
       session.Say("project " + project + " in " + directory, Tone::kDim);
@@ -198,18 +206,21 @@ StatusOr<Inspection> InspectWhenStarted(Environment& env, const GlobalOptions& o
 // Everything that can be refused without creating a file or starting a process.
 StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
                                const LocalState& state, const ProcessVariables& variables,
-                               const std::string& path) {
+                               const Invocation& command) {
+  const std::string path = command.Path();
   if (path.empty()) {
     if (IsFile(state.ClientsLock())) return Inspection();
     return NotFound(
         "single-host mode has not been used on this host (" + state.directory +
         " has no state). In the project's directory, start with: drover cluster check .");
   }
+  const bool has_history = command.UsesHistory() && IsFile(state.ClientsLock());
   DROVER_ASSIGN_OR_RETURN(Inspection inspection,
-                          InspectWhenStarted(env, options, state, variables, path));
+                          has_history ? Inspect(env, variables, path)
+                                      : InspectWhenStarted(env, options, state, variables, path));
   if (!inspection.problem.empty()) {
     // An open rollout may have stopped the nodes.
-    if (!IsFile(state.ActiveMarker()) || inspection.directories.empty()) {
+    if ((!IsFile(state.ActiveMarker()) && !has_history) || inspection.directories.empty()) {
       return FailedPrecondition(inspection.problem);
     }
   } else if (!options.cluster_file.empty()) {
@@ -225,7 +236,7 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   const std::string path = command.Path();
   DROVER_ASSIGN_OR_RETURN(const ProcessVariables variables, ChildVariables(env, mode.state));
   DROVER_ASSIGN_OR_RETURN(const Inspection inspection,
-                          CheckHost(env, options, mode.state, variables, path));
+                          CheckHost(env, options, mode.state, variables, command));
   DROVER_ASSIGN_OR_RETURN(const FileLock client, RegisterClient(mode.state));
   // `drover-agent join` may have held the lock.
   DROVER_RETURN_IF_ERROR(CheckNotInFleet(env, command));
@@ -245,7 +256,7 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
                         (group == "cluster" && command.name() == "ls") || command.TakesPath();
   DROVER_ASSIGN_OR_RETURN(const std::optional<ClusterFile> file,
                           path.empty() ? PrepareNamedCluster(session, command, asks_all)
-                                       : PrepareProject(session, inspection));
+                                       : PrepareProject(session, command, inspection));
   if (file) {
     DROVER_RETURN_IF_ERROR(GrantCluster(session, *file, command.Value("--image")));
     mode.cluster = file->name;
@@ -266,7 +277,8 @@ void AddOptions(ArgParser& app, GlobalOptions& options) {
       ->type_name("FILE");
   for (ArgParser* command :
        {app.get_subcommand("upgrade"), app.get_subcommand("plan"), app.get_subcommand("restart"),
-        app.get_subcommand("cluster")->get_subcommand("check")}) {
+        app.get_subcommand("cluster")->get_subcommand("check"), app.get_subcommand("rollback"),
+        app.get_subcommand("status")}) {
     command->get_option("name")->description(
         "Cluster name, or the path of a Compose project on this host, such as .");
     ArgOption* const cluster =
@@ -274,6 +286,7 @@ void AddOptions(ArgParser& app, GlobalOptions& options) {
             ->add_option("--cluster", options.cluster,
                          "With a path: the cluster or one of its services, if several run there")
             ->type_name("NAME");
+    if (command->get_name() == "rollback" || command->get_name() == "status") continue;
     command
         ->add_option("--cluster-file", options.cluster_file,
                      "With a path: use this cluster file instead of generating one")
@@ -307,6 +320,8 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
   const LocalState state = StateOf(env);
   Mode mode{state, Hints(env, state, std::move(commands)), command.Has("--strategy"),
             command.Has("--accept-downtime"), command.Has("--from-files")};
+  mode.path = command.Path();
+  if (!mode.path.empty()) mode.hints.KeepPathCommand("rollback " + ShellWord(mode.path));
   // Plans are made as if it had been given.
   if (command.TakesPath() && !mode.downtime_accepted) {
     mode.hints.Replace("accepted: --accept-downtime",

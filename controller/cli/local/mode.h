@@ -18,7 +18,13 @@ struct Mode {
   // Set once the controller runs: the registered cluster that the command is about, if any.
   std::string cluster = {};
   bool can_snapshot = false;
+  std::string path = {};  // as it was typed in place of the cluster's name, if it was
 };
+
+// The cluster that the argument `typed` means; `mode` may be null.
+inline std::string ClusterNamed(const Mode* mode, const std::string& typed) {
+  return mode != nullptr && !mode->path.empty() ? mode->cluster : typed;
+}
 
 }  // namespace drover::cli::local
 

@@ -10,6 +10,8 @@
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
+#include "controller/cli/render/plan.h"
+#include "controller/cli/render/short_plan.h"
 #include "controller/cli/render/text.h"
 #include "controller/cli/watch/watch.h"
 
@@ -20,13 +22,6 @@ const v1::CheckResult* CheckWithId(const v1::Plan& plan, const std::string& id) 
   const auto found = std::find_if(plan.checks().begin(), plan.checks().end(),
                                   [&id](const v1::CheckResult& check) { return check.id() == id; });
   return found == plan.checks().end() ? nullptr : &*found;
-}
-
-bool HasDowntime(const v1::Plan& plan) {
-  // P5 warns if the only cluster manager restarts.
-  const v1::CheckResult* voting = CheckWithId(plan, "P5");
-  return plan.strategy() == v1::STRATEGY_FULL ||
-         (voting != nullptr && voting->verdict() == v1::VERDICT_WARN);
 }
 
 // The running services of the nodes' projects, other than the nodes.
@@ -135,8 +130,14 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
                            : Watch(session, options);
 }
 
+Lines PlanLines(Session& session, const v1::Plan& plan, const View& view) {
+  if (!session.is_short() || ChangesNothing(plan)) return RenderPlan(plan, view);
+  const StatusOr<v1::Host> host = GetLocalHost(session.connection());
+  return RenderShortPlan(plan, OtherServices(host.value_or(v1::Host()), plan), view);
+}
+
 void ExplainImpact(Session& session, const v1::Plan& plan) {
-  if (session.local() == nullptr) return;
+  if (session.local() == nullptr || session.is_short()) return;
   const View view = session.is_table() ? session.OutView() : session.ErrView();
   Lines lines{Line(), Line("on this host")};
   const auto add = [&](const std::string& text, Tone tone) {

@@ -18,7 +18,10 @@ PlanArgs WithDefaults(Session& session, PlanArgs args);
 // Also ends an upgrade that an earlier command has finished.
 std::optional<Exit> Attach(Session& session, const PlanArgs& args);
 
-// Prints what a plan that can start does to this host.
+// The plan, in the form that this session shows.
+Lines PlanLines(Session& session, const v1::Plan& plan, const View& view);
+
+// Prints what a plan that can start does to this host, unless its short form has said so.
 void ExplainImpact(Session& session, const v1::Plan& plan);
 
 // Refuses a plan with downtime that nobody would be asked about.

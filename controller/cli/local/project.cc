@@ -243,13 +243,20 @@ StatusOr<ClusterFile> ReadOwnClusterFile(const std::string& path, const Inspecti
                          Joined({projects.begin(), projects.end()}, " or "));
 }
 
-StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspection) {
+StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspection,
+                                      bool prefers_known) {
   const std::set<std::string> projects = inspection.Projects();
   DROVER_ASSIGN_OR_RETURN(const ClusterFiles registered, RegisteredClusters(session));
-  DROVER_ASSIGN_OR_RETURN(const auto busy, BusyCluster(session, registered, projects));
-  if (busy) {
-    DROVER_RETURN_IF_ERROR(EnsureLogin(session, *busy, false));
-    return *busy;
+  DROVER_ASSIGN_OR_RETURN(auto known, BusyCluster(session, registered, projects));
+  const auto is_meant = [&](const ClusterFile& file) {
+    return file.HasMemberIn(projects) && IsChosen(file, session.options().cluster);
+  };
+  if (prefers_known && std::ranges::count_if(registered, is_meant) == 1) {
+    known = *std::ranges::find_if(registered, is_meant);
+  }
+  if (known) {
+    DROVER_RETURN_IF_ERROR(EnsureLogin(session, *known, false));
+    return *known;
   }
   if (!inspection.problem.empty()) return FailedPrecondition(inspection.problem);
   const std::string& path = session.options().cluster_file;

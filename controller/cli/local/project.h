@@ -33,8 +33,10 @@ StatusOr<Inspection> Inspect(const Environment& env, const ProcessVariables& var
 StatusOr<ClusterFile> ReadOwnClusterFile(const std::string& path, const Inspection& inspection);
 
 // The projects' cluster, registered and with a password if it needs one. In this order: a cluster
-// with an open rollout, --cluster-file, a file that the user applied earlier, discovery.
-StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspection);
+// that is registered already if `prefers_known`, one with an open rollout, --cluster-file, a file
+// that the user applied earlier, discovery.
+StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspection,
+                                      bool prefers_known);
 
 }  // namespace drover::cli::local
 

@@ -117,20 +117,30 @@ Lines RenderDefinitions(const google::protobuf::RepeatedPtrField<v1::CheckDefini
 
 bool AnyBlocks(const Checks& checks) { return CountOf(checks, v1::VERDICT_BLOCK) > 0; }
 
-Lines RenderChecks(const Checks& checks, const View& view) {
-  const size_t blocking = CountOf(checks, v1::VERDICT_BLOCK);
+Line CountChecks(const Checks& checks, bool with_zeros) {
+  Line counts(std::to_string(CountOf(checks, v1::VERDICT_PASS)) + " passed");
+  const auto add = [&counts](size_t count, const std::string& text, Tone tone, bool always) {
+    if (count > 0 || always) counts.Add(" · ").Add(text, count > 0 ? tone : Tone::kPlain);
+  };
   const size_t warnings = CountOf(checks, v1::VERDICT_WARN);
+  const size_t open = CountOf(checks, v1::VERDICT_NOT_CHECKED);
   const size_t waived = CountOf(checks, v1::VERDICT_WAIVED);
-  Line counts("checks   ");
-  counts.Add(std::to_string(CountOf(checks, v1::VERDICT_PASS)) + " passed");
-  counts.Add(" · ").Add(Count(warnings, "warning"), warnings > 0 ? Tone::kWarn : Tone::kPlain);
-  if (const size_t open = CountOf(checks, v1::VERDICT_NOT_CHECKED); open > 0) {
-    counts.Add(" · ").Add(std::to_string(open) + " not checked", Tone::kWarn);
-  }
-  if (waived > 0) counts.Add(" · ").Add(std::to_string(waived) + " waived", Tone::kWarn);
-  counts.Add(" · ").Add(std::to_string(blocking) + " blocking",
-                        blocking > 0 ? Tone::kBad : Tone::kPlain);
-  Lines out{counts};
+  const size_t blocking = CountOf(checks, v1::VERDICT_BLOCK);
+  add(warnings, Count(warnings, "warning"), Tone::kWarn, with_zeros);
+  add(open, std::to_string(open) + " not checked", Tone::kWarn, false);
+  add(waived, std::to_string(waived) + " waived", Tone::kWarn, false);
+  add(blocking, std::to_string(blocking) + " blocking", Tone::kBad, with_zeros);
+  return counts;
+}
+
+Lines RenderChecks(const Checks& checks, const View& view) {
+  Lines out{Line("checks   ").Add(CountChecks(checks, true))};
+  Append(out, RenderFindings(checks, view));
+  return out;
+}
+
+Lines RenderFindings(const Checks& checks, const View& view) {
+  Lines out;
   for (const v1::Verdict verdict :
        {v1::VERDICT_BLOCK, v1::VERDICT_WAIVED, v1::VERDICT_WARN, v1::VERDICT_PASS}) {
     if (verdict == v1::VERDICT_PASS) AppendNotChecked(out, checks, view);

@@ -14,6 +14,10 @@ using Checks = google::protobuf::RepeatedPtrField<v1::CheckResult>;
 // Blocking checks first. With view.verbose the passed ones are shown too.
 Lines RenderChecks(const Checks& checks, const View& view);
 
+// The two parts of that. `with_zeros` also counts warnings and blocking checks if there are none.
+Line CountChecks(const Checks& checks, bool with_zeros);
+Lines RenderFindings(const Checks& checks, const View& view);
+
 // One line a check that an operator waived: which, who, why.
 Lines RenderWaived(const Checks& checks, const View& view);
 

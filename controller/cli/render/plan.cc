@@ -27,25 +27,6 @@ std::string VerifiedNodes(const v1::Plan& plan) {
   return std::to_string(verified) + " of " + Count(members, "node");
 }
 
-// The way, where it has several hops or one of them needs something.
-void AppendHops(Lines& out, const v1::Plan& plan, const View& view) {
-  const bool several = plan.hops_size() > 1;
-  if (!several && (plan.hops_size() == 0 || plan.hops(0).needs().empty())) return;
-  constexpr int kNeedColumn = 7;
-  for (int i = 0; i < plan.hops_size(); ++i) {
-    const v1::Hop& hop = plan.hops(i);
-    Line head(several ? "hop " + std::to_string(i + 1) : "hop");
-    head.To(kNeedColumn).Add(Versions(hop.from_version(), hop.to_version()), Tone::kBold);
-    if (several && i == 0) head.Add("   this plan");
-    out.push_back(head);
-    for (const v1::HopNeed& need : hop.needs()) {
-      const bool to_do = need.kind() != v1::HOP_NEED_KIND_NO_RETURN;
-      AppendWrapped(out, need.text(), kNeedColumn, to_do ? Tone::kWarn : Tone::kPlain, view);
-    }
-  }
-  out.emplace_back();
-}
-
 std::string CostText(const v1::SnapshotCost& cost) {
   const std::string total = FormatBytes(cost.total_bytes());
   std::string text = "to copy: ";
@@ -92,7 +73,8 @@ void AppendPreparation(Lines& out, const v1::Plan& plan, const View& view) {
 
 std::string WhyHere(const v1::PlannedMember& member) {
   if (!member.note().empty() || !member.has_kept_out()) return Sanitize(member.note());
-  return Sanitize(member.kept_out().rule() + ": " + member.kept_out().reason());
+  // A rule's number could be taken for the ID of a check.
+  return Sanitize(member.kept_out().reason() + " (batch rule " + member.kept_out().rule() + ")");
 }
 
 struct PlanRow {
@@ -195,6 +177,24 @@ void AppendEnd(Lines& out, const v1::Plan& plan, const View& view) {
 }
 
 }  // namespace
+
+void AppendHops(Lines& out, const v1::Plan& plan, const View& view) {
+  const bool several = plan.hops_size() > 1;
+  if (!several && (plan.hops_size() == 0 || plan.hops(0).needs().empty())) return;
+  constexpr int kNeedColumn = 7;
+  for (int i = 0; i < plan.hops_size(); ++i) {
+    const v1::Hop& hop = plan.hops(i);
+    Line head(several ? "hop " + std::to_string(i + 1) : "hop");
+    head.To(kNeedColumn).Add(Versions(hop.from_version(), hop.to_version()), Tone::kBold);
+    if (several && i == 0) head.Add("   this plan");
+    out.push_back(head);
+    for (const v1::HopNeed& need : hop.needs()) {
+      const bool to_do = need.kind() != v1::HOP_NEED_KIND_NO_RETURN;
+      AppendWrapped(out, need.text(), kNeedColumn, to_do ? Tone::kWarn : Tone::kPlain, view);
+    }
+  }
+  out.emplace_back();
+}
 
 bool IsBlocked(const v1::Plan& plan) { return !plan.startable() || AnyBlocks(plan.checks()); }
 

@@ -9,6 +9,9 @@ namespace drover::cli {
 
 Lines RenderPlan(const v1::Plan& plan, const View& view);
 
+// The way, where it has several hops or one of them needs something.
+void AppendHops(Lines& out, const v1::Plan& plan, const View& view);
+
 // True where StartRollout would refuse the plan because of a check.
 bool IsBlocked(const v1::Plan& plan);
 

@@ -175,6 +175,14 @@ void AppendCampaigns(Lines& out, const v1::ListCampaignsResponse& campaigns, con
 }  // namespace
 
 Lines RenderStatus(const StatusData& data, const View& view) {
+  if (data.is_short && data.attention) {
+    Lines out = RenderAttention(*data.attention, view);
+    out.emplace_back();
+    AppendClusters(out, data.clusters.clusters(), view);
+    AppendDrift(out, data.clusters, view);
+    AppendRollouts(out, data.rollouts, view);
+    return out;
+  }
   Lines out = Controller(data, view);
   AppendControllers(out, data.controller, view);
   if (!data.controller.page().empty()) {

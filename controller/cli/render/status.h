@@ -23,6 +23,8 @@ struct StatusData {
   std::optional<v1::GetAttentionResponse> attention;
   // Set if the controller cannot read its database: only `controller` and `hosts` are known.
   bool database_down = false;
+  // Single-host mode: its controller and its host are of interest only if they need attention.
+  bool is_short = false;
 };
 
 Lines RenderStatus(const StatusData& data, const View& view);

@@ -1,7 +1,10 @@
 #include "controller/cli/watch/watch.h"
 
+#include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/rollout.h"
+#include "controller/cli/render/short_ending.h"
+#include "controller/cli/render/step_log.h"
 #include "controller/cli/watch/following.h"
 #include "controller/cli/watch/watch_output.h"
 
@@ -15,9 +18,16 @@ class RolloutWatch {
         options_(options),
         output_(session, options.since,
                 [this](const View& view) {
-                  return rollout_.id().empty() ? Lines() : RenderRollout(rollout_, view);
+                  if (rollout_.id().empty()) return Lines();
+                  return session_.is_short() ? RenderRunningStep(rollout_, view)
+                                             : RenderRollout(rollout_, view);
                 }),
-        stream_(session, [this](grpc::ClientContext* context) { return Open(context); }) {}
+        stream_(session, [this](grpc::ClientContext* context) { return Open(context); }) {
+    if (!session.is_short()) return;
+    output_.DescribeEvents([this](const v1::Event& event) {
+      return steps_.Describe(event, rollout_, session_.OutView());
+    });
+  }
 
   Exit Run() {
     const FollowEnd end = output_.Follow(
@@ -44,11 +54,12 @@ class RolloutWatch {
   }
 
   Exit Finish() {
-    if (!output_.has_screen()) {
-      if (session_.options().format == Format::kJson ||
-          session_.options().format == Format::kYaml) {
-        session_.Show(rollout_, {});
-      }
+    if (session_.options().format == Format::kJson || session_.options().format == Format::kYaml) {
+      session_.Show(rollout_, {});
+    }
+    if (session_.is_short()) {
+      SayShortEnding();
+    } else if (!output_.has_screen()) {
       Line head = StateBadge(rollout_);
       head.Add(" " + KindWord(rollout_.kind()) + " " + rollout_.id() + " · " + rollout_.cluster());
       session_.SayLines({head});
@@ -57,9 +68,24 @@ class RolloutWatch {
     return ExitOf(rollout_);
   }
 
+  void SayShortEnding() {
+    v1::GetClusterRequest request;
+    request.set_name(rollout_.cluster());
+    v1::GetClusterResponse now;
+    const bool observed = !HasReachedTarget(rollout_) &&
+                          session_
+                              .Call(session_.connection().clusters(),
+                                    &v1::ClusterService::Stub::GetCluster, request, now)
+                              .ok();
+    session_.SayLines({Line()});
+    session_.SayLines(RenderShortEnding(rollout_, observed ? &now.cluster() : nullptr,
+                                        session_.local()->path, session_.ErrView()));
+  }
+
   Session& session_;
   const WatchOptions options_;
   v1::Rollout rollout_;
+  StepLog steps_;
   WatchOutput output_;
   Following<v1::WatchRolloutResponse> stream_;
 };

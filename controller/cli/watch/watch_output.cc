@@ -39,7 +39,12 @@ void WatchOutput::Take(const Events& events) {
     // After a new connection the last ones may come again.
     if (event.sequence() <= since_) continue;
     since_ = event.sequence();
-    if (!screen_) PrintEvent(session_, event, false);
+    if (!describe_ || !session_.is_table()) {
+      if (!screen_) PrintEvent(session_, event, false);
+    } else if (const Lines lines = describe_(event); !lines.empty()) {
+      if (screen_) screen_->Draw("");
+      session_.Explain(lines);
+    }
   }
   as_of_ = session_.env().clock->Now();
   is_new_ = true;
@@ -76,7 +81,8 @@ void WatchOutput::Redraw(const std::string& notice, bool whole) {
   if (!whole) view.height = std::max(4, session_.env().size().rows - 1);
   drawn_at_ = Steady::now();
   is_new_ = false;
-  if (const Lines lines = render_(view); !lines.empty()) screen_->Draw(Print(lines, view));
+  const Lines lines = render_(view);
+  if (!lines.empty() || describe_) screen_->Draw(Print(lines, view));
 }
 
 }  // namespace drover::cli

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "controller/cli/watch/following.h"
 #include "controller/cli/watch/screen.h"
@@ -21,9 +22,13 @@ class WatchOutput {
   using Steady = std::chrono::steady_clock;
   using Events = google::protobuf::RepeatedPtrField<v1::Event>;
   using Render = std::function<Lines(const View&)>;
+  using Describe = std::function<Lines(const v1::Event&)>;
 
   // `render` has no lines while there is nothing to show. Events up to `since` have been seen.
   WatchOutput(Session& session, uint64_t since, Render render);
+
+  // Tables then show these lines for an event. On a screen they stay above what `render` draws.
+  void DescribeEvents(Describe describe) { describe_ = std::move(describe); }
 
   bool has_screen() const { return screen_ != nullptr; }
   uint64_t since() const { return since_; }
@@ -51,6 +56,7 @@ class WatchOutput {
   Session& session_;
   uint64_t since_;
   const Render render_;
+  Describe describe_;
   const std::unique_ptr<Screen> screen_;
   Time as_of_{};
   Steady::time_point drawn_at_{};

@@ -1,8 +1,11 @@
 """What a person does in a shell on a host."""
 
+import contextlib
 import os
+import pty
 import re
 import subprocess
+import termios
 from pathlib import Path
 
 from . import hosts, network
@@ -24,6 +27,32 @@ def execute(host: str, argv: list[str], directory: Path, variables: dict[str, st
 def paste(host: str, script: str, directory: Path, variables: dict[str, str] | None = None) -> subprocess.CompletedProcess[str]:
     """Gives the text to a POSIX shell on its standard input, as a terminal does."""
     return execute(host, ["/bin/sh"], directory, variables, script + "\n")
+
+
+def converse(host: str, argv: list[str], directory: Path, variables: dict[str, str], columns: int = 80) -> tuple[int, str]:
+    """Runs a command on a terminal and answers yes. Returns its exit status and what the screen shows at its end."""
+    master, slave = pty.openpty()
+    termios.tcsetwinsize(slave, (50, columns))
+    environment = hosts.environment(host) | variables | {"TERM": "xterm", "NO_COLOR": "1"}
+    with subprocess.Popen(entered(network.namespace_path(host), argv), env=environment, cwd=directory,
+                          stdin=slave, stdout=slave, stderr=slave) as command:
+        os.close(slave)
+        written = b""
+        with contextlib.suppress(OSError):  # the terminal has closed
+            while part := os.read(master, 65536):
+                written += part
+                if written.endswith(b"[y/N] "):
+                    os.write(master, b"y\n")
+    os.close(master)
+    return command.returncode, _last_screen(written.decode())
+
+
+def _last_screen(written: str) -> str:
+    """Drover moves the cursor only up, and then writes or erases everything below it."""
+    text, *moves = re.split(r"\x1b\[(\d+)A", re.sub(r"\r|\x1b\[(\?25[hl]|[JK])", "", written))
+    for up, more in zip(moves[::2], moves[1::2], strict=True):
+        text = "".join(text.splitlines(keepends=True)[:-int(up)]) + more
+    return text
 
 
 def printed_script(output: str) -> str:

@@ -32,7 +32,7 @@ class CompletionTest : public CliTest {
 };
 
 TEST_F(CompletionTest, Commands) {
-  EXPECT_EQ(Complete({"ro"}), "rollout\n");
+  EXPECT_EQ(Complete({"rollo"}), "rollout\n");
   EXPECT_EQ(Complete({"rollout", "re"}), "resume\nrevert\n");
   EXPECT_EQ(Complete({"snapshot", ""}),
             "create\nls\nshow\nverify\nsetup\nrestore\nprove\ndelete\nprune\n");

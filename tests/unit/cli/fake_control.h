@@ -36,8 +36,13 @@ class FakeRollouts final : public v1::RolloutService::Service {
   Answer<v1::ResumeRolloutRequest, v1::ResumeRolloutResponse> resume;
   Answer<v1::AbortRolloutRequest, v1::AbortRolloutResponse> abort;
   Answer<v1::ApproveRolloutRequest, v1::ApproveRolloutResponse> approve;
+  Answer<v1::RollBackRolloutRequest, v1::RollBackRolloutResponse> roll_back;
   Stream<v1::WatchRolloutRequest, v1::WatchRolloutResponse> watch;
 
+  grpc::Status RollBackRollout(grpc::ServerContext*, const v1::RollBackRolloutRequest* request,
+                               v1::RollBackRolloutResponse* response) override {
+    return Give(roll_back, *request, *response);
+  }
   grpc::Status CreatePlan(grpc::ServerContext*, const v1::CreatePlanRequest* request,
                           v1::CreatePlanResponse* response) override {
     return Give(create_plan, *request, *response);

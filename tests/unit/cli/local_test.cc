@@ -179,7 +179,7 @@ TEST_F(LocalPartsTest, MistakesAreRefusedBeforeAnythingStarts) {
       {{"restart", ".", "--password-file", "/no/such"}, "/no/such does not exist"},
       {{"restart", "search", "--cluster-file", "f"}, "need the path of a project"},
       {{"restart", "search", "--user", "admin"}, "need a path or --local"},
-      {{"cluster", "show", "."}, "only upgrade, plan, restart and cluster check take a path"}};
+      {{"cluster", "show", "."}, "this command takes no path"}};
   for (const auto& [arguments, message] : cases) {
     const Result result = Run(arguments);
     EXPECT_EQ(result.exit, Exit::kError) << message;

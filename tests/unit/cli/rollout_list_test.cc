@@ -45,6 +45,28 @@ TEST_F(RolloutListTest, ChecksTheStateFilter) {
   EXPECT_THAT(Run({"rollout", "ls", "--state", "failed"}).err, HasSubstr("cannot filter"));
 }
 
+TEST_F(RolloutListTest, RollbackPassesOverRestartsAndRefusedUpgrades) {
+  clusters_.clusters.add_clusters()->set_name("search");
+  std::vector<std::pair<v1::RolloutKind, v1::RolloutState>> newest = {
+      {v1::ROLLOUT_KIND_RESTART, v1::ROLLOUT_STATE_SUCCEEDED},
+      {v1::ROLLOUT_KIND_UPGRADE, v1::ROLLOUT_STATE_FAILED}};
+  rollouts_.list = [&newest](const auto&, v1::ListRolloutsResponse& response) {
+    for (const auto& [kind, state] : newest) {
+      v1::Rollout* rollout = response.add_rollouts();
+      rollout->set_id("number" + std::to_string(response.rollouts_size()));
+      rollout->set_kind(kind);
+      rollout->set_state(state);
+    }
+    return grpc::Status::OK;
+  };
+  rollouts_.roll_back = [](const v1::RollBackRolloutRequest& request, auto&) {
+    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "asked for " + request.id());
+  };
+  EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("nothing to roll back"));
+  newest.resize(4, {v1::ROLLOUT_KIND_UPGRADE, v1::ROLLOUT_STATE_SUCCEEDED});
+  EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("asked for number3"));
+}
+
 TEST_F(RolloutListTest, AbortNamesTheCluster) {
   rollouts_.abort = [](const v1::AbortRolloutRequest&, v1::AbortRolloutResponse& response) {
     response.mutable_rollout()->set_id("dbc05878");

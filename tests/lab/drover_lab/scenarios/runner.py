@@ -203,7 +203,8 @@ class Runner:
         if self.scenario.mode != "single-host":
             return run([*argv, "--address", drover.TARGET, *arguments], check=False, timeout=2 * STEP_TIMEOUT)
         project = self.site.projects[0]
-        argv += [*([] if {".", "--local"} & set(arguments) else ["--local"]), *arguments]
+        # The ledger reads the loss from the detailed plan.
+        argv += ["-v", *([] if {".", "--local"} & set(arguments) else ["--local"]), *arguments]
         return terminal.execute(project.host, argv, project.directory, local.variables(project.host))
 
     def _drover(self, *arguments: str) -> int:

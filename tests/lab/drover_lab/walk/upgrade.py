@@ -13,6 +13,7 @@ from .project import NEW, OFFICIAL, OLD, split_image
 from .running import Cluster, Running
 
 REFUSED = 2
+TRIAL_RESULTS = {"✔": "started", "✖": "failed", "!": "inconclusive"}
 MOST_ATTEMPTS = 5
 
 
@@ -58,7 +59,7 @@ class Upgrade:
             # As with sudo, the variables of the owner's shell do not reach Drover.
             done = self.running.type(command, local.variables(self.running.host))
             output = done.stdout + done.stderr
-            self.trials += re.findall(r": trial start: (\w+)", output)
+            self.trials += [TRIAL_RESULTS[sign] for sign in re.findall(r"^  (.) Trial start of ", output, re.MULTILINE)]
             if done.returncode == 0:
                 return
             if done.returncode == REFUSED and self._state() != before:

@@ -1,0 +1,204 @@
+#include "controller/cli/render/short_ending.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "common/base/words.h"
+#include "controller/cli/render/checks.h"
+#include "controller/cli/render/format.h"
+#include "controller/cli/render/service_names.h"
+#include "controller/cli/render/text.h"
+
+namespace drover::cli {
+namespace {
+
+constexpr int kLastLogLines = 5;
+
+struct NextStep {
+  std::string purpose, command;
+};
+
+std::string WithCommas(uint64_t number) {
+  std::string text = std::to_string(number);
+  for (size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, ",");
+  return text;
+}
+
+// From the first stop until every node has opened its shards.
+std::optional<Millis> DowntimeOf(const v1::Rollout& rollout) {
+  // A rollback may have found the cluster down.
+  if (rollout.strategy() != v1::STRATEGY_FULL || !rollout.undoes().empty()) return std::nullopt;
+  std::optional<Time> first, last;
+  for (const v1::MemberProgress& member : rollout.members()) {
+    for (const v1::Cell& cell : member.cells()) {
+      if (cell.column() == v1::COLUMN_STOP && cell.has_started_at()) {
+        first = std::min(first.value_or(Time::max()), ToTime(cell.started_at()));
+      }
+      if (cell.column() == v1::COLUMN_RECOVER && cell.has_ended_at()) {
+        last = std::max(last.value_or(Time::min()), ToTime(cell.ended_at()));
+      }
+    }
+  }
+  return first && last ? std::optional(Span(*first, *last)) : std::nullopt;
+}
+
+std::string SuccessInWords(const v1::Rollout& rollout) {
+  const std::string& version = rollout.to_version();
+  std::string text = !rollout.reverts().empty()                    ? "Reverted the rollback"
+                     : rollout.kind() == v1::ROLLOUT_KIND_ROLLBACK ? "Rolled back to " + version
+                     : rollout.kind() == v1::ROLLOUT_KIND_UPGRADE  ? "Upgraded to " + version
+                                                                   : "Restarted";
+  text += rollout.problems().empty() ? "." : ", but not everything works.";
+  if (const std::optional<Millis> down = DowntimeOf(rollout)) {
+    text += " Search was down for " + Brief(std::chrono::ceil<std::chrono::seconds>(*down)) + ".";
+  }
+  const v1::OutcomeSummary& summary = rollout.summary();
+  if (!summary.has_documents() || summary.indexes() == 0) return text;
+  return text + " It has " + WithCommas(summary.documents()) +
+         (summary.documents() == 1 ? " document in " : " documents in ") +
+         (summary.indexes() == 1 ? "1 index" : WithCommas(summary.indexes()) + " indexes") +
+         (rollout.undoes().empty() ? "; none is missing." : ".");
+}
+
+void AppendWhetherUp(Lines& out, const v1::Cluster* cluster, const View& view) {
+  if (cluster == nullptr) {
+    AppendWrapped(out, "Whether search is up could not be checked.", 0, Tone::kWarn, view);
+  } else if (cluster->health().empty()) {
+    AppendWrapped(out, "Search is DOWN, or does not answer Drover.", 0, Tone::kBad, view);
+  } else if (cluster->health() == "red") {
+    AppendWrapped(out, "Search runs " + cluster->version() + ", but some indexes are unavailable.",
+                  0, Tone::kBad, view);
+  } else {
+    AppendWrapped(out, "Search is up, on " + cluster->version() + ".", 0, Tone::kGood, view);
+  }
+}
+
+std::string StopInWords(const v1::Rollout& rollout) {
+  const std::string what =
+      "The " + (rollout.reverts().empty() ? KindWord(rollout.kind()) : "revert");
+  if (rollout.state() == v1::ROLLOUT_STATE_ABORTED) return what + " was " + rollout.reason();
+  const std::string how = rollout.state() == v1::ROLLOUT_STATE_PAUSED         ? " is paused: "
+                          : rollout.refusal() != v1::ERROR_REASON_UNSPECIFIED ? " was refused: "
+                                                                              : " failed: ";
+  return what + how + rollout.reason();
+}
+
+// The reason, and of the evidence for it whatever the reason does not quote.
+void AppendCause(Lines& out, const v1::Rollout& rollout, const View& view) {
+  const std::string said = StopInWords(rollout);
+  const auto is_new = [&said](const std::string& text) {
+    return said.find(text) == std::string::npos;
+  };
+  AppendWrapped(out, said, 0, Tone::kPlain, view);
+  for (const std::string& change : rollout.changes()) {
+    if (is_new(change)) AppendWrapped(out, change, 2, Tone::kPlain, view);
+  }
+  for (const v1::CheckResult& check : rollout.checks()) {
+    if (check.verdict() != v1::VERDICT_BLOCK) continue;
+    if (is_new(check.evidence()))
+      AppendWrapped(out, check.id() + ": " + check.evidence(), 2, Tone::kPlain, view);
+    if (is_new(check.remedy()))
+      AppendWrapped(out, "What to do: " + check.remedy(), 0, Tone::kPlain, view);
+  }
+  std::vector<std::string> shown;  // nodes often fail alike
+  for (const auto* list : {&rollout.members(), &rollout.companions()}) {
+    for (const v1::MemberProgress& member : *list) {
+      const v1::MemberFailure& failure = member.failure();
+      if (is_new(failure.evidence())) AppendWrapped(out, failure.evidence(), 2, Tone::kPlain, view);
+      if (!shown.empty()) continue;
+      const auto& log = failure.log_lines();
+      std::copy_if(log.end() - std::min(kLastLogLines, log.size()), log.end(),
+                   std::back_inserter(shown), is_new);
+    }
+  }
+  for (std::string& line : shown) {
+    std::ranges::replace(line, '\n', ' ');
+    out.push_back(Line("  │ ", Tone::kDim).Add(Sanitize(line)));
+  }
+}
+
+// Empty for a command that only shows what this screen has said.
+std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
+  const bool failed = rollout.pause_cause() == v1::PAUSE_CAUSE_FAILURE;
+  const std::vector<std::pair<std::string, std::string>> purposes = {
+      {"drover rollout show ", ""},
+      {"drover events ", ""},
+      {"drover cluster show ", ""},
+      {"drover cluster check ", ""},
+      {"drover rollout resume ", failed ? "To try again" : "To continue"},
+      {"drover rollout approve ", "To approve"},
+      {"drover rollout abort ", "To end it here"},
+      // After a return to service it does the same as an abort.
+      {"drover rollout rollback ", rollout.returned_to_service() ? "" : "To go back"},
+      {"drover rollout revert ", "To undo the rollback"},
+      {"drover logs ", "To read the log"}};
+  if (action.kind() == v1::ACTION_KIND_SKIP) return "To go on without it";
+  for (const auto& [start, purpose] : purposes) {
+    if (action.command().starts_with(start)) return purpose;
+  }
+  return "To continue";
+}
+
+std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& path) {
+  std::vector<NextStep> steps;
+  const bool done = HasReachedTarget(rollout);
+  for (const v1::StackProblem& problem : rollout.problems()) {
+    if (!problem.command().empty()) steps.push_back({"To read the log", problem.command()});
+  }
+  for (const v1::Action& action : rollout.actions()) {
+    const std::string purpose = PurposeOf(action, rollout);
+    const bool by_path = done && action.kind() == v1::ACTION_KIND_ROLL_BACK && !path.empty();
+    if (purpose.empty()) continue;
+    steps.push_back({purpose, by_path ? "drover rollback " + ShellWord(path) : action.command()});
+  }
+  if (done && rollout.strategy() == v1::STRATEGY_FULL) {
+    steps.push_back({"To free disk space", "drover leftovers"});
+  }
+  return steps;
+}
+
+// Commands are not wrapped, so that they can be pasted.
+void AppendNextSteps(Lines& out, const std::vector<NextStep>& steps, const View& view) {
+  int column = 0;
+  for (const NextStep& step : steps) column = std::max(column, DisplayWidth(step.purpose) + 5);
+  for (const NextStep& step : steps) {
+    Line line("  " + step.purpose + ":");
+    out.push_back(
+        line.To(column).Add(Sanitize(view.rewrite(step.command)), Tone::kBold).KeepWhole());
+  }
+}
+
+}  // namespace
+
+bool HasReachedTarget(const v1::Rollout& rollout) {
+  return rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
+         rollout.state() == v1::ROLLOUT_STATE_ROLLED_BACK;
+}
+
+Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
+                        const std::string& path, const View& given) {
+  const View view = WithServiceNames(given, rollout.members());
+  Lines out;
+  if (HasReachedTarget(rollout)) {
+    const Tone tone = rollout.problems().empty() ? Tone::kGood : Tone::kWarn;
+    AppendWrapped(out, SuccessInWords(rollout), 0, tone, view);
+  } else {
+    AppendWhetherUp(out, cluster, view);
+    AppendCause(out, rollout, view);
+  }
+  for (const v1::StackProblem& problem : rollout.problems()) {
+    AppendWrapped(out, problem.text(), 2, Tone::kWarn, view);
+  }
+  for (const std::string& note : rollout.summary().notes()) {
+    AppendWrapped(out, note, 2, Tone::kPlain, view);
+  }
+  for (const v1::PendingUndo& undo : rollout.pending_undo()) {
+    AppendWrapped(out, undo.text(), 2, Tone::kWarn, view);
+  }
+  AppendNextSteps(out, NextSteps(rollout, path), view);
+  return out;
+}
+
+}  // namespace drover::cli

@@ -1,0 +1,23 @@
+// The end of a rollout in single-host mode. Unless it has succeeded: whether search is up, why it
+// stopped, and what to type next.
+#ifndef DROVER_CONTROLLER_CLI_RENDER_SHORT_ENDING_H_
+#define DROVER_CONTROLLER_CLI_RENDER_SHORT_ENDING_H_
+
+#include <string>
+
+#include "controller/cli/control.h"
+#include "controller/cli/render/line.h"
+
+namespace drover::cli {
+
+// Whether the rollout has done what was asked.
+bool HasReachedTarget(const v1::Rollout& rollout);
+
+// `cluster` is as it was just observed, or null if that failed; it is not read after a success.
+// `path` is the project's as the user typed it, if this is its newest rollout; otherwise empty.
+Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
+                        const std::string& path, const View& view);
+
+}  // namespace drover::cli
+
+#endif  // DROVER_CONTROLLER_CLI_RENDER_SHORT_ENDING_H_

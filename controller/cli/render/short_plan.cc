@@ -1,0 +1,144 @@
+#include "controller/cli/render/short_plan.h"
+
+#include <algorithm>
+#include <set>
+
+#include "common/base/words.h"
+#include "controller/cli/render/checks.h"
+#include "controller/cli/render/format.h"
+#include "controller/cli/render/plan.h"
+#include "controller/cli/render/service_names.h"
+#include "controller/cli/render/text.h"
+
+namespace drover::cli {
+namespace {
+
+using PlannedServices = google::protobuf::RepeatedPtrField<v1::PlannedMember>;
+
+constexpr int kValueColumn = 13;
+constexpr Millis kLongRollout{120'000};
+
+void AppendPlanRow(Lines& out, const std::string& label, const std::string& value, Tone tone,
+                   const View& view) {
+  if (value.empty()) return;
+  const int room = view.width == 0 ? 0 : std::max(20, view.width - kValueColumn);
+  Line line("  " + label, Tone::kDim);
+  for (const std::string& part : Wrap(Sanitize(view.rewrite(value)), room)) {
+    out.push_back(line.To(kValueColumn).Add(part, tone));
+    line = Line();
+  }
+}
+
+std::string PlanTitle(const v1::Plan& plan) {
+  const std::string verb = !plan.reverts().empty()                    ? "Revert the rollback of "
+                           : plan.kind() == v1::ROLLOUT_KIND_ROLLBACK ? "Roll back "
+                           : plan.kind() == v1::ROLLOUT_KIND_RESTART  ? "Restart "
+                                                                      : "Upgrade ";
+  const std::string versions = Versions(plan.from_version(), plan.to_version());
+  return verb + Sanitize(plan.cluster()) + (versions.empty() ? "" : ": " + versions);
+}
+
+std::string ServicesInWords(const PlannedServices& planned) {
+  std::vector<std::string> names;
+  for (const v1::PlannedMember& one : planned) names.push_back(one.member().service());
+  return ListInWords(names);
+}
+
+std::string OrderOfServices(const v1::Plan& plan) {
+  std::string text = ServicesInWords(plan.members());
+  if (plan.members_size() > 1) {
+    text += plan.strategy() == v1::STRATEGY_FULL ? " together" : " in turn";
+  }
+  return plan.companions().empty() ? text : text + ", then " + ServicesInWords(plan.companions());
+}
+
+std::string NewImages(const v1::Plan& plan) {
+  std::set<std::string> images;
+  for (const v1::PlannedMember& one : plan.members()) {
+    if (!one.to_image().empty() && one.to_image() != one.from_image())
+      images.insert(one.to_image());
+  }
+  if (images.empty()) return "";
+  return ListInWords({images.begin(), images.end()}) +
+         (plan.has_changed() ? "; no file is edited" : ", set in your Compose files");
+}
+
+std::string BackupInWords(const v1::Plan& plan) {
+  std::vector<std::string> parts;
+  if (!plan.own_backup().empty()) parts.push_back(plan.own_backup() + ", which you restore");
+  if (!plan.snapshot().empty()) parts.push_back("a snapshot in repository " + plan.repository());
+  if (plan.strategy() == v1::STRATEGY_FULL) {
+    parts.emplace_back(parts.empty()
+                           ? "the data volume, on this host; does not survive a disk failure"
+                           : "the data volume, on this host");
+  }
+  return parts.empty() ? "none; the data does not change" : Join(parts, ", and ");
+}
+
+std::string RestoreInWords(const v1::Plan& plan) {
+  if (!plan.reverts().empty()) return "the data from before the rollback";
+  if (plan.tier() == 1) return "the data from the other nodes' replicas";
+  return plan.tier() == 2 ? "the volume backup" : "snapshot " + plan.snapshot();
+}
+
+std::string DowntimeInWords(const v1::Plan& plan, const std::vector<std::string>& neighbors) {
+  if (!HasDowntime(plan)) return "none";
+  const std::string text = plan.members_size() == 1 ? "while the node restarts"
+                           : plan.strategy() == v1::STRATEGY_FULL
+                               ? "while the nodes restart"
+                               : "while the only cluster manager restarts";
+  return neighbors.empty() ? text : text + "; affects " + ListInWords(neighbors);
+}
+
+}  // namespace
+
+bool HasDowntime(const v1::Plan& plan) {
+  return plan.strategy() == v1::STRATEGY_FULL ||
+         std::ranges::any_of(plan.checks(), [](const v1::CheckResult& check) {
+           return check.id() == "P5" && check.verdict() == v1::VERDICT_WARN;
+         });
+}
+
+Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neighbors,
+                      const View& given) {
+  const View view = WithServiceNames(given, plan.members());
+  Lines out{Line(PlanTitle(plan), Tone::kBold), Line()};
+  const auto row = [&](const std::string& label, const std::string& value,
+                       Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
+  AppendHops(out, plan, view);
+  if (!IsBlocked(plan)) {
+    row("Services", OrderOfServices(plan));
+    row("Image", NewImages(plan));
+    if (plan.undoes().empty()) {
+      row("Backup", BackupInWords(plan));
+    } else {
+      row("Restores", RestoreInWords(plan) + "; the current data is kept aside");
+      row("Data", plan.loss(), Tone::kWarn);
+    }
+    row("Downtime", DowntimeInWords(plan, neighbors));
+    if (const Millis expected = ToMillis(plan.expected()); expected >= kLongRollout) {
+      row("Duration", "about " + std::to_string(expected.count() / 60'000) + " min in all");
+    }
+  }
+  Checks checks;
+  for (const v1::CheckResult& check : plan.checks()) {
+    const bool repeats_loss =
+        check.verdict() == v1::VERDICT_WARN && check.evidence() == plan.loss();
+    if (!repeats_loss || IsBlocked(plan)) *checks.Add() = check;
+  }
+  out.push_back(Line("  Checks", Tone::kDim).To(kValueColumn).Add(CountChecks(checks, false)));
+  Checks others;
+  for (const v1::CheckResult& check : checks) {
+    // What follows an empty line is a script, which is printed as it is.
+    if (check.verdict() == v1::VERDICT_WARN && check.remedy().find("\n\n") == std::string::npos) {
+      const std::string remedy = check.remedy().empty() ? "" : "; " + check.remedy();
+      row("Warning", check.evidence() + remedy + " (" + check.id() + ")", Tone::kWarn);
+    } else {
+      *others.Add() = check;
+    }
+  }
+  Append(out, RenderFindings(others, view));
+  return out;
+}
+
+}  // namespace drover::cli

@@ -1,0 +1,81 @@
+// The screens of single-host mode.
+#include <gmock/gmock.h>
+
+#include "controller/cli/exit_code.h"
+#include "controller/cli/render/short_ending.h"
+#include "controller/cli/render/short_plan.h"
+#include "controller/cli/render/step_log.h"
+#include "tests/golden/cli_fixtures.h"
+#include "tests/golden/golden.h"
+#include "tests/golden/parse.h"
+
+namespace drover::golden {
+namespace {
+
+using ::testing::HasSubstr;
+
+v1::Rollout OneNode(const std::string& more) {
+  return With(
+      Parse<v1::Rollout>(R"pb(
+        id: "7f3c9a1e"
+        cluster: "search"
+        kind: ROLLOUT_KIND_UPGRADE
+        strategy: STRATEGY_FULL
+        from_version: "2.19.6"
+        to_version: "3.8.0"
+        members { member { name: "697ebfc37982" host: "localhost" service: "opensearch" } })pb"),
+      more);
+}
+
+std::string ShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster) {
+  return cli::Print(cli::RenderShortEnding(rollout, cluster, ".", At(80)), At(80));
+}
+
+TEST(ShortScreens, APlanAndABlockedOne) {
+  Expect("cli/short_plan.txt",
+         cli::Print(cli::RenderShortPlan(PlanWithCompanions(), {}, At(80)), At(80)));
+  Expect("cli/short_plan_blocked.txt",
+         cli::Print(cli::RenderShortPlan(BlockedPlan(), {}, At(80)), At(80)));
+}
+
+TEST(ShortScreens, AFailureSaysWhetherSearchIsUpThenWhyThenWhatToDo) {
+  const v1::Rollout refused = OneNode(R"pb(
+    state: ROLLOUT_STATE_FAILED
+    refusal: ERROR_REASON_REFUSED_BY_CHECK
+    reason: "the trial start failed, so nothing was stopped: 697ebfc37982: unknown setting [a.b]"
+    checks {
+      id: "T1"
+      verdict: VERDICT_BLOCK
+      evidence: "697ebfc37982: unknown setting [a.b]"
+      remedy: "fix the cause and try again"
+    }
+    actions { kind: ACTION_KIND_OTHER command: "drover rollout show 7f3c9a1e" })pb");
+  const auto up = Parse<v1::Cluster>(R"pb(version: "2.19.6" health: "yellow")pb");
+  Expect("cli/short_refused.txt", ShortEnding(refused, &up));
+  const v1::Cluster down;
+  Expect("cli/short_paused.txt", ShortEnding(PausedAtCrash(), &down));
+  EXPECT_THAT(ShortEnding(refused, nullptr), HasSubstr("could not be checked"));
+}
+
+TEST(ShortScreens, ARollbackThatLeavesAServiceDownIsNoCleanSuccess) {
+  const v1::Rollout rollout = OneNode(R"pb(
+    kind: ROLLOUT_KIND_ROLLBACK
+    state: ROLLOUT_STATE_ROLLED_BACK
+    problems { text: "app has exited" })pb");
+  EXPECT_THAT(ShortEnding(rollout, nullptr), HasSubstr("not everything works.\n  app has exited"));
+  EXPECT_EQ(cli::ExitOf(rollout), cli::Exit::kProblems);
+}
+
+TEST(ShortScreens, APullShowsBytesAndTheTimeLeft) {
+  v1::Rollout rollout = OneNode("state: ROLLOUT_STATE_PREFETCHING");
+  v1::Cell& cell = *rollout.mutable_members(0)->add_cells();
+  cell = Parse<v1::Cell>(
+      "column: COLUMN_PREFETCH state: CELL_STATE_RUNNING bytes_done: 200000000 bytes_total: "
+      "800000000");
+  cell.mutable_started_at()->set_seconds(kNow - 10);
+  EXPECT_THAT(cli::Print(cli::RenderRunningStep(rollout, At(80)), At(80)),
+              HasSubstr("opensearch: 200 MB of 800 MB, about 30 s left"));
+}
+
+}  // namespace
+}  // namespace drover::golden
