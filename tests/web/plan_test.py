@@ -38,6 +38,12 @@ class PlanTest(PageTest):
             self.go(PLAN)
             self.assertIn(words, " ".join(self.browser.run("return document.body.innerText").split()))
 
+    def test_starting_a_rollback_is_destructive(self):
+        self.plan.update(kind="ROLLOUT_KIND_ROLLBACK", undoes="7f3c9a1e", tier=2, loss="loses 1 operation")
+        self.go(PLAN)
+        self.browser.click("Start the rollback")
+        self.assertEqual(["Start the rollback", "Start"], self.browser.texts("button.danger"))
+
     def test_check_again_sends_the_same_request(self):
         for field, call, request in (
             ("request", "CreatePlan", UPGRADE),

@@ -49,6 +49,25 @@ class SteerTest(PageTest):
         self.assertFalse(self.browser.run("return document.querySelector('dialog').open"))
         self.assertEqual([], self.made("RolloutService/AbortRollout"))
 
+    def test_one_button_is_primary_and_abort_is_destructive(self):
+        self.go("rollout/7f3c9a1e")
+        self.assertEqual(["Resume os-2"], self.browser.texts("button.first"))
+        self.browser.click("Abort")
+        self.assertEqual(["Abort", "Abort"], self.browser.texts("button.danger"), "on the page and in the dialog")
+
+    def test_a_running_campaign_offers_approve_and_retry(self):
+        actions = self.world.campaigns[0]["actions"]
+        actions[:0] = [
+            dict(actions[0], kind="ACTION_KIND_APPROVE", command="drover rollout approve e4c10b77"),
+            dict(actions[0], kind="ACTION_KIND_RESUME", command="drover rollout resume e4c10b77 --retry"),
+        ]
+        self.go("campaign/e4c10b77")
+        self.assertEqual(["Approve"], self.browser.texts("button.first"))
+        self.browser.click("Retry")
+        self.browser.click("Retry")
+        asked = {"id": "e4c10b77", "request": "CAMPAIGN_REQUEST_RESUME", "retry": True}
+        self.assertEqual([asked], self.browser.wait("request", lambda: self.made("CampaignService/AskCampaign")))
+
     def test_a_member_is_skipped(self):
         self.go("rollout/7f3c9a1e")
         self.browser.click("Skip os-2")

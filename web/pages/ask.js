@@ -8,7 +8,7 @@ import { capitalized, word } from './words.js';
 /**
  * `text` says what follows; `act` does it, and gets what was written into the field that `reason` names.
  * @typedef {{title: string, text: import('./dom.js').Content, button: string, command?: string, reason?: string,
- *   act: (reason: string) => Promise<void>}} Question
+ *   danger?: boolean, act: (reason: string) => Promise<void>}} Question
  */
 
 /** @type {HTMLDialogElement | undefined} */
@@ -61,18 +61,28 @@ function drawQuestion(box, question, refused, busy) {
       h(
         'div.answers',
         h('button', { type: 'button', autofocus: true, onclick: close }, 'Cancel'),
-        h('button', { type: 'submit', class: 'first', disabled: busy }, question.button),
+        h(
+          'button',
+          { type: 'submit', class: question.danger ? 'danger' : 'first', disabled: busy },
+          question.button,
+        ),
       ),
     ),
   ]);
 }
+
+/** @param {Api.Action} action */
+const isAbort = (action) => action.kind === 'ACTION_KIND_ABORT';
+
+/** @param {Api.Action} action */
+const isApproval = (action) => action.kind === 'ACTION_KIND_APPROVE';
 
 /** "Resume os-2". @param {Api.Action} action */
 function labelOf(action) {
   const kind = word('ActionKind', action.kind).toLowerCase();
   const { retry, now, wave } = optionsOf(action);
   return capitalized(
-    [kind, action.member, retry && 'and retry', now && 'now', wave && `wave ${wave}`]
+    [retry ? 'retry' : kind, action.member, now && 'now', wave && `wave ${wave}`]
       .filter(Boolean)
       .join(' '),
   );
@@ -128,17 +138,18 @@ export function rowButtons(id, actions) {
  */
 export function buttons(id, name, actions, awaited) {
   const possible = actions.filter((action) => action.call && may(action.call));
+  const primary = possible.find(isApproval) ?? (awaited && possible[0]);
   return (
     possible.length > 0 &&
     h(
       'div.actions.told',
       { role: 'group', 'aria-label': 'What you can do now' },
-      possible.map((action, i) => [
+      possible.map((action) => [
         h(
           'button',
           {
             key: labelOf(action),
-            class: awaited && i === 0 ? 'first' : '',
+            class: isAbort(action) ? 'danger' : action === primary && 'first',
             onclick: () => put(id, name, action),
           },
           labelOf(action),
@@ -157,7 +168,8 @@ function put(id, name, action) {
     text: action.text,
     button: label,
     command: action.command,
-    reason: action.kind === 'ACTION_KIND_ABORT' ? 'Reason (saved in the event log)' : undefined,
+    danger: isAbort(action),
+    reason: isAbort(action) ? 'Reason (saved in the event log)' : undefined,
     act: async (reason) => {
       await call(/** @type {keyof Api.Calls} */ (action.call), requestOf(id, action, reason));
       page.reload();

@@ -117,6 +117,7 @@ export function planScreen(id) {
         .join('\n'),
       button: 'Start',
       command: `drover apply ${plan.id}`,
+      danger: plan.kind === 'ROLLOUT_KIND_ROLLBACK',
       act: async () => {
         try {
           const { rollout } = await call('RolloutService/StartRollout', { plan_id: plan.id });
@@ -205,7 +206,8 @@ export function planScreen(id) {
               'button',
               {
                 key: 'start',
-                class: made.final_version ? '' : 'first',
+                class:
+                  made.kind === 'ROLLOUT_KIND_ROLLBACK' ? 'danger' : !made.final_version && 'first',
                 onclick: () => start(made),
               },
               made.final_version ? `Start hop 1 of ${made.hops.length} only` : `Start the ${kind}`,
