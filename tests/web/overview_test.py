@@ -35,6 +35,44 @@ class OverviewTest(PageTest):
         self.world.away = True
         self.browser.see("Fleet status unknown")
 
+    def await_approval(self, batch=0):
+        """Pauses orders-eu by its cluster file's pause_after, before the first node or after it."""
+        rollout = self.world.data["rollouts"][1]
+        done = "eu-1 done; check it, then" if batch else "start: nothing has stopped yet; to continue,"
+        reason = f"rules.pause_after: {done} run drover rollout approve 5e11ab90"
+        rollout.update(batch=batch, reason=reason, holds=[{"cause": "PAUSE_CAUSE_RULE", "reason": reason}])
+        rollout["members"][0]["state"] = "MEMBER_STATE_DONE" if batch else "MEMBER_STATE_PENDING"
+        rollout["actions"][0]["text"] = "Approves it: the rollout continues, and the approval is recorded."
+        item = {"subject": "rollout 5e11ab90", "kind": "ATTENTION_KIND_ROLLOUT_APPROVAL", "reason": reason,
+                "severity": "SEVERITY_WARNING", "summary": "orders-eu: upgrade 2.19.1 → 3.1.0 needs approval",
+                "clusters": ["orders-eu"], "rollout_id": "5e11ab90", "actions": rollout["actions"],
+                "command": "drover rollout show 5e11ab90"}  # fmt: skip
+        self.world.data["attention"] = [item]
+        return item
+
+    def test_a_rollout_is_approved_from_the_overview(self):
+        item = self.await_approval()
+        self.world.data["attention"].append(dict(item, subject="undo", kind="ATTENTION_KIND_ROLLOUT_UNDO"))
+        self.browser.see("2 items need attention")
+        self.assertEqual(["Approve"], self.browser.texts(".attention button"))
+        self.browser.click("Approve")
+        self.browser.see("Approve: orders-eu", "dialog")
+        self.browser.click("Approve")
+        made = self.browser.wait("request", lambda: self.made("RolloutService/ApproveRollout"))
+        self.assertEqual([{"id": "5e11ab90"}], made)
+        self.fleet(self.world, "vera")
+        self.browser.see("2 items need attention")
+        self.assertEqual([], self.browser.texts(".attention button"))
+
+    def test_a_wave_is_approved_from_the_overview(self):
+        action = {"kind": "ACTION_KIND_APPROVE", "text": "Starts wave 3.", "call": "CampaignService/AskCampaign",
+                  "command": "drover rollout approve e4c10b77 --wave 3"}  # fmt: skip
+        self.world.data["attention"][1].update(kind="ATTENTION_KIND_CAMPAIGN_APPROVAL", actions=[action])
+        self.browser.click("Approve wave 3")
+        self.browser.click("Approve wave 3")
+        asked = {"id": "e4c10b77", "request": "CAMPAIGN_REQUEST_APPROVE", "wave": 3}
+        self.assertEqual([asked], self.browser.wait("request", lambda: self.made("CampaignService/AskCampaign")))
+
     def test_an_older_controller_is_not_reported_as_fine(self):
         vars(self.world)["on_GetAttention"] = refuse(501, "UNIMPLEMENTED", "")
         self.browser.see("Upgrade drover-controller")

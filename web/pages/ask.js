@@ -160,6 +160,24 @@ export function buttons(id, name, actions, awaited) {
   );
 }
 
+/** The controller gives all actions to every item of a rollout or campaign. @param {Api.AttentionItem} item */
+export function approveButton({
+  kind,
+  actions,
+  rollout_id,
+  campaign_id,
+  clusters: [cluster = ''],
+}) {
+  const action = kind.endsWith('_APPROVAL') && actions.find(isApproval);
+  if (!action || !may(action.call)) return '';
+  const name = rollout_id ? cluster : `campaign ${campaign_id}`;
+  return h(
+    'button.small.first',
+    { onclick: () => put(rollout_id || campaign_id, name, action) },
+    labelOf(action),
+  );
+}
+
 /** @param {string} id @param {string} name @param {Api.Action} action */
 function put(id, name, action) {
   const label = labelOf(action);

@@ -1,5 +1,5 @@
 // Renders the controller's list of what needs attention. The browser never adds to it or hides part of it.
-import { ask } from './ask.js';
+import { approveButton, ask } from './ask.js';
 import { h } from './dom.js';
 import { byName } from './lists.js';
 import { call, may, page, Refusal } from './page.js';
@@ -77,6 +77,7 @@ export const attentionList = (items) =>
         h(
           'p.aside',
           item.since && ago(item.since),
+          approveButton(item),
           item.dismissible &&
             may('AttentionService/DismissAttention') &&
             h('button.small', { onclick: () => dismiss(item) }, 'Dismiss'),
