@@ -73,6 +73,13 @@ class OverviewTest(PageTest):
         asked = {"id": "e4c10b77", "request": "CAMPAIGN_REQUEST_APPROVE", "wave": 3}
         self.assertEqual([asked], self.browser.wait("request", lambda: self.made("CampaignService/AskCampaign")))
 
+    def test_open_work_comes_before_counts_and_finished_work(self):
+        first = self.world.campaigns[0]
+        self.world.campaigns.insert(0, dict(first, id="d0", state="CAMPAIGN_STATE_DONE", ended_at=first["started_at"]))
+        self.browser.see("Recent campaigns")
+        wanted = ["Open campaigns", "Open rollouts", "Clusters by health", "Clusters by version", "Recent campaigns"]
+        self.assertEqual(wanted, self.browser.texts("main h2")[:5])
+
     def test_an_older_controller_is_not_reported_as_fine(self):
         vars(self.world)["on_GetAttention"] = refuse(501, "UNIMPLEMENTED", "")
         self.browser.see("Upgrade drover-controller")

@@ -52,6 +52,15 @@ function headline(attention) {
   return `${['Nothing needs', '1 item needs'][attention.total] ?? `${attention.total} items need`} attention`;
 }
 
+/** @template {{ended_at?: string}} T @param {T[]} items @returns {[T[], T[]]} */
+const openAndFinished = (items) => [
+  items.filter((one) => !one.ended_at),
+  items.filter((one) => one.ended_at),
+];
+
+/** @param {Api.Campaign[]} some */
+const campaignCards = (some) => h('ul.cards', some.map(campaignCard));
+
 /** @returns {import('./page.js').Screen} */
 export function nowScreen() {
   const rollouts = paged(
@@ -92,8 +101,8 @@ export function nowScreen() {
     view: () => {
       if (!seen) return '';
       if (!hosts.length && !rollouts.items.length && !attention?.total) return nothing();
-      const open = rollouts.items.filter((rollout) => !rollout.ended_at);
-      const finished = rollouts.items.filter((rollout) => rollout.ended_at);
+      const [open, finished] = openAndFinished(rollouts.items);
+      const [openCampaigns, finishedCampaigns] = openAndFinished(campaigns.items);
       return [
         h(
           'header.title',
@@ -101,11 +110,7 @@ export function nowScreen() {
           h('p.what', h('a', { href: link('hosts') }, hostCounts(hosts))),
         ),
         attention
-          ? [
-              attention.items.length > 0 &&
-                h('section', problemList(attention.items, attentionList)),
-              clusterCounts(attention),
-            ]
+          ? attention.items.length > 0 && h('section', problemList(attention.items, attentionList))
           : h(
               'p',
               badge(
@@ -113,9 +118,11 @@ export function nowScreen() {
                 'This controller is too old to report what needs attention. Upgrade drover-controller.',
               ),
             ),
-        campaigns.items.length > 0 &&
-          section('Open and recent campaigns', h('ul.cards', campaigns.items.map(campaignCard))),
+        openCampaigns.length > 0 && section('Open campaigns', campaignCards(openCampaigns)),
         open.length > 0 && section('Open rollouts', openList(open, cards)),
+        attention && clusterCounts(attention),
+        finishedCampaigns.length > 0 &&
+          section('Recent campaigns', campaignCards(finishedCampaigns)),
         finished.length > 0 && section('Recent rollouts', cards(finished)),
         (rollouts.cut || campaigns.cut) &&
           h('p', h('a', { href: link('rollouts') }, 'Older rollouts and campaigns')),
