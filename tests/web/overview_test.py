@@ -64,6 +64,20 @@ class OverviewTest(PageTest):
         self.browser.see("2 items need attention")
         self.assertEqual([], self.browser.texts(".attention button"))
 
+    def test_an_approval_is_explained_once_and_without_a_command(self):
+        for batch, text in ((0, "No node has been stopped yet."), (1, "1 of 2 nodes done.")):
+            self.await_approval(batch)
+            for screen in ("rollout/5e11ab90", "cluster/orders-eu", ""):
+                self.go(screen)
+                self.browser.see(text)
+                self.assertEqual(1, self.browser.text().count(text), screen)
+                self.assertNotRegex(self.browser.text(), "pause_after|drover rollout (approve|show)")
+
+    def test_a_late_wait_is_a_sentence(self):
+        self.world.data["attention"][0].update(kind="ATTENTION_KIND_ROLLOUT_LATE", reason="os-1 in the cluster")
+        self.browser.see("waiting for os-1 in the cluster", ".attention")
+        self.browser.see("drover operator ls", ".attention")
+
     def test_a_wave_is_approved_from_the_overview(self):
         action = {"kind": "ACTION_KIND_APPROVE", "text": "Starts wave 3.", "call": "CampaignService/AskCampaign",
                   "command": "drover rollout approve e4c10b77 --wave 3"}  # fmt: skip

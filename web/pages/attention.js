@@ -4,10 +4,13 @@ import { h } from './dom.js';
 import { byName } from './lists.js';
 import { call, may, page, Refusal } from './page.js';
 import { ago, folded, link } from './parts.js';
+import { reasonOf } from './rollout.js';
 import { badge, signOf } from './signs.js';
-import { count, word } from './words.js';
+import { count, waitReason, word } from './words.js';
 
 const MOST_NAMES = 8;
+// The summary links to the screen that shows the same.
+const SHOW_COMMAND = /^drover (rollout|cluster|host) show /;
 const HEALTH = ['red', 'unreachable', 'unknown', 'yellow', 'green'];
 
 /** All pages of the list; undefined if the controller is too old to have one. */
@@ -58,8 +61,17 @@ const dismiss = ({ subject, summary }) =>
     },
   });
 
-/** @param {Api.AttentionItem[]} items */
-export const attentionList = (items) =>
+/** @param {Api.AttentionItem} item @param {Api.Rollout[]} rollouts */
+function itemReason(item, rollouts) {
+  if (item.kind === 'ATTENTION_KIND_ROLLOUT_LATE') return waitReason(item);
+  const rollout = rollouts.find(({ id }) => id === item.rollout_id);
+  return item.kind === 'ATTENTION_KIND_ROLLOUT_APPROVAL' && rollout
+    ? reasonOf(rollout)
+    : item.reason;
+}
+
+/** @param {Api.AttentionItem[]} items @param {Api.Rollout[]} rollouts those that the screen has loaded */
+export const attentionList = (items, rollouts) =>
   h(
     'ul.cards.attention',
     items.map((item) =>
@@ -70,9 +82,9 @@ export const attentionList = (items) =>
         h(
           'div',
           h('b', summaryLink(item)),
-          item.reason && h('p', item.reason),
+          item.reason && h('p', itemReason(item, rollouts)),
           item.clusters.some((name) => !item.summary.includes(name)) && clusterLinks(item.clusters),
-          item.command && h('code.dim', item.command),
+          item.command && !SHOW_COMMAND.test(item.command) && h('code.dim', item.command),
         ),
         h(
           'p.aside',

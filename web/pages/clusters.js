@@ -211,7 +211,7 @@ export function clusterScreen(name) {
           h('p.state', badge(healthOf(cluster))),
           h('p.what', [cluster.version, labelWords(cluster.labels)].filter(Boolean).join(' · ')),
         ),
-        problems.length > 0 && attentionList(problems),
+        problems.length > 0 && attentionList(problems, rollouts),
         cluster.problem &&
           !problems.some((item) => item.reason === cluster?.problem) &&
           h('p', badge('FAILED', cluster.problem)),
@@ -230,7 +230,7 @@ export function clusterScreen(name) {
             'Rollouts',
             h(
               'ul.cards',
-              rollouts.map((rollout) => rolloutCard(rollout, seen)),
+              rollouts.map((rollout) => rolloutCard(rollout, seen, problems)),
             ),
             older &&
               h(

@@ -6,7 +6,7 @@ import { hostCounts, loadHosts } from './hosts.js';
 import { limited, paged } from './lists.js';
 import { call, now, page } from './page.js';
 import { ago, command, link, section } from './parts.js';
-import { failureText, progress, stateOf, waits } from './rollout.js';
+import { failureText, progress, reasonOf, stateOf, waits } from './rollout.js';
 import { badge, signOf } from './signs.js';
 import { at, brief, count, memberName, purpose, roughly, waitReason } from './words.js';
 
@@ -20,15 +20,15 @@ export function summary(rollout) {
   const denied = rollout.holds.find((hold) => hold.denied_by);
   if (denied) return `approval denied by ${denied.denied_by}`;
   const [first, ...more] = waits(rollout);
-  if (rollout.reason || !first) return rollout.reason || rollout.outcome[0] || '';
+  if (rollout.reason || !first) return reasonOf(rollout) || rollout.outcome[0] || '';
   const since = now() - at(first.wait.since);
   const limit = first.wait.until ? ` of ${brief(at(first.wait.until) - at(first.wait.since))}` : '';
   const others = more.length ? `, and ${count(more.length, 'more wait')}` : '';
   return `${waitReason(first.wait)} · ${roughly(since)}${limit}${others}`;
 }
 
-/** @param {Api.Rollout} rollout @param {number} seen */
-export const rolloutCard = (rollout, seen) =>
+/** @param {Api.Rollout} rollout @param {number} seen @param {Api.AttentionItem[]} items above it; they are not repeated */
+export const rolloutCard = (rollout, seen, items) =>
   h(
     'li',
     { key: rollout.id, class: signOf(stateOf(rollout)).tone },
@@ -38,7 +38,7 @@ export const rolloutCard = (rollout, seen) =>
       h('a', { href: link('rollout', rollout.id) }, rollout.cluster),
       h('span', purpose(rollout)),
     ),
-    h('p', summary(rollout)),
+    h('p', !items.some((item) => item.rollout_id === rollout.id) && summary(rollout)),
     h(
       'p.dim',
       progress(rollout, seen),
@@ -84,7 +84,7 @@ export function nowScreen() {
   const cards = (some) =>
     h(
       'ul.cards',
-      some.map((one) => rolloutCard(one, seen)),
+      some.map((one) => rolloutCard(one, seen, attention?.items ?? [])),
     );
   return {
     title: () => (attention?.total ? `(${attention.total}) Overview` : 'Overview'),
@@ -110,7 +110,11 @@ export function nowScreen() {
           h('p.what', h('a', { href: link('hosts') }, hostCounts(hosts))),
         ),
         attention
-          ? attention.items.length > 0 && h('section', problemList(attention.items, attentionList))
+          ? attention.items.length > 0 &&
+            h(
+              'section',
+              problemList(attention.items, (some) => attentionList(some, rollouts.items)),
+            )
           : h(
               'p',
               badge(

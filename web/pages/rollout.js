@@ -66,6 +66,19 @@ export function failureText({ step, reason }) {
   return `failed${during ? ` while ${during}` : ''}: ${reason}`;
 }
 
+/** The controller's reason, except for pause_after, where that names a command. @param {Api.Rollout} rollout */
+export function reasonOf({ reason, holds, batch, members }) {
+  if (!holds.some((hold) => hold.cause === 'PAUSE_CAUSE_RULE')) return reason;
+  const done = members.filter((member) => member.state === 'MEMBER_STATE_DONE').length;
+  const reached = batch
+    ? `${done} of ${count(members.length, 'node')} done. Check the cluster before you approve.`
+    : 'No node has been stopped yet.';
+  return holds
+    .map((hold) => (hold.cause === 'PAUSE_CAUSE_RULE' ? reached : hold.reason))
+    .join('\n')
+    .trim();
+}
+
 /** The rollout continues when all of its holds are released. @param {Api.Hold} hold */
 function holdText({ cause, campaign, by, denied_by }) {
   if (cause === 'PAUSE_CAUSE_CAMPAIGN') {
@@ -75,7 +88,7 @@ function holdText({ cause, campaign, by, denied_by }) {
   if (cause === 'PAUSE_CAUSE_OPERATOR') return badge('PAUSED', `Paused by ${by || 'an operator'}.`);
   if (cause === 'PAUSE_CAUSE_FAILURE') return badge('PAUSED', 'Paused by a failure.');
   const gate =
-    cause === 'PAUSE_CAUSE_RULE' ? 'required by pause_after' : 'for the point of no return';
+    cause === 'PAUSE_CAUSE_RULE' ? 'that the cluster file requires' : 'for the point of no return';
   return denied_by
     ? badge('DENIED', `${denied_by} denied the approval ${gate}.`)
     : badge('ASKING', `Awaiting the approval ${gate}.`);
@@ -116,7 +129,7 @@ function standing(rollout) {
   return h(
     'section',
     { class: `standing ${signOf(stateOf(rollout)).tone}`, 'aria-label': 'Status' },
-    rollout.reason && !said && h('p.reason', rollout.reason),
+    rollout.reason && !said && h('p.reason', reasonOf(rollout)),
     failed.map(failure),
     rollout.holds.length > 0 &&
       h(
