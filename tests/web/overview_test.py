@@ -131,6 +131,12 @@ class OverviewTest(PageTest):
         self.browser.click("audit")
         self.browser.see("sat, sun 22:00–04:00 Europe/Berlin")
 
+    def test_versions_behind_the_newest_of_their_major_are_marked(self):
+        versions = ("2.9.0", "2.19.4", "3.1.0", "unknown")
+        self.world.data["clusters"] = [{"name": one, "health": "green", "version": one} for one in versions]
+        self.browser.see("2.9.0\nolder than 2.19.4", ".tiles")
+        self.assertEqual(1, len(self.browser.texts(".tiles small")))
+
     def test_a_host_without_docker_is_a_problem(self):
         for host in self.world.hosts:
             host.update(connected=True, cordoned=False)
@@ -141,6 +147,7 @@ class OverviewTest(PageTest):
 
     def test_a_campaign_has_a_cell_per_cluster(self):
         self.go(CAMPAIGN)
+        self.assertEqual("env=prod: upgrade to 2.19.4", self.browser.text("h1"))
         waves = [self.browser.texts(f".waves li:nth-child({n}) a") for n in (1, 2, 3, 4)]
         self.assertEqual([1, 20, 80, 99], [len(wave) for wave in waves])
         self.assertIn("shop-018: failed", waves[1])

@@ -98,6 +98,16 @@ export const attentionList = (items, rollouts) =>
     ),
   );
 
+/** Compares with the newest version of the same major that the fleet runs. @param {string} version @param {Record<string, number>} counts */
+function behind(version, counts) {
+  const major = `${version.split('.')[0]}.`;
+  const newest = Object.keys(counts)
+    .filter((one) => counts[one] && one.startsWith(major))
+    .sort(byName)
+    .at(-1);
+  return newest && newest !== version && h('small', `older than ${newest}`);
+}
+
 /** Clusters by health and by version. Each count links to those clusters. @param {Api.GetAttentionResponse} attention */
 export function clusterCounts({ clusters_by_health, clusters_by_version }) {
   /** @param {string} by @param {Record<string, number>} counts @param {(a: string, b: string) => number} order */
@@ -120,7 +130,7 @@ export function clusterCounts({ clusters_by_health, clusters_by_version }) {
                 'a',
                 { href: chosen ? link('clusters') : href, 'aria-current': chosen && 'true' },
                 h('b', counts[name]),
-                by === 'health' ? badge(name) : h('span', name),
+                by === 'health' ? badge(name) : [h('span', name), behind(name, counts)],
               ),
             );
           }),

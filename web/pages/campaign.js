@@ -140,7 +140,7 @@ export function campaignScreen(id) {
       return [
         h(
           'header.title',
-          h('h1', nameOf(campaign)),
+          h('h1', `${nameOf(campaign)}: ${taskOf(campaign)}`),
           h('p.state', { role: 'status' }, badge(state)),
           h(
             'p.what',
