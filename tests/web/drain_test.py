@@ -35,7 +35,7 @@ class DrainTest(unittest.TestCase):
         self.site.drover("host", "drain", HOST, "--reason", "<b>kernel</b>", "--for", "10s", "--yes")
         self.assertEqual(len(mock.there()), 2)
         self.assertRegex(self.site.drover("status"), f"{HOST}.*drained")
-        self.show("hosts", f"holds {CLUSTER}", "drained")
+        self.show("hosts", f"affects {CLUSTER}", "drained")
         self.until("the metric", lambda: self.site.query(f'drover_host_drain{{host="{HOST}",state="drained"}}'))
         self.assertIn(f"host {HOST} is in maintenance", self.site.drover("restart", CLUSTER, "--yes", check=False))
 
@@ -47,7 +47,7 @@ class DrainTest(unittest.TestCase):
         notice = next(one for one in self.site.receiver.unresolved() if one["kind"] == "host.hold_overdue")
         self.assertEqual((notice["severity"], notice["clusters"]), ("critical", [CLUSTER]))
         self.show("", "still held down")
-        self.show(f"rollout/{self.site.json('rollout', 'show', CLUSTER)['id']}", f"drain of {HOST}")
+        self.show(f"rollout/{self.site.json('rollout', 'show', CLUSTER)['id']}", f"drain of host {HOST}")
         self.browser.see("Starts stopped nodes, then aborts.")
 
         self.show(f"host/{HOST}", "drain overdue", "<b>kernel</b>")

@@ -75,7 +75,7 @@ class EndToEndTest(unittest.TestCase):
         rows |= {ASKING: "awaiting approval", REFUSED: "approval denied", DELAYED: "delayed"}
         self.go(f"campaign/{self.campaign}")
         self.expect(rows, self.grid)
-        self.browser.see(f"Canary: {CANARY}")
+        self.browser.see(f"First to test the change: {CANARY}")
         self.browser.see("CHG0043", "table")
         self.picture("campaign")
         with self.assertRaisesRegex(AssertionError, f"campaign {self.campaign} has not finished"):

@@ -152,7 +152,7 @@ class OverviewTest(PageTest):
         self.assertEqual([1, 20, 80, 99], [len(wave) for wave in waves])
         self.assertIn("shop-018: failed", waves[1])
         self.assertIn("shop-069: approval denied", waves[2])
-        self.browser.see("Canary: shop-001", ".waves li")
+        self.browser.see("First to test the change: shop-001", ".waves li")
         self.browser.see("19 of 20 done\nsoak skipped", ".waves li:nth-child(2)")
         self.browser.see("Denied by CHG0043", "table")
         self.browser.see("Showing 30 of 200 clusters")
@@ -190,7 +190,7 @@ class OverviewTest(PageTest):
             {"cause": "PAUSE_CAUSE_OPERATOR", "by": "alice"},
         ]
         self.go("rollout/5e11ab90")
-        for text in ("CHG0043 denied the approval", "Held by campaign e4c10b77", "Paused by alice"):
+        for text in ("CHG0043 denied the approval", "Paused by campaign e4c10b77", "Paused by alice"):
             self.browser.see(text, ".holds")
 
     def test_one_unreachable_host_is_not_a_lost_connection(self):

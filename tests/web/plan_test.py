@@ -44,6 +44,13 @@ class PlanTest(PageTest):
         self.browser.click("Start the rollback")
         self.assertEqual(["Start the rollback", "Start"], self.browser.texts("button.danger"))
 
+    def test_tiers_and_batch_rules_are_described_not_numbered(self):
+        self.plan.update(kind="ROLLOUT_KIND_ROLLBACK", undoes="7f3c9a1e", tier=2, loss="loses 1 operation")
+        self.plan["members"][1]["kept_out"] = {"rule": "R3", "reason": "cluster managers restart one at a time"}
+        self.go(PLAN)
+        self.browser.see("Rolls back rollout 7f3c9a1e from the volume backups: loses 1 operation")
+        self.assertIn("cluster managers restart one at a time", self.browser.texts(".batches span"))
+
     def test_check_again_sends_the_same_request(self):
         for field, call, request in (
             ("request", "CreatePlan", UPGRADE),

@@ -20,7 +20,7 @@ export const drainWord = ({ state, action }) =>
 /** @param {Api.Drain} drain */
 export const drainNote = ({ clusters, by, reason, running, detail }) =>
   [
-    `holds ${clusters.join(', ')} for ${by}${reason && ` (${reason})`}`,
+    `maintenance by ${by}${reason && ` (${reason})`} affects ${clusters.join(', ')}`,
     running.length > 0 && `started again without Drover: ${running.join(', ')}`,
     detail,
   ]

@@ -7,6 +7,13 @@ import { ago, command, facts, link, section } from './parts.js';
 import { badge } from './signs.js';
 import { bytes, capitalized, clock, count, memberName, span, versions, word } from './words.js';
 
+/** By tier. @type {Record<number, string>} */
+const ROLLBACK_METHODS = {
+  1: 'by rebuilding the upgraded nodes from the others',
+  2: 'from the volume backups',
+  3: 'from the snapshot, into a new cluster',
+};
+
 /** Makes a plan and shows it. @param {Partial<Api.CreatePlanRequest>} request */
 export async function makePlan(request) {
   const { plan } = await call('RolloutService/CreatePlan', request);
@@ -70,7 +77,7 @@ function batches(plan) {
             ? `${count(names.length, 'node')} ${names[0]} … ${names.at(-1)}`
             : names.join(', '),
         ),
-        h('span.dim', note || (kept_out ? `${kept_out.rule}: ${kept_out.reason}` : '')),
+        h('span.dim', note || kept_out?.reason),
       );
     }),
   );
@@ -178,7 +185,7 @@ export function planScreen(id) {
             'p.reason',
             made.reverts
               ? `Reverts rollback ${made.reverts}: ${made.loss}`
-              : `Rolls back rollout ${made.undoes} (tier ${made.tier}): ${made.loss}`,
+              : `Rolls back rollout ${made.undoes} ${ROLLBACK_METHODS[made.tier] ?? ''}: ${made.loss}`,
           ),
         changes.length > 0 &&
           section(

@@ -83,7 +83,7 @@ export function reasonOf({ reason, holds, batch, members }) {
 function holdText({ cause, campaign, by, denied_by }) {
   if (cause === 'PAUSE_CAUSE_CAMPAIGN') {
     const owner = h('a', { href: link('campaign', campaign) }, `campaign ${campaign}`);
-    return badge('PAUSED', ['Held by ', owner, '. Resume the campaign to release this hold.']);
+    return badge('PAUSED', ['Paused by ', owner, '. Resume the campaign to continue.']);
   }
   if (cause === 'PAUSE_CAUSE_OPERATOR') return badge('PAUSED', `Paused by ${by || 'an operator'}.`);
   if (cause === 'PAUSE_CAUSE_FAILURE') return badge('PAUSED', 'Paused by a failure.');

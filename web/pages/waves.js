@@ -97,7 +97,7 @@ export const waveGrid = (campaign, clusters) =>
         h(
           'div.cells',
           own.map((cluster) => cell(cluster, campaign)),
-          canaries.length > 0 && h('span', `Canary: ${canaries.join(', ')}`),
+          canaries.length > 0 && h('span', `First to test the change: ${canaries.join(', ')}`),
         ),
       );
     }),

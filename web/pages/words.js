@@ -101,8 +101,8 @@ export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1
 export const quoted = (text) =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
-/** "upgrade 2.19.1 → 2.19.4", "reboot of h2". @param {Api.Rollout} rollout */
+/** "upgrade 2.19.1 → 2.19.4", "reboot of host h2". @param {Api.Rollout} rollout */
 export const purpose = ({ kind, from_version, to_version, drain }) =>
   drain
-    ? `${drain.action || 'drain'} of ${drain.host}`
+    ? `${drain.action || 'drain'} of host ${drain.host}`
     : `${word('RolloutKind', kind).toLowerCase()} ${versions(from_version, to_version)}`;
