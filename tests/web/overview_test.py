@@ -118,7 +118,7 @@ class OverviewTest(PageTest):
         self.assertEqual(len(self.world.rollouts()), len(self.rows()))
         self.assertNotIn("not shown", self.browser.text())
         self.browser.run(CHOOSE, "state", "failed")
-        self.browser.wait("failed rollouts", lambda: self.rows() == ["audit"])
+        self.browser.wait("failed rollouts", lambda: self.rows() == ["audit", "wiki"])
 
     def test_problem_clusters_come_first_and_counts_select(self):
         self.world.data["clusters"][:0] = [{"name": f"a{i}", "health": "green", "version": "3.1.0"} for i in range(194)]
@@ -192,6 +192,40 @@ class OverviewTest(PageTest):
         self.go("rollout/5e11ab90")
         for text in ("CHG0043 denied the approval", "Paused by campaign e4c10b77", "Paused by alice"):
             self.browser.see(text, ".holds")
+
+    def test_a_success_with_problems_is_not_clean(self):
+        for screen in ("rollouts", "rollout/b83d55e2"):
+            self.go(screen)
+            self.browser.see("service app on h5 ran before, and has exited with code 4")
+            self.assertIn("SUCCEEDED WITH PROBLEMS", self.browser.texts(".sign.warn"))
+        self.browser.see("Search was up on 2.19.1 when the rollout finished.")
+        self.browser.click("Show its log")
+        self.browser.see("of app", ".log")
+
+    def test_a_failed_trial_gives_its_cause_once(self):
+        self.go("rollout/71a1f0c3")
+        self.browser.see("Search was not interrupted: the trial start of 2.19.1 failed")
+        self.assertEqual(1, self.browser.text().count("unknown setting [cluster.nmae]"))
+        self.world.data["plans"][0]["id"] = "71a1f0c3"
+        self.browser.click("open the plan")
+        self.browser.see("Check again", ".actions")
+
+    def test_a_return_to_service_says_whether_search_is_up(self):
+        self.go("rollout/4e70b2a9")
+        for text in ("Search was up again on 2.17.1", "no write was lost", "drover-4e70b2a9-failed on h5"):
+            self.browser.see(text, ".standing")
+        self.assertEqual(1, self.browser.text().count("exited at startup"))
+        self.browser.see("tickets-1 on 2.19.1 failed")
+        self.assertNotRegex(self.browser.text(), "rollback now|Show more of the log")
+        rollout = next(one for one in self.world.data["rollouts"] if one["id"] == "4e70b2a9")
+        for change, text in (
+            ({"cluster_health": "red"}, "Some data was unavailable"),
+            ({"cluster_health": ""}, "Search may be down"),
+            ({"state": "ROLLOUT_STATE_RESTORING"}, "Drover is returning to 2.17.1"),
+            ({"state": "ROLLOUT_STATE_PAUSED", "cluster_health": "green", "members": []}, "Search may be down"),
+        ):
+            rollout.update(change, sequence=rollout["sequence"] + 1)
+            self.browser.see(text, ".reason")
 
     def test_one_unreachable_host_is_not_a_lost_connection(self):
         vars(self.world)["on_GetHost"] = refuse(503, "UNAVAILABLE", "h17 is disconnected")

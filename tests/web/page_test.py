@@ -14,7 +14,7 @@ SCREENS = {
     "hostile cluster": "cluster/%3Cimg%20src%3Dx%20onerror%3Dalert(1)%3E", "rollouts": "rollouts",
     "failed member": "rollout/7f3c9a1e", "no return": "rollout/5e11ab90", "refused": "rollout/9d02fe17",
     "running": "rollout/c0ffee42", "large": "rollout/a0b1c2d3", "log": "log/h1/logs/opensearch", "campaign": "campaign/e4c10b77", "plan": "plan/9b21d0c4", "events": "events",
-    "leftovers": "leftovers",
+    "leftovers": "leftovers", "failed trial": "rollout/71a1f0c3", "returned": "rollout/4e70b2a9", "problems": "rollout/b83d55e2",
 }  # fmt: skip
 
 

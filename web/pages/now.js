@@ -6,7 +6,7 @@ import { hostCounts, loadHosts } from './hosts.js';
 import { limited, paged } from './lists.js';
 import { call, now, page } from './page.js';
 import { ago, command, link, section } from './parts.js';
-import { failureText, progress, reasonOf, stateOf, waits } from './rollout.js';
+import { availability, failureText, progress, reasonOf, stateOf, waits } from './rollout.js';
 import { badge, signOf } from './signs.js';
 import { at, brief, count, memberName, purpose, roughly, waitReason } from './words.js';
 
@@ -16,7 +16,9 @@ const HOSTS_INTERVAL = 20_000; // milliseconds; the list can be large
 /** @param {Api.Rollout} rollout */
 export function summary(rollout) {
   const failed = [...rollout.members, ...rollout.companions].find((member) => member.failure);
-  if (failed?.failure) return `${memberName(failed.member)} ${failureText(failed.failure)}`;
+  if (failed?.failure)
+    return `${availability(rollout)} ${memberName(failed.member)} ${failureText(failed.failure)}`.trim();
+  if (rollout.problems.length) return rollout.problems.map(({ text }) => text).join('\n');
   const denied = rollout.holds.find((hold) => hold.denied_by);
   if (denied) return `approval denied by ${denied.denied_by}`;
   const [first, ...more] = waits(rollout);
@@ -38,7 +40,12 @@ export const rolloutCard = (rollout, seen, items) =>
       h('a', { href: link('rollout', rollout.id) }, rollout.cluster),
       h('span', purpose(rollout)),
     ),
-    h('p', !items.some((item) => item.rollout_id === rollout.id) && summary(rollout)),
+    h(
+      'p',
+      items.some((item) => item.rollout_id === rollout.id)
+        ? availability(rollout)
+        : summary(rollout),
+    ),
     h(
       'p.dim',
       progress(rollout, seen),

@@ -5,17 +5,32 @@ import { h } from './dom.js';
 import { eventList } from './events.js';
 import { logLink } from './log.js';
 import { members } from './members.js';
-import { call, now } from './page.js';
+import { call, may, now } from './page.js';
 import { ago, facts, link, section, waiting } from './parts.js';
 import { badge, signOf, stands } from './signs.js';
-import { at, bytes, clock, count, memberName, purpose, span, took, word } from './words.js';
+import {
+  at,
+  bytes,
+  capitalized,
+  clock,
+  count,
+  memberName,
+  purpose,
+  span,
+  took,
+  word,
+} from './words.js';
 
 const MOST_EVENTS = 300;
 const SHOWN = 12; // events
 const MOST_WAITS = 4;
+const TRIAL_CHECK = 'T1';
 
 /** @param {Api.Rollout} rollout */
-export const stateOf = (rollout) => word('RolloutState', rollout.state);
+export const stateOf = ({ state, problems }) =>
+  state === 'ROLLOUT_STATE_SUCCEEDED' && problems.length > 0
+    ? 'SUCCEEDED WITH PROBLEMS'
+    : word('RolloutState', state);
 
 /** "batch 2 of 3 · 00:19 · about 00:21 left". @param {Api.Rollout} rollout @param {number} seen when it was received */
 export function progress(rollout, seen) {
@@ -94,14 +109,20 @@ function holdText({ cause, campaign, by, denied_by }) {
     : badge('ASKING', `Awaiting the approval ${gate}.`);
 }
 
-/** @param {Api.MemberProgress} member */
-function failure({ member, failure, unclean_stop }) {
+/** @param {Api.MemberProgress} member @param {Api.Rollout} rollout */
+function failure({ member, failure, unclean_stop }, { returned_to_service: returned, to_version }) {
   if (!failure) return '';
   const place = [member?.host, member?.project, member?.service].join('/');
   return h(
     'article',
     { key: place },
-    h('p.head', badge('FAILED', [h('b', memberName(member)), ` ${failureText(failure)}`])),
+    h(
+      'p.head',
+      badge('FAILED', [
+        h('b', memberName(member)),
+        `${returned ? ` on ${to_version}` : ''} ${failureText(failure)}`,
+      ]),
+    ),
     failure.evidence && h('p.dim', `Evidence: ${failure.evidence}`),
     unclean_stop && h('p', badge('WARN', 'The node did not stop cleanly.')),
     failure.log_lines.length > 0 &&
@@ -111,15 +132,65 @@ function failure({ member, failure, unclean_stop }) {
         { open: matchMedia('(min-width: 40rem)').matches },
         h('summary', `Last log lines (${place})`),
         h('pre', failure.log_lines.join('\n')),
-        logLink(member, 'Show more of the log'),
+        // After a return, the service's log is that of the previous container.
+        !returned && logLink(member, 'Show more of the log'),
       ),
   );
 }
+
+/** @param {Api.Rollout} rollout */
+const trialFailed = ({ checks }) =>
+  checks.some(({ id, verdict }) => id === TRIAL_CHECK && verdict === 'VERDICT_BLOCK');
+
+/** Whether search is up after a failed trial, a return to service or problems; otherwise empty. @param {Api.Rollout} rollout */
+export function availability(rollout) {
+  const {
+    returned_to_service: returned,
+    cluster_health: health,
+    from_version,
+    to_version,
+  } = rollout;
+  if (trialFailed(rollout))
+    return `Search was not interrupted: the trial start of ${to_version} failed before any node was stopped.`;
+  const completed = ['ROLLOUT_STATE_SUCCEEDED', 'ROLLOUT_STATE_ROLLED_BACK'].includes(
+    rollout.state,
+  );
+  if (!returned && !(completed && rollout.problems.length)) return '';
+  if (!rollout.ended_at && !stands(stateOf(rollout)))
+    return `${to_version} did not start. Drover is returning to ${from_version}.`;
+  const when = `when the rollout ${rollout.ended_at ? 'finished' : 'paused'}`;
+  // Until a node has rejoined, the health can be the one from before the stop.
+  if (!health || !rollout.members.some((member) => member.version))
+    return `Search may be down: the cluster did not answer ${when}.`;
+  const version = returned ? `again on ${from_version}` : `on ${to_version}`;
+  return health === 'red'
+    ? `Some data was unavailable ${when}: the cluster was red.`
+    : `Search was up ${version} ${when}.`;
+}
+
+/** The part of the reason that follows the failures, which are shown by themselves. @param {Api.Rollout} rollout @param {Api.MemberProgress[]} failed */
+const afterFailures = (rollout, failed) =>
+  failed
+    .reduce(
+      (rest, { failure }) => (failure?.reason ? (rest.split(failure.reason).at(-1) ?? '') : rest),
+      rollout.reason,
+    )
+    .replace(/^[.;] /, '');
+
+/** @param {Api.StackProblem} problem */
+const stackProblem = ({ text, service }) =>
+  h(
+    'p',
+    badge('WARN', capitalized(text)),
+    service && may('FleetService/TailLog') && [' · ', logLink(service, 'Show its log')],
+  );
 
 /** What is wrong, or waited for, and what can be done. @param {Api.Rollout} rollout */
 function standing(rollout) {
   const failed = [...rollout.members, ...rollout.companions].filter((member) => member.failure);
   const said = failed.some((member) => rollout.reason.includes(member.failure?.reason ?? ''));
+  const headline = availability(rollout);
+  const rest = said && afterFailures(rollout, failed);
   // The wait of a paused rollout only repeats its reason and holds.
   const pause = stands(stateOf(rollout)) && rollout.holds.length > 0 && rollout.wait;
   const waited = waits(rollout).filter(({ wait }) => wait !== pause);
@@ -129,8 +200,11 @@ function standing(rollout) {
   return h(
     'section',
     { class: `standing ${signOf(stateOf(rollout)).tone}`, 'aria-label': 'Status' },
-    rollout.reason && !said && h('p.reason', reasonOf(rollout)),
-    failed.map(failure),
+    headline && h('p.reason', headline),
+    rollout.reason && !said && !trialFailed(rollout) && h('p.reason', reasonOf(rollout)),
+    failed.map((member) => failure(member, rollout)),
+    rest && h('p', rest),
+    rollout.problems.map(stackProblem),
     rollout.holds.length > 0 &&
       h(
         'ul.holds',
@@ -138,6 +212,13 @@ function standing(rollout) {
         pause && h('li.dim', 'Paused ', ago(pause.since)),
       ),
     blocked.length > 0 && checkList(blocked),
+    trialFailed(rollout) &&
+      h(
+        'p',
+        'To try again, ',
+        h('a', { href: link('plan', rollout.id) }, 'open the plan'),
+        ' and choose Check again.',
+      ),
     rollout.changes.length > 0 &&
       h(
         'ul.points',
@@ -152,7 +233,7 @@ function standing(rollout) {
         rollout.outcome.map((line) => h('li', line)),
       ),
     buttons(rollout.id, rollout.cluster, rollout.actions, stands(stateOf(rollout))),
-    rollout.rollback && h('p.back', rollout.rollback),
+    rollout.rollback && !rollout.returned_to_service && h('p.back', rollout.rollback),
     commands(rollout.actions),
   );
 }

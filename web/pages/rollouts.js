@@ -48,7 +48,7 @@ const row = (one) => ({
     one.started_at && clock((at(one.ended_at) || now()) - at(one.started_at)),
     one.started_by,
   ],
-  note: one.state !== 'ROLLOUT_STATE_SUCCEEDED' && summary(one),
+  note: stateOf(one) !== 'SUCCEEDED' && summary(one),
 });
 
 /** The controller applies `state` and `cluster` to the whole history. @returns {import('./page.js').Screen} */

@@ -39,7 +39,7 @@ look(
   'mark',
   '!',
   'warn',
-  'WARN,WAIVED,NOT CHECKED,WARNING,INCOMPLETE,BUSY,cordoned,drained,yellow',
+  'WARN,WAIVED,NOT CHECKED,WARNING,INCOMPLETE,SUCCEEDED WITH PROBLEMS,BUSY,cordoned,drained,yellow',
 );
 look('skip', '»', 'dim', 'LEFT');
 look('question', '?', 'dim', 'UNKNOWN,unknown');
