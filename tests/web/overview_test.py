@@ -73,6 +73,13 @@ class OverviewTest(PageTest):
                 self.assertEqual(1, self.browser.text().count(text), screen)
                 self.assertNotRegex(self.browser.text(), "pause_after|drover rollout (approve|show)")
 
+    def test_a_campaigns_reason_is_given_once(self):
+        self.world.campaigns[0]["reason"] = self.world.data["attention"][1]["reason"] = "3 clusters failed"
+        self.go("rollouts")
+        self.browser.see("3 clusters failed", ".cards")
+        self.go("")
+        self.assertEqual(1, self.browser.text().count("3 clusters failed"))
+
     def test_a_late_wait_is_a_sentence(self):
         self.world.data["attention"][0].update(kind="ATTENTION_KIND_ROLLOUT_LATE", reason="os-1 in the cluster")
         self.browser.see("waiting for os-1 in the cluster", ".attention")

@@ -30,8 +30,8 @@ function stateOf(campaign) {
   return state === 'DONE' && campaign.counts.done !== totalOf(campaign) ? 'INCOMPLETE' : state;
 }
 
-/** @param {Api.Campaign} campaign */
-export const campaignCard = (campaign) =>
+/** @param {Api.Campaign} campaign @param {Api.AttentionItem[]} items above it; they are not repeated */
+export const campaignCard = (campaign, items) =>
   h(
     'li',
     { key: campaign.id, class: signOf(stateOf(campaign)).tone },
@@ -43,7 +43,7 @@ export const campaignCard = (campaign) =>
     ),
     h(
       'p',
-      campaign.reason ||
+      (!items.some((item) => item.reason === campaign.reason) && campaign.reason) ||
         (campaign.ended_at
           ? ['finished ', ago(campaign.ended_at)]
           : `wave ${campaign.wave} of ${campaign.waves.length}`),

@@ -65,9 +65,6 @@ const openAndFinished = (items) => [
   items.filter((one) => one.ended_at),
 ];
 
-/** @param {Api.Campaign[]} some */
-const campaignCards = (some) => h('ul.cards', some.map(campaignCard));
-
 /** @returns {import('./page.js').Screen} */
 export function nowScreen() {
   const rollouts = paged(
@@ -87,6 +84,12 @@ export function nowScreen() {
   let hosts = [];
   let seen = 0;
   let hostsSeen = 0;
+  /** @param {Api.Campaign[]} some */
+  const campaignCards = (some) =>
+    h(
+      'ul.cards',
+      some.map((one) => campaignCard(one, attention?.items ?? [])),
+    );
   /** @param {Api.Rollout[]} some */
   const cards = (some) =>
     h(

@@ -87,7 +87,10 @@ export function rolloutsScreen(state = '', cluster = '') {
         campaigns.items.length > 0 &&
           section(
             'Campaigns',
-            h('ul.cards', openFirst(campaigns.items).map(campaignCard)),
+            h(
+              'ul.cards',
+              openFirst(campaigns.items).map((one) => campaignCard(one, [])),
+            ),
             campaigns.footer(),
           ),
         rollouts.items.length || narrowed
