@@ -72,6 +72,8 @@ class OverviewTest(PageTest):
                 self.browser.see(text)
                 self.assertEqual(1, self.browser.text().count(text), screen)
                 self.assertNotRegex(self.browser.text(), "pause_after|drover rollout (approve|show)")
+            self.go("rollouts")
+            self.browser.see(f"Needs approval. {text}", "table")
 
     def test_a_campaigns_reason_is_given_once(self):
         self.world.campaigns[0]["reason"] = self.world.data["attention"][1]["reason"] = "3 clusters failed"

@@ -21,8 +21,10 @@ export function summary(rollout) {
   if (rollout.problems.length) return rollout.problems.map(({ text }) => text).join('\n');
   const denied = rollout.holds.find((hold) => hold.denied_by);
   if (denied) return `approval denied by ${denied.denied_by}`;
+  if (rollout.holds.some((hold) => hold.cause === 'PAUSE_CAUSE_RULE'))
+    return `Needs approval. ${reasonOf(rollout)}`;
   const [first, ...more] = waits(rollout);
-  if (rollout.reason || !first) return reasonOf(rollout) || rollout.outcome[0] || '';
+  if (rollout.reason || !first) return rollout.reason || rollout.outcome[0] || '';
   const since = now() - at(first.wait.since);
   const limit = first.wait.until ? ` of ${brief(at(first.wait.until) - at(first.wait.since))}` : '';
   const others = more.length ? `, and ${count(more.length, 'more wait')}` : '';
