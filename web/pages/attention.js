@@ -1,13 +1,16 @@
 // Renders the controller's list of what needs attention. The browser never adds to it or hides part of it.
-import { ask } from './ask.js';
+import { approveButton, ask } from './ask.js';
 import { h } from './dom.js';
 import { byName } from './lists.js';
 import { call, may, page, Refusal } from './page.js';
 import { ago, folded, link } from './parts.js';
+import { reasonOf } from './rollout.js';
 import { badge, signOf } from './signs.js';
-import { count, word } from './words.js';
+import { count, waitReason, word } from './words.js';
 
 const MOST_NAMES = 8;
+// The summary links to the screen that shows the same.
+const SHOW_COMMAND = /^drover (rollout|cluster|host) show /;
 const HEALTH = ['red', 'unreachable', 'unknown', 'yellow', 'green'];
 
 /** All pages of the list; undefined if the controller is too old to have one. */
@@ -58,8 +61,17 @@ const dismiss = ({ subject, summary }) =>
     },
   });
 
-/** @param {Api.AttentionItem[]} items */
-export const attentionList = (items) =>
+/** @param {Api.AttentionItem} item @param {Api.Rollout[]} rollouts */
+function itemReason(item, rollouts) {
+  if (item.kind === 'ATTENTION_KIND_ROLLOUT_LATE') return waitReason(item);
+  const rollout = rollouts.find(({ id }) => id === item.rollout_id);
+  return item.kind === 'ATTENTION_KIND_ROLLOUT_APPROVAL' && rollout
+    ? reasonOf(rollout)
+    : item.reason;
+}
+
+/** @param {Api.AttentionItem[]} items @param {Api.Rollout[]} rollouts those that the screen has loaded */
+export const attentionList = (items, rollouts) =>
   h(
     'ul.cards.attention',
     items.map((item) =>
@@ -70,13 +82,14 @@ export const attentionList = (items) =>
         h(
           'div',
           h('b', summaryLink(item)),
-          item.reason && h('p', item.reason),
+          item.reason && h('p', itemReason(item, rollouts)),
           item.clusters.some((name) => !item.summary.includes(name)) && clusterLinks(item.clusters),
-          item.command && h('code.dim', item.command),
+          item.command && !SHOW_COMMAND.test(item.command) && h('code.dim', item.command),
         ),
         h(
           'p.aside',
           item.since && ago(item.since),
+          approveButton(item),
           item.dismissible &&
             may('AttentionService/DismissAttention') &&
             h('button.small', { onclick: () => dismiss(item) }, 'Dismiss'),
@@ -84,6 +97,16 @@ export const attentionList = (items) =>
       ),
     ),
   );
+
+/** Compares with the newest version of the same major that the fleet runs. @param {string} version @param {Record<string, number>} counts */
+function behind(version, counts) {
+  const major = `${version.split('.')[0]}.`;
+  const newest = Object.keys(counts)
+    .filter((one) => counts[one] && one.startsWith(major))
+    .sort(byName)
+    .at(-1);
+  return newest && newest !== version && h('small', `older than ${newest}`);
+}
 
 /** Clusters by health and by version. Each count links to those clusters. @param {Api.GetAttentionResponse} attention */
 export function clusterCounts({ clusters_by_health, clusters_by_version }) {
@@ -107,7 +130,7 @@ export function clusterCounts({ clusters_by_health, clusters_by_version }) {
                 'a',
                 { href: chosen ? link('clusters') : href, 'aria-current': chosen && 'true' },
                 h('b', counts[name]),
-                by === 'health' ? badge(name) : h('span', name),
+                by === 'health' ? badge(name) : [h('span', name), behind(name, counts)],
               ),
             );
           }),

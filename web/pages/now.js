@@ -6,7 +6,7 @@ import { hostCounts, loadHosts } from './hosts.js';
 import { limited, paged } from './lists.js';
 import { call, now, page } from './page.js';
 import { ago, command, link, section } from './parts.js';
-import { failureText, progress, stateOf, waits } from './rollout.js';
+import { availability, failureText, progress, reasonOf, stateOf, waits } from './rollout.js';
 import { badge, signOf } from './signs.js';
 import { at, brief, count, memberName, purpose, roughly, waitReason } from './words.js';
 
@@ -16,9 +16,13 @@ const HOSTS_INTERVAL = 20_000; // milliseconds; the list can be large
 /** @param {Api.Rollout} rollout */
 export function summary(rollout) {
   const failed = [...rollout.members, ...rollout.companions].find((member) => member.failure);
-  if (failed?.failure) return `${memberName(failed.member)} ${failureText(failed.failure)}`;
+  if (failed?.failure)
+    return `${availability(rollout)} ${memberName(failed.member)} ${failureText(failed.failure)}`.trim();
+  if (rollout.problems.length) return rollout.problems.map(({ text }) => text).join('\n');
   const denied = rollout.holds.find((hold) => hold.denied_by);
   if (denied) return `approval denied by ${denied.denied_by}`;
+  if (rollout.holds.some((hold) => hold.cause === 'PAUSE_CAUSE_RULE'))
+    return `Needs approval. ${reasonOf(rollout)}`;
   const [first, ...more] = waits(rollout);
   if (rollout.reason || !first) return rollout.reason || rollout.outcome[0] || '';
   const since = now() - at(first.wait.since);
@@ -27,8 +31,8 @@ export function summary(rollout) {
   return `${waitReason(first.wait)} · ${roughly(since)}${limit}${others}`;
 }
 
-/** @param {Api.Rollout} rollout @param {number} seen */
-export const rolloutCard = (rollout, seen) =>
+/** @param {Api.Rollout} rollout @param {number} seen @param {Api.AttentionItem[]} items above it; they are not repeated */
+export const rolloutCard = (rollout, seen, items) =>
   h(
     'li',
     { key: rollout.id, class: signOf(stateOf(rollout)).tone },
@@ -38,7 +42,12 @@ export const rolloutCard = (rollout, seen) =>
       h('a', { href: link('rollout', rollout.id) }, rollout.cluster),
       h('span', purpose(rollout)),
     ),
-    h('p', summary(rollout)),
+    h(
+      'p',
+      items.some((item) => item.rollout_id === rollout.id)
+        ? availability(rollout)
+        : summary(rollout),
+    ),
     h(
       'p.dim',
       progress(rollout, seen),
@@ -51,6 +60,12 @@ function headline(attention) {
   if (!attention || page.lost) return 'Fleet status unknown';
   return `${['Nothing needs', '1 item needs'][attention.total] ?? `${attention.total} items need`} attention`;
 }
+
+/** @template {{ended_at?: string}} T @param {T[]} items @returns {[T[], T[]]} */
+const openAndFinished = (items) => [
+  items.filter((one) => !one.ended_at),
+  items.filter((one) => one.ended_at),
+];
 
 /** @returns {import('./page.js').Screen} */
 export function nowScreen() {
@@ -71,11 +86,17 @@ export function nowScreen() {
   let hosts = [];
   let seen = 0;
   let hostsSeen = 0;
+  /** @param {Api.Campaign[]} some */
+  const campaignCards = (some) =>
+    h(
+      'ul.cards',
+      some.map((one) => campaignCard(one, attention?.items ?? [])),
+    );
   /** @param {Api.Rollout[]} some */
   const cards = (some) =>
     h(
       'ul.cards',
-      some.map((one) => rolloutCard(one, seen)),
+      some.map((one) => rolloutCard(one, seen, attention?.items ?? [])),
     );
   return {
     title: () => (attention?.total ? `(${attention.total}) Overview` : 'Overview'),
@@ -92,8 +113,8 @@ export function nowScreen() {
     view: () => {
       if (!seen) return '';
       if (!hosts.length && !rollouts.items.length && !attention?.total) return nothing();
-      const open = rollouts.items.filter((rollout) => !rollout.ended_at);
-      const finished = rollouts.items.filter((rollout) => rollout.ended_at);
+      const [open, finished] = openAndFinished(rollouts.items);
+      const [openCampaigns, finishedCampaigns] = openAndFinished(campaigns.items);
       return [
         h(
           'header.title',
@@ -101,11 +122,11 @@ export function nowScreen() {
           h('p.what', h('a', { href: link('hosts') }, hostCounts(hosts))),
         ),
         attention
-          ? [
-              attention.items.length > 0 &&
-                h('section', problemList(attention.items, attentionList)),
-              clusterCounts(attention),
-            ]
+          ? attention.items.length > 0 &&
+            h(
+              'section',
+              problemList(attention.items, (some) => attentionList(some, rollouts.items)),
+            )
           : h(
               'p',
               badge(
@@ -113,9 +134,11 @@ export function nowScreen() {
                 'This controller is too old to report what needs attention. Upgrade drover-controller.',
               ),
             ),
-        campaigns.items.length > 0 &&
-          section('Open and recent campaigns', h('ul.cards', campaigns.items.map(campaignCard))),
+        openCampaigns.length > 0 && section('Open campaigns', campaignCards(openCampaigns)),
         open.length > 0 && section('Open rollouts', openList(open, cards)),
+        attention && clusterCounts(attention),
+        finishedCampaigns.length > 0 &&
+          section('Recent campaigns', campaignCards(finishedCampaigns)),
         finished.length > 0 && section('Recent rollouts', cards(finished)),
         (rollouts.cut || campaigns.cut) &&
           h('p', h('a', { href: link('rollouts') }, 'Older rollouts and campaigns')),

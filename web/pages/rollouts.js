@@ -48,7 +48,7 @@ const row = (one) => ({
     one.started_at && clock((at(one.ended_at) || now()) - at(one.started_at)),
     one.started_by,
   ],
-  note: one.state !== 'ROLLOUT_STATE_SUCCEEDED' && summary(one),
+  note: stateOf(one) !== 'SUCCEEDED' && summary(one),
 });
 
 /** The controller applies `state` and `cluster` to the whole history. @returns {import('./page.js').Screen} */
@@ -87,7 +87,10 @@ export function rolloutsScreen(state = '', cluster = '') {
         campaigns.items.length > 0 &&
           section(
             'Campaigns',
-            h('ul.cards', openFirst(campaigns.items).map(campaignCard)),
+            h(
+              'ul.cards',
+              openFirst(campaigns.items).map((one) => campaignCard(one, [])),
+            ),
             campaigns.footer(),
           ),
         rollouts.items.length || narrowed
