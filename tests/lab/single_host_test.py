@@ -218,7 +218,7 @@ class ScreensTest(SingleHostCase):
         self.expect(self.drover("status", "."), 0, "nothing needs attention", NEW)
         rollback = self.converse("rollback", ".")
         self.assert_cluster(OLD)
-        self.expect(self.drover("rollback", ".", "--yes"), 1, "undone")
+        self.expect(self.drover("rollback", ".", "--yes"), 1, "already rolled back")
         self.assert_in_manual(upgrade, "README.md")
         self.assert_in_manual(rollback, "docs/getting-started/single-host.md")
 
