@@ -227,5 +227,12 @@ TEST(Regression, AnAbortedRollbackNamesASharedFileThatItCannotRead) {
     lease MachineLost at=20394 lasts=42508)");
 }
 
+TEST(Regression, AnAbortStartsANodeThatCannotReturnToItsOldImage) {
+  ExpectNoViolation(R"(
+    seed=6101006899 restart shared no_repository same_version
+    NodeCrashLoops host=2 at=4082
+    Abort at=39569)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

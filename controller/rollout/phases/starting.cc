@@ -157,6 +157,9 @@ void OnStarted(Engine& e, int i, const UpService& up, const OperationEnd& end) {
 void OnFileLeft(Engine& e, int i, const OperationEnd& end) {
   NoteLeftFile(e, i, end);
   if (end.left_for.empty() || RunsAgain(e.member(i)) || MustStart(e, i)) return;
+  // The return to the old image is impossible, so the new one gets another try.
+  MemberState& m = e.member(i);
+  if (!e.plan().ChangesVersion() && m.failure && m.node.renewed()) return m.node.NewImageSeen();
   GiveUpOn(e, i,
            "was left stopped: its previous container is gone, and its file names the new image, "
            "which other nodes run");
