@@ -234,5 +234,11 @@ TEST(Regression, AnAbortStartsANodeThatCannotReturnToItsOldImage) {
     Abort at=39569)");
 }
 
+TEST(Regression, AVolumeThatWasSetAsideDuringAnAbortIsNotTakenForHalfMoved) {
+  ExpectNoViolation(R"(
+    seed=6201002228 undo=1 pause_after_first shared
+    Abort at=4666)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

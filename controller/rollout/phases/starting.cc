@@ -173,6 +173,11 @@ void OnRestoringDone(Engine& e, int i, const OperationOrder& order, const Operat
     return;
   }
   if (std::holds_alternative<StopService>(order.verb)) m.node.FormerIdentified(end.container_id);
+  if (std::holds_alternative<SetAsideVolume>(order.verb) ||
+      std::holds_alternative<RestoreVolume>(order.verb)) {
+    OnVolumeChanged(e, i, end);
+    m.node.FileMayHaveChanged();  // it has yet to name the image that fits this data
+  }
   if (const auto* set = std::get_if<SetImage>(&order.verb)) {
     if (set->image == e.planned(i).to_image) return OnImageSet(e, i, order.id, end);
   }
