@@ -4,6 +4,7 @@ Outside the lab's own bridge and namespaces the machine gets one line in /etc/ho
 setting; each is marked or noted, and `remove` takes back exactly these.
 """
 
+import socket
 from pathlib import Path
 
 from . import settings
@@ -31,7 +32,7 @@ def namespace_path(host: str) -> Path:
 
 def set_up() -> None:
     """Makes the bridge and what belongs to it; what is there already stays."""
-    if not Path(f"/sys/class/net/{BRIDGE}").exists():
+    if BRIDGE not in _links():
         # Otherwise it takes the lowest address of its ports, and the hosts lose it when that port goes.
         run(["ip", "link", "add", BRIDGE, "address", "02:00:0a:4d:00:01", "type", "bridge"])
     run(["ip", "addr", "replace", f"{BRIDGE_ADDRESS}/{PREFIX_LENGTH}", "dev", BRIDGE])
@@ -74,7 +75,7 @@ def add_host(host: str) -> None:
     name, link = namespace(host), _link(host)
     if not namespace_path(host).exists():
         run(["ip", "netns", "add", name])
-    if not Path(f"/sys/class/net/{link}").exists():
+    if link not in _links():
         run(["ip", "link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", name])
     run(["ip", "link", "set", link, "master", BRIDGE, "up"])
     run(["ip", "-n", name, "addr", "replace", f"{settings.host_address(host)}/{PREFIX_LENGTH}", "dev", "eth0"])
@@ -85,7 +86,7 @@ def add_host(host: str) -> None:
 
 def unplug(host: str) -> None:
     """Takes the host's interface away; that it is gone already is no error."""
-    if Path(f"/sys/class/net/{_link(host)}").exists():
+    if _link(host) in _links():
         run(["ip", "link", "del", _link(host)], check=False)
 
 
@@ -122,8 +123,13 @@ def set_speed(host: str, rate: str) -> None:
 def known_hosts() -> set:
     """The hosts that have a namespace or an interface, whether or not the lab's folder knows them."""
     spaces = {p.name.removeprefix("drover-") for p in NAMESPACES.glob("drover-*")}
-    links = {p.name.removeprefix("dv-") for p in Path("/sys/class/net").glob("dv-*")}
+    links = {name.removeprefix("dv-") for name in _links() if name.startswith("dv-")}
     return {h for h in spaces | links if settings.host_number(h) or h == settings.BUILDER}
+
+
+def _links() -> set[str]:
+    """The interfaces that `ip` would change. /sys may list those of another network namespace."""
+    return {name for _, name in socket.if_nameindex()}
 
 
 def _link(host: str) -> str:
