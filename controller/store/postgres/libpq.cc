@@ -7,21 +7,28 @@
 namespace drover::store {
 namespace {
 
-Status LibpqUnusable() {
-  const char* const reason = ::dlerror();
+// `library` is null if it did not load.
+Status LibpqUnusable(void* library) {
+  const char* const error = ::dlerror();
+  std::string reason = error == nullptr ? "unknown error" : error;
+  const auto version =
+      library == nullptr ? nullptr : reinterpret_cast<int (*)()>(::dlsym(library, "PQlibVersion"));
+  if (version != nullptr)
+    reason = "found version " + std::to_string(version() / 10000) + "; " + reason;
   return FailedPrecondition(
       std::string("the database setting needs PostgreSQL's client library, version 14 or later (") +
-      (reason == nullptr ? "unknown error" : reason) +
-      "): install the package libpq5 (Debian, Ubuntu) or libpq (RHEL)");
+      reason +
+      "): install the package libpq5; on RHEL 9, whose libpq is version 13, from the PostgreSQL "
+      "project's repository");
 }
 
 StatusOr<Libpq> OpenLibpq() {
   void* const library = ::dlopen("libpq.so.5", RTLD_NOW | RTLD_LOCAL);
-  if (library == nullptr) return LibpqUnusable();
+  if (library == nullptr) return LibpqUnusable(library);
   Libpq pq;
 #define DROVER_LIBPQ_LOAD(name)                                           \
   pq.name = reinterpret_cast<decltype(pq.name)>(::dlsym(library, #name)); \
-  if (pq.name == nullptr) return LibpqUnusable();
+  if (pq.name == nullptr) return LibpqUnusable(library);
   DROVER_LIBPQ_FUNCTIONS(DROVER_LIBPQ_LOAD)
 #undef DROVER_LIBPQ_LOAD
   return pq;
