@@ -62,7 +62,8 @@ const RestRequest& NodeDetailsRequest() {
 }
 
 // Mappings and aliases stay away: they are most of a large cluster's state. Of the index settings
-// only the groups that checks read; analysers can hold whole dictionaries.
+// only the groups that checks read; analysers can hold whole dictionaries. If index.knn is set, its
+// children are its siblings: "knn.space_type".
 std::string StatePath() {
   std::string path =
       "/_cluster/state/metadata,routing_table,nodes,master_node?filter_path=cluster_name,"
@@ -71,12 +72,12 @@ std::string StatePath() {
   for (const char* group :
        {"version", "uuid", "creation_date", "hidden", "number_of_shards", "number_of_replicas",
         "number_of_search_replicas", "auto_expand_replicas", "routing", "write", "blocks", "codec",
-        "replication", "remote_store", "store", "knn", "plugins.replication"}) {
+        "replication", "remote_store", "store", "knn*", "plugins.replication"}) {
     path += std::string(",metadata.indices.*.settings.index.") + group;
   }
   for (const char* kind : {"templates.*", "index_template.index_template.*.template",
                            "component_template.component_template.*.template"}) {
-    for (const char* group : {"knn", "store", "codec", "replication"}) {
+    for (const char* group : {"knn*", "store", "codec", "replication"}) {
       path += std::string(",metadata.") + kind + ".settings.index." + group;
     }
   }

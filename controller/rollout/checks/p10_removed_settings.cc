@@ -79,12 +79,35 @@ class Search {
     }
   }
 
+  void InIndex(const IndexView& index) {
+    for (const auto& [name, value] : index.settings) {
+      const RemovedSetting* rule = FindRemoved(name, value, from_, to_);
+      if (rule == nullptr) continue;
+      const std::string where = "index " + index.name;
+      if (!name.starts_with("index.knn.")) {
+        Add(where, name, *rule,
+            "reindex to remove the setting: drover index reindex " + in_.spec.name + " " +
+                ShellArguments({index.name}));
+        continue;
+      }
+      archived_.push_back(
+          {where + ": " + name + " (removed in " + rule->removed_in.ToString() + ")",
+           "the upgrade archives these k-NN settings, and the index stays usable; "
+           "create new indexes with the method's parameters in the mapping"});
+    }
+  }
+
   Finding Result() const {
     if (!problems_.empty()) return BlockOf(problems_);
+    if (!archived_.empty()) return WarnOf(archived_);
     return Pass(
         "found no cluster, index, template, node or Compose setting that " + to_.ToString() +
         " no longer supports" +
-        (notes_ ? "; the upgrade removes the obsolete settings that ISM itself wrote" : ""));
+        (notes_ ? "; the upgrade removes the obsolete settings that ISM itself wrote" : "") +
+        (from_.major < to_.major && IsSecured(in_.spec)
+             ? "; the Security plugin hides its settings in opensearch.yml, so only a trial start "
+               "tests them"
+             : ""));
   }
 
  private:
@@ -108,7 +131,7 @@ class Search {
   const CheckInput& in_;
   const Version from_, to_;
   bool notes_ = false;
-  std::vector<Problem> problems_;
+  std::vector<Problem> problems_, archived_;
 };
 
 Finding RunP10(const CheckInput& in) {
@@ -125,11 +148,7 @@ Finding RunP10(const CheckInput& in) {
   for (const NodeView& node : in.world.cluster.nodes) search.InNode(node);
   search.InCluster("persistent", in.world.cluster.persistent_settings);
   search.InCluster("transient", in.world.cluster.transient_settings);
-  for (const IndexView& index : in.world.cluster.indices) {
-    search.In("index " + index.name, index.settings,
-              "reindex to remove the setting: drover index reindex " + in.spec.name + " " +
-                  ShellArguments({index.name}));
-  }
+  for (const IndexView& index : in.world.cluster.indices) search.InIndex(index);
   for (const TemplateView& view : in.world.cluster.templates) {
     search.In("template " + view.name, view.settings,
               "update template " + view.name + " to remove the setting");

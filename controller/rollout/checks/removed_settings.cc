@@ -26,6 +26,7 @@ const std::vector<RemovedSetting>& RemovedSettings() {
       {"index.store.hybrid.mmap.extensions", "", kThree, "3.0"},
       {"thread_pool.test.*queue_size", "", kThree, "3.0"},
       {"plugins.sql.delete.enabled", "", kThree, "3.0"},
+      {"plugins.sql.pagination.api", "", kThree, "3.0"},
       // Of Open Distro's names those of SQL and three of index management are gone; all others are
       // read on.
       {"opendistro.sql.*", "", kThree, "3.0"},
@@ -44,7 +45,8 @@ const std::vector<RemovedSetting>& RemovedSettings() {
       {"plugins.index_state_management.metadata_migration.status", "", kThree, "OpenSearch#18515",
        "", true},
       {"plugins.index_state_management.metadata_service.enabled", "", kThree, "OpenSearch#18515"},
-      {"plugins.security.ssl.*.enable_openssl_if_available", "", kThree, "security#5220"},
+      {"plugins.security.ssl.http.enable_openssl_if_available", "", kThree, "security#5220"},
+      {"plugins.security.ssl.transport.enable_openssl_if_available", "", kThree, "security#5220"},
       {"transport.type", "nio-transport-plugin", kThree, "3.0 (transport-nio)"},
       {"http.type", "nio-http-transport-plugin", kThree, "3.0 (transport-nio)"},
       {"wlm.query_group.mode", "", kThree, "3.0", "wlm.workload_group.mode"},

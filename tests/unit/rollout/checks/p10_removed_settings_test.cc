@@ -45,7 +45,10 @@ TEST(P10Test, EveryPlaceIsLookedAt) {
   ExpectFound(world, "transient: knn.plugin.enabled");
   world = At("2.19.1");
   world.cluster.indices[0].settings["index.knn.algo_param.m"] = "16";
-  ExpectFound(world, "index logs: index.knn.algo_param.m");
+  testing::ExpectWarns(RunOne("P10", world, HealthySpec(), To("3.8.0")),
+                       "index logs: index.knn.algo_param.m");
+  world.cluster.indices[0].settings["index.store.hybrid.mmap.extensions"] = "nvd";
+  ExpectFound(world, "index logs: index.store.hybrid.mmap.extensions");
   world = At("2.19.1");
   world.cluster.templates = {{"vectors", {{"index.knn.space_type", "l2"}}}};
   ExpectFound(world, "template vectors: index.knn.space_type");
@@ -132,6 +135,11 @@ TEST(P10Test, SettingsThatOnlyChecksAskFor) {
 TEST(P10Test, TheEnvironmentIsAskedForTheirNames) {
   const auto& wanted = WantedEnvironment();
   EXPECT_NE(std::find(wanted.begin(), wanted.end(), "knn.plugin.enabled"), wanted.end());
+  for (const char* name : {"plugins.security.ssl.http.enable_openssl_if_available",
+                           "plugins.security.ssl.transport.enable_openssl_if_available",
+                           "plugins.sql.pagination.api"}) {
+    EXPECT_NE(std::find(wanted.begin(), wanted.end(), name), wanted.end()) << name;
+  }
 }
 
 }  // namespace
