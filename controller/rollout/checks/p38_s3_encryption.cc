@@ -9,6 +9,7 @@ namespace drover::rollout {
 namespace {
 
 constexpr char kEncryption[] = "server_side_encryption_type";
+constexpr char kShardPath[] = "shard_path_type";
 // What versions before and after them do by themselves: the bucket decides.
 constexpr char kOfBucket[] = "bucket_default";
 // These ask the store to encrypt with AES256, which many that speak S3 refuse (OpenSearch#22729,
@@ -53,27 +54,43 @@ Finding RunP38(const CheckInput& in) {
   const std::string& name = in.spec.snapshot.repository;
   if (type != "s3") return Pass("no S3 repository is used");
   const std::string endpoint = EndpointOf(in, settings);
+  std::vector<std::string> risks;
+  RepositorySettings missing;
   const bool begins = *from < kAsks && *to >= kAsks && *to < kAsksNoMore;
-  if (!begins || settings.contains(kEncryption) || IsAmazon(endpoint)) {
+  if (begins && !settings.contains(kEncryption) && !IsAmazon(endpoint)) {
+    risks.push_back("repository " + name + " is at " + endpoint + ": " + to->ToString() +
+                    " requests AES256 encryption, which many S3-compatible stores reject, "
+                    "so every snapshot could fail");
+    missing[kEncryption] = kOfBucket;
+  }
+  // OpenSearch#18163
+  if (from->major < 3 && to->major >= 3 && !Value(settings, "base_path").empty() &&
+      !settings.contains(kShardPath)) {
+    risks.push_back("repository " + name + " has no " + kShardPath +
+                    ": 3.x can write new indexes outside its base_path, where its keys may not");
+    missing[kShardPath] = "FIXED";
+  }
+  if (risks.empty()) {
     return Pass("repository " + name + " accepts snapshots from " + to->ToString() + " as before");
   }
-  const std::string what = "repository " + name + " is at " + endpoint + ": " + to->ToString() +
-                           " requests AES256 encryption, which many S3-compatible stores reject, "
-                           "so every snapshot could fail";
-  if (!registered) {
-    return Warn(what, std::string("add ") + kEncryption + ": " + kOfBucket +
-                          " to snapshot in the cluster file, and apply it");
-  }
   SettingValues wanted(settings.begin(), settings.end());
-  wanted[kEncryption] = kOfBucket;
-  return Warn(what, "use the bucket's default encryption: " + PutRepository(name, type, wanted));
+  std::vector<std::string> lines;
+  for (const auto& [key, value] : missing) {
+    wanted[key] = value;
+    lines.push_back(key + ": " + value);
+  }
+  if (!registered) {
+    return Warn(Join(risks),
+                "add " + Join(lines) + " to snapshot in the cluster file, and apply it");
+  }
+  return Warn(Join(risks), "keep the present behavior: " + PutRepository(name, type, wanted));
 }
 
 }  // namespace
 
 Check P38() {
   return {.id = "P38",
-          .title = "S3 repository encryption",
+          .title = "S3 repository defaults",
           .asks = "GET _snapshot/NAME: its settings; s3.client.* in GET _nodes/settings",
           .needs_target = true,
           .relies_on = {.settings = true},

@@ -30,6 +30,18 @@ CheckResult To(const std::string& version, const World& world,
   return RunOne("P38", world, spec, request);
 }
 
+TEST(P38Test, ShardDataLeavesTheBasePathIn3) {
+  World world = WithS3("");
+  world.repository.settings["base_path"] = "team/c1";
+  ExpectPasses(To("3.7.0", world), "");
+  for (NodeView& node : world.cluster.nodes) node.version = "2.19.1";
+  const CheckResult result = To("3.5.0", world);
+  ExpectWarns(result, "outside its base_path");
+  EXPECT_NE(result.remedy.find(R"("shard_path_type": "FIXED")"), std::string::npos);
+  world.repository.settings["shard_path_type"] = "FIXED";
+  ExpectPasses(To("3.5.0", world), "");
+}
+
 TEST(P38Test, AStoreThatOnlySpeaksS3) {
   World world = WithS3("https://minio.test:9000");
   const CheckResult result = To("3.8.0", world);
