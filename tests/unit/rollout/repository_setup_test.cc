@@ -198,6 +198,7 @@ TEST(RepositorySetupTest, ABucketNeedsThePlugin) {
   const RepositorySetup without = Prepared(world, NamesNone(), {"s3", ""});
   EXPECT_THAT(without.files, IsEmpty());
   EXPECT_THAT(without.next, Contains(HasSubstr("--type fs")));
+  EXPECT_THAT(without.next, Contains(HasSubstr("drover restart search-prod --image REF")));
 }
 
 TEST(RepositorySetupTest, APlaceThatIsNoneIsAnError) {

@@ -289,12 +289,15 @@ void SayWithoutPlugin(const ClusterSpec& spec, const std::vector<std::string>& w
                       RepositorySetup* out) {
   out->findings.push_back("the plugin " + std::string(kPlugin) + " is not installed on " +
                           Join(without) + "; the official image does not have it");
-  out->next = {"drover snapshot setup " + spec.name +
-                   " --type fs   # a file system repository needs no plugin",
-               "or build an image with the plugin (RUN bin/opensearch-plugin install --batch " +
-                   std::string(kPlugin) +
-                   ") and use it in the next upgrade: --image REF, with --strategy full or "
-                   "--own-backup NAME --reason TEXT, because there is no repository until then"};
+  out->next = {
+      "build and push an image of the running version, with this line after FROM in its "
+      "Dockerfile: RUN bin/opensearch-plugin install --batch " +
+          std::string(kPlugin),
+      "in a container of that image, run bin/opensearch-keystore add s3.client.default.access_key "
+      "and the same for secret_key; copy config/opensearch.keystore out and mount it in every node",
+      "drover restart " + spec.name + " --image REF   # same version, so it needs no snapshot",
+      "drover snapshot setup " + spec.name + " --type s3   # prints the remaining steps",
+      "or: drover snapshot setup " + spec.name + " --type fs   # needs no plugin"};
 }
 
 void SetUpBucket(const SetupRequest& request, const ClusterSpec& spec, const World& world,
