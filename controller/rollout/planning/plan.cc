@@ -192,6 +192,15 @@ Status AddHops(const World& world, Plan* plan) {
     plan->hops = {{plan->from_version, last, {}}};
   }
   AddNeeds(plan->spec.name, world.cluster, &plan->hops);
+  if (plan->StopsAll()) {
+    // All nodes stop together, so there is no last one to pause before.
+    for (Hop& hop : plan->hops) {
+      if (hop.needs.empty() || hop.needs.back().kind != HopNeedKind::kNoReturn) continue;
+      hop.needs.back().text = "point of no return: " + hop.from + " cannot open the data after " +
+                              hop.to + ", so a rollback restores a backup";
+    }
+    return OkStatus();
+  }
   for (HopNeed& need : plan->hops.front().needs) {
     if (need.kind != HopNeedKind::kNoReturn) continue;
     need.text += request.accept_no_return
