@@ -40,6 +40,7 @@ drover_room(drover_planning
     planning/grouping.cc
     planning/inventory.cc
     planning/match.cc
+    planning/old_indexes.cc
     planning/snapshots/own_repository.cc
     planning/paths.cc
     planning/plan.cc

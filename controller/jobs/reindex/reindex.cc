@@ -1,6 +1,7 @@
 #include "controller/jobs/reindex/reindex.h"
 
 #include "controller/model/version.h"
+#include "controller/rollout/planning/old_indexes.h"
 
 namespace drover::rollout {
 namespace {
@@ -39,6 +40,10 @@ ReindexDecision Begin(const ReindexView& view, const ReindexMemory& memory) {
   if (!view.obstacles.empty()) {
     return Refuse(view.name +
                   " cannot be copied exactly, so nothing was changed: " + Joined(view.obstacles));
+  }
+  if (memory.keep_old && IsSecurityIndex(view.name)) {
+    return Refuse("the Security plugin would not protect a kept copy of " + view.name +
+                  ", which holds password hashes: omit --keep-old");
   }
   if (memory.keep_old && view.old_is_kept) {
     return Refuse("index " + KeptIndex(view.name) +
@@ -237,19 +242,13 @@ bool OldIsThere(const ReindexView& view) {
 std::string TemporaryIndex(const std::string& index) { return kTemporary + index; }
 std::string KeptIndex(const std::string& index) { return kKept + index; }
 
+bool IsSecurityIndex(const std::string& index) {
+  return index == ".opendistro_security" || index == ".opensearch_security";
+}
+
 std::string WhyNotReindexed(const std::string& index) {
   constexpr size_t kLongestName = 255;  // bytes, OpenSearch's own limit
-  if (index == ".opendistro_security" || index == ".opensearch_security") {
-    return index +
-           " belongs to the security plugin and can be read only with the admin certificate: back "
-           "it up with securityadmin.sh -backup, delete it with the admin certificate, and "
-           "recreate it with securityadmin.sh -cd; nobody can log in until it is recreated";
-  }
-  if (index.starts_with(".ds-")) {
-    return index +
-           " belongs to a data stream, whose indexes cannot be replaced one by one: reindex the "
-           "stream into a new one, or delete the index once it is no longer needed";
-  }
+  if (std::string choices = BackingIndexChoices(index); !choices.empty()) return choices;
   for (const std::string prefix : {kTemporary, kKept}) {
     if (!index.starts_with(prefix)) continue;
     return index + " was created by Drover: to continue an interrupted reindex, specify " +

@@ -128,6 +128,9 @@ ReindexDecision DecideWayOut(const ReindexView& view, const ReindexMemory& memor
 std::string TemporaryIndex(const std::string& index);
 std::string KeptIndex(const std::string& index);
 
+// Only the Security plugin's admin certificate can read and replace it.
+bool IsSecurityIndex(const std::string& index);
+
 // Why this index is not for reindexing at all, and what to do in place of it; empty where it may
 // be.
 std::string WhyNotReindexed(const std::string& index);

@@ -238,6 +238,16 @@ class RestReindexApi final : public ReindexApi {
   Status LookAtBeginning(const json& indices, rollout::ReindexView* view) {
     DROVER_ASSIGN_OR_RETURN(view->name_is_kept, client_.NameIsKept(view->name));
     if (!view->index.exists) return OkStatus();
+    if (rollout::IsSecurityIndex(view->name)) {
+      // Anybody else's search finds no document in it, and the copy would be empty.
+      const StatusOr<json> identity = client_.Ask("/_plugins/_security/whoami");
+      if (!identity.ok() || !Truth(At(*identity, {"is_admin"}))) {
+        view->obstacles = {
+            "only the admin certificate can read it, and the cluster did not confirm one: set "
+            "tls.client_certificate and tls.client_key in the cluster file, and apply it"};
+        return OkStatus();
+      }
+    }
     DROVER_ASSIGN_OR_RETURN(const json about,
                             client_.Ask(PathOf(view->name) + "?expand_wildcards=all"));
     const char* name = view->name.c_str();

@@ -9,7 +9,9 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kNameIt[] = "set it in the cluster file: tls: {client_certificate, client_key}";
+constexpr char kNameIt[] =
+    "set it in the cluster file: tls: {client_certificate, client_key}, with absolute paths; then "
+    "run drover cluster apply FILE";
 
 // What only the way back from the snapshot needs it for is no reason to refuse an upgrade.
 Finding OfTheWayBack(const CheckInput& in) {

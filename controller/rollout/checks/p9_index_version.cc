@@ -3,8 +3,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/old_indexes.h"
 
 namespace drover::rollout {
 namespace {
@@ -70,9 +70,7 @@ Finding RunP9(const CheckInput& in) {
   }
   return Block("index.version.created in the cluster state: " + Join(found) + ": too old for " +
                    to->ToString(),
-               "drover index reindex " + in.spec.name + " " + ShellArguments(names) +
-                   " reindexes " + (found.size() == 1 ? "it" : "them") +
-                   "; or delete indexes that you no longer need");
+               HowToReplace(in.spec.name, names) + "; or delete indexes that you no longer need");
 }
 
 }  // namespace

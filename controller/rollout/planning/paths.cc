@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "common/base/quoting.h"
 #include "controller/rollout/checks/removed_settings.h"
+#include "controller/rollout/planning/old_indexes.h"
 
 namespace drover::rollout {
 namespace {
@@ -114,7 +114,7 @@ void AddReindex(const std::string& cluster_name, const ClusterObservation& clust
   out->needs.push_back({HopNeedKind::kReindex,
                         std::to_string(names.size()) + (one ? " index was" : " indexes were") +
                             " created before " + OldestIndex(to) + " and must be reindexed" + when +
-                            ": drover index reindex " + cluster_name + " " + ShellArguments(names),
+                            ": " + HowToReplace(cluster_name, names),
                         names});
 }
 

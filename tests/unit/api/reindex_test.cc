@@ -259,12 +259,24 @@ TEST(ReindexTest, ItDoesNotWaitForEver) {
 }
 
 TEST(ReindexTest, SomeAreNotForIt) {
-  for (const std::string name : {".opendistro_security", ".ds-metrics-000001", "a*", "",
-                                 "drover-reindex-logs", "drover-old-logs"}) {
+  for (const std::string name :
+       {".ds-metrics-000001", "a*", "", "drover-reindex-logs", "drover-old-logs"}) {
     EXPECT_NE(rollout::WhyNotReindexed(name), "") << name;
   }
-  EXPECT_THAT(rollout::WhyNotReindexed(".opendistro_security"), HasSubstr("securityadmin.sh"));
+  EXPECT_EQ(rollout::WhyNotReindexed(".opendistro_security"), "");
   EXPECT_EQ(rollout::WhyNotReindexed(".hidden"), "");
+}
+
+TEST(ReindexTest, NoUnprotectedCopyOfTheSecurityIndexIsKept) {
+  rollout::ReindexView view;
+  view.name = ".opendistro_security";
+  view.version = "2.19.4";
+  view.index.exists = true;
+  view.index.created_version = "1.3.20";
+  rollout::ReindexMemory memory;
+  EXPECT_EQ(rollout::DecideReindex(view, memory).step, rollout::ReindexStep::kCreateTemporary);
+  memory.keep_old = true;
+  EXPECT_EQ(rollout::DecideReindex(view, memory).step, rollout::ReindexStep::kRefuse);
 }
 
 class ReindexServiceTest : public ::testing::Test {
@@ -342,9 +354,9 @@ TEST_F(ReindexServiceTest, ARolloutThatHasNotEndedRefusesIt) {
 }
 
 TEST_F(ReindexServiceTest, ARefusalNamesWhatToDo) {
-  const auto [last, status] = Reindex({".opendistro_security"});
+  const auto [last, status] = Reindex({".ds-app-logs-000001"});
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(status.error_message(), HasSubstr("securityadmin.sh"));
+  EXPECT_THAT(status.error_message(), HasSubstr("POST app-logs/_rollover"));
   EXPECT_EQ(Reindex({}).second.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
 }
 

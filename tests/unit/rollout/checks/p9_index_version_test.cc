@@ -45,7 +45,7 @@ TEST(P9Test, OpenClosedAndHiddenIndexesOf13BeforeThree) {
   const CheckResult hidden =
       RunOne("P9", WithIndex("1.3.20", true, true), HealthySpec(), To("3.8.0"));
   ExpectBlocks(hidden, "old (hidden, created by 1.3.20)");
-  EXPECT_EQ(hidden.remedy.substr(0, 38), "drover index reindex search-prod old r");
+  EXPECT_EQ(hidden.remedy.substr(0, 38), "drover index reindex search-prod old; ");
 }
 
 TEST(P9Test, WhatTheTargetReadsPasses) {
