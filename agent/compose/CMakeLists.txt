@@ -23,6 +23,7 @@ drover_room(drover_compose
     inspection/field_differences.cc
     inspection/find_processes.cc
     inspection/host_processes.cc
+    inspection/image_tags.cc
     inspection/log_reader.cc
     inspection/look.cc
     inspection/report.cc
@@ -65,4 +66,4 @@ drover_room(drover_compose
     project/shell_variables.cc
     project/variables.cc
     project/yaml_lookup.cc
-  DEPENDS drover_base drover_crypto drover_process drover_docker drover_volumes drover_policy drover_agent_proto)
+  DEPENDS drover_base drover_crypto drover_process drover_docker drover_registry drover_volumes drover_policy drover_agent_proto)

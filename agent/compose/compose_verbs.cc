@@ -28,7 +28,9 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
       validator_({&catalog_, parts.policy, parts.clock, &files_}),
       runner_({parts.engine, &catalog_, parts.clock, &validator_, &images_, &files_, &stops_,
                &starts_, &volumes_, &trials_, parts.engine_wait, parts.proc}),
-      image_inspector_({parts.engine, parts.policy}),
+      image_inspector_(
+          {parts.engine, parts.policy,
+           [this](const std::string& image) { return images_.PullFor(image, {}, {}); }}),
       edits_({parts.engine, &catalog_, parts.policy, parts.may_replace}),
       comparer_({parts.engine, parts.compose, &catalog_, &guarded_, &mounts_, parts.proc}),
       projects_({parts.engine, &catalog_, parts.policy, &mounts_, &image_inspector_, &edits_,
@@ -90,6 +92,10 @@ v1::QueryResult ComposeVerbs::Answer(const v1::Query& query) {
       StatusOr<v1::FoundProcesses> found = projects_.Search(query.find_processes());
       status = found.status();
       if (found.ok()) *result.mutable_found_processes() = *std::move(found);
+    } else if (query.has_list_tags()) {
+      StatusOr<v1::ImageTags> tags = image_inspector_.ListTags(query.list_tags());
+      status = tags.status();
+      if (tags.ok()) *result.mutable_image_tags() = *std::move(tags);
     } else if (query.has_rehearse()) {
       StatusOr<v1::Rehearsed> rehearsed = rehearsals_.Answer(query.rehearse());
       status = rehearsed.status();

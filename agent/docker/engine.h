@@ -176,6 +176,16 @@ struct PullStatus {
   int64_t total = 0;
 };
 
+inline constexpr char kDockerHubHost[] = "registry-1.docker.io";
+
+// Where the Engine's configuration says that a registry is.
+struct RegistryEndpoint {
+  std::string host;         // with the port, if it has one
+  bool insecure = false;    // its certificate is not verified, and plain HTTP is the second try
+  bool plain_http = false;  // a mirror with an http:// URL
+  bool operator==(const RegistryEndpoint&) const = default;
+};
+
 struct CallLimits {
   std::chrono::steady_clock::time_point deadline;
   // Ends the call with ABORTED once true; looked at five times a second. Not owned; may be null.
@@ -253,6 +263,10 @@ class Engine {
   // its words only where it says that there is no such image; any other error: it is not known.
   virtual StatusOr<std::string> AskRegistry(const std::string& reference,
                                             const CallLimits& limits) = 0;
+  // For Docker Hub these are its mirrors, if the Engine has any.
+  virtual StatusOr<std::vector<RegistryEndpoint>> FindRegistry(const std::string& /*registry*/) {
+    return Unavailable("the Engine does not report its registry configuration");
+  }
   // The id. NOT_FOUND where the image is not on the host.
   virtual StatusOr<std::string> CreateContainer(const NewContainer& container) = 0;
   // The body of a request that would create this container again, with the same anonymous volumes.

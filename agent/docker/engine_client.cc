@@ -12,6 +12,7 @@
 #include "agent/docker/log_frames.h"
 #include "agent/docker/polled_signals.h"
 #include "agent/docker/process_tree.h"
+#include "agent/docker/registry_config.h"
 #include "agent/docker/tar_names.h"
 
 namespace drover::agent {
@@ -201,6 +202,11 @@ class EngineClient final : public Engine {
     DROVER_RETURN_IF_ERROR(exchange.status());
     DROVER_ASSIGN_OR_RETURN(const std::string text, ReadAll(**exchange, limits));
     return ParseDistribution(text);
+  }
+
+  StatusOr<std::vector<RegistryEndpoint>> FindRegistry(const std::string& registry) override {
+    DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/info"));
+    return ParseRegistryEndpoints(text, registry);
   }
 
   StatusOr<std::string> CreateContainer(const NewContainer& container) override {

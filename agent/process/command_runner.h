@@ -29,6 +29,8 @@ struct Command {
   // Files or sockets in whose place the program finds /dev/null. Without the privilege to create a
   // mount namespace, it runs with them in reach.
   std::vector<std::string> hidden_paths = {};
+  // Its standard input, at most PIPE_BUF bytes.
+  std::string input = {};
 };
 
 enum class OutputStream { kOut, kErr };
@@ -73,7 +75,7 @@ class CommandRunner {
   virtual StatusOr<CommandResult> Run(const Command& command, const RunOptions& options) = 0;
 };
 
-// The real one: posix_spawn in a process group of its own, /dev/null on stdin, no other descriptor
+// The real one: posix_spawn in a process group of its own, `input` on stdin, no other descriptor
 // of the agent inherited, both pipes drained all the time.
 class PosixCommandRunner final : public CommandRunner {
  public:

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <cstring>
 #include <map>
 #include <system_error>
@@ -150,6 +151,16 @@ Status OpenPipe(Fd* reading, Fd* writing) {
   return OkStatus();
 }
 
+// A pipe that holds `bytes` and then ends.
+Status OpenInput(const std::string& bytes, Fd* reading) {
+  if (bytes.size() > PIPE_BUF) return InvalidArgument("The input of a command is too long");
+  Fd writing;
+  DROVER_RETURN_IF_ERROR(OpenPipe(reading, &writing));
+  if (::write(writing.get(), bytes.data(), bytes.size()) < 0)
+    return SystemError("Could not write to a pipe", errno);
+  return OkStatus();
+}
+
 class SpawnSetup {
  public:
   SpawnSetup() {
@@ -174,7 +185,13 @@ class SpawnSetup {
     posix_spawnattr_setflags(
         &attributes_,
         static_cast<short>(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP));
-    posix_spawn_file_actions_addopen(&actions_, 0, "/dev/null", O_RDONLY, 0);
+    Fd input;
+    if (command.input.empty()) {
+      posix_spawn_file_actions_addopen(&actions_, 0, "/dev/null", O_RDONLY, 0);
+    } else {
+      DROVER_RETURN_IF_ERROR(OpenInput(command.input, &input));
+      posix_spawn_file_actions_adddup2(&actions_, input.get(), 0);
+    }
     posix_spawn_file_actions_adddup2(&actions_, out, 1);
     posix_spawn_file_actions_adddup2(&actions_, err, 2);
     posix_spawn_file_actions_addclosefrom_np(&actions_, 3);

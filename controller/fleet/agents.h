@@ -66,6 +66,12 @@ struct ProjectQuestion {
   // Service → the image that it would get: what would an edit of its files do?
   std::map<std::string, std::string> wanted_images = {};
   std::vector<std::string> compared_services = {};  // whose whole container is compared
+  bool pull_images = false;                         // those of `images` that the host lacks
+};
+
+struct ImageTags {
+  std::vector<std::string> tags;
+  std::string no_registry;  // set if they are those of the images on the host: why
 };
 
 // A query is UNAVAILABLE both when the agent is not connected and when the agent cannot reach its
@@ -113,6 +119,13 @@ class Agents {
                            Millis /*timeout*/,
                            const std::function<void(StatusOr<rollout::ActionNeed>)>& done) {
     done(Unimplemented("these agents have no actions"));
+  }
+
+  // The tags of the repository of `image`. `done` is called as by InspectProject.
+  virtual void ListTags(const std::string& /*host*/, const std::string& /*image*/,
+                        bool /*host_only*/, Millis /*timeout*/,
+                        const std::function<void(StatusOr<ImageTags>)>& done) {
+    done(Unimplemented("these agents list no tags"));
   }
 
   virtual void TailLog(const std::string& host, const std::string& project,

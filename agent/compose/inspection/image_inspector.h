@@ -2,6 +2,7 @@
 #ifndef DROVER_AGENT_COMPOSE_INSPECTION_IMAGE_INSPECTOR_H_
 #define DROVER_AGENT_COMPOSE_INSPECTION_IMAGE_INSPECTOR_H_
 
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -21,15 +22,20 @@ class ImageInspector {
   struct Parts {
     Engine* engine = nullptr;
     PolicyFile* policy = nullptr;
+    std::function<Status(const std::string& reference)> pull;
   };
 
-  explicit ImageInspector(Parts parts) : parts_(parts) {}
+  explicit ImageInspector(Parts parts) : parts_(std::move(parts)) {}
 
   void AddImages(const v1::InspectProject& query, v1::Project* project);
+  StatusOr<v1::ImageTags> ListTags(const v1::ListTags& query);
 
  private:
   void AddContents(const v1::InspectProject& query, const ImageDetail& detail, v1::Image* image);
   Status AddPaths(const v1::InspectProject& query, const ImageDetail& detail, v1::Image* image);
+  Status AddMatches(const v1::InspectProject& query, const ImageDetail& detail, v1::Image* image);
+  StatusOr<ImageDetail> InspectOrPull(const v1::InspectProject& query, const v1::Project& project,
+                                      const std::string& reference);
   void AddRegistryAnswer(SteadyTime deadline, v1::Image* image);
   // Cached by the image's id: an image does not change.
   StatusOr<std::vector<std::string>> NamesInImage(const ImageDetail& image,

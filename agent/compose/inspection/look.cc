@@ -1,8 +1,11 @@
 // What a query asks beside a project's configuration: images and their contents.
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <optional>
 
 #include "agent/compose/inspection/image_inspector.h"
+#include "agent/compose/inspection/image_tags.h"
 #include "agent/compose/project/cli_credentials.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
@@ -20,6 +23,8 @@ constexpr Millis kRegistryAnswerAge{60'000};
 constexpr size_t kMaxKeptFolders = 32;
 constexpr size_t kMaxKeptPaths = 1000;
 constexpr size_t kMaxNames = 500;
+
+bool IsPathPattern(const std::string& path) { return path.find('*') != std::string::npos; }
 
 bool IsLocalOnly(const v1::Project& project, const std::string& reference) {
   return reference.starts_with(std::string(kRetainedRepository) + ":") ||
@@ -61,7 +66,7 @@ Status ImageInspector::AddPaths(const v1::InspectProject& query, const ImageDeta
   {
     const std::lock_guard<std::mutex> lock(looks_mutex_);
     for (const std::string& path : query.image_paths()) {
-      if (paths_.count({detail.id, path}) == 0) unknown.push_back(path);
+      if (!IsPathPattern(path) && paths_.count({detail.id, path}) == 0) unknown.push_back(path);
     }
   }
   std::vector<std::string> found;
@@ -83,6 +88,40 @@ Status ImageInspector::AddPaths(const v1::InspectProject& query, const ImageDeta
     }
   }
   return OkStatus();
+}
+
+Status ImageInspector::AddMatches(const v1::InspectProject& query, const ImageDetail& detail,
+                                  v1::Image* image) {
+  for (const std::string& pattern : query.image_paths()) {
+    const std::string folder = pattern.substr(0, pattern.rfind('/'));
+    if (!IsPathPattern(pattern) || std::ranges::count(image->paths(), folder) == 0) continue;
+    DROVER_ASSIGN_OR_RETURN(const auto names, NamesInImage(detail, image->reference(), folder));
+    for (const std::string& name : names) {
+      const std::string path = ValidUtf8(folder + "/" + name);
+      if (::fnmatch(pattern.c_str(), path.c_str(), 0) == 0 &&
+          std::ranges::count(image->paths(), path) == 0) {
+        image->add_paths(path);
+      }
+    }
+  }
+  return OkStatus();
+}
+
+StatusOr<ImageDetail> ImageInspector::InspectOrPull(const v1::InspectProject& query,
+                                                    const v1::Project& project,
+                                                    const std::string& reference) {
+  StatusOr<ImageDetail> detail = parts_.engine->InspectImage(reference);
+  if (detail.status().code() != StatusCode::kNotFound || !query.pull_images() ||
+      IsLocalOnly(project, reference)) {
+    return detail;
+  }
+  DROVER_RETURN_IF_ERROR(parts_.policy->Current()->AllowsVerb("PullImage"));
+  const Status pulled = parts_.pull(reference);
+  return pulled.ok() ? parts_.engine->InspectImage(reference) : FailedPrecondition(Message(pulled));
+}
+
+StatusOr<v1::ImageTags> ImageInspector::ListTags(const v1::ListTags& query) {
+  return agent::ListTags(query, *parts_.engine, *parts_.policy->Current());
 }
 
 // What its registry says of an image that is not here.
@@ -115,7 +154,8 @@ void ImageInspector::AddRegistryAnswer(SteadyTime deadline, v1::Image* image) {
 void ImageInspector::AddContents(const v1::InspectProject& query, const ImageDetail& detail,
                                  v1::Image* image) {
   if (!query.image_paths().empty()) {
-    const Status looked = AddPaths(query, detail, image);
+    Status looked = AddPaths(query, detail, image);
+    if (looked.ok()) looked = AddMatches(query, detail, image);
     if (!looked.ok()) image->set_error(ValidUtf8(Message(looked)));
   }
   if (query.image_folder().empty()) {
@@ -144,7 +184,7 @@ void ImageInspector::AddImages(const v1::InspectProject& query, v1::Project* pro
       image->set_error(Message(allowed));
       continue;
     }
-    const StatusOr<ImageDetail> detail = parts_.engine->InspectImage(reference);
+    const StatusOr<ImageDetail> detail = InspectOrPull(query, *project, reference);
     if (detail.ok()) {
       image->set_present(true);
       image->set_id(detail->id);

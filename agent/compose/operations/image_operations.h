@@ -24,7 +24,7 @@ class ImageOperations {
   // An empty `platform` is the host's own.
   StatusOr<v1::OperationEnd> Pull(const Job& job, const std::string& platform);
   StatusOr<v1::OperationEnd> ExaminePull(const v1::PullImage& verb, Time started_at);
-  // For a rehearsal: a pull that is not an operation.
+  // For a rehearsal or a query: a pull that is not an operation.
   Status PullFor(const std::string& image, const HostVerbs::Progress& progress,
                  const StopRequest& stop);
   StatusOr<v1::OperationEnd> UseLocalImage(const Prepared& prepared, const v1::UseLocalImage& verb);

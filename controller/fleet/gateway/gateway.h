@@ -99,6 +99,8 @@ class Gateway final : public Agents,
   void InspectProject(const std::string& host, const std::string& project,
                       const ProjectQuestion& question, Millis timeout,
                       std::function<void(StatusOr<rollout::ProjectView>)> done) override;
+  void ListTags(const std::string& host, const std::string& image, bool host_only, Millis timeout,
+                const std::function<void(StatusOr<ImageTags>)>& done) override;
   void CheckAction(const std::string& host, const std::string& action, Millis timeout,
                    const std::function<void(StatusOr<rollout::ActionNeed>)>& done) override;
   void TailLog(const std::string& host, const std::string& project, const std::string& service,

@@ -80,6 +80,7 @@ void Gateway::InspectProject(const std::string& host, const std::string& project
   for (const std::string& verb : question.verbs) query.mutable_inspect_project()->add_verbs(verb);
   query.mutable_inspect_project()->set_image_folder(question.image_folder);
   query.mutable_inspect_project()->set_processes(question.processes);
+  query.mutable_inspect_project()->set_pull_images(question.pull_images);
   for (const std::string& path : question.image_paths) {
     query.mutable_inspect_project()->add_image_paths(path);
   }
@@ -141,6 +142,21 @@ void Gateway::CheckAction(const std::string& host, const std::string& action, Mi
       return done(Internal("host " + host + ": its agent answered without a result"));
     }
     done(rollout::ActionNeed{result->action_need().needed(), result->action_need().reason()});
+  });
+}
+
+void Gateway::ListTags(const std::string& host, const std::string& image, bool host_only,
+                       Millis timeout, const std::function<void(StatusOr<ImageTags>)>& done) {
+  agent::v1::Query query;
+  query.mutable_list_tags()->set_image(image);
+  query.mutable_list_tags()->set_host_only(host_only);
+  Ask(host, std::move(query), timeout, [host, done](StatusOr<agent::v1::QueryResult> result) {
+    if (!result.ok()) return done(result.status());
+    if (!result->has_image_tags()) {
+      return done(Internal("host " + host + ": its agent answered without tags"));
+    }
+    const agent::v1::ImageTags& listed = result->image_tags();
+    done(ImageTags{{listed.tags().begin(), listed.tags().end()}, listed.no_registry()});
   });
 }
 

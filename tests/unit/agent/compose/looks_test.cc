@@ -1,5 +1,10 @@
 // What a query learns beside the configuration: images, registries, variables, processes.
+#include <sys/stat.h>
+
+#include <cstdlib>
+
 #include "agent/compose/inspection/find_processes.h"
+#include "agent/compose/project/cli_credentials.h"
 #include "tests/unit/agent/compose/host_fixture.h"
 
 namespace drover::agent {
@@ -38,6 +43,53 @@ TEST_F(Looks, WhichPathsAreInAnImageIsAskedOnce) {
   EXPECT_EQ(engine_.folders_read, 1);
   inspect_.add_image_paths("/x");
   EXPECT_THAT(Ask().images(0).paths(), ElementsAre("/plugins/a", "/x"));
+}
+
+TEST_F(Looks, AnImageIsPulledOnRequestAndPatternsMatchItsFiles) {
+  engine_.contents["r:5000/os:2.19.1"] = {"/lib"};
+  engine_.folders["r:5000/os:2.19.1 /lib"] = {"os-2.19.1.jar", "os-cli-2.19.1.jar"};
+  inspect_.add_images("r:5000/os:2.19.1");
+  for (const char* path : {"/lib", "/lib/os-[0-9]*.jar", "/opt/*"}) inspect_.add_image_paths(path);
+  EXPECT_FALSE(Ask().images(0).present());
+  inspect_.set_pull_images(true);
+  const v1::Image image = Ask().images(0);
+  EXPECT_EQ(image.error(), "");
+  EXPECT_THAT(image.paths(), ElementsAre("/lib", "/lib/os-2.19.1.jar"));
+}
+
+TEST_F(Looks, WithoutARegistryTheTagsAreThoseOnTheHostAndThePolicyApplies) {
+  v1::Query query;
+  query.mutable_list_tags()->set_image("r:5000/os");
+  const v1::ImageTags tags = verbs_->Answer(query).image_tags();
+  EXPECT_THAT(tags.tags(), ElementsAre("2.17.1"));
+  EXPECT_THAT(tags.no_registry(), HasSubstr("registry configuration"));
+  query.mutable_list_tags()->set_image("other:5000/os");
+  EXPECT_EQ(verbs_->Answer(query).error().code(), v1::OPERATION_ERROR_CODE_POLICY_DENIED);
+}
+
+TEST_F(Looks, TheLoginComesFromTheFileOrAHelperAndIsNeverQuoted) {
+  PosixCommandRunner runner;
+  const auto read = [&](const std::string& registry) {
+    return ReadCliLogin(registry, runner, std::chrono::steady_clock::now() + Millis(20'000));
+  };
+  folder_.Write("no-docker-config/config.json", R"({"credHelpers": {"h:1": "test"}, "auths": {
+      "https://index.docker.io/v1/": {"auth": "aHVi"}, "r:5000": {"auth": "eDp5"}}})");
+  EXPECT_EQ(read("r:5000").value().authorization, "Basic eDp5");
+  EXPECT_EQ(read(kDockerHubHost).value().authorization, "Basic aHVi");
+  EXPECT_TRUE(read("r:500").value().empty());
+
+  folder_.Write("bin/docker-credential-test",
+                "#!/bin/sh\nread -r key; echo '{\"Username\":\"x\",\"Secret\":\"'$key'\"}'\n");
+  ASSERT_EQ(::chmod(folder_.At("bin/docker-credential-test").c_str(), 0700), 0);
+  const std::string path = std::getenv("PATH");
+  ::setenv("PATH", folder_.At("bin").c_str(), 1);
+  const StatusOr<RegistryLogin> login = read("h:1");
+  ::setenv("PATH", path.c_str(), 1);
+  EXPECT_EQ(login.value().authorization, BasicAuthorization("x", "h:1"));
+
+  folder_.Write("no-docker-config/config.json", R"({"auths": {"r:5000": {"auth": "hunter2)");
+  EXPECT_THAT(Message(read("r:5000").status()),
+              AllOf(HasSubstr("not valid JSON"), Not(HasSubstr("hunter2"))));
 }
 
 TEST_F(Looks, TheRegistryIsAskedForWhatIsNotHere) {

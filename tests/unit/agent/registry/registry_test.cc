@@ -1,0 +1,177 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <filesystem>
+
+#include "agent/docker/registry_config.h"
+#include "agent/registry/registry_tags.h"
+#include "common/base/files.h"
+#include "common/crypto/crypto.h"
+#include "tests/support/temp_folder.h"
+#include "tests/unit/opensearch/http_server.h"
+
+namespace drover::agent {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+auto Soon() { return std::chrono::steady_clock::now() + std::chrono::seconds(10); }
+
+RegistryResponse Challenge(const std::string& realm = "https://auth.test/token") {
+  return {401, {{"www-authenticate", "Bearer realm=\"" + realm + "\",service=\"r.test\""}}};
+}
+RegistryResponse Token(const std::string& json = R"({"token":"t1"})") { return {200, {}, json}; }
+RegistryResponse Page(const std::string& tags, const std::string& next = "") {
+  RegistryResponse page{200, {}, "{\"tags\":" + tags + "}"};
+  if (!next.empty()) page.headers.emplace("link", "<" + next + ">; rel=\"next\"");
+  return page;
+}
+
+// Nothing here opens a socket: `replies` stands for the network.
+class RegistryTagsTest : public ::testing::Test {
+ protected:
+  StatusOr<std::vector<std::string>> List(std::deque<StatusOr<RegistryResponse>> replies) {
+    const auto send = [&](const RegistryRequest& request) -> StatusOr<RegistryResponse> {
+      sent_.push_back((request.url.tls ? "https://" : "http://") + request.url.host +
+                      request.url.target + " " + request.authorization + request.form);
+      if (replies.empty()) return Unavailable("no answer");
+      StatusOr<RegistryResponse> reply = replies.front();
+      replies.pop_front();
+      return reply;
+    };
+    return ListRegistryTags({endpoint_, "a/b", Soon(), [this] { return login_; }, send});
+  }
+  void ExpectFailure(std::deque<StatusOr<RegistryResponse>> replies, const std::string& text) {
+    const Status status = List(std::move(replies)).status();
+    EXPECT_EQ(status.code(), StatusCode::kFailedPrecondition);
+    EXPECT_THAT(Message(status), HasSubstr(text));
+  }
+
+  RegistryEndpoint endpoint_{"r.test"};
+  RegistryLogin login_{"Basic eDp5"};
+  std::vector<std::string> sent_;
+};
+
+TEST_F(RegistryTagsTest, AnswersChallengesAndFollowsPages) {
+  const auto tags = List({Challenge(), Token(), Page(R"(["1"])", "/v2/a/b/tags/list?last=1"),
+                          Challenge(), Token(R"({"access_token":"t2"})"), Page(R"(["2"])")});
+  EXPECT_THAT(tags.value(), ElementsAre("1", "2"));
+  const std::string token =
+      "https://auth.test/token?service=r.test&scope=repository%3Aa%2Fb%3Apull Basic eDp5";
+  EXPECT_THAT(sent_, ElementsAre("https://r.test/v2/a/b/tags/list?n=1000 ", token,
+                                 "https://r.test/v2/a/b/tags/list?n=1000 Bearer t1",
+                                 "https://r.test/v2/a/b/tags/list?last=1 Bearer t1", token,
+                                 "https://r.test/v2/a/b/tags/list?last=1 Bearer t2"));
+}
+
+TEST_F(RegistryTagsTest, AFullPageWithoutALinkIsNotTheEnd) {
+  std::string full = R"(["0")";
+  for (int i = 1; i < 1000; ++i) full += ",\"" + std::to_string(i) + "\"";
+  EXPECT_EQ(List({Page(full + "]"), Page(R"(["x"])")}).value().size(), 1001U);
+  EXPECT_THAT(sent_.back(), HasSubstr("list?n=1000&last=999"));
+}
+
+TEST_F(RegistryTagsTest, UsesBasicAuthenticationAndIdentityTokens) {
+  ASSERT_TRUE(
+      List({RegistryResponse{401, {{"www-authenticate", "Basic realm=\"x\""}}}, Page("null")})
+          .ok());
+  EXPECT_THAT(sent_.back(), HasSubstr("list?n=1000 Basic eDp5"));
+  login_ = {.identity_token = "refresh"};
+  ASSERT_TRUE(List({Challenge(), Token(), Page("[]")}).ok());
+  EXPECT_THAT(sent_[3], HasSubstr("grant_type=refresh_token&refresh_token=refresh"));
+}
+
+TEST_F(RegistryTagsTest, WaitsForAShortRateLimitAndReportsALongOne) {
+  EXPECT_TRUE(List({RegistryResponse{429, {{"retry-after", "0"}}}, Page("[]")}).ok());
+  ExpectFailure({RegistryResponse{429, {{"retry-after", "3600"}}}}, "try again in 3600 s");
+  ExpectFailure({RegistryResponse{429}}, "rate limited");
+}
+
+TEST_F(RegistryTagsTest, ARegistryThatFailsIsNotAMissingOne) {
+  EXPECT_EQ(List({}).status().code(), StatusCode::kUnavailable);
+  EXPECT_EQ(List({RegistryResponse{404}}).status().code(), StatusCode::kNotFound);
+  ExpectFailure({Page(R"(["1"])", "?last=1")}, "no answer");
+  ExpectFailure({Page(R"(["1"])", "?last=1"), RegistryResponse{404}}, "answered 404");
+  ExpectFailure({RegistryResponse{503}}, "answered 503");
+  ExpectFailure({Token("<html>")}, "without a list of tags");
+  ExpectFailure({Challenge(), RegistryResponse{401}}, "docker login r.test");
+  ExpectFailure({Challenge(), Token(), Challenge()}, "refused this host's login");
+}
+
+TEST_F(RegistryTagsTest, CredentialsGoNowhereElse) {
+  ExpectFailure({Challenge("http://auth.test/token")}, "without HTTPS");
+  ExpectFailure({Page("[]", "https://other.test/v2/a/b/tags/list")}, "another server");
+  ExpectFailure({Page("[]", "//other.test/v2")}, "another server");
+  EXPECT_THAT(sent_, ::testing::Each("https://r.test/v2/a/b/tags/list?n=1000 "));
+}
+
+TEST_F(RegistryTagsTest, OnlyAnInsecureRegistryIsTriedWithoutTls) {
+  endpoint_.insecure = true;
+  ASSERT_TRUE(List({Unavailable("wrong version number"), Page("[]")}).ok());
+  EXPECT_THAT(sent_, ElementsAre(HasSubstr("https://r.test"), HasSubstr("http://r.test")));
+}
+
+TEST(RegistryConfigTest, FollowsTheEngine) {
+  const std::string info = R"({"RegistryConfig": {"InsecureRegistryCIDRs": ["127.0.0.0/8"],
+      "IndexConfigs": {"r.test:5000": {"Secure": false}}, "Mirrors": ["http://r.test:5000/"]}})";
+  const auto find = [&](const char* name) { return ParseRegistryEndpoints(info, name).value(); };
+  EXPECT_THAT(find("docker.io"), ElementsAre(RegistryEndpoint{"r.test:5000", true, true}));
+  EXPECT_THAT(find("localhost:1"), ElementsAre(RegistryEndpoint{"localhost:1", true}));
+  EXPECT_THAT(find("10.0.0.1"), ElementsAre(RegistryEndpoint{"10.0.0.1"}));
+  EXPECT_THAT(
+      ParseRegistryEndpoints(R"({"RegistryConfig": {"Mirrors": null}})", "docker.io").value(),
+      ElementsAre(RegistryEndpoint{kDockerHubHost}));
+  EXPECT_FALSE(ParseRegistryEndpoints("{}", "docker.io").ok());
+}
+
+TEST(RegistryHttpTest, VerifiesTheCertificateAndTheName) {
+  const Time now = SystemClock().Now();
+  const Millis day{86'400'000};
+  const std::string ca_key = *crypto::GenerateKey();
+  const std::string ca = *crypto::MakeAuthority(ca_key, "ca", now - day, now + day);
+  crypto::CertificateFields fields;
+  fields.common_name = "registry";
+  fields.ip_addresses = {"127.0.0.1"};
+  fields.not_before = now - day;
+  fields.not_after = now + day;
+  fields.for_server = true;
+  opensearch::ServerTls tls{"", *crypto::GenerateKey()};
+  tls.certificate =
+      *crypto::SignRequest(*crypto::MakeSigningRequest(tls.key, "registry"), fields, ca_key, ca);
+  const std::string body(100'000, 'x');
+  const opensearch::HttpServer server(
+      [&](const auto&) {
+        return opensearch::Reply{200, body};
+      },
+      &tls);
+  const drover::testing::TempFolder certificates;
+  RegistryRequest request{
+      .url = RegistryUrl().Resolve(server.url() + "/v2/").value_or(RegistryUrl()),
+      .authorization = BasicAuthorization("x", "y")};
+  const auto send = [&] { return SendToRegistry(request, Soon(), certificates.path()); };
+  const auto trust = [&] {
+    std::filesystem::create_directory(certificates.File(request.url.host));
+    ASSERT_TRUE(WriteFileAtomically(certificates.File(request.url.host + "/ca.crt"), ca).ok());
+  };
+  EXPECT_THAT(Message(send().status()), HasSubstr("is not trusted"));
+  EXPECT_TRUE(server.requests().empty());
+  trust();
+  EXPECT_EQ(send().value().body, body);
+  EXPECT_EQ(server.requests().at(0).authorization, "Basic eDp5");
+
+  request.url.host = "localhost" + request.url.host.substr(request.url.host.find(':'));
+  trust();
+  EXPECT_THAT(Message(send().status()), HasSubstr("hostname mismatch"));
+  request.verify = false;
+  EXPECT_EQ(send().value().status, 200);
+}
+
+TEST(RegistryHttpTest, ARefusedConnectionIsNoAnswer) {
+  const RegistryUrl url = RegistryUrl().Resolve(opensearch::RefusingUrl()).value_or(RegistryUrl());
+  EXPECT_THAT(Message(SendToRegistry({url}, Soon()).status()), HasSubstr("does not answer"));
+}
+
+}  // namespace
+}  // namespace drover::agent
