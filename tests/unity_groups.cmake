@@ -52,7 +52,7 @@ drover_unity_group(drover_rollout_test checks/p36_node_roles_test repository_set
   rollback_loss_test rollback_test said_test services_test sharing_test state_samples_undo state_table telling_test
   version_test)
 drover_unity_group(drover_rollout_test checks/p38_s3_encryption_test checks/p47_previous_image_test from_files_test
-  checks/p48_hooks_test checks/p49_search_contexts_test hooks_test
+  checks/p48_hooks_test checks/p49_search_contexts_test checks/p50_applications_test hooks_test
   silence_test snapshotting_test stale_test undo_basis_test waits_test
   wanted_image_test)
 drover_unity_group(drover_rollout_test checks/p9_index_version_test drain_test state_samples)
@@ -62,7 +62,7 @@ drover_unity_group(cluster_file_test cluster_file_test labels_test writer_test)
 drover_unity_group(cluster_file_test endpoints_test service_file_test windows_test)
 drover_unity_group(drover_driver_test campaign_views_test campaigns_test event_intake_test find_rollout_test
   fleet_history_test live_effects_test open_times_test rollout_driver_test saved_rollback_test service_api_test)
-drover_unity_group(drover_driver_test cluster_locks_test retention_test)
+drover_unity_group(drover_driver_test cluster_locks_test retention_test targets_test)
 drover_unity_group(drover_store_test backup_test convert_test open_store_test power_cut_test reopen_test schema_test
   vitals_test)
 drover_unity_group(opensearch_test ask_urls_test endpoint_pool_test health_test http_server in_use_test inspect_test

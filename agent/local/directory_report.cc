@@ -10,6 +10,7 @@
 #include "agent/compose/project/discovery.h"
 #include "agent/docker/image_reference.h"
 #include "agent/policy/policy.h"
+#include "common/base/data_node.h"
 #include "common/base/files.h"
 #include "common/base/words.h"
 
@@ -149,6 +150,13 @@ DirectoryReport ReportDirectory(const std::string& path, const Containers& conta
     if (chosen.empty() && HasComposeFile(path)) report.problem = WhyMoved(containers, nodes);
     report.problem += WhyNoNode(path, chosen) + WhereNodesRun(containers, nodes);
   }
+  const auto is_data_node = [](const ContainerSummary& one) {
+    const StatusOr<ImageReference> image = ParseImageReference(one.image);
+    return image.ok() && image->path.ends_with(kDataNodeImage);
+  };
+  const auto is_other_node = [&](const auto& one) { return is_node(one) && !is_data_node(one); };
+  if (std::ranges::any_of(chosen, is_data_node) && std::ranges::none_of(chosen, is_other_node))
+    report.problem = kDataNodeRefusal;
   return report;
 }
 

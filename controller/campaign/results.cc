@@ -36,11 +36,13 @@ void PutNotStarted(Engine& e, ClusterState& cluster, Standing standing, const st
   e.Put(cluster, Standing::kFailed, "still failing after a retry: " + reason);
 }
 
-// `note` is shown for a host.
+// `note` is shown for a host, and for a cluster that needed no rollout.
 void PutDone(Engine& e, ClusterState& cluster, const std::string& note) {
   Campaign& c = e.c();
   cluster.accepted = false;
-  const std::string reason = cluster.hops == 0 ? "already at the target version" : "";
+  const std::string reason = cluster.hops > 0 ? ""
+                             : note.empty()   ? "already at the target version"
+                                              : note;
   e.Put(cluster, Standing::kDone, c.wanted.drain ? note : reason);
   if (cluster.wave != c.wave || !WasChanged(cluster)) return;
   // The soak covers every cluster of the wave in full.

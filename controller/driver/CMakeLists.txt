@@ -17,5 +17,6 @@ drover_room(drover_driver
     retention.cc
     rollout_driver.cc rollout_driver_drain.cc
     service_api.cc
+    targets.cc
     world_observer.cc
   DEPENDS drover_campaign drover_rollout drover_base drover_crypto)

@@ -1,7 +1,9 @@
 // The checks and plans of upgrades and restarts. Those of rollbacks are in coordinator_undo.cc.
+#include "common/base/version_range.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/new_id.h"
+#include "controller/driver/targets.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/planning/from_files.h"
@@ -10,11 +12,21 @@
 #include "controller/rollout/planning/snapshots/backup.h"
 
 namespace drover::driver {
+namespace {
+
+Status CheckRangeApplies(const rollout::PlanRequest& request, const rollout::ClusterSpec& spec) {
+  if (!IsVersionRange(request.to_version) || MayNeedLookup(request, spec)) return OkStatus();
+  return InvalidArgument(
+      "--to " + request.to_version + " does not apply to " + spec.name +
+      ": a service, an adopted upgrade and a rollout from files need an exact version");
+}
+
+}  // namespace
 
 StatusOr<rollout::World> LiveCoordinator::ObserveForPlan(const rollout::PlanRequest& request,
                                                          const rollout::ClusterSpec& spec,
                                                          bool with_cost,
-                                                         std::optional<rollout::Version> version) {
+                                                         const rollout::World& nodes) {
   rollout::World world = observer_.Observe(spec, {.settled = true,
                                                   .reconnected = true,
                                                   .images = true,
@@ -22,7 +34,8 @@ StatusOr<rollout::World> LiveCoordinator::ObserveForPlan(const rollout::PlanRequ
                                                   .preflight = true,
                                                   .request = request,
                                                   .snapshot_base = with_cost,
-                                                  .version = version});
+                                                  .version = rollout::LowestVersion(nodes.cluster),
+                                                  .home = HomeOfNodes(nodes.cluster)});
   if (!spec.hooks.empty()) {
     DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, 1));
     if (!newest.empty() && rollout::HasEnded(newest.front().phase)) {
@@ -45,7 +58,14 @@ StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
   DROVER_RETURN_IF_ERROR(rollout::CheckOwnBackup(request));
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(request.cluster));
   DROVER_RETURN_IF_ERROR(rollout::CheckServiceRequest(request, spec));
-  const rollout::PlanRequest wanted = rollout::CompletedByFile(request, spec);
+  rollout::PlanRequest wanted = rollout::CompletedByFile(request, spec);
+  DROVER_RETURN_IF_ERROR(CheckRangeApplies(wanted, spec));
+  if (MayNeedLookup(wanted, spec)) {
+    DROVER_ASSIGN_OR_RETURN(ExactTarget exact,
+                            MakeTargetExact(agents_, wanted, spec, observer_.ObserveNodes(spec)));
+    wanted = std::move(exact.request);
+    if (exact.reached) wanted.to_version.clear();
+  }
   if (rollout::TargetsImages(wanted) && wanted.HasTarget()) {
     DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, Draft(wanted));
     return std::move(plan.checks);
@@ -56,24 +76,36 @@ StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
 
 StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wanted) {
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(wanted.cluster));
-  if (rollout::PrefersFullRestart(wanted, spec)) {
-    rollout::PlanRequest full = wanted;
+  DROVER_RETURN_IF_ERROR(CheckRangeApplies(wanted, spec));
+  ExactTarget exact{wanted};
+  rollout::World nodes;
+  if (MayNeedLookup(wanted, spec)) {
+    nodes = observer_.ObserveNodes(spec);
+    DROVER_ASSIGN_OR_RETURN(exact, MakeTargetExact(agents_, wanted, spec, nodes));
+  }
+  if (exact.reached) {
+    rollout::PlanRequest no_target;
+    no_target.cluster = wanted.cluster;
+    no_target.kind = rollout::Kind::kRestart;
+    DROVER_ASSIGN_OR_RETURN(const auto world, ObserveForPlan(no_target, spec, false, nodes));
+    return rollout::MakeEmptyPlan(PlanId(NewId()), exact.request, spec, world);
+  }
+  if (rollout::PrefersFullRestart(exact.request, spec)) {
+    rollout::PlanRequest full = exact.request;
     full.strategy = rollout::Strategy::kFull;
-    StatusOr<rollout::Plan> plan = DraftFor(full, spec);
+    StatusOr<rollout::Plan> plan = DraftFor(full, spec, nodes);
     if (plan.ok() && plan->Startable()) return plan;
   }
-  return DraftFor(wanted, spec);
+  return DraftFor(exact.request, spec, nodes);
 }
 
 StatusOr<rollout::Plan> LiveCoordinator::DraftFor(const rollout::PlanRequest& wanted,
-                                                  const rollout::ClusterSpec& spec) {
+                                                  const rollout::ClusterSpec& spec,
+                                                  const rollout::World& nodes) {
   rollout::PlanRequest request = rollout::CompletedByFile(wanted, spec);
-  std::optional<rollout::Version> version;
   if (request.follow_path) {
     // Hosts are asked about the image of the first hop, so that has to be known before.
-    const rollout::World world = observer_.ObserveNodes(spec);
-    version = rollout::LowestVersion(world.cluster);
-    DROVER_ASSIGN_OR_RETURN(request, rollout::FirstHop(wanted, spec, world));
+    DROVER_ASSIGN_OR_RETURN(request, rollout::FirstHop(wanted, spec, nodes));
   }
   if (rollout::TargetsImages(request)) {
     // The hosts are asked whether the images contain that version.
@@ -82,7 +114,7 @@ StatusOr<rollout::Plan> LiveCoordinator::DraftFor(const rollout::PlanRequest& wa
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(request.cluster));
   const bool with_cost = !request.adopt && !request.own_backup;
-  DROVER_ASSIGN_OR_RETURN(const auto world, ObserveForPlan(request, spec, with_cost, version));
+  DROVER_ASSIGN_OR_RETURN(const auto world, ObserveForPlan(request, spec, with_cost, nodes));
   return rollout::MakePlan(PlanId(NewId()), request, spec, world, history);
 }
 

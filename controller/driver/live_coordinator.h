@@ -97,10 +97,11 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
 
  private:
   StatusOr<rollout::Plan> DraftFor(const rollout::PlanRequest& wanted,
-                                   const rollout::ClusterSpec& spec);
+                                   const rollout::ClusterSpec& spec, const rollout::World& nodes);
+  // `nodes` is from WorldObserver::ObserveNodes, or empty.
   StatusOr<rollout::World> ObserveForPlan(const rollout::PlanRequest& request,
                                           const rollout::ClusterSpec& spec, bool with_cost,
-                                          std::optional<rollout::Version> version = std::nullopt);
+                                          const rollout::World& nodes = {});
   // Has only the name if the cluster's file is missing or invalid.
   rollout::ClusterSpec SpecOrName(const std::string& cluster) const;
   StatusOr<RolloutId> Resolve(const std::string& reference) const;

@@ -72,10 +72,11 @@ Status MayStart(const rollout::Plan& plan, Time now, Refusal* refusal,
     refusal->checks = plan.checks;
     return FailedPrecondition("plan " + plan.id.str() + " cannot start: a check blocks");
   }
-  if (plan.request.from_files && plan.ChangesNothing()) {
+  if (plan.HasNoWork()) {
     refusal->reason = RefusalReason::kStale;
-    return FailedPrecondition("plan " + plan.id.str() +
-                              " has nothing to start: the containers match their files");
+    return FailedPrecondition("plan " + plan.id.str() + " has nothing to start: " +
+                              (plan.request.from_files ? "the containers match their files"
+                                                       : "the cluster runs its target"));
   }
   const rollout::CheckResult window = CheckNow(plan, now, plan.ExpectedInWindow(), applied);
   if (window.verdict != rollout::Verdict::kBlock) return OkStatus();

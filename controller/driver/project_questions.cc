@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "controller/driver/targets.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -84,18 +85,23 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   if (options.preflight) question->compared_services.push_back(member.service);
   question->processes = options.images || options.preflight;
   rollout::PlanRequest request = options.request;
+  std::string home = options.home.empty() ? HomeOfNodes(cluster) : options.home;
   for (const rollout::PlannedMember& one : options.returning) {
     if (one.host == member.host && one.project == member.project && one.service == member.service) {
       request.image = one.to_image;
+      if (!one.home.empty()) home = one.home;
       if (one.added && request.tier == 2) question->verbs.emplace_back("SetAsideVolume");
       if (request.from_files) AskAboutReturn(one, service, question);
     }
   }
   if (service != nullptr) AskAboutImage(request, *service, question);
   if (!options.images) return;
-  question->image_folder = rollout::PluginFolder();
+  question->image_folder = home.empty() ? rollout::PluginFolder() : home + "/plugins";
   if (options.request.to_version.empty()) return;
-  question->image_paths = rollout::ProgramPaths(options.request.to_version);
+  question->image_paths = rollout::ProgramPaths(options.request.to_version, home);
+  for (const std::string& path : rollout::VersionPatterns(home)) {
+    if (std::ranges::count(question->image_paths, path) == 0) question->image_paths.push_back(path);
+  }
 }
 
 }  // namespace

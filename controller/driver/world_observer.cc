@@ -333,6 +333,7 @@ std::shared_ptr<WorldObserver::ProjectAnswers> WorldObserver::Ask(const rollout:
 
 rollout::World WorldObserver::ObserveNodes(const rollout::ClusterSpec& spec) {
   rollout::World world;
+  world.hosts = HostsOnceConnected(spec);
   const auto api = clusters_.Get(spec, {});
   auto nodes = api.ok() ? (*api)->Nodes() : StatusOr<std::vector<rollout::NodeView>>(api.status());
   if (nodes.ok()) {

@@ -45,6 +45,7 @@ struct ObserveOptions {
   // The oldest version in the cluster, if the caller knows it: then the hosts are asked while the
   // cluster is, and not after it.
   std::optional<rollout::Version> version = std::nullopt;
+  std::string home = {};  // with `version`: the nodes' path.home
 };
 
 // Thread safe; blocks for as long as the slowest answer takes, bounded. Made at the controller's
@@ -57,7 +58,7 @@ class WorldObserver {
 
   // Never fails: what could not be seen is said in the world (cluster_error, ProjectView::error).
   rollout::World Observe(const rollout::ClusterSpec& spec, const ObserveOptions& options);
-  // A world with the cluster's nodes and nothing else, from one request.
+  // A world with the cluster's nodes, from one request, and the hosts' last reports.
   rollout::World ObserveNodes(const rollout::ClusterSpec& spec);
 
  private:

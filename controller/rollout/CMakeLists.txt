@@ -31,6 +31,7 @@ drover_room(drover_planning
     checks/repository_state.cc
     checks/waivers.cc
     checks/write_blocks.cc
+    planning/applications.cc
     planning/snapshots/backup.cc
     planning/batches.cc
     planning/drain_plan.cc
@@ -45,6 +46,7 @@ drover_room(drover_planning
     planning/paths.cc
     planning/plan.cc
     planning/planned_members.cc
+    planning/releases.cc
     planning/snapshots/repository_setup.cc
     planning/snapshots/restore.cc
     planning/safeguards.cc

@@ -105,8 +105,7 @@ TEST_F(RefusalTest, ADowngrade) {
 }
 
 TEST_F(RefusalTest, TheSameVersion) {
-  EXPECT_THAT(Upgrade({"--to", "2.17.1"}, kRefused).Text(),
-              AllOf(HasSubstr("P8"), HasSubstr("2.17.1")));
+  EXPECT_THAT(Upgrade({"--to", "2.17.1"}, 0).Text(), HasSubstr("already runs 2.17.1"));
 }
 
 TEST_F(RefusalTest, ASkippedMajor) {

@@ -38,12 +38,7 @@ Status CheckRequest(const rollout::PlanRequest& wanted) {
   if (wanted.own_backup) {
     return InvalidArgument("--own-backup applies to a single cluster; name that cluster");
   }
-  const bool needs_version = !wanted.from_files || !wanted.to_version.empty();
-  if (wanted.kind == rollout::Kind::kUpgrade && needs_version &&
-      !rollout::ParseVersion(wanted.to_version)) {
-    return InvalidArgument("'" + wanted.to_version +
-                           "' is not a version: expected three numbers such as 2.19.1");
-  }
+  if (wanted.kind == rollout::Kind::kUpgrade) DROVER_RETURN_IF_ERROR(CheckTargetOfSeveral(wanted));
   return rollout::CheckWaivers(wanted.waivers);
 }
 
@@ -116,8 +111,8 @@ Candidate Assess(const jobs::Parts& parts, const rollout::PlanRequest& wanted,
     candidate.readiness = kBusy;
     candidate.delay = Message(idle);
   }
-  const bool pinned =
-      wanted.kind == rollout::Kind::kUpgrade && !wanted.from_files && !spec.stay.empty();
+  const bool pinned = wanted.kind == rollout::Kind::kUpgrade && !wanted.from_files &&
+                      !spec.stay.empty() && wanted.to_version != "patch";
   if (!look.problem().empty() || look.health() == "red" || pinned) candidate.readiness = kUnhealthy;
   return candidate;
 }

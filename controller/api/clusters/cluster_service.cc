@@ -230,12 +230,9 @@ StatusOr<std::unique_ptr<jobs::Source<pb::CheckClustersResponse>>> ClusterServic
   }
   DROVER_ASSIGN_OR_RETURN(const rollout::PlanRequest wanted,
                           ReadPlanRequest(caller, request.plan()));
-  const bool needs_version = !wanted.from_files || !wanted.to_version.empty();
-  if (wanted.kind != rollout::Kind::kUpgrade ||
-      (needs_version && !rollout::ParseVersion(wanted.to_version))) {
-    return InvalidArgument("'" + wanted.to_version +
-                           "' is not a version: expected three numbers such as 2.19.1");
-  }
+  if (wanted.kind != rollout::Kind::kUpgrade)
+    return InvalidArgument("only upgrades can be checked");
+  DROVER_RETURN_IF_ERROR(CheckTargetOfSeveral(wanted));
   DROVER_RETURN_IF_ERROR(rollout::CheckWaivers(wanted.waivers));
   DROVER_RETURN_IF_ERROR(rollout::CheckOwnBackup(wanted));
   DROVER_ASSIGN_OR_RETURN(const auto clusters, jobs::ChooseClusters(parts_, request.selector()));

@@ -74,8 +74,10 @@ pb::ClusterOutlook OutlookOfPlan(const StatusOr<rollout::Plan>& plan,
     return outlook;
   }
   outlook.set_outlook(plan->Startable() ? pb::OUTLOOK_READY : pb::OUTLOOK_BLOCKED);
-  if (plan->Startable() && plan->request.from_files && plan->ChangesNothing())
+  if (plan->Startable() && plan->HasNoWork()) {
     outlook.set_outlook(pb::OUTLOOK_DONE);
+    outlook.set_reason(Joined(plan->request.target_notes, "; "));
+  }
   pb::Plan shown;
   api::ToProto(*plan, &shown);
   *outlook.mutable_hops() = shown.hops();

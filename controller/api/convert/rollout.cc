@@ -377,8 +377,9 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   const bool numbered = !rules.whole_zones && rules.max_unavailable_percent == 0;
   out->set_max_unavailable(Count(numbered ? rules.max_unavailable : LargestBatch(plan)));
   out->set_slowed_by(plan.slowed_by);
-  if (plan.request.from_files) out->set_changed(!plan.ChangesNothing());
-  if (!plan.request.from_files || out->changed()) {
+  if (plan.request.from_files || plan.HasNoWork()) out->set_changed(!plan.ChangesNothing());
+  for (const std::string& note : plan.request.target_notes) out->add_target_notes(note);
+  if (!plan.HasNoWork()) {
     PromisesToProto(plan, out);
     for (const auto& way : rollout::WaysBackAhead(plan)) out->add_ways_back(way);
     out->set_backup(rollout::DescribeBackup(plan));

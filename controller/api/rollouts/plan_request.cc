@@ -1,4 +1,5 @@
 #include "controller/api/rollouts/plan_request.h"
+#include "common/base/version_range.h"
 
 namespace drover::api {
 
@@ -39,6 +40,13 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
     DROVER_RETURN_IF_ERROR(Authorize(caller, "RolloutService/WaiveCheck"));
   }
   return plan;
+}
+
+Status CheckTargetOfSeveral(const rollout::PlanRequest& wanted) {
+  const std::string& to = wanted.to_version;
+  const bool valid = to.empty() ? wanted.from_files || !wanted.image.empty()
+                                : rollout::ParseVersion(to) || IsVersionRange(to);
+  return valid ? OkStatus() : InvalidArgument(NotATarget(to));
 }
 
 void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {

@@ -15,6 +15,9 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
 // The inverse: sets the request that plans the same change again, with all of its options.
 void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out);
 
+// INVALID_ARGUMENT if an upgrade of several clusters has no target that their plans could use.
+Status CheckTargetOfSeveral(const rollout::PlanRequest& wanted);
+
 }  // namespace drover::api
 
 #endif  // DROVER_CONTROLLER_API_ROLLOUTS_PLAN_REQUEST_H_

@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "common/base/words.h"
 #include "controller/driver/open_times.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
@@ -70,9 +71,9 @@ std::optional<campaign::PlanView> ByVersion(const rollout::Plan& plan,
                                             const rollout::PlanRequest& wanted) {
   const auto runs = rollout::ParseVersion(plan.from_version);
   const auto target = rollout::ParseVersion(wanted.to_version);
-  if (plan.request.from_files) {
-    const bool there = plan.ChangesNothing() && plan.Startable();
-    return there ? std::optional(Make(PlanVerdict::kThere, "")) : std::nullopt;
+  if (plan.request.from_files || plan.request.resolved) {
+    if (!plan.ChangesNothing() || !plan.Startable()) return std::nullopt;
+    return Make(PlanVerdict::kThere, Joined(plan.request.target_notes, "; "));
   }
   if (!plan.ChangesVersion() || !runs || !target || *runs < *target) return std::nullopt;
   if (*runs == *target && plan.observed_nodes < std::ssize(plan.spec.members)) {
@@ -250,8 +251,10 @@ campaign::RolloutView ViewOf(const rollout::Rollout& rollout, const rollout::Pla
   if (view.state == State::kBusy) view.wait = campaign::Wait::kWindow;
   view.reason = rollout.reason;
   view.target = rollout.plan->Target();
-  view.at_last_version = !rollout.plan->ChangesVersion() || rollout.plan->request.from_files ||
-                         view.target == wanted.to_version;
+  view.at_last_version =
+      !rollout.plan->ChangesVersion() || rollout.plan->request.from_files ||
+      view.target == wanted.to_version ||
+      (rollout.plan->request.resolved && rollout.plan->request.final_version.empty());
   return view;
 }
 

@@ -23,6 +23,8 @@ NodeView ParseNode(const std::string& id, const nlohmann::json& node) {
   view.data_paths = Texts(At(node, {"settings", "path", "data"}));
   view.repo_paths = Texts(At(node, {"settings", "path", "repo"}));
   Flatten(At(node, {"settings", "cluster"}), "cluster", view.settings);
+  if (const std::string home = Text(At(node, {"settings", "path", "home"})); !home.empty())
+    view.settings["path.home"] = home;
   return view;
 }
 

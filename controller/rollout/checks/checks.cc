@@ -47,6 +47,8 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
   const ClusterSpec spec = WithSharingDashboards(named, request, world);
   const std::vector<Match> matches = MatchMembers(spec, world);
   const CheckInput input{request, spec, world, matches};
+  const bool unknown_major = !spec.service && request.kind == Kind::kUpgrade &&
+                             !IsKnownMajor(ParseVersion(request.to_version).value_or(Version()));
   std::vector<CheckResult> results;
   if (adopts && !only_of_image) results.push_back(DescribeAdopted(*seen.adoptable));
   for (const Check& check : AllChecks()) {
@@ -56,6 +58,8 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
     if (check.of_files && !request.from_files) continue;
     const bool of_version = check.needs_target && !check.of_image && !check.of_pull;
     if (of_version && request.kind == Kind::kRestart) continue;
+    // The other checks would give remedies for a version that may not exist.
+    if (unknown_major && check.needs_target && !check.of_image && !check.of_services) continue;
     const bool unreachable = check.needs_cluster && !world.cluster_error.empty();
     Finding finding = unreachable ? NotChecked(kUnreachable, "") : WithEvidence(check, input);
     if (adopts) finding = Soften(input, check.id, std::move(finding));

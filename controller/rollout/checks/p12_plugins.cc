@@ -20,7 +20,7 @@ const ImageView* NewImage(const CheckInput& in, const Match& match, std::string*
 }
 
 struct Findings {
-  std::vector<std::string> missing, unknown;
+  std::vector<std::string> missing, unknown, unreadable;
 };
 
 void LookAtPlugins(const CheckInput& in, const Match& match, Findings* out) {
@@ -37,7 +37,8 @@ void LookAtPlugins(const CheckInput& in, const Match& match, Findings* out) {
   if (image == nullptr) {
     out->unknown.push_back("the contents of the image on " + host + " are not known");
   } else if (!image->error.empty()) {
-    out->unknown.push_back(host + ": " + reference + ": " + image->error);
+    (image->present ? out->unreadable : out->unknown)
+        .push_back(host + ": " + reference + ": " + image->error);
   } else if (!image->present) {
     out->unknown.push_back(reference + " is not on " + host + " yet");
   } else {
@@ -58,13 +59,17 @@ Finding RunP12(const CheckInput& in) {
                  "build an image of the target version with the same plugins (plugin versions must "
                  "match exactly) and pass it with --image");
   }
+  if (!seen.unreadable.empty()) {
+    return NotChecked(Join(seen.unreadable) + "; its plugins will not be checked",
+                      "make sure that it has the plugins in GET _cat/plugins");
+  }
   if (!seen.unknown.empty()) {
     return NotChecked(
         Join(seen.unknown) +
             "; this is checked again after the image is pulled, before any node stops",
         "nothing to do now");
   }
-  return Pass("every plugin that a node runs is in " + PluginFolder() + " of the new image");
+  return Pass("every plugin that a node runs is in the new image");
 }
 
 }  // namespace

@@ -9,18 +9,11 @@
 namespace drover::rollout {
 namespace {
 
-bool Has(const ImageView& image, const std::string& path) {
-  return std::find(image.paths.begin(), image.paths.end(), path) != image.paths.end();
-}
-
 // Whether the image holds OpenSearch, and not of this version.
 bool HoldsAnother(const ImageView& image, const std::string& version) {
-  bool any_program = false;
-  for (const std::string& folder : LibraryFolders()) {
-    if (Has(image, folder + "/" + LibraryOf(version))) return false;
-    any_program = any_program || Has(image, folder);
-  }
-  return any_program;
+  return !image.paths.empty() && std::ranges::none_of(image.paths, [&](const std::string& path) {
+    return path.ends_with("/" + LibraryOf(version));
+  });
 }
 
 // Each image once, whoever gets it: a member, or a companion beside it.
@@ -29,6 +22,7 @@ struct Seen {
   std::vector<Problem> problems;
   std::vector<std::string> unknown;
   int found = 0, versions = 0;
+  bool unreadable = false;  // an image is on its host, so a later look would not tell more
 };
 
 void LookAt(const CheckInput& in, const std::string& host, const ImageView& image, bool of_member,
@@ -38,6 +32,7 @@ void LookAt(const CheckInput& in, const std::string& host, const ImageView& imag
                     : !image.digest.empty()) {
     ++seen->found;
   } else {
+    seen->unreadable = seen->unreadable || image.present;
     seen->unknown.push_back(image.reference + " on " + host + ": " +
                             (image.error.empty()
                                  ? "it is not pulled yet, and its registry did not confirm it"
@@ -50,14 +45,15 @@ void LookAt(const CheckInput& in, const std::string& host, const ImageView& imag
     seen->problems.push_back(
         {image.reference + " is neither on " + host + " nor in its registry: " + image.not_found,
          in.request.from_files ? "name an existing image in the Compose files"
-         : of_member
-             ? "specify an existing image with --image " + repository +
-                   ":TAG and its OpenSearch version with --to, or load the image on the hosts"
-             : "specify an existing image under companions in the cluster file"});
+         : of_member           ? "specify an existing image with --image " + repository +
+                           ":TAG, or load the image on the hosts"
+                     : "specify an existing image under companions in the cluster file"});
   } else if (of_member && image.present && HoldsAnother(image, version)) {
     if (!seen->said.insert(image.reference).second) return;
+    const std::optional<Version> inside = VersionInImage(image);
     seen->problems.push_back(
-        {image.reference + " does not contain OpenSearch " + version,
+        {image.reference + " does not contain OpenSearch " + version +
+             (inside ? ", but " + inside->ToString() : ""),
          in.request.from_files
              ? "set --to to the OpenSearch version in the image; if it is built on the host, "
                "build it first"
@@ -88,7 +84,10 @@ Finding RunP32(const CheckInput& in) {
   if (!seen.unknown.empty() || seen.found == 0) {
     return NotChecked(
         seen.unknown.empty() ? "no host reported on the new image" : Join(seen.unknown),
-        "nothing to do now: the image is pulled before anything stops");
+        seen.unreadable ? "the version will not be checked before a node starts it: make sure that "
+                          "the image contains " +
+                              in.request.to_version
+                        : "nothing to do now: the image is pulled before anything stops");
   }
   return Pass(std::string("every new image is on its host or in its registry; ") +
               (seen.versions > 0 ? "the pulled images contain the target version"

@@ -38,6 +38,13 @@ Finding RunP8(const CheckInput& in) {
                  "check that the nodes are reachable");
   }
   const PathVerdict path = CheckPath(*from, *to, IsSecured(in.spec));
+  const Version last = ParseVersion(in.request.final_version).value_or(*to);
+  if (path.allowed && last > kNewestKnownRelease) {
+    return Warn(last.ToString() + " is newer than " + kNewestKnownRelease.ToString() +
+                    ", the newest release that the checks of this version of Drover know",
+                "read its release notes, look for a newer Drover, and test it: drover rehearse " +
+                    in.spec.name + " --to " + last.ToString());
+  }
   if (path.allowed) return Pass(path.reason);
   if (in.request.from_files && path.kind == PathKind::kDowngrade) {
     return Block(path.reason, "to undo an upgrade: drover rollout rollback " + in.spec.name +

@@ -139,6 +139,11 @@ void AddSettings(const ClusterObservation& cluster, const Version& to, Hop* out)
 
 }  // namespace
 
+// docs/reference/versions.md, "Breaking changes".
+bool IsFaultyRelease(const Version& version) {
+  return version == Version{3, 3, 0} || version == Version{3, 10, 0};
+}
+
 bool IsSecured(const ClusterSpec& spec) {
   return !spec.auth.username.empty() || !spec.tls.client_certificate.empty();
 }
@@ -156,7 +161,7 @@ PathVerdict CheckPath(const Version& from, const Version& to, bool secured) {
                       "into a cluster of the old version instead");
   }
   if (to.major == from.major) return {PathKind::kMinor, true, both + " within one major version"};
-  if (to.major > from.major + 1) {
+  if (to.major > from.major + 1 && IsKnownMajor(to)) {
     return Refuse(PathKind::kSkipsMajor,
                   both + " skips a major version; upgrade to the last minor release of " +
                       std::to_string(from.major + 1) + ".x first");

@@ -25,6 +25,15 @@ struct PathVerdict {
 // on it.
 PathVerdict CheckPath(const Version& from, const Version& to, bool secured = false);
 
+// The newest release that Drover's tables cover.
+inline constexpr Version kNewestKnownRelease{3, 10, 1};
+inline bool IsKnownMajor(const Version& version) {
+  return version.major <= kNewestKnownRelease.major;
+}
+
+// Whether a later patch release fixes a fault that makes this one unfit for an upgrade.
+bool IsFaultyRelease(const Version& version);
+
 // Whether the cluster file speaks of credentials or TLS: the security plugin runs there.
 bool IsSecured(const ClusterSpec& spec);
 

@@ -322,6 +322,20 @@ StatusOr<PlanRequest> FirstHop(const PlanRequest& wanted, const ClusterSpec& spe
   return request;
 }
 
+Plan MakeEmptyPlan(const PlanId& id, const PlanRequest& request, const ClusterSpec& spec,
+                   const World& world) {
+  Plan plan;
+  plan.id = id;
+  plan.request = request;
+  plan.spec = spec;
+  plan.created_at = world.at;
+  plan.from_version = request.to_version;
+  PlanRequest restart;
+  restart.kind = Kind::kRestart;
+  plan.checks = RunChecks(restart, spec, world);
+  return WithoutWork(world, std::move(plan));
+}
+
 StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const ClusterSpec& named,
                         const World& world, const History& history) {
   DROVER_RETURN_IF_ERROR(CheckServiceRequest(wanted, named));

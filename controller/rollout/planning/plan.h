@@ -88,6 +88,7 @@ struct PlannedMember {
   bool added = false;               // in a rollback: the upgrade did not know this node
   // A node gets a trial start, and Dashboards is asked for its status. Older agents do neither.
   bool checks_start = false;
+  std::string home = {};  // the node's path.home; empty if it is unknown
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -146,6 +147,9 @@ struct PlanRequest {
   // The operator has named no strategy, so a single node may get a full-cluster restart.
   bool any_strategy = false;
   bool leave_failed = false;  // no return to service
+  // Drover chose `to_version` from a range or read it from an image (releases.h), and says how.
+  bool resolved = false;
+  std::vector<std::string> target_notes = {};
 
   bool Waives(const std::string& check) const;
   // An upgrade, or a restart with another image: its `to_version` is the one that runs.
@@ -336,6 +340,7 @@ struct Plan {
   bool EditsFiles() const { return ChangesImages() && !request.from_files; }
   // The containers already are what the Compose files describe.
   bool ChangesNothing() const { return members.empty() && companions.empty(); }
+  bool HasNoWork() const { return (request.from_files || request.resolved) && ChangesNothing(); }
   const std::string& SnapshotRepository() const {
     return own_repository.empty() ? spec.snapshot.repository : own_repository;
   }
@@ -357,6 +362,10 @@ StatusOr<PlanRequest> FirstHop(const PlanRequest& request, const ClusterSpec& sp
 // strategy); everything about the world that forbids it is a check in the plan.
 StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& request, const ClusterSpec& spec,
                         const World& world, const History& history);
+
+// The plan for a cluster that runs its target already.
+Plan MakeEmptyPlan(const PlanId& id, const PlanRequest& request, const ClusterSpec& spec,
+                   const World& world);
 
 // The image that a companion gets with this version of the cluster.
 std::string CompanionImage(const CompanionSpec& companion, const std::string& version);

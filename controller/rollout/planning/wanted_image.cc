@@ -1,5 +1,8 @@
 #include "controller/rollout/planning/wanted_image.h"
 
+#include <algorithm>
+#include <set>
+
 #include "common/base/retained_image.h"
 #include "controller/model/version.h"
 
@@ -54,12 +57,32 @@ const std::vector<std::string>& LibraryFolders() {
 
 std::string LibraryOf(const std::string& version) { return "opensearch-" + version + ".jar"; }
 
-std::vector<std::string> ProgramPaths(const std::string& version) {
-  std::vector<std::string> paths = LibraryFolders();
-  for (const std::string& folder : LibraryFolders()) {
-    paths.push_back(folder + "/" + LibraryOf(version));
-  }
+std::vector<std::string> ProgramPaths(const std::string& version, const std::string& home) {
+  std::vector<std::string> folders = LibraryFolders();
+  if (!home.empty() && std::ranges::count(folders, home + "/lib") == 0)
+    folders.push_back(home + "/lib");
+  std::vector<std::string> paths = folders;
+  for (const std::string& folder : folders) paths.push_back(folder + "/" + LibraryOf(version));
   return paths;
+}
+
+std::vector<std::string> VersionPatterns(const std::string& home) {
+  return ProgramPaths("[0-9]*", home);
+}
+
+std::optional<Version> VersionInImage(const ImageView& image) {
+  std::set<Version> versions;
+  for (const std::string& path : image.paths) {
+    const size_t begin = path.rfind('-') + 1;
+    const auto version = ParseVersion(path.substr(begin, path.rfind('.') - begin));
+    if (version && path.ends_with("/" + LibraryOf(version->ToString()))) versions.insert(*version);
+  }
+  return versions.size() == 1 ? std::optional(*versions.begin()) : std::nullopt;
+}
+
+std::string HomeOf(const NodeView& node) {
+  const auto home = node.settings.find("path.home");
+  return home == node.settings.end() || !home->second.starts_with('/') ? "" : home->second;
 }
 
 }  // namespace drover::rollout

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_WANTED_IMAGE_H_
 #define DROVER_CONTROLLER_ROLLOUT_PLANNING_WANTED_IMAGE_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,8 +42,15 @@ const std::string& PresentImage(const PlanRequest& request, const ServiceView& s
 const std::vector<std::string>& LibraryFolders();
 // What is in one of them where it is of this version.
 std::string LibraryOf(const std::string& version);
-// All of these, as a host is asked for them.
-std::vector<std::string> ProgramPaths(const std::string& version);
+// All of these, as a host is asked for them, and those in `home`, which may be empty.
+std::vector<std::string> ProgramPaths(const std::string& version, const std::string& home = "");
+// The same, but the host answers with the library of whichever version is there.
+std::vector<std::string> VersionPatterns(const std::string& home);
+// Nothing unless the host found the library of exactly one version.
+std::optional<Version> VersionInImage(const ImageView& image);
+
+// The node's path.home; empty if it did not say.
+std::string HomeOf(const NodeView& node);
 
 // Since 2.12 the image does not start without it where it makes sample certificates.
 inline constexpr char kAdminPassword[] = "OPENSEARCH_INITIAL_ADMIN_PASSWORD";

@@ -197,8 +197,8 @@ TEST_F(CampaignDraftTest, OneClusterIsChosenByItsName) {
 }
 
 TEST_F(CampaignDraftTest, AVersionIsNeeded) {
-  request_.mutable_plan()->set_to_version("latest");
-  EXPECT_THAT(Message(Draft().status()), HasSubstr("'latest' is not a version"));
+  request_.mutable_plan()->set_to_version("newest");
+  EXPECT_THAT(Message(Draft().status()), HasSubstr("'newest' is not a version"));
   request_.mutable_plan()->clear_to_version();
   request_.mutable_plan()->set_kind(pb::ROLLOUT_KIND_RESTART);
   EXPECT_TRUE(Draft().ok()) << Draft().status();

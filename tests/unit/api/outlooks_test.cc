@@ -175,8 +175,8 @@ TEST_F(OutlooksTest, NoSelectorNeverMeansEveryCluster) {
   EXPECT_EQ(Ask(request).error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_EQ(Ask(Request("env=prod")).error_code(), grpc::StatusCode::NOT_FOUND);
   request = Request();
-  request.mutable_plan()->set_to_version("2.19");
-  EXPECT_THAT(Ask(request).error_message(), HasSubstr("'2.19' is not a version"));
+  request.mutable_plan()->set_to_version("2.x");
+  EXPECT_THAT(Ask(request).error_message(), HasSubstr("'2.x' is not a version"));
   request.mutable_plan()->set_to_version(kTarget);
   request.mutable_plan()->add_waive("P8");
   request.mutable_plan()->set_waive_reason("it will do");

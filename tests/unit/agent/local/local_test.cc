@@ -98,6 +98,11 @@ TEST_F(LocalAgentTest, AStoppedProjectIsNotReplacedByOneBelowIt) {
   EXPECT_EQ(Report("shop").containers.front().name, "shop-1");
 }
 
+TEST_F(LocalAgentTest, GraylogsDataNodeIsRefused) {
+  AddNode("logs", Write("logs/compose.yaml")).image = "graylog/graylog-datanode:6.1";
+  EXPECT_THAT(Report("logs").problem, HasSubstr("Upgrade it together with Graylog"));
+}
+
 TEST_F(LocalAgentTest, AMovedProjectIsToBeMovedBack) {
   AddNode("shop", Write("shop/compose.yaml"));
   std::filesystem::rename(root_.File("shop"), root_.File("renamed"));

@@ -19,5 +19,24 @@ TEST(P8Test, RefusesWhatTheTableRefuses) {
   }
 }
 
+TEST(P8Test, AReleaseNewerThanTheTablesIsAWarning) {
+  PlanRequest request = UpgradeRequest();
+  request.to_version = "3.99.0";
+  testing::ExpectWarns(RunOne("P8", testing::OldMajorWorld(), HealthySpec(), request),
+                       "3.99.0 is newer than " + kNewestKnownRelease.ToString());
+}
+
+TEST(P8Test, AFullClusterRestartPromisesNoPause) {
+  PlanRequest request = UpgradeRequest();
+  request.to_version = "3.8.0";
+  const auto promises_pause = [&request] {
+    const Plan plan = *MakePlan(PlanId("1"), request, HealthySpec(), testing::OldMajorWorld(), {});
+    return plan.hops.back().needs.back().text.find("pauses") != std::string::npos;
+  };
+  EXPECT_TRUE(promises_pause());
+  request.strategy = Strategy::kFull;
+  EXPECT_FALSE(promises_pause());
+}
+
 }  // namespace
 }  // namespace drover::rollout

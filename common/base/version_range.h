@@ -1,0 +1,22 @@
+// The forms of --to that stand for the newest of several releases.
+#ifndef DROVER_COMMON_BASE_VERSION_RANGE_H_
+#define DROVER_COMMON_BASE_VERSION_RANGE_H_
+
+#include <string>
+
+namespace drover {
+
+// "patch", "latest", "2" or "2.19".
+inline bool IsVersionRange(const std::string& text) {
+  if (text == "patch" || text == "latest") return true;
+  return !text.empty() && text.find_first_not_of("0123456789.") == std::string::npos &&
+         text.find('.') == text.rfind('.') && text.front() != '.' && text.back() != '.';
+}
+
+inline std::string NotATarget(const std::string& text) {
+  return "'" + text + "' is not a version: expected 2.19.1, 2.19, 2, patch or latest";
+}
+
+}  // namespace drover
+
+#endif  // DROVER_COMMON_BASE_VERSION_RANGE_H_

@@ -1,0 +1,221 @@
+#include "controller/driver/targets.h"
+
+#include <algorithm>
+#include <future>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "common/base/version_range.h"
+#include "controller/rollout/planning/applications.h"
+#include "controller/rollout/planning/wanted_image.h"
+
+namespace drover::driver {
+namespace {
+
+constexpr Millis kListTagsTimeout{30'000};
+constexpr Millis kPullAndReadTimeout{600'000};
+
+// `ask` gets a callback, which the agents call exactly once.
+template <typename T, typename Ask>
+StatusOr<T> AwaitAgent(const Ask& ask) {
+  const auto promise = std::make_shared<std::promise<StatusOr<T>>>();
+  std::future<StatusOr<T>> future = promise->get_future();
+  ask([promise](StatusOr<T> answer) { promise->set_value(std::move(answer)); });
+  return future.get();
+}
+
+class TargetLookup {
+ public:
+  TargetLookup(fleet::Agents& agents, rollout::PlanRequest wanted, const rollout::ClusterSpec& spec,
+               const rollout::World& world, rollout::RunningRelease running)
+      : agents_(agents),
+        request_(std::move(wanted)),
+        spec_(spec),
+        world_(world),
+        running_(std::move(running)) {}
+
+  StatusOr<ExactTarget> Run() {
+    if (const std::string why = rollout::WhyUnsupported(running_.image); !why.empty())
+      return FailedPrecondition(why);
+    if (IsVersionRange(request_.to_version)) return FromRange();
+    if (request_.to_version.empty()) return FromImage();
+    const std::optional<rollout::Version> target = rollout::ParseVersion(request_.to_version);
+    if (!target || !request_.image.empty()) return ExactTarget{request_};
+    if (*target == running_.Tag() && IsUniform()) return Reached();
+    if (!rollout::IsVendorTag(running_, *target)) return ExactTarget{request_};
+    request_.image = rollout::WithTag(running_.image, request_.to_version);
+    return FromImage();
+  }
+
+ private:
+  // Whether all nodes are there and run one version. If not, the checks of a plan say what is
+  // wrong.
+  [[nodiscard]] bool IsUniform() const {
+    return std::cmp_greater_equal(
+        std::ranges::count(world_.cluster.nodes, running_.opensearch.ToString(),
+                           &rollout::NodeView::version),
+        std::max(spec_.members.size(), world_.cluster.nodes.size()));
+  }
+
+  ExactTarget Reached() {
+    request_.resolved = true;
+    request_.to_version = running_.opensearch.ToString();
+    return {.request = request_, .reached = true};
+  }
+
+  StatusOr<ExactTarget> FromRange() {
+    const std::string range = request_.to_version;
+    const std::string pattern = request_.image.empty()
+                                    ? rollout::WithTag(running_.image, rollout::kVersionMark)
+                                    : request_.image;
+    const rollout::ImageReference parts = rollout::ParseImage(pattern);
+    if (parts.tag.find(rollout::kVersionMark) == std::string::npos) {
+      return InvalidArgument("--to " + range + " cannot choose a tag for --image " + pattern +
+                             ": omit --to, or put {version} into the tag");
+    }
+    DROVER_ASSIGN_OR_RETURN(const fleet::ImageTags tags,
+                            FindTags(agents_, spec_, running_, parts.repository));
+    const std::string source = tags.no_registry.empty()
+                                   ? "in the registry"
+                                   : "on the hosts (no registry: " + tags.no_registry + ")";
+    const auto available = rollout::VersionsInTags(tags.tags, parts.tag);
+    const auto candidates = rollout::VersionsInRange(available, range, running_.Tag());
+    // A registry may have removed the release that runs.
+    if (available.empty() ||
+        (candidates.empty() &&
+         rollout::VersionsInRange({running_.Tag()}, range, running_.Tag()).empty())) {
+      return FailedPrecondition("--to " + range + " matches no tag of " + parts.repository + " " +
+                                source + "; name a version such as 2.19.1, or an --image");
+    }
+    const rollout::ReleaseChoice choice =
+        rollout::ChooseRelease(candidates, running_, request_, spec_, world_);
+    request_.target_notes.push_back("--to " + range + ": " +
+                                    (choice.version
+                                         ? choice.version->ToString() + " is the newest allowed"
+                                         : "no newer allowed") +
+                                    " tag of " + parts.repository + " " + source);
+    if (choice.newest)
+      request_.target_notes.push_back(choice.newest->ToString() +
+                                      " is held back: " + choice.held_back);
+    if (!choice.version && IsUniform()) return Reached();
+    const rollout::Version target = choice.version.value_or(running_.Tag());
+    request_.resolved = true;
+    request_.to_version = target.ToString();
+    if (running_.vendor) {
+      request_.image = pattern;
+      request_.image.replace(pattern.rfind(rollout::kVersionMark),
+                             sizeof(rollout::kVersionMark) - 1, request_.to_version);
+      return FromImage();
+    }
+    if (request_.follow_path && request_.via.empty()) {
+      request_.via = rollout::NewestStopOvers(available, running_.opensearch, target,
+                                              rollout::IsSecured(spec_));
+    }
+    return ExactTarget{request_};
+  }
+
+  StatusOr<rollout::Version> ReadVersion() {
+    const std::string& image = request_.image;
+    const rollout::MemberSpec& member = *running_.member;
+    fleet::ProjectQuestion question;
+    question.images = {image};
+    question.image_paths = rollout::VersionPatterns(HomeOfNodes(world_.cluster));
+    question.pull_images = true;
+    DROVER_ASSIGN_OR_RETURN(
+        const rollout::ProjectView project, AwaitAgent<rollout::ProjectView>([&](const auto& done) {
+          agents_.InspectProject(member.host, member.project, question, kPullAndReadTimeout, done);
+        }));
+    std::string why = project.error;
+    for (const rollout::ImageView& view : project.images) {
+      if (const auto version = rollout::VersionInImage(view)) return *version;
+      why = view.error + view.not_found;
+    }
+    if (why.empty()) why = "it has no OpenSearch in a known directory, or the agent is too old";
+    return FailedPrecondition("cannot read the OpenSearch version of " + image + " on " +
+                              member.host + ": " + why +
+                              ". Check the tag, or give both --image and, as --to, the "
+                              "OpenSearch version in it");
+  }
+
+  StatusOr<ExactTarget> FromImage() {
+    if (request_.image.find(rollout::kVersionMark) != std::string::npos)
+      return InvalidArgument("--image " + request_.image + " needs --to, to replace {version}");
+    // Any other tag may have moved in the registry.
+    const bool exact = rollout::ParseVersion(rollout::ParseImage(request_.image).tag).has_value();
+    if (exact && IsUniform() && AllRun(request_.image)) return Reached();
+    DROVER_ASSIGN_OR_RETURN(const rollout::Version version, ReadVersion());
+    request_.resolved = true;
+    request_.follow_path = false;
+    request_.to_version = version.ToString();
+    request_.target_notes.push_back(request_.image + " contains OpenSearch " + request_.to_version);
+    if (version == running_.opensearch && IsUniform()) {
+      request_.kind = rollout::Kind::kRestart;
+      // A full-cluster restart would have had more downtime.
+      request_.accept_downtime |= request_.strategy == rollout::Strategy::kFull;
+      request_.strategy = rollout::Strategy::kRolling;
+    }
+    return ExactTarget{request_};
+  }
+
+  [[nodiscard]] bool AllRun(const std::string& image) const {
+    return std::ranges::all_of(spec_.members, [&](const rollout::MemberSpec& member) {
+      const rollout::HostView* host = world_.Host(member.host);
+      const auto* project = host == nullptr ? nullptr : host->Project(member.project);
+      const auto* service = project == nullptr ? nullptr : project->Service(member.service);
+      return service != nullptr && service->container && service->container->image == image &&
+             service->container->image_id == service->image_id;
+    });
+  }
+
+  fleet::Agents& agents_;
+  rollout::PlanRequest request_;
+  const rollout::ClusterSpec& spec_;
+  const rollout::World& world_;
+  const rollout::RunningRelease running_;
+};
+
+}  // namespace
+
+StatusOr<fleet::ImageTags> FindTags(fleet::Agents& agents, const rollout::ClusterSpec& spec,
+                                    const rollout::RunningRelease& running,
+                                    const std::string& image) {
+  const auto ask = [&](const std::string& host, bool host_only) {
+    return AwaitAgent<fleet::ImageTags>(
+        [&](const auto& done) { agents.ListTags(host, image, host_only, kListTagsTimeout, done); });
+  };
+  DROVER_ASSIGN_OR_RETURN(fleet::ImageTags found, ask(running.member->host, running.built));
+  std::set<std::string> asked = {running.member->host};
+  for (const rollout::MemberSpec& member : spec.members) {
+    if (found.no_registry.empty() || !asked.insert(member.host).second) continue;
+    DROVER_ASSIGN_OR_RETURN(const fleet::ImageTags other, ask(member.host, true));
+    std::erase_if(found.tags, [&other](const std::string& tag) {
+      return std::ranges::count(other.tags, tag) == 0;
+    });
+  }
+  return found;
+}
+
+bool MayNeedLookup(const rollout::PlanRequest& request, const rollout::ClusterSpec& spec) {
+  return request.kind == rollout::Kind::kUpgrade && !request.adopt && !request.from_files &&
+         !spec.external_files && !spec.service &&
+         !(request.to_version.empty() && request.image.empty());
+}
+
+StatusOr<ExactTarget> MakeTargetExact(fleet::Agents& agents, const rollout::PlanRequest& wanted,
+                                      const rollout::ClusterSpec& spec,
+                                      const rollout::World& world) {
+  StatusOr<rollout::RunningRelease> running = rollout::FindRunningRelease(spec, world);
+  if (running.ok()) return TargetLookup(agents, wanted, spec, world, *std::move(running)).Run();
+  if (wanted.to_version.empty() || IsVersionRange(wanted.to_version)) return running.status();
+  return ExactTarget{wanted};  // the checks say what does not answer
+}
+
+std::string HomeOfNodes(const rollout::ClusterObservation& cluster) {
+  for (const rollout::NodeView& node : cluster.nodes) {
+    if (std::string home = rollout::HomeOf(node); !home.empty()) return home;
+  }
+  return "";
+}
+
+}  // namespace drover::driver

@@ -1,0 +1,93 @@
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/applications.h"
+#include "controller/rollout/planning/sharing.h"
+#include "controller/rollout/planning/wanted_image.h"
+
+namespace drover::rollout {
+namespace {
+
+// What the application runs after the rollout.
+std::string ImageAfter(const CheckInput& in, const Application& application) {
+  for (const CompanionSpec& companion : in.spec.companions) {
+    if (in.request.MovesCompanions() && companion.host == application.host &&
+        companion.project == application.project && companion.service == application.service) {
+      return WantedImage(in.request, companion,
+                         in.world.Service(companion.host, companion.project, companion.service));
+    }
+  }
+  return application.image;
+}
+
+std::vector<Problem> MustFollow(const CheckInput& in,
+                                const std::vector<Application>& applications) {
+  const auto node =
+      std::ranges::find_if(in.matches, [](const Match& m) { return m.service != nullptr; });
+  if (node == in.matches.end()) return {};
+  const std::string image = WantedImage(in.request, node->service->image);
+  const std::string tag = ParseImage(image).tag;
+  std::vector<Problem> problems;
+  for (const Application& application : applications) {
+    const std::string has = ParseImage(application.image).tag;
+    if (!SharesTagWith(application, image) || has == tag) continue;
+    problems.push_back({application.service + " stays at " + has + " and must follow to " + tag,
+                        "Wazuh requires one version of indexer, manager and dashboard: right after "
+                        "this rollout, set their tags to " +
+                            tag + " and recreate them, as Wazuh's upgrade guide describes"});
+  }
+  return problems;
+}
+
+Finding RunP50(const CheckInput& in) {
+  const std::string& last = in.request.final_version;
+  const std::optional<Version> from = LowestVersion(in.world.cluster);
+  const std::optional<Version> to = ParseVersion(last.empty() ? in.request.to_version : last);
+  if (!from || !to) return NotChecked("the nodes' version cannot be read (GET _nodes)", "");
+  std::vector<Application> applications = ApplicationsOf(in.spec, in.world);
+  std::vector<Problem> limits;
+  std::vector<std::string> unchecked;
+  for (Application& application : applications) {
+    application.image = ImageAfter(in, application);
+    const ApplicationLimit limit = LimitOf(application, *from, *to);
+    if (!limit.text.empty()) {
+      limits.push_back({application.service + ": " + limit.text + " (" + limit.source + ")",
+                        "use --to latest for the newest supported release; if the product's "
+                        "manual now allows " +
+                            to->ToString() + ", waive P50"});
+    } else if (!IsDashboards(application.image) &&
+               std::ranges::count(unchecked, application.service) == 0) {
+      unchecked.push_back(application.service);
+    }
+  }
+  // An upgrade that has begun must be able to finish.
+  if (!limits.empty()) return in.request.adopt ? WarnOf(limits) : BlockOf(limits);
+  if (const auto followers = MustFollow(in, applications); !followers.empty())
+    return WarnOf(followers);
+  if (to->major <= from->major) return Pass("no known limit of an application is crossed");
+  constexpr size_t kMostServices = 20;
+  return NotChecked("support for " + std::to_string(to->major) + ".x is unknown for " +
+                        (unchecked.empty() ? "the cluster's clients"
+                                           : Join(unchecked, kMostServices) +
+                                                 ", and for clients outside the nodes' projects"),
+                    "look it up in the manuals of those that use OpenSearch");
+}
+
+}  // namespace
+
+Check P50() {
+  return {
+      .id = "P50",
+      .title = "Application support",
+      .asks = "the images of the other services in the nodes' projects, against a table of limits",
+      .needs_target = true,
+      // A vendor's new image may contain the running version.
+      .of_pull = true,
+      .relies_on = {.containers = true},
+      .run = &RunP50};
+}
+
+}  // namespace drover::rollout

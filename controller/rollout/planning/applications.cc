@@ -1,0 +1,123 @@
+#include "controller/rollout/planning/applications.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "common/base/data_node.h"
+
+namespace drover::rollout {
+namespace {
+
+struct ProductLimit {
+  std::string_view product;
+  std::string_view repository;    // its last parts
+  std::optional<Version> before;  // holds for older releases of the product; nothing: for all
+  Version unsupported;            // this OpenSearch version and later ones
+  std::string_view source;
+};
+
+// As of December 2026. The first row that an upgrade crosses is reported.
+constexpr std::string_view kGraylogMatrix = "Graylog2/graylog2-server#22662";
+constexpr auto kProductLimits = std::to_array<ProductLimit>({
+    {"Graylog", "graylog", std::nullopt, {3, 0, 0}, kGraylogMatrix},
+    {"Graylog", "graylog-enterprise", std::nullopt, {3, 0, 0}, kGraylogMatrix},
+    {"Graylog", "graylog", Version{6, 1, 0}, {2, 16, 0}, "Graylog2/graylog2-server#20119"},
+    {"Graylog",
+     "graylog-enterprise",
+     Version{6, 1, 0},
+     {2, 16, 0},
+     "Graylog2/graylog2-server#20119"},
+    {"OpenMetadata",
+     "openmetadata/server",
+     Version{1, 12, 0},
+     {3, 0, 0},
+     "docs.open-metadata.org/v1.11.x/deployment/minimum-requirements"},
+    {"Jaeger",
+     "jaegertracing/jaeger",
+     Version{2, 9, 0},
+     {3, 0, 0},
+     "jaegertracing.io/docs/2.8/storage/opensearch"},
+    {"Opencast",
+     "opencast/allinone",
+     Version{20, 0, 0},
+     {2, 0, 0},
+     "docs.opencast.org/r/19.x/admin/configuration/searchindex"},
+    {"Opencast",
+     "opencast/admin",
+     Version{20, 0, 0},
+     {2, 0, 0},
+     "docs.opencast.org/r/19.x/admin/configuration/searchindex"},
+});
+
+bool IsImageOf(const std::string& image, std::string_view repository) {
+  return ("/" + ParseImage(image).repository).ends_with("/" + std::string(repository));
+}
+
+// Of tags such as "6.1", "19" and "6.1.4-1".
+std::optional<Version> ProductVersion(const std::string& tag) {
+  const std::string numbers = tag.substr(0, tag.find('-'));
+  for (const char* rest : {"", ".0", ".0.0"}) {
+    if (const auto version = ParseVersion(numbers + rest)) return version;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<Application> ApplicationsOf(const ClusterSpec& spec, const World& world) {
+  std::set<std::pair<std::string, std::string>> projects;
+  for (const MemberSpec& member : spec.members) projects.emplace(member.host, member.project);
+  std::vector<Application> applications;
+  for (const auto& [host, name] : projects) {
+    const ProjectView* project = world.Project(host, name);
+    if (project == nullptr && world.Host(host) != nullptr)
+      project = world.Host(host)->Project(name);
+    if (project == nullptr) continue;
+    for (const ServiceView& service : project->services) {
+      if (!service.container) continue;
+      Application found{host, name, service.name, service.container->image};
+      // A container shows an ID once its tag has moved.
+      if (found.image.starts_with("sha256:")) found.image = service.image;
+      const bool is_node = std::ranges::any_of(spec.members, [&found](const MemberSpec& member) {
+        return member.host == found.host && member.project == found.project &&
+               member.service == found.service;
+      });
+      if (!is_node) applications.push_back(std::move(found));
+    }
+  }
+  return applications;
+}
+
+ApplicationLimit LimitOf(const Application& application, const Version& from, const Version& to) {
+  const std::string tag = ParseImage(application.image).tag;
+  const std::optional<Version> release = ProductVersion(tag);
+  for (const ProductLimit& row : kProductLimits) {
+    if (!IsImageOf(application.image, row.repository)) continue;
+    if (row.before && !(release && *release < *row.before)) continue;
+    if (from >= row.unsupported || to < row.unsupported) continue;
+    const std::string versions =
+        std::to_string(row.unsupported.major) + "." +
+        (row.unsupported.minor == 0 ? "x" : std::to_string(row.unsupported.minor) + " or later");
+    return {.text = std::string(row.product) + (release ? " " + tag : "") + " does not support " +
+                    versions,
+            .source = std::string(row.source)};
+  }
+  return {};
+}
+
+// Wazuh's upgrade guide, "Wazuh components compatibility".
+bool SharesTagWith(const Application& application, const std::string& node_image) {
+  return IsImageOf(node_image, "wazuh-indexer") &&
+         (IsImageOf(application.image, "wazuh-manager") ||
+          IsImageOf(application.image, "wazuh-dashboard"));
+}
+
+std::string WhyUnsupported(const std::string& node_image) {
+  return IsImageOf(node_image, kDataNodeImage) ? kDataNodeRefusal : "";
+}
+
+}  // namespace drover::rollout

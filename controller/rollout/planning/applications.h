@@ -1,0 +1,38 @@
+// Products that use or contain OpenSearch, and the versions that their manuals allow
+// (docs/checks/P50.md has the table for a person).
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_APPLICATIONS_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_APPLICATIONS_H_
+
+#include <string>
+#include <vector>
+
+#include "controller/model/version.h"
+#include "controller/rollout/planning/plan.h"
+
+namespace drover::rollout {
+
+// A service with a container in a node's project, other than the nodes.
+struct Application {
+  std::string host, project, service;
+  std::string image;  // of its container
+};
+
+// From the projects in `world`, or else from the hosts' last reports.
+std::vector<Application> ApplicationsOf(const ClusterSpec& spec, const World& world);
+
+struct ApplicationLimit {
+  std::string text;  // "Graylog 6.3 does not support 3.x"; empty: no known limit is crossed
+  std::string source = {};
+};
+// A limit that the cluster has passed already does not count.
+ApplicationLimit LimitOf(const Application& application, const Version& from, const Version& to);
+
+// Whether its vendor requires the tag of `node_image` for it, as for Wazuh's manager and dashboard.
+bool SharesTagWith(const Application& application, const std::string& node_image);
+
+// Why Drover cannot upgrade a node with this image, and what to do; empty if it can.
+std::string WhyUnsupported(const std::string& node_image);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_APPLICATIONS_H_

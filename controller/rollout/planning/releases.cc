@@ -1,0 +1,138 @@
+#include "controller/rollout/planning/releases.h"
+
+#include <algorithm>
+#include <ranges>
+#include <string_view>
+
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/applications.h"
+#include "controller/rollout/planning/stay.h"
+
+namespace drover::rollout {
+namespace {
+
+// Empty if nothing speaks against it.
+std::string WhyHeldBack(const Version& version, const RunningRelease& running,
+                        const PlanRequest& request, const ClusterSpec& spec,
+                        const std::vector<Application>& applications) {
+  // The OpenSearch version behind a vendor's tag is not known yet; the checks judge it later.
+  if (!running.vendor) {
+    if (!KeptFrom(spec, version.ToString()).empty())
+      return "the cluster file says stay: \"" + spec.stay + "\"";
+    if (!IsKnownMajor(version))
+      return "this version of Drover does not support " + std::to_string(version.major) + ".x";
+    if (IsFaultyRelease(version)) return version.ToString() + " has a known serious fault";
+  }
+  if (request.Waives("P50")) return "";
+  for (const Application& application : applications) {
+    if (SharesTagWith(application, running.image) &&
+        ParseImage(application.image).tag != version.ToString()) {
+      return application.service + " would have to follow; name the version with --to";
+    }
+    if (running.vendor) continue;
+    ApplicationLimit limit = LimitOf(application, running.opensearch, version);
+    if (!limit.text.empty()) return std::move(limit.text);
+  }
+  return "";
+}
+
+}  // namespace
+
+StatusOr<RunningRelease> FindRunningRelease(const ClusterSpec& spec, const World& world) {
+  if (!world.cluster_error.empty()) return Unavailable(world.cluster_error);
+  const std::optional<Version> lowest = LowestVersion(world.cluster);
+  if (!lowest) return Unavailable("the nodes of " + spec.name + " report no version");
+  std::optional<RunningRelease> oldest;
+  for (const MemberSpec& member : spec.members) {
+    const HostView* host = world.Host(member.host);
+    const ProjectView* project =
+        host == nullptr || !host->connected ? nullptr : host->Project(member.project);
+    const ServiceView* service = project == nullptr ? nullptr : project->Service(member.service);
+    if (service == nullptr || !service->container) continue;
+    RunningRelease running{
+        .member = &member,
+        .image = service->image.empty() ? service->container->image : service->image,
+        .built = service->built,
+        .opensearch = *lowest};
+    const std::optional<Version> tag = ParseVersion(ParseImage(service->container->image).tag);
+    const auto same_major = [&tag](const NodeView& node) {
+      return node.version.starts_with(std::to_string(tag->major) + ".");
+    };
+    if (tag && std::ranges::none_of(world.cluster.nodes, same_major)) running.vendor = tag;
+    if (!oldest || (oldest->vendor && (!running.vendor || running.vendor < oldest->vendor)))
+      oldest = running;
+  }
+  if (oldest) return *oldest;
+  return Unavailable("no connected agent reports a node of " + spec.name +
+                     "; check the hosts with: drover host ls");
+}
+
+bool IsVendorTag(const RunningRelease& running, const Version& target) {
+  return running.vendor && (target.major == running.vendor->major ||
+                            (target.major > running.vendor->major && !IsKnownMajor(target)));
+}
+
+std::vector<Version> VersionsInTags(const std::vector<std::string>& tags,
+                                    const std::string& pattern) {
+  const size_t mark = pattern.find(kVersionMark);
+  if (mark == std::string::npos) return {};
+  const std::string prefix = pattern.substr(0, mark);
+  const std::string suffix = pattern.substr(mark + std::string_view(kVersionMark).size());
+  std::vector<Version> versions;
+  for (const std::string& tag : tags) {
+    if (tag.size() < prefix.size() + suffix.size() || !tag.starts_with(prefix) ||
+        !tag.ends_with(suffix))
+      continue;
+    const std::string text = tag.substr(prefix.size(), tag.size() - prefix.size() - suffix.size());
+    const std::optional<Version> version = ParseVersion(text);
+    if (version && version->ToString() == text) versions.push_back(*version);
+  }
+  std::ranges::sort(versions);
+  return versions;
+}
+
+std::vector<Version> VersionsInRange(std::vector<Version> versions, const std::string& range,
+                                     const Version& running) {
+  if (range == "latest") return versions;
+  const std::string prefix =
+      range == "patch" ? std::to_string(running.major) + "." + std::to_string(running.minor)
+                       : range;
+  std::erase_if(versions, [&](const Version& version) {
+    return !version.ToString().starts_with(prefix + ".");
+  });
+  return versions;
+}
+
+ReleaseChoice ChooseRelease(const std::vector<Version>& candidates, const RunningRelease& running,
+                            const PlanRequest& request, const ClusterSpec& spec,
+                            const World& world) {
+  const std::vector<Application> applications = ApplicationsOf(spec, world);
+  ReleaseChoice choice;
+  for (const Version& version : std::views::reverse(candidates)) {
+    if (version <= running.Tag()) break;
+    std::string why = WhyHeldBack(version, running, request, spec, applications);
+    if (why.empty()) {
+      choice.version = version;
+      break;
+    }
+    if (choice.newest) continue;
+    choice.newest = version;
+    choice.held_back = std::move(why);
+  }
+  return choice;
+}
+
+std::vector<std::string> NewestStopOvers(const std::vector<Version>& available, const Version& from,
+                                         const Version& target, bool secured) {
+  std::vector<std::string> stops;
+  for (const Hop& hop : PlanHops(from, target, secured).value_or(std::vector<Hop>())) {
+    const std::optional<Version> stop = ParseVersion(hop.to);
+    if (!stop || *stop == target) continue;
+    std::vector<Version> patches = VersionsInRange(available, "patch", *stop);
+    std::erase_if(patches, IsFaultyRelease);
+    if (!patches.empty()) stops.push_back(patches.back().ToString());
+  }
+  return stops;
+}
+
+}  // namespace drover::rollout

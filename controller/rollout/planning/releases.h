@@ -1,0 +1,56 @@
+// Chooses a target among the tags of an image (docs/reference/versions.md).
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_RELEASES_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_RELEASES_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "controller/model/version.h"
+#include "controller/rollout/planning/plan.h"
+
+namespace drover::rollout {
+
+// What a cluster runs.
+struct RunningRelease {
+  const MemberSpec* member = nullptr;  // an oldest node's, or the first whose host reported it
+  std::string image;                   // in its Compose file
+  bool built = false;
+  Version opensearch;  // of the oldest node
+  // Set if the image's tags are versions of a vendor's product.
+  std::optional<Version> vendor = std::nullopt;
+
+  [[nodiscard]] Version Tag() const { return vendor.value_or(opensearch); }
+};
+// From the nodes in `world` and the hosts' last reports. UNAVAILABLE if either is missing. The
+// result points into `spec`.
+StatusOr<RunningRelease> FindRunningRelease(const ClusterSpec& spec, const World& world);
+
+// Whether `--to target` names a tag of the running vendor image, not an OpenSearch version.
+bool IsVendorTag(const RunningRelease& running, const Version& target);
+
+// The versions in those tags that have the form of `pattern`, such as "{version}-s3"; ascending.
+std::vector<Version> VersionsInTags(const std::vector<std::string>& tags,
+                                    const std::string& pattern);
+
+// The versions that "patch", "latest", "2" or "2.19" stands for, newer than `running` or not.
+std::vector<Version> VersionsInRange(std::vector<Version> versions, const std::string& range,
+                                     const Version& running);
+
+struct ReleaseChoice {
+  std::optional<Version> version;  // nothing: no newer candidate is allowed
+  std::string held_back;           // why the newest candidate is not chosen; may be empty
+  std::optional<Version> newest;   // that candidate
+};
+// The newest of the ascending `candidates` that the cluster may upgrade to.
+ReleaseChoice ChooseRelease(const std::vector<Version>& candidates, const RunningRelease& running,
+                            const PlanRequest& request, const ClusterSpec& spec,
+                            const World& world);
+
+// For each intermediate hop to `target`, the newest patch of its minor version in `available`.
+std::vector<std::string> NewestStopOvers(const std::vector<Version>& available, const Version& from,
+                                         const Version& target, bool secured);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_RELEASES_H_

@@ -1,0 +1,183 @@
+#include "controller/driver/targets.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "controller/driver/campaigns/campaign_views.h"
+#include "controller/driver/open_times.h"
+#include "tests/unit/driver/silent_hosts.h"
+#include "tests/unit/rollout/world_builder.h"
+
+namespace drover::driver {
+namespace {
+
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class TagHosts final : public SilentHosts {
+ public:
+  void ListTags(const std::string& host, const std::string&, bool, Millis,
+                const std::function<void(StatusOr<fleet::ImageTags>)>& done) override {
+    asked.push_back(host);
+    done(on_host.contains(host) ? fleet::ImageTags{on_host[host], "it is down"} : registry);
+  }
+  void InspectProject(const std::string&, const std::string&,
+                      const fleet::ProjectQuestion& question, Millis,
+                      std::function<void(StatusOr<rollout::ProjectView>)> done) override {
+    EXPECT_TRUE(question.pull_images);
+    paths = question.image_paths;
+    rollout::ProjectView project;
+    rollout::ImageView& image = project.images.emplace_back();
+    if (contents.contains(question.images[0])) {
+      image.paths = {"/opt/os/lib",
+                     "/opt/os/lib/opensearch-" + contents[question.images[0]] + ".jar"};
+    } else {
+      image.error = "manifest unknown";
+    }
+    done(project);
+  }
+
+  StatusOr<fleet::ImageTags> registry =
+      fleet::ImageTags{{"1.3.20", "2", "2.17.1", "2.19.10", "2.19.4", "2.19.11-rc1", "2.19.4-s3",
+                        "3.2.0", "3.3.0", "4.0.0", "latest"},
+                       ""};
+  std::map<std::string, std::vector<std::string>> on_host;
+  std::map<std::string, std::string> contents;  // image → OpenSearch version
+  std::vector<std::string> asked, paths;
+};
+
+class TargetsTest : public ::testing::Test {
+ protected:
+  TargetsTest() { Run("2.17.1", "r/opensearch:latest"); }
+
+  void Run(const std::string& version, const std::string& image, const std::string& beside = "") {
+    for (rollout::NodeView& node : world_.cluster.nodes) node.version = version;
+    for (rollout::HostView& host : world_.hosts) {
+      rollout::ProjectView& project = rollout::testing::Project(world_, host.name);
+      project.services.resize(beside.empty() ? 1 : 2);
+      project.services[0].image = project.services[0].container->image = image;
+      if (!beside.empty()) {
+        project.services[1].name = "app";
+        project.services[1].container.emplace().image = beside;
+      }
+      host.projects = {project};
+    }
+  }
+
+  // The exact version, "nothing", or the error.
+  std::string To(const std::string& to, const std::string& image = "") {
+    request_.to_version = to;
+    request_.image = image;
+    request_.follow_path = true;
+    const StatusOr<ExactTarget> exact = MakeTargetExact(hosts_, request_, spec_, world_);
+    if (!exact.ok()) return Message(exact.status());
+    result_ = exact->request;
+    return exact->reached ? "nothing" : result_.to_version;
+  }
+
+  TagHosts hosts_;
+  rollout::World world_ = rollout::testing::HealthyWorld();
+  rollout::ClusterSpec spec_ = rollout::testing::HealthySpec();
+  rollout::PlanRequest request_ = rollout::testing::UpgradeRequest(), result_;
+};
+
+TEST_F(TargetsTest, ARangeIsItsNewestRelease) {
+  EXPECT_EQ(To("2.19"), "2.19.10");
+  EXPECT_THAT(hosts_.asked, ElementsAre("h1"));
+  EXPECT_EQ(To("2"), "2.19.10");
+  EXPECT_EQ(To("patch"), "nothing");
+  EXPECT_EQ(To("1"), "nothing");
+  EXPECT_EQ(To("2", "r/opensearch:{version}-s3"), "2.19.4");
+  EXPECT_THAT(To("2.1"), HasSubstr("matches no tag"));
+  EXPECT_THAT(To("2", "r/opensearch:2.19.4"), HasSubstr("put {version} into the tag"));
+}
+
+TEST_F(TargetsTest, AnExactVersionAsksNoRegistry) {
+  EXPECT_EQ(To("2.19.4"), "2.19.4");
+  EXPECT_EQ(To("2.17.1"), "nothing");
+  EXPECT_TRUE(hosts_.asked.empty());
+}
+
+TEST_F(TargetsTest, LatestSkipsFaultyAndUnknownReleasesAndStopsOverAtTheNewestPatch) {
+  EXPECT_EQ(To("latest"), "3.2.0");
+  EXPECT_THAT(result_.target_notes, Contains(HasSubstr("4.0.0 is held back")));
+  EXPECT_THAT(result_.via, ElementsAre("2.19.10"));
+}
+
+TEST_F(TargetsTest, PinsAndApplicationsHoldReleasesBack) {
+  Run("2.17.1", "r/opensearch:2.17.1", "graylog/graylog:6.3");
+  EXPECT_EQ(To("latest"), "2.19.10");
+  EXPECT_EQ(To("3.2"), "nothing");
+  EXPECT_THAT(result_.target_notes,
+              Contains("3.2.0 is held back: Graylog 6.3 does not support 3.x"));
+  request_.waivers = {{"P50", "tested", "ann"}};
+  EXPECT_EQ(To("latest"), "3.2.0");
+  spec_.stay = "2.17";
+  EXPECT_EQ(To("latest"), "nothing");
+}
+
+TEST_F(TargetsTest, WithoutARegistryEveryHostMustHaveTheImage) {
+  hosts_.on_host = {{"h1", {"2.19.1", "2.19.4"}}, {"h2", {"2.19.1", "2.19.4"}}, {"h3", {"2.19.1"}}};
+  EXPECT_EQ(To("2"), "2.19.1");
+  EXPECT_THAT(result_.target_notes, Contains(HasSubstr("on the hosts (no registry: it is down)")));
+}
+
+TEST_F(TargetsTest, WhatWasNotObservedIsNeverUpToDate) {
+  world_.cluster.nodes.pop_back();
+  EXPECT_NE(To("patch"), "nothing");
+  hosts_.registry = fleet::ImageTags{{"latest"}, ""};
+  EXPECT_THAT(To("patch"), HasSubstr("matches no tag"));
+  hosts_.registry = FailedPrecondition("rate limited");
+  EXPECT_EQ(To("patch"), "rate limited");
+  world_.cluster_error = "no endpoint answers";
+  EXPECT_EQ(To("patch"), "no endpoint answers");
+}
+
+TEST_F(TargetsTest, AVendorsTagOrAnImageAloneIsReadFromTheImage) {
+  Run("2.19.1", "r/wazuh-indexer:4.12.0");
+  world_.cluster.nodes[0].settings["path.home"] = "/opt/os";
+  hosts_.contents = {{"r/wazuh-indexer:4.14.3", "2.19.4"}, {"r/wazuh-indexer:4.12.1", "2.19.1"}};
+  EXPECT_EQ(To("4.14.3"), "2.19.4");
+  EXPECT_EQ(result_.image, "r/wazuh-indexer:4.14.3");
+  EXPECT_THAT(hosts_.paths, Contains("/opt/os/lib/opensearch-[0-9]*.jar"));
+  EXPECT_EQ(To("", "r/wazuh-indexer:4.14.3"), "2.19.4");
+  EXPECT_EQ(To("4.12.0"), "nothing");
+  EXPECT_THAT(To("4.99.0"), HasSubstr("wazuh-indexer:4.99.0 on h1: manifest unknown"));
+  hosts_.registry = fleet::ImageTags{{"4.12.0", "4.12.1", "4.14.3"}, ""};
+  EXPECT_EQ(To("patch"), "2.19.1");
+  EXPECT_EQ(result_.kind, rollout::Kind::kRestart);
+  Run("2.19.1", "r/wazuh-indexer:4.12.0", "r/wazuh-dashboard:4.12.0");
+  EXPECT_EQ(To("patch"), "nothing");
+}
+
+TEST_F(TargetsTest, GraylogsDataNodeIsRefused) {
+  Run("2.15.0", "graylog/graylog-datanode:6.1.4");
+  EXPECT_THAT(To("6.2.0"), HasSubstr("together with Graylog"));
+}
+
+TEST_F(TargetsTest, APlanWithoutWorkIsDoneForACampaignAndCannotStart) {
+  ASSERT_EQ(To("patch"), "nothing");
+  const auto plan = std::make_shared<const rollout::Plan>(
+      rollout::MakeEmptyPlan(PlanId("1"), result_, spec_, world_));
+  const campaign::PlanView view = ViewOf(plan, request_, world_.hosts);
+  EXPECT_EQ(view.verdict, campaign::PlanView::Verdict::kThere);
+  EXPECT_THAT(view.reason, HasSubstr("no newer allowed tag"));
+  Refusal refusal;
+  EXPECT_THAT(Message(MayStart(*plan, world_.at, &refusal, spec_)), HasSubstr("nothing to start"));
+}
+
+TEST_F(TargetsTest, ACampaignsClusterIsDoneAfterTheLastHopOfItsOwnTarget) {
+  rollout::Plan plan = rollout::testing::HealthyPlan();
+  plan.request.resolved = true;
+  request_.to_version = "latest";
+  rollout::Rollout run;
+  run.plan = std::make_shared<const rollout::Plan>(plan);
+  EXPECT_TRUE(ViewOf(run, request_).at_last_version);
+  plan.request.final_version = "3.2.0";
+  run.plan = std::make_shared<const rollout::Plan>(plan);
+  EXPECT_FALSE(ViewOf(run, request_).at_last_version);
+}
+
+}  // namespace
+}  // namespace drover::driver

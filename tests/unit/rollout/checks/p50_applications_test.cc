@@ -1,0 +1,73 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/unit/rollout/world_builder.h"
+
+namespace drover::rollout {
+namespace {
+
+class P50Test : public ::testing::Test {
+ protected:
+  void Add(const std::string& name, const std::string& image) {
+    ServiceView service;
+    service.name = name;
+    service.image = service.container.emplace().image = image;
+    testing::Project(world_, "h1").services.push_back(service);
+  }
+  CheckResult Check(const std::string& from, const std::string& to) {
+    for (NodeView& node : world_.cluster.nodes) node.version = from;
+    request_.to_version = to;
+    return testing::RunOne("P50", world_, spec_, request_);
+  }
+
+  World world_ = testing::HealthyWorld();
+  ClusterSpec spec_ = testing::HealthySpec();
+  PlanRequest request_ = testing::UpgradeRequest();
+};
+
+TEST_F(P50Test, GraylogBlocks3UnlessItIsWaived) {
+  Add("logs", "graylog/graylog:6.1");
+  testing::ExpectPasses(Check("2.15.0", "2.19.4"), "no known limit");
+  testing::ExpectBlocks(Check("2.19.1", "3.8.0"), "logs: Graylog 6.1 does not support 3.x");
+  request_.final_version = "3.8.0";
+  testing::ExpectBlocks(Check("2.17.1", "2.19.4"), "does not support 3.x");
+  request_.waivers = {{"P50", "tested", "ann"}};
+  EXPECT_EQ(Check("2.19.1", "3.8.0").verdict, Verdict::kWaived);
+}
+
+TEST_F(P50Test, ALimitHoldsForItsReleasesAndUntilItIsPassed) {
+  Add("logs", "mirror.test/graylog/graylog:6.0.5-1");
+  testing::ExpectBlocks(Check("2.15.0", "2.19.4"), "does not support 2.16 or later");
+  testing::ExpectPasses(Check("2.19.1", "2.19.4"), "no known limit");
+}
+
+TEST_F(P50Test, AMajorUpgradeNamesWhatItCouldNotCheck) {
+  testing::ExpectNotChecked(Check("2.19.1", "3.8.0"), "unknown for the cluster's clients");
+  Add("shop", "example/shop:1");
+  Add("catalog", "openmetadata/server:latest");
+  Add("dashboards", "opensearch-dashboards:2.19.1");
+  testing::ExpectNotChecked(Check("2.19.1", "3.8.0"), "3.x is unknown for shop and catalog, and");
+}
+
+TEST_F(P50Test, WazuhsOtherImagesMustFollow) {
+  Add("manager", "wazuh/wazuh-manager:4.12.0");
+  request_.image = "wazuh/wazuh-indexer:4.14.3";
+  testing::ExpectWarns(Check("2.19.1", "2.19.4"),
+                       "manager stays at 4.12.0 and must follow to 4.14.3");
+  spec_.companions = {{"h1", "search", "manager", "wazuh/wazuh-manager:4.14.3"}};
+  testing::ExpectPasses(Check("2.19.1", "2.19.4"), "no known limit");
+  request_.kind = Kind::kRestart;
+  testing::ExpectWarns(Check("2.19.1", "2.19.1"), "must follow");
+}
+
+TEST_F(P50Test, AnUnknownMajorGetsOneBlockAndNoAdviceAboutIndexes) {
+  request_.to_version = "4.14.3";
+  std::vector<std::string> blocking;
+  for (const CheckResult& check : RunChecks(request_, spec_, world_)) {
+    if (check.verdict == Verdict::kBlock) blocking.push_back(check.id + " " + check.evidence);
+  }
+  EXPECT_THAT(blocking, ::testing::ElementsAre(::testing::HasSubstr("does not support 4.x")));
+}
+
+}  // namespace
+}  // namespace drover::rollout
