@@ -1,5 +1,4 @@
-// drover-controller: the program. Reads its settings, builds the real parts and serves until told
-// to stop.
+// drover-controller: reads its settings, builds the real parts and serves until told to stop.
 #include <grpc/grpc.h>
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/grpcpp.h>
@@ -346,6 +345,7 @@ Status Controller::Serve() {
   }
   serving_ports = ports.get();
   control->StartHealthChecks(config.health_interval);
+  if (config.version_check_interval) control->StartVersionChecks(*config.version_check_interval);
   return OkStatus();
 }
 

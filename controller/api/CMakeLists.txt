@@ -36,6 +36,7 @@ drover_room(drover_api
     clusters/index_service.cc
     hosts/log_tail.cc
     metrics_service.cc
+    clusters/newer_releases.cc
     clusters/outlook.cc
     clusters/outlooks.cc
     rollouts/plan_request.cc

@@ -265,9 +265,13 @@ StatusOr<pb::GetAttentionResponse> AttentionMonitor::List() {
   return std::move(result.list);
 }
 
-StatusOr<std::string> AttentionMonitor::Metrics() {
+StatusOr<std::string> AttentionMonitor::Metrics(const PatchFinder& newest_patch) {
   const std::lock_guard lock(mutex_);
   DROVER_ASSIGN_OR_RETURN(const attention::Result result, Evaluate());
+  for (auto& [name, cluster] : state_.clusters) {
+    if (newest_patch && cluster.sample)
+      cluster.newest_patch = newest_patch(cluster.spec, cluster.sample->version);
+  }
   return attention::MetricsText(state_, result.list);
 }
 

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_API_ATTENTION_MONITOR_H_
 #define DROVER_CONTROLLER_API_ATTENTION_MONITOR_H_
 
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -33,7 +34,9 @@ class AttentionMonitor {
   void RecordHealth(const jobs::ClusterToLookAt& cluster, const jobs::Look& seen);
 
   StatusOr<pb::GetAttentionResponse> List();
-  StatusOr<std::string> Metrics();
+  using PatchFinder = std::function<std::optional<std::string>(const rollout::ClusterSpec&,
+                                                               const std::string& version)>;
+  StatusOr<std::string> Metrics(const PatchFinder& newest_patch = nullptr);
   // NOT_FOUND if there is no such item; FAILED_PRECONDITION if it is not dismissible.
   StatusOr<pb::AttentionItem> Dismiss(const std::string& subject);
   Status Report(const std::string& notifier, const pb::ReportNotifierRequest& report);

@@ -37,7 +37,10 @@ struct ControlServer::Rooms {
         access(desk, parts, operators, sign_ins),
         monitor(parts, operators, options),
         metrics([this, others = options.metrics]() -> StatusOr<std::string> {
-          DROVER_ASSIGN_OR_RETURN(const std::string text, monitor.Metrics());
+          DROVER_ASSIGN_OR_RETURN(const std::string text,
+                                  monitor.Metrics([this](const auto& spec, const auto& version) {
+                                    return clusters.releases().NewestPatch(spec, version);
+                                  }));
           return (others ? others() : "") + text;
         }) {
     clusters.looks().ObserveHealth(
@@ -98,6 +101,10 @@ void ControlServer::PutReindexesRight() { rooms_->care.LookAtAll(); }
 
 void ControlServer::StartHealthChecks(Millis interval) {
   rooms_->monitor.StartHealthChecks(rooms_->clusters.looks(), interval);
+}
+
+void ControlServer::StartVersionChecks(Millis interval) {
+  rooms_->clusters.releases().StartChecks(interval);
 }
 
 void ControlServer::Refuse(const Status& why) { rooms_->desk.Refuse(rpc::ToGrpc(why)); }

@@ -56,6 +56,8 @@ class ControlServer {
 
   // Checks the health of each cluster at this interval. Call it once, after recovery.
   void StartHealthChecks(Millis interval);
+  // The same for the lookup of newer releases.
+  void StartVersionChecks(Millis interval);
 
   // Ends every open call with `why` and refuses new ones with it: another controller commands.
   void Refuse(const Status& why);

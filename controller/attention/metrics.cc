@@ -32,6 +32,17 @@ void AddDrainMetrics(const State& state, metrics::Registry* registry) {
     drains.Add({host, EnumWord(pb::DrainState_Name(drain.state()))});
 }
 
+void AddVersionMetrics(const State& state, metrics::Registry* registry) {
+  auto& versions = registry->Gauge("drover_cluster_version_info",
+                                   "The version of each cluster, and its newest patch release.",
+                                   {"cluster", "version", "newest_patch"});
+  for (const auto& [name, cluster] : state.clusters) {
+    if (!cluster.sample || cluster.sample->version.empty()) continue;
+    const std::string patch = cluster.newest_patch.value_or("unknown");
+    versions.Add({name, cluster.sample->version, patch.empty() ? "none" : patch});
+  }
+}
+
 }  // namespace
 
 std::string MetricsText(const State& state, const pb::GetAttentionResponse& list) {
@@ -57,6 +68,7 @@ std::string MetricsText(const State& state, const pb::GetAttentionResponse& list
   for (const auto& entry : list.clusters_by_health()) clusters.Add({entry.first}, entry.second);
   AddCampaignMetrics(state, &registry);
   AddDrainMetrics(state, &registry);
+  AddVersionMetrics(state, &registry);
   return registry.Text();
 }
 

@@ -42,8 +42,9 @@ struct Cluster {
   std::optional<Sample> sample;
   // The newest rollout first, then any older one that is still open.
   std::vector<pb::Rollout> rollouts;
-  bool downtime_planned = false;  // by the newest rollout
-  Millis expected_downtime{};     // by its plan
+  bool downtime_planned = false;            // by the newest rollout
+  Millis expected_downtime{};               // by its plan
+  std::optional<std::string> newest_patch;  // as in pb::Cluster
 };
 
 struct Campaign {

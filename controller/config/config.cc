@@ -21,7 +21,7 @@ const std::map<std::string, LogLevel> kLogLevels = {{"debug", LogLevel::kDebug},
 constexpr char kKnownKeys[] =
     "data_folder, agent_listen, agent_address, control_socket, control_group, fleet, keep_events, "
     "keep_plans, keep_rollouts, log_level, reflection, health_interval, renewable_certificates, "
-    "database";
+    "database, version_check_interval";
 // Somebody is to have read them.
 constexpr Millis kKeepEventsMin{3'600'000};
 
@@ -83,6 +83,12 @@ Status SetKey(const std::string& file_name, const std::string& key, const YAML::
       return yaml::WrongValue(file_name, value, key, "a duration between 1s and 1h");
     }
     config->health_interval = *interval;
+  } else if (key == "version_check_interval") {
+    const auto interval = value.IsScalar() ? ParseDuration(value.Scalar()) : std::nullopt;
+    if (!interval || *interval < std::chrono::hours(1)) {
+      return yaml::WrongValue(file_name, value, key, "a duration of at least 1h");
+    }
+    config->version_check_interval = *interval;
   } else if (key == "renewable_certificates") {
     if (!value.IsSequence())
       return yaml::WrongValue(file_name, value, key, "a list of names, such as [web]");

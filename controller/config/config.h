@@ -37,6 +37,8 @@ struct Config {
   Millis keep_events{90LL * 24 * 3'600'000};
   // Time between two health checks of a cluster.
   Millis health_interval{30'000};
+  // Time between two lookups of each cluster's newer releases; unset: only on request.
+  std::optional<Millis> version_check_interval;
   // Operator certificates that their holder may renew, by name.
   std::vector<std::string> renewable_certificates = {"web"};
   // How long a plan that was never started is kept.

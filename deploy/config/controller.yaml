@@ -41,5 +41,8 @@
 # Time between health checks of a cluster.
 #health_interval: 30s
 
+# Time between lookups of newer releases in the clusters' registries. By default, only commands look them up.
+#version_check_interval: 12h
+
 # Operator certificates that their holder can renew. List only those of drover-web.
 #renewable_certificates: [web]

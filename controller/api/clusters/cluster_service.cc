@@ -78,6 +78,7 @@ ClusterService::ClusterService(const jobs::Parts& parts, Millis look_timeout)
     : parts_(parts), looks_(parts), look_timeout_(look_timeout), discovery_(parts, kMaxSurveys) {}
 
 void ClusterService::Shutdown() {
+  releases_.Shutdown();
   looks_.Shutdown();
   outlooks_.Shutdown();
   discovery_.Shutdown();
@@ -106,7 +107,7 @@ std::vector<std::string> ClusterService::OtherNames(const rollout::ClusterSpec& 
 }
 
 Status ClusterService::Apply(const Caller& caller, const pb::ApplyClusterRequest& request,
-                             pb::ApplyClusterResponse* response) {
+                             bool dry_run, pb::ApplyClusterResponse* response) {
   const std::string file_name =
       request.file_name().empty() ? "the cluster file" : request.file_name();
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec,
@@ -115,21 +116,28 @@ Status ClusterService::Apply(const Caller& caller, const pb::ApplyClusterRequest
   DROVER_RETURN_IF_ERROR(CheckHosts(spec, file_name, hosts));
 
   std::vector<std::string> changes;
+  bool changed = true;
   const auto before = parts_.clusters->GetCluster(spec.name);
   if (!before.ok() && before.status().code() != StatusCode::kNotFound) return before.status();
   if (before.ok()) {
     // A file of an older version that no longer parses can't be compared; it is replaced.
     const auto old_spec = parts_.parse_cluster_file(before->file, spec.name);
     if (old_spec.ok()) changes = Changes(*old_spec, spec);
+    changed = !old_spec.ok() || *old_spec != spec;
+    if (changed && changes.empty()) changes.emplace_back("the file was replaced");
   }
-  const store::ClusterRecord record{spec.name, request.file(), parts_.clock->Now()};
-  DROVER_RETURN_IF_ERROR(parts_.clusters->PutCluster(record));
-
-  rollout::Record event;
-  event.kind = "cluster.applied";
-  event.text = "cluster " + spec.name + (before.ok() ? " was changed" : " was added");
-  event.fields = {{"by", caller.name}, {"cluster", spec.name}};
-  parts_.coordinator->Append(event);
+  const store::ClusterRecord record{spec.name, request.file(),
+                                    changed ? parts_.clock->Now() : before->applied_at};
+  // New comments are stored, but are no change.
+  if (!dry_run && (changed || before->file != record.file))
+    DROVER_RETURN_IF_ERROR(parts_.clusters->PutCluster(record));
+  if (!dry_run && changed) {
+    rollout::Record event;
+    event.kind = "cluster.applied";
+    event.text = "cluster " + spec.name + (before.ok() ? " was changed" : " was added");
+    event.fields = {{"by", caller.name}, {"cluster", spec.name}};
+    parts_.coordinator->Append(event);
+  }
 
   Fill(record, spec, response->mutable_cluster());
   const std::string active = ActiveRollout(spec.name);
@@ -218,7 +226,11 @@ Status ClusterService::List(const pb::ListClustersRequest& request,
     shown.push_back(cluster);
   }
   const auto looks = looks_.At(wanted, jobs::Depth::kHealth, look_timeout_);
-  for (size_t i = 0; i < looks.size(); ++i) Merge(looks[i], shown[i]);
+  for (size_t i = 0; i < looks.size(); ++i) {
+    Merge(looks[i], shown[i]);
+    if (const auto patch = releases_.NewestPatch(wanted[i].spec, looks[i].version()))
+      shown[i]->set_newest_patch(*patch);
+  }
   return annotate_ && !request.files_only() ? annotate_(response) : OkStatus();
 }
 
@@ -250,7 +262,21 @@ Handler ClusterService::DiscoverClusters() {
 Handler ClusterService::ApplyCluster() {
   return Unary<pb::ApplyClusterRequest, pb::ApplyClusterResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
-        return rpc::ToGrpc(Apply(caller, question, answer));
+        return rpc::ToGrpc(Apply(caller, question, false, answer));
+      });
+}
+
+Handler ClusterService::ValidateCluster() {
+  return Unary<pb::ValidateClusterRequest, pb::ValidateClusterResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        return rpc::ToGrpc(Apply(caller, question.request(), true, answer->mutable_result()));
+      });
+}
+
+Handler ClusterService::ListVersions() {
+  return Unary<pb::ListVersionsRequest, pb::ListVersionsResponse>(
+      [this](const Caller&, const auto& question, auto* answer) {
+        return rpc::ToGrpc(releases_.List(question, answer));
       });
 }
 

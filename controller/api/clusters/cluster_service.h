@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "controller/api/clusters/newer_releases.h"
 #include "controller/api/clusters/outlooks.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/server/service.h"
@@ -22,6 +23,7 @@ class ClusterService final : public Service {
 
   void Shutdown();
   jobs::ClusterLooks& looks() { return looks_; }
+  NewerReleases& releases() { return releases_; }
 
   using Annotator = std::function<Status(pb::ListClustersResponse*)>;
   // `annotate` completes each list of observed clusters. Set it before the first call.
@@ -29,15 +31,17 @@ class ClusterService final : public Service {
 
   Handler DiscoverClusters();
   Handler ApplyCluster();
+  Handler ValidateCluster();
   Handler GetCluster();
   Handler ListClusters();
   Handler RemoveCluster();
   Handler CheckCluster();
   Handler CheckClusters();
   Handler ListChecks();
+  Handler ListVersions();
 
  private:
-  Status Apply(const Caller& caller, const pb::ApplyClusterRequest& request,
+  Status Apply(const Caller& caller, const pb::ApplyClusterRequest& request, bool dry_run,
                pb::ApplyClusterResponse* response);
   Status Get(const std::string& name, pb::Cluster* out);
   grpc::Status Remove(const Caller& caller, const std::string& name, pb::Cluster* out);
@@ -54,6 +58,7 @@ class ClusterService final : public Service {
   const jobs::Parts& parts_;
   jobs::ClusterLooks looks_;
   Outlooks outlooks_{parts_, looks_};
+  NewerReleases releases_{parts_, looks_};
   const Millis look_timeout_;
   Annotator annotate_;
   jobs::Discovery discovery_;

@@ -86,6 +86,51 @@ TEST_F(ClusterServiceTest, AClusterFileIsAppliedAndItsChangesNamed) {
   EXPECT_NE(served.clusters.GetCluster("search")->file, request.file());
 }
 
+TEST_F(ClusterServiceTest, OnlyARealChangeIsRecordedAndValidationStoresNothing) {
+  served.agents.hosts = {TestHost("h1")};
+  pb::ValidateClusterRequest request;
+  request.mutable_request()->set_file("search h1/search/opensearch");
+  pb::ValidateClusterResponse preview;
+  ASSERT_TRUE(clusters->ValidateCluster(&context, request, &preview).ok());
+  EXPECT_TRUE(preview.result().created());
+  EXPECT_FALSE(served.clusters.GetCluster("search").ok());
+  for (int i = 0; i < 2; ++i) {
+    grpc::ClientContext again;
+    pb::ApplyClusterResponse answer;
+    ASSERT_TRUE(clusters->ApplyCluster(&again, request.request(), &answer).ok());
+    EXPECT_EQ(served.coordinator.appended.size(), 1U);
+  }
+}
+
+TEST_F(ClusterServiceTest, TheNewestPatchIsKnownOnlyAfterALookupAndNotForever) {
+  rollout::ProjectView project;
+  project.name = "search";
+  rollout::ServiceView& service = project.services.emplace_back();
+  service.name = "opensearch";
+  service.image = service.container.emplace().image = "r/opensearch:2.17.1";
+  served.agents.hosts = {TestHost("h1")};
+  served.agents.hosts[0].projects = {project};
+  served.agents.tags = fleet::ImageTags{{"2.17.1", "2.17.2", "2.19.4"}, ""};
+  served.cluster_api->observation.nodes = {TestNode("os-1")};
+  served.cluster_api->observation.nodes[0].version = "2.17.1";
+  for (const std::string name : {"a", "b"})
+    ASSERT_TRUE(served.clusters.PutCluster({name, name + " h1/search/opensearch", {}}).ok());
+  const auto patch = [this] {
+    grpc::ClientContext call;
+    pb::ListClustersResponse list;
+    EXPECT_TRUE(clusters->ListClusters(&call, {}, &list).ok());
+    return list.clusters(0).has_newest_patch() ? list.clusters(0).newest_patch() : "unknown";
+  };
+  EXPECT_EQ(patch(), "unknown");
+  pb::ListVersionsResponse versions;
+  ASSERT_TRUE(clusters->ListVersions(&context, {}, &versions).ok());
+  EXPECT_EQ(versions.clusters(1).minor().version(), "2.19.4") << versions.DebugString();
+  EXPECT_EQ(patch(), "2.17.2");
+  EXPECT_EQ(served.agents.tag_lookups, 1);
+  served.clock.now += std::chrono::hours(25);
+  EXPECT_EQ(patch(), "unknown");
+}
+
 TEST_F(ClusterServiceTest, ASecondNameOfAClusterIsNoticed) {
   served.agents.hosts = {TestHost("h1")};
   ASSERT_TRUE(served.clusters.PutCluster({"old", "old repo=b h1/search/opensearch", {}}).ok());

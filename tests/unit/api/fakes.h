@@ -143,6 +143,14 @@ class FakeAgents final : public fleet::Agents {
                  int lines, std::function<bool(const fleet::LogChunk&)> sink,
                  std::function<void(Status)> done) override;
 
+  void ListTags(const std::string&, const std::string&, bool, Millis,
+                const std::function<void(StatusOr<fleet::ImageTags>)>& done) override {
+    ++tag_lookups;
+    done(tags);
+  }
+
+  StatusOr<fleet::ImageTags> tags = Unavailable("fake");
+  int tag_lookups = 0;
   std::vector<rollout::HostView> hosts;
   std::map<std::pair<std::string, std::string>, rollout::ProjectView> projects;
   std::map<std::pair<std::string, std::string>, Status> failing;
