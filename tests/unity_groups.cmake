@@ -78,7 +78,7 @@ drover_unity_group(api_test plan_request_test fake_cluster_api fake_reindex fake
   rehearsal_test reindex_test restore_test rollout_view_test selection_test served snapshot_removal_test)
 drover_unity_group(cli_test args_test campaign_test completion_test context_test fake_control leftovers_test operator_test
   rehearse_test restore_test text_file_test text_test)
-drover_unity_group(cli_test events_test examples_test rollout_list_test table_test)
+drover_unity_group(cli_test events_test examples_test rollout_list_test table_test unattended_test)
 drover_unity_group(web_test proxy_test client config_notify_test config_test fake_controller notify/follower_test openapi_test served_site
   server_test signin_test site_test walk_test)
 drover_unity_group(web_notify_test notify/asking_test notify/sender_test)

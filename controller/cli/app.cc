@@ -88,6 +88,7 @@ void AddCommands(ArgParser& app, Command& selected) {
   AddController(app, selected);
   AddMetrics(app, selected);
   AddClusters(app, selected);
+  AddOutdated(app, selected);
   AddPlans(app, selected);
   AddRollBack(app, selected);
   AddIndexes(app, selected);

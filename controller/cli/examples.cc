@@ -61,6 +61,7 @@ constexpr const char* kExamples[] = {
     "drover snapshot prove search before-migration --sample 5",
     "drover snapshot delete search before-migration",
     "drover snapshot prune search --keep 3 --older-than 720h",
+    "drover outdated --selector env=prod",
     "drover leftovers search",
     "drover leftovers remove h1/search/opensearch drover-7f3c9a1e --kind copy",
     "drover rehearse search --to 3.8.0",

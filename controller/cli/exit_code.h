@@ -23,6 +23,8 @@ enum class Exit {
   kWatchEnded = 9,
   // The rollout has done its part, but writes are blocked or a service that ran before does not.
   kProblems = 10,
+  // An upgrade of several hops was refused after at least one had succeeded.
+  kPartlyUpgraded = 11,
 };
 
 // For a rollout that has ended or is paused; kWatchEnded for one that goes on.

@@ -20,6 +20,8 @@ namespace drover::cli {
 // Observing a cluster asks every node; a plan verifies the repository besides.
 inline constexpr Millis kCallTimeout{30'000};
 inline constexpr Millis kObserveTimeout{120'000};
+// The controller may pull an image to read its version.
+inline constexpr Millis kPlanTimeout{720'000};
 
 namespace local {
 struct Mode;

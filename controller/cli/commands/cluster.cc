@@ -12,20 +12,15 @@
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/listings.h"
 #include "controller/cli/render/text.h"
-#include "controller/cli/text_file.h"
 
 namespace drover::cli {
 namespace {
 
 using Clusters = v1::ClusterService::Stub;
 
-// In UTF-16 it may have twice as many bytes as the controller takes.
-constexpr size_t kLongestFile = 2 * 1024 * 1024;
-
 struct ClusterArgs {
   std::string name;
-  std::string file;                // to write
-  std::vector<std::string> files;  // to apply
+  std::string file;  // to write
   std::string to;
   std::string image;
   std::string strategy = "rolling";
@@ -104,7 +99,7 @@ Exit Check(Session& session, const ClusterArgs& args) {
   if (!args.own_backup.empty()) request.set_own_backup_reason(args.waive.reason);
   v1::CheckClusterResponse response;
   const grpc::Status status = session.Call(session.connection().clusters(), &Clusters::CheckCluster,
-                                           request, response, kObserveTimeout);
+                                           request, response, kPlanTimeout);
   if (!status.ok()) return session.Fail(status);
   View view = session.OutView();
   // Asked for by name, the checks are all worth a line.
@@ -112,42 +107,6 @@ Exit Check(Session& session, const ClusterArgs& args) {
   const Exit exit = session.Show(response, RenderChecks(response.checks(), view));
   if (exit != Exit::kOk) return exit;
   return AnyBlocks(response.checks()) ? Exit::kRefused : Exit::kOk;
-}
-
-// With its members where `whole`.
-Exit ApplyFile(Session& session, const std::string& file, bool whole) {
-  const StatusOr<std::string> bytes = ReadFile(file, kLongestFile);
-  if (!bytes.ok()) return session.Fail(bytes.status());
-  const StatusOr<std::string> text = ToUtf8(*bytes, file);
-  if (!text.ok()) return session.Fail(text.status());
-  v1::ApplyClusterRequest request;
-  request.set_file(*text);
-  request.set_file_name(file);
-  v1::ApplyClusterResponse response;
-  const grpc::Status status = session.Call(session.connection().clusters(), &Clusters::ApplyCluster,
-                                           request, response, kObserveTimeout);
-  if (!status.ok()) return session.Fail(status);
-  const std::string name = Sanitize(response.cluster().name());
-  Lines lines;
-  lines.emplace_back("cluster " + name +
-                     (response.created()             ? " created"
-                      : response.changes_size() == 0 ? " is unchanged"
-                                                     : " changed"));
-  for (const std::string& change : response.changes()) lines.emplace_back("  " + Sanitize(change));
-  if (whole) {
-    lines.emplace_back();
-    Append(lines, RenderCluster(response.cluster(), session.OutView()));
-  }
-  return session.Show(response, lines);
-}
-
-// Up to the first one that is refused.
-Exit Apply(Session& session, const ClusterArgs& args) {
-  for (const std::string& file : args.files) {
-    const Exit exit = ApplyFile(session, file, args.files.size() == 1);
-    if (exit != Exit::kOk) return exit;
-  }
-  return Exit::kOk;
 }
 
 std::vector<const v1::DiscoveredCluster*> Choose(const v1::DiscoverClustersResponse& response,
@@ -326,9 +285,7 @@ void AddClusters(ArgParser& app, Command& selected) {
   sub->add_option("-o,--out", args->file, "Write the cluster file to this path")->type_name("FILE");
   sub->add_flag("--force", args->force, "Overwrite the file if it exists");
   OnRun(sub, selected, args, &Discover);
-  sub = group->add_subcommand("apply", "Register or update clusters from cluster files");
-  sub->add_option("file", args->files, "Cluster files")->type_name("FILE")->required();
-  OnRun(sub, selected, args, &Apply);
+  AddClusterApply(*group, selected);
   sub = group->add_subcommand("ls", "List clusters");
   AddSelector(sub, args->choice.selector);
   OnRun(sub, selected, args, &List);
@@ -338,7 +295,8 @@ void AddClusters(ArgParser& app, Command& selected) {
   sub = group->add_subcommand("check", "Run the preflight checks without starting a rollout");
   AddName(sub, "name", args->name, "CLUSTER", "Cluster name")->required(false);
   AddChoice(sub, args->choice);
-  sub->add_option("--to", args->to, "Target version")->type_name("VERSION");
+  sub->add_option("--to", args->to, "Target version or range, as for upgrade")
+      ->type_name("VERSION");
   sub->add_option("--image", args->image, "Target image")->type_name("REF");
   sub->add_flag("--list", args->list, "List the available checks instead of running them");
   AddHow(sub, *args);

@@ -61,6 +61,8 @@ void AddMetrics(ArgParser& app, Command& selected);
 // web login.
 void AddWeb(ArgParser& app, Command& selected);
 void AddClusters(ArgParser& app, Command& selected);
+void AddClusterApply(ArgParser& clusters, Command& selected);
+void AddOutdated(ArgParser& app, Command& selected);
 // Of `rollout rollback`.
 struct RollBackArgs {
   std::string id;

@@ -3,8 +3,10 @@
 #include <optional>
 
 #include "common/base/files.h"
+#include "common/base/version_range.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/commands/keep_backups.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/commands/several.h"
 #include "controller/cli/local/planning.h"
@@ -23,7 +25,7 @@ grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan) 
   const v1::CreatePlanRequest request = RequestOf(args);
   v1::CreatePlanResponse response;
   const grpc::Status status = session.Call(session.connection().rollouts(), &Rollouts::CreatePlan,
-                                           request, response, kObserveTimeout);
+                                           request, response, kPlanTimeout);
   plan.Swap(response.mutable_plan());
   if (status.ok() && args.from_files && !plan.has_changed()) {
     return {grpc::StatusCode::FAILED_PRECONDITION, kNoFromFiles};
@@ -141,6 +143,27 @@ Status CanRun(const Session& session, const PlanArgs& args) {
   return OkStatus();
 }
 
+// A range could mean a newer release by the time of the last hop.
+PlanArgs AsConfirmed(PlanArgs args, const v1::Plan& plan) {
+  if (!IsVersionRange(args.to)) return args;
+  args.to = plan.final_version();
+  args.via.clear();
+  for (const v1::Hop& hop : plan.hops()) args.via.push_back(hop.to_version());
+  return args;
+}
+
+void ExplainHalfway(Session& session, const PlanArgs& args, const std::string& target) {
+  v1::Plan next;
+  const bool seen = CreatePlan(session, args, next).ok() && !next.from_version().empty();
+  session.Say("the upgrade to " + target + " stopped halfway" +
+                  (seen ? ": " + args.cluster + " runs " + Sanitize(next.from_version()) : ""),
+              Tone::kWarn);
+  for (const v1::CheckResult& check : next.checks()) {
+    if (check.verdict() == v1::VERDICT_BLOCK && !check.remedy().empty())
+      session.Say("first (" + Sanitize(check.id()) + "): " + Sanitize(check.remedy()));
+  }
+}
+
 // A way over several versions is the controller's: it works out each hop from what the cluster runs
 // then.
 Exit Upgrade(Session& session, const PlanArgs& given) {
@@ -154,9 +177,13 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   if (plan.final_version().empty()) return Start(session, args, plan);
   if (const std::optional<Exit> refusal = Refusal(session, args, plan)) return *refusal;
   session.Explain({Line()});
-  const Exit exit = StartWay(session, args);
+  const Exit exit = StartWay(session, AsConfirmed(args, plan));
+  if (exit == Exit::kPartlyUpgraded) ExplainHalfway(session, args, plan.final_version());
   if (exit != Exit::kOk && exit != Exit::kPaused && exit != Exit::kWatchEnded) {
-    session.Say("to run the remaining hops once no rollout is active: " + UpgradeCommand(args));
+    session.Say((exit == Exit::kPartlyUpgraded
+                     ? "then run the remaining hops: "
+                     : "to run the remaining hops once no rollout is active: ") +
+                UpgradeCommand(args));
   }
   return exit;
 }
@@ -167,8 +194,10 @@ Exit Roll(Session& session, const SeveralArgs& args) {
       args.kind == v1::ROLLOUT_KIND_RESTART ? "drover restart" : "drover upgrade";
   const Status which = CheckWhich(args, command);
   if (!which.ok()) return session.Fail(which);
-  if (!args.choice.empty()) return StartCampaign(session, args);
-  if (args.wave.empty()) return Upgrade(session, args);
+  if (!args.choice.empty()) return KeepNewestBackups(session, args, StartCampaign(session, args));
+  if (args.wave.empty()) {
+    return KeepNewestBackups(session, local::WithDefaults(session, args), Upgrade(session, args));
+  }
   return session.Fail(
       "wave options apply to several clusters: use --selector env=prod or --all instead of " +
       args.cluster);
@@ -292,6 +321,14 @@ void AddPlans(ArgParser& app, Command& selected) {
   AddOutsideWindow(sub, *several);
   sub->get_option("name")->required(false);
   AddSeveral(sub, *several);
+  sub->add_option("--keep-backups", several->keep_backups,
+                  "Afterwards, remove the volume backups and snapshots of all rollouts before the "
+                  "last N successful upgrades")
+      ->type_name("N")
+      ->check([](const std::string& text) {
+        return text.find_first_not_of('0') == std::string::npos ? "N must be at least 1"
+                                                                : std::string();
+      });
   AddStart(sub, *several);
   OnRun(sub, selected, several, &Roll);
 

@@ -1,6 +1,8 @@
 #include "controller/cli/commands/plan_args.h"
 
 #include <algorithm>
+#include "common/base/version_range.h"
+#include "common/base/words.h"
 
 namespace drover::cli {
 namespace {
@@ -66,9 +68,12 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
 }
 
 Status CheckCommand(const PlanArgs& args) {
-  std::vector<std::string> versions = args.via;
-  if (!args.to.empty()) versions.push_back(args.to);
-  for (const std::string& version : versions) {
+  if (!args.to.empty() && !IsVersion(args.to) && !IsVersionRange(args.to))
+    return InvalidArgument(NotATarget(args.to));
+  if (args.keep_backups > 0 && args.detach) {
+    return InvalidArgument("--keep-backups cannot be combined with --detach: it acts at the end");
+  }
+  for (const std::string& version : args.via) {
     if (IsVersion(version)) continue;
     return InvalidArgument("'" + version +
                            "' is not a version: expected three numbers such as 2.19.1");
@@ -95,13 +100,17 @@ Status CheckWhich(const PlanArgs& args, const std::string& command) {
 }
 
 std::string TargetOptions(const PlanArgs& args) {
+  if (args.to.empty() && !args.from_files && !args.image.empty() &&
+      args.kind == v1::ROLLOUT_KIND_UPGRADE)
+    return " --image " + ShellWord(args.image);
   return (args.from_files ? " --from-files" : "") + (args.to.empty() ? "" : " --to " + args.to);
 }
 
 std::string UpgradeCommand(const PlanArgs& args) {
   std::string command = "drover upgrade " + args.cluster + TargetOptions(args);
   for (const std::string& version : args.via) command += " --via " + version;
-  if (!args.image.empty()) command += " --image " + args.image;
+  if (!args.image.empty() && (!args.to.empty() || args.from_files))
+    command += " --image " + args.image;
   if (args.accept_no_return) command += " --accept-no-return";
   if (!args.strategy.empty()) command += " --strategy " + args.strategy;
   if (args.leave_failed) command += " --leave-failed";
@@ -170,7 +179,11 @@ void AddChoice(ArgParser* sub, Choice& choice) {
 void AddTarget(ArgParser* sub, PlanArgs& args) {
   AddName(sub, "name", args.cluster, "CLUSTER", "Cluster name");
   ArgOption* const to =
-      sub->add_option("--to", args.to, "Target version")->type_name("VERSION")->required();
+      sub->add_option(
+             "--to", args.to,
+             "Target version, or the newest allowed release in a range: 2.19, 2, patch or latest")
+          ->type_name("VERSION")
+          ->required();
   sub->add_flag_callback(
          "--from-files",
          [&args, to] {
@@ -188,8 +201,12 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
   sub->add_flag("--one-hop", args.one_hop, "Refuse an upgrade that needs an intermediate version");
   sub->add_option("--image", args.image,
                   "Full target image reference, in which {version} is replaced (default: the "
-                  "current image with a new tag)")
-      ->type_name("REF");
+                  "current image with a new tag). Without --to, it is pulled to read its version")
+      ->type_name("REF")
+      ->check([to](const std::string& image) {
+        if (!image.empty()) to->required(false);
+        return std::string();
+      });
   AddStrategy(sub, args);
   sub->add_flag("--leave-failed", args.leave_failed,
                 "If the new version does not start, do not return to the old one");

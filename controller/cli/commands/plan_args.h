@@ -44,6 +44,7 @@ struct PlanArgs {
   bool adopt = false;
   bool yes = false;
   bool detach = false;
+  uint32_t keep_backups = 0;  // of `upgrade`; 0: all
 };
 
 // An older controller ignores the option, and would edit the files.
@@ -61,7 +62,7 @@ Status CheckWhich(const PlanArgs& args, const std::string& command);
 // The check that says why a start would be refused now and not later; null: no such thing.
 const v1::CheckResult* ClosedWindow(const v1::Plan& plan);
 
-// " --to 2.19.1", " --from-files" or both.
+// " --to 2.19.1", " --from-files" or both; " --image REF" if that is all.
 std::string TargetOptions(const PlanArgs& args);
 
 // With which the way goes on, or begins again, whatever has been done of it.

@@ -57,7 +57,7 @@ Exit Fail(Session& session, const grpc::Status& status, const v1::CheckClustersR
 }  // namespace
 
 Exit CheckSeveral(Session& session, const PlanArgs& args, bool plans) {
-  if (args.to.empty() && !args.from_files)
+  if (TargetOptions(args).empty())
     return session.Fail("the target version is missing: add --to VERSION");
   for (const Status& can : {CheckCommand(args), session.CanShow()}) {
     if (!can.ok()) return session.Fail(can);
@@ -66,9 +66,12 @@ Exit CheckSeveral(Session& session, const PlanArgs& args, bool plans) {
   const grpc::Status status = Read(session, RequestFor(args), all);
   if (!status.ok()) return Fail(session, status, all);
   SortOutlooks(all);
-  const Exit shown = session.Show(
-      all,
-      RenderOutlooks(all, {args.from_files ? "their files" : args.to, plans}, session.OutView()));
+  const Exit shown = session.Show(all, RenderOutlooks(all,
+                                                      {args.from_files   ? "their files"
+                                                       : args.to.empty() ? args.image
+                                                                         : args.to,
+                                                       plans},
+                                                      session.OutView()));
   if (shown != Exit::kOk) return shown;
   session.Say("nothing was changed; for details of one cluster: drover " +
               std::string(plans ? "plan" : "cluster check") + " CLUSTER" + TargetOptions(args));

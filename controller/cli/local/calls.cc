@@ -55,6 +55,7 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
   for (const v1::Rollout& one : rollouts.rollouts()) {
     work.push_back(
         {one.id(), one.cluster(), one.kind(), one.to_version(), false, one.has_changed()});
+    work.back().from_version = one.from_version();
     for (const v1::MemberProgress& member : one.members()) {
       work.back().nodes.insert(member.member().name());
       work.back().images.insert(member.to_image());

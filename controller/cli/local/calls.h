@@ -44,6 +44,7 @@ struct OpenWork {
   bool from_files = false;
   // Of a rollout: its nodes' names and target images.
   std::set<std::string> nodes = {}, images = {};
+  std::string from_version = {};  // of a rollout
 };
 
 // Campaigns come first.

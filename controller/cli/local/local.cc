@@ -278,7 +278,7 @@ void AddOptions(ArgParser& app, GlobalOptions& options) {
   for (ArgParser* command :
        {app.get_subcommand("upgrade"), app.get_subcommand("plan"), app.get_subcommand("restart"),
         app.get_subcommand("cluster")->get_subcommand("check"), app.get_subcommand("rollback"),
-        app.get_subcommand("status")}) {
+        app.get_subcommand("status"), app.get_subcommand("outdated")}) {
     command->get_option("name")->description(
         "Cluster name, or the path of a Compose project on this host, such as .");
     ArgOption* const cluster =

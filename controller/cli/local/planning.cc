@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/version_range.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
@@ -45,11 +46,28 @@ std::vector<std::string> OtherServices(const v1::Host& host, const v1::Plan& pla
   return names;
 }
 
+bool HasTag(const OpenWork& open, const std::string& tag) {
+  return std::ranges::any_of(
+      open.images, [&tag](const std::string& image) { return image.ends_with(":" + tag); });
+}
+
+// A range was resolved when the rollout began, and a vendor's tag is not its version.
+bool MeansTarget(const std::string& to, const OpenWork& open) {
+  const std::string minor = open.from_version.substr(0, open.from_version.rfind('.'));
+  const bool in_range =
+      to == "latest" || open.to_version.starts_with((to == "patch" ? minor : to) + ".");
+  return open.to_version == to || (IsVersionRange(to) && in_range) || HasTag(open, to);
+}
+
 // Whether the open rollout does what the command asks for.
 bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files) {
   // From the files, an upgrade to the running version is a restart.
-  if (open.from_files != from_files || (!from_files && open.kind != args.kind)) return false;
-  if (!args.to.empty() && !open.to_version.empty() && open.to_version != args.to) return false;
+  // So is one to another image of that version.
+  const bool new_image = open.kind == v1::ROLLOUT_KIND_RESTART && args.kind != open.kind &&
+                         (HasTag(open, args.to) || open.images.contains(args.image));
+  if (open.from_files != from_files || (!from_files && !new_image && open.kind != args.kind))
+    return false;
+  if (!args.to.empty() && !open.to_version.empty() && !MeansTarget(args.to, open)) return false;
   if (open.is_campaign) return true;
   std::string image = args.image;
   const std::string placeholder = "{version}";

@@ -159,6 +159,8 @@ Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clus
   std::vector<std::string> headers = {"CLUSTER",    "VERSION", "HEALTH", "NODES",
                                       "REPOSITORY", "ROLLOUT", "PROBLEM"};
   if (labelled) headers.insert(headers.end() - 1, "LABELS");
+  const bool patches = std::ranges::any_of(clusters, &v1::Cluster::has_newest_patch);
+  if (patches) headers.insert(headers.begin() + 2, "PATCH");
   Table table(headers);
   for (const v1::Cluster& cluster : clusters) {
     std::vector<Line> row = {
@@ -170,6 +172,11 @@ Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clus
         Line(cluster.active_rollout().empty() ? "-" : Sanitize(cluster.active_rollout())),
         Line(Sanitize(ClusterProblems(cluster)), Tone::kBad)};
     if (labelled) row.insert(row.end() - 1, Line(LabelWords(cluster.labels())));
+    if (patches) {
+      const std::string none = cluster.has_newest_patch() ? "-" : "?";
+      row.insert(row.begin() + 2,
+                 Line(cluster.newest_patch().empty() ? none : Sanitize(cluster.newest_patch())));
+    }
     table.Add(std::move(row));
   }
   return table.Fit(view, {"REPOSITORY", "NODES", "LABELS"});

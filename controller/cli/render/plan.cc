@@ -152,6 +152,11 @@ void AppendWaysBack(Lines& out, const v1::Plan& plan, const View& view) {
   out.emplace_back();
 }
 
+void AppendTargetNotes(Lines& out, const v1::Plan& plan, const View& view) {
+  for (const std::string& note : plan.target_notes())
+    AppendWrapped(out, note, 2, Tone::kPlain, view);
+}
+
 void AppendEnd(Lines& out, const v1::Plan& plan, const View& view) {
   std::vector<std::string> parts;
   if (plan.has_expected()) {
@@ -204,9 +209,14 @@ bool ChangesNothing(const v1::Plan& plan) {
 
 Lines RenderPlan(const v1::Plan& plan, const View& view) {
   if (ChangesNothing(plan)) {
-    return {Line(Sanitize(plan.cluster()), Tone::kBold)
-                .Add(" runs what its Compose files name (" + Sanitize(plan.from_version()) +
-                     "); nothing was changed")};
+    const std::string version = Sanitize(plan.from_version());
+    // A rollout from files that keeps the version is planned as a restart.
+    const std::string state = plan.kind() == v1::ROLLOUT_KIND_UPGRADE
+                                  ? " already runs " + version
+                                  : " runs what its Compose files name (" + version + ")";
+    Lines out{Line(Sanitize(plan.cluster()), Tone::kBold).Add(state + "; nothing was changed")};
+    AppendTargetNotes(out, plan, view);
+    return out;
   }
   Line head(KindWord(plan.kind()) + " " + Sanitize(plan.cluster()), Tone::kBold);
   const std::string versions = Versions(plan.from_version(), plan.to_version());
@@ -214,7 +224,9 @@ Lines RenderPlan(const v1::Plan& plan, const View& view) {
   head.Add(", " + StrategyWord(plan.strategy()) + ", ");
   head.Add(Count(static_cast<size_t>(plan.members_size()), "node") + " on " +
            Count(HostCount(plan), "host"));
-  Lines out{head, Line()};
+  Lines out{head};
+  AppendTargetNotes(out, plan, view);
+  out.emplace_back();
   if (!plan.undoes().empty()) {
     AppendWrapped(out,
                   (plan.reverts().empty() ? "rolls back rollout " + plan.undoes() + " by tier " +

@@ -106,6 +106,7 @@ Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neig
   const auto row = [&](const std::string& label, const std::string& value,
                        Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
   AppendHops(out, plan, view);
+  row("Target", Join({plan.target_notes().begin(), plan.target_notes().end()}, "; "));
   if (!IsBlocked(plan)) {
     row("Services", OrderOfServices(plan));
     row("Image", NewImages(plan));

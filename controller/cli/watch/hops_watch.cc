@@ -33,6 +33,7 @@ class NextHop {
   }
 
   const std::string& rollout() const { return cluster_.rollout_id(); }
+  uint32_t finished_hops() const { return cluster_.hops(); }
 
  private:
   // While it is planned or starts, the id may be that of a rollout which never comes to be.
@@ -67,6 +68,13 @@ class NextHop {
   Following<v1::WatchCampaignResponse> stream_;
 };
 
+// The exit codes of a refusal say that nothing was changed.
+Exit AfterHops(Exit exit, uint32_t finished) {
+  const bool refused =
+      exit == Exit::kRefused || exit == Exit::kStale || exit == Exit::kHostsUnreachable;
+  return refused && finished > 0 ? Exit::kPartlyUpgraded : exit;
+}
+
 }  // namespace
 
 Exit WatchHops(Session& session, CampaignStub& stub, const WatchOptions& options) {
@@ -76,7 +84,7 @@ Exit WatchHops(Session& session, CampaignStub& stub, const WatchOptions& options
     NextHop next(session, stub, options.id, before);
     if (const std::optional<Exit> end = next.Await()) {
       if (*end == Exit::kWatchEnded) session.Say("the upgrade continues; follow it with: " + look);
-      return *end;
+      return AfterHops(*end, next.finished_hops());
     }
     if (!before.empty()) session.Say("\nthe next hop:");
     before = next.rollout();
@@ -89,7 +97,7 @@ Exit WatchHops(Session& session, CampaignStub& stub, const WatchOptions& options
       session.Say("the next hop starts automatically after this one; follow all hops with: " +
                   look);
     }
-    return exit;
+    return AfterHops(exit, next.finished_hops());
   }
 }
 

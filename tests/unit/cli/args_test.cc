@@ -258,16 +258,16 @@ TEST_F(ArgsTest, ClusterApplySendsTheFileUnderItsName) {
   EXPECT_EQ(Run({"cluster", "apply", Path("none.yaml")}).exit, Exit::kError);
 }
 
-TEST_F(ArgsTest, ClusterApplyTakesSeveralFilesUpToAWrongOne) {
+TEST_F(ArgsTest, ClusterApplyTakesSeveralFilesOrNone) {
   const std::string first = Path("a.yaml"), last = Path("c.yaml");
   for (const std::string& file : {first, last}) {
-    ASSERT_TRUE(WriteFileAtomically(file, "name: search-prod\n").ok());
+    ASSERT_TRUE(WriteFileAtomically(file, "name: " + file).ok());
   }
   const Result both = Run({"cluster", "apply", first, last});
   EXPECT_EQ(both.out, "cluster search-prod created\ncluster search-prod created\n");
   EXPECT_EQ(clusters_.applied.file_name(), last);
   EXPECT_EQ(Run({"cluster", "apply", first, Path("none.yaml"), last}).exit, Exit::kError);
-  EXPECT_EQ(clusters_.applied.file_name(), first);
+  EXPECT_EQ(clusters_.applied.file_name(), last);
 }
 
 TEST_F(ArgsTest, DiscoverWritesOneFileAndNoneOver) {

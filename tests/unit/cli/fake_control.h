@@ -183,7 +183,8 @@ class FakeClusters final : public v1::ClusterService::Service {
   v1::DiscoverClustersResponse discovered;
   v1::CheckClusterResponse checks;
   v1::ListChecksResponse definitions;
-  grpc::Status apply_status;
+  grpc::Status apply_status, validate_status;
+  v1::ListVersionsResponse versions;
   v1::ApplyClusterRequest applied;
   v1::CheckClusterRequest checked;
   std::vector<std::string> removed;
@@ -239,6 +240,20 @@ class FakeClusters final : public v1::ClusterService::Service {
   grpc::Status ListChecks(grpc::ServerContext*, const v1::ListChecksRequest*,
                           v1::ListChecksResponse* response) override {
     *response = definitions;
+    return grpc::Status::OK;
+  }
+  // A file holds the name of its cluster, or "bad".
+  grpc::Status ValidateCluster(grpc::ServerContext*, const v1::ValidateClusterRequest* request,
+                               v1::ValidateClusterResponse* response) override {
+    const v1::ApplyClusterRequest& file = request->request();
+    if (file.file() == "bad") return {grpc::StatusCode::INVALID_ARGUMENT, file.file_name()};
+    response->mutable_result()->set_created(true);
+    response->mutable_result()->mutable_cluster()->set_name(file.file());
+    return validate_status;
+  }
+  grpc::Status ListVersions(grpc::ServerContext*, const v1::ListVersionsRequest*,
+                            v1::ListVersionsResponse* response) override {
+    *response = versions;
     return grpc::Status::OK;
   }
   grpc::Status ApplyCluster(grpc::ServerContext*, const v1::ApplyClusterRequest* request,

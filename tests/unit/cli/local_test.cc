@@ -173,7 +173,7 @@ TEST_F(LocalPartsTest, MistakesAreRefusedBeforeAnythingStarts) {
       {{"upgrade", "/srv/my search", "--to", "2.19.4"},
        "sudo drover upgrade '/srv/my search' --to"},
       {{"--local", "status"}, "must run as root"},
-      {{"upgrade", ".", "--to", "latest"}, "is not a version"},
+      {{"upgrade", ".", "--to", "newest"}, "is not a version"},
       {{"restart", ".", "--all"}, "cannot be combined"},
       {{"restart", ".", "--context", "prod"}, "selects single-host mode"},
       {{"restart", ".", "--password-file", "/no/such"}, "/no/such does not exist"},

@@ -153,6 +153,32 @@ TEST_F(HopsTest, TheControllerGoesThroughAllOfThem) {
   EXPECT_TRUE(Has(result.err, "hop1") && Has(result.err, "hop2")) << result.err;
 }
 
+TEST_F(HopsTest, ARefusalAfterTheFirstHopDoesNotClaimThatNothingChanged) {
+  campaigns_.messages.resize(1);
+  Say(v1::CAMPAIGN_STATE_DONE, "hop1");
+  v1::Campaign& ended = *campaigns_.messages.back().mutable_campaign();
+  (*ended.mutable_counts())["blocked"] = 1;
+  ended.mutable_clusters(0)->set_standing(v1::CLUSTER_STANDING_BLOCKED);
+  ended.mutable_clusters(0)->set_hops(1);
+  rollouts_.create_plan = [this, first = rollouts_.create_plan](const auto& request,
+                                                                auto& response) {
+    if (campaigns_.started.empty()) return first(request, response);
+    response.mutable_plan()->set_from_version("2.19.4");
+    v1::CheckResult& check = *response.mutable_plan()->add_checks();
+    check.set_id("P9");
+    check.set_verdict(v1::VERDICT_BLOCK);
+    check.set_remedy("drover index reindex search-prod logs");
+    return grpc::Status::OK;
+  };
+  const Result result = Run({"upgrade", "search-prod", "--to", "latest", "--yes"});
+  EXPECT_EQ(campaigns_.started.at(0).plan().to_version(), "3.8.0") << "as it was confirmed";
+  EXPECT_EQ(result.exit, Exit::kPartlyUpgraded);
+  EXPECT_TRUE(result.err.ends_with(
+      "search-prod runs 2.19.4\nfirst (P9): drover index reindex search-prod logs\n"
+      "then run the remaining hops: drover upgrade search-prod --to latest\n"))
+      << result.err;
+}
+
 TEST_F(HopsTest, AllAreAskedForAtOnce) {
   env_.in_is_terminal = env_.err_is_terminal = true;
   in_.str("n\n");
@@ -392,16 +418,6 @@ TEST_F(PlanTest, PlanFilesCanBeApplied) {
   EXPECT_EQ(Run({"apply", file, "--yes"}).exit, Exit::kOk);
   EXPECT_EQ(asked_, "7f3c9a1e");
   EXPECT_EQ(started_, "7f3c9a1e");
-}
-
-TEST_F(PlanTest, WhatIsNoPlanIsRefusedBeforeAnyCall) {
-  const std::string file = Path("plan.json");
-  ASSERT_TRUE(WriteFileAtomically(file, "{\"cluster\": \"x\"}").ok());
-  EXPECT_TRUE(Has(Run({"apply", file, "--yes"}).err, "it has no id"));
-  ASSERT_TRUE(WriteFileAtomically(file, "not json").ok());
-  EXPECT_TRUE(Has(Run({"apply", file, "--yes"}).err, "is not a Plan as JSON"));
-  EXPECT_TRUE(Has(Run({"apply", "none.json", "--yes"}).err, "neither a file nor a plan ID"));
-  EXPECT_EQ(rollouts_.calls, 0);
 }
 
 TEST_F(PlanTest, DetachStartsAndReturns) {

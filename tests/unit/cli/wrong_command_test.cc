@@ -1,4 +1,5 @@
 // What is wrong with a command line is said before anything is called or asked.
+#include "common/base/files.h"
 #include "tests/unit/cli/fake_control.h"
 
 namespace drover::cli {
@@ -23,10 +24,20 @@ TEST_F(WrongCommandTest, AReasonAndWhatItIsForBelongTogether) {
   EXPECT_EQ(rollouts_.calls, 0);
 }
 
+TEST_F(WrongCommandTest, WhatIsNoPlanIsRefusedBeforeAnyCall) {
+  const std::string file = Path("plan.json");
+  ASSERT_TRUE(WriteFileAtomically(file, "{\"cluster\": \"x\"}").ok());
+  EXPECT_TRUE(Has(Run({"apply", file, "--yes"}).err, "it has no id"));
+  ASSERT_TRUE(WriteFileAtomically(file, "not json").ok());
+  EXPECT_TRUE(Has(Run({"apply", file, "--yes"}).err, "is not a Plan as JSON"));
+  EXPECT_TRUE(Has(Run({"apply", "none.json", "--yes"}).err, "neither a file nor a plan ID"));
+  EXPECT_EQ(rollouts_.calls, 0);
+}
+
 TEST_F(WrongCommandTest, WhatIsWrongIsSaidBeforeYesIsAskedFor) {
   const std::vector<std::pair<std::vector<std::string>, std::string>> wrong = {
       {{"apply", "none.json"}, "neither a file nor a plan ID"},
-      {{"upgrade", "search-prod", "--to", "2.19"}, "expected three numbers"},
+      {{"upgrade", "search-prod", "--to", "2.19.x"}, "expected 2.19.1, 2.19, 2, patch"},
       {{"upgrade", "search-prod", "--to", "3.8.0", "--via", "next"}, "'next' is not a version"},
       {{"restart", "search-prod", "--strategy", "full"},
        "--strategy full applies only to upgrades"},
@@ -40,7 +51,7 @@ TEST_F(WrongCommandTest, WhatIsWrongIsSaidBeforeYesIsAskedFor) {
       {{"plan", "--all", "--selector", "env=prod", "--to", "2.19.1"}, "--selector and --all"},
       {{"plan", "--selector", "", "--to", "2.19.1"}, "the selector must not be empty"},
       {{"cluster", "ls", "--selector", ""}, "the selector must not be empty"},
-      {{"plan", "--all", "--to", "2.19"}, "expected three numbers"},
+      {{"plan", "--all", "--to", "2.19.x"}, "is not a version"},
       {{"plan", "--all", "--to", "2.19.1", "-o", "plan.json"},
        "-o can save the plan of only one cluster"},
       {{"cluster", "check", "--all"}, "the target version is missing: add --to VERSION"},

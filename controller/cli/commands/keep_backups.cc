@@ -1,0 +1,119 @@
+#include "controller/cli/commands/keep_backups.h"
+
+#include <set>
+#include <string>
+
+#include "controller/cli/render/text.h"
+
+namespace drover::cli {
+namespace {
+
+constexpr Millis kBackupRemovalTimeout{600'000};
+
+// By the controller's order of rollouts, not by the hosts' clocks.
+grpc::Status FindExpiredRollouts(Session& session, const std::string& cluster, uint32_t keep,
+                                 std::set<std::string>& expired) {
+  v1::ListRolloutsRequest request;
+  request.set_cluster(cluster);
+  for (uint32_t upgrades = 0;;) {
+    v1::ListRolloutsResponse page;
+    grpc::Status status = session.Call(session.connection().rollouts(),
+                                       &v1::RolloutService::Stub::ListRollouts, request, page);
+    for (const v1::Rollout& rollout : page.rollouts()) {
+      if (!rollout.has_ended_at()) {
+        expired.clear();  // it may need any of them
+        return status;
+      }
+      if (upgrades >= keep) expired.insert(rollout.id());
+      if (rollout.kind() == v1::ROLLOUT_KIND_UPGRADE &&
+          rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED)
+        ++upgrades;
+    }
+    if (!status.ok() || page.next_page_token().empty()) return status;
+    request.set_page_token(page.next_page_token());
+  }
+}
+
+grpc::Status RemoveBackup(Session& session, const v1::Leftover& backup) {
+  if (backup.kind() == v1::LEFTOVER_KIND_SNAPSHOT) {
+    v1::DeleteSnapshotsRequest request;
+    request.set_cluster(backup.cluster());
+    request.add_names(backup.name());
+    v1::DeleteSnapshotsResponse response;
+    return session.Call(session.connection().snapshots(),
+                        &v1::SnapshotService::Stub::DeleteSnapshots, request, response,
+                        kBackupRemovalTimeout);
+  }
+  v1::RemoveLeftoverRequest request;
+  request.set_host(backup.host());
+  request.set_project(backup.project());
+  request.set_service(backup.service());
+  request.set_name(backup.name());
+  request.set_kind(backup.kind());
+  v1::RemoveLeftoverResponse response;
+  return session.Call(session.connection().fleet(), &v1::FleetService::Stub::RemoveLeftover,
+                      request, response, kBackupRemovalTimeout);
+}
+
+// False if an old backup may remain.
+bool RemoveExpiredBackups(Session& session, const std::string& cluster, uint32_t keep) {
+  bool complete = true;
+  const auto fail = [&](const std::string& why) {
+    session.Say("error: old backups of " + Sanitize(cluster) + " may remain: " + Sanitize(why),
+                Tone::kBad);
+    complete = false;
+  };
+  std::set<std::string> expired;
+  grpc::Status status = FindExpiredRollouts(session, cluster, keep, expired);
+  v1::ListLeftoversResponse listed;
+  if (status.ok() && !expired.empty()) {
+    v1::ListLeftoversRequest request;
+    request.set_cluster(cluster);
+    status = session.Call(session.connection().fleet(), &v1::FleetService::Stub::ListLeftovers,
+                          request, listed, kObserveTimeout);
+  }
+  if (!status.ok()) fail(status.error_message());
+  for (const auto& unseen : listed.unseen()) fail(unseen.what() + ": " + unseen.reason());
+  for (const v1::Leftover& one : listed.leftovers()) {
+    const bool is_snapshot = one.kind() == v1::LEFTOVER_KIND_SNAPSHOT;
+    if (!is_snapshot && one.kind() != v1::LEFTOVER_KIND_COLD_COPY) continue;
+    if (!expired.contains(one.rollout())) continue;
+    if (const grpc::Status removed = RemoveBackup(session, one); !removed.ok()) {
+      fail(removed.error_message());
+    } else {
+      session.Say(Sanitize(is_snapshot ? "removed snapshot " + one.name() + " of " + cluster
+                                       : "removed volume backup " + one.name() + " of " +
+                                             one.service() + " on " + one.host()));
+    }
+  }
+  return complete;
+}
+
+}  // namespace
+
+Exit KeepNewestBackups(Session& session, const PlanArgs& args, Exit upgraded) {
+  // One cluster that a campaign cannot upgrade must not fill the disks of the others.
+  const bool campaign_finished =
+      !args.choice.empty() && (upgraded == Exit::kRefused || upgraded == Exit::kFailed ||
+                               upgraded == Exit::kHostsUnreachable);
+  if (args.keep_backups == 0 || (upgraded != Exit::kOk && !campaign_finished)) return upgraded;
+  v1::ListClustersResponse selected;
+  if (args.choice.empty()) {
+    selected.add_clusters()->set_name(args.cluster);
+  } else {
+    v1::ListClustersRequest request;
+    request.set_selector(args.choice.selector);
+    request.set_files_only(true);
+    const grpc::Status status =
+        session.Call(session.connection().clusters(), &v1::ClusterService::Stub::ListClusters,
+                     request, selected);
+    if (!status.ok()) return session.Fail(status);
+  }
+  bool complete = true;
+  for (const v1::Cluster& cluster : selected.clusters()) {
+    complete = RemoveExpiredBackups(session, cluster.name(), args.keep_backups) && complete;
+  }
+  return complete || upgraded != Exit::kOk ? upgraded : Exit::kError;
+}
+
+}  // namespace drover::cli
