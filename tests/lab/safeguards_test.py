@@ -64,6 +64,9 @@ class SafeguardCase(SingleHostCase):
     def rollout(self):
         return json.loads(self.drover("--local", "rollout", "ls", "-o", "json").stdout)["rollouts"][0]
 
+    def end_programs(self):
+        processes.end([int((self.state / f"{name}.pid").read_text()) for name in ("supervisor", "controller", "agent")], patience=0)
+
     def trials(self):
         return hosts.docker(HOST, "ps", "-aq", "--filter", "label=drover.trial").split()
 
@@ -178,9 +181,6 @@ rules: {{join_timeout: 40s}}
         self.write_large_index()
         self.fail_and_return(1)
         self.assertEqual((self.directory / "opensearch-data/starts").read_text().split(), ["started"] * 2)
-
-    def end_programs(self):
-        processes.end([int((self.state / f"{name}.pid").read_text()) for name in ("supervisor", "controller", "agent")], patience=0)
 
 
 class LongTrialTest(SafeguardCase):
