@@ -140,6 +140,13 @@ class OverviewTest(PageTest):
         self.browser.click("audit")
         self.browser.see("sat, sun 22:00–04:00 Europe/Berlin")
 
+    def test_the_newest_patch_is_a_version_none_or_unknown(self):
+        known: dict[str, dict[str, str]] = {"a": {"newest_patch": "2.19.6"}, "b": {"newest_patch": ""}, "c": {}}
+        self.world.data["clusters"] = [{"name": name, "health": "green"} | patch for name, patch in known.items()]
+        self.go("clusters")
+        cells = "tbody tr > :nth-child(4)"
+        self.browser.wait("the patches", lambda: self.browser.texts(cells) == ["2.19.6", "none", "unknown"])
+
     def test_versions_behind_the_newest_of_their_major_are_marked(self):
         versions = ("2.9.0", "2.19.4", "3.1.0", "unknown")
         self.world.data["clusters"] = [{"name": one, "health": "green", "version": one} for one in versions]

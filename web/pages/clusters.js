@@ -51,6 +51,7 @@ const row = (one) => ({
     one.name,
     badge(healthOf(one)),
     one.version,
+    one.newest_patch === undefined ? 'unknown' : one.newest_patch || 'none',
     nodeCount(one),
     labelWords(one.labels),
     one.active_rollout && h('a', { href: link('rollout', one.active_rollout) }, one.active_rollout),
@@ -105,7 +106,7 @@ export function clustersScreen(by = '', group = '') {
                 ),
                 (some) =>
                   table(
-                    ['CLUSTER', 'HEALTH', 'VERSION', 'NODES', 'LABELS', 'ROLLOUT'],
+                    ['CLUSTER', 'HEALTH', 'VERSION', 'NEWER PATCH', 'NODES', 'LABELS', 'ROLLOUT'],
                     some.map(row),
                   ),
               ),
