@@ -240,5 +240,12 @@ TEST(Regression, AVolumeThatWasSetAsideDuringAnAbortIsNotTakenForHalfMoved) {
     Abort at=4666)");
 }
 
+TEST(Regression, ALateRequestIsUndoneAfterManyRefusals) {
+  ExpectNoViolation(R"(
+    seed=6201087996 full_stop hooks
+    CallsLate at=4368 lasts=5405
+    SettingsRefused at=8627 lasts=19462)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

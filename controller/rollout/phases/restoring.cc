@@ -246,7 +246,11 @@ void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ende
   if (std::holds_alternative<RegisterRepository>(action)) return;
   if (std::holds_alternative<RestoreSnapshot>(action)) return;
   // The next request removes the cause, and an operator's pause may have little time left.
-  if (!error.empty() && e.r().clear_archived && ++e.r().attempts == 1) return;
+  // Later refusals are not counted: they would use up the attempts to undo a late request.
+  if (!error.empty() && e.r().clear_archived && e.r().attempts == 0) {
+    e.r().attempts = 1;
+    return;
+  }
   if (!error.empty()) return OnRefused(e, error);
   e.r().progress_at.reset();
   e.r().wait.reset();
