@@ -6,6 +6,7 @@
 #include "common/base/capabilities.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/snapshots/restore.h"
@@ -145,6 +146,16 @@ void RequireRecheck(Engine& e) {
 
 void RequireRecheckIfLate(Engine& e) {
   if (e.now() - e.r().started_at.value_or(e.now()) > kPreflightValidFor) RequireRecheck(e);
+}
+
+bool NeedsRecheckAfterAll(Engine& e, const World& world) {
+  // With external files, the gate has to see a recreated container first.
+  if (!world.cluster_error.empty() || e.plan().request.from_files) return false;
+  const auto before = std::ranges::count_if(e.r().members, IsUntouched);
+  ApplyEvidence(e, world);
+  if (std::ranges::count_if(e.r().members, IsUntouched) <= before) return false;
+  RequireRecheck(e);
+  return true;
 }
 
 void AskForRecheck(const Engine& e, ObserveWorld* look) {

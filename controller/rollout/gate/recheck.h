@@ -17,6 +17,9 @@ void AskForRecheck(const Engine& e, ObserveWorld* look);
 
 // Runs R1 on that observation. True if the rollout has paused or waits because of it.
 bool RecheckHolds(Engine& e, const World& world);
+// True if `world` shows that a node serves on its old version again. It is then checked like any
+// other before its stop, which takes another observation.
+bool NeedsRecheckAfterAll(Engine& e, const World& world);
 
 }  // namespace drover::rollout
 

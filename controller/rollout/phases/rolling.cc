@@ -244,7 +244,8 @@ void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& see
   NoteWayBack(e, seen.world);
   if (e.r().rolling.window_opens) return OnWindowObserved(e, seen.world);
   if (AllAt(e, batch, MemberStep::kPending)) {
-    if (asked.with_images && RecheckHolds(e, seen.world)) return;
+    if (asked.with_images ? RecheckHolds(e, seen.world) : NeedsRecheckAfterAll(e, seen.world))
+      return;
     OnGate(e, seen.world, /*first_pass=*/true);
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
     e.r().rolling.flushed = false;

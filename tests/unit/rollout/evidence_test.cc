@@ -79,6 +79,16 @@ TEST_F(EvidenceTest, NodesThatServedOnTheOldVersionAreBackedUpAgain) {
   EXPECT_THAT(Loss(), HasSubstr("loses 7 operations"));
 }
 
+TEST_F(EvidenceTest, NodesThatServeOnTheOldVersionAreCheckedAgainBeforeTheirStop) {
+  StartByHand(testing::kOld);
+  testing::Project(h_.world, "h1").services[0].environment["discovery.seed_hosts"] = "os-1";
+  const auto stops = h_.Count("StopService os-1");
+  h_.Ask(Request::kResume);
+  RunToPause();
+  EXPECT_THAT(h_.rollout().reason, HasSubstr("os-1 would not discover other nodes"));
+  EXPECT_EQ(h_.Count("StopService os-1"), stops);
+}
+
 TEST_F(EvidenceTest, SoIsTheSnapshot) {
   const std::string first = h_.rollout().SnapshotName();
   StartByHand(testing::kOld);
