@@ -207,7 +207,8 @@ class ScreensTest(SingleHostCase):
         self.assertIn(words(screen), words((settings.SOURCE.parents[1] / page).read_text()), f"update {page}")
 
     def test_an_upgrade_and_a_rollback_print_what_the_manual_shows(self):
-        write_file(self.directory / "compose.yaml", PROJECT.replace("environment: [", "restart: always\n    environment: [cluster.name=search, "))
+        project = PROJECT.replace("environment: [", "restart: always\n    environment: [cluster.name=search, ")
+        write_file(self.directory / "compose.yaml", project)
         write_file(self.directory / ".env", f"VERSION={OLD}\n")
         self.shell(*self.compose, "up", "-d")
         self.seed()

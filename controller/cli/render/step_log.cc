@@ -76,7 +76,7 @@ std::string WholeSeconds(Millis span) {
 // ": 1.2 GB of 4 GB, about 20 s left"
 std::string BytesAndTimeLeft(uint64_t done, uint64_t total, Millis elapsed) {
   if (total == 0) return "";
-  const std::string text = ": " + FormatBytes(done) + " of " + FormatBytes(total);
+  std::string text = ": " + FormatBytes(done) + " of " + FormatBytes(total);
   if (done == 0 || done >= total) return text;
   const double left = static_cast<double>(elapsed.count()) * static_cast<double>(total - done) /
                       static_cast<double>(done);

@@ -102,7 +102,7 @@ TEST(WalkTest, OnlyTheseGoByGet) {
       "RolloutService/GetPlan",        "RolloutService/GetRollout",
       "RolloutService/ListRollouts",   "RolloutService/WatchRollout",
       "SnapshotService/GetSnapshot",   "SnapshotService/ListExpiredSnapshots",
-      "SnapshotService/ListSnapshots"};
+      "SnapshotService/ListSnapshots", "ClusterService/ListVersions"};
   std::set<std::string> found;
   for (const Call& call : AllCalls()) {
     if (call.reads) found.insert(call.name);
