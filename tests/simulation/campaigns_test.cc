@@ -45,7 +45,7 @@ TEST(CampaignSimulation, NoNodeStopsIfTheWindowClosesBetweenThePassesOfItsGate) 
   scenario.waves.resize(1);
   scenario.restart = scenario.accept_downtime = true;
   for (const std::string& line : SimulateCampaign(scenario, true).history) {
-    if (!line.ends_with("os-1 FREEZE")) continue;
+    if (!line.ends_with("os-1 restricting shard allocation")) continue;
     const Millis at(std::stoi(line) + 1);
     scenario.faults.push_back({0, false, {FaultKind::kCommitsFail, at, 0, 0, Millis(900'000)}});
   }
