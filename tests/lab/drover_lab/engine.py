@@ -12,7 +12,7 @@ from .shell import run, wait_until, write_file
 
 DOCKER = str(docker_releases.MIDDLE.client)  # speaks the API version of every Engine in the lab
 NSENTER = "/usr/bin/nsenter"  # in full: a host's PATH holds only its Docker
-CGROUP = "drover-lab"
+CGROUP = settings.LAB.name  # labs in different network namespaces must not share it
 PARTS = {"dockerd", "containerd", "docker-proxy", "containerd-shim-runc-v2", "runc", "docker-init"}
 
 
