@@ -116,10 +116,11 @@ HttpAnswer DryRun::Create(const HttpRequest& request) {
   json& host = body["HostConfig"];
   preview_.request = request.json;
   preview_.mounts = RequestedMounts(host);
-  const json withheld = {
-      {"HostConfig", {{"VolumesFrom", host["VolumesFrom"]}}},
-      {"NetworkSettings", {{"Networks", body["NetworkingConfig"]["EndpointsConfig"]}}}};
+  const json withheld = {{"HostConfig", {{"VolumesFrom", host["VolumesFrom"]}}}};
   preview_.fields = FieldsOf(withheld);
+  // Compose 2.26 names an external network by its ID.
+  for (const auto& [network, endpoint] : body["NetworkingConfig"]["EndpointsConfig"].items())
+    AddEndpointFields(NetworkName(Escaped(network)), endpoint, &preview_.fields);
   const std::string mode = host.value("NetworkMode", "default");
   if (!mode.starts_with("container:")) {
     AddEndpointFields(mode == "default" ? "bridge" : NetworkName(Escaped(mode)), json(),

@@ -244,5 +244,21 @@ TEST_F(EngineGuardTest, ADryRunNamesANetworkThatWouldBeRecreated) {
   EXPECT_EQ(guard_->preview()->removed_network, "p_default");
 }
 
+TEST_F(EngineGuardTest, ADryRunResolvesNetworkIdsToNames) {
+  server_.Set("POST /v1.41/containers/create", {201, {R"({"Id":"new"})"}});
+  server_.Set("GET /networks/1f", {200, {R"({"Name":"edge"})"}});
+  server_.Set("GET /networks/2e", {200, {R"({"Name":"back"})"}});
+  rules_.dry_run_image = "sha256:abc";
+  Open();
+  Ask("POST", "/v1.41/containers/create", R"({"HostConfig":{"NetworkMode":"1f"},
+      "NetworkingConfig":{"EndpointsConfig":{"1f":{"Aliases":["os"]},"2e":{},"own":null}}})");
+  const auto preview = guard_->preview();
+  ASSERT_TRUE(preview.ok()) << preview.status();
+  EXPECT_TRUE(preview->fields.contains({"Networks", "edge", "Aliases", "os"}));
+  for (const char* name : {"back", "own"})
+    EXPECT_TRUE(preview->fields.contains({"Networks", name}));
+  for (const char* id : {"1f", "2e"}) EXPECT_FALSE(preview->fields.contains({"Networks", id}));
+}
+
 }  // namespace
 }  // namespace drover::agent
