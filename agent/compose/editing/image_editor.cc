@@ -132,11 +132,7 @@ class Planner {
  public:
   Planner(const ProjectPlace& place, const ProjectFiles& files,
           const Variables::Environment& environment, const WantedEdit& wanted)
-      : place_(place),
-        files_(files),
-        environment_(environment),
-        wanted_(wanted),
-        images_(AllImages(files)) {}
+      : place_(place), files_(files), environment_(environment), wanted_(wanted) {}
 
   // `changes` made, and what comes of them. Nothing where that is not the wanted image, or takes
   // another service to another repository: a registry or a name that several share.
@@ -145,17 +141,21 @@ class Planner {
     std::sort(changes.begin(), changes.end(),
               [](const Replacement& a, const Replacement& b) { return a.offset > b.offset; });
     const ProjectFile& file = files_.files[static_cast<size_t>(changes[0].file)];
-    ImageEdit edit{file.real_path, file.text, file.text, images_.at(wanted_.service)};
+    DROVER_ASSIGN_OR_RETURN(const std::string old_image, ResolveImage(files_, wanted_.service));
+    ImageEdit edit{file.real_path, file.text, file.text, old_image};
     for (const Replacement& change : changes) {
       edit.new_text.replace(change.offset, change.size, change.bytes);
     }
     std::map<std::string, std::string> texts = files_.Texts();
+    // `files_` may have been read before the shell variables of `place_` were known.
+    DROVER_ASSIGN_OR_RETURN(const ProjectFiles before,
+                            LoadProjectFiles(place_, environment_, texts));
     texts[edit.path] = edit.new_text;
     DROVER_ASSIGN_OR_RETURN(const ProjectFiles after,
                             LoadProjectFiles(place_, environment_, texts));
     std::map<std::string, std::string> next = AllImages(after);
     if (!SameImage(next[wanted_.service], wanted_.image)) return std::optional<ImageEdit>();
-    for (const auto& [service, image] : images_) {
+    for (const auto& [service, image] : AllImages(before)) {
       if (service == wanted_.service || next[service] == image) continue;
       edit.others[service] = next[service];
       const bool moved = Repository(next[service]) != Repository(image);
@@ -163,8 +163,8 @@ class Planner {
         return std::optional<ImageEdit>();
       }
     }
-    for (size_t i = 0; i < std::min(after.groups.size(), files_.groups.size()); ++i) {
-      edit.variables.merge(after.groups[i].variables.ChangedSince(files_.groups[i].variables));
+    for (size_t i = 0; i < std::min(after.groups.size(), before.groups.size()); ++i) {
+      edit.variables.merge(after.groups[i].variables.ChangedSince(before.groups[i].variables));
     }
     return std::optional<ImageEdit>(std::move(edit));
   }
@@ -174,7 +174,6 @@ class Planner {
   const ProjectFiles& files_;
   const Variables::Environment& environment_;
   const WantedEdit& wanted_;
-  const std::map<std::string, std::string> images_;
 };
 
 // The wanted reference as it is written: a name that means the same repository stays.

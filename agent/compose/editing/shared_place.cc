@@ -21,11 +21,13 @@ std::vector<ImageChange> ImageChanges(const std::vector<ReadWay>& ways,
     std::map<std::string, std::string> texts = way.files->Texts();
     const auto file = texts.find(path);
     if (file == texts.end()) continue;
+    // `way.files` may have been read before the shell variables of `way.place` were known.
+    const StatusOr<ProjectFiles> before = LoadProjectFiles(way.place, environment, texts);
     file->second = text;
     const StatusOr<ProjectFiles> after = LoadProjectFiles(way.place, environment, texts);
-    if (!after.ok()) continue;
+    if (!before.ok() || !after.ok()) continue;
     std::map<std::string, std::string> next = AllImages(*after);
-    for (const auto& [service, image] : AllImages(*way.files)) {
+    for (const auto& [service, image] : AllImages(*before)) {
       if (next[service] == image || WayOf(ways, service) != &way) continue;
       changes.push_back({service, image, next[service]});
     }

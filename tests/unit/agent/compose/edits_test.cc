@@ -176,5 +176,20 @@ TEST_F(Edits, WithoutWantedImagesWhatStandsInTheWayIsADenial) {
   EXPECT_THAT(project.denials(0), HasSubstr("too: os2; give each service a tag of its own"));
 }
 
+TEST_F(Edits, AShellVariableInAnotherImageIsNotPartOfTheEdit) {
+  AddContainer("c2", "app", "acme/app:v7", "running");
+  engine_.containers.back().environment = {"SHOWN=v7"};
+  for (const char* image : {"acme/app:${APP}", "acme/app:${APP:-head}", "${APP:-acme}/app:1"}) {
+    folder_.Write("srv/lab/compose.yaml",
+                  std::string("services:\n  os1: {image: 'r:5000/os:2.17.1'}\n  app: {image: '") +
+                      image + "', environment: {SHOWN: '${APP}'}}\n");
+    const v1::ImageEdit edit = Edit();
+    EXPECT_EQ(edit.error(), "") << image;
+    EXPECT_EQ(edit.others_size(), 0) << image;
+    EXPECT_THAT(edit.variables(), IsEmpty()) << image;
+  }
+  EXPECT_EQ(Run(SetImageOrder()).state(), v1::OPERATION_STATE_SUCCEEDED) << said_;
+}
+
 }  // namespace
 }  // namespace drover::agent
