@@ -1,6 +1,10 @@
 #include "controller/rollout/checks/calls.h"
 
+#include <algorithm>
+#include <sstream>
+
 #include "common/base/quoting.h"
+#include "common/base/words.h"
 #include "controller/model/agent_endpoint.h"
 
 namespace drover::rollout {
@@ -13,6 +17,31 @@ std::string Object(const SettingValues& settings) {
             (value ? JsonString(*value) : "null");
   }
   return "{" + text + "}";
+}
+
+std::optional<AgentEndpoint> FirstAgentEndpoint(const ClusterSpec& spec) {
+  return spec.endpoints.empty() ? std::nullopt : AgentEndpoint::Parse(spec.endpoints[0]);
+}
+
+// It needs neither Compose nor the project's directory, files and variables.
+std::string CurlInContainer(const ClusterSpec& spec, const World& world, const AgentEndpoint& at,
+                            const std::string& request) {
+  std::string method, path, body;
+  std::istringstream words(request);
+  std::getline(words >> method >> path >> std::ws, body);
+  const ServiceView* service = world.Service(at.host, at.project, at.service);
+  const std::string container =
+      service != nullptr && service->container
+          ? ShellWord(service->container->name)
+          : "$(docker ps -q -f label=com.docker.compose.project=" + ShellWord(at.project) +
+                " -f label=com.docker.compose.service=" + ShellWord(at.service) + ")";
+  // curl asks for the password on the terminal.
+  const bool signs_in = !spec.auth.username.empty();
+  return std::string("docker exec ") + (signs_in ? "-it " : "") + container + " curl -sS " +
+         (at.scheme == "https" ? "-k " : "") +
+         (signs_in ? "-u " + ShellWord(spec.auth.username) + " " : "") + "-X " + method + " " +
+         ShellWord(at.scheme + "://localhost:" + std::to_string(at.port) + "/" + path) +
+         (body.empty() ? "" : " -H 'Content-Type: application/json' -d '" + body + "'");
 }
 
 }  // namespace
@@ -39,14 +68,32 @@ std::string CancelCopy(const std::string& index, int shard, const std::string& n
          ", \"shard\": " + std::to_string(shard) + ", \"node\": " + JsonString(node) + "}}]}";
 }
 
-std::string HowToSend(const ClusterSpec& spec) {
-  const auto at = spec.endpoints.empty() ? std::nullopt : AgentEndpoint::Parse(spec.endpoints[0]);
+std::string HowToSend(const ClusterSpec& spec, const World& world) {
+  const auto at = FirstAgentEndpoint(spec);
   if (!at) return "";
-  return "to send a request without a published port, run in project " + at->project + " on " +
-         at->host + ": docker compose exec " + at->service + " curl " +
-         (at->scheme == "https" ? "-k " : "") + (spec.HasCredentials() ? "-u USER " : "") +
-         "-X METHOD " + at->scheme + "://localhost:" + std::to_string(at->port) +
-         "/PATH -H 'Content-Type: application/json' -d 'BODY'";
+  return "to send a request without a published port, run on " + at->host + ": " +
+         CurlInContainer(spec, world, *at, "METHOD PATH BODY");
+}
+
+std::string ScriptToSend(const ClusterSpec& spec, const World& world, const std::string& purpose,
+                         const std::vector<std::string>& requests) {
+  const auto at = FirstAgentEndpoint(spec);
+  if (!at) return "";
+  std::vector<std::string> commands = requests;
+  for (std::string& command : commands) command = CurlInContainer(spec, world, *at, command);
+  return "; to " + purpose + ", run the following on " + at->host + "\n\n" +
+         Joined(commands, " &&\n");
+}
+
+void AddToRemedy(const std::string& text, std::string* remedy) {
+  remedy->insert(std::min(remedy->find("\n\n"), remedy->size()), text);
+}
+
+std::string ComposeCommand(const HostView* host) {
+  // Agents list the plugin first.
+  const bool standalone = host != nullptr && !host->compose_versions.empty() &&
+                          host->compose_versions.front().starts_with("docker-compose");
+  return standalone ? "docker-compose" : "docker compose";
 }
 
 bool ContainsRequest(const std::string& text) {

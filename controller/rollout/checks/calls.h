@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "controller/model/cluster_spec.h"
+#include "controller/rollout/planning/plan.h"
 
 namespace drover::rollout {
 
@@ -30,7 +31,18 @@ std::string CancelCopy(const std::string& index, int shard, const std::string& n
 
 // For a cluster that is reached through its agents, whose port may be closed to the operator: a
 // clause that says how to send a request. Empty for any other cluster.
-std::string HowToSend(const ClusterSpec& spec);
+std::string HowToSend(const ClusterSpec& spec, const World& world = {});
+
+// For such a cluster, the end of a remedy: a clause with `purpose`, and a script that sends
+// `requests` ("METHOD PATH [BODY]") in their order. Empty for any other cluster.
+std::string ScriptToSend(const ClusterSpec& spec, const World& world, const std::string& purpose,
+                         const std::vector<std::string>& requests);
+
+// Adds to the text of a remedy, before its script if it has one.
+void AddToRemedy(const std::string& text, std::string* remedy);
+
+// "docker compose", or "docker-compose" if the host has only that. `host` may be null.
+std::string ComposeCommand(const HostView* host);
 
 // Whether `text` contains a request that changes something.
 bool ContainsRequest(const std::string& text);

@@ -68,8 +68,10 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
       finding.remedy = "change nothing now; rollout " + world.other_rollout +
                        " may have caused this, so check again after it finishes";
     }
-    if (const std::string how = HowToSend(spec); !how.empty() && ContainsRequest(finding.remedy)) {
-      finding.remedy += "; " + how;
+    const bool has_script = finding.remedy.find("\n\n") != std::string::npos;
+    if (!has_script && ContainsRequest(finding.remedy)) {
+      if (const std::string how = HowToSend(spec, world); !how.empty())
+        finding.remedy += "; " + how;
     }
     // One cause blocks once: P1 for the cluster and P23 for a host, and neither can be waived.
     Check judged = check;

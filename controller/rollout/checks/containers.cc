@@ -1,6 +1,7 @@
 // Whether each member's container runs and is of the image that its file names. No remedy starts
 // anything beside a node that runs: a second one would open the same data.
 #include "controller/model/version.h"
+#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/drain_plan.h"
 #include "controller/rollout/planning/from_files.h"
@@ -15,7 +16,7 @@ Problem NotRunning(const CheckInput& in, const Match& match) {
   if (in.spec.service) {
     return {where + ": its container " +
                 (service.container ? "is " + service.container->state : "does not exist"),
-            "start it first: docker compose up -d " + service.name + " in " +
+            "start it first: " + ComposeCommand(match.host) + " up -d " + service.name + " in " +
                 match.project->working_dir + " on " + match.spec->host};
   }
   if (!service.container) {

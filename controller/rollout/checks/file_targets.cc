@@ -5,6 +5,7 @@
 
 #include "common/base/capabilities.h"
 #include "controller/model/version.h"
+#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -62,9 +63,9 @@ Problem LocalImageProblem(const HostView& host, const ProjectView& project,
                           const ServiceView& service) {
   const std::string where = ServicePlace{host.name, project.name, service.name}.Text();
   if (service.built && service.image_id.empty()) {
-    return {
-        where + ": its image " + service.image + " has not been built",
-        "docker compose build " + service.name + " in " + project.working_dir + " on " + host.name};
+    return {where + ": its image " + service.image + " has not been built",
+            ComposeCommand(&host) + " build " + service.name + " in " + project.working_dir +
+                " on " + host.name};
   }
   // An older agent would pull a name that was built here, or start whatever the files name.
   const bool too_old =

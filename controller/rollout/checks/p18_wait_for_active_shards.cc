@@ -23,10 +23,12 @@ Finding RunP18(const CheckInput& in) {
   }
   if (found.empty())
     return Pass("no index requires more active shard copies than remain with a node down");
+  const std::string request =
+      PutIndexSettings(names, {{"index.write.wait_for_active_shards", "1"}});
   return Block("index.write.wait_for_active_shards: " + Join(found) +
                    ": writes time out while a node is down",
-               "require only one copy during the rollout: " +
-                   PutIndexSettings(names, {{"index.write.wait_for_active_shards", "1"}}));
+               "require only one copy during the rollout: " + request +
+                   ScriptToSend(in.spec, in.world, "do that", {request}));
 }
 
 }  // namespace

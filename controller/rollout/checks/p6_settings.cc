@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 
@@ -63,7 +64,7 @@ std::vector<Leftover> FindLeftovers(const ClusterObservation& cluster) {
 
 // In the order in which the cluster takes them: nothing else while there is an archived setting,
 // and of a cluster that is read-only the block alone.
-std::string Calls(const std::vector<Leftover>& found) {
+std::vector<std::string> Calls(const std::vector<Leftover>& found) {
   std::map<std::string, SettingValues> archived, others;
   std::vector<std::string> blocks;
   for (const Leftover& left : found) {
@@ -79,9 +80,7 @@ std::string Calls(const std::vector<Leftover>& found) {
   for (const auto& [kind, settings] : archived) calls.push_back(PutClusterSettings(kind, settings));
   calls.insert(calls.end(), blocks.begin(), blocks.end());
   for (const auto& [kind, settings] : others) calls.push_back(PutClusterSettings(kind, settings));
-  std::string text;
-  for (const std::string& call : calls) text += (text.empty() ? "" : ", then ") + call;
-  return text;
+  return calls;
 }
 
 Finding JudgeTransient(const CheckInput& in) {
@@ -103,8 +102,11 @@ Finding RunP6(const CheckInput& in) {
   for (const Leftover& left : found) {
     shown.push_back(left.kind + " " + left.name + "=" + left.value);
   }
+  const std::vector<std::string> calls = Calls(found);
   return Block("GET _cluster/settings: " + Join(shown),
-               "find out who set it; reset it with " + Calls(found), FinalBecause(found));
+               "find out who set it; reset it with " + Joined(calls, ", then ") +
+                   ScriptToSend(in.spec, in.world, "do that", calls),
+               FinalBecause(found));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // Promise 2: what would block goes on only where an operator waived it by name.
 #include <algorithm>
 
+#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/safeguards.h"
 
@@ -76,7 +77,7 @@ CheckResult Judge(const Check& check, const Finding& finding, const PlanRequest&
     result.evidence += "; it was waived by " + waiver->by + " and does not block";
     result.remedy = "remove --waive " + result.id + " from the command";
   } else if (!final_because.empty()) {
-    result.remedy += "; this cannot be waived: " + final_because;
+    AddToRemedy("; this cannot be waived: " + final_because, &result.remedy);
   } else {
     result.verdict = Verdict::kWaived;
     result.waived_by = waiver->by;

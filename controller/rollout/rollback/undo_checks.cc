@@ -4,6 +4,7 @@
 #include <set>
 
 #include "common/base/words.h"
+#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/recreate.h"
@@ -49,8 +50,9 @@ std::vector<Problem> UnreachableData(const Plan& plan, const World& world) {
     if (!service->container && project->error.empty()) {
       problems.push_back(
           {member.name + " has no container, so Drover cannot tell where its data is",
-           "create one without starting it: run docker compose up --no-start " +
-               ShellWord(member.service) + " in " + project->working_dir + " on " + member.host});
+           "create one without starting it: run " + ComposeCommand(world.Host(member.host)) +
+               " up --no-start " + ShellWord(member.service) + " in " + project->working_dir +
+               " on " + member.host});
     }
     if (!service->container || !service->comparison) continue;
     const MountView* mount = MountOf(*service->container, member.data_path);

@@ -81,7 +81,7 @@ TEST(P1Test, SaysThatCertificatesAreNotVerified) {
 TEST(P1Test, APrintedRequestSaysHowToSendItIfThePortMayBeClosed) {
   World world = HealthyWorld();
   world.cluster.persistent_settings["cluster.routing.allocation.enable"] = "none";
-  const auto how = ::testing::HasSubstr("docker compose exec os curl -k");
+  const auto how = ::testing::HasSubstr("com.docker.compose.service=os) curl -sS -k");
   EXPECT_THAT(RunOne("P6", world, ThroughAgents()).remedy, how);
   EXPECT_THAT(RunOne("P6", world).remedy, ::testing::Not(::testing::HasSubstr("curl")));
 }

@@ -1,3 +1,4 @@
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "tests/unit/rollout/world_builder.h"
@@ -54,6 +55,26 @@ TEST(P6Test, ATransientValueWouldBeatOurs) {
   world = HealthyWorld();
   world.cluster.persistent_settings["cluster.routing.allocation.enable"] = "all";
   EXPECT_EQ(RunOne("P6", world).verdict, Verdict::kPass);
+}
+
+TEST(P6Test, TheRemedyEndsWithCompleteCommandsThatNeedNoCompose) {
+  World world = testing::HealthyWorld();
+  testing::Project(world, "h1").services[0].container->name = "os_1";
+  world.cluster.persistent_settings = {{"archived.a", "1"}, {"cluster.blocks.read_only", "true"}};
+  ClusterSpec spec = testing::HealthySpec();
+  spec.endpoints = {"agent+http://h1/search/opensearch:9201"};
+  PlanRequest request = testing::UpgradeRequest();
+  request.waivers = {{"P6", "its refusal must not follow the script", "alice"}};
+  const std::string put =
+      "docker exec os_1 curl -sS -X PUT http://localhost:9201/_cluster/settings "
+      "-H 'Content-Type: application/json' -d ";
+  EXPECT_THAT(
+      testing::RunOne("P6", world, spec, request).remedy,
+      ::testing::EndsWith("\n\n" + put + R"('{"persistent": {"archived.*": null}}')" + " &&\n" +
+                          put + R"('{"persistent": {"cluster.blocks.read_only": null}}')"));
+  spec.auth.username = "admin";
+  EXPECT_THAT(testing::RunOne("P6", world, spec).remedy,
+              ::testing::HasSubstr("docker exec -it os_1 curl -sS -u admin -X"));
 }
 
 }  // namespace
