@@ -184,8 +184,7 @@ std::string BuildFileOf(const ProjectFiles& files, const std::string& service) {
 
 std::string BuiltHere(const std::string& service, const std::string& build_file) {
   return service + ": the image is built here (" + build_file +
-         "); build it for the new version first (docker compose build " + service +
-         "), then use --from-files";
+         "); build it for the new version first, then use --from-files";
 }
 
 }  // namespace drover::agent

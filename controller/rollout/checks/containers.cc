@@ -79,9 +79,12 @@ Problem ContainerProblem(const CheckInput& in, const Match& match) {
   }
   if (in.request.HasTarget() && !in.request.from_files) {
     Problem tag = other.empty() ? TagProblem(in, match) : Problem();
-    if (!tag.empty()) return tag;
     const ServicePlace place{match.spec->host, match.spec->project, service.name};
     Problem edit = EditProblem(in, place, WantedImage(in.request, service.image));
+    if (service.built && !(tag.empty() && edit.empty())) {
+      return {edit.empty() ? tag.what : edit.what, BuildRemedy(in, match)};
+    }
+    if (!tag.empty()) return tag;
     if (!edit.empty()) return edit;
   }
   return other.empty() ? DenialProblem(*match.project, where) : other;

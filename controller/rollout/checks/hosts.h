@@ -12,6 +12,8 @@ namespace drover::rollout {
 // image_edits.cc
 // Why the member's tag cannot be replaced by the target's version; the whole image has to be named.
 Problem TagProblem(const CheckInput& in, const Match& match);
+// How a node with `build:` gets a new version. Empty if it has none.
+std::string BuildRemedy(const CheckInput& in, const Match& match);
 // Why the service cannot get `wanted` by an edit of its files that changes nobody else's image.
 Problem EditProblem(const CheckInput& in, const ServicePlace& place, const std::string& wanted);
 // What the host's policy says against it.

@@ -1,5 +1,6 @@
 // Whether the image in the project's files can be replaced, and by which.
 #include "controller/model/version.h"
+#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -48,6 +49,19 @@ Problem StrangerProblem(const CheckInput& in, const ServicePlace& place, const I
 }
 
 }  // namespace
+
+std::string BuildRemedy(const CheckInput& in, const Match& match) {
+  if (match.service == nullptr || !match.service->built) return "";
+  const std::string& version = in.request.to_version;
+  const bool has_version_tag =
+      match.node != nullptr &&
+      KindOfTag(match.service->image, match.node->version) == TagKind::kVersion;
+  return "change the Dockerfile or its build arguments" +
+         std::string(has_version_tag ? ", and the tag in the Compose file," : "") + " to " +
+         version + ", run " + ComposeCommand(match.host) + " build " + match.service->name +
+         " in " + match.project->working_dir + " on " + match.spec->host +
+         ", then: drover upgrade " + in.spec.name + " --to " + version + " --from-files";
+}
 
 Problem TagProblem(const CheckInput& in, const Match& match) {
   if (!in.request.image.empty() || match.node == nullptr) return {};

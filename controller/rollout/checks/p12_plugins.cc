@@ -55,9 +55,14 @@ Finding RunP12(const CheckInput& in) {
   Findings seen;
   for (const Match& match : in.matches) LookAtPlugins(in, match, &seen);
   if (!seen.missing.empty()) {
+    const bool built = std::ranges::any_of(in.matches, [](const Match& match) {
+      return match.service != nullptr && match.service->built;
+    });
     return Block(Join(seen.missing),
                  "build an image of the target version with the same plugins (plugin versions must "
-                 "match exactly) and pass it with --image");
+                 "match exactly) and " +
+                     std::string(built || in.request.from_files ? "use --from-files"
+                                                                : "pass it with --image"));
   }
   if (!seen.unreadable.empty()) {
     return NotChecked(Join(seen.unreadable) + "; its plugins will not be checked",

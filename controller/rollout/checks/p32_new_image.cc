@@ -1,9 +1,11 @@
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -25,8 +27,11 @@ struct Seen {
   bool unreadable = false;  // an image is on its host, so a later look would not tell more
 };
 
-void LookAt(const CheckInput& in, const std::string& host, const ImageView& image, bool of_member,
-            Seen* seen) {
+// `node` gets the image; it is null for a companion's.
+void LookAt(const CheckInput& in, const std::string& host, const ImageView& image,
+            const Match* node, Seen* seen) {
+  const bool of_member = node != nullptr;
+  const std::string build = of_member ? BuildRemedy(in, *node) : "";
   const std::string& version = in.request.to_version;
   if (image.present ? image.error.empty() || !image.paths.empty() || !of_member || in.spec.service
                     : !image.digest.empty()) {
@@ -44,8 +49,9 @@ void LookAt(const CheckInput& in, const std::string& host, const ImageView& imag
     if (!seen->said.insert(image.reference).second) return;
     seen->problems.push_back(
         {image.reference + " is neither on " + host + " nor in its registry: " + image.not_found,
-         in.request.from_files ? "name an existing image in the Compose files"
-         : of_member           ? "specify an existing image with --image " + repository +
+         !build.empty()          ? build
+         : in.request.from_files ? "name an existing image in the Compose files"
+         : of_member             ? "specify an existing image with --image " + repository +
                            ":TAG, or load the image on the hosts"
                      : "specify an existing image under companions in the cluster file"});
   } else if (of_member && image.present && HoldsAnother(image, version)) {
@@ -57,6 +63,8 @@ void LookAt(const CheckInput& in, const std::string& host, const ImageView& imag
          in.request.from_files
              ? "set --to to the OpenSearch version in the image; if it is built on the host, "
                "build it first"
+         : !build.empty()
+             ? build
              : "set --to to the OpenSearch version in the image, or choose another image with "
                "--image"});
   } else if (of_member && image.present && image.paths.empty() && !in.spec.service &&
@@ -69,15 +77,15 @@ void LookAt(const CheckInput& in, const std::string& host, const ImageView& imag
 
 Finding RunP32(const CheckInput& in) {
   Seen seen;
-  std::set<std::string> of_members;
+  std::map<std::string, const Match*> nodes;  // by their new image
   for (const Match& match : in.matches) {
-    if (match.service != nullptr) {
-      of_members.insert(WantedImage(in.request, match.service->image));
-    }
+    if (match.service == nullptr) continue;
+    const Match*& node = nodes[WantedImage(in.request, match.service->image)];
+    if (node == nullptr || !node->service->built) node = &match;
   }
   for (const auto& [place, project] : in.world.projects) {
     for (const ImageView& image : project.images) {
-      LookAt(in, place.first, image, of_members.contains(image.reference), &seen);
+      LookAt(in, place.first, image, nodes[image.reference], &seen);
     }
   }
   if (!seen.problems.empty()) return BlockOf(seen.problems);

@@ -65,7 +65,8 @@ TEST_F(LocalImages, ARetainedImageIsALeftover) {
 
 TEST_F(LocalImages, TheNameOfABuiltImageIsNeverPulled) {
   folder_.Write("srv/lab/compose.yaml", std::string(kCompose) + "    build: .\n");
-  EXPECT_THAT(Run(PullOrder()).error().message(), testing::HasSubstr("docker compose build os1"));
+  EXPECT_THAT(Run(PullOrder()).error().message(),
+              testing::HasSubstr("os1: the image is built here"));
   EXPECT_FALSE(engine_.images.contains("r:5000/os:2.19.1"));
 }
 

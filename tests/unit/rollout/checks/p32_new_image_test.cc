@@ -1,3 +1,4 @@
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "tests/unit/rollout/world_builder.h"
@@ -63,6 +64,26 @@ TEST(P32Test, ACompanionsImageIsLookedForAndNotLookedInto) {
   const CheckResult result = RunOne("P32", world);
   ExpectBlocks(result, "dashboards:2.19.1 is neither on h1");
   EXPECT_NE(result.remedy.find("companions"), std::string::npos);
+}
+
+TEST(P32Test, ABuiltServiceIsToldToBuildWithItsHostsCompose) {
+  World world = HealthyWorld();
+  for (HostView& host : world.hosts) {
+    host.compose_versions = {"docker-compose 1.29.2"};
+    ServiceView& service = Project(world, host.name).services[0];
+    service.built = true;
+    service.image = service.container->image = std::string(kImage) + ":stable";
+    NewImageOn(world, host.name).present = false;
+    NewImageOn(world, host.name).not_found = "manifest unknown";
+  }
+  for (const char* id : {"P23", "P32"}) {
+    EXPECT_THAT(
+        RunOne(id, world).remedy,
+        ::testing::ContainsRegex("Dockerfile.*docker-compose build opensearch.*--from-files"));
+  }
+  for (const CheckResult& check : RunChecks(UpgradeRequest(), HealthySpec(), world)) {
+    EXPECT_EQ(check.remedy.find("--image"), std::string::npos) << check.id;
+  }
 }
 
 }  // namespace
