@@ -26,6 +26,7 @@ using rollout::ShardState;
 using rollout::ShardView;
 
 constexpr size_t kMostQuestions = 16;
+constexpr size_t kMostRedIndexes = 3;
 constexpr Millis kMostTime{3'000};  // after that no further one is asked
 constexpr Millis kTimeout{10'000};
 constexpr size_t kMostWords = 300;
@@ -140,14 +141,34 @@ std::map<Key, std::string> Situations(const ClusterObservation& cluster) {
   return situations;
 }
 
+// The innermost exception of the shard's failure, or else what a node has against it.
+std::string CauseOfRed(const json& answer) {
+  constexpr std::string_view kNested = "nested: ";
+  std::string details = Text(At(answer, {"unassigned_info", "details"}));
+  details.erase(details.find_last_not_of("; ") + 1);
+  if (const size_t at = details.rfind(kNested); at != std::string::npos)
+    return details.substr(at + kNested.size());
+  for (const json& node : At(answer, {"node_allocation_decisions"})) {
+    std::string store = Text(At(node, {"store", "store_exception", "reason"}));
+    if (!store.empty()) return store;
+    for (const json& said : At(node, {"deciders"})) {
+      const bool is_cause =
+          Text(At(said, {"decision"})) == "NO" && Text(At(said, {"decider"})) != "max_retry";
+      if (is_cause) return Text(At(said, {"explanation"}));
+    }
+  }
+  return details;
+}
+
 // False where no further question makes sense.
 bool AskWhy(RestClient& client, const ClusterObservation& cluster, ShardView& copy) {
   const RestRequest request{
       .method = "POST",
       .path =
           "/_cluster/allocation/explain?filter_path=current_state,can_allocate,"
+          "allocate_explanation,unassigned_info.details,node_allocation_decisions.store,"
           "node_allocation_decisions.node_id,node_allocation_decisions.deciders",
-      .body = json{{"index", copy.index}, {"shard", copy.shard}, {"primary", false}}.dump(
+      .body = json{{"index", copy.index}, {"shard", copy.shard}, {"primary", copy.primary}}.dump(
           -1, ' ', false, json::error_handler_t::replace),
       .timeout = kTimeout};
   const StatusOr<RestAnswer> answer = client.CallOnce(request, {});
@@ -163,6 +184,12 @@ bool AskWhy(RestClient& client, const ClusterObservation& cluster, ShardView& co
 
 void ReadExplanation(const json& answer, const ClusterObservation& cluster, ShardView& copy) {
   if (Text(At(answer, {"current_state"})) != "unassigned") return;
+  if (copy.primary) {
+    std::string cause = CauseOfRed(answer);
+    if (cause.size() > kMostWords) cause = cause.substr(0, kMostWords) + " …";
+    copy.no_home = Text(At(answer, {"allocate_explanation"})) + (cause.empty() ? "" : ": " + cause);
+    return;
+  }
   if (Text(At(answer, {"can_allocate"})) != "no") return;
   std::map<std::string, const json*> decisions;
   for (const json& decision : At(answer, {"node_allocation_decisions"})) {
@@ -191,11 +218,18 @@ void AddNoHome(RestClient& client, ClusterObservation& cluster) {
   const rollout::HealthView& health = cluster.health;
   const int moving =
       health.initializing + health.relocating + health.in_flight_fetch + health.delayed_unassigned;
-  if (health.status != "yellow" || moving > 0) return;
+  if (health.status == "green" || moving > 0) return;
   const std::map<Key, std::string> situations = Situations(cluster);
   const auto until = std::chrono::steady_clock::now() + kMostTime;
   std::map<std::pair<std::string, bool>, ShardView> answers;  // by situation, search replicas apart
   bool asks = true;
+  std::vector<std::string> red = rollout::RedIndexes(cluster);
+  red.resize(std::min(red.size(), kMostRedIndexes));
+  for (ShardView& copy : cluster.shards) {
+    if (copy.state != ShardState::kUnassigned || !copy.primary) continue;
+    if (asks && std::erase(red, copy.index) > 0)
+      asks = AskWhy(client, cluster, copy) && std::chrono::steady_clock::now() < until;
+  }
   for (ShardView& copy : cluster.shards) {
     if (copy.state != ShardState::kUnassigned || copy.primary) continue;
     const auto key = std::make_pair(situations.at({copy.index, copy.shard}), copy.search_only);

@@ -9,10 +9,11 @@
 
 namespace drover::opensearch {
 
-// Fills ShardView::no_home and home_after_upgrade. Asks only while the cluster is yellow and no
+// Fills ShardView::no_home and home_after_upgrade. Asks only while the cluster is not green and no
 // shard moves: one question after the other, and not many, as the elected cluster manager works out
 // each answer over all shards. Copies in the same situation share an answer; what none was asked
-// for stays empty, and so does all where the user may not ask.
+// for stays empty, and so does all where the user may not ask. One primary of each of the first red
+// indexes gets the reason why it is unassigned, even if that may pass.
 void AddNoHome(RestClient& client, rollout::ClusterObservation& cluster);
 
 // Reads an answer of _cluster/allocation/explain into `copy`, which is unassigned. It has no home

@@ -66,6 +66,10 @@ Finding RunP17(const CheckInput& in) {
   const bool taken = ChooseBackup(in) == Backup::kSnapshot;
   if (state.Usable() && taken) return JudgeStoredSettings(in, state.finding);
   if (state.Usable()) {
+    if (const auto red = RedIndexes(in.world.cluster); !red.empty()) {
+      return Pass("no snapshot is taken: index " + Join(red) +
+                  " is red and cannot be included in one");
+    }
     return Pass("no snapshot is taken: index " + Join(SearchOnlyIndices(in.world.cluster)) +
                 " is search-only and cannot be included in one");
   }

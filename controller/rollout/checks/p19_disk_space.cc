@@ -139,7 +139,7 @@ Finding JudgeLowWatermark(const CheckInput& in) {
   return Pass(seen + ", low watermark " + limit);
 }
 
-Finding RunP19(const CheckInput& in) {
+Finding JudgeWatermarks(const CheckInput& in) {
   Finding worst = JudgeLowWatermark(in);
   if (worst.verdict == Verdict::kBlock) return worst;
   const bool grows = in.request.HasTarget() && in.world.cluster.disk_threshold_enabled;
@@ -148,8 +148,15 @@ Finding RunP19(const CheckInput& in) {
     if (found && found->verdict == Verdict::kBlock) return *found;
     if (found) worst = *found;
   }
+  return worst;
+}
+
+Finding RunP19(const CheckInput& in) {
+  Finding disks = JudgeWatermarks(in);
   const Problem blocks = WriteBlocks(in.world.cluster);
-  return blocks.empty() ? worst : Warn(blocks.what, blocks.remedy);
+  if (blocks.empty()) return disks;
+  if (disks.verdict != Verdict::kBlock) return Warn(blocks.what, blocks.remedy);
+  return Block(disks.evidence + "; " + blocks.what, disks.remedy + ". " + blocks.remedy);
 }
 
 }  // namespace

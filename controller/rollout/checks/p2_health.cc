@@ -1,8 +1,12 @@
 #include <algorithm>
 
+#include "common/base/quoting.h"
+#include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/gates.h"
+#include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
 namespace {
@@ -20,9 +24,70 @@ std::string RemedyFor(const ClusterObservation& cluster) {
          CancelCopy(copy->index, copy->shard, node == nullptr ? copy->node_id : node->name);
 }
 
+constexpr char kRetryAllocation[] =
+    "POST _cluster/reroute?retry_failed=true&filter_path=acknowledged";
+
+std::string DescribeRed(const ClusterObservation& cluster, const std::vector<std::string>& red) {
+  constexpr size_t kMostExplained = 3;
+  std::vector<std::string> parts;
+  for (size_t i = 0; i < std::min(red.size(), kMostExplained); ++i) {
+    const auto explained = std::ranges::find_if(cluster.shards, [&](const ShardView& copy) {
+      return copy.index == red[i] && copy.primary && !copy.no_home.empty();
+    });
+    parts.push_back("index " + red[i] + " is red: " +
+                    (explained == cluster.shards.end() ? "a primary shard is not started"
+                                                       : explained->no_home));
+  }
+  if (red.size() > kMostExplained)
+    parts.push_back("also red: " + Join({red.begin() + kMostExplained, red.end()}, 20));
+  return Joined(parts, "; ");
+}
+
+std::string ChoicesForRed(const CheckInput& in, const std::string& index) {
+  return std::string(
+             "fix the cause (GET _cluster/allocation/explain has the details) and retry with ") +
+         kRetryAllocation + "; or restore the index from a snapshot (drover snapshot ls " +
+         in.spec.name + " lists them); or, as a last resort, give up its documents with DELETE " +
+         UrlWord(index);
+}
+
+Finding JudgeRed(const CheckInput& in, const std::vector<std::string>& red) {
+  const ClusterObservation& cluster = in.world.cluster;
+  const std::string evidence = DescribeRed(cluster, red);
+  if (std::ranges::count(in.matches, nullptr, &Match::node) > 0) {
+    return Block(evidence, "first get every node to rejoin the cluster (see P4)",
+                 "a missing node may hold the only copy of a shard");
+  }
+  const std::string retry = ScriptToSend(in.spec, in.world, "retry", {kRetryAllocation});
+  if (std::ranges::any_of(red, NeedsAdmin)) {
+    return Block(
+        evidence,
+        std::string("restart no node; fix the cause and retry with ") + kRetryAllocation + retry,
+        "a node that starts without the security index refuses every user");
+  }
+  const std::string choices = ChoicesForRed(in, red.front());
+  const GateVerdict rest = HasRecovered(cluster, FindRedShards(cluster));
+  if (!rest.holds) {
+    return Block(evidence + "; " + rest.reasons.back(),
+                 "wait for shards that are recovering; then " + choices + retry,
+                 "the rollout would wait for those shards");
+  }
+  if (in.request.drain || in.request.adopt) {
+    return Block(evidence, choices + retry, "a shard with no active copy may have lost its data");
+  }
+  if (in.request.kind == Kind::kRestart) return Warn(evidence, choices + retry);
+  const bool backs_up_volumes = in.request.strategy == Strategy::kFull;
+  return Block(evidence,
+               choices + ". To upgrade with red indexes and a volume backup, add " +
+                   (backs_up_volumes ? "" : "--strategy full ") + "--waive P2 --reason TEXT" +
+                   retry,
+               backs_up_volumes ? "" : "a rolling upgrade makes no volume backup");
+}
+
 Finding RunP2(const CheckInput& in) {
   const HealthView& h = in.world.cluster.health;
   if (h.status == "green") return Pass("GET _cluster/health: green");
+  if (const auto red = RedIndexes(in.world.cluster); !red.empty()) return JudgeRed(in, red);
   const std::string evidence = "GET _cluster/health: " + h.status + ", " +
                                std::to_string(h.unassigned) + " shards unassigned";
   // What no node could take is no better off afterwards, and holds no member up.
@@ -44,7 +109,7 @@ Check P2() {
   return {.id = "P2",
           .title = "Cluster health",
           .asks =
-              "GET _cluster/health?wait_for_events=languid; if it is yellow, "
+              "GET _cluster/health?wait_for_events=languid; if it is not green, "
               "_cluster/allocation/explain",
           .transient = true,
           .run = &RunP2};

@@ -1,5 +1,7 @@
 #include "controller/rollout/checks/write_blocks.h"
 
+#include <algorithm>
+
 #include "common/base/words.h"
 
 namespace drover::rollout {
@@ -22,9 +24,18 @@ Problem WriteBlocks(const ClusterObservation& cluster) {
   }
   if (!indexes.empty()) blocks.push_back("the flood-stage block on " + Join(indexes));
   if (blocks.empty()) return {};
-  return {"writes are refused because of " + ListInWords(blocks),
-          "OpenSearch sets such blocks when a disk is too full, and removes them once there is "
-          "room: free disk space (drover leftovers lists old volume backups)"};
+  std::string what = "writes are refused because of " + ListInWords(blocks);
+  const auto fullest = std::ranges::max_element(cluster.nodes, {}, [](const NodeView& node) {
+    return node.HoldsData() ? node.disk_used_percent.value_or(0) : 0;
+  });
+  if (fullest != cluster.nodes.end() && fullest->disk_used_percent) {
+    what += "; the disk of " + fullest->name + " is " +
+            std::to_string(static_cast<int>(*fullest->disk_used_percent)) + "% full";
+  }
+  return {what,
+          "OpenSearch sets such blocks when a disk is too full, and removes them once it is below "
+          "the high watermark: free disk space (drover leftovers lists old volume backups), "
+          "enlarge the disk, or, as a last resort, delete indexes that you do not need"};
 }
 
 }  // namespace drover::rollout

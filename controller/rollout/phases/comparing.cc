@@ -8,6 +8,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/gate/majors.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/planning/shard_copies.h"
 
 namespace drover::rollout {
 namespace {
@@ -173,9 +174,11 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   if (before.empty()) before = e.plan().documents;
   const bool counted_before = !before.empty();
   std::vector<std::string> uncounted, lines;
+  const std::vector<std::string> red = RedIndexes(world.cluster);  // their counts are partial
   for (const IndexView& index : world.cluster.indices) {
     if (index.docs) now.emplace(index.name, *index.docs);
-    const bool counted = counted_before && now.contains(index.name);
+    const bool counted =
+        counted_before && now.contains(index.name) && !std::ranges::binary_search(red, index.name);
     if (index.open && !counted) uncounted.push_back(index.name);
     if (!index.open || !counted) before.erase(index.name);
   }

@@ -1,6 +1,8 @@
 // FINISHING: settings and policies put back, versions and documents checked (opensearch.md M1
 // step 19).
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "controller/rollout/checks/repository_state.h"
@@ -12,6 +14,7 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/gates.h"
+#include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
@@ -142,6 +145,19 @@ void AddMembershipChanges(Engine& e, const World& world) {
       (is_listed ? "" : "; list every node under members, and apply the cluster file"));
 }
 
+void AddRedIndexes(Engine& e, const ClusterObservation& cluster) {
+  std::map<std::string, std::set<std::string>> indexes;  // by what is said of them
+  for (const HomelessReplicas& shard : FindRedShards(cluster)) {
+    const bool was_red = std::ranges::count(e.plan().homeless, shard) > 0;
+    indexes[was_red ? "still red" : "red now"].insert(shard.index);
+  }
+  for (const auto& [state, names] : indexes) {
+    e.r().outcome.push_back(state + ": index " + Join({names.begin(), names.end()}, 20) +
+                            "; for the reason and the choices: drover cluster check " +
+                            e.plan().spec.name);
+  }
+}
+
 // `versions` is what is not as it should be.
 void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   // What the repository's look has said, which is not repeated.
@@ -161,6 +177,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   AddMembershipChanges(e, world);
   e.r().outcome.push_back(CompareSettings(e, world));
   for (std::string& line : CompareContents(e, world)) e.r().outcome.push_back(std::move(line));
+  AddRedIndexes(e, world.cluster);
   const GateVerdict recovered =
       HasRecovered(world.cluster, e.plan().homeless, Missing(e, world.cluster));
   for (const std::string& why : recovered.explained) {

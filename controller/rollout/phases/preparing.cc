@@ -6,6 +6,7 @@
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_plan.h"
@@ -233,6 +234,11 @@ void OnCheckingObserved(Engine& e, const World& world) {
   if (const std::string lost = LostRepository(e, world); !lost.empty()) {
     e.r().changes = {lost};
     return Refuse(e, Refused::kStale, world, "the plan is stale: " + lost);
+  }
+  for (const HomelessReplicas& shard : FindRedShards(world.cluster)) {
+    if (plan.undo || std::ranges::count(plan.homeless, shard) > 0) continue;
+    e.r().changes = {"index " + shard.index + " has turned red"};
+    return Refuse(e, Refused::kStale, world, "the plan is stale: " + e.r().changes.front());
   }
   SayWaived(e, checks);
   RecordInventory(e, world);

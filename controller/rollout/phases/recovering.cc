@@ -113,7 +113,8 @@ void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& 
   }
   if (verdict.holds) {
     for (const std::string& why : verdict.explained) {
-      e.Say("recovery.yellow", "the rollout continues although the cluster is yellow: " + why);
+      e.Say("recovery.yellow", "the rollout continues although the cluster is " +
+                                   world.cluster.health.status + ": " + why);
     }
     return FinishBatch(e, batch);
   }

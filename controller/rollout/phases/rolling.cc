@@ -10,6 +10,7 @@
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/recovering.h"
+#include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
@@ -148,6 +149,11 @@ bool CountsOperations(const Plan& plan) {
   return plan.StopsAll() && plan.ChangesVersion() && (!plan.undo || plan.undo->operations);
 }
 
+// A flush waits a minute for an unassigned primary, and only saves recovery time.
+bool SkipsFlush(const Plan& plan) {
+  return std::ranges::count(plan.homeless, kRedShard, &HomelessReplicas::replicas) > 0;
+}
+
 bool GateNeedsHosts(const Engine& e, const std::vector<int>& batch) {
   // They know more than a cluster that is not ready, silent, or about to be replaced.
   if (e.plan().StopsAll() && (e.r().progress_at || e.plan().undo)) return true;
@@ -188,9 +194,9 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     Freeze(e);
     // Neither waits for the other, but of two flushes the second has to see what was frozen.
     e.r().rolling.flushed = false;
-    if (!e.plan().StopsAll()) e.Do(kOwnSlot, "flush", Flush{1});
+    if (!e.plan().StopsAll() && !SkipsFlush(e.plan())) e.Do(kOwnSlot, "flush", Flush{1});
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
-    if (e.r().rolling.flushed) {
+    if (e.r().rolling.flushed || SkipsFlush(e.plan())) {
       AwaitGate(e, "whether " + NamesOf(e, batch) + " may still stop");
       ObserveWorld look{false, false};
       look.with_operations = CountsOperations(e.plan());

@@ -43,6 +43,7 @@ std::string SearchReason(const ShardCopies& shard, const std::set<std::string>& 
 // R1 and R2 of one shard; empty where both hold. `gaps`: its only copy may be away meanwhile.
 std::string ShardReason(const Places& places, const ShardCopies& shard,
                         const std::set<std::string>& stopping, bool gaps, int min_copies) {
+  if (IsStillRed(places, shard)) return "";
   // Its data may be on any node, also on one that is about to stop.
   if (shard.IsLost()) return shard.Name() + " has no started copy at all: the cluster is red";
   const bool inside = std::any_of(shard.data.begin(), shard.data.end(), [&](const ShardView* copy) {
@@ -178,14 +179,19 @@ GateVerdict HasRecovered(const ClusterObservation& cluster,
   GateVerdict verdict;
   const HealthView& h = cluster.health;
   if (h.status == "green") return verdict;
-  if (h.status == "red") verdict.reasons.push_back("the cluster is red");
+  const Places places{cluster, missing, homeless};
+  std::vector<ShardCopies> shards = CopiesIn(cluster);
+  const size_t still_red = std::erase_if(
+      shards, [&places](const ShardCopies& shard) { return IsStillRed(places, shard); });
+  if (h.status == "red" && (still_red == 0 || std::ranges::any_of(shards, &ShardCopies::IsLost))) {
+    verdict.reasons.emplace_back("the cluster is red");
+  }
   if (h.initializing + h.relocating + h.in_flight_fetch > 0) {
     verdict.reasons.push_back(std::to_string(h.initializing) + " shards initializing, " +
                               std::to_string(h.relocating) + " relocating");
   }
-  const Places places{cluster, missing, homeless};
   ExplainedShards explained;
-  for (const ShardCopies& shard : CopiesIn(cluster)) {
+  for (const ShardCopies& shard : shards) {
     if (HasUnassigned(shard.data)) {
       JudgeShard(shard, "copy", WhyNoHome(places, shard), &explained, &verdict);
     }

@@ -52,6 +52,7 @@ bool HasOneDataNode(const ClusterObservation& cluster);
 
 // Whether the cluster is whole again: green, or yellow with nothing moving and no node that could
 // take what is unassigned (shard_copies.h). Search replicas are awaited too, and named apart.
+// Shards that were red before the rollout are not awaited (IsStillRed).
 GateVerdict HasRecovered(const ClusterObservation& cluster,
                          const std::vector<HomelessReplicas>& homeless = {},
                          const std::vector<NodeView>& missing = {});

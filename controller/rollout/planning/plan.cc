@@ -126,6 +126,11 @@ bool ManagersAnswer(const ClusterObservation& cluster) {
 // What the plan lets happen, so that it can be read in it: downtime, replicas without a home.
 void Admit(const ClusterObservation& cluster, const History& history, Plan* plan) {
   plan->homeless = FindHomeless(cluster);
+  // P2 decides whether a plan with red shards can start.
+  if (plan->Startable()) {
+    for (HomelessReplicas& shard : FindRedShards(cluster))
+      plan->homeless.push_back(std::move(shard));
+  }
   const NodeView* sole = cluster.SoleManager();
   if (sole == nullptr || !plan->request.accept_downtime) return;
   for (const PlannedMember& member : plan->members) {

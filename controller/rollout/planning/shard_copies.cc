@@ -181,6 +181,26 @@ std::vector<HomelessReplicas> FindHomeless(const ClusterObservation& cluster) {
   return found;
 }
 
+std::vector<HomelessReplicas> FindRedShards(const ClusterObservation& cluster) {
+  std::vector<HomelessReplicas> found;
+  for (const ShardCopies& shard : CopiesIn(cluster)) {
+    if (shard.IsLost()) found.push_back({shard.index, shard.shard, kRedShard});
+  }
+  return found;
+}
+
+std::vector<std::string> RedIndexes(const ClusterObservation& cluster) {
+  std::set<std::string> names;
+  for (const HomelessReplicas& shard : FindRedShards(cluster)) names.insert(shard.index);
+  return {names.begin(), names.end()};
+}
+
+bool IsStillRed(const Places& places, const ShardCopies& shard) {
+  return CountUnassigned(shard.data) == std::ssize(shard.data) && !AnyAway(places) &&
+         std::ranges::count(places.homeless,
+                            HomelessReplicas{shard.index, shard.shard, kRedShard}) > 0;
+}
+
 std::vector<std::string> SearchOnlyIndices(const ClusterObservation& cluster) {
   std::vector<std::string> names;
   for (const IndexView& index : cluster.indices) {

@@ -83,6 +83,18 @@ bool IsAloneForGood(const Places& places, const ShardCopies& shard);
 // Replicas that have no home for good.
 std::vector<HomelessReplicas> FindHomeless(const ClusterObservation& cluster);
 
+// As HomelessReplicas::replicas: the primary was unassigned too. It is stored with the plan.
+inline constexpr int kRedShard = -1;
+
+// Shards with no started copy, each marked with kRedShard.
+std::vector<HomelessReplicas> FindRedShards(const ClusterObservation& cluster);
+// The names of their indexes, sorted.
+std::vector<std::string> RedIndexes(const ClusterObservation& cluster);
+
+// The shard was red before the rollout and all its copies are still unassigned, although no node
+// that could hold one is missing. A stop cannot take a started copy from it.
+bool IsStillRed(const Places& places, const ShardCopies& shard);
+
 // Names of the indexes that have search replicas alone (POST INDEX/_scale): no snapshot can hold
 // them.
 std::vector<std::string> SearchOnlyIndices(const ClusterObservation& cluster);

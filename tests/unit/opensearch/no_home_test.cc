@@ -174,17 +174,15 @@ TEST(AddNoHome, WhereSettingsNameNodesTheQuestionsHaveALimit) {
   EXPECT_EQ(Unexplained(cluster), 41 - 16);
 }
 
-TEST(AddNoHome, AsksOnlyWhereItIsYellowAndQuiet) {
+TEST(AddNoHome, DoesNotAskAGreenOrRecoveringCluster) {
   HttpServer server(Homeless);
   RestClient client(SpecOf({server.url()}), {});
   ClusterObservation cluster = ManyShards(1);
   cluster.health.initializing = 1;
   AddNoHome(client, cluster);
   cluster.health.initializing = 0;
-  for (const char* status : {"green", "red"}) {
-    cluster.health.status = status;
-    AddNoHome(client, cluster);
-  }
+  cluster.health.status = "green";
+  AddNoHome(client, cluster);
   EXPECT_EQ(server.Count(kExplain), 0);
 }
 
@@ -196,6 +194,29 @@ TEST(AddNoHome, AUserWhoMayNotAskIsNoError) {
   AddNoHome(client, cluster);
   EXPECT_EQ(Unexplained(cluster), 3);
   EXPECT_EQ(server.Count(kExplain), 1) << "once is enough";
+}
+
+TEST(AddNoHome, ARedIndexGetsItsRootCauseFromOneRequest) {
+  json answer = Answer({Says("id-1", "max_retry")});
+  answer["allocate_explanation"] = "cannot allocate";
+  answer["unassigned_info"]["details"] = "failed recovery; nested: A[x]; nested: B[translog.ckp]; ";
+  HttpServer server([text = answer.dump()](const SeenRequest&) { return Reply{200, text}; });
+  RestClient client(SpecOf({server.url()}), {});
+  ClusterObservation cluster = ThreeNodes();
+  cluster.health.status = "red";
+  ShardView primary;
+  primary.index = "old";
+  primary.primary = true;
+  cluster.shards = {primary, primary};
+  cluster.shards[1].shard = 1;
+  AddNoHome(client, cluster);
+  EXPECT_EQ(cluster.shards[0].no_home, "cannot allocate: B[translog.ckp]");
+  EXPECT_EQ(server.Count(kExplain), 1);
+
+  answer.erase("unassigned_info");
+  answer["node_allocation_decisions"].push_back(Says("id-2", "filter", "no such box"));
+  ReadExplanation(answer, cluster, primary);
+  EXPECT_EQ(primary.no_home, "cannot allocate: no such box");
 }
 
 }  // namespace

@@ -63,6 +63,11 @@ Backup ChooseBackup(const CheckInput& in) {
   if (in.request.own_backup) return Backup::kElsewhere;
   if (HasEarlierSnapshot(in.request)) return Backup::kNone;
   const bool restart = in.request.kind == Kind::kRestart;
+  // A snapshot fails if a primary is unassigned.
+  if (!FindRedShards(in.world.cluster).empty()) {
+    if (restart) return Backup::kNone;
+    if (in.request.strategy == Strategy::kFull) return Backup::kColdCopies;
+  }
   const bool usable = JudgeRepository(in).Usable();
   // Of some indexes there can be no snapshot (P35): a restart does without.
   if (usable && (!restart || SearchOnlyIndices(in.world.cluster).empty())) return Backup::kSnapshot;
