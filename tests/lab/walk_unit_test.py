@@ -8,17 +8,17 @@ from unittest import mock
 
 from drover_lab import terminal
 from drover_lab.shell import LabError, write_file
-from drover_lab.walk import cli, project, running
+from drover_lab.walk import cli, project, running, stand_ins, upgrade
 
 NODE = {"image": "opensearchproject/opensearch:3.1.0"}
 
 
 class PrepareTest(unittest.TestCase):
-    def prepare(self, text, node):
+    def prepare(self, text, node, newest=False):
         """The copy of a file, for which Compose reports `node(text)`."""
         with tempfile.TemporaryDirectory() as work, mock.patch.object(project, "HOME", Path(work)):
             write_file(Path(work, "one/compose.yaml"), text)
-            one = project.Project(Path(work, "one"))
+            one = project.Project(Path(work, "one"), newest)
 
             def copied():
                 return (one.directory / "compose.yaml").read_bytes().decode()
@@ -34,6 +34,11 @@ class PrepareTest(unittest.TestCase):
 
         self.assertEqual(self.prepare("image: example.org/opensearch:3.1.0\r\n- /srv/data:/srv/data\r\n", node),
                          "image: registry.lab:5000/example.org/opensearch:2.19.1\r\n- ROOT/srv/data:/srv/data\r\n")
+
+    def test_with_newest_a_project_keeps_its_major_version(self):
+        for own, lab in (("1.2.4", "1.3.20"), ("2.5.0", "2.19.1"), ("3.1.0", "3.4.0"), ("1", "1"), ("4.9.0", "4.9.0")):
+            self.assertEqual(self.prepare(f"opensearch:{own}", lambda text: {"image": text}, newest=True), f"opensearch:{lab}")
+        self.assertEqual(self.prepare("opensearch:3.1.0", lambda text: {"image": text, "build": {}}, newest=True), "opensearch:2.19.1")
 
     def test_what_would_leave_the_lab_is_not_started(self):
         for reason, more in (
@@ -56,7 +61,7 @@ class VerdictTest(unittest.TestCase):
         site = running.Running(mock.Mock(services={"os": {"image": named}}), "h1")
         site.clusters = lambda: [running.Cluster("name", uuid, [node])]
         site.containers = lambda: {"os": {"Config": {"Image": "new"}}}
-        site.verify({"one"})
+        site.verify({"one": project.NEW})
 
     def test_each_kind_of_bad_upgrade_is_noticed(self):
         self.verify()
@@ -76,6 +81,51 @@ class VerdictTest(unittest.TestCase):
 
     def test_only_the_script_is_pasted(self):
         self.assertEqual(terminal.printed_script("remedy\n\n( set -ex\na=$( (b))\n)\n\nwarn (x)\n"), "( set -ex\na=$( (b))\n)")
+
+
+class NewestTest(unittest.TestCase):
+    def walk(self, *answers):
+        """Drover gives these exit codes and outputs. Returns the result, and the version that was verified."""
+        site = mock.MagicMock(host="h1")
+        node = mock.Mock(service="os", call=lambda *_, **__: {"nodes": {"id": {"version": project.NEW}}})
+        site.clusters.return_value = [running.Cluster("name", "one", [node])]
+        site.type.side_effect = [mock.Mock(returncode=code, stdout=text, stderr="") for code, text in answers]
+        with mock.patch.object(cli.drover, "program", Path):
+            result = cli._visit(site, start_only=False)
+        self.assertIn("latest", site.type.call_args.args[0])
+        return result, site.verify.call_args and site.verify.call_args.args[0]["one"]
+
+    def test_only_an_application_or_a_refusal_excuses_an_older_version(self):
+        walks = {
+            "direct": self.walk((0, "")),
+            "held": self.walk((0, "3.5.0 is held back: Graylog 6.1 does not\n  support 3.x")),
+            "old": self.walk((11, "first (P9): drover index reindex name walk\n"), (0, ""), (0, "")),
+            "refused": self.walk((2, "  block  P33  Initial admin password\n  it is not set\n")),
+        }
+        self.assertEqual([version for _, version in walks.values()], [project.NEWEST, project.NEW] * 2)
+        results = {name: result for name, (result, _) in walks.items()} | {"vendor": cli.Result(cli.ONE_COMMAND)}
+        lines, passed = cli.summarize_newest(results, 5)
+        self.assertTrue(passed)
+        self.assertRegex("\n".join(lines), r"^2 of 4 .*\n  held .*Graylog.*\n  old .*reindexed.*\n  refused .*P33.*\nonly patched.*: 1")
+        self.assertFalse(cli.summarize_newest(results | {"paused": self.walk((5, "paused"))[0]}, 6)[1])
+
+    def test_both_modes_count_inconclusive_trials_in_both_outputs(self):
+        result, _ = self.walk((0, "  ✔ Trial start of a    7 s\n  ! Trial start of b: inconclusive  9 s\n"
+                                  "12:00:01 c: trial start: inconclusive: no network\n"))
+        for summarize in (cli.summarize, cli.summarize_newest):
+            self.assertIn("trial starts: 3, of which 2 inconclusive", summarize({"one": result}, 1)[0])
+        self.assertEqual(upgrade.trial_results("  ✖ Trial start of a\nthe trial start failed"), ["failed"])
+
+    def test_every_hop_has_an_image(self):
+        pushed = {}
+
+        def image(_layer, _options, version=""):
+            return mock.Mock(push=lambda reference: pushed.update({reference: version}))
+
+        one = project.Project(Path("one"), newest=True, config={"services": {"os": {"image": "a/opensearch:1"}}})
+        with mock.patch.multiple(stand_ins, _Image=image, _idle_layer=lambda _: {}, _node_layer=lambda _: {}):
+            stand_ins.publish([one])
+        self.assertEqual([pushed[f"a/opensearch:{tag}"] for tag in ("1", "2.19.4", "3.5.0")], ["1.3.20", "2.19.4", "3.5.0"])
 
 
 if __name__ == "__main__":

@@ -12,7 +12,9 @@ from .. import settings, terminal
 from ..distribution import ADMIN_PASSWORD, VERSIONS
 from ..shell import LabError, run
 
-OLD, NEW = VERSIONS[:2]
+OLD, NEW, NEWEST = VERSIONS
+# What a project starts on with --newest, by the first part of its tag.
+FIRST = {"1": "1.3.20", "2": OLD, "3": "3.4.0", "latest": "3.4.0"}
 HOME = settings.LAB / "walk"
 OFFICIAL = "opensearchproject/opensearch"
 DEFAULT_FILES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")
@@ -35,6 +37,11 @@ def split_image(image: str) -> tuple[str, str, str]:
     match = re.fullmatch(r"(.*?)(?::([^:/]*))?", name)
     assert match
     return match[1], match[2] or "latest", digest
+
+
+def first_version(tag: str) -> str:
+    """The lab's release of the tag's major version; empty if the tag is not an OpenSearch version."""
+    return FIRST[tag.split(".", maxsplit=1)[0]] if re.fullmatch(r"latest|[123](\.\d+\.\d+)?", tag) else ""
 
 
 def registry_of(image: str) -> str:
@@ -63,6 +70,7 @@ def is_node(service: Service) -> bool:
 @dataclass
 class Project:
     source: Path
+    newest: bool = False  # from its own major version to the newest; prepare() clears it if the tags name no version
     options: list[str] = field(default_factory=list)  # -f and --profile, as its owner types them
     shell: dict[str, str] = field(default_factory=dict)  # what only the owner's shell has
     config: dict[str, Any] = field(default_factory=dict)
@@ -206,13 +214,14 @@ class Project:
                     raise LabError(f"{name} names {address[0]}, an address outside the lab")
 
     def _use_lab_versions(self) -> None:
-        """A tag that is an OpenSearch version becomes OLD, wherever the files have it. A vendor's own tag stays."""
+        """A tag that is an OpenSearch version becomes one of the lab's, wherever the files have it. A vendor's own tag stays."""
+        self.newest &= all("build" not in node and first_version(split_image(node["image"])[1]) for node in self.nodes.values())
         for node in self.nodes.values():
             tag = split_image(node.get("image", ""))[1]
             if re.fullmatch(r"[123]\.\d+\.\d+", tag):
-                self.replace(rf"(?<![\w.]){re.escape(tag)}(?![\w.])", OLD)
+                self.replace(rf"(?<![\w.]){re.escape(tag)}(?![\w.])", first_version(tag) if self.newest else OLD)
                 self.crosses_2_12 |= tuple(map(int, tag.split("."))) < (2, 12) and _installs_demo_without_password(node)
-            elif tag in ("1", "3"):
+            elif tag in ("1", "3") and not self.newest:
                 self.replace(rf"(opensearch[\w-]*):{tag}(?![\w.])", r"\1:2")
 
     def _use_lab_registry(self) -> None:

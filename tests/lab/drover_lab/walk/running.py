@@ -54,6 +54,11 @@ class Cluster:
     nodes: list[Node]
 
 
+def version_of(node: Node) -> str:
+    """GET / says 7.10.2 if the project asks for compatibility."""
+    return str(next(iter(node.call("GET", "/_nodes/_local/os")["nodes"].values()))["version"])
+
+
 def clear(host: str) -> None:
     """Removes all containers, volumes, networks and images, except the layers that all nodes share."""
     for listing, removal in ((["ps", "-aq"], ["rm", "-fv"]), (["volume", "ls", "-q"], ["volume", "rm"])):
@@ -146,16 +151,15 @@ class Running:
             if (node.call("POST", f"/{INDEX}/_bulk", lines) or {"errors": True})["errors"]:
                 raise LabError(f"{cluster.name} did not take the documents")
 
-    def verify(self, uuids: set[str]) -> None:
-        """The same clusters run NEW with all documents, and the owner's next `up` would keep it so."""
+    def verify(self, targets: dict[str, str]) -> None:
+        """The clusters with these UUIDs run these versions with all documents, and the owner's next `up` would keep it so."""
         clusters, containers = self.clusters(), self.containers()
-        if {cluster.uuid for cluster in clusters} != uuids:
+        if {cluster.uuid for cluster in clusters} != set(targets):
             raise LabError("a cluster has another UUID")
         self.project.read(self.host)
-        for node in (node for cluster in clusters for node in cluster.nodes):
-            # GET / says 7.10.2 if the project asks for compatibility.
-            if (versions := {own["version"] for own in node.call("GET", "/_nodes/_local/os")["nodes"].values()}) != {NEW}:
-                raise LabError(f"{node.service} runs {', '.join(versions)}")
+        for node, target in ((node, targets[cluster.uuid]) for cluster in clusters for node in cluster.nodes):
+            if (version := version_of(node)) != target:
+                raise LabError(f"{node.service} runs {version}, not {target}")
             node.call("POST", f"/{INDEX}/_refresh")
             hits = (node.call("GET", f"/{INDEX}/_search?size=1000") or {"hits": {"hits": []}})["hits"]["hits"]
             if {hit["_id"]: hit["_source"] for hit in hits} != DOCUMENTS:

@@ -17,7 +17,8 @@ from pathlib import Path, PurePosixPath
 
 from .. import base_image, distribution, node_home, registry, secured, settings
 from ..shell import run
-from .project import HOME, NEW, OFFICIAL, OLD, Project, Service, command_of, has_node_image, is_node, split_image
+from .project import FIRST, HOME, NEW, NEWEST, OFFICIAL, OLD, Project, Service
+from .project import command_of, first_version, has_node_image, is_node, split_image
 
 RECIPE = base_image.RECIPE / "walk"
 NODE_HOME = "/usr/share/opensearch"
@@ -26,6 +27,8 @@ IDLE = "/usr/local/bin/idle"
 IDLE_IMAGE = f"{settings.REGISTRY}/idle:latest"
 START_NODE = f'#!/bin/sh\nexec {ENTRYPOINT} "$@"\n'.encode()
 SUCCEED = b"#!/bin/sh\n"
+# The versions that have no near-official image.
+OTHER_BASES = {FIRST["1"]: registry.SOURCE, FIRST["3"]: secured.REPOSITORY}
 # Path: contents, the target of a symbolic link, or None for a directory.
 Layer = dict[str, bytes | str | None]
 
@@ -51,7 +54,13 @@ def publish(projects: list[Project]) -> None:
     services = [service for project in projects for service in project.services.values()]
     idle = _Image(_idle_layer(services), {"Cmd": [IDLE], "Env": ["PATH=/usr/local/bin", f"STAND_IN_JOBS={_jobs(projects)}"]})
     layer = _node_layer([service for service in services if has_node_image(service)])
-    old, new = (_Image(layer, {"Entrypoint": [ENTRYPOINT]}, version) for version in (OLD, NEW))
+    versions = {OLD, NEW}
+    if any(project.newest for project in projects):
+        versions |= {*FIRST.values(), NEWEST}
+    else:  # Without these modules a node starts seconds earlier, but cannot reindex.
+        layer |= {f"{NODE_HOME}/modules/.wh.{module}": b"" for module in distribution.MODULES}
+    nodes = {version: _Image(layer, {"Entrypoint": [ENTRYPOINT], "WorkingDir": NODE_HOME}, version) for version in versions}
+    old, new = nodes[OLD], nodes[NEW]
     wanted = {IDLE_IMAGE: idle, f"{OFFICIAL}:{OLD}": old, f"{OFFICIAL}:{OLD[0]}": old, f"{OFFICIAL}:{NEW}": new}
     for project in projects:
         for service in project.services.values():
@@ -59,10 +68,13 @@ def publish(projects: list[Project]) -> None:
                 continue
             repository, tag, digest = split_image(service["image"])
             wanted[f"{repository}:{tag}"] = image = old if has_node_image(service) else idle
-            if image is old:
+            if image is old and project.newest:
+                wanted[f"{repository}:{tag}"] = image = nodes[first_version(tag) or OLD]
+                wanted |= {f"{repository}:{version}": nodes[version] for version in (NEW, NEWEST)}
+            elif image is old:
                 wanted[f"{repository}:{NEW if tag in (OLD, OLD[0], 'latest') else next_tag(tag)}"] = new
             elif "dashboard" in repository:
-                wanted[f"{repository}:{NEW}"] = idle
+                wanted |= {f"{repository}:{version}": idle for version in versions & {NEW, NEWEST}}
             if digest:
                 project.replace(digest, image.digest)
     for reference, image in wanted.items():
@@ -162,8 +174,6 @@ def _node_layer(services: list[Service]) -> Layer:
             layer[script] = START_NODE if "entrypoint" in script else SUCCEED
         layer |= {_in_path(program): health for program in _health_program(service) if program not in ("sh", "bash")}
     layer = {path: content for path, content in layer.items() if not re.match("/(s?bin|lib|tmp)/", path)}
-    # Without these modules a node starts seconds earlier.
-    layer |= {f"{NODE_HOME}/modules/.wh.{module}": b"" for module in distribution.MODULES}
     return layer | _node_configuration() | {ENTRYPOINT: (RECIPE / "node.sh").read_bytes()}
 
 
@@ -199,15 +209,16 @@ def _digest(data: bytes) -> str:
 
 
 class _Image:
-    """One layer, alone or on top of a version of the near-official image."""
+    """One layer, alone or on top of the lab's image of a version."""
 
-    def __init__(self, layer: Layer, options: dict[str, list[str]], version: str = "") -> None:
+    def __init__(self, layer: Layer, options: dict[str, object], version: str = "") -> None:
+        self._source = OTHER_BASES.get(version, distribution.REPOSITORY)
         self._base = []
         config = {"os": "linux", "architecture": run(["dpkg", "--print-architecture"]).stdout.strip(), "config": {},
                   "rootfs": {"type": "layers", "diff_ids": []}}
         if version:
-            below = json.loads(registry._call("GET", f"{distribution.REPOSITORY}/manifests/{version}", None, registry.MANIFEST))
-            config = json.loads(registry._call("GET", f"{distribution.REPOSITORY}/blobs/{below['config']['digest']}", None))
+            below = json.loads(registry._call("GET", f"{self._source}/manifests/{version}", None, registry.MANIFEST))
+            config = json.loads(registry._call("GET", f"{self._source}/blobs/{below['config']['digest']}", None))
             self._base = below["layers"]
         archive = _archive(layer)
         config["config"] |= options
@@ -222,10 +233,10 @@ class _Image:
                                      "layers": [*self._base, own[1]]}).encode()
         self.digest = _digest(self._manifest)
         for data in self._blobs.values():
-            registry._upload(distribution.REPOSITORY, _digest(data), data)
+            registry._upload(self._source, _digest(data), data)
 
     def push(self, reference: str) -> None:
         repository, tag = _in_registry(reference)
         for part in self._parts:
-            registry._call("POST", f"{repository}/blobs/uploads/?mount={part['digest']}&from={distribution.REPOSITORY}", b"")
+            registry._call("POST", f"{repository}/blobs/uploads/?mount={part['digest']}&from={self._source}", b"")
         registry._call("PUT", f"{repository}/manifests/{tag}", self._manifest, registry.MANIFEST)

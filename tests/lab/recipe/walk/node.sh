@@ -29,11 +29,19 @@ if ! { echo "${!settings[*]}"; cat $conf/own.yml; } | grep -E 'discovery[.:]|ini
   options+=(-Ediscovery.type=single-node)
 fi
 # A vendor's image keeps its data in /var/lib.
+data=$(setting path.data)
 for directory in /var/lib/*indexer /var/lib/opensearch; do
-  if [[ -z $(setting path.data) ]] && mountpoint -q "$directory"; then options+=("-Epath.data=$directory"); fi
+  if [[ -z $data ]] && mountpoint -q "$directory"; then
+    data=$directory
+    options+=("-Epath.data=$data")
+  fi
 done
 
-if [[ ${DISABLE_SECURITY_PLUGIN:-} == true || $(setting plugins.security.disabled) == true ]]; then
+# The lab has no Security plugin for 1.x. Data that began without it stays without it.
+unsecured=${data:-$home/data}/unsecured
+if [[ ! -d $home/plugins/opensearch-security ]]; then
+  install -D -m 644 /dev/null "$unsecured"
+elif [[ -e $unsecured || ${DISABLE_SECURITY_PLUGIN:-} == true || $(setting plugins.security.disabled) == true ]]; then
   options+=(-Eplugins.security.disabled=true)
 else
   # shellcheck disable=SC2016
@@ -48,9 +56,14 @@ else
   done
 fi
 
+runtime=("-XX:SharedArchiveFile=$home/opensearch.jsa" -Djava.security.manager=allow)
+for agent in "$home"/agent/opensearch-agent{,-[0-9]*}.jar; do
+  [[ ! -f $agent ]] || runtime=("-javaagent:$agent")
+done
+
 cd $home
 exec java -Xms256m -Xmx256m -XX:+UseParallelGC -XX:MetaspaceSize=256m -XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions \
-  -XX:-BytecodeVerificationRemote -XX:SharedArchiveFile=$home/opensearch.jsa -Xlog:disable -Djava.security.manager=allow \
+  -XX:-BytecodeVerificationRemote -Xlog:disable "${runtime[@]}" \
   -Dlog4j2.disable.jmx=true -Dlog4j.shutdownHookEnabled=false -Dopensearch.networkaddress.cache.ttl=5 \
   -Dopensearch.networkaddress.cache.negative.ttl=1 -Dsecurity.default_init.dir=$conf/security \
   -Dopensearch.path.home=$home -Dopensearch.path.conf=$conf -Dopensearch.distribution.type=docker \
