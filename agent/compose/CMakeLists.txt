@@ -26,6 +26,7 @@ drover_room(drover_compose
     inspection/image_tags.cc
     inspection/log_reader.cc
     inspection/look.cc
+    inspection/node_facts.cc
     inspection/report.cc
     inspection/watch.cc
     inspection/writable_layer.cc
@@ -63,6 +64,7 @@ drover_room(drover_compose
     project/outcome.cc
     project/project_catalog.cc
     project/project_files.cc
+    project/service_settings.cc
     project/shell_variables.cc
     project/variables.cc
     project/yaml_lookup.cc

@@ -34,7 +34,7 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
       edits_({parts.engine, &catalog_, parts.policy, parts.may_replace}),
       comparer_({parts.engine, parts.compose, &catalog_, &guarded_, &mounts_, parts.proc}),
       projects_({parts.engine, &catalog_, parts.policy, &mounts_, &image_inspector_, &edits_,
-                 &comparer_, parts.proc}),
+                 &comparer_, parts.proc, parts.compose}),
       reporter_(
           {parts.engine, parts.compose, &catalog_, parts.policy, parts.clock, parts.state_dir}),
       logs_({parts.engine, &catalog_, parts.clock}),
@@ -96,6 +96,13 @@ v1::QueryResult ComposeVerbs::Answer(const v1::Query& query) {
       StatusOr<v1::ImageTags> tags = image_inspector_.ListTags(query.list_tags());
       status = tags.status();
       if (tags.ok()) *result.mutable_image_tags() = *std::move(tags);
+    } else if (query.has_try_start()) {
+      v1::StartOperation order;
+      order.set_operation_id(query.query_id());
+      order.set_project(query.try_start().project());
+      *order.mutable_verb()->mutable_trial_start() = query.try_start().trial();
+      status = OkStatus();
+      *result.mutable_trial() = runner_.Run(order, [](const auto&) {}, {});
     } else if (query.has_rehearse()) {
       StatusOr<v1::Rehearsed> rehearsed = rehearsals_.Answer(query.rehearse());
       status = rehearsed.status();

@@ -158,6 +158,7 @@ struct ImageDetail {
   Time last_tagged{};                         // the epoch where the Engine does not know
   uint64_t bytes = 0;                         // its size on the host, unpacked
   std::vector<std::string> environment = {};  // "NAME=value" that its containers begin with
+  std::string user = {};
 };
 
 struct EngineEvent {

@@ -284,6 +284,7 @@ StatusOr<ImageDetail> ParseImage(const std::string& text) {
     result.repo_digests = Texts(object, "RepoDigests");
     result.bytes = static_cast<uint64_t>(std::max<int64_t>(0, Number(object, "Size")));
     result.environment = Texts(Object(object, "Config"), "Env");
+    result.user = Text(Object(object, "Config"), "User");
     result.last_tagged = ParseEngineTime(Text(Object(object, "Metadata"), "LastTagTime"));
     return result;
   });

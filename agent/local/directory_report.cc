@@ -78,11 +78,17 @@ std::string WhyNoNode(const std::string& path, const Containers& containers) {
   if (containers.empty()) {
     return HasComposeFile(path)
                ? "no container was started from the Compose files in " + path +
-                     ": start the project first, with the OpenSearch version that it last ran"
+                     ". If the project needs options such as -f or -p, run Compose with them and "
+                     "up --no-start, which starts nothing, and try again"
                : "there is no Compose project in " + path +
                      ": run this in the directory of the project's Compose file";
   }
   const std::string project = Label(containers.front().labels, kProjectLabel);
+  if (const auto other = std::ranges::find_if(containers, HasElasticsearchImage);
+      other != containers.end() && std::ranges::none_of(containers, HasOpenSearchImage)) {
+    return "the service " + Label(other->labels, kServiceLabel) + " is Elasticsearch (" +
+           other->image + "), which Drover does not migrate; see OpenSearch's Migration Assistant";
+  }
   std::set<std::string> stopped;
   for (const ContainerSummary& container : containers) {
     if (container.state != "running") stopped.insert(Label(container.labels, kServiceLabel));
@@ -92,22 +98,33 @@ std::string WhyNoNode(const std::string& path, const Containers& containers) {
            " runs OpenSearch; if a node is still starting, wait and try again";
   }
   return "OpenSearch is not running in project " + project +
-         " (not running: " + Joined({stopped.begin(), stopped.end()}, ", ") +
-         "): start the project first, for example with: docker compose -p " + project + " start";
+         " (not running: " + Joined({stopped.begin(), stopped.end()}, ", ") + ")";
 }
 
-// Compose would take a moved project for a new one, and give it empty volumes.
-std::string WhyMoved(const Containers& all, const std::set<std::string>& nodes) {
+// Where a running node was started, if that is not on this host. One named like `folder` comes
+// first.
+std::string MissingDirectory(const std::string& folder, const Containers& all,
+                             const std::set<std::string>& nodes) {
+  std::string found;
   for (const ContainerSummary& container : all) {
     const std::string directory = Label(container.labels, kWorkingDirLabel);
     std::error_code ignored;
     if (!nodes.contains(container.name) || directory.empty() || fs::exists(directory, ignored))
       continue;
-    return "OpenSearch runs in a project that was started in " + directory +
-           ", which no longer exists. If you moved or renamed that directory, move it back: "
-           "started elsewhere, the project can get new, empty volumes. Otherwise: ";
+    if (found.empty() || fs::path(directory).filename() == fs::path(folder).filename())
+      found = directory;
   }
-  return "";
+  return found;
+}
+
+// Compose would take a moved project for a new one, and give it empty volumes.
+std::string WhyMoved(const std::string& folder, const std::string& missing) {
+  return "OpenSearch runs in a project that was started in " + missing +
+         ", which does not exist on this host: it was moved, or a tool such as Portainer has it in "
+         "its own container. Do not start the project a second time. If " +
+         folder + " has its files, link it there as root, and try again:\n  mkdir -p " +
+         ShellWord(fs::path(missing).parent_path()) + " && ln -sT " + ShellWord(folder) + " " +
+         ShellWord(missing);
 }
 
 std::string WhereNodesRun(const Containers& all, const std::set<std::string>& nodes) {
@@ -131,6 +148,12 @@ bool HasOpenSearchImage(const ContainerSummary& container) {
   return image.ok() && (image->path.ends_with("opensearch") || image->path.ends_with("indexer"));
 }
 
+bool HasElasticsearchImage(const ContainerSummary& container) {
+  const StatusOr<ImageReference> image = ParseImageReference(container.image);
+  return image.ok() &&
+         (image->path.ends_with("elasticsearch") || image->path.ends_with("elasticsearch-oss"));
+}
+
 DirectoryReport ReportDirectory(const std::string& path, const Containers& containers,
                                 const std::set<std::string>& nodes) {
   const auto is_node = [&](const ContainerSummary& one) { return nodes.contains(one.name); };
@@ -147,8 +170,12 @@ DirectoryReport ReportDirectory(const std::string& path, const Containers& conta
     if (std::ranges::any_of(below, may_be_node)) chosen = std::move(below);
   }
   if (std::ranges::none_of(chosen, is_node)) {
-    if (chosen.empty() && HasComposeFile(path)) report.problem = WhyMoved(containers, nodes);
-    report.problem += WhyNoNode(path, chosen) + WhereNodesRun(containers, nodes);
+    const std::string folder = IsFile(path) ? fs::path(path).parent_path().string() : path;
+    if (chosen.empty() && HasComposeFile(path))
+      report.missing_directory = MissingDirectory(folder, containers, nodes);
+    report.problem = report.missing_directory.empty()
+                         ? WhyNoNode(path, chosen) + WhereNodesRun(containers, nodes)
+                         : WhyMoved(folder, report.missing_directory);
   }
   const auto is_data_node = [](const ContainerSummary& one) {
     const StatusOr<ImageReference> image = ParseImageReference(one.image);

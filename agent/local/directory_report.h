@@ -15,10 +15,13 @@ struct DirectoryReport {
   std::vector<ContainerSummary> containers;
   // Why OpenSearch runs in none of them, and what to do. Empty if it does.
   std::string problem;
+  // Where the project was started, if that directory does not exist on this host.
+  std::string missing_directory;
 };
 
 // A guess by name, for a container in which OpenSearch does not run.
 bool HasOpenSearchImage(const ContainerSummary& container);
+bool HasElasticsearchImage(const ContainerSummary& container);
 
 // `path` is a directory or a Compose file, without symlinks. It means the projects that were
 // started in it or with a file in it. If none of those has OpenSearch, it means the projects in its

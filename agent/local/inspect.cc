@@ -1,7 +1,9 @@
 #include "agent/local/inspect.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -16,6 +18,7 @@
 #include "agent/compose/project/discovery.h"
 #include "agent/docker/image_reference.h"
 #include "agent/local/directory_report.h"
+#include "agent/local/node_services.h"
 #include "agent/policy/policy.h"
 #include "common/base/files.h"
 
@@ -79,10 +82,8 @@ bool IsStarting(const ContainerDetail& detail, const std::set<int>& ports) {
          !ListensForHttp(detail.pid, ports);
 }
 
-void AddNeeds(const ContainerSummary& container, const ContainerDetail& detail, bool is_node,
-              PolicyNeeds& needs) {
-  const ProjectPlace place = PlaceOfContainer(container);
-  const std::string service = Label(container.labels, kServiceLabel);
+void AddNeeds(const ProjectPlace& place, const std::string& service, const ContainerDetail& detail,
+              bool is_node, PolicyNeeds& needs) {
   const StatusOr<ImageReference> image = ParseImageReference(detail.image);
   if (!is_node && !(image.ok() && image->path.ends_with("dashboards"))) return;
   needs.AddImage(detail.image);
@@ -108,6 +109,73 @@ void AddNeeds(const ContainerSummary& container, const ContainerDetail& detail, 
   }
 }
 
+struct Survey {
+  PolicyNeeds needs;
+  std::map<std::string, std::string> projects;
+  std::set<std::string> starting;
+  std::set<std::string> with_container;  // "PROJECT/SERVICE"
+  nlohmann::json nodes = nlohmann::json::array();
+
+  void AddNode(const ProjectPlace& place, const std::string& service, const std::string& cluster,
+               const DownNode& down) {
+    nodes.push_back({{"project", place.name},
+                     {"service", service},
+                     {"cluster", cluster},
+                     {"down", down.text},
+                     {"failed", down.failed}});
+  }
+
+  void AddContainer(const ContainerSummary& container, const ContainerDetail& detail,
+                    bool runs_node, bool none_runs) {
+    const ProjectPlace place = PlaceOfContainer(container);
+    const std::string service = Label(container.labels, kServiceLabel);
+    projects.emplace(Label(container.labels, kProjectLabel),
+                     Label(container.labels, kWorkingDirLabel));
+    const StatusOr<ProjectFiles> files = LoadProjectFiles(place, InheritedEnvironment());
+    const auto cluster = files.ok() ? ClusterOfService(*files, service) : std::nullopt;
+    const bool is_node = runs_node || cluster || (!files.ok() && HasOpenSearchImage(container));
+    AddNeeds(place, service, detail, is_node, needs);
+    const bool is_starting = IsStarting(detail, needs.ports);
+    const std::optional<DownNode> down = WhyDown(detail, is_starting);
+    // The entrypoint may not have reached OpenSearch yet.
+    if ((runs_node || (none_runs && is_node)) && is_starting && !down)
+      starting.insert(container.name);
+    if (with_container.insert(place.name + "/" + service).second && is_node)
+      AddNode(place, service, cluster.value_or("cluster "), down.value_or(DownNode()));
+  }
+
+  void AddRemovedNodes(const ProjectPlace& place) {
+    const StatusOr<ProjectFiles> files = LoadProjectFiles(place, InheritedEnvironment());
+    if (!files.ok()) return;
+    auto profiles = ServiceProfiles(*files);
+    const std::set<std::string> active = ProfilesInUse(*files, {});
+    for (const std::string& service : ServiceNames(*files)) {
+      const std::set<std::string>& own = profiles[service];
+      const bool is_enabled = own.empty() || std::ranges::find_first_of(own, active) != own.end();
+      const auto cluster = ClusterOfService(*files, service);
+      if (!cluster || !is_enabled || with_container.contains(place.name + "/" + service)) continue;
+      projects.emplace(place.name, place.working_dir);
+      AddNeeds(place, service, {}, true, needs);
+      AddNode(place, service, *cluster, {"has no container"});
+    }
+  }
+};
+
+// The project that `path` defines, unless one in another directory has its name, and so its
+// volumes.
+std::optional<ProjectPlace> UnusedPlace(const std::string& path,
+                                        const std::vector<ContainerSummary>& all) {
+  const bool is_file = IsFile(path);
+  ProjectPlace place = DefaultPlace(
+      is_file ? std::filesystem::path(path).parent_path().string() : path, InheritedEnvironment());
+  const bool is_taken = std::ranges::any_of(all, [&place](const ContainerSummary& one) {
+    return Label(one.labels, kProjectLabel) == place.name;
+  });
+  if (is_taken || place.files.empty() || (is_file && std::ranges::count(place.files, path) == 0))
+    return std::nullopt;
+  return place;
+}
+
 }  // namespace
 
 StatusOr<std::string> InspectDirectory(const std::string& path) {
@@ -127,23 +195,23 @@ StatusOr<std::string> InspectDirectory(const std::string& path) {
   for (const v1::FoundProcess& process : found->processes()) nodes.insert(process.container_name());
 
   const DirectoryReport report = ReportDirectory(real_path, all, nodes);
-  PolicyNeeds needs;
-  std::map<std::string, std::string> projects;
-  std::set<std::string> starting;
+  Survey survey;
   for (const ContainerSummary& container : report.containers) {
-    projects.emplace(Label(container.labels, kProjectLabel),
-                     Label(container.labels, kWorkingDirLabel));
-    const bool is_node = nodes.contains(container.name);
-    const ContainerDetail detail =
-        engine->InspectContainer(container.id).value_or(ContainerDetail());
-    AddNeeds(container, detail, is_node, needs);
-    // The entrypoint may not have reached OpenSearch yet.
-    const bool may_be_node = is_node || (!report.problem.empty() && HasOpenSearchImage(container));
-    if (may_be_node && IsStarting(detail, needs.ports)) starting.insert(container.name);
+    survey.AddContainer(container,
+                        engine->InspectContainer(container.id).value_or(ContainerDetail()),
+                        nodes.contains(container.name), !report.problem.empty());
   }
-  const nlohmann::json document = {{"projects", projects},   {"project_roots", needs.roots},
-                                   {"images", needs.images}, {"reach", needs.ports},
-                                   {"starting", starting},   {"problem", report.problem}};
+  if (!report.containers.empty()) {
+    survey.AddRemovedNodes(PlaceOfContainer(report.containers.front()));
+  } else if (const auto place = UnusedPlace(real_path, all);
+             place && report.missing_directory.empty()) {
+    survey.AddRemovedNodes(*place);
+  }
+  const nlohmann::json document = {
+      {"projects", survey.projects},   {"project_roots", survey.needs.roots},
+      {"images", survey.needs.images}, {"reach", survey.needs.ports},
+      {"starting", survey.starting},   {"nodes", survey.nodes},
+      {"problem", report.problem}};
   return document.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 

@@ -61,23 +61,12 @@ StatusOr<std::string> FolderOfMount(Engine* engine, const ContainerDetail& conta
   }
   if (mount.type != "volume") return mount.source;
   DROVER_ASSIGN_OR_RETURN(const VolumeDetail volume, engine->InspectVolume(mount.name));
-  return FolderOf(volume, mount.source);
+  return FolderOf(volume, mount.source.empty() ? volume.mountpoint : mount.source);
 }
 
-StatusOr<std::string> StoppedFolders::StoppedFolder(const std::string& project,
-                                                    const std::string& service,
-                                                    const std::string& path, bool to_change) {
-  DROVER_ASSIGN_OR_RETURN(const ContainerDetail container,
-                          parts_.catalog->FindContainer(project, service));
-  if (container.state != "exited" && container.state != "created" && container.state != "dead") {
-    return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
-                     "The container " + container.name + " is " + container.state +
-                         ", but its volume " + (to_change ? "can be changed" : "can be backed up") +
-                         " only while it is stopped. No further changes were made: stop the "
-                         "container, then resume (restart: always starts it with the Engine)");
-  }
-  const std::vector<ContainerMount> mounts = parts_.mounts->Of(container).mounts;
-  const ContainerMount* mount = MountAt(mounts, path);
+StatusOr<std::string> FolderAt(Engine* engine, const ContainerDetail& container,
+                               const std::string& path, bool to_change) {
+  const ContainerMount* mount = MountAt(container.mounts, path);
   const bool outlives = mount != nullptr && (mount->type == "volume" || !mount->source.empty());
   if (!outlives) {
     return InvalidVolume(container.name + " has no volume at " + path +
@@ -87,7 +76,7 @@ StatusOr<std::string> StoppedFolders::StoppedFolder(const std::string& project,
     return InvalidVolume(container.name + " mounts " + mount->source + " read-only at " +
                          mount->destination + ", so Drover does not change it");
   }
-  DROVER_ASSIGN_OR_RETURN(const std::string top, FolderOfMount(parts_.engine, container, *mount));
+  DROVER_ASSIGN_OR_RETURN(const std::string top, FolderOfMount(engine, container, *mount));
   const std::string named = top + path.substr(mount->destination.size());
   const StatusOr<std::string> root = ResolvePath(top);
   const StatusOr<std::string> folder = ResolvePath(named);
@@ -97,6 +86,29 @@ StatusOr<std::string> StoppedFolders::StoppedFolder(const std::string& project,
     return InvalidVolume(named + " points outside the volume " + top + ", to " + *folder);
   }
   return *folder;
+}
+
+ContainerDetail ConfiguredContainer(const std::string& service, const ResolvedService& config) {
+  ContainerDetail container;
+  container.name = service;
+  container.mounts = NextMounts(container, config);
+  return container;
+}
+
+StatusOr<std::string> StoppedFolders::StoppedFolder(const std::string& project,
+                                                    const std::string& service,
+                                                    const std::string& path, bool to_change) {
+  DROVER_ASSIGN_OR_RETURN(ContainerDetail container,
+                          parts_.catalog->FindContainer(project, service));
+  if (container.state != "exited" && container.state != "created" && container.state != "dead") {
+    return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
+                     "The container " + container.name + " is " + container.state +
+                         ", but its volume " + (to_change ? "can be changed" : "can be backed up") +
+                         " only while it is stopped. No further changes were made: stop the "
+                         "container, then resume (restart: always starts it with the Engine)");
+  }
+  container.mounts = parts_.mounts->Of(container).mounts;
+  return FolderAt(parts_.engine, container, path, to_change);
 }
 
 StillStopped StoppedFolders::StillStoppedAt(const std::string& folder, const VolumePlace& place,

@@ -14,6 +14,13 @@ namespace drover::agent {
 StatusOr<std::string> FolderOfMount(Engine* engine, const ContainerDetail& container,
                                     const ContainerMount& mount);
 
+// StoppedFolders::StoppedFolder for a container in any state.
+StatusOr<std::string> FolderAt(Engine* engine, const ContainerDetail& container,
+                               const std::string& path, bool to_change);
+
+// For a service without a container: only a name, and the mounts that it would get.
+ContainerDetail ConfiguredContainer(const std::string& service, const ResolvedService& config);
+
 // Thread safe.
 class StoppedFolders {
  public:

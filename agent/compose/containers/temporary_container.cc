@@ -1,12 +1,31 @@
 #include "agent/compose/containers/temporary_container.h"
 
+#include <algorithm>
 #include <chrono>
 #include <sstream>
 
 #include "agent/compose/project/outcome.h"
 #include "common/base/log.h"
+#include "common/base/secret_names.h"
 
 namespace drover::agent {
+namespace {
+
+// The demo installer prints a password that it rejects.
+std::string WithoutSecretValues(std::string line, const std::vector<std::string>& environment) {
+  constexpr size_t kShortestSecret = 4;
+  for (const std::string& entry : environment) {
+    const size_t equals = entry.find('=');
+    const std::string value = entry.substr(equals + 1);
+    if (value.size() < kShortestSecret || !NamesSecret(entry.substr(0, equals))) continue;
+    for (size_t at = line.find(value); at != std::string::npos; at = line.find(value, at + 3)) {
+      line.replace(at, value.size(), "***");
+    }
+  }
+  return line;
+}
+
+}  // namespace
 
 std::vector<std::string> ReadLastLines(Engine* engine, const ContainerDetail& container,
                                        uint32_t count) {
@@ -23,6 +42,20 @@ std::vector<std::string> ReadLastLines(Engine* engine, const ContainerDetail& co
   std::vector<std::string> lines;
   std::istringstream in(bytes);
   for (std::string line; std::getline(in, line);) lines.push_back(ShowableLine(line));
+  return lines;
+}
+
+std::vector<std::string> ReadMessages(Engine* engine, const ContainerDetail& container,
+                                      size_t count) {
+  constexpr uint32_t kLinesRead = 1000;
+  std::vector<std::string> lines = ReadLastLines(engine, container, kLinesRead);
+  std::erase_if(lines, [](const std::string& line) {
+    return line.empty() || line.starts_with("at ") || line.starts_with("... ");
+  });
+  lines.erase(lines.begin(),
+              lines.end() - static_cast<std::ptrdiff_t>(std::min(lines.size(), count)));
+  for (std::string& line : lines)
+    line = ValidUtf8(WithoutSecretValues(line, container.environment));
   return lines;
 }
 

@@ -15,6 +15,10 @@ namespace drover::agent {
 std::vector<std::string> ReadLastLines(Engine* engine, const ContainerDetail& container,
                                        uint32_t count);
 
+// The same without stack frames, and without the values of the container's secret variables.
+std::vector<std::string> ReadMessages(Engine* engine, const ContainerDetail& container,
+                                      size_t count);
+
 // Removes the containers with `label` ("name" or "name=value"), except those where its value is
 // `except`.
 Status RemoveLabelled(Engine* engine, const std::string& label, const std::string& except = "");

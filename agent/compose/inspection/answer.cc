@@ -4,6 +4,7 @@
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/inspection/find_processes.h"
 #include "agent/compose/inspection/host_reporter.h"
+#include "agent/compose/inspection/node_facts.h"
 #include "agent/compose/inspection/project_inspector.h"
 #include "agent/compose/project/outcome.h"
 
@@ -151,6 +152,17 @@ void ProjectInspector::AddServiceFacts(const v1::InspectProject& query, const Ho
   AddEnvironment(query, resolved ? &config->second->services.at(service->name()) : nullptr,
                  container, service);
   service->set_containers(scan.CountOf(query.project(), service->name()));
+  const ReadWay* way = WayOf(view.ways, service->name());
+  if (resolved && way != nullptr &&
+      std::ranges::count(query.diagnosed_services(), service->name()) > 0) {
+    v1::NodeFacts& facts = *service->mutable_node();
+    facts = ReadNodeFacts(parts_.engine, parts_.proc,
+                          {service->name(), config->second->services.at(service->name()),
+                           *way->files, container.ok() ? std::optional(*container) : std::nullopt});
+    const auto up = parts_.compose->UpCommand(way->place).value_or(std::vector<std::string>());
+    const auto verb = std::find(up.rbegin(), up.rend(), "up");
+    if (verb != up.rend()) facts.mutable_compose()->Add(up.begin(), verb.base() - 1);
+  }
   if (!container.ok() || !resolved) return;
   container->mounts = parts_.mounts->Of(*container).mounts;
   for (v1::Difference& difference :

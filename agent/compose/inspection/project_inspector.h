@@ -25,6 +25,7 @@ class ProjectInspector {
     EditPreview* edits = nullptr;
     ContainerComparer* comparer = nullptr;
     std::string proc;
+    Compose* compose = nullptr;
   };
 
   explicit ProjectInspector(Parts parts) : parts_(std::move(parts)) {}

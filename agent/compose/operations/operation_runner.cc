@@ -49,7 +49,7 @@ StatusOr<v1::OperationEnd> OperationRunner::Dispatch(const Job& job, const Prepa
     case v1::Verb::kDownProject:
       return parts_.stops->Down(job, prepared);
     case v1::Verb::kCopyVolume:
-      return parts_.volumes->Copy(job);
+      return parts_.volumes->Copy(job, prepared);
     case v1::Verb::kRestoreVolume:
       return parts_.volumes->RestoreVolume(job);
     case v1::Verb::kSetAsideVolume:

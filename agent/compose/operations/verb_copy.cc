@@ -43,11 +43,23 @@ CopyOptions VolumeOperations::CopyOptionsOf(const Job& job) const {
   return options;
 }
 
-StatusOr<v1::OperationEnd> VolumeOperations::Copy(const Job& job) {
+StatusOr<std::string> VolumeOperations::FolderToCopy(const Job& job, const Prepared& prepared) {
   const v1::CopyVolume& verb = job.order.verb().copy_volume();
-  DROVER_ASSIGN_OR_RETURN(const std::string source,
-                          parts_.folders->StoppedFolder(job.order.project(), verb.service(),
-                                                        verb.path(), /*to_change=*/false));
+  const std::string& project = job.order.project();
+  if (verb.or_configured() && prepared.scan.ContainerOf(project, verb.service()) == nullptr) {
+    DROVER_ASSIGN_OR_RETURN(
+        const auto config, parts_.catalog->Resolve(prepared.place, prepared.files, OptionsOf(job)));
+    if (const auto next = config->services.find(verb.service()); next != config->services.end()) {
+      return FolderAt(parts_.engine, ConfiguredContainer(next->first, next->second), verb.path(),
+                      /*to_change=*/false);
+    }
+  }
+  return parts_.folders->StoppedFolder(project, verb.service(), verb.path(), /*to_change=*/false);
+}
+
+StatusOr<v1::OperationEnd> VolumeOperations::Copy(const Job& job, const Prepared& prepared) {
+  const v1::CopyVolume& verb = job.order.verb().copy_volume();
+  DROVER_ASSIGN_OR_RETURN(const std::string source, FolderToCopy(job, prepared));
   const auto lock = parts_.retained->BlockRemoval();
   const StatusOr<ColdCopies::Copy> copy = parts_.retained->copies().Make(
       PlaceOf(job.order), source, CopyOptionsOf(job),

@@ -21,7 +21,7 @@ class VolumeOperations {
 
   explicit VolumeOperations(Parts parts) : parts_(parts) {}
 
-  StatusOr<v1::OperationEnd> Copy(const Job& job);
+  StatusOr<v1::OperationEnd> Copy(const Job& job, const Prepared& prepared);
   StatusOr<v1::OperationEnd> ExamineCopy(const v1::StartOperation& order) const;
 
   StatusOr<v1::OperationEnd> RestoreVolume(const Job& job);
@@ -32,6 +32,7 @@ class VolumeOperations {
   v1::OperationEnd RestoreContainer(const Job& job, const Prepared& prepared);
 
  private:
+  StatusOr<std::string> FolderToCopy(const Job& job, const Prepared& prepared);
   Status RestoreDataAndContainer(const Job& job, const Prepared& prepared,
                                  v1::RestoreContainerResult* result);
   Status RestoreUnlessUsed(const Job& job, const ColdCopies::Copy& backup,

@@ -112,6 +112,7 @@ ResolvedService ReadService(const json& object, const std::map<std::string, std:
   result.hostname = Plain(Field(object, "hostname"));
   result.network_mode = Plain(Field(object, "network_mode"));
   result.platform = Plain(Field(object, "platform"));
+  result.user = Plain(Field(object, "user"));
   result.stop_grace_period = ParseComposeDuration(Plain(Field(object, "stop_grace_period")));
   result.environment = Environment(Field(object, "environment"));
   const json volumes = Field(object, "volumes");

@@ -30,6 +30,7 @@ struct ResolvedService {
   // The attribute for which `up --no-deps` runs a program on the host; empty if there is none.
   std::string host_program;
   bool has_post_start = false;
+  std::string user = {};
 };
 
 struct ResolvedConfig {

@@ -256,6 +256,10 @@ Discovered DiscoverProjects(const Policy& policy, const std::vector<ContainerSum
   return finder.Result();
 }
 
+ProjectPlace DefaultPlace(const std::string& folder, const Variables::Environment& environment) {
+  return PlaceOfFolder(folder, environment);
+}
+
 std::vector<std::string> DefaultFiles(const std::string& folder) {
   std::vector<std::string> result;
   for (const char* name : kFileNames) {

@@ -39,6 +39,9 @@ struct Discovered {
 Discovered DiscoverProjects(const Policy& policy, const std::vector<ContainerSummary>& containers,
                             const Variables::Environment& environment);
 
+// The project as Compose would run it in `folder`, without options.
+ProjectPlace DefaultPlace(const std::string& folder, const Variables::Environment& environment);
+
 // What Compose reads in `folder` without -f: the main file, and the override file if there is one.
 std::vector<std::string> DefaultFiles(const std::string& folder);
 

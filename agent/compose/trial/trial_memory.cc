@@ -12,7 +12,8 @@ constexpr uint64_t kSmallHeap = uint64_t{512} << 20;
 // With what a JVM needs beside its heap.
 constexpr uint64_t FootprintOf(uint64_t heap) { return heap + (heap / 4) + (uint64_t{512} << 20); }
 
-// The last -Xmx counts.
+}  // namespace
+
 uint64_t HeapIn(const std::string& java_options) {
   static const RE2 option(R"(-Xmx(\d{1,7})([kKmMgG])\b)");
   re2::StringPiece rest(java_options);
@@ -22,8 +23,6 @@ uint64_t HeapIn(const std::string& java_options) {
   }
   return heap;
 }
-
-}  // namespace
 
 StatusOr<TrialMemory> FitTrial(const std::string& java_options, uint64_t limit,
                                uint64_t available) {

@@ -15,6 +15,9 @@ struct TrialMemory {
   std::string java_options = {};  // with a small heap; empty: the container's own apply
 };
 
+// The last -Xmx in bytes; 0 if there is none.
+uint64_t HeapIn(const std::string& java_options);
+
 // `limit` is 0 for a container without one. RESOURCE_EXHAUSTED if not even a small heap fits.
 StatusOr<TrialMemory> FitTrial(const std::string& java_options, uint64_t limit, uint64_t available);
 

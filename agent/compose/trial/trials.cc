@@ -17,14 +17,12 @@
 #include "agent/docker/create_request.h"
 #include "agent/docker/listening_ports.h"
 #include "common/base/log.h"
-#include "common/base/secret_names.h"
 #include "common/crypto/crypto.h"
 
 namespace drover::agent {
 namespace {
 
 constexpr Millis kTrialPoll{250};
-constexpr uint32_t kTrialLinesRead = 1000;
 constexpr size_t kTrialLinesKept = 60;
 
 std::string FieldOf(const ContainerFields& fields, const std::vector<std::string>& path) {
@@ -42,31 +40,6 @@ std::vector<std::string> OwnNames(const ContainerFields& fields, const std::stri
     if (path.size() == 4 && path[0] == "Networks" && path[2] == "Aliases") names.push_back(path[3]);
   }
   return names;
-}
-
-// The demo installer prints a password that it rejects.
-std::string WithoutSecretValues(std::string line, const std::vector<std::string>& environment) {
-  constexpr size_t kShortestSecret = 4;
-  for (const std::string& entry : environment) {
-    const size_t equals = entry.find('=');
-    const std::string value = entry.substr(equals + 1);
-    if (value.size() < kShortestSecret || !NamesSecret(entry.substr(0, equals))) continue;
-    for (size_t at = line.find(value); at != std::string::npos; at = line.find(value, at + 3)) {
-      line.replace(at, value.size(), "***");
-    }
-  }
-  return line;
-}
-
-void AddLog(Engine* engine, const ContainerDetail& container, v1::TrialRun* run) {
-  std::vector<std::string> lines = ReadLastLines(engine, container, kTrialLinesRead);
-  std::erase_if(lines, [](const std::string& line) {
-    return line.empty() || line.starts_with("at ") || line.starts_with("... ");
-  });
-  const size_t first = lines.size() - std::min(lines.size(), kTrialLinesKept);
-  for (size_t i = first; i < lines.size(); ++i) {
-    run->add_log(ValidUtf8(WithoutSecretValues(lines[i], container.environment)));
-  }
 }
 
 bool UsesDataPaths(Engine* engine, const v1::TrialStart& verb, const std::string& id) {
@@ -155,7 +128,8 @@ StatusOr<v1::TrialRun> Trials::Watch(const Job& job, const std::string& id) {
     if (runs) run.set_outcome(v1::TRIAL_OUTCOME_TIMED_OUT);
     run.set_exit_code(container.exit_code);
     run.set_oom_killed(container.oom_killed);
-    AddLog(parts_.engine, container, &run);
+    for (const auto& line : ReadMessages(parts_.engine, container, kTrialLinesKept))
+      run.add_log(line);
     return run;
   }
 }
@@ -209,8 +183,9 @@ StatusOr<v1::OperationEnd> Trials::Run(const Job& job, const Prepared& prepared)
     DROVER_RETURN_IF_ERROR(parts_.policy->Current()->AllowsImage(reference));
   }
   DROVER_ASSIGN_OR_RETURN(const ImageDetail image, parts_.engine->InspectImage(reference));
-  DROVER_ASSIGN_OR_RETURN(const ContainerDetail current,
-                          parts_.catalog->FindContainer(job.order.project(), verb.service()));
+  const auto found = parts_.catalog->FindContainer(job.order.project(), verb.service());
+  if (!verb.only_next()) DROVER_RETURN_IF_ERROR(found.status());
+  const ContainerDetail current = found.value_or(ContainerDetail());
   DROVER_ASSIGN_OR_RETURN(ContainerPreview next, NextDefinition(job, prepared, image.id));
   AddSharedVolumes(current, &next);
   const TrialData real{{verb.data_paths().begin(), verb.data_paths().end()}, verb.metadata()};
@@ -228,7 +203,7 @@ StatusOr<v1::OperationEnd> Trials::Run(const Job& job, const Prepared& prepared)
   v1::OperationEnd end = Succeeded();
   v1::TrialStartResult& result = *end.mutable_trial_start();
   DROVER_ASSIGN_OR_RETURN(*result.mutable_next(), Try(job, next, image.id, data));
-  if (result.next().outcome() != v1::TRIAL_OUTCOME_EXITED) return end;
+  if (result.next().outcome() != v1::TRIAL_OUTCOME_EXITED || verb.only_next()) return end;
   const StatusOr<std::string> request = parts_.engine->ReadDefinition(current.id);
   if (!request.ok()) return end;
   ContainerPreview running{.fields = current.fields, .mounts = current.mounts, .request = *request};

@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "agent/compose/project/discovery.h"
+#include "agent/compose/project/service_settings.h"
 #include "agent/local/directory_report.h"
+#include "agent/local/node_services.h"
 #include "agent/local/takeover.h"
 #include "common/base/files.h"
 #include "tests/support/temp_folder.h"
@@ -89,11 +91,10 @@ TEST_F(LocalAgentTest, FindsAProjectInASubdirectoryButNotFromASystemDirectory) {
 TEST_F(LocalAgentTest, AStoppedProjectIsNotReplacedByOneBelowIt) {
   const std::string file = Write("shop/compose.yaml");
   AddNode("test", Write("shop/test/compose.yaml"));
-  EXPECT_THAT(Report("shop").problem, HasSubstr("start the project first"));
+  EXPECT_THAT(Report("shop").problem, HasSubstr("no container was started"));
   AddNode("shop", file).state = "exited";
   nodes_.erase("shop-1");
-  EXPECT_THAT(Report("shop").problem,
-              AllOf(HasSubstr("not running: search"), HasSubstr("docker compose -p shop start")));
+  EXPECT_THAT(Report("shop").problem, HasSubstr("not running: search"));
   ASSERT_EQ(Report("shop").containers.size(), 1U);
   EXPECT_EQ(Report("shop").containers.front().name, "shop-1");
 }
@@ -103,10 +104,44 @@ TEST_F(LocalAgentTest, GraylogsDataNodeIsRefused) {
   EXPECT_THAT(Report("logs").problem, HasSubstr("Upgrade it together with Graylog"));
 }
 
-TEST_F(LocalAgentTest, AMovedProjectIsToBeMovedBack) {
+TEST_F(LocalAgentTest, AMovedProjectIsToBeLinked) {
   AddNode("shop", Write("shop/compose.yaml"));
   std::filesystem::rename(root_.File("shop"), root_.File("renamed"));
-  EXPECT_THAT(Report("renamed").problem, HasSubstr("move it back"));
+  EXPECT_THAT(Report("renamed").problem,
+              HasSubstr("ln -sT " + root_.File("renamed") + " " + root_.File("shop")));
+}
+
+TEST_F(LocalAgentTest, ElasticsearchIsNotAwaited) {
+  AddNode("shop", Write("shop/compose.yaml")).image = "vendor/elasticsearch-oss:7.10.2";
+  nodes_.clear();
+  EXPECT_THAT(Report("shop").problem,
+              AllOf(HasSubstr("search is Elasticsearch"), HasSubstr("does not migrate")));
+}
+
+TEST_F(LocalAgentTest, RecognizesNodesAndTheirSettingsInTheFiles) {
+  const std::string variables = Write("shop/node.env", "# a=b\nnode.attr.rack=1\n");
+  const std::string file = Write("shop/compose.yaml", R"(x-node: &node
+  image: opensearchproject/opensearch:2
+  environment:
+    cluster.name: shop
+services:
+  one: {<<: *node, env_file: node.env}
+  two: *node
+  alone: {build: ., environment: [discovery.type=single-node]}
+  setup: {<<: *node, command: chown -R 1000 data}
+  other: {image: "elasticsearch:7", environment: [discovery.type=single-node]}
+  dashboards: {image: "opensearchproject/opensearch-dashboards:2"}
+)");
+  const auto files = LoadProjectFiles(DefaultPlace(root_.File("shop"), {}), {});
+  ASSERT_TRUE(files.ok()) << files.status();
+  EXPECT_EQ(ClusterOfService(*files, "one"), "cluster shop");
+  EXPECT_EQ(ClusterOfService(*files, "two"), "cluster shop");
+  EXPECT_EQ(ClusterOfService(*files, "alone"), "node alone");
+  for (const char* service : {"setup", "other", "dashboards"})
+    EXPECT_FALSE(ClusterOfService(*files, service)) << service;
+  WrittenSettings settings = SettingsOfService(*files, "one");
+  EXPECT_EQ(settings["cluster.name"].location, file + ":4");
+  EXPECT_EQ(settings["node.attr.rack"].location, variables + ":2");
 }
 
 TEST_F(LocalAgentTest, AWrongDirectoryNamesWhereOpenSearchRuns) {

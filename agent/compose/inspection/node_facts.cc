@@ -1,0 +1,140 @@
+#include "agent/compose/inspection/node_facts.h"
+
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/stopped_folder.h"
+#include "agent/compose/containers/temporary_container.h"
+#include "agent/compose/project/outcome.h"
+#include "agent/compose/project/service_settings.h"
+#include "agent/compose/trial/trial_memory.h"
+#include "agent/docker/listening_ports.h"
+#include "agent/volumes/node_metadata.h"
+#include "common/base/files.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr char kNodeHome[] = "/usr/share/opensearch";
+// A restart loop has logged another boot since its last error.
+constexpr size_t kNodeLogLines = 200;
+// Docker waits for at most a minute before a restart.
+constexpr Millis kExitEventSpan{90'000};
+
+// The environment has its resolved values, and overrides a mounted opensearch.yml.
+WrittenSettings NodeSettings(const NodeService& node) {
+  WrittenSettings settings = SettingsOfService(node.files, node.name);
+  for (const ContainerMount& mount : node.config.mounts) {
+    if (mount.type != "bind") continue;
+    const auto source_of = [&mount](const std::string& name) {
+      return mount.destination.ends_with(name)        ? mount.source
+             : mount.destination.ends_with("/config") ? mount.source + name
+                                                      : "";
+    };
+    settings.merge(SettingsOfYamlFile(source_of("/opensearch.yml")));
+    if (const std::string path = source_of("/jvm.options"); IsFile(path))
+      settings["jvm.options"].location = path;
+  }
+  for (const auto& [name, value] : node.config.environment) settings[name].value = value;
+  return settings;
+}
+
+// A vendor's image may set another default. A trial start verifies the choice.
+std::string FindDataPath(Engine* engine, const ContainerDetail& container, const std::string& set) {
+  std::string expected = CleanPath(std::filesystem::path(kNodeHome) / (set.empty() ? "data" : set));
+  if (!set.empty() || MountAt(container.mounts, expected) != nullptr) return expected;
+  for (const ContainerMount& mount : container.mounts) {
+    const auto folder = FolderAt(engine, container, mount.destination, /*to_change=*/true);
+    if (folder.ok() && HasNodeData(*folder)) return mount.destination;
+  }
+  return expected;
+}
+
+void AddStoredData(const std::string& directory, v1::NodeFacts* facts) {
+  facts->set_directory(ValidUtf8(directory));
+  const NodeMetadata metadata = ReadNodeMetadata(directory);
+  facts->set_has_data(metadata.has_data);
+  if (metadata.node) {
+    facts->set_node_id(ValidUtf8(metadata.node->name));
+    facts->set_version(metadata.node->version);
+  }
+  for (const auto& [name, created] : metadata.indexes)
+    (*facts->mutable_indexes())[ValidUtf8(name)] = created;
+  facts->set_unknown_indexes(metadata.unknown_indexes);
+  struct stat info {};
+  if (::stat(directory.c_str(), &info) == 0) facts->set_owner(info.st_uid);
+  struct statvfs disk {};
+  if (::statvfs(directory.c_str(), &disk) != 0) return;
+  const bool lacks_inodes = disk.f_files > 0 && disk.f_favail == 0;
+  facts->set_free_bytes(lacks_inodes ? 0 : disk.f_bavail * disk.f_frsize);
+}
+
+Status AddDataDirectory(Engine* engine, const NodeService& node, const std::string& setting,
+                        v1::NodeFacts* facts) {
+  if (setting.find(',') != std::string::npos)
+    return FailedPrecondition("path.data names several directories, and Drover backs up only one");
+  const ContainerDetail container =
+      node.container.value_or(ConfiguredContainer(node.name, node.config));
+  google::protobuf::RepeatedPtrField<std::string> paths;
+  const std::string& path = *paths.Add() = FindDataPath(engine, container, setting);
+  facts->set_data_path(ValidUtf8(path));
+  DROVER_ASSIGN_OR_RETURN(const auto directory,
+                          FolderAt(engine, container, path, /*to_change=*/true));
+  const ContainerMount& mount = *MountAt(container.mounts, path);
+  facts->set_mount(
+      ValidUtf8((mount.type == "volume" ? mount.name : mount.source) + ":" + mount.destination));
+  AddStoredData(directory, facts);
+  return KeepsPlaces(node.name, container.mounts, NextMounts(container, node.config), paths);
+}
+
+// The Engine resets the exit code and the out-of-memory flag at each restart.
+void AddLastExit(Engine* engine, const ContainerDetail& container, v1::NodeFacts* facts) {
+  if (container.state != "running") {
+    facts->set_exit_code(container.exit_code);
+    facts->set_oom_killed(container.oom_killed);
+  } else if (container.restart_count > 0) {
+    const auto events = engine->PastEvents(container.id, container.started_at - kExitEventSpan,
+                                           container.started_at);
+    for (EngineEvent& event : events.value_or(std::vector<EngineEvent>())) {
+      if (event.action == "oom") facts->set_oom_killed(true);
+      if (event.action != "die") continue;
+      facts->set_exit_code(
+          static_cast<int>(std::strtol(event.attributes["exitCode"].c_str(), nullptr, 10)));
+    }
+  }
+  if (!container.error.empty()) return facts->add_log(ShowableLine(container.error));
+  for (const std::string& line : ReadMessages(engine, container, kNodeLogLines))
+    facts->add_log(line);
+}
+
+}  // namespace
+
+v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeService& node) {
+  v1::NodeFacts facts;
+  WrittenSettings settings = NodeSettings(node);
+  for (const auto& [name, setting] : settings) {
+    if (!setting.location.empty())
+      (*facts.mutable_locations())[ValidUtf8(name)] = ValidUtf8(setting.location);
+  }
+  facts.set_unreadable(
+      ValidUtf8(Message(AddDataDirectory(engine, node, settings["path.data"].value, &facts))));
+  facts.set_heap_bytes(HeapIn(settings["OPENSEARCH_JAVA_OPTS"].value));
+  const ImageDetail image = engine->InspectImage(node.config.image).value_or(ImageDetail());
+  facts.set_user(ValidUtf8(node.config.user.empty() ? image.user : node.config.user));
+  if (!node.container) return facts;
+  facts.set_memory_limit_bytes(static_cast<uint64_t>(node.container->memory_bytes));
+  if (const auto ports = ListeningPorts(proc, *node.container); ports.ok()) {
+    const auto set = std::strtoul(settings["http.port"].value.c_str(), nullptr, 10);
+    facts.set_listens(std::ranges::any_of(*ports, [set](uint32_t port) {
+      return set == 0 ? port >= 9200 && port < 9300 : port == set;
+    }));
+  }
+  if (!facts.listens()) AddLastExit(engine, *node.container, &facts);
+  return facts;
+}
+
+}  // namespace drover::agent

@@ -1,0 +1,24 @@
+// What a repair needs to know of a node that may not be running.
+#ifndef DROVER_AGENT_COMPOSE_INSPECTION_NODE_FACTS_H_
+#define DROVER_AGENT_COMPOSE_INSPECTION_NODE_FACTS_H_
+
+#include <optional>
+#include <string>
+
+#include "agent/compose/project/project_catalog.h"
+#include "drover/agent/v1/host.pb.h"
+
+namespace drover::agent {
+
+struct NodeService {
+  std::string name;
+  const ResolvedService& config;
+  const ProjectFiles& files;
+  std::optional<ContainerDetail> container;
+};
+
+v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeService& node);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_COMPOSE_INSPECTION_NODE_FACTS_H_

@@ -1,0 +1,37 @@
+// Reads which version wrote an OpenSearch data directory. See docs/internals/opensearch-rules.md.
+#ifndef DROVER_AGENT_VOLUMES_NODE_METADATA_H_
+#define DROVER_AGENT_VOLUMES_NODE_METADATA_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace drover::agent {
+
+// A node's ID and the version that last ran it, or an index's name and the version that created it.
+struct NameAndVersion {
+  std::string name;
+  int64_t version = 0;  // OpenSearch's numeric ID
+  bool operator==(const NameAndVersion&) const = default;
+};
+
+// Both return nothing for a truncated, damaged or foreign file.
+std::optional<NameAndVersion> ParseNodeCommit(std::string_view file);  // _state/segments_N
+std::optional<NameAndVersion> ParseIndexState(std::string_view file);  // _state/state-N.st
+
+struct NodeMetadata {
+  bool has_data = false;
+  std::optional<NameAndVersion> node;
+  std::map<std::string, int64_t> indexes;
+  uint32_t unknown_indexes = 0;
+};
+
+bool HasNodeData(const std::string& directory);
+// The node may be running.
+NodeMetadata ReadNodeMetadata(const std::string& directory);
+
+}  // namespace drover::agent
+
+#endif  // DROVER_AGENT_VOLUMES_NODE_METADATA_H_
