@@ -39,6 +39,7 @@ drover_room(drover_api
     clusters/newer_releases.cc
     clusters/outlook.cc
     clusters/outlooks.cc
+    clusters/plan_repair.cc
     rollouts/plan_request.cc
     snapshots/prepare_repository.cc
     clusters/rehearsal_service.cc

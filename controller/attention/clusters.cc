@@ -100,6 +100,8 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     text.reason = sample.version;
     severity = pb::SEVERITY_WARNING;
   }
+  if (!cluster.spec.service && sample.fault != pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS)
+    text.command = "drover repair " + cluster.spec.name + " --plan";
   // The health of a service comes from the agents.
   const bool agents_pending =
       cluster.spec.service && sample.at - state.started_at < kReconnectGrace;

@@ -24,7 +24,8 @@ StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(
   spec.external_files = false;
   spec.windows.clear();
   spec.hooks = {};
-  if (!identity.empty() && find_spec_) {
+  const bool of_rollout = !identity.empty() || identity.by_node_ids;
+  if (of_rollout && find_spec_) {
     if (const auto applied = find_spec_(spec.name); applied.ok() && !applied->service) {
       spec.endpoints = applied->endpoints;
       spec.members = applied->members;  // for {node} in tls.server_name
@@ -35,7 +36,7 @@ StatusOr<std::shared_ptr<opensearch::ClusterApi>> Clusters::Get(
     }
   }
   const std::lock_guard<std::mutex> lock(mutex_);
-  Entry& entry = entries_[{spec.name, !identity.empty()}];
+  Entry& entry = entries_[{spec.name, of_rollout}];
   if (entry.api != nullptr && entry.spec == spec && entry.identity == identity) return entry.api;
   DROVER_ASSIGN_OR_RETURN(std::shared_ptr<opensearch::ClusterApi> api, factory_(spec));
   api->Bind(identity);

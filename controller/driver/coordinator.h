@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "controller/driver/repair_report.h"
 #include "controller/rollout/event.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/rollout.h"
@@ -49,6 +50,13 @@ class Coordinator {
   virtual StatusOr<rollout::World> Observe(const std::string& cluster) = 0;
   virtual StatusOr<std::vector<rollout::CheckResult>> Check(
       const rollout::PlanRequest& request) = 0;
+
+  // Of `request` it reads the cluster, the waivers and the version of an upgrade that is to follow.
+  // The plan is saved.
+  virtual StatusOr<RepairReport> PlanRepair(const rollout::PlanRequest& /*request*/,
+                                            bool /*diagnose_only*/, const std::string& /*by*/) {
+    return Unimplemented("this coordinator plans no repairs");
+  }
 
   // The plan that CreatePlan would make, without its author; saves nothing.
   virtual StatusOr<rollout::Plan> Draft(const rollout::PlanRequest& request) = 0;

@@ -61,6 +61,7 @@ LiveCoordinator::LiveCoordinator(store::RolloutStore& store, fleet::Agents& agen
                                  Clock& clock)
     : store_(store),
       agents_(agents),
+      leftovers_(leftovers),
       find_spec_(std::move(find_spec)),
       clock_(clock),
       clusters_(std::move(clusters), find_spec_),

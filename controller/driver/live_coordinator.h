@@ -55,6 +55,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
 
   StatusOr<rollout::World> Observe(const std::string& cluster) override;
   StatusOr<std::vector<rollout::CheckResult>> Check(const rollout::PlanRequest& request) override;
+  StatusOr<RepairReport> PlanRepair(const rollout::PlanRequest& request, bool diagnose_only,
+                                    const std::string& by) override;
   StatusOr<rollout::Plan> Draft(const rollout::PlanRequest& request) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> CreatePlan(const rollout::PlanRequest& request,
                                                             const std::string& by) override;
@@ -130,6 +132,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
 
   store::RolloutStore& store_;
   fleet::Agents& agents_;
+  fleet::Leftovers& leftovers_;
   SpecFinder find_spec_;
   Clock& clock_;
   Clusters clusters_;

@@ -83,6 +83,13 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   question->verbs = VerbsFor(options.request, lowest, service);
 
   if (options.preflight) question->compared_services.push_back(member.service);
+  if (options.request.repair) {
+    question->diagnosed_services.push_back(member.service);
+    if (service == nullptr || options.request.HasTarget()) return;
+    question->images.push_back(service->image);
+    question->image_paths = rollout::VersionPatterns("");
+    return;
+  }
   question->processes = options.images || options.preflight;
   rollout::PlanRequest request = options.request;
   std::string home = options.home.empty() ? HomeOfNodes(cluster) : options.home;
@@ -115,7 +122,7 @@ Questions QuestionsFor(const rollout::ClusterSpec& spec, const ObserveOptions& o
     AskAboutMember(member, *host, options, world.cluster,
                    &questions[{member.host, member.project}]);
   }
-  const bool upgrades = options.request.MovesCompanions();
+  const bool upgrades = options.request.MovesCompanions() && !options.request.repair;
   if (!upgrades && options.request.kind != rollout::Kind::kRollback) return questions;
   for (const rollout::CompanionSpec& companion : spec.companions) {
     const rollout::HostView* host = world.Host(companion.host);

@@ -1,29 +1,16 @@
 #include "controller/driver/targets.h"
 
 #include <algorithm>
-#include <future>
-#include <memory>
 #include <set>
 #include <utility>
 
 #include "common/base/version_range.h"
+#include "controller/driver/await_agent.h"
 #include "controller/rollout/planning/applications.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::driver {
 namespace {
-
-constexpr Millis kListTagsTimeout{30'000};
-constexpr Millis kPullAndReadTimeout{600'000};
-
-// `ask` gets a callback, which the agents call exactly once.
-template <typename T, typename Ask>
-StatusOr<T> AwaitAgent(const Ask& ask) {
-  const auto promise = std::make_shared<std::promise<StatusOr<T>>>();
-  std::future<StatusOr<T>> future = promise->get_future();
-  ask([promise](StatusOr<T> answer) { promise->set_value(std::move(answer)); });
-  return future.get();
-}
 
 class TargetLookup {
  public:

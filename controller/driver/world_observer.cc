@@ -20,6 +20,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
+#include "controller/rollout/repair/diagnosis.h"
 
 namespace drover::driver {
 namespace {
@@ -95,6 +96,15 @@ bool UpdateReports(rollout::World* world) {
     }
   }
   return outdated;
+}
+
+// Without a cluster manager, each request would wait for its timeout.
+bool MostNodesRun(const rollout::ClusterSpec& spec, const rollout::World& world) {
+  const auto running = std::ranges::count_if(spec.members, [&world](const auto& member) {
+    const auto* service = world.Service(member.host, member.project, member.service);
+    return service != nullptr && service->node != nullptr && rollout::NodeRuns(*service);
+  });
+  return 2 * running > std::ssize(spec.members);
 }
 
 std::optional<Time> EndOfCertificate(const std::string& path) {
@@ -354,6 +364,16 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
   world.client_certificate_ends = EndOfCertificate(spec.tls.client_certificate);
   if (options.hosts || options.inventory) {
     world.hosts = options.reconnected ? HostsOnceConnected(spec) : agents_.Hosts();
+  }
+  if (options.hosts && options.request.repair) {
+    world.projects = Ask(spec, options, world)->Wait();
+    if (UpdateReports(&world)) world.projects = Ask(spec, options, world)->Wait();
+    if (MostNodesRun(spec, world)) {
+      ObserveCluster(spec, options, &world);
+    } else {
+      world.cluster_error = "too few of its nodes run";
+    }
+    return world;
   }
   // What is asked of the hosts depends on the version that the nodes run.
   auto answers = options.hosts && options.version ? Ask(spec, options, world) : nullptr;

@@ -65,8 +65,9 @@ struct ProjectQuestion {
   std::vector<std::string> variable_names = {};  // of which only is wanted whether they are set
   // Service → the image that it would get: what would an edit of its files do?
   std::map<std::string, std::string> wanted_images = {};
-  std::vector<std::string> compared_services = {};  // whose whole container is compared
-  bool pull_images = false;                         // those of `images` that the host lacks
+  std::vector<std::string> compared_services = {};   // whose whole container is compared
+  bool pull_images = false;                          // those of `images` that the host lacks
+  std::vector<std::string> diagnosed_services = {};  // ServiceView::node
 };
 
 struct ImageTags {
@@ -126,6 +127,13 @@ class Agents {
                         bool /*host_only*/, Millis /*timeout*/,
                         const std::function<void(StatusOr<ImageTags>)>& done) {
     done(Unimplemented("these agents list no tags"));
+  }
+
+  // A trial start outside of a rollout. `done` is called as by InspectProject.
+  virtual void TryStart(const std::string& /*host*/, const std::string& /*project*/,
+                        const rollout::TrialStart& /*trial*/,
+                        const std::function<void(StatusOr<rollout::OperationEnd>)>& done) {
+    done(Unimplemented("these agents start no trials"));
   }
 
   virtual void TailLog(const std::string& host, const std::string& project,

@@ -70,6 +70,7 @@ void Fill(const rollout::CopyVolume& verb, pb::Verb* out) {
   out->mutable_copy_volume()->set_service(verb.service);
   out->mutable_copy_volume()->set_path(verb.path);
   out->mutable_copy_volume()->set_name(verb.name);
+  out->mutable_copy_volume()->set_or_configured(verb.or_configured);
   for (const char* files : rollout::kWriteOnceFiles)
     out->mutable_copy_volume()->add_write_once(files);
   out->mutable_copy_volume()->set_checksum_marker(std::string(rollout::kLuceneFooter));
@@ -258,6 +259,7 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   view.image = service.image();
   view.image_id = service.image_id();
   view.built = service.built();
+  if (service.has_node()) view.node = ToNodeFacts(service.node());
   if (service.has_container()) view.container = ToView(service.container(), clock_offset);
   view.environment.insert(service.environment().begin(), service.environment().end());
   view.hostname = service.hostname();

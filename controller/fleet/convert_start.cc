@@ -3,6 +3,7 @@
 #include "controller/fleet/convert.h"
 #include "controller/model/agent_endpoint.h"
 #include "controller/model/node_files.h"
+#include "controller/model/version_id.h"
 
 namespace drover::fleet {
 namespace {
@@ -73,6 +74,32 @@ void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd*
   out->path = end.restore_container().log();
   out->intact = end.restore_container().intact();
   out->status_code = static_cast<int>(end.await_answer().status_code());
+}
+
+std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts& facts) {
+  auto out = std::make_shared<rollout::NodeFacts>();
+  out->data_path = facts.data_path();
+  out->directory = facts.directory();
+  out->mount = facts.mount();
+  out->unreadable = facts.unreadable();
+  out->has_data = facts.has_data();
+  out->node_id = facts.node_id();
+  out->unknown_indexes = facts.unknown_indexes();
+  out->owner = facts.owner();
+  out->user = facts.user();
+  out->oom_killed = facts.oom_killed();
+  out->memory_limit_bytes = facts.memory_limit_bytes();
+  out->heap_bytes = facts.heap_bytes();
+  if (facts.has_free_bytes()) out->free_bytes = facts.free_bytes();
+  if (facts.has_listens()) out->listens = facts.listens();
+  if (facts.has_exit_code()) out->exit_code = facts.exit_code();
+  out->log = {facts.log().begin(), facts.log().end()};
+  out->locations = {facts.locations().begin(), facts.locations().end()};
+  out->compose = {facts.compose().begin(), facts.compose().end()};
+  out->version = rollout::DecodeVersionId(facts.version());
+  for (const auto& index : facts.indexes())
+    out->indexes[index.first] = rollout::DecodeVersionId(index.second);
+  return out;
 }
 
 }  // namespace drover::fleet

@@ -3,6 +3,7 @@
 #define DROVER_CONTROLLER_FLEET_CONVERT_START_H_
 
 #include "controller/model/operation.h"
+#include "drover/agent/v1/host.pb.h"
 #include "drover/agent/v1/operation.pb.h"
 
 namespace drover::fleet {
@@ -13,6 +14,7 @@ void Fill(const rollout::RestoreContainer& verb, agent::v1::Verb* out);
 void Fill(const rollout::AwaitAnswer& verb, agent::v1::Verb* out);
 
 void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd* out);
+std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts& facts);
 
 }  // namespace drover::fleet
 

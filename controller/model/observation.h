@@ -31,6 +31,8 @@ struct ClusterIdentity {
   std::string uuid = {};
   // Until a new cluster has reported its UUID: the names that its nodes can have.
   std::set<std::string> nodes = {};
+  // Whoever answers is accepted, because the rollout compares the IDs of its nodes itself.
+  bool by_node_ids = false;
   bool empty() const { return uuid.empty() && nodes.empty(); }
   bool operator==(const ClusterIdentity&) const = default;
 };

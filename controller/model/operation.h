@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -12,6 +13,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/time.h"
+#include "controller/model/node_facts.h"
 
 namespace drover::rollout {
 
@@ -70,6 +72,7 @@ struct DownProject {
 // A cold copy of what a stopped service keeps at `path`; a whole one of that name stays as it is.
 struct CopyVolume {
   std::string service, path, name;
+  bool or_configured = false;  // without a container, copy what Compose would mount
   bool operator==(const CopyVolume&) const = default;
 };
 // Puts the cold copy `name` in the place of what a stopped service keeps at `path`; that is set
@@ -333,6 +336,7 @@ struct ServiceView {
   std::string image_id =
       {};              // of `image` on the host; empty if it is not there, or from an older agent
   bool built = false;  // it has `build:`
+  std::shared_ptr<const NodeFacts> node = {};  // only if a repair asks
 };
 
 struct ProjectView {

@@ -5,5 +5,5 @@ drover_room(drover_opensearch
     parse/parse_indices.cc parse/parse_nodes.cc parse/parse_snapshots.cc snapshots/refill.cc
     parse/parse_tasks.cc permissions.cc http/refusal.cc
     http/rest_client.cc rest_cluster_api.cc snapshots/restore_calls.cc retry_shards.cc snapshots/searchable_snapshots.cc security_check.cc settled.cc
-    settings_calls.cc snapshots/snapshot_calls.cc http/transfer_failure.cc http/tunnel_routing.cc snapshots/upgrade_snapshots.cc parse/version_id.cc
+    settings_calls.cc snapshots/snapshot_calls.cc http/transfer_failure.cc http/tunnel_routing.cc snapshots/upgrade_snapshots.cc
   DEPENDS drover_base drover_rollout CURL::libcurl)

@@ -106,6 +106,10 @@ drover_room(drover_rollout
     phases/recovering.cc
     phases/restoring.cc
     full_restart/return_to_service.cc
+    repair/advice.cc
+    repair/diagnosis.cc
+    repair/repair_plan.cc
+    repair/repair_steps.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
     rollback/revert_plan.cc
@@ -114,6 +118,7 @@ drover_room(drover_rollout
     rollback/undo_checks.cc
     rollback/undo_files.cc
     rollback/undo_plan.cc
+    rollback/undo_refusal.cc
     rollback/undo_validation.cc
     rollback/undoing.cc
     phases/rolling.cc

@@ -1,5 +1,6 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/majors.h"
+#include "controller/rollout/repair/repair_steps.h"
 
 #include <algorithm>
 #include <utility>
@@ -31,6 +32,7 @@ std::string DescribeStep(MemberStep step) {
 Steps StepsOf(const Plan& plan) {
   if (plan.OfService()) return ServiceSteps();
   const Steps steps = plan.StopsAll() ? FullRestartSteps() : RollingSteps();
+  if (plan.request.repair) return RepairSteps(steps);
   return plan.undo ? RollbackSteps(steps) : steps;
 }
 

@@ -29,6 +29,7 @@ std::string UuidAtStart(const Plan& plan) {
 ClusterIdentity IdentityOf(const Rollout& rollout) {
   const Plan& plan = *rollout.plan;
   if (plan.OfService()) return {};
+  if (plan.request.repair) return {.uuid = plan.ClusterUuid(), .by_node_ids = true};
   if (!plan.undo || !plan.StopsAll()) return {plan.ClusterUuid()};
   const bool replaced = std::any_of(rollout.members.begin(), rollout.members.end(),
                                     [](const MemberState& m) { return m.node.volume_changed(); });

@@ -54,7 +54,8 @@ const std::vector<Room> kRooms = {
     {"agent/compose/inspection",
      {"common/", "agent/compose/containers/", "agent/compose/editing/", "agent/compose/project/",
       "agent/compose/verbs.h", "agent/compose/wire_time.h", "agent/docker/", "agent/policy/",
-      "agent/process/", "agent/registry/", "drover/agent/"}},
+      "agent/process/", "agent/registry/", "agent/compose/trial/trial_memory.h",
+      "agent/volumes/node_metadata.h", "drover/agent/"}},
     // The operations' arguments and answers are the messages of the agent's protocol.
     {"agent/compose",
      {"common/", "agent/process/", "agent/docker/", "agent/volumes/", "agent/policy/",

@@ -50,6 +50,7 @@ std::string_view SummaryOf(std::string_view method) {
       {"ListSnapshots", "List a cluster's snapshots"},
       {"ListVersions", "Look up the newer releases of each cluster's image in its registry"},
       {"PauseRollout", "Pause a rollout before its next batch"},
+      {"PlanRepair", "Say why nodes are down, and plan their repair"},
       {"PlanRestore", "Show what a snapshot restore would do, without changing anything"},
       {"PrepareRepository", "Show the changes that each host needs for a snapshot repository"},
       {"ProveSnapshot", "Test a snapshot by restoring some indexes under temporary names"},

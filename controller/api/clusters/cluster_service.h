@@ -39,6 +39,7 @@ class ClusterService final : public Service {
   Handler CheckClusters();
   Handler ListChecks();
   Handler ListVersions();
+  Handler PlanRepair();  // plan_repair.cc
 
  private:
   Status Apply(const Caller& caller, const pb::ApplyClusterRequest& request, bool dry_run,

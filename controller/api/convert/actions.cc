@@ -13,6 +13,7 @@
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_refusal.h"
 
 namespace drover::api {
 namespace {
@@ -147,6 +148,7 @@ std::string WhoStays(const Rollout& rollout) {
 // a snapshot, cold copies, or members that have not run it.
 bool CanRollBack(const Rollout& rollout) {
   if (rollout.plan->OfService()) return false;
+  if (rollout.plan->request.repair && !rollout::CheckUndoable(rollout).ok()) return false;
   if (rollout.plan->request.kind != Kind::kUpgrade || !rollout::NewImageRan(rollout)) return false;
   return (!rollout.plan->snapshot.empty() && !rollout.plan->mixed_versions) ||
          rollout.plan->StopsAll() ||
@@ -200,7 +202,8 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
 void AddPaused(const Rollout& rollout, Offer* offer) {
   const std::vector<const PlannedMember*> failed = FailedOf(rollout);
   GoOn(rollout, failed, offer);
-  const bool none_down = (failed.empty() || HasReturned(rollout)) && !HoldsNodes(rollout);
+  const bool none_down = (failed.empty() || HasReturned(rollout) || rollout.plan->request.repair) &&
+                         !HoldsNodes(rollout);
   offer->Ask({Request::kAbort, "", ""},
              (none_down ? "Ends here." : "Starts stopped nodes, then aborts.") + WhoStays(rollout));
   offer->Revert();
@@ -230,6 +233,9 @@ bool LeftOldNodes(const Rollout& rollout) {
 }
 
 void AddFailed(const Rollout& rollout, Offer* offer) {
+  if (rollout.plan->request.repair) {
+    return offer->Add("Diagnoses the nodes again.", "drover repair " + rollout.plan->spec.name);
+  }
   const rollout::Plan& plan = *rollout.plan;
   const std::string& cluster = plan.spec.name;
   const std::string target =

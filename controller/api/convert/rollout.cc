@@ -328,6 +328,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   out->set_id(plan.id.str());
   out->set_cluster(plan.spec.name);
   out->set_kind(ToProto(plan.request.kind));
+  if (plan.request.repair) out->set_repair(true);
   out->set_strategy(ToProto(plan.request.strategy));
   out->set_from_version(plan.from_version);
   out->set_to_version(plan.Target());
@@ -401,6 +402,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   out->set_id(rollout.id.str());
   out->set_cluster(plan.spec.name);
   out->set_kind(ToProto(plan.request.kind));
+  if (plan.request.repair) out->set_repair(true);
   out->set_strategy(ToProto(plan.request.strategy));
   out->set_from_version(plan.from_version);
   out->set_to_version(plan.Target());

@@ -54,6 +54,7 @@ const std::vector<Rpc>& Rpcs() {
       DROVER_RPC(ClusterService, ListChecks, kViewer, kLocal),
       // It uses up the registries' rate limits.
       DROVER_RPC(ClusterService, ListVersions, kOperator, kRemote),
+      DROVER_RPC(ClusterService, PlanRepair, kOperator, kRemote),
       DROVER_RPC(CampaignService, StartCampaign, kOperator, kRemote),
       DROVER_RPC(CampaignService, GetCampaign, kViewer, kLocal),
       DROVER_RPC(CampaignService, ListCampaigns, kViewer, kLocal),

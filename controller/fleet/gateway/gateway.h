@@ -101,6 +101,9 @@ class Gateway final : public Agents,
                       std::function<void(StatusOr<rollout::ProjectView>)> done) override;
   void ListTags(const std::string& host, const std::string& image, bool host_only, Millis timeout,
                 const std::function<void(StatusOr<ImageTags>)>& done) override;
+  void TryStart(const std::string& host, const std::string& project,
+                const rollout::TrialStart& trial,
+                const std::function<void(StatusOr<rollout::OperationEnd>)>& done) override;
   void CheckAction(const std::string& host, const std::string& action, Millis timeout,
                    const std::function<void(StatusOr<rollout::ActionNeed>)>& done) override;
   void TailLog(const std::string& host, const std::string& project, const std::string& service,

@@ -5,6 +5,7 @@
 #include "common/rpc/limits.h"
 #include "controller/fleet/comparison.h"
 #include "controller/fleet/convert.h"
+#include "controller/fleet/convert_start.h"
 #include "controller/fleet/gateway/gateway.h"
 #include "controller/model/access_fault.h"
 
@@ -81,6 +82,8 @@ void Gateway::InspectProject(const std::string& host, const std::string& project
   query.mutable_inspect_project()->set_image_folder(question.image_folder);
   query.mutable_inspect_project()->set_processes(question.processes);
   query.mutable_inspect_project()->set_pull_images(question.pull_images);
+  for (const std::string& service : question.diagnosed_services)
+    query.mutable_inspect_project()->add_diagnosed_services(service);
   for (const std::string& path : question.image_paths) {
     query.mutable_inspect_project()->add_image_paths(path);
   }
@@ -157,6 +160,21 @@ void Gateway::ListTags(const std::string& host, const std::string& image, bool h
     }
     const agent::v1::ImageTags& listed = result->image_tags();
     done(ImageTags{{listed.tags().begin(), listed.tags().end()}, listed.no_registry()});
+  });
+}
+
+void Gateway::TryStart(const std::string& host, const std::string& project,
+                       const rollout::TrialStart& trial,
+                       const std::function<void(StatusOr<rollout::OperationEnd>)>& done) {
+  agent::v1::Verb verb;
+  Fill(trial, &verb);
+  verb.mutable_trial_start()->set_only_next(true);
+  agent::v1::Query query;
+  query.mutable_try_start()->set_project(project);
+  *query.mutable_try_start()->mutable_trial() = verb.trial_start();
+  // It may have to wait for another trial.
+  Ask(host, std::move(query), 2 * trial.timeout, [done](StatusOr<agent::v1::QueryResult> result) {
+    result.ok() ? done(FromProto(result->trial())) : done(result.status());
   });
 }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "controller/jobs/reindex/reindex_fit.h"
+#include "controller/model/version_id.h"
 #include "controller/opensearch/parse/json_access.h"
-#include "controller/opensearch/parse/version_id.h"
 
 namespace drover::opensearch {
 namespace {
@@ -168,7 +168,7 @@ rollout::ReindexSide ReadSide(const json& metadata, const json& routing) {
   side.blocked = side.write_block == "true";
   side.read_only = Truth(At(settings, {"blocks", "read_only"}));
   side.uuid = Text(At(settings, {"uuid"}));
-  side.created_version = DecodeVersionId(Integer(At(settings, {"version", "created"})));
+  side.created_version = rollout::DecodeVersionId(Integer(At(settings, {"version", "created"})));
   side.cloned_from = Text(At(settings, {"resize", "source", "uuid"}));
   side.has_record = ReadRecord(MappingOf(metadata)).has_value();
   for (const json& alias : At(metadata, {"aliases"})) side.aliases.push_back(Text(alias));

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "controller/model/version_id.h"
 #include "controller/opensearch/parse/json_access.h"
-#include "controller/opensearch/parse/version_id.h"
 
 namespace drover::opensearch {
 namespace {
@@ -34,7 +34,7 @@ IndexView ParseIndex(const std::string& name, const nlohmann::json& metadata) {
   index.auto_expand_replicas = Take(settings, "index.auto_expand_replicas");
   index.wait_for_active_shards = Take(settings, "index.write.wait_for_active_shards");
   index.created_version =
-      DecodeVersionId(Integer(nlohmann::json(Take(settings, "index.version.created"))));
+      rollout::DecodeVersionId(Integer(nlohmann::json(Take(settings, "index.version.created"))));
   const int64_t created = Integer(nlohmann::json(Take(settings, "index.creation_date")));
   if (created > 0) index.created_at = FromUnixMillis(created);
   return index;

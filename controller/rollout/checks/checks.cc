@@ -162,6 +162,25 @@ std::string NextSetting(const CheckInput& in, const Match& match, const std::str
   return match.node == nullptr ? "" : StartedWith(in, *match.node, name);
 }
 
+Problem StoppedNodes(const CheckInput& in) {
+  std::vector<std::string> stopped;
+  for (const Match& match : in.matches) {
+    if (match.service == nullptr || match.node != nullptr) continue;
+    const std::optional<ContainerView>& container = match.service->container;
+    if (!container) {
+      stopped.push_back(match.Name() + " has no container");
+    } else if (container->state != "running") {
+      stopped.push_back(match.Name() + " is " + container->state + " (exit code " +
+                        std::to_string(container->exit_code) + ")");
+    } else if (container->restart_count > 1 &&
+               in.world.at - container->started_at < std::chrono::minutes(1)) {
+      stopped.push_back(match.Name() + " has restarted " +
+                        std::to_string(container->restart_count) + " times");
+    }
+  }
+  return {Join(stopped), "to see why, and to start it: drover repair " + in.spec.name};
+}
+
 std::optional<Version> LowestVersion(const ClusterObservation& cluster) {
   std::optional<Version> lowest;
   for (const NodeView& node : cluster.nodes) {

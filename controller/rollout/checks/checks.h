@@ -111,6 +111,9 @@ std::string StartedWith(const CheckInput& in, const NodeView& node, const std::s
 // The same of the container that is made next: the service's own variable comes before the file.
 std::string NextSetting(const CheckInput& in, const Match& match, const std::string& name);
 
+// The nodes whose containers do not run, and the command that says why. Empty if there are none.
+Problem StoppedNodes(const CheckInput& in);
+
 // The lowest version among the nodes; nothing where none can be read.
 std::optional<Version> LowestVersion(const ClusterObservation& cluster);
 

@@ -65,6 +65,8 @@ std::string EndpointRemedy(const CheckInput& in, AccessFault fault, const std::s
 
 Finding RunP1(const CheckInput& in) {
   if (!in.world.cluster_error.empty()) {
+    if (const Problem stopped = StoppedNodes(in); !stopped.empty())
+      return Block(stopped.what + "; " + in.world.cluster_error, stopped.remedy);
     return Block(
         in.world.cluster_error,
         EndpointRemedy(

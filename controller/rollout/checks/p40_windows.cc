@@ -26,6 +26,7 @@ Finding RunP40(const CheckInput& in) {
   if (in.spec.windows.empty()) return Pass("the cluster file has no maintenance windows");
   if (in.request.kind == Kind::kRollback)
     return Pass("maintenance windows do not apply to rollbacks");
+  if (in.request.repair) return Pass("maintenance windows do not apply to repairs");
   if (in.request.adopt) return Pass("an upgrade that is already in progress may finish");
   const OpenTimes& open = in.world.open;
   if (!open.error.empty()) {

@@ -46,6 +46,11 @@ Finding RunP4(const CheckInput& in) {
     problems.push_back("node " + name + " is not listed under members in the cluster file");
   }
   if (!problems.empty()) {
+    if (const Problem stopped = StoppedNodes(in); !stopped.empty() && !any_away) {
+      return Block(
+          Join(problems) + "; " + stopped.what,
+          "if you have removed the node, correct members in the cluster file; " + stopped.remedy);
+    }
     return Block(Join(problems),
                  any_away ? "start the agent on each host that is not connected; see drover host ls"
                           : "correct members (node: NAME maps a service to its node) and apply the "

@@ -10,6 +10,7 @@
 #include "controller/rollout/gate/running_tasks.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/planning/gates.h"
+#include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -45,7 +46,7 @@ bool MayStart(const Engine& e, int i) {
 // The rollout has begun to take the cluster down, or is there to undo what took it down: whatever
 // is seen of it is no reason to wait.
 bool GoesOnRegardless(const Engine& e) {
-  if (e.plan().undo) return true;
+  if (e.plan().undo || e.plan().request.repair) return true;
   return std::any_of(e.r().members.begin(), e.r().members.end(), [](const MemberState& m) {
     return m.node.stopped() || m.NewImageRan() || !m.cold_copy.empty();
   });
@@ -214,6 +215,7 @@ RuleVerdict AllNodesAreRecovered(const StopGate& gate) {
 
 constexpr GateRule kFullRestartGate[] = {
     {"agents", [](const StopGate& g) { return Require(AgentsAreThere(g.e, g.batch)); }},
+    {"repair", RepairStillFits},
     {"writes since the plan", LosesNoMoreThanPlanned, RecordLoss},
     {"progress", nullptr, RecordProgress},
     {"node state", HasNotBegun},
@@ -240,7 +242,7 @@ bool MixesVersions(const Engine& e) {
 }
 
 std::string StandsBetween(const Rollout& rollout) {
-  if (!rollout.plan->StopsAll()) return "";
+  if (!rollout.plan->StopsAll() || rollout.plan->request.repair) return "";
   bool changed = false, down = false;
   for (const MemberState& m : rollout.members) {
     changed = changed || m.NewImageRan();

@@ -93,6 +93,7 @@ bool Crashes(const ContainerView& container) {
 }
 
 void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container) {
+  if (e.plan().request.repair) return;  // its image has usually run before
   MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
   const bool new_image = container && container->image == planned.to_image &&

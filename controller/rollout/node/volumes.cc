@@ -33,7 +33,9 @@ void OrderVolume(Engine& e, int i) {
       e.r().copies = CopiesName(e.r().id, e.now());
       e.r().offline_backups.copies_taken_at = e.now();
     }
-    e.Order(i, "copy", CopyVolume{planned.service, planned.cold_copy, e.r().copies}, kCopyLimit);
+    e.Order(i, "copy",
+            CopyVolume{planned.service, planned.cold_copy, e.r().copies, e.plan().request.repair},
+            kCopyLimit);
     return;
   }
   e.member(i).node.VolumeChangeOrdered();
@@ -50,7 +52,8 @@ void OrderVolume(Engine& e, int i) {
 
 // Another node may have died since the gate: what this one holds may now be the last copy.
 void AdvanceVolume(Engine& e, int i) {
-  const bool others_serve = e.planned(i).volume != VolumeChange::kNone && !e.plan().StopsAll();
+  const bool others_serve = e.planned(i).volume != VolumeChange::kNone &&
+                            (!e.plan().StopsAll() || e.plan().request.repair);
   if (!others_serve) return OrderVolume(e, i);
   e.Do(i, "copies", ObserveWorld{false, false});
 }

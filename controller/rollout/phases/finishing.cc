@@ -18,6 +18,7 @@
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/repair/repair_steps.h"
 
 namespace drover::rollout {
 namespace {
@@ -84,7 +85,7 @@ void AddMissing(Engine& e, const World& world) {
 
 // The files that a restart brings in may be what the repository has waited for.
 bool OwesRepositoryLook(const Engine& e) {
-  const bool restart = !e.plan().ChangesVersion();
+  const bool restart = !e.plan().ChangesVersion() && !e.plan().request.repair;
   return restart && !e.r().finishing.repository_looked &&
          !e.plan().spec.snapshot.repository.empty();
 }
@@ -175,6 +176,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
     e.r().outcome = WhoRunsWhat(e, world);
   }
   AddMembershipChanges(e, world);
+  if (e.plan().request.repair) return;
   e.r().outcome.push_back(CompareSettings(e, world));
   for (std::string& line : CompareContents(e, world)) e.r().outcome.push_back(std::move(line));
   AddRedIndexes(e, world.cluster);
@@ -251,6 +253,7 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   if (RevivesServices(e, seen.world)) return;
   SayOutcome(e, seen.world, versions);
   ReportStack(e, seen.world);
+  if (e.plan().request.repair) SayRepairOutcome(e, seen.world);
   const std::string left = CompanionsLeft(e);
   if (!left.empty()) e.r().outcome.push_back("companions left as they were (skipped): " + left);
   AddUndone(e);

@@ -9,6 +9,7 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/windows.h"
+#include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/trial/trial_starts.h"
 
@@ -196,7 +197,7 @@ void AdvanceChecking(Engine& e) {
   if (!e.r().wait) {
     e.WaitFor(kOwnSlot, "the preflight checks", std::nullopt, {WaitKind::kObservation});
   }
-  ObserveWorld look{true, !e.plan().undo};
+  ObserveWorld look{true, !e.plan().undo && !e.plan().request.repair};
   look.with_operations = e.plan().undo && e.plan().undo->tier == 2;
   look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
   look.with_inventory = true;
@@ -207,8 +208,10 @@ void AdvanceChecking(Engine& e) {
 void OnCheckingObserved(Engine& e, const World& world) {
   if (AwaitsAgents(e, world)) return;
   const Plan& plan = e.plan();
-  std::vector<CheckResult> checks =
-      plan.undo ? RunUndoChecks(plan, world) : RunChecks(plan.request, plan.spec, world);
+  std::vector<CheckResult> checks = plan.undo ? RunUndoChecks(plan, world)
+                                    : plan.request.repair
+                                        ? RunRepairChecks(plan, world)
+                                        : RunChecks(plan.request, plan.spec, world);
   const ClusterSpec schedule = WithCurrentSchedule(plan, world);
   Replace(CheckWindows(plan.request, schedule, world, plan.ExpectedInWindow()), &checks);
   Replace(CheckPin(plan.request, schedule, world), &checks);
@@ -217,9 +220,9 @@ void OnCheckingObserved(Engine& e, const World& world) {
     e.r().changes = lost;
     return Refuse(e, Refused::kHosts, world, "the agent of " + lost.front() + " is not connected");
   }
-  // What is to be undone is seldom as it was.
+  // What is to be undone or repaired is seldom as it was.
   const auto changes =
-      e.plan().undo
+      plan.undo || plan.request.repair
           ? std::vector<std::string>()
           : Differences(e.plan().fingerprint,
                         NamedAsPlanned(e.plan().fingerprint, Fingerprint(e.plan().spec, world)));
@@ -236,7 +239,7 @@ void OnCheckingObserved(Engine& e, const World& world) {
     return Refuse(e, Refused::kStale, world, "the plan is stale: " + lost);
   }
   for (const HomelessReplicas& shard : FindRedShards(world.cluster)) {
-    if (plan.undo || std::ranges::count(plan.homeless, shard) > 0) continue;
+    if (plan.undo || plan.request.repair || std::ranges::count(plan.homeless, shard) > 0) continue;
     e.r().changes = {"index " + shard.index + " has turned red"};
     return Refuse(e, Refused::kStale, world, "the plan is stale: " + e.r().changes.front());
   }

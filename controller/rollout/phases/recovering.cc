@@ -6,6 +6,7 @@
 
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/polling.h"
+#include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/service/serving.h"
 
 namespace drover::rollout {
@@ -106,6 +107,7 @@ void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& 
     return e.RetryLater(kOwnSlot, kRecoveryRetry);
   }
   GateVerdict verdict = HasRecovered(world.cluster, e.plan().homeless, Missing(e, world.cluster));
+  verdict.holds = verdict.holds || RepairHasSettled(e, world.cluster, RecoveryMark(world.cluster));
   for (int i : batch) {
     if (NodeOf(e, i, world.cluster.nodes) != nullptr) continue;
     verdict.holds = false;

@@ -155,6 +155,7 @@ bool SkipsFlush(const Plan& plan) {
 }
 
 bool GateNeedsHosts(const Engine& e, const std::vector<int>& batch) {
+  if (e.plan().request.repair) return true;
   // They know more than a cluster that is not ready, silent, or about to be replaced.
   if (e.plan().StopsAll() && (e.r().progress_at || e.plan().undo)) return true;
   // The batch was interrupted, and anybody may have started its nodes since.

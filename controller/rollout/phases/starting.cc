@@ -40,6 +40,7 @@ bool IsOfFile(const Verb& verb) {
 
 // It runs with the old image, and its file may name the new one.
 bool OwesFile(const Engine& e, const MemberState& m) {
+  if (e.plan().request.repair) return false;
   return e.plan().ChangesImages() && RunsAgain(m) && !m.NewImageRan() &&
          (m.node.file_uncertain() || !m.set_image.empty()) && m.attempts < kMaxAttempts;
 }
@@ -250,6 +251,7 @@ bool AnyAwaited(const Engine& e) {
 }
 
 bool StartsAgain(const Engine& e, const MemberState& m) {
+  if (e.plan().request.repair) return false;
   if (!m.node.stopped() || m.restoring.awaited || !m.restoring.fate.empty()) return false;
   if (m.failure && m.failure->other_data) return false;
   if (MixesVersions(e)) return false;

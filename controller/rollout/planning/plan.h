@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_PLAN_H_
 #define DROVER_CONTROLLER_ROLLOUT_PLANNING_PLAN_H_
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -150,6 +151,7 @@ struct PlanRequest {
   // Drover chose `to_version` from a range or read it from an image (releases.h), and says how.
   bool resolved = false;
   std::vector<std::string> target_notes = {};
+  bool repair = false;  // its nodes are down before it begins (repair/)
 
   bool Waives(const std::string& check) const;
   // An upgrade, or a restart with another image: its `to_version` is the one that runs.
@@ -319,6 +321,8 @@ struct Plan {
   int observed_shards = 0;  // copies
   // If the new version does not start, the previous containers get their data back and start again.
   bool returns_to_service = false;
+  // Of a repair of all nodes: the indexes in their data directories.
+  std::vector<std::string> stored_indexes = {};
 
   // What has to fit into a maintenance window.
   Millis ExpectedInWindow() const {
@@ -337,7 +341,11 @@ struct Plan {
   // A plain restart recreates the containers from the images that their hosts have: nothing is
   // pulled, no file is edited.
   bool ChangesImages() const { return ChangesVersion() || request.HasTarget(); }
-  bool EditsFiles() const { return ChangesImages() && !request.from_files; }
+  bool EditsFiles() const {
+    const auto differs = [](const PlannedMember& one) { return one.from_image != one.to_image; };
+    return request.repair ? std::ranges::any_of(members, differs)
+                          : ChangesImages() && !request.from_files;
+  }
   // The containers already are what the Compose files describe.
   bool ChangesNothing() const { return members.empty() && companions.empty(); }
   bool HasNoWork() const { return (request.from_files || request.resolved) && ChangesNothing(); }

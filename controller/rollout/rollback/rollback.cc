@@ -242,7 +242,8 @@ std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObserva
     const NodeView* node = cluster == nullptr ? nullptr
                                               : NodeOf(rollout.plan->members[i], cluster->nodes,
                                                        rollout.members[i].container);
-    if (node != nullptr && node->version == rollout.plan->from_version) continue;
+    const bool runs_old = node != nullptr && node->version == rollout.plan->from_version;
+    if (runs_old && !rollout.plan->request.repair) continue;
     upgraded.push_back(i);
   }
   return upgraded;
@@ -348,7 +349,7 @@ WayBack FindWayBack(const Rollout& rollout, const ClusterObservation* cluster, i
 }
 
 std::vector<std::string> WaysBackAhead(const Plan& plan) {
-  if (!plan.ChangesImages() || plan.undo) return {};
+  if (!plan.ChangesImages() || plan.undo || plan.request.repair) return {};
   if (!plan.ChangesVersion())
     return {"the version stays, so without loss: " + HowToReturnToImage(plan)};
   if (plan.OfService()) return {WayBackOfService(plan)};

@@ -19,6 +19,7 @@
 #include "controller/rollout/rollback/current_nodes.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_files.h"
+#include "controller/rollout/rollback/undo_refusal.h"
 #include "controller/rollout/rollback/undo_validation.h"
 
 namespace drover::rollout {
@@ -26,49 +27,6 @@ namespace {
 
 const ClusterObservation* ClusterOf(const World& world) {
   return world.cluster_error.empty() ? &world.cluster : nullptr;
-}
-
-Status CheckUndoable(const Rollout& undone) {
-  const std::string id = undone.id.str();
-  if (undone.plan->ChangesImages() && !undone.plan->ChangesVersion()) {
-    return FailedPrecondition("rollout " + id +
-                              " kept the version, so no data has to be rolled back. To return to "
-                              "the previous image: " +
-                              HowToReturnToImage(*undone.plan));
-  }
-  if (undone.plan->OfService()) {
-    const std::string& name = undone.plan->spec.name;
-    return FailedPrecondition(
-        name +
-        " is a service: to roll it back, upgrade it to its previous version: drover upgrade " +
-        name + " --to " + undone.plan->from_version);
-  }
-  if (undone.plan->Reverts()) {
-    return FailedPrecondition("rollout " + id +
-                              " is a revert; to roll back again: drover rollout rollback " +
-                              undone.plan->undo->rollout);
-  }
-  if (undone.plan->undo && undone.phase == Phase::kRolledBack) {
-    return FailedPrecondition("rollout " + id + " is a rollback and has undone rollout " +
-                              undone.plan->undo->rollout + "; to upgrade again: drover upgrade " +
-                              undone.plan->spec.name + " --to VERSION");
-  }
-  if (undone.plan->undo) {
-    return FailedPrecondition(
-        "rollout " + id + " is itself a rollback; to use another tier: " +
-        "drover rollout rollback " + undone.plan->undo->rollout + " --tier N" +
-        (IsRevertible(undone) ? "; to return to the state before it: drover rollout revert " + id
-                              : ""));
-  }
-  if (!undone.plan->ChangesImages()) {
-    return FailedPrecondition(
-        "rollout " + id + " is a restart: it changed no image, so there is nothing to roll back");
-  }
-  if (!HasEnded(undone.phase) && undone.phase != Phase::kPaused) {
-    return FailedPrecondition("rollout " + id + " is " + Name(undone.phase) +
-                              ": pause it first: drover rollout pause " + id);
-  }
-  return OkStatus();
 }
 
 // The cluster's own indexes first, then the smaller ones, so that most of it serves soon. Where the
@@ -126,6 +84,9 @@ std::string SeveralFoldersOf(const PlannedMember& member, const World& world) {
 // registry has it.
 std::string ImageBefore(PlannedMember was, const Plan& undone, const World& world) {
   const std::string& version = undone.from_version;
+  // The image that the files named before a repair may be unable to open its backup.
+  if (undone.request.repair)
+    return undone.ChangesVersion() ? WithTag(was.to_image, version) : was.to_image;
   was.from_image = OriginalImage(was, undone);
   if (undone.request.from_files) return was.from_image;  // what reverted files name
   const std::string exact = WithTag(was.from_image, version);
@@ -151,6 +112,7 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   member.from_image = was.to_image;
   member.restores_image = RetainedBy(undone, was);
   member.cold_copy.clear();
+  if (undone.request.repair && undone.ChangesVersion()) member.to_image_id.clear();
   member.batch = 0;
   member.elected_manager = false;
   member.volume = change;

@@ -12,11 +12,6 @@ namespace {
 constexpr size_t kMostCauseLines = 3;
 constexpr size_t kLongestCauseLine = 400;
 
-bool ContainsAny(const std::string& text, std::initializer_list<std::string_view> parts) {
-  return std::ranges::any_of(
-      parts, [&text](std::string_view part) { return text.find(part) != std::string::npos; });
-}
-
 // Without the exceptions that belong to a warning, and the lines that follow every failure.
 std::vector<std::string> ErrorLines(const std::vector<std::string>& log) {
   std::vector<std::string> errors;
@@ -59,16 +54,9 @@ bool IsFaultOfConfiguration(const std::string& errors) {
 
 std::string Mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20) + " MiB"; }
 
-std::string HeapAndLimit(const TrialRun& run) {
-  return "its memory limit is " + Mebibytes(run.memory_limit_bytes) +
-         (run.heap_bytes > 0 ? " and its heap is " + Mebibytes(run.heap_bytes) : "") +
-         "; the heap should be at most half of the limit";
-}
-
 StartCheck JudgeExit(const TrialRun& run, const TrialRun& current) {
-  constexpr int kKilled = 137;
   const std::string errors = Joined(ErrorLines(run.log), "\n");
-  const bool out_of_memory = run.oom_killed || run.exit_code == kKilled;
+  const bool out_of_memory = IsOutOfMemory(run);
   if ((out_of_memory && run.lower_limit) ||
       (run.small_heap && ContainsAny(errors, {"OutOfMemoryError"}))) {
     return {Verdict::kNotChecked, "the host has too little memory for a second node"};
@@ -90,6 +78,22 @@ StartCheck JudgeExit(const TrialRun& run, const TrialRun& current) {
 }
 
 }  // namespace
+
+bool ContainsAny(const std::string& text, std::initializer_list<std::string_view> parts) {
+  return std::ranges::any_of(
+      parts, [&text](std::string_view part) { return text.find(part) != std::string::npos; });
+}
+
+bool IsOutOfMemory(const TrialRun& run) {
+  constexpr int kKilled = 137;
+  return run.oom_killed || run.exit_code == kKilled;
+}
+
+std::string HeapAndLimit(const TrialRun& run) {
+  return "its memory limit is " + Mebibytes(run.memory_limit_bytes) +
+         (run.heap_bytes > 0 ? " and its heap is " + Mebibytes(run.heap_bytes) : "") +
+         "; the heap should be at most half of the limit";
+}
 
 std::string RootCause(const std::vector<std::string>& log) {
   std::vector<std::string> lines = ErrorLines(log);

@@ -2,7 +2,9 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_VERDICT_H_
 #define DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_VERDICT_H_
 
+#include <initializer_list>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "controller/rollout/rollout.h"
@@ -14,6 +16,11 @@ std::string RootCause(const std::vector<std::string>& log);
 
 // kPass, kBlock, or kNotChecked if the trial was inconclusive.
 StartCheck JudgeTrial(const OperationEnd& end);
+
+bool ContainsAny(const std::string& text, std::initializer_list<std::string_view> parts);
+bool IsOutOfMemory(const TrialRun& run);
+// "its memory limit is 256 MiB and its heap is 512 MiB; …"
+std::string HeapAndLimit(const TrialRun& run);
 
 }  // namespace drover::rollout
 

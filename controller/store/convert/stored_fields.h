@@ -62,7 +62,7 @@ DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, a
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
-              leave_failed, resolved, target_notes)
+              leave_failed, resolved, target_notes, repair)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
@@ -84,7 +84,7 @@ DROVER_STORED(rollout::Plan, id, request, spec, from_version, members, companion
               observed_nodes, documents, expected, expected_from, created_at, created_by,
               fingerprint, adopted, downtime_of, downtime, homeless, hops, undo, managers_answer,
               slowed_by, mixed_versions, snapshot_cost, preparation, observed_shards,
-              returns_to_service)
+              returns_to_service, stored_indexes)
 DROVER_STORED(rollout::SnapshotCost, total_bytes, copy_bytes, expected, basis)
 DROVER_STORED(rollout::HomelessReplicas, index, shard, replicas)
 
@@ -112,7 +112,7 @@ DROVER_STORED(rollout::Kept, paths, image, image_id, in_file)
 DROVER_STORED(rollout::StopService, service, timeout, process, kept)
 DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former)
 DROVER_STORED(rollout::DownProject, timeout)
-DROVER_STORED(rollout::CopyVolume, service, path, name)
+DROVER_STORED(rollout::CopyVolume, service, path, name, or_configured)
 DROVER_STORED(rollout::RestoreVolume, service, path, name, aside)
 DROVER_STORED(rollout::SetAsideVolume, service, path, name)
 DROVER_STORED(rollout::RunHook, name, part, cluster, node, service, key, serving)

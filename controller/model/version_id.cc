@@ -1,6 +1,6 @@
-#include "controller/opensearch/parse/version_id.h"
+#include "controller/model/version_id.h"
 
-namespace drover::opensearch {
+namespace drover::rollout {
 namespace {
 
 constexpr int64_t kOpenSearchMask = 0x08000000;
@@ -18,4 +18,4 @@ std::string DecodeVersionId(int64_t id) {
   return is_opensearch ? version : "elasticsearch-" + version;
 }
 
-}  // namespace drover::opensearch
+}  // namespace drover::rollout

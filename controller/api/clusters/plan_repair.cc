@@ -1,0 +1,85 @@
+// ClusterService/PlanRepair.
+#include "controller/api/clusters/cluster_service.h"
+#include "controller/api/convert/convert.h"
+#include "controller/api/server/authorize.h"
+#include "controller/api/server/unary.h"
+#include "controller/driver/coordinator.h"
+#include "controller/rollout/trial/trial_verdict.h"
+
+namespace drover::api {
+namespace {
+
+void DiagnosisToProto(const rollout::DiagnosedNode& node, pb::NodeDiagnosis* out) {
+  const rollout::NodeFacts& facts = node.facts();
+  out->mutable_member()->set_name(node.name);
+  out->mutable_member()->set_host(node.member.host);
+  out->mutable_member()->set_project(node.member.project);
+  out->mutable_member()->set_service(node.member.service);
+  if (const auto& container = node.service.container) {
+    out->set_state(container->state);
+    out->set_restarts(static_cast<uint32_t>(container->restart_count));
+  }
+  if (facts.exit_code) out->set_exit_code(*facts.exit_code);
+  out->set_oom_killed(facts.oom_killed);
+  out->set_summary(node.Summary());
+  // A process that is killed logs no reason.
+  if (node.HasFailed() && !rollout::IsOutOfMemory(rollout::LastRun(node)))
+    out->set_cause(rollout::RootCause(facts.log));
+  out->set_data_directory(facts.directory);
+  out->set_data_version(facts.version);
+  if (facts.free_bytes) out->set_free_bytes(*facts.free_bytes);
+  out->set_owner_uid(facts.owner);
+  out->set_user(facts.user);
+  out->set_unknown_indexes(facts.unknown_indexes);
+  out->set_image(node.service.image);
+  out->set_image_location(node.LocationOf("image"));
+  if (!node.image_version) return;
+  out->set_image_version(node.image_version->ToString());
+  for (const std::string& index : node.IndexesTooOldFor(*node.image_version))
+    out->add_old_indexes(index);
+}
+
+void AdviceToProto(const rollout::Advice& advice, pb::Advice* out) {
+  out->set_text(advice.text);
+  out->set_command(advice.command);
+}
+
+void RepairToProto(const driver::RepairReport& report, pb::PlanRepairResponse* out) {
+  for (const rollout::DiagnosedNode& node : report.nodes) {
+    if (node.down) DiagnosisToProto(node, out->add_nodes());
+  }
+  for (const rollout::Advice& one : report.advice) AdviceToProto(one, out->add_advice());
+  for (const rollout::Advice& one : report.afterwards) AdviceToProto(one, out->add_afterwards());
+  for (const rollout::CheckResult& check : report.checks) ToProto(check, out->add_checks());
+  for (const driver::RepairTrial& trial : report.trials) {
+    pb::RepairTrial& shown = *out->add_trials();
+    shown.set_node(trial.node);
+    shown.set_version(trial.version);
+    shown.set_evidence(trial.result.evidence);
+    shown.set_verdict(trial.result.verdict == rollout::Verdict::kPass    ? pb::VERDICT_PASS
+                      : trial.result.verdict == rollout::Verdict::kBlock ? pb::VERDICT_BLOCK
+                                                                         : pb::VERDICT_WARN);
+  }
+  if (report.plan) ToProto(*report.plan, out->mutable_plan());
+}
+
+}  // namespace
+
+Handler ClusterService::PlanRepair() {
+  return Unary<pb::PlanRepairRequest, pb::PlanRepairResponse>(
+      [this](const Caller& caller, const auto& question, auto* answer) {
+        rollout::PlanRequest request;
+        request.cluster = question.cluster();
+        request.to_version = question.to_version();
+        request.waivers = WaiversOf(question, caller.name);
+        const Status may =
+            request.waivers.empty() ? OkStatus() : Authorize(caller, "RolloutService/WaiveCheck");
+        if (!may.ok()) return rpc::ToGrpc(may);
+        const auto report =
+            parts_.coordinator->PlanRepair(request, question.diagnose_only(), caller.name);
+        if (report.ok()) RepairToProto(*report, answer);
+        return rpc::ToGrpc(report.status());
+      });
+}
+
+}  // namespace drover::api

@@ -1,0 +1,139 @@
+// The diagnosis and the plan of a repair.
+#include <algorithm>
+
+#include "controller/driver/await_agent.h"
+#include "controller/driver/find_rollout.h"
+#include "controller/driver/live_coordinator.h"
+#include "controller/driver/new_id.h"
+#include "controller/driver/repair_search.h"
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/repair/repair_plan.h"
+#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_refusal.h"
+
+namespace drover::driver {
+namespace {
+
+constexpr size_t kRolloutsWithBackups = 10;
+
+void AddVolumeBackups(fleet::Leftovers& leftovers, const rollout::MemberSpec& member,
+                      RepairReport* report) {
+  const auto found = AwaitAgent<std::vector<fleet::Leftover>>(
+      [&](const auto& done) { leftovers.ListLeftovers(member.host, kListTagsTimeout, done); });
+  if (!found.ok())
+    return report->Advise({"The backups cannot be listed: " + Message(found.status())});
+  for (const fleet::Leftover& one : *found) {
+    if (one.project != member.project || one.service != member.service ||
+        one.kind == fleet::LeftoverKind::kImage)
+      continue;
+    report->Advise({"Its data of " + FormatTime(one.created_at) + " is in " + one.path});
+  }
+}
+
+void AddKnownBackups(fleet::Leftovers& leftovers, const std::vector<rollout::Rollout>& newest,
+                     RepairReport* report) {
+  const size_t before = report->advice.size();
+  for (const rollout::DiagnosedNode& node : report->nodes) {
+    if (node.down) AddVolumeBackups(leftovers, node.member, report);
+  }
+  for (const rollout::Rollout& one : newest) {
+    if (!one.snapshot_done || one.plan->undo || one.SnapshotName().empty()) continue;
+    report->Advise({"Snapshot " + one.SnapshotName() + " was taken at " +
+                    FormatTime(one.snapshot.started_at.value_or(one.created_at)) +
+                    " in repository " + one.plan->SnapshotRepository() + "."});
+  }
+  if (report->advice.size() == before)
+    return report->Advise({"Drover knows no backup and no snapshot of this cluster."});
+  const auto last = std::ranges::find_if(newest, [&newest](const rollout::Rollout& one) {
+    return rollout::CheckUndoable(one).ok() && rollout::NewImageRan(one) &&
+           rollout::UndoneBy(one.id.str(), newest) == nullptr;
+  });
+  if (last == newest.end()) return;
+  report->Advise({"To restore the newest one, after seeing what that loses:",
+                  "drover rollout rollback " + last->id.str()});
+}
+
+void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& world,
+                    bool diagnose_only, RepairReport* report) {
+  const auto targets = rollout::RepairTargets(report->nodes, spec, world, std::nullopt);
+  for (const rollout::DiagnosedNode& node : report->nodes) {
+    if (!node.down) continue;
+    // The owner may have fixed what the log says, which a trial shows.
+    const bool by_log = node.HasFailed() && (diagnose_only || targets.empty());
+    const auto of_exit =
+        by_log ? rollout::AdviceForExit(node, rollout::LastRun(node)) : std::nullopt;
+    if (of_exit) report->Advise(*of_exit);
+    if (const auto obstacle = rollout::DataObstacle(node)) report->Advise(*obstacle);
+  }
+  if (targets.empty() && report->advice.empty()) {
+    report->Advise(
+        {"No one version can open the data of all nodes. Start those that were not upgraded with "
+         "Compose; Drover can then rebuild another from their replicas.",
+         "", true});
+  }
+  if (!diagnose_only || targets.empty()) return;
+  report->Advise(
+      {"To try " + targets.front().version.ToString() + ", and start it after a confirmation:",
+       "drover repair " + spec.name});
+}
+
+std::vector<rollout::CheckResult> HealthProblems(std::vector<rollout::CheckResult> checks) {
+  std::erase_if(checks, [](const rollout::CheckResult& check) {
+    const bool of_shards = check.id == "P2" || check.id == "P19";
+    const bool of_nodes = check.id == "P1" || check.id == "P4" || check.id == "P6";
+    return check.verdict == rollout::Verdict::kBlock
+               ? !of_shards && !of_nodes
+               : !of_shards || check.verdict != rollout::Verdict::kWarn;
+  });
+  return checks;
+}
+
+}  // namespace
+
+StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& request,
+                                                   bool diagnose_only, const std::string& by) {
+  DROVER_RETURN_IF_ERROR(rollout::CheckWaivers(request.waivers));
+  rollout::Plan draft;
+  DROVER_ASSIGN_OR_RETURN(draft.spec, find_spec_(request.cluster));
+  if (draft.spec.service)
+    return InvalidArgument(request.cluster + " is a service; Drover repairs only OpenSearch");
+  draft.id = PlanId(NewId());
+  draft.created_by = by;
+  draft.request.cluster = request.cluster;
+  draft.request.kind = rollout::Kind::kRestart;
+  const rollout::PlanRequest restart = draft.request;
+  draft.request.waivers = request.waivers;
+  draft.request.repair = true;
+  const rollout::World world = observer_.Observe(draft.spec, {.gate = true,
+                                                              .reconnected = true,
+                                                              .images = true,
+                                                              .preflight = !diagnose_only,
+                                                              .request = draft.request});
+  RepairReport report;
+  DROVER_ASSIGN_OR_RETURN(report.nodes, rollout::Diagnose(draft.spec, world));
+  DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(store_, request.cluster));
+  if (!open.empty()) {
+    report.Advise(
+        {"A rollout of this cluster is open, and has to end first. For its state and your choices:",
+         "drover rollout show " + open.front().id.str()});
+    return report;
+  }
+  if (std::ranges::none_of(report.nodes, &rollout::DiagnosedNode::down)) {
+    DROVER_ASSIGN_OR_RETURN(report.checks, Check(restart));
+    report.checks = HealthProblems(std::move(report.checks));
+    return report;
+  }
+  AdviseFromLogs(draft.spec, world, diagnose_only, &report);
+  if (!diagnose_only)
+    DROVER_RETURN_IF_ERROR(
+        SearchRepair(agents_, draft, world, rollout::ParseVersion(request.to_version), &report));
+  if (report.plan) {
+    DROVER_RETURN_IF_ERROR(store_.SavePlan(*report.plan));
+  } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable)) {
+    DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, kRolloutsWithBackups));
+    AddKnownBackups(leftovers_, newest, &report);
+  }
+  return report;
+}
+
+}  // namespace drover::driver

@@ -1,0 +1,166 @@
+#include "controller/driver/repair_search.h"
+
+#include <algorithm>
+
+#include "common/base/words.h"
+#include "controller/driver/await_agent.h"
+#include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/repair/repair_plan.h"
+#include "controller/rollout/trial/trial_verdict.h"
+
+namespace drover::driver {
+namespace {
+
+using rollout::DiagnosedNode;
+using rollout::RepairTarget;
+
+constexpr Millis kRepairTrialLimit{120'000};
+constexpr size_t kMostImagesRead = 10;
+
+class RepairSearch {
+ public:
+  RepairSearch(fleet::Agents& agents, const rollout::Plan& draft, RepairReport* report)
+      : agents_(agents), draft_(draft), report_(*report) {}
+
+  // Empty unless every node that is down starts.
+  std::vector<rollout::PlannedMember> TryAll(const RepairTarget& target) {
+    std::vector<rollout::PlannedMember> members;
+    for (const DiagnosedNode& node : report_.nodes) {
+      if (!node.down) continue;
+      const StatusOr<rollout::ProjectView> project = FindImage(node, target);
+      if (!project.ok()) {
+        report_.Advise({"Drover cannot give " + node.name + " OpenSearch " +
+                        target.version.ToString() + ": " + Message(project.status())});
+        return {};
+      }
+      members.push_back(rollout::PlanRepairOf(node, target, *project));
+      if (!Starts(node, target, members.back().to_image)) return {};
+    }
+    return members;
+  }
+
+  // Pulls the image if the host lacks it.
+  StatusOr<rollout::ProjectView> Inspect(const DiagnosedNode& node, const std::string& image,
+                                         bool rebuilds) {
+    fleet::ProjectQuestion question;
+    question.images = {image};
+    question.image_paths = rollout::VersionPatterns("");
+    question.pull_images = true;
+    question.verbs = {"PullImage", "StopService", "UpService",
+                      rebuilds ? "SetAsideVolume" : "CopyVolume"};
+    if (image != node.service.image) {
+      question.verbs.emplace_back("SetImage");
+      question.wanted_images[node.member.service] = image;
+    }
+    DROVER_ASSIGN_OR_RETURN(rollout::ProjectView project,
+                            AwaitAgent<rollout::ProjectView>([&](const auto& done) {
+                              agents_.InspectProject(node.member.host, node.member.project,
+                                                     question, kPullAndReadTimeout, done);
+                            }));
+    if (project.images.empty()) return FailedPrecondition(project.error);
+    if (!project.denials.empty()) return FailedPrecondition(Joined(project.denials, "; "));
+    if (const rollout::ImageView& view = project.images.front(); !view.present)
+      return FailedPrecondition(view.error + view.not_found);
+    const rollout::ImageEdit* edit = project.Edit(node.member.service, image);
+    if (edit != nullptr && !edit->error.empty()) return FailedPrecondition(edit->error);
+    return project;
+  }
+
+ private:
+  StatusOr<rollout::ProjectView> InspectFor(const DiagnosedNode& node, const std::string& image,
+                                            const RepairTarget& target) {
+    StatusOr<rollout::ProjectView> project = Inspect(node, image, target.rebuilds);
+    if (!project.ok() || rollout::VersionInImage(project->images.front()) == target.version)
+      return project;
+    return FailedPrecondition(image + " does not contain that version");
+  }
+
+  // The image in the files, the version as a tag, then the host's other tags: a vendor's are not
+  // OpenSearch versions.
+  StatusOr<rollout::ProjectView> FindImage(const DiagnosedNode& node, const RepairTarget& target) {
+    const std::string& named = node.service.image;
+    const std::string exact = rollout::WithTag(named, target.version.ToString());
+    if (node.image_version == target.version || named == exact)
+      return InspectFor(node, named, target);
+    if (node.service.built)
+      return FailedPrecondition(
+          "its image is built here; set that version in its Dockerfile, and build it");
+    if (draft_.spec.external_files)
+      return FailedPrecondition("it does not edit your files; set that version in " +
+                                node.LocationOf("image"));
+    StatusOr<rollout::ProjectView> found = InspectFor(node, exact, target);
+    if (found.ok()) return found;
+    std::vector<std::string> tags =
+        AwaitAgent<fleet::ImageTags>([&](const auto& done) {
+          agents_.ListTags(node.member.host, rollout::ParseImage(named).repository, true,
+                           kListTagsTimeout, done);
+        })
+            .value_or(fleet::ImageTags())
+            .tags;
+    tags.resize(std::min(tags.size(), kMostImagesRead));
+    for (const std::string& tag : tags) {
+      if (auto other = InspectFor(node, rollout::WithTag(named, tag), target); other.ok())
+        return other;
+    }
+    return found;
+  }
+
+  bool Starts(const DiagnosedNode& node, const RepairTarget& target, const std::string& image) {
+    const rollout::TrialStart trial{.service = node.member.service,
+                                    .image = image == node.service.image ? "" : image,
+                                    .data_paths = {node.facts().data_path},
+                                    .empty_data = target.rebuilds,
+                                    .timeout = kRepairTrialLimit};
+    auto end = AwaitAgent<rollout::OperationEnd>([&](const auto& done) {
+      agents_.TryStart(node.member.host, node.member.project, trial, done);
+    });
+    // There is no working container whose failure in a trial could excuse this one.
+    if (end.ok()) end->current_trial.outcome = rollout::TrialOutcome::kStarted;
+    const rollout::StartCheck result = end.ok()
+                                           ? rollout::JudgeTrial(*end)
+                                           : rollout::StartCheck{.evidence = Message(end.status())};
+    report_.trials.push_back({node.name, target.version.ToString(), result});
+    if (result.verdict == rollout::Verdict::kBlock) {
+      if (const auto advice = rollout::AdviceForExit(node, end->trial)) report_.Advise(*advice);
+      return false;
+    }
+    // A real start of the data's own version risks nothing.
+    return result.verdict == rollout::Verdict::kPass || target.rebuilds ||
+           node.data_version == target.version;
+  }
+
+  fleet::Agents& agents_;
+  const rollout::Plan& draft_;
+  RepairReport& report_;
+};
+
+}  // namespace
+
+Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rollout::World& world,
+                    const std::optional<rollout::Version>& upgrade, RepairReport* report) {
+  RepairSearch search(agents, draft, report);
+  for (const DiagnosedNode& node : report->nodes) {
+    if (!upgrade || node.service.built || draft.spec.external_files) continue;
+    if (node.data_version > upgrade) {
+      return FailedPrecondition(node.facts().version + " has written the data of " + node.name +
+                                ", and OpenSearch cannot be downgraded to " + upgrade->ToString());
+    }
+    DROVER_RETURN_IF_ERROR(
+        search.Inspect(node, rollout::WithTag(node.service.image, upgrade->ToString()), false)
+            .status());
+  }
+  for (const RepairTarget& target :
+       rollout::RepairTargets(report->nodes, draft.spec, world, upgrade)) {
+    rollout::Plan plan = draft;
+    plan.members = search.TryAll(target);
+    if (plan.members.empty()) continue;
+    rollout::CompleteRepairPlan(report->nodes, target, world, &plan);
+    report->afterwards = rollout::AdviceAfterRepair(report->nodes, world,
+                                                    upgrade.value_or(target.version).ToString());
+    report->plan = std::move(plan);
+    break;
+  }
+  return OkStatus();
+}
+
+}  // namespace drover::driver

@@ -1,0 +1,19 @@
+// Finds by trial starts a version on which the nodes that are down start.
+#ifndef DROVER_CONTROLLER_DRIVER_REPAIR_SEARCH_H_
+#define DROVER_CONTROLLER_DRIVER_REPAIR_SEARCH_H_
+
+#include <optional>
+
+#include "controller/driver/repair_report.h"
+#include "controller/fleet/agents.h"
+
+namespace drover::driver {
+
+// `draft` has its ID, request and spec. Adds the trials to `report`, and a plan or advice. Fails if
+// `upgrade`, the target of an upgrade that is to follow, is impossible. Blocks.
+Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rollout::World& world,
+                    const std::optional<rollout::Version>& upgrade, RepairReport* report);
+
+}  // namespace drover::driver
+
+#endif  // DROVER_CONTROLLER_DRIVER_REPAIR_SEARCH_H_

@@ -1,0 +1,34 @@
+// See drover.agent.v1.NodeFacts.
+#ifndef DROVER_CONTROLLER_MODEL_NODE_FACTS_H_
+#define DROVER_CONTROLLER_MODEL_NODE_FACTS_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace drover::rollout {
+
+struct NodeFacts {
+  std::string data_path, directory, mount, unreadable;
+  bool has_data = false;
+  std::string node_id;
+  std::string version;  // as DecodeVersionId gives it, like those of the indexes
+  std::map<std::string, std::string> indexes;
+  uint32_t unknown_indexes = 0;
+  std::optional<uint64_t> free_bytes;
+  uint32_t owner = 0;
+  std::string user;
+  std::optional<bool> listens;
+  std::optional<int> exit_code;
+  bool oom_killed = false;
+  std::vector<std::string> log;
+  uint64_t memory_limit_bytes = 0, heap_bytes = 0;
+  std::map<std::string, std::string> locations;
+  std::vector<std::string> compose;
+};
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_MODEL_NODE_FACTS_H_

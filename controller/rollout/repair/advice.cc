@@ -1,0 +1,152 @@
+#include "controller/rollout/repair/advice.h"
+
+#include <algorithm>
+#include <set>
+
+#include "common/base/words.h"
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/sharing.h"
+#include "controller/rollout/trial/trial_verdict.h"
+
+namespace drover::rollout {
+namespace {
+
+// A node rewrites its metadata at each start.
+constexpr uint64_t kLeastFreeBytes = uint64_t{16} << 20;
+
+Advice DamagedMetadata(const DiagnosedNode& node) {
+  return {
+      "The metadata of " + node.name + " in " + node.facts().directory +
+          "/nodes/0/_state is missing or damaged, so no version can open its data. Drover has no "
+          "command that repairs it. Keep that directory, and restore a backup.",
+      "", true};
+}
+
+// In a container, because the host may know that user by another ID.
+Advice WrongOwner(const DiagnosedNode& node) {
+  const NodeFacts& facts = node.facts();
+  const std::string text =
+      node.name + " may not write to its data directory " + facts.directory + ".";
+  if (facts.user.empty() || facts.mount.empty())
+    return {text + " Give it to the container's user."};
+  return {text + " To give it to user " + facts.user + ":",
+          "docker run --rm --network none --user 0 --volume " + ShellWord(facts.mount) +
+              " --entrypoint chown " + ShellWord(node.service.image) + " -R " +
+              ShellWord(facts.user) + " " + ShellWord(facts.data_path)};
+}
+
+Advice TooLittleMemory(const DiagnosedNode& node, const TrialRun& run) {
+  std::string limit = node.LocationOf("mem_limit");
+  if (limit.empty()) limit = node.LocationOf("deploy.resources.limits.memory");
+  const std::string heap = node.LocationOf("OPENSEARCH_JAVA_OPTS");
+  const std::string lower =
+      "lower -Xms and -Xmx in " + (heap.empty() ? "OPENSEARCH_JAVA_OPTS" : heap) + ".";
+  if (run.memory_limit_bytes == 0)
+    return {"The host has too little memory for " + node.name + ". Free some, or " + lower};
+  return {node.name + " needs more memory: " + HeapAndLimit(run) + ". Raise the limit" +
+          (limit.empty() ? "" : " in " + limit) + ", or " + lower};
+}
+
+// The first one: OpenSearch suggests other settings after an unknown one.
+std::string SettingNamedIn(const std::string& cause, const DiagnosedNode& node) {
+  std::string first;
+  size_t first_at = std::string::npos;
+  for (const auto& [name, location] : node.facts().locations) {
+    const size_t at = cause.find(name);
+    if (name.find_first_of("._") == std::string::npos || at == std::string::npos || at > first_at)
+      continue;
+    first = name;
+    first_at = at;
+  }
+  return first;
+}
+
+}  // namespace
+
+std::optional<Advice> DataObstacle(const DiagnosedNode& node) {
+  const NodeFacts& facts = node.facts();
+  if (!facts.unreadable.empty()) {
+    return Advice{
+        "Drover cannot back up the data of " + node.name + ": " + facts.unreadable + ". " +
+        (node.service.container
+             ? "Do not remove or recreate its container until you have a copy of the data."
+             : "If the project ran under another name, run Compose with that -p and up --no-start, "
+               "which starts nothing.")};
+  }
+  if (facts.free_bytes.value_or(kLeastFreeBytes) < kLeastFreeBytes) {
+    return Advice{"The disk of " + facts.directory +
+                      " is full. Enlarge it, or free space outside of that directory. "
+                      "Drover has no command for that; this one shows which disk it is:",
+                  "df -h --output=target,size,avail,iavail " + ShellWord(facts.directory)};
+  }
+  if (!facts.has_data) {
+    return Advice{facts.directory + " holds no data of " + node.name +
+                  ", so the node would start empty. If it had data, "
+                  "check that the disk is mounted and that the project has its old name. Start a "
+                  "new node with Compose."};
+  }
+  if (facts.version.empty()) return DamagedMetadata(node);
+  if (node.data_version) return std::nullopt;
+  return Advice{"The data of " + node.name + " was written by " + facts.version +
+                ", which Drover does not migrate. Start that version again."};
+}
+
+TrialRun LastRun(const DiagnosedNode& node) {
+  const NodeFacts& facts = node.facts();
+  return {TrialOutcome::kExited,    facts.exit_code.value_or(0),
+          facts.oom_killed,         facts.log,
+          facts.memory_limit_bytes, facts.heap_bytes};
+}
+
+// Java and OpenSearch have no error codes, so this reads their messages.
+std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& run) {
+  if (IsOutOfMemory(run)) return TooLittleMemory(node, run);
+  const std::string cause = RootCause(run.log);
+  if (ContainsAny(cause, {"AccessDeniedException: " + node.facts().data_path,
+                          "AccessDeniedException[" + node.facts().data_path}))
+    return WrongOwner(node);
+  if (ContainsAny(cause, {"CorruptIndexException", "CorruptStateException"}))
+    return DamagedMetadata(node);
+  if (ContainsAny(cause, {"vm.max_map_count"})) {
+    return Advice{"Raise this limit of the kernel, and also set it in /etc/sysctl.d:",
+                  "sysctl -w vm.max_map_count=262144"};
+  }
+  if (const std::string name = SettingNamedIn(cause, node); !name.empty())
+    return Advice{name + " is set in " + node.LocationOf(name) + "."};
+  std::vector<std::string> options = {node.LocationOf("OPENSEARCH_JAVA_OPTS"),
+                                      node.LocationOf("jvm.options")};
+  std::erase(options, "");
+  if (options.empty() || !ContainsAny(cause, {"VM option", "Java Virtual Machine", "of VM",
+                                              "OutOfMemoryError", "javaagent"}))
+    return std::nullopt;
+  return Advice{"Java's options are set in " + ListInWords(options) + "."};
+}
+
+std::vector<Advice> AdviceAfterRepair(const std::vector<DiagnosedNode>& nodes, const World& world,
+                                      const std::string& version) {
+  std::vector<Advice> advice;
+  std::set<const ProjectView*> seen;
+  for (const DiagnosedNode& node : nodes) {
+    const ProjectView* project = world.Project(node.member.host, node.member.project);
+    if (!node.down || !seen.insert(project).second) continue;
+    std::vector<std::string> stopped;
+    for (const ServiceView& service : project->services) {
+      if (service.node != nullptr) continue;
+      if (!service.container || service.container->state != "running")
+        stopped.push_back(service.name);
+      const std::string& image = service.container ? service.container->image : service.image;
+      if (IsDashboards(image) && ParseImage(image).tag != version)
+        advice.push_back({"Dashboards needs the version of the nodes: check the image of " +
+                          service.name + "."});
+    }
+    if (stopped.empty() || node.facts().compose.empty()) continue;
+    std::string command;
+    for (const std::string& word : node.facts().compose) command += ShellWord(word) + " ";
+    command += "up -d --no-deps";
+    for (const std::string& name : stopped) command += " " + ShellWord(name);
+    advice.push_back({"A repair starts only the nodes. To start " + Join(stopped) + ":", command});
+  }
+  return advice;
+}
+
+}  // namespace drover::rollout

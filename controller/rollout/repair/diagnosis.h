@@ -1,0 +1,39 @@
+// Which nodes need a repair, and why. See docs/adr/2026-12-27-repair.md.
+#ifndef DROVER_CONTROLLER_ROLLOUT_REPAIR_DIAGNOSIS_H_
+#define DROVER_CONTROLLER_ROLLOUT_REPAIR_DIAGNOSIS_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "controller/model/version.h"
+#include "controller/rollout/planning/plan.h"
+
+namespace drover::rollout {
+
+struct DiagnosedNode {
+  MemberSpec member;
+  std::string name;  // its service, with its place if that is not unique
+  ServiceView service;
+  bool down = false;  // also if it runs a version that cannot join the others
+  std::optional<Version> data_version, image_version;
+
+  [[nodiscard]] const NodeFacts& facts() const { return *service.node; }
+  // "PATH:LINE" of a setting; empty if it is unknown.
+  [[nodiscard]] std::string LocationOf(const std::string& setting) const;
+  // It did not end by a stop.
+  [[nodiscard]] bool HasFailed() const;
+  [[nodiscard]] std::vector<std::string> IndexesTooOldFor(const Version& version) const;
+  // "opensearch has exited with code 1"
+  [[nodiscard]] std::string Summary() const;
+};
+
+// One for each member. Fails if a host has not described one.
+StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const World& world);
+
+// Whether a service with NodeFacts has a node that serves, or is starting for the first time.
+bool NodeRuns(const ServiceView& service);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_DIAGNOSIS_H_

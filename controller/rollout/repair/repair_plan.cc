@@ -1,0 +1,193 @@
+#include "controller/rollout/repair/repair_plan.h"
+
+#include <algorithm>
+#include <set>
+
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/planned_members.h"
+#include "controller/rollout/planning/sharing.h"
+#include "controller/rollout/planning/stay.h"
+#include "controller/rollout/repair/advice.h"
+#include "controller/rollout/rollback/rollback.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr Check kRepairedData{.id = "D1",
+                              .title = "Data directories",
+                              .not_waivable = "an older version must not open the data"};
+constexpr Millis kExpectedRepair{60'000};
+
+bool MayOpen(const DiagnosedNode& node, const Version& version) {
+  if (!node.data_version || (node.down && DataObstacle(node))) return false;
+  return node.data_version == version ||
+         (CheckPath(*node.data_version, version).allowed && node.IndexesTooOldFor(version).empty());
+}
+
+// An empty node that lists only itself, or only other empty ones, would form a cluster of its own.
+bool MayRebuild(const std::vector<DiagnosedNode>& nodes, const World& world) {
+  if (!world.cluster_error.empty() || !ShardWithoutCopy(world.cluster).empty() ||
+      std::ranges::count_if(nodes, &DiagnosedNode::down) != 1) {
+    return false;
+  }
+  const DiagnosedNode& node = *std::ranges::find_if(nodes, &DiagnosedNode::down);
+  const auto bootstraps_alone = [](const auto& variable) {
+    return variable.first.starts_with("cluster.initial_") &&
+           variable.second.find(',') == std::string::npos;
+  };
+  const std::optional<Advice> obstacle = DataObstacle(node);
+  const bool is_unusable =
+      obstacle ? obstacle->data_is_unusable : node.data_version > LowestVersion(world.cluster);
+  return is_unusable && node.service.container &&
+         std::ranges::none_of(node.service.environment, bootstraps_alone);
+}
+
+PlannedMember Identified(const DiagnosedNode& node) {
+  PlannedMember member;
+  member.name = node.name;
+  member.host = node.member.host;
+  member.project = node.member.project;
+  member.service = node.member.service;
+  member.node_id = node.facts().node_id;
+  return member;
+}
+
+Finding DataFits(const Plan& plan, const World& world) {
+  for (const PlannedMember& member : plan.members) {
+    if (const std::string why = WhyRepairDoesNotFit(plan, member, world); !why.empty())
+      return Block(why, "diagnose it again: drover repair " + plan.spec.name);
+  }
+  if (!plan.ChangesVersion()) return Pass("the data keeps its version");
+  return Warn("this upgrades the data from " + plan.from_version +
+                  " without the checks of an upgrade, which need a running cluster",
+              "make sure that your applications support " + plan.Target());
+}
+
+// Other differences from a container that does not work are probably the owner's fix.
+Finding KeepsContainerFiles(const Plan& plan, const World& world) {
+  std::vector<Problem> lost, unknown;
+  for (const PlannedMember& member : plan.members) {
+    const ServiceView* service = world.Service(member.host, member.project, member.service);
+    if (service == nullptr || !service->container) continue;
+    if (!service->comparison || !service->comparison->gaps.empty()) {
+      unknown.push_back({"the container of " + member.name + " was not compared" +
+                             (service->comparison ? ": " + Join(service->comparison->gaps) : ""),
+                         "files that you have changed in it may be lost"});
+    }
+    for (const Difference& difference : service->differences) {
+      if (difference.kind != DifferenceKind::kFile || !difference.loss) continue;
+      lost.push_back({difference.name + " was " + difference.now + " in the container " +
+                          service->container->name,
+                      "a new container lacks that: copy it out with docker cp and mount it, or add "
+                      "--waive P31 --reason TEXT"});
+    }
+  }
+  if (!lost.empty()) return BlockOf(lost);
+  return unknown.empty() ? Pass("no file that was changed in a container is lost")
+                         : WarnOf(unknown);
+}
+
+}  // namespace
+
+std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
+                                        const ClusterSpec& spec, const World& world,
+                                        const std::optional<Version>& upgrade) {
+  std::vector<RepairTarget> targets;
+  const auto add = [&](const std::optional<Version>& version) {
+    if (!version || std::ranges::count(targets, *version, &RepairTarget::version) > 0) return;
+    const auto fits = [&](const auto& node) {
+      return MayOpen(node, *version) || (!node.down && !node.data_version);
+    };
+    if (std::ranges::all_of(nodes, fits)) targets.push_back({*version});
+  };
+  add(std::ranges::max_element(nodes, {}, &DiagnosedNode::data_version)->data_version);
+  // The owner may have adapted the configuration to the new version already.
+  const std::optional<Version> wanted = upgrade ? upgrade : nodes.front().image_version;
+  if (wanted && std::ranges::all_of(nodes, &DiagnosedNode::down) &&
+      KeptFrom(spec, wanted->ToString()).empty())
+    add(wanted);
+  if (const auto others = LowestVersion(world.cluster); others && MayRebuild(nodes, world))
+    targets.push_back({*others, true});
+  return targets;
+}
+
+PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target,
+                           const ProjectView& project) {
+  PlannedMember member = Identified(node);
+  member.from_image = node.service.image;
+  member.to_image = project.images.front().reference;
+  // A pull could move the tag away from the image that was tried.
+  member.to_image_id = project.images.front().id;
+  if (node.service.container) member.image_id = node.service.container->image_id;
+  member.stop_grace = node.service.stop_grace_period;
+  member.data_path = node.facts().data_path;
+  if (target.rebuilds) {
+    member.volume = VolumeChange::kSetAside;
+    // It gets a new ID, so the rollout finds it by its name.
+    const auto name = node.service.environment.find("node.name");
+    if (!node.service.hostname.empty()) member.name = node.service.hostname;
+    if (name != node.service.environment.end()) member.name = name->second;
+    if (!node.member.node.empty()) member.name = node.member.node;
+    AddNote("keep its data aside, and recover its shards from the other nodes", &member);
+  } else {
+    member.cold_copy = member.data_path;
+    AddNote("back up its data", &member);
+  }
+  if (const ImageEdit* edit = project.Edit(member.service, member.to_image)) {
+    for (const auto& [service, image] : edit->others) member.along.push_back(service);
+    AddNote(
+        "set " + member.to_image + " in " + EditedLine(*edit) +
+            (member.along.empty() ? "" : ", which is also the version of " + Join(member.along)),
+        &member);
+  }
+  return member;
+}
+
+void CompleteRepairPlan(const std::vector<DiagnosedNode>& nodes, const RepairTarget& target,
+                        const World& world, Plan* plan) {
+  std::set<Version> versions;
+  std::set<std::string> indexes;
+  for (const DiagnosedNode& node : nodes) {
+    if (!node.down) plan->others.push_back(Identified(node));
+    if (node.down) versions.insert(target.rebuilds ? target.version : *node.data_version);
+    for (const auto& [name, created] : node.facts().indexes) indexes.insert(name);
+  }
+  // A cluster that has kept running may have deleted some.
+  if (plan->others.empty()) plan->stored_indexes.assign(indexes.begin(), indexes.end());
+  plan->from_version = versions.begin()->ToString();
+  plan->mixed_versions = versions.size() > 1;
+  plan->request.kind = *versions.begin() == target.version ? Kind::kRestart : Kind::kUpgrade;
+  plan->request.strategy = Strategy::kFull;
+  plan->request.to_version = target.version.ToString();
+  plan->created_at = world.at;
+  plan->batches = 1;
+  plan->backup = Backup::kColdCopies;
+  plan->observed_nodes = static_cast<int>(std::max(nodes.size(), world.cluster.nodes.size()));
+  plan->expected = kExpectedRepair;
+  plan->expected_from = "rough estimate";
+  plan->fingerprint = Fingerprint(plan->spec, world);
+  plan->checks = RunRepairChecks(*plan, world);
+}
+
+std::string WhyRepairDoesNotFit(const Plan& plan, const PlannedMember& member, const World& world) {
+  const ServiceView* service = world.Service(member.host, member.project, member.service);
+  if (service == nullptr || service->node == nullptr)
+    return "the agent of " + member.host + " did not describe " + member.name;
+  if (service->image != member.from_image && service->image != member.to_image)
+    return "the Compose file of " + member.name + " names " + service->image + " now";
+  const NodeFacts& facts = *service->node;
+  if (!facts.unreadable.empty()) return facts.unreadable;
+  if (member.volume == VolumeChange::kSetAside) return "";
+  if (facts.node_id != member.node_id)
+    return facts.directory + " no longer has the data of " + member.name;
+  if (ParseVersion(facts.version) <= ParseVersion(plan.Target())) return "";
+  return facts.version + " has written the data of " + member.name + " since the plan was made";
+}
+
+std::vector<CheckResult> RunRepairChecks(const Plan& plan, const World& world) {
+  const Check& recreated = *std::ranges::find(AllChecks(), std::string("P31"), &Check::id);
+  return {Judge(kRepairedData, DataFits(plan, world), plan.request),
+          Judge(recreated, KeepsContainerFiles(plan, world), plan.request)};
+}
+
+}  // namespace drover::rollout

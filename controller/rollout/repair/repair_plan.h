@@ -1,0 +1,41 @@
+// The versions that a repair may start, its plan and its checks.
+#ifndef DROVER_CONTROLLER_ROLLOUT_REPAIR_REPAIR_PLAN_H_
+#define DROVER_CONTROLLER_ROLLOUT_REPAIR_REPAIR_PLAN_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "controller/rollout/repair/diagnosis.h"
+
+namespace drover::rollout {
+
+// What all nodes that are down would start.
+struct RepairTarget {
+  Version version;
+  bool rebuilds = false;  // their data is set aside, and they recover from the other nodes
+  bool operator==(const RepairTarget&) const = default;
+};
+
+// In the order in which they are tried: the least change first. `upgrade` is the target of an
+// upgrade that is to follow.
+std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
+                                        const ClusterSpec& spec, const World& world,
+                                        const std::optional<Version>& upgrade);
+
+// `project` has the image that it gets, and what an edit to that would do.
+PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target,
+                           const ProjectView& project);
+
+// Completes a plan that has its ID, request, spec and members.
+void CompleteRepairPlan(const std::vector<DiagnosedNode>& nodes, const RepairTarget& target,
+                        const World& world, Plan* plan);
+
+// Guarantee 4, by the node's data directory as it is now. Empty if the plan may start it.
+std::string WhyRepairDoesNotFit(const Plan& plan, const PlannedMember& member, const World& world);
+
+std::vector<CheckResult> RunRepairChecks(const Plan& plan, const World& world);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_REPAIR_PLAN_H_

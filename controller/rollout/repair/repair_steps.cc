@@ -1,0 +1,89 @@
+#include "controller/rollout/repair/repair_steps.h"
+
+#include <algorithm>
+
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/planning/gates.h"
+#include "controller/rollout/repair/repair_plan.h"
+
+namespace drover::rollout {
+namespace {
+
+constexpr Millis kShardsSettle{15'000};
+
+void BeginRepair(Engine& e, const World& world) {
+  NoteWhoIsDown(e, world);
+  EnterAtBoundary(e, Phase::kPrefetching);
+}
+
+}  // namespace
+
+Steps RepairSteps(Steps steps) {
+  steps.begin = BeginRepair;
+  steps.check_images = [](Engine& e, const World& /*world*/) { BeginRolling(e); };
+  return steps;
+}
+
+RuleVerdict RepairStillFits(const StopGate& gate) {
+  const Engine& e = gate.e;
+  if (!e.plan().request.repair) return verdict::Pass{};
+  for (const int i : gate.batch) {
+    const PlannedMember& planned = e.planned(i);
+    std::string why = WhyRepairDoesNotFit(e.plan(), planned, gate.world);
+    if (why.empty() && !e.member(i).node.renewed()) {
+      const NodeFacts& facts =
+          *gate.world.Service(planned.host, planned.project, planned.service)->node;
+      const bool listens = planned.volume == VolumeChange::kNone && facts.listens == true;
+      if (listens || NodeOf(e, i, gate.world.cluster.nodes) != nullptr)
+        why = planned.name + " runs again without the repair";
+    }
+    if (!why.empty())
+      return verdict::End{Phase::kFailed,
+                          why + "; to see what is left to do: drover repair " + e.plan().spec.name};
+  }
+  return verdict::Pass{};
+}
+
+bool RepairHasSettled(Engine& e, const ClusterObservation& cluster, const std::string& mark) {
+  const HealthView& health = cluster.health;
+  return e.plan().request.repair &&
+         health.initializing + health.in_flight_fetch + health.pending_tasks == 0 &&
+         e.Stalled(mark, kShardsSettle);
+}
+
+void SayRepairOutcome(Engine& e, const World& world) {
+  const ClusterObservation& cluster = world.cluster;
+  std::vector<StackProblem>& problems = e.r().stack.problems;
+  const auto is_target = [&e](const NodeView& node) { return node.version == e.plan().Target(); };
+  if (!std::ranges::all_of(cluster.nodes, is_target)) {
+    problems.push_back(
+        {"the nodes run different versions; to finish their upgrade: drover upgrade " +
+         e.plan().spec.name + " --strategy rolling --to " + e.plan().Target()});
+  }
+  if (const GateVerdict shards = HasRecovered(cluster); !shards.holds) {
+    problems.push_back({Join(shards.reasons, 3) +
+                        "; for the reason and your choices: drover repair " + e.plan().spec.name});
+  }
+  std::vector<std::string> missing = e.plan().stored_indexes;
+  uint64_t documents = 0;
+  for (const IndexView& index : cluster.indices) {
+    std::erase(missing, index.name);
+    const auto counted = world.contents.documents.find(index.name);
+    documents +=
+        counted == world.contents.documents.end() ? index.docs.value_or(0) : counted->second;
+  }
+  if (!missing.empty())
+    problems.push_back({"these indexes were on disk, and are not in the cluster: " + Join(missing) +
+                        "; see GET _dangling"});
+  e.r().summary.documents = documents;
+  e.r().summary.indexes = static_cast<int>(cluster.indices.size());
+  e.r().outcome.push_back(Routine(e, "documents: " + std::to_string(documents)));
+  for (int i = 0; i < e.members(); ++i) {
+    const MemberState& m = e.member(i);
+    e.r().outcome.push_back(Routine(e, "the data of " + e.planned(i).name + " from before is in " +
+                                           m.cold_copy + m.aside + " on " + e.planned(i).host));
+  }
+}
+
+}  // namespace drover::rollout

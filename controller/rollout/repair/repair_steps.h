@@ -1,0 +1,23 @@
+// A repair is a full-cluster restart of the nodes that are down. It changes no cluster setting, and
+// never returns to the containers from before, which may be too old for the data.
+#ifndef DROVER_CONTROLLER_ROLLOUT_REPAIR_REPAIR_STEPS_H_
+#define DROVER_CONTROLLER_ROLLOUT_REPAIR_REPAIR_STEPS_H_
+
+#include "controller/rollout/engine.h"
+
+namespace drover::rollout {
+
+Steps RepairSteps(Steps steps);
+
+// Passes in any other rollout.
+RuleVerdict RepairStillFits(const StopGate& gate);
+
+// Whether the shards have come as far as they can. They may have been unassigned before the repair.
+bool RepairHasSettled(Engine& e, const ClusterObservation& cluster, const std::string& mark);
+
+// After ReportStack. There are no counts from before to compare with.
+void SayRepairOutcome(Engine& e, const World& world);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_REPAIR_STEPS_H_

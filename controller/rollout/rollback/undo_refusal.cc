@@ -1,0 +1,58 @@
+#include "controller/rollout/rollback/undo_refusal.h"
+
+#include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/undo_files.h"
+
+namespace drover::rollout {
+
+Status CheckUndoable(const Rollout& undone) {
+  const std::string id = undone.id.str();
+  const bool is_repair = undone.plan->request.repair;
+  if (is_repair && (!undone.plan->others.empty() || undone.plan->mixed_versions)) {
+    return FailedPrecondition(
+        "repair " + id +
+        " cannot be rolled back: its backups are not those of a whole cluster on one version. "
+        "To roll back an earlier upgrade, find its ID with: drover rollout ls");
+  }
+  if (!is_repair && undone.plan->ChangesImages() && !undone.plan->ChangesVersion()) {
+    return FailedPrecondition("rollout " + id +
+                              " kept the version, so no data has to be rolled back. To return to "
+                              "the previous image: " +
+                              HowToReturnToImage(*undone.plan));
+  }
+  if (undone.plan->OfService()) {
+    const std::string& name = undone.plan->spec.name;
+    return FailedPrecondition(
+        name +
+        " is a service: to roll it back, upgrade it to its previous version: drover upgrade " +
+        name + " --to " + undone.plan->from_version);
+  }
+  if (undone.plan->Reverts()) {
+    return FailedPrecondition("rollout " + id +
+                              " is a revert; to roll back again: drover rollout rollback " +
+                              undone.plan->undo->rollout);
+  }
+  if (undone.plan->undo && undone.phase == Phase::kRolledBack) {
+    return FailedPrecondition("rollout " + id + " is a rollback and has undone rollout " +
+                              undone.plan->undo->rollout + "; to upgrade again: drover upgrade " +
+                              undone.plan->spec.name + " --to VERSION");
+  }
+  if (undone.plan->undo) {
+    return FailedPrecondition(
+        "rollout " + id + " is itself a rollback; to use another tier: " +
+        "drover rollout rollback " + undone.plan->undo->rollout + " --tier N" +
+        (IsRevertible(undone) ? "; to return to the state before it: drover rollout revert " + id
+                              : ""));
+  }
+  if (!undone.plan->ChangesImages()) {
+    return FailedPrecondition(
+        "rollout " + id + " is a restart: it changed no image, so there is nothing to roll back");
+  }
+  if (!HasEnded(undone.phase) && undone.phase != Phase::kPaused) {
+    return FailedPrecondition("rollout " + id + " is " + Name(undone.phase) +
+                              ": pause it first: drover rollout pause " + id);
+  }
+  return OkStatus();
+}
+
+}  // namespace drover::rollout

@@ -1,0 +1,14 @@
+// Which rollouts can be rolled back.
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_REFUSAL_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_REFUSAL_H_
+
+#include "controller/rollout/rollout.h"
+
+namespace drover::rollout {
+
+// FAILED_PRECONDITION says what to do instead.
+Status CheckUndoable(const Rollout& undone);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_REFUSAL_H_

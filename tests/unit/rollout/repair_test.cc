@@ -1,0 +1,158 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "controller/rollout/repair/advice.h"
+#include "controller/rollout/repair/repair_plan.h"
+#include "controller/rollout/rollback/undo_plan.h"
+#include "tests/unit/rollout/harness.h"
+
+namespace drover::rollout::testing {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+constexpr Version kWritten{2, 17, 1};
+
+// All data was written by kOld.
+class RepairTest : public ::testing::Test {
+ protected:
+  RepairTest() {
+    for (const std::string number : {"1", "2", "3"}) {
+      auto& facts = facts_["h" + number] = std::make_shared<NodeFacts>();
+      facts->has_data = true;
+      facts->data_path = facts->directory = "/data";
+      facts->version = kOld;
+      facts->node_id = Node(world_, "os-" + number).id;
+      Service("h" + number).node = facts;
+    }
+    healthy_ = world_;
+  }
+
+  ServiceView& Service(const std::string& host) { return Project(world_, host).services.front(); }
+
+  void Break(const std::vector<std::string>& hosts, const std::string& tag) {
+    for (const std::string& host : hosts) {
+      Service(host).image = WithTag(kImage, tag);
+      Service(host).container->state = "exited";
+      std::erase_if(world_.cluster.nodes,
+                    [&](const auto& node) { return node.id == facts_[host]->node_id; });
+    }
+    if (hosts.size() > 1) world_.cluster_error = "down";
+  }
+
+  std::vector<DiagnosedNode> Nodes() {
+    std::vector<DiagnosedNode> nodes = Diagnose(HealthySpec(), world_).value();
+    for (DiagnosedNode& node : nodes) node.name = "os-" + node.member.host.substr(1);
+    return nodes;
+  }
+
+  std::vector<RepairTarget> Targets(std::optional<Version> upgrade = std::nullopt) {
+    return RepairTargets(Nodes(), HealthySpec(), world_, upgrade);
+  }
+
+  Harness Begin(const RepairTarget& target = {kWritten}) {
+    Plan plan;
+    plan.id = PlanId("0000beef");
+    plan.spec = HealthySpec();
+    plan.request.repair = true;
+    ProjectView project;
+    project.images.emplace_back().reference = WithTag(kImage, target.version.ToString());
+    for (const DiagnosedNode& node : Nodes()) {
+      if (node.down) plan.members.push_back(PlanRepairOf(node, target, project));
+    }
+    CompleteRepairPlan(Nodes(), target, world_, &plan);
+    Harness h(plan, healthy_);
+    for (const PlannedMember& planned : plan.members) {
+      Harness::Member& member = h.members[planned.name];
+      member.running = false;
+      member.container->state = "exited";
+      member.file_image = planned.from_image;
+    }
+    h.Ask(Request::kStart);
+    return h;
+  }
+
+  World world_ = HealthyWorld(), healthy_;
+  std::map<std::string, std::shared_ptr<NodeFacts>> facts_;
+};
+
+TEST_F(RepairTest, TriesTheVersionOfTheDataFirstAndNeverAnOlderOne) {
+  Break({"h1", "h2", "h3"}, kOld);
+  const Version newer{2, 19, 1};
+  EXPECT_THAT(Targets(newer), ElementsAre(RepairTarget{kWritten}, RepairTarget{newer}));
+  facts_["h2"]->version = kNew;
+  EXPECT_THAT(Targets(kWritten), ElementsAre(RepairTarget{newer}));
+  facts_["h2"]->version = "";
+  EXPECT_THAT(Targets(newer), IsEmpty());
+}
+
+TEST_F(RepairTest, RebuildsANodeOnlyIfTheOthersHaveEveryShard) {
+  Break({"h3"}, kNewMajor);
+  facts_["h3"]->version = kNewMajor;
+  EXPECT_THAT(Targets(), ElementsAre(RepairTarget{kWritten, true}));
+  world_.cluster.shards.push_back(CopyOf("only-there", true));
+  EXPECT_THAT(Targets(), IsEmpty());
+}
+
+TEST_F(RepairTest, BacksUpAndStartsOnlyTheNodeThatIsDown) {
+  Break({"h3"}, "2.11.0");
+  Harness h = Begin();
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_THAT(h.verbs(), ElementsAre("PullImage os-3", "StopService os-3", "CopyVolume os-3",
+                                     "SetImage os-3", "UpService os-3"));
+  EXPECT_THAT(Message(UndoRequest(h.rollout(), 0, h.Now()).status()),
+              HasSubstr("cannot be rolled back"));
+}
+
+TEST_F(RepairTest, NoAbortStartsTheImageThatWasTooOld) {
+  Break({"h1", "h2", "h3"}, "2.11.0");
+  for (int steps = 0;; ++steps) {
+    Harness h = Begin();
+    h.Run([left = steps]() mutable { return left-- == 0; });
+    if (HasEnded(h.rollout().phase)) {
+      EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+      break;
+    }
+    h.Ask(Request::kAbort);
+    h.Run();  // which checks each start against the volume
+    ASSERT_EQ(h.rollout().phase, Phase::kAborted) << steps;
+    EXPECT_EQ(h.Count("RestoreFile os-1"), 0);
+  }
+}
+
+TEST_F(RepairTest, ReadsTheDataAgainAfterAPause) {
+  Break({"h3"}, "2.11.0");
+  Harness h = Begin();
+  h.members["os-3"].boot = Harness::Member::Boot::kCrashes;
+  h.Run();
+  ASSERT_EQ(h.rollout().phase, Phase::kPaused);
+  facts_["h3"]->version = kNew;
+  h.Ask(Request::kResume);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kFailed);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("2.19.1 has written the data of os-3"));
+  EXPECT_EQ(h.Count("UpService os-3"), 1);
+}
+
+TEST_F(RepairTest, StopsNoNodeThatItsOwnerHasStartedMeanwhile) {
+  Break({"h3"}, "2.11.0");
+  Harness h = Begin();
+  h.members["os-3"].running = true;
+  h.Run();
+  EXPECT_THAT(h.rollout().reason, HasSubstr("runs again without the repair"));
+  EXPECT_EQ(h.Count("StopService os-3"), 0);
+}
+
+TEST_F(RepairTest, NamesTheUnknownSettingAndNotTheSuggestedOne) {
+  facts_["h1"]->locations = {
+      {"cluster.name", "a.yml:1"}, {"cluster.nmae", "a.yml:2"}, {"cluster", "a.yml:3"}};
+  const TrialRun run{
+      .log = {"SettingsException: unknown setting [cluster.nmae] did you mean [cluster.name]?"}};
+  EXPECT_EQ(AdviceForExit(Nodes().front(), run), Advice{"cluster.nmae is set in a.yml:2."});
+}
+
+}  // namespace
+}  // namespace drover::rollout::testing
