@@ -91,6 +91,7 @@ void AddCommands(ArgParser& app, Command& selected) {
   AddOutdated(app, selected);
   AddPlans(app, selected);
   AddRollBack(app, selected);
+  AddRepair(app, selected);
   AddIndexes(app, selected);
   AddRollouts(app, selected);
   AddSnapshots(app, selected);

@@ -38,6 +38,7 @@ constexpr const char* kExamples[] = {
     "drover apply plan.json",
     "drover restart search --members os-2",
     "drover rollback search",
+    "drover repair search --plan",
     "drover index ls search --too-old-for 3.8.0",
     "drover index reindex search logs-2021 --keep-old",
     "drover rollout ls --cluster search",
@@ -80,6 +81,7 @@ std::string LocalExample(const std::string& command) {
       {"drover restart", "restart . --yes --accept-downtime"},
       {"drover cluster check", "cluster check . --to 2.19.4"},
       {"drover rollback", "rollback ."},
+      {"drover repair", "repair ."},
       {"drover status", "status ."},
       {"drover rollout rollback", "--local rollout rollback 7f3c9a1e"}};
   const auto found = kByCommand.find(command);

@@ -19,7 +19,7 @@ void GroupOptions(ArgParser& app) {
   constexpr char kFleet[] = "Fleet options";
   PutUnder(kFleet, app, {"--context", "--address", "--ca", "--certificate", "--key"});
   PutUnder(kSingleHost, app, {"--local", "--user", "--password-file"});
-  for (const char* name : {"plan", "upgrade", "restart", "rollback", "status"}) {
+  for (const char* name : {"plan", "upgrade", "restart", "rollback", "repair", "status"}) {
     ArgParser& command = *app.get_subcommand(name);
     PutUnder(kSingleHost, command, {"--cluster", "--cluster-file"});
     PutUnder(kFleet, command, {"--outside-window", "--wait-for-window", "--selector", "--all"});

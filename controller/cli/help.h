@@ -11,6 +11,7 @@ inline constexpr char kDescription[] =
     "In a project's directory (in a fleet, name the cluster in place of the dot):\n"
     "  sudo drover upgrade . --to 2.19.6\n"
     "  sudo drover rollback .\n"
+    "  sudo drover repair .\n"
     "  sudo drover restart .\n"
     "  sudo drover status .\n";
 

@@ -95,11 +95,11 @@ class SingleHostTest(unittest.TestCase):
         self.expect(["restart", "./typo"], 1, "./typo does not exist")
         self.expect(UPGRADE, 1, f"there is no Compose project in {self.project}")
         (self.project / "search.yml").write_text("services: {}\n")
-        self.expect(UPGRADE, 1, "start the project first")
+        self.expect(UPGRADE, 1, "up --no-start")
         labels = {"project": "shop", "service": "search", "container-number": "1", "project.working_dir": str(self.project)}
         self.engine.containers = [{"Id": "1", "Names": ["/shop-1"], "Image": "opensearch", "State": "exited",
                                    "Labels": {f"com.docker.compose.{name}": value for name, value in labels.items()}}]
-        self.expect(UPGRADE, 1, "docker compose -p shop start")
+        self.expect(["restart", "."], 1, "search is stopped", "repair .")
         self.expect(UPGRADE, 1, "no Docker Engine answers", DOCKER_HOST=f"unix://{self.home}/none.sock")
         self.expect(UPGRADE, 1, "remote Engines are not supported", DOCKER_HOST="tcp://127.0.0.1:2375")
         self.engine.root = str(self.home / "in-a-virtual-machine")

@@ -63,6 +63,7 @@ void AddWeb(ArgParser& app, Command& selected);
 void AddClusters(ArgParser& app, Command& selected);
 void AddClusterApply(ArgParser& clusters, Command& selected);
 void AddOutdated(ArgParser& app, Command& selected);
+void AddRepair(ArgParser& app, Command& selected);
 // Of `rollout rollback`.
 struct RollBackArgs {
   std::string id;

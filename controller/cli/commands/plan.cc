@@ -8,8 +8,11 @@
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/keep_backups.h"
 #include "controller/cli/commands/plan_args.h"
+#include "controller/cli/commands/repair.h"
 #include "controller/cli/commands/several.h"
+#include "controller/cli/local/mode.h"
 #include "controller/cli/local/planning.h"
+#include "controller/cli/local/stopped_project.h"
 #include "controller/cli/output.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
@@ -188,6 +191,20 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   return exit;
 }
 
+// The checks of an upgrade need a running cluster.
+Exit StartAndUpgrade(Session& session, const PlanArgs& args) {
+  const local::Mode* mode = session.local();
+  const bool is_stopped =
+      mode != nullptr && (mode->starts_nodes || !local::OpenRepair(session).empty());
+  if (!is_stopped) return Upgrade(session, args);
+  if (const Status can = CanRun(session, args); !can.ok()) return session.Fail(can);
+  session.Say("Drover first starts the version that wrote the data, to check the upgrade.");
+  return RepairAndThen(session, args, [&] {
+    session.Explain({Line()});
+    return Upgrade(session, args);
+  });
+}
+
 // One cluster, or a campaign over several.
 Exit Roll(Session& session, const SeveralArgs& args) {
   const std::string command =
@@ -196,7 +213,8 @@ Exit Roll(Session& session, const SeveralArgs& args) {
   if (!which.ok()) return session.Fail(which);
   if (!args.choice.empty()) return KeepNewestBackups(session, args, StartCampaign(session, args));
   if (args.wave.empty()) {
-    return KeepNewestBackups(session, local::WithDefaults(session, args), Upgrade(session, args));
+    return KeepNewestBackups(session, local::WithDefaults(session, args),
+                             StartAndUpgrade(session, args));
   }
   return session.Fail(
       "wave options apply to several clusters: use --selector env=prod or --all instead of " +

@@ -10,7 +10,7 @@ namespace {
 
 // Empty for a restart, and for an upgrade that ended before it changed anything.
 std::string UpgradeBehind(const v1::Rollout& rollout) {
-  if (rollout.kind() != v1::ROLLOUT_KIND_UPGRADE) return rollout.undoes();
+  if (rollout.kind() != v1::ROLLOUT_KIND_UPGRADE && !rollout.repair()) return rollout.undoes();
   const bool has_effect =
       !HasEnded(rollout.state()) || rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
       std::ranges::count(rollout.actions(), v1::ACTION_KIND_ROLL_BACK, &v1::Action::kind) > 0;

@@ -56,6 +56,7 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
     work.push_back(
         {one.id(), one.cluster(), one.kind(), one.to_version(), false, one.has_changed()});
     work.back().from_version = one.from_version();
+    work.back().is_repair = one.repair();
     for (const v1::MemberProgress& member : one.members()) {
       work.back().nodes.insert(member.member().name());
       work.back().images.insert(member.to_image());

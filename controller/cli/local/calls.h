@@ -45,6 +45,7 @@ struct OpenWork {
   // Of a rollout: its nodes' names and target images.
   std::set<std::string> nodes = {}, images = {};
   std::string from_version = {};  // of a rollout
+  bool is_repair = false;
 };
 
 // Campaigns come first.

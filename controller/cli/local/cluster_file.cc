@@ -110,6 +110,16 @@ StatusOr<ClusterFile> ClusterFile::WithLogin(const std::string& user,
   });
 }
 
+StatusOr<ClusterFile> ClusterFile::WithMembers(const std::vector<ServiceRef>& more) const {
+  return Rewritten(*this, is_generated, [&](YAML::Node& root) {
+    for (const ServiceRef& one : more) {
+      if (std::ranges::count(members, one) > 0) continue;
+      root["members"].push_back(std::map<std::string, std::string>{
+          {"host", one.host}, {"project", one.project}, {"service", one.service}});
+    }
+  });
+}
+
 StatusOr<ClusterFile> ClusterFile::OnLocalHost() const {
   std::set<std::string> hosts;
   for (const ServiceRef& one : members) hosts.insert(one.host);

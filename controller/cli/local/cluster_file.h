@@ -38,6 +38,7 @@ struct ClusterFile {
   // Each returns a copy whose text is written again, without its comments.
   StatusOr<ClusterFile> AsGenerated(const std::string& new_name) const;
   StatusOr<ClusterFile> WithLogin(const std::string& user, const std::string& password_path) const;
+  StatusOr<ClusterFile> WithMembers(const std::vector<ServiceRef>& more) const;
   // Names the local agent as the host of every service. Fails if the file names several hosts.
   StatusOr<ClusterFile> OnLocalHost() const;
 };

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "common/base/files.h"
+#include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/local/calls.h"
@@ -20,6 +21,7 @@
 #include "controller/cli/local/project.h"
 #include "controller/cli/local/registry.h"
 #include "controller/cli/local/startup.h"
+#include "controller/cli/local/stopped_project.h"
 #include "controller/cli/local/supervisor.h"
 #include "controller/cli/output.h"
 
@@ -53,6 +55,16 @@ class Invocation {
 
   // These work on a cluster that Drover knows, whether or not its nodes run.
   bool UsesHistory() const { return is_top_level_ && (name() == "status" || name() == "rollback"); }
+  // A timer must not start a project that its owner has stopped.
+  bool StartsNodes(const Inspection& inspection) const {
+    const bool is_scheduled = Has("--yes") && IsVersionRange(Value("--to"));
+    return name() == "upgrade" && !is_scheduled && !Has("--from-files") &&
+           inspection.AllAreDown() &&
+           std::ranges::none_of(inspection.nodes, &InspectedNode::failed);
+  }
+  bool Repairs(const Inspection& inspection) const {
+    return (name() == "repair" && !inspection.nodes.empty()) || StartsNodes(inspection);
+  }
   bool TakesPath() const {
     return command_->get_option("--cluster-file") != nullptr || UsesHistory();
   }
@@ -171,10 +183,24 @@ StatusOr<std::optional<ClusterFile>> PrepareNamedCluster(Session& session,
   return std::optional(*file);
 }
 
+bool IsBusy(Session& session, const std::string& cluster) {
+  const auto open = ListOpenWork(session.connection());
+  return !open.ok() || std::ranges::count(*open, cluster, &OpenWork::cluster) > 0;
+}
+
 StatusOr<std::optional<ClusterFile>> PrepareProject(Session& session, const Invocation& command,
                                                     const Inspection& inspection) {
   DROVER_ASSIGN_OR_RETURN(const ClusterFile file,
-                          RegisterProject(session, inspection, command.UsesHistory()));
+                          command.Repairs(inspection)
+                              ? RegisterForRepair(session, inspection)
+                              : RegisterProject(session, inspection, command.UsesHistory()));
+  if (IsBusy(session, file.name)) {
+    // Its rollout says what to do about nodes that are down.
+    if (command.StartsNodes(inspection)) DROVER_RETURN_IF_ERROR(EnsureLogin(session, file, false));
+  } else if (const std::string down = inspection.DescribeDown(command.Path());
+             !down.empty() && !command.Repairs(inspection)) {
+    session.Say(down, Tone::kWarn);
+  }
   if (session.is_short()) return std::optional(file);
   for (const auto& [project, directory] : inspection.directories) {
     if (file.HasMemberIn({project}))
@@ -218,7 +244,7 @@ StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
   DROVER_ASSIGN_OR_RETURN(Inspection inspection,
                           has_history ? Inspect(env, variables, path)
                                       : InspectWhenStarted(env, options, state, variables, path));
-  if (!inspection.problem.empty()) {
+  if (!inspection.problem.empty() && !command.Repairs(inspection)) {
     // An open rollout may have stopped the nodes.
     if ((!IsFile(state.ActiveMarker()) && !has_history) || inspection.directories.empty()) {
       return FailedPrecondition(inspection.problem);
@@ -242,7 +268,8 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   DROVER_RETURN_IF_ERROR(CheckNotInFleet(env, command));
   DROVER_RETURN_IF_ERROR(Grant(mode.state, inspection.grants));
   const std::optional<std::string> owners_policy = OwnersPolicy(env);
-  const bool awaits_report = !owners_policy && inspection.problem.empty();
+  const bool awaits_report =
+      !owners_policy && (inspection.problem.empty() || command.Repairs(inspection));
   DROVER_ASSIGN_OR_RETURN(
       const std::unique_ptr<Connection> connection,
       StartAndConnect(env, mode.state, variables,
@@ -260,6 +287,8 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   if (file) {
     DROVER_RETURN_IF_ERROR(GrantCluster(session, *file, command.Value("--image")));
     mode.cluster = file->name;
+    mode.starts_nodes = command.StartsNodes(inspection) && !IsBusy(session, file->name);
+    mode.downtime_accepted |= mode.starts_nodes;
     mode.can_snapshot = file->has_repository || file->is_service;
   }
   return run(session);
@@ -278,7 +307,8 @@ void AddOptions(ArgParser& app, GlobalOptions& options) {
   for (ArgParser* command :
        {app.get_subcommand("upgrade"), app.get_subcommand("plan"), app.get_subcommand("restart"),
         app.get_subcommand("cluster")->get_subcommand("check"), app.get_subcommand("rollback"),
-        app.get_subcommand("status"), app.get_subcommand("outdated")}) {
+        app.get_subcommand("status"), app.get_subcommand("outdated"),
+        app.get_subcommand("repair")}) {
     command->get_option("name")->description(
         "Cluster name, or the path of a Compose project on this host, such as .");
     ArgOption* const cluster =
@@ -321,7 +351,9 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
   Mode mode{state, Hints(env, state, std::move(commands)), command.Has("--strategy"),
             command.Has("--accept-downtime"), command.Has("--from-files")};
   mode.path = command.Path();
-  if (!mode.path.empty()) mode.hints.KeepPathCommand("rollback " + ShellWord(mode.path));
+  for (const char* name : {"rollback ", "repair "}) {
+    if (!mode.path.empty()) mode.hints.KeepPathCommand(name + ShellWord(mode.path));
+  }
   // Plans are made as if it had been given.
   if (command.TakesPath() && !mode.downtime_accepted) {
     mode.hints.Replace("accepted: --accept-downtime",

@@ -48,16 +48,6 @@ const ClusterFile* SameCluster(const ClusterFiles& registered, const ClusterFile
   return same == registered.end() ? nullptr : &*same;
 }
 
-// A cluster keeps its name, and with it its history. Many clusters call themselves docker-cluster.
-std::string LocalName(const ClusterFiles& registered, const ClusterFile& file) {
-  if (const ClusterFile* same = SameCluster(registered, file)) return same->name;
-  std::string name = file.name;
-  for (int i = 2; std::ranges::count(registered, name, &ClusterFile::name) > 0; ++i) {
-    name = file.name.substr(0, kLongestNameStem) + "-" + std::to_string(i);
-  }
-  return name;
-}
-
 StatusOr<Discovery> DiscoverIn(Session& session, const std::set<std::string>& projects,
                                const ClusterFiles& registered, const v1::DiscoveryLogin* login) {
   v1::StreamClustersRequest request;
@@ -150,43 +140,6 @@ StatusOr<Found> DiscoverWithLogin(Session& session, const std::set<std::string>&
   return found;
 }
 
-StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::string>& projects,
-                                         const ClusterFiles& registered) {
-  DROVER_ASSIGN_OR_RETURN(const Discovery discovery,
-                          DiscoverIn(session, projects, registered, nullptr));
-  DROVER_ASSIGN_OR_RETURN(Found found, ChooseFound(discovery, session.options().cluster));
-  const ClusterFile* known = SameCluster(registered, found.file);
-  if (known != nullptr && !known->is_generated) {
-    session.Say(
-        "using the cluster file that you applied earlier; to generate one again, first run: "
-        "drover cluster remove " +
-        known->name);
-    DROVER_RETURN_IF_ERROR(EnsureLogin(session, *known, true));
-    return *known;
-  }
-  if (AccessErrorOf(found).IsOfLogin()) {
-    DROVER_ASSIGN_OR_RETURN(found, DiscoverWithLogin(session, projects, registered, found));
-  }
-  for (const std::string& sentence : discovery.left_out)
-    session.Say("skipped: " + sentence, Tone::kWarn);
-  // The file would be a guess, and must not replace one that a rollback needs.
-  if (const std::string& error = found.discovered.access_error(); !error.empty()) {
-    return Unavailable(
-        "cannot examine cluster " + found.file.name + ": " + error +
-        "\nIf it is still starting, wait and try again. If it needs other connection "
-        "settings, edit the output of drover cluster discover and pass it as --cluster-file");
-  }
-  if (const auto& absent = found.discovered.absent_nodes(); !absent.empty()) {
-    return FailedPrecondition(
-        "cluster " + found.file.name + " has nodes that do not run in this project: " +
-        ListInWords({absent.begin(), absent.end()}) +
-        ". If they run in another project on this host, name a directory that contains both. If "
-        "they run on other hosts, set up a controller and enroll each host");
-  }
-  DROVER_RETURN_IF_ERROR(Register(session, found.file, "the generated cluster file"));
-  return found.file;
-}
-
 // Its nodes may be stopped, so it cannot be discovered.
 StatusOr<std::optional<ClusterFile>> BusyCluster(Session& session, const ClusterFiles& registered,
                                                  const std::set<std::string>& projects) {
@@ -208,6 +161,72 @@ std::set<std::string> Inspection::Projects() const {
   return names;
 }
 
+bool Inspection::AllAreDown() const {
+  return !nodes.empty() && std::ranges::count(nodes, "", &InspectedNode::down) == 0;
+}
+
+std::string Inspection::DescribeDown(const std::string& path) const {
+  std::vector<std::string> parts;
+  for (const InspectedNode& node : nodes) {
+    if (!node.down.empty()) parts.push_back(node.service.service + " " + node.down);
+  }
+  return parts.empty()
+             ? ""
+             : ListInWords(parts) + ". To see why, and to start it safely: drover repair " +
+                   ShellWord(path);
+}
+
+// A cluster keeps its name, and with it its history. Many clusters call themselves docker-cluster.
+std::string LocalName(const ClusterFiles& registered, const ClusterFile& file) {
+  if (const ClusterFile* same = SameCluster(registered, file)) return same->name;
+  std::string name = file.name;
+  for (int i = 2; std::ranges::count(registered, name, &ClusterFile::name) > 0; ++i) {
+    name = file.name.substr(0, kLongestNameStem) + "-" + std::to_string(i);
+  }
+  return name;
+}
+
+StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::string>& projects,
+                                         const std::string& choice,
+                                         const std::vector<ServiceRef>& more_members) {
+  DROVER_ASSIGN_OR_RETURN(const ClusterFiles registered, RegisteredClusters(session));
+  DROVER_ASSIGN_OR_RETURN(const Discovery discovery,
+                          DiscoverIn(session, projects, registered, nullptr));
+  DROVER_ASSIGN_OR_RETURN(Found found, ChooseFound(discovery, choice));
+  const ClusterFile* known = SameCluster(registered, found.file);
+  if (known != nullptr && !known->is_generated) {
+    session.Say(
+        "using the cluster file that you applied earlier; to generate one again, first run: "
+        "drover cluster remove " +
+        known->name);
+    DROVER_RETURN_IF_ERROR(EnsureLogin(session, *known, true));
+    return *known;
+  }
+  if (AccessErrorOf(found).IsOfLogin()) {
+    DROVER_ASSIGN_OR_RETURN(found, DiscoverWithLogin(session, projects, registered, found));
+  }
+  for (const std::string& sentence : discovery.left_out) {
+    if (more_members.empty()) session.Say("skipped: " + sentence, Tone::kWarn);
+  }
+  // The file would be a guess, and must not replace one that a rollback needs.
+  if (const std::string& error = found.discovered.access_error(); !error.empty()) {
+    return Unavailable(
+        "cannot examine cluster " + found.file.name + ": " + error +
+        "\nIf it is still starting, wait and try again. If it needs other connection "
+        "settings, edit the output of drover cluster discover and pass it as --cluster-file");
+  }
+  if (const auto& absent = found.discovered.absent_nodes(); !absent.empty()) {
+    return FailedPrecondition(
+        "cluster " + found.file.name + " has nodes that do not run in this project: " +
+        ListInWords({absent.begin(), absent.end()}) +
+        ". If they run in another project on this host, name a directory that contains both. If "
+        "they run on other hosts, set up a controller and enroll each host");
+  }
+  DROVER_ASSIGN_OR_RETURN(found.file, found.file.WithMembers(more_members));
+  DROVER_RETURN_IF_ERROR(Register(session, found.file, "the generated cluster file"));
+  return found.file;
+}
+
 StatusOr<Inspection> Inspect(const Environment& env, const ProcessVariables& variables,
                              const std::string& path) {
   DROVER_ASSIGN_OR_RETURN(const std::string agent, FindProgram(env, "drover-agent"));
@@ -226,6 +245,13 @@ StatusOr<Inspection> Inspect(const Environment& env, const ProcessVariables& var
     document.at("reach").get_to(inspection.grants.reach);
     document.at("starting").get_to(inspection.starting);
     document.at("problem").get_to(inspection.problem);
+    for (const nlohmann::json& node : document.at("nodes")) {
+      inspection.nodes.push_back({{kLocalHost, node.at("project"), node.at("service")},
+                                  node.at("cluster"),
+                                  node.at("down"),
+                                  node.at("failed")});
+    }
+    if (inspection.AllAreDown()) inspection.problem = inspection.DescribeDown(path);
     return inspection;
   } catch (const nlohmann::json::exception&) {
     return FailedPrecondition(agent + " cannot inspect a project; install version " + env.version +
@@ -260,7 +286,7 @@ StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspec
   }
   if (!inspection.problem.empty()) return FailedPrecondition(inspection.problem);
   const std::string& path = session.options().cluster_file;
-  if (path.empty()) return RegisterDiscovered(session, projects, registered);
+  if (path.empty()) return RegisterDiscovered(session, projects, session.options().cluster);
   DROVER_ASSIGN_OR_RETURN(ClusterFile file, ReadOwnClusterFile(path, inspection));
   if (const std::string name = LocalName(registered, file); name != file.name) {
     return InvalidArgument(path + ": write name: " + name + ", because " +

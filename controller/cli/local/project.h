@@ -15,14 +15,25 @@
 
 namespace drover::cli::local {
 
+struct InspectedNode {
+  ServiceRef service;
+  std::string cluster;  // the same for the nodes of one cluster, by their settings
+  std::string down;     // "is stopped"; empty if it runs
+  bool failed = false;  // nobody stopped it
+};
+
 // What `drover-agent inspect` says about a path.
 struct Inspection {
   std::map<std::string, std::string> directories;  // by project
   Grants grants;
   std::vector<std::string> starting;  // containers of nodes that do not listen yet
   std::string problem;                // why no OpenSearch node runs there; empty if one does
+  std::vector<InspectedNode> nodes;
 
   std::set<std::string> Projects() const;
+  bool AllAreDown() const;
+  // One line that names the repair command; empty if no node is down.
+  std::string DescribeDown(const std::string& path) const;
 };
 
 // Needs neither a controller nor a state directory.
@@ -37,6 +48,14 @@ StatusOr<ClusterFile> ReadOwnClusterFile(const std::string& path, const Inspecti
 // that the user applied earlier, discovery.
 StatusOr<ClusterFile> RegisterProject(Session& session, const Inspection& inspection,
                                       bool prefers_known);
+
+// Asks the running nodes, also while a rollout is open. `choice` is as --cluster.
+StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::string>& projects,
+                                         const std::string& choice,
+                                         const std::vector<ServiceRef>& more_members = {});
+
+// The name that the cluster has in `registered`, or else one that is not taken.
+std::string LocalName(const std::vector<ClusterFile>& registered, const ClusterFile& file);
 
 }  // namespace drover::cli::local
 

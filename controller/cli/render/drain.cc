@@ -41,6 +41,7 @@ std::string DescribeDrain(const v1::Drain& drain, const View& view) {
 }
 
 std::string KindOf(const v1::Rollout& rollout) {
+  if (rollout.repair()) return "repair";
   if (!rollout.has_drain()) return KindWord(rollout.kind());
   const v1::Drain& drain = rollout.drain();
   return Sanitize((drain.action().empty() ? "drain" : drain.action()) + " of " + drain.host());

@@ -7,6 +7,7 @@
 
 #include "common/base/words.h"
 #include "controller/cli/render/checks.h"
+#include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
@@ -28,8 +29,9 @@ std::string WithCommas(uint64_t number) {
 
 // From the first stop until every node has opened its shards.
 std::optional<Millis> DowntimeOf(const v1::Rollout& rollout) {
-  // A rollback may have found the cluster down.
-  if (rollout.strategy() != v1::STRATEGY_FULL || !rollout.undoes().empty()) return std::nullopt;
+  // A rollback or a repair may have found the cluster down.
+  if (rollout.strategy() != v1::STRATEGY_FULL || !rollout.undoes().empty() || rollout.repair())
+    return std::nullopt;
   std::optional<Time> first, last;
   for (const v1::MemberProgress& member : rollout.members()) {
     for (const v1::Cell& cell : member.cells()) {
@@ -46,7 +48,8 @@ std::optional<Millis> DowntimeOf(const v1::Rollout& rollout) {
 
 std::string SuccessInWords(const v1::Rollout& rollout) {
   const std::string& version = rollout.to_version();
-  std::string text = !rollout.reverts().empty()                    ? "Reverted the rollback"
+  std::string text = rollout.repair()                              ? "Search is up, on " + version
+                     : !rollout.reverts().empty()                  ? "Reverted the rollback"
                      : rollout.kind() == v1::ROLLOUT_KIND_ROLLBACK ? "Rolled back to " + version
                      : rollout.kind() == v1::ROLLOUT_KIND_UPGRADE  ? "Upgraded to " + version
                                                                    : "Restarted";
@@ -59,7 +62,7 @@ std::string SuccessInWords(const v1::Rollout& rollout) {
   return text + " It has " + WithCommas(summary.documents()) +
          (summary.documents() == 1 ? " document in " : " documents in ") +
          (summary.indexes() == 1 ? "1 index" : WithCommas(summary.indexes()) + " indexes") +
-         (rollout.undoes().empty() ? "; none is missing." : ".");
+         (rollout.undoes().empty() && !rollout.repair() ? "; none is missing." : ".");
 }
 
 void AppendWhetherUp(Lines& out, const v1::Cluster* cluster, const View& view) {
@@ -76,8 +79,7 @@ void AppendWhetherUp(Lines& out, const v1::Cluster* cluster, const View& view) {
 }
 
 std::string StopInWords(const v1::Rollout& rollout) {
-  const std::string what =
-      "The " + (rollout.reverts().empty() ? KindWord(rollout.kind()) : "revert");
+  const std::string what = "The " + (rollout.reverts().empty() ? KindOf(rollout) : "revert");
   if (rollout.state() == v1::ROLLOUT_STATE_ABORTED) return what + " was " + rollout.reason();
   const std::string how = rollout.state() == v1::ROLLOUT_STATE_PAUSED         ? " is paused: "
                           : rollout.refusal() != v1::ERROR_REASON_UNSPECIFIED ? " was refused: "

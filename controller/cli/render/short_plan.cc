@@ -18,19 +18,9 @@ using PlannedServices = google::protobuf::RepeatedPtrField<v1::PlannedMember>;
 constexpr int kValueColumn = 13;
 constexpr Millis kLongRollout{120'000};
 
-void AppendPlanRow(Lines& out, const std::string& label, const std::string& value, Tone tone,
-                   const View& view) {
-  if (value.empty()) return;
-  const int room = view.width == 0 ? 0 : std::max(20, view.width - kValueColumn);
-  Line line("  " + label, Tone::kDim);
-  for (const std::string& part : Wrap(Sanitize(view.rewrite(value)), room)) {
-    out.push_back(line.To(kValueColumn).Add(part, tone));
-    line = Line();
-  }
-}
-
 std::string PlanTitle(const v1::Plan& plan) {
-  const std::string verb = !plan.reverts().empty()                    ? "Revert the rollback of "
+  const std::string verb = plan.repair()                              ? "Repair "
+                           : !plan.reverts().empty()                  ? "Revert the rollback of "
                            : plan.kind() == v1::ROLLOUT_KIND_ROLLBACK ? "Roll back "
                            : plan.kind() == v1::ROLLOUT_KIND_RESTART  ? "Restart "
                                                                       : "Upgrade ";
@@ -91,6 +81,17 @@ std::string DowntimeInWords(const v1::Plan& plan, const std::vector<std::string>
 }
 
 }  // namespace
+
+void AppendPlanRow(Lines& out, const std::string& label, const std::string& value, Tone tone,
+                   const View& view) {
+  if (value.empty()) return;
+  const int room = view.width == 0 ? 0 : std::max(20, view.width - kValueColumn);
+  Line line("  " + label, Tone::kDim);
+  for (const std::string& part : Wrap(Sanitize(view.rewrite ? view.rewrite(value) : value), room)) {
+    out.push_back(line.To(kValueColumn).Add(part, tone));
+    line = Line();
+  }
+}
 
 bool HasDowntime(const v1::Plan& plan) {
   return plan.strategy() == v1::STRATEGY_FULL ||

@@ -17,6 +17,10 @@ bool HasDowntime(const v1::Plan& plan);
 Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neighbors,
                       const View& view);
 
+// A label with its value, which is wrapped in its column. Nothing for an empty value.
+void AppendPlanRow(Lines& out, const std::string& label, const std::string& value, Tone tone,
+                   const View& view);
+
 }  // namespace drover::cli
 
 #endif  // DROVER_CONTROLLER_CLI_RENDER_SHORT_PLAN_H_

@@ -49,7 +49,7 @@ std::optional<FinishedStep> StepOfEvent(const v1::Event& event, const v1::Rollou
     return {{"Trial start of " + service, result == "started" ? Tone::kGood : Tone::kBad}};
   }
   if (kind == "operation.ended" && EventField(event, "verb") == "PullImage" &&
-      EventField(event, "state") == "SUCCEEDED") {
+      EventField(event, "state") == "SUCCEEDED" && !rollout.repair()) {
     return {{"Pulled the image of " + service}};
   }
   const std::string to = EventField(event, "to");
@@ -57,7 +57,8 @@ std::optional<FinishedStep> StepOfEvent(const v1::Event& event, const v1::Rollou
   const bool is_companion = std::ranges::any_of(rollout.companions(), [&event](const auto& one) {
     return one.member().name() == event.member();
   });
-  if (EventField(event, "from") == "STOP" && !is_companion) return {{"Stopped " + service}};
+  if (EventField(event, "from") == "STOP" && !is_companion && !rollout.repair())
+    return {{"Stopped " + service}};
   if (EventField(event, "from") == "JOINED") return {{"Started " + service}};
   return std::nullopt;
 }

@@ -61,7 +61,8 @@ class RolloutWatch {
       SayShortEnding();
     } else if (!output_.has_screen()) {
       Line head = StateBadge(rollout_);
-      head.Add(" " + KindWord(rollout_.kind()) + " " + rollout_.id() + " · " + rollout_.cluster());
+      head.Add(" " + (rollout_.repair() ? "repair" : KindWord(rollout_.kind())) + " " +
+               rollout_.id() + " · " + rollout_.cluster());
       session_.SayLines({head});
       session_.SayLines(RenderEnding(rollout_, session_.ErrView()));
     }

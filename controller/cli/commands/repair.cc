@@ -1,0 +1,133 @@
+#include "controller/cli/commands/repair.h"
+
+#include "common/base/version_range.h"
+#include "controller/cli/local/calls.h"
+#include "controller/cli/local/mode.h"
+#include "controller/cli/local/stopped_project.h"
+#include "controller/cli/render/format.h"
+#include "controller/cli/render/plan.h"
+#include "controller/cli/render/repair.h"
+#include "controller/cli/watch/watch.h"
+
+namespace drover::cli {
+namespace {
+
+struct RepairArgs : PlanArgs {
+  bool plan_only = false;
+};
+
+// A pull and a trial for each node, and for up to two versions.
+constexpr Millis kRepairSearchTimeout{3'600'000};
+
+View ExplanationView(const Session& session) {
+  return session.is_table() ? session.OutView() : session.ErrView();
+}
+
+grpc::Status AskForRepair(Session& session, const PlanArgs& args, bool diagnose_only,
+                          v1::PlanRepairResponse& response) {
+  v1::PlanRepairRequest request;
+  request.set_cluster(local::ClusterNamed(session.local(), args.cluster));
+  request.set_diagnose_only(diagnose_only);
+  if (!IsVersionRange(args.to) && args.image.empty()) request.set_to_version(args.to);
+  for (const std::string& check : args.waive.checks) request.add_waive(check);
+  request.set_waive_reason(args.waive.reason);
+  grpc::Status status =
+      session.Call(session.connection().clusters(), &v1::ClusterService::Stub::PlanRepair, request,
+                   response, diagnose_only ? kObserveTimeout : kRepairSearchTimeout);
+  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
+    return {status.error_code(), "this controller cannot repair: upgrade drover-controller"};
+  if (session.local() == nullptr || session.env().variable("SUDO_USER").empty()) return status;
+  for (AdviceList* list : {response.mutable_advice(), response.mutable_afterwards()}) {
+    for (v1::Advice& one : *list) {
+      if (!one.command().empty() && !one.command().starts_with("drover "))
+        one.set_command("sudo " + one.command());
+    }
+  }
+  return status;
+}
+
+Exit ShowDiagnosis(Session& session, const v1::PlanRepairResponse& response) {
+  Lines lines = RenderDiagnosis(response, session.OutView());
+  Append(lines, RenderAdvice(response.advice(), session.OutView()));
+  return session.Show(response, lines);
+}
+
+Exit FollowRepair(Session& session, const std::string& id) {
+  if (const Status found = local::DiscoverOnceStarted(session, id); !found.ok()) {
+    const Exit exit = session.Fail(found);
+    session.Say(
+        "The nodes have started, but the repair cannot verify them yet. Run the command again to "
+        "finish it.");
+    return exit;
+  }
+  WatchOptions options;
+  options.id = id;
+  return Watch(session, options);
+}
+
+Exit StartRepair(Session& session, const PlanArgs& args, const v1::Plan& plan) {
+  if (!session.Confirm("\nStart " + plan.to_version() + " now?", args.yes)) {
+    session.Say("not started: nothing was changed");
+    return Exit::kError;
+  }
+  v1::StartRolloutRequest request;
+  request.set_plan_id(plan.id());
+  v1::StartRolloutResponse response;
+  const grpc::Status status =
+      session.Call(session.connection().rollouts(), &v1::RolloutService::Stub::StartRollout,
+                   request, response, kObserveTimeout);
+  return status.ok() ? FollowRepair(session, plan.id()) : session.Fail(status);
+}
+
+Exit Repair(Session& session, const RepairArgs& args) {
+  if (!args.plan_only) return RepairAndThen(session, args, [] { return Exit::kOk; });
+  v1::PlanRepairResponse diagnosis;
+  const grpc::Status status = AskForRepair(session, args, true, diagnosis);
+  return status.ok() ? ShowDiagnosis(session, diagnosis) : session.Fail(status);
+}
+
+}  // namespace
+
+Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<Exit()>& next) {
+  if (const std::string open = local::OpenRepair(session); !open.empty()) {
+    session.Say("repair " + open + " has already started; attaching to it");
+    const Exit exit = FollowRepair(session, open);
+    return exit == Exit::kOk ? next() : exit;
+  }
+  v1::PlanRepairResponse response;
+  grpc::Status status = AskForRepair(session, args, true, response);
+  if (!status.ok()) return session.Fail(status);
+  if (response.nodes().empty()) {
+    if (const Exit shown = ShowDiagnosis(session, response); shown != Exit::kOk) return shown;
+    return response.checks().empty() && response.advice().empty() ? next() : Exit::kRefused;
+  }
+  session.Explain(RenderDiagnosis(response, ExplanationView(session)));
+  session.Say("looking for a version that starts", Tone::kDim);
+  status = AskForRepair(session, args, false, response);
+  if (!status.ok()) return session.Fail(status);
+  if (response.nodes().empty()) return ShowDiagnosis(session, response);
+  if (!response.has_plan() || IsBlocked(response.plan())) {
+    session.Show(response, RenderRepair(response, session.OutView()));
+    session.Say("Nothing was changed. After a fix, run the same command again.");
+    return Exit::kRefused;
+  }
+  session.Explain(RenderRepair(response, ExplanationView(session)));
+  Exit exit = StartRepair(session, args, response.plan());
+  if (exit != Exit::kOk) return exit;
+  exit = next();
+  session.Explain(RenderAdvice(response.afterwards(), ExplanationView(session)));
+  return exit;
+}
+
+void AddRepair(ArgParser& app, Command& selected) {
+  auto args = std::make_shared<RepairArgs>();
+  ArgParser* sub =
+      app.add_subcommand("repair", "Say why a node is down, and start it on a version that works");
+  AddName(sub, "name", args->cluster, "CLUSTER", "Cluster name");
+  AddWaive(sub, args->waive);
+  sub->add_flag("--plan", args->plan_only, "Only diagnose");
+  sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
+  OnRun(sub, selected, args, &Repair);
+}
+
+}  // namespace drover::cli

@@ -1,0 +1,16 @@
+// `drover repair`.
+#ifndef DROVER_CONTROLLER_CLI_COMMANDS_REPAIR_H_
+#define DROVER_CONTROLLER_CLI_COMMANDS_REPAIR_H_
+
+#include <functional>
+
+#include "controller/cli/commands/plan_args.h"
+
+namespace drover::cli {
+
+// Repairs the nodes that are down. Once they serve, `next` is called, and gives the result.
+Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<Exit()>& next);
+
+}  // namespace drover::cli
+
+#endif  // DROVER_CONTROLLER_CLI_COMMANDS_REPAIR_H_
