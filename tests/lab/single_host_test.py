@@ -165,7 +165,7 @@ class OwnProjectTest(SingleHostCase):
         write_file(self.directory / "docker/search.yml", PROJECT)
         write_file(self.directory / "settings/versions", f"VERSION={OLD}\n")
         (self.directory / "docker/.env").symlink_to("../settings/versions")
-        self.expect(self.drover("upgrade", "./docker", "--to", NEW), 1, "start the project first")
+        self.expect(self.drover("upgrade", "./docker", "--to", NEW), 1, "up --no-start")
         self.assertFalse(self.state.exists())
         self.shell(*self.compose, "-f", "docker/search.yml", "up", "-d")
         self.seed()

@@ -19,7 +19,7 @@ from .runner import Runner
 # A run of at least SAMPLE scenarios fails if Drover carries out less than this share: refusing everything is no pass.
 CARRIED_OUT_SHARE = 0.7
 SAMPLE = 100
-MODES = (*generator.MODES, "owner")
+MODES = (*generator.MODES, "owner", "repair")
 NAMED = generator.NAMED | owner_generator.NAMED
 CHOICES = f"a seed or FIRST-LAST, optionally after MODE: ({', '.join(MODES)}), or one of {', '.join(NAMED)}"
 
@@ -50,6 +50,8 @@ def select(words: list[str]) -> list[Scenario]:
 
 
 def _generate(mode: str | None, seed: int) -> Scenario:
+    if mode == "repair":
+        return generator.generate_broken(seed)
     if mode == "owner":
         return owner_generator.generate(seed)
     return generator.generate_in_mode(mode, seed) if mode else generator.generate(seed)

@@ -29,6 +29,7 @@ TRANSITIONS = {
 UNFINISHED = ("unapproved", "paused", "mixed")
 # Other ways to use Drover. In the last three the owner changes the files, and Drover must not.
 MODES = ("agents", "single-host", "same-version", "from-files", "external", "build")
+BREAKAGES = ("stopped", "removed", "tag-edited", "tag-set-back")
 
 
 @dataclass(frozen=True)
@@ -49,6 +50,7 @@ class Scenario:
     mode: str = ""
     impatient: bool = False  # the steps are those of owner_runner.py
     spare_host: str = ""  # for a node that the owner adds
+    broken: str = ""  # one of BREAKAGES; `drover repair` comes before the steps
 
     @property
     def owner_edits(self) -> bool:
@@ -67,7 +69,7 @@ class Scenario:
             "layout": [f"{self.style} image line", *self.layout],
             "drift": self.drift,
             "contents": self.contents,
-            "steps": self.steps,
+            "steps": (f"repair ({self.broken})", *self.steps) if self.broken else self.steps,
         }
         return "\n".join([f"scenario {self.name}", *(f"  {key:9}{', '.join(row) or 'none'}" for key, row in rows.items())])
 
@@ -112,6 +114,17 @@ def generate_in_mode(mode: str, seed: int) -> Scenario:
         layout = tuple("named-volume" if name == "versioned-volume" else name for name in scenario.layout if name != "shared-variable")
         return replace(scenario, style="plain", layout=layout)
     return scenario
+
+
+def generate_broken(seed: int) -> Scenario:
+    """A scenario whose nodes are down when Drover first sees them. It has no drift: the owner's own commands would discard that."""
+    name = f"repair:{seed}"
+    rng = random.Random(name)
+    scenario = _harmless(name, rng)
+    mode = rng.choice(["", "single-host"]) if len(scenario.hosts) == 1 else ""
+    steps = tuple(step.removeprefix("lose-controller-and-") for step in scenario.steps)
+    # The lab has no older secured image.
+    return replace(scenario, mode=mode, steps=steps, drift=(), broken=rng.choice(BREAKAGES[:-1] if scenario.secured else BREAKAGES))
 
 
 def next_state(state: str, step: str) -> str:

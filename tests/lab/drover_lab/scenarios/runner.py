@@ -49,6 +49,8 @@ class Runner:
             self.site.client.call("PUT", f"/{contents.INDEX}/_doc/before-step-{number}", {"n": number})
             if number == 1:
                 self._register(step)
+                if self.scenario.broken:
+                    self._break_and_repair()
                 self._check_read_only(self._planning_commands())
             if not (carried_out := self._step(step, state)):
                 break
@@ -77,6 +79,16 @@ class Runner:
         else:  # Drover discovers the cluster
             login = ["--user", secured.USER, "--password-file", str(secured.folder(NAME) / "password")]
             self._target = [".", *(login if self.scenario.secured else [])]
+
+    def _break_and_repair(self) -> None:
+        before = self.site.take_dump()
+        self.site.break_nodes()
+        if self.scenario.broken != "tag-set-back":  # Docker restarts that container meanwhile
+            self._check_read_only([["repair", *self._target, "--plan"]])
+        if code := self._drover("repair", *self._target, "--yes"):
+            raise LabError(f"drover repair exited with {code}")
+        if problems := self._compare("restart", "old", before, self.site.take_dump()):
+            raise LabError("\n  ".join(["the repair left differences:", *problems[:40]]))
 
     def _planning_commands(self) -> list[list[str]]:
         target = [*self._target, "--to", self.scenario.versions[1]]

@@ -24,7 +24,7 @@ from .. import (
     specs,
 )
 from ..rest import Cluster
-from ..shell import exclusive, run
+from ..shell import exclusive, run, wait_until
 from . import dump
 from .generator import VARIATIONS, Scenario
 from .layouts import Project
@@ -90,6 +90,21 @@ class Site:
                 hosts.docker(project.host, "tag", running, f"{BUILT}:previous")
                 hosts.compose(project.host, NAME, "build", "opensearch")
         self.delivered = tag
+
+    def break_nodes(self) -> None:
+        """Does what `scenario.broken` says. A repair is expected to put the tag back."""
+        how, too_old = self.scenario.broken, "1.3.20"
+        for project in self.projects:
+            hosts.compose(project.host, NAME, *(["rm", "-sf"] if how == "removed" else ["stop"]), "opensearch")
+        if how.startswith("tag"):
+            self.deliver(too_old if how == "tag-set-back" else self.scenario.versions[1])
+            self.delivered = self.scenario.versions[0]
+        for project in self.projects if how == "tag-set-back" else []:
+            with exclusive():
+                images.ensure([too_old])
+            hosts.compose(project.host, NAME, "up", "-d", "opensearch")
+            state = [project.host, "inspect", "--format", "{{.State.Running}} {{.RestartCount}}", project.container]
+            wait_until("the node to exit", lambda state=state: hosts.docker(*state).strip() != "true 0", 300)
 
     def write_policies(self) -> None:
         """Adds to the lab's host policy what the mode needs, and takes away what it must not need."""
