@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """CPU time of a clean release build of this commit and of another one, for scripts/bench."""
 
-import argparse
 import os
 import resource
 import subprocess
@@ -9,15 +8,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from bench_roll import ROOT, machine, put_part, say
+from bench_options import option_parser
+from bench_report import git, report
+from bench_roll import ROOT, ratio_row, say
 
 LIMIT = 0.55
-BEGIN, END = "<!-- build -->\n", "<!-- /build -->\n"
-
-
-def git(*arguments: str) -> str:
-    """What git answers in this tree."""
-    return subprocess.run(["git", "-C", ROOT, *arguments], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
 
 
 def cpu_seconds(commit: str, folder: Path, log) -> float:
@@ -38,10 +33,8 @@ def cpu_seconds(commit: str, folder: Path, log) -> float:
 
 def main() -> int:
     """Measures and prints; 1 where the limit was not kept."""
-    parser = argparse.ArgumentParser(prog="scripts/bench build")
+    parser = option_parser("build")
     parser.add_argument("--against", default="2683992", help="the commit to compare with")
-    parser.add_argument("--record", action="store_true")
-    parser.add_argument("--log", required=True)
     arguments = parser.parse_args()
     rows = []
     with tempfile.TemporaryDirectory(prefix="drover-bench-", dir="/var/tmp") as folder, open(arguments.log, "a", encoding="utf-8") as log:
@@ -50,15 +43,9 @@ def main() -> int:
             files = sum(path.endswith(".cc") for path in git("ls-tree", "-r", "--name-only", commit).splitlines())
             rows.append((commit, files, cpu_seconds(commit, Path(folder) / str(len(rows)), log)))
             say(f"{commit}: {rows[-1][2]:.0f} s of CPU time")
-    ratio = rows[1][2] / rows[0][2]
-    table = "\n".join(["| commit | .cc files | CPU time, s |", "|---|---|---|", *(f"| {c} | {n} | {s:.0f} |" for c, n, s in rows),
-                       "", f"This one / the other: **{ratio:.2f}** (≤ {LIMIT} {'✔' if ratio <= LIMIT else '✘'})."])
-    print(machine())
-    print(table)
-    if arguments.record:
-        put_part(BEGIN, END, "## A clean build (`scripts/bench build`)\n\n`scripts/build release`: the programs, one job, no ccache.",
-                 "one run", table)
-    return 0 if ratio <= LIMIT else 1
+    figures = [(f"{commit} ({files} `.cc` files), CPU seconds", f"{seconds:.0f}", "", True) for commit, files, seconds in rows]
+    figures.append(ratio_row(f"{rows[1][0]} / {rows[0][0]}", rows[1][2] / rows[0][2], LIMIT))
+    return report("build", "one run", figures, arguments.record)
 
 
 if __name__ == "__main__":

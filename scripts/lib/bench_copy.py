@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Times cold copies of three hosts' volumes by the agent's own code against `cp --archive`, for scripts/bench."""
 
-import argparse
 import json
 import mmap
 import os
@@ -12,12 +11,13 @@ import tempfile
 import time
 from pathlib import Path
 
-from bench_roll import BIN, machine, put_part, say
+from bench_options import option_parser
+from bench_report import report
+from bench_roll import BIN, ratio_row, say
 
 PROGRAM = BIN / "drover_bench_copy"
 HOSTS = ("h1", "h2", "h3")
 LIMIT = 1.2
-BEGIN, END = "<!-- copy -->\n", "<!-- /copy -->\n"
 # As an index has them, in bytes: a few large segments, many small files.
 LARGE, SMALL, SMALL_FILES = 256 << 20, 40_000, 400
 
@@ -94,50 +94,21 @@ def measure(gigabytes: float, folder: Path) -> list:
     return rows
 
 
-def against_cp(row: dict) -> float:
-    """How many times as long as `cp` the cold copies took."""
-    return row["agent"] / row["cp"]
-
-
-def table(rows: list) -> str:
-    """What was measured, and whether the limit was kept by all at once."""
-    lines = ["| volumes at once | GB | cp --archive, s | and until it is on the disk, s | cold copy, s | cold copy / cp | / cp that is on the disk |",
-             "|---|---|---|---|---|---|---|"]
-    for row in rows:
-        lines.append(f"| {row['volumes']} | {row['bytes'] / 1e9:.1f} | {row['cp']:.1f} | {row['cp and sync']:.1f} | {row['agent']:.1f} "
-                     f"| {against_cp(row):.2f} | {row['agent'] / row['cp and sync']:.2f} |")
-    ratio = against_cp(rows[-1])
-    return "\n".join(lines + ["", f"Cold copies of all / cp: **{ratio:.2f}** (≤ {LIMIT} {'✔' if ratio <= LIMIT else '✘'})."])
-
-
-def record(rows: list) -> None:
-    """Puts its part into docs/reference/benchmarks.md, in place of the one from before."""
-    head = ("## Cold copies of volumes (`scripts/bench copy`)\n\n"
-            "Volumes of three hosts, all copied at the same time, as a full stop does it, but here on one disk; and one of them alone.\n"
-            "Nothing of them is in memory at the start. A cold copy is copied, summed, compared in samples, and on the disk when it counts;\n"
-            "`cp --archive` is done when the kernel has taken its bytes, which for one volume alone all fit into memory. The memory that `cp`\n"
-            "fills is at hand; a virtual machine that first has to get it from its host takes longer.")
-    put_part(BEGIN, END, head, "one run", table(rows))
-
-
 def main() -> int:
     """Measures and prints; 1 where the limit was not kept."""
-    parser = argparse.ArgumentParser(prog="scripts/bench copy")
+    parser = option_parser("copy")
     parser.add_argument("--gigabytes", type=float, default=10)
     parser.add_argument("--folder", default="/var/tmp", help="on the disk that is measured")
-    parser.add_argument("--record", action="store_true")
-    parser.add_argument("--log", required=True)
     arguments = parser.parse_args()
     if shutil.disk_usage(arguments.folder).free < arguments.gigabytes * 1e9 * 2 + 2e9:
         sys.exit(f"bench: {arguments.folder} has not the room for twice {arguments.gigabytes} GB; name another with --folder")
     with tempfile.TemporaryDirectory(prefix="drover-bench-", dir=arguments.folder) as folder:
         rows = measure(arguments.gigabytes, Path(folder))
     print(json.dumps(rows, indent=1))
-    print(machine())
-    print(table(rows))
-    if arguments.record:
-        record(rows)
-    return 0 if against_cp(rows[-1]) <= LIMIT else 1
+    figures = [(f"{row['bytes'] / 1e9:.1f} GB: {label}, seconds", f"{row[way]:.1f}", "", True)
+               for row in rows for way, label in (("cp", "`cp`"), ("cp and sync", "`cp` and sync"), ("agent", "Drover"))]
+    figures.append(ratio_row("three volumes: Drover / `cp`", rows[-1]["agent"] / rows[-1]["cp"], LIMIT))
+    return report("copy", "one run", figures, arguments.record)
 
 
 if __name__ == "__main__":

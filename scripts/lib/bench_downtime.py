@@ -13,7 +13,8 @@ from typing import TextIO
 
 from bench_data import INDEXES, LargeData
 from bench_options import option_parser
-from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, put_part, ratio_row, say, table
+from bench_report import Row, report
+from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, ratio_row, say
 from drover_lab import baseline, hosts, local, specs
 from drover_lab.shell import LabError, wait_until
 
@@ -69,7 +70,7 @@ def upgrade(way: str, log: TextIO) -> float:
     return client.longest_gap()
 
 
-def measure(gigabytes: float, runs: int, log: TextIO) -> list[tuple[str, str, str, bool]]:
+def measure(gigabytes: float, runs: int, log: TextIO) -> list[Row]:
     """Each run starts from the same files, in the page cache as far as a running node has read them."""
     lab("down", log=log)
     lab("up", "--hosts", "1", log=log)
@@ -118,13 +119,7 @@ def main() -> int:
     with open(arguments.log, "a", encoding="utf-8") as log:
         rows = [row for size in arguments.gigabytes for row in measure(size, arguments.runs, log)]
         lab("down", log=log)
-    print(table(rows))
-    if arguments.record:
-        head = ("## Downtime of one node (`scripts/bench downtime`)\n\n"
-                f"The longest gap between two complete answers to a client that searches five indexes, in an upgrade from {FROM} to {TO}\n"
-                "in single-host mode. The image is on the host. Disk space is that of the volume and Drover's state directory.")
-        put_part("<!-- downtime -->\n", "<!-- /downtime -->\n", head, f"median of {arguments.runs}", table(rows))
-    return 0 if all(kept for *_, kept in rows) else 1
+    return report("downtime", f"median of {arguments.runs}", rows, arguments.record)
 
 
 if __name__ == "__main__":

@@ -11,13 +11,13 @@ from pathlib import Path
 
 from bench_fleet import PLAYERS, allow_files
 from bench_options import option_parser, positive
-from bench_roll import ROOT, machine, put_part, say, table
+from bench_report import report
+from bench_roll import ROOT, say
 
 sys.path += [str(ROOT / "tests/bench/fleet"), str(ROOT / "tests/postgres")]
 from server import Server, wait_until
 from standbys import LEADS, Controller, FleetWithStandby
 
-BEGIN, END = "<!-- failover -->\n", "<!-- /failover -->\n"
 TAKEOVER, HAND_OVER = "the leader's machine is lost", "`drover controller hand-over`"
 LIMITS = {TAKEOVER: 15.0, HAND_OVER: 3.0}
 PATIENCE = 300
@@ -94,14 +94,7 @@ def main() -> int:
         for until, seconds in zip(("a controller leads", "all agents are connected"), zip(*times, strict=True), strict=True):
             rows.append((f"{what}: {until}", f"{statistics.median(seconds):.1f} s, at most {max(seconds):.1f} s",
                          f"≤ {LIMITS[what]:g} s", max(seconds) <= LIMITS[what]))
-    print(machine())
-    print(table(rows))
-    if arguments.record:
-        head = ("## Takeover and hand-over (`scripts/bench failover`)\n\n"
-                f"Two controllers, PostgreSQL and {arguments.hosts:,} agents with a mock Docker Engine share one machine. The lost\n"
-                "leader's sockets stay open, so nobody is told of the loss.")
-        put_part(BEGIN, END, head, f"median of {arguments.runs}", table(rows))
-    return 0 if all(kept for *_, kept in rows) else 1
+    return report("failover", f"{arguments.hosts:,} agents, median of {arguments.runs}", rows, arguments.record)
 
 
 if __name__ == "__main__":

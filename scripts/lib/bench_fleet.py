@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Measures one drover-controller with many agents that are played on this machine, for scripts/bench."""
 
-import argparse
 import contextlib
 import json
 import math
@@ -19,10 +18,11 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from bench_roll import BIN, ROOT, machine, put_part, say
+from bench_options import option_parser
+from bench_report import report
+from bench_roll import BIN, ROOT, say
 
 PLAYERS = BIN / "drover_bench_fleet"
-BEGIN, END = "<!-- fleet -->\n", "<!-- /fleet -->\n"
 # What is asked for with 10,000 agents; CPU and memory hold for any number.
 ALL = 10_000
 LIMITS = {"host ls": 0.5, "cluster discover": 3.0, "back": 90.0, "cpu": 5.0, "memory": 145.0, "question": 50.0}
@@ -221,21 +221,6 @@ def rows(found: dict[str, float], hosts: int) -> list[tuple[str, str, str, bool]
     return result
 
 
-def table_of(found: dict[str, float], hosts: int) -> str:
-    """The figures as a Markdown table."""
-    lines = [f"| {hosts:,} agents | figure | limit | |", "|---|---|---|---|"]
-    return "\n".join(lines + [f"| {what} | {figure} | {limit} | {('✔' if kept else '✘') if limit else ''} |"
-                              for what, figure, limit, kept in rows(found, hosts)])
-
-
-def record(text: str) -> None:
-    """Puts its part into docs/reference/benchmarks.md, in place of the one from before."""
-    head = ("## One controller, many agents (`scripts/bench fleet`)\n\n"
-            "One process on the controller's machine runs mock agents, each with its own connection, certificate and reports, but without\n"
-            "Docker. Durations include that process's work; CPU and memory are the controller's only. `discover` does not query the mock nodes.")
-    put_part(BEGIN, END, head, "one run", text)
-
-
 def allow_files(hosts: int) -> None:
     """Each played agent is a connection of this program's children."""
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -246,11 +231,9 @@ def allow_files(hosts: int) -> None:
 
 def main() -> int:
     """Measures and prints; 1 where a limit was not kept."""
-    parser = argparse.ArgumentParser(prog="scripts/bench fleet")
+    parser = option_parser("fleet")
     parser.add_argument("--hosts", type=int, default=ALL)
     parser.add_argument("--folder", default="/var/tmp", help="on the disk that the controller writes to")
-    parser.add_argument("--record", action="store_true")
-    parser.add_argument("--log", required=True)
     parser.add_argument("--only", choices=("agents", "history"), help="run one of the two parts")
     parser.add_argument("--clusters", type=int, default=200, help="for the history part")
     parser.add_argument("--rollouts", type=int, default=10_000, help="for the history part")
@@ -264,12 +247,7 @@ def main() -> int:
     allow_files(arguments.hosts)
     with tempfile.TemporaryDirectory(prefix="drover-bench-", dir=arguments.folder) as folder:
         found = measure(arguments.hosts, Path(folder))
-    text = table_of(found, arguments.hosts)
-    print(machine())
-    print(text)
-    if arguments.record:
-        record(text)
-    return history if all(kept for *_, kept in rows(found, arguments.hosts)) else 1
+    return report("fleet", f"{arguments.hosts:,} agents, one run", rows(found, arguments.hosts), arguments.record) or history
 
 
 if __name__ == "__main__":

@@ -13,12 +13,12 @@ from subprocess import run
 from typing import TextIO
 
 from bench_options import option_parser
-from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, put_part, say, table
+from bench_report import report
+from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, say
 
 LIMIT_SECONDS = 3.0
 STATE = HOME / "hosts/h1/local"
 FIRST, LATER, FLEET = "first use", "later use, nothing running", "a running controller, cluster registered"
-BEGIN, END = "<!-- local -->\n", "<!-- /local -->\n"
 
 
 def plan(arguments: list[str], log: TextIO) -> float:
@@ -66,16 +66,10 @@ def main() -> int:
         lab("down", log=log)
     medians = {way: statistics.median(times) for way, times in seconds.items()}
     added = {way: medians[way] - medians[FLEET] for way in (FIRST, LATER)}
-    text = table([*((f"{way}, seconds", f"{median:.2f}", "", True) for way, median in medians.items()),
-                  *((f"added on {way}, seconds", f"{extra:.2f}", f"≤ {LIMIT_SECONDS:g}", extra <= LIMIT_SECONDS)
-                    for way, extra in added.items())])
+    rows = [(f"{way}, seconds", f"{median:.2f}", "", True) for way, median in medians.items()]
+    rows += [(f"added on {way}, seconds", f"{extra:.2f}", f"≤ {LIMIT_SECONDS:g}", extra <= LIMIT_SECONDS) for way, extra in added.items()]
     print(json.dumps(seconds, indent=1))
-    print(text)
-    if arguments.record:
-        head = ("## Single-host mode (`scripts/bench local`)\n\n"
-                "Time until `drover plan .` has printed the plan for two nodes without the Security plugin.")
-        put_part(BEGIN, END, head, f"median of {arguments.runs}", text)
-    return 0 if max(added.values()) <= LIMIT_SECONDS else 1
+    return report("local", f"median of {arguments.runs}", rows, arguments.record)
 
 
 if __name__ == "__main__":

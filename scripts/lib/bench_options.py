@@ -2,6 +2,8 @@
 
 import argparse
 
+from bench_report import add_record_option
+
 
 def positive(text: str) -> int:
     if int(text) < 1:
@@ -14,6 +16,6 @@ def option_parser(name: str, runs: int | None = None) -> argparse.ArgumentParser
     parser = argparse.ArgumentParser(prog=f"scripts/bench {name}")
     if runs is not None:
         parser.add_argument("--runs", type=positive, default=runs)
-    parser.add_argument("--record", action="store_true")
+    add_record_option(parser)
     parser.add_argument("--log", required=True)
     return parser

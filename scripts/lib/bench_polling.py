@@ -12,7 +12,8 @@ from pathlib import Path
 from typing import Any, TextIO
 
 from bench_options import option_parser, positive
-from bench_roll import BIN, FROM, ROOT, TO, put_part, table
+from bench_report import report
+from bench_roll import BIN, FROM, ROOT, TO
 
 sys.path.insert(0, str(ROOT / "tests/bench/fleet"))
 
@@ -23,7 +24,6 @@ from rest import listen  # noqa: E402
 NAME = "large"
 LIMIT_KB_PER_SECOND, LIMIT_MB = 200, 300
 PATIENCE = 600
-BEGIN, END = "<!-- polling -->\n", "<!-- /polling -->\n"
 
 
 class Members:
@@ -99,13 +99,7 @@ def main() -> int:
         rates, memory = asyncio.run(measure(Path(directory), arguments.seconds, log))
     rows = [(f"{wait}, KB/s", f"{rate:.1f}", f"≤ {LIMIT_KB_PER_SECOND}", rate <= LIMIT_KB_PER_SECOND) for wait, rate in rates.items()]
     rows.append(("controller, peak resident MB", f"{memory:.0f}", f"< {LIMIT_MB}", memory < LIMIT_MB))
-    print(table(rows))
-    if arguments.record:
-        head = ("## Waiting on 100 nodes and 30,000 shards (`scripts/bench polling`)\n\n"
-                "Response bytes that the controller fetches during each wait of an upgrade, from a mock that applies `filter_path`.\n"
-                "The mock has 1,500 indexes and one endpoint. The peak memory includes the plan and the preflight checks.")
-        put_part(BEGIN, END, head, f"{arguments.seconds} s for each wait", table(rows))
-    return 0 if all(kept for *_, kept in rows) else 1
+    return report("polling", f"{arguments.seconds} s for each wait", rows, arguments.record)
 
 
 if __name__ == "__main__":

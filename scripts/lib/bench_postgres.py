@@ -45,6 +45,4 @@ def roll(way: str, log: TextIO) -> float:
 
 
 if __name__ == "__main__":
-    sys.exit(compare("postgres", (SQLITE, POSTGRES), roll,
-                     "## A controller on PostgreSQL (`scripts/bench postgres`)\n\n"
-                     "The upgrade of `scripts/bench roll`. PostgreSQL and its synchronous replica run on the same machine."))
+    sys.exit(compare("postgres", (SQLITE, POSTGRES), roll))

@@ -14,12 +14,12 @@ from pathlib import Path
 
 from bench_data import LargeData
 from bench_options import option_parser
+from bench_report import report
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 LAB = ROOT / "tests/lab/lab"
 HOME = Path(os.environ.get("LAB") or "/var/lib/drover-lab")
 BIN = Path(os.environ.get("DROVER_BIN") or ROOT / "build/release/bin")
-PAGE = ROOT / "docs/reference/benchmarks.md"
 NAME, FROM, TO, HOSTS = "bench", "2.17.1", "2.19.1", "h1,h2,h3"
 WAYS = ("plain loop", "Ansible", "Drover")
 LIMITS = {"plain loop": 0.95, "Ansible": 0.65, "reaction p50": 20.0, "reaction p99": 100.0, "rss": 18.0, "cpu": 0.2}
@@ -181,49 +181,6 @@ def profile_table(result: dict) -> str:
     return "\n".join(lines)
 
 
-def table(found: list) -> str:
-    """The figures as a Markdown table."""
-    lines = ["| what | figure | limit | |", "|---|---|---|---|"]
-    return "\n".join(lines + [f"| {what} | {figure} | {limit} | {'✔' if kept else '✘'} |" for what, figure, limit, kept in found])
-
-
-def machine() -> str:
-    """What it ran on."""
-    info = Path("/proc/cpuinfo").read_text(encoding="utf-8")
-    model = re.search(r"model name\s*:\s*(.+)", info)
-    memory = int(re.search(r"MemTotal:\s+(\d+)", Path("/proc/meminfo").read_text(encoding="ascii")).group(1))
-    return f"{os.cpu_count()} cores ({model.group(1).strip() if model else 'unknown'}), {memory / 2**20:.0f} GiB"
-
-
-def put_part(begin: str, end: str, head: str, runs: str, text: str) -> None:
-    """Puts a benchmark's part into docs/reference/benchmarks.md, in place of the one from before."""
-    commit = subprocess.run(["git", "describe", "--always", "--dirty"], cwd=ROOT, capture_output=True, text=True, check=False)
-    part = f"{begin}\n{head}\n\n{time.strftime('%Y-%m-%d')}, commit {commit.stdout.strip()}, {machine()}, {runs}.\n\n{text}\n\n{end}"
-    page = PAGE.read_text(encoding="utf-8")
-    page, count = re.subn(f"{re.escape(begin)}.*?{re.escape(end)}", lambda _: part, page, flags=re.DOTALL)
-    PAGE.write_text(page if count else page.rstrip("\n") + "\n\n" + part, encoding="utf-8")
-
-
-def record(text: str, runs: int, gigabytes: float, other: Path | None) -> None:
-    """Writes its part of docs/reference/benchmarks.md."""
-    if gigabytes:
-        name = "roll-large"
-        head = (f"## Rolling upgrade with a recent snapshot (`scripts/bench roll --gigabytes {gigabytes:g}`)\n\n"
-                f"The same upgrade with {gigabytes:g} GB of primaries in 10 shards, one replica, and 1% written since the last snapshot.\n"
-                "Each method takes an incremental snapshot; Drover's cluster file has `upgrade_folder: auto`.")
-    else:
-        name = "roll"
-        head = ("## Rolling upgrade (`scripts/bench roll`)\n\n"
-                f"An upgrade from {FROM} to {TO} of three nodes on three hosts, with 10 indexes × 2 shards × 1 replica and 40,000 documents.\n"
-                "Each method starts with a new cluster and must pull the image. The plain loop runs the documented steps without checks, and\n"
-                "Ansible runs them with the `community.docker` Compose modules. Drover's time includes its plan, checks and snapshot.\n"
-                "Reaction time runs from a process exit or cluster response to the start of the next action.")
-    if other:
-        version = subprocess.run([other / "drover", "--version"], capture_output=True, text=True, check=True).stdout.strip()
-        head += f" The other build is `{version}`."
-    put_part(f"<!-- {name} -->\n", f"<!-- /{name} -->\n", head, f"median of {runs}", text + "\n\n`JOINED` is the start of Java and OpenSearch.")
-
-
 def main() -> int:
     """Measures, prints the table and the JSON; 1 where a limit was not kept."""
     parser = option_parser("roll", runs=1)
@@ -231,6 +188,8 @@ def main() -> int:
     choice.add_argument("--gigabytes", type=float, default=0, help="a cluster of this size with a recent snapshot")
     choice.add_argument("--against", type=lambda text: Path(text).resolve(), metavar="DIR", help="also the programs in DIR")
     arguments = parser.parse_args()
+    if arguments.against and arguments.record:
+        parser.error("--record takes the figures of one commit, so it cannot be combined with --against")
     if arguments.gigabytes < 0:
         parser.error("--gigabytes must be positive")
     for program in ("drover", "drover-agent", "drover-controller") if arguments.against else ():
@@ -240,12 +199,10 @@ def main() -> int:
         data = LargeData(NAME, arguments.gigabytes, Path(keep)) if arguments.gigabytes else None
         result = measure(arguments.runs, arguments.against, data, log)
         lab("down", log=log)
-    text = f"{table(rows(result))}\n\n{profile_table(result)}"
     print(json.dumps(result, indent=1))
-    print(text)
-    if arguments.record:
-        record(text, arguments.runs, arguments.gigabytes, arguments.against)
-    return 0 if all(kept for *_, kept in rows(result)) else 1
+    print(profile_table(result))
+    name, size = ("roll --gigabytes", f"{arguments.gigabytes:g} GB, ") if data else ("roll", "")
+    return report(name, f"{size}median of {arguments.runs}", rows(result), arguments.record)
 
 
 if __name__ == "__main__":

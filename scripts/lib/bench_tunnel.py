@@ -12,7 +12,8 @@ from subprocess import run
 from typing import TextIO
 
 from bench_options import option_parser
-from bench_roll import BIN, FROM, HOME, HOSTS, NAME, TO, check_versions, fresh_cluster, lab, put_part, say, table
+from bench_report import report
+from bench_roll import BIN, FROM, HOME, HOSTS, NAME, TO, check_versions, fresh_cluster, lab, ratio_row, say
 
 LIMIT = 1.05
 DIRECT, AGENTS = "direct", "through the agents"
@@ -48,7 +49,7 @@ def timed_upgrade(file: Path, log: TextIO) -> float:
     return seconds
 
 
-def compare(name: str, ways: tuple[str, str], one_roll: Callable[[str, TextIO], float], head: str) -> int:
+def compare(name: str, ways: tuple[str, str], one_roll: Callable[[str, TextIO], float]) -> int:
     """Prints the JSON and the table; returns 1 if the second way exceeds the limit."""
     arguments = option_parser(name, runs=3).parse_args()
     seconds: dict[str, list[float]] = {way: [] for way in ways}
@@ -61,22 +62,11 @@ def compare(name: str, ways: tuple[str, str], one_roll: Callable[[str, TextIO], 
                 say(f"run {number} of {arguments.runs}: {way} {seconds[way][-1]} s")
         lab("down", log=log)
     medians = {way: statistics.median(times) for way, times in seconds.items()}
-    ratio = medians[ways[1]] / medians[ways[0]]
-    text = table([*((f"{way}, seconds", f"{median:.1f}", "", True) for way, median in medians.items()),
-                  (f"{ways[1]} / {ways[0]}", f"{ratio:.2f}", f"≤ {LIMIT}", ratio <= LIMIT)])
+    rows = [(f"{way}, seconds", f"{median:.1f}", "", True) for way, median in medians.items()]
+    rows.append(ratio_row(f"{ways[1]} / {ways[0]}", medians[ways[1]] / medians[ways[0]], LIMIT))
     print(json.dumps(seconds, indent=1))
-    print(text)
-    if arguments.record:
-        put_part(f"<!-- {name} -->\n", f"<!-- /{name} -->\n", head, f"median of {arguments.runs}", text)
-    return 0 if ratio <= LIMIT else 1
-
-
-def main() -> int:
-    """See compare."""
-    return compare("tunnel", (DIRECT, AGENTS), roll,
-                   "## REST through the agents (`scripts/bench tunnel`)\n\n"
-                   "The upgrade of `scripts/bench roll`, with a list of endpoints and with `endpoints: {via: agents}`.")
+    return report(name, f"median of {arguments.runs}", rows, arguments.record)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(compare("tunnel", (DIRECT, AGENTS), roll))
