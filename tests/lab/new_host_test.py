@@ -1,0 +1,127 @@
+#!/usr/bin/python3
+"""Follows docs/how-to/new-host.md: one host is lost, and its data returns on another. Usage: new_host_test.py BIN [TEST...]"""
+
+import json
+import re
+import shlex
+import shutil
+import sys
+import unittest
+from unittest import mock
+
+from drover_lab import check, hosts, images, settings, terminal
+from drover_lab.rest import Cluster
+from drover_lab.shell import exclusive, write_file
+from single_host_test import BIN, HOST, NEW, OLD, UPGRADE, SingleHostCase
+
+GUIDE = (settings.SOURCE.parents[1] / "docs/how-to/new-host.md").read_text()
+# h2 has only docker-compose 1.29.
+NEW_HOST = "h3"
+PORT = 9290
+BACKUP = settings.SNAPSHOTS / "new-host"
+PROJECT = f"""services:
+  opensearch:
+    image: {images.reference(OLD)}
+    restart: unless-stopped
+    ports: ["{PORT}:9200"]
+    environment:
+      - discovery.type=single-node
+      - cluster.name=search
+    volumes:
+      - data:/usr/share/opensearch/data
+volumes:
+  data:
+"""
+# The test runs as root, and has no terminal to confirm on.
+FUNCTIONS = f"""sudo() {{ "$@"; }}
+drover() {{
+  case "$*" in
+    restart*) set -- "$@" --yes --accept-downtime ;;
+    repair* | *"snapshot restore"*) set -- "$@" --yes ;;
+  esac
+  {shlex.quote(str(BIN / "drover"))} "$@"
+}}
+"""
+
+
+class LongNewHostTest(SingleHostCase):
+    def setUp(self):
+        shutil.rmtree(BACKUP, ignore_errors=True)
+        BACKUP.mkdir(parents=True)
+        self.addCleanup(shutil.rmtree, BACKUP)
+        self.set_up_host(HOST, PROJECT)
+        self.shell(*self.compose, "up", "-d")
+        self.seed()
+        self.call("PUT", "/_index_template/logs", {"index_patterns": ["logs-*"]})
+
+    def set_up_host(self, host, project):
+        self.enterContext(mock.patch("single_host_test.HOST", host))
+        super().setUp()
+        self.host, self.file = host, self.directory / "compose.yaml"
+        self.address = f"http://{settings.host_address(host)}:{PORT}"
+        self.client = Cluster([self.address])
+        write_file(self.file, project)
+
+    def move_to_new_host(self):
+        """Only the Compose file and BACKUP survive."""
+        self.call("PUT", "/books/_doc/later?refresh", {})
+        project = self.file.read_text()
+        self.clean()
+        self.assertFalse(self.state.exists())
+        self.assertNotIn("single-host_data", hosts.docker(HOST, "volume", "ls", "-q"))
+        self.set_up_host(NEW_HOST, project)
+
+    def follow(self, block, values=None):
+        [script] = re.findall(rf"<!-- new-host: {block} -->\n *```\n(.*?)```", GUIDE, re.DOTALL)
+        for placeholder, value in ({"/mnt/backup": BACKUP} | (values or {})).items():
+            script = script.replace(placeholder, str(value))
+        done = terminal.execute(self.host, ["/bin/sh", "-ec", FUNCTIONS + script], self.directory, self.variables | {"OS": self.address})
+        output = self.expect(done, 0)
+        print(script + output, file=sys.stderr)
+        return output
+
+    def add_repository_directory(self):
+        project = PROJECT
+        for key, item in re.findall(r"^(environment|volumes):\n  (- .*)$", GUIDE, re.MULTILINE):
+            project = project.replace(f"    {key}:\n", f"    {key}:\n      {item.replace('/mnt/backup', str(BACKUP))}\n")
+        write_file(self.file, project)
+
+    def assert_restored(self):
+        self.assert_cluster(OLD)
+        self.assertEqual([one["name"] for one in self.call("GET", "/_index_template/logs")["index_templates"]], ["logs"])
+
+    def test_a_snapshot(self):
+        self.add_repository_directory()
+        for block in ("prepare", "register", "snapshot"):
+            self.follow(block)
+        [snapshot] = [one["snapshot"] for one in self.call("GET", "/_snapshot/backups/_all")["snapshots"]]
+
+        self.move_to_new_host()
+        self.shell(*self.compose, "up", "-d")
+        self.await_cluster()
+        self.assertNotIn("books", self.call("GET", "/_aliases"))
+        self.follow("register")
+        self.follow("restore", {"SNAPSHOT": snapshot})
+        self.assert_restored()
+        self.follow("snapshot")
+
+    def test_a_volume_backup_from_before_the_last_upgrade(self):
+        self.expect(self.drover(*UPGRADE), 0)
+        [copy] = [one for one in json.loads(self.drover("--local", "leftovers", "-o", "json").stdout)["leftovers"] if "COPY" in one["kind"]]
+        place = f"single-host/opensearch/{copy['name']}"
+        self.follow("export", {"/var/lib/drover-local": self.state, "PROJECT/SERVICE/NAME": place})
+
+        self.move_to_new_host()
+        self.assertIn(NEW, self.file.read_text())
+        self.assertIn(f"last written by {OLD}", self.follow("import", {"VOLUME": "single-host_data"}))
+        self.assert_restored()
+
+
+if __name__ == "__main__":
+    if reason := check.why_not():
+        print(f"no Docker Engine can run here: {reason}")
+        sys.exit(77)
+    with exclusive():
+        hosts.bring_up(3, "h2")
+        images.ensure([OLD, NEW])
+    unittest.main()
