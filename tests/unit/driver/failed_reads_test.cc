@@ -24,6 +24,8 @@ std::set<std::string> HarmlessFailures() {
   return {
       // Without progress figures a rollout waits longer before it retries a recovery.
       "GET /_recovery",
+      // P2 still blocks for a red index, without the reason.
+      "POST /_cluster/allocation/explain",
       // The counts have no value: the plan's estimate and the outcome's comparison say so.
       "GET /_stats/docs,store",
       // Only for the space of volume backups, which this plan has none of. Else P24 is not checked.
