@@ -130,6 +130,14 @@ void AddUnlisted(const Cluster& cluster, const Sample& sample, Result* result) {
       .add_clusters(name);
 }
 
+void AddWriteBlocks(const std::string& name, const Sample& sample, Result* result) {
+  const ItemText text{"cluster " + name + " blocks", name + " refuses writes", sample.write_blocks,
+                      "drover repair " + name + " --plan"};
+  AddItem(pb::ATTENTION_KIND_CLUSTER_WRITES_BLOCKED, pb::SEVERITY_WARNING, text,
+          sample.write_blocks_since, result)
+      .add_clusters(name);
+}
+
 void AddCluster(const State& state, const std::string& name, const Cluster& cluster,
                 Result* result) {
   ItemText text{"cluster " + name, name, cluster.file_error, "drover cluster show " + name};
@@ -155,13 +163,14 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
     AddFault(state, cluster, sample, text, result);
   }
   if (!sample.unlisted.empty()) AddUnlisted(cluster, sample, result);
+  if (!sample.write_blocks.empty()) AddWriteBlocks(name, sample, result);
 }
 
 }  // namespace
 
 Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
   Sample next;
-  next.at = next.since = next.unlisted_since = now;
+  next.at = next.since = next.unlisted_since = next.write_blocks_since = now;
   next.health = seen.health();
   next.version = seen.version();
   next.error = seen.problem();
@@ -172,6 +181,11 @@ Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
   if (cluster.sample && !cluster.sample->unlisted.empty()) {
     next.unlisted_since = std::min(cluster.sample->unlisted_since, now);
     if (next.nodes.empty()) next.unlisted = cluster.sample->unlisted;
+  }
+  next.write_blocks = seen.write_blocks();
+  if (cluster.sample && !cluster.sample->write_blocks.empty()) {
+    next.write_blocks_since = std::min(cluster.sample->write_blocks_since, now);
+    if (!seen.has_write_blocks()) next.write_blocks = cluster.sample->write_blocks;
   }
   if (!cluster.sample || next.fault == pb::ATTENTION_KIND_UNSPECIFIED) return next;
   const Sample& last = *cluster.sample;

@@ -32,6 +32,9 @@ struct Sample {
   // Independent of `fault`. Kept while the cluster does not list its nodes.
   std::vector<std::string> unlisted;
   Time unlisted_since{};
+  // Independent of `fault`. Kept while the cluster does not say.
+  std::string write_blocks;
+  Time write_blocks_since{};
 };
 
 struct Cluster {

@@ -149,6 +149,7 @@ Look LookAtHealth(const Parts& parts, const rollout::ClusterSpec& spec) {
   const auto health = (*api)->AwaitHealth({}, kHealthTimeout, {});
   if (health.ok()) {
     look.set_health(health->status);
+    if (const auto blocks = (*api)->WriteBlocks(); blocks.ok()) look.set_write_blocks(*blocks);
   } else {
     SetProblem(health.status(), &look);
   }

@@ -74,6 +74,9 @@ class ClusterApi {
   // The nodes alone.
   virtual StatusOr<std::vector<rollout::NodeView>> Nodes() = 0;
 
+  // The blocks that a full disk causes, in words; empty if there is none.
+  virtual StatusOr<std::string> WriteBlocks() { return std::string(); }
+
   // Waits in the cluster itself (wait_for_nodes, wait_for_status, wait_for_events=languid) until
   // `condition` holds or `timeout` is over; timed_out tells which. `avoid_nodes` are names of nodes
   // that are about to stop or are down: they are not asked where another one can be.

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/base/log.h"
+#include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/opensearch/no_home.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -284,6 +285,20 @@ StatusOr<std::vector<rollout::NodeView>> ObserveNodes(RestClient& client) {
   DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(NodesRequest()));
   DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(NodesRequest(), answer));
   return ParseNodes(json);
+}
+
+// The IDs are those of OpenSearch's Metadata and IndexMetadata classes.
+StatusOr<std::string> ObserveWriteBlocks(RestClient& client) {
+  DROVER_ASSIGN_OR_RETURN(
+      const nlohmann::json json,
+      AskJson(client, {.path = "/_cluster/state/blocks?filter_path=blocks.global.6,"
+                               "blocks.global.10,blocks.global.13,blocks.indices.*.12.retryable"}));
+  std::vector<std::string> blocks, indexes;
+  for (const nlohmann::json& block : At(json, {"blocks", "global"}))
+    blocks.push_back(Text(At(block, {"description"})));
+  for (const auto& index : At(json, {"blocks", "indices"}).items()) indexes.push_back(index.key());
+  if (!indexes.empty()) blocks.push_back("the flood-stage block on " + NearestInWords(indexes, ""));
+  return ListInWords(blocks);
 }
 
 StatusOr<nlohmann::json> AskJson(RestClient& client, const RestRequest& request) {

@@ -21,6 +21,9 @@ StatusOr<std::vector<rollout::EndpointView>> IdentifyEndpoints(RestClient& clien
 // GET /_nodes, without disk and heap.
 StatusOr<std::vector<rollout::NodeView>> ObserveNodes(RestClient& client);
 
+// See ClusterApi::WriteBlocks.
+StatusOr<std::string> ObserveWriteBlocks(RestClient& client);
+
 // The JSON of an answer that is a success (below 400, or `also`); FailureStatus for others, and
 // FAILED_PRECONDITION with the beginning of what came where it is not JSON.
 StatusOr<nlohmann::json> SuccessJson(const RestRequest& request, const RestAnswer& answer,

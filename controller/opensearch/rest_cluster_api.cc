@@ -82,6 +82,7 @@ class RestClusterApi final : public ClusterApi {
   }
 
   StatusOr<std::vector<rollout::NodeView>> Nodes() override { return ObserveNodes(client_); }
+  StatusOr<std::string> WriteBlocks() override { return ObserveWriteBlocks(client_); }
 
   StatusOr<rollout::HealthView> AwaitHealth(const rollout::HealthCondition& condition,
                                             Millis timeout,

@@ -92,6 +92,17 @@ TEST_F(AttentionTest, AClusterWithoutACurrentCheckIsUnknown) {
   EXPECT_EQ(result_.list.clusters_by_health().at("unknown"), 1U);
 }
 
+TEST_F(AttentionTest, AWriteBlockIsListedUntilTheClusterSaysThatItIsGone) {
+  const auto check = [this](const std::string& more) {
+    logs_.sample = NextSample(
+        logs_, Proto<pb::Cluster>("nodes: ['n1', 'n2', 'n3'] health: 'green' " + more), state_.now);
+    return Kinds();
+  };
+  EXPECT_EQ(check("write_blocks: 'the flood-stage block on logs'"), "cluster_writes_blocked");
+  EXPECT_EQ(check(""), "cluster_writes_blocked");
+  EXPECT_EQ(check("write_blocks: ''"), "");
+}
+
 TEST_F(AttentionTest, ANodeThatTheFileDoesNotListIsAnItemOfItsOwn) {
   const auto check = [this](const std::string& more) {
     state_.now += seconds(5);

@@ -170,7 +170,24 @@ TEST_P(Observe, ReadsHealthAndSnapshots) {
 }
 
 TEST_P(Observe, AsksEachQuestionOnce) {
-  for (const auto& [line, name] : kRecordings) EXPECT_EQ(server_.Count(line), 1) << line;
+  // The recorded cluster is red, and the client identifies it again before a POST.
+  EXPECT_EQ(server_.Count("POST /_cluster/allocation/explain"), 1);
+  for (const auto& [line, name] : kRecordings)
+    EXPECT_EQ(server_.Count(line), line == "GET /" ? 2 : 1) << line;
+}
+
+TEST(ObserveBlocks, NamesThoseOfTheClusterAndOfIndexes) {
+  const auto blocks = [](const Reply& reply) {
+    HttpServer server([&reply](const SeenRequest& seen) {
+      return seen.Line() == "GET /" ? Replay("2.19.1", "identity") : reply;
+    });
+    return ApiOf(SpecOf({server.url()}))->WriteBlocks().value_or("unknown");
+  };
+  EXPECT_EQ(blocks({200, R"json({"blocks": {"global": {"10": {"description": "no index (api)"}},
+                                 "indices": {"logs": {"12": {"retryable": false}}}}})json"}),
+            "no index (api) and the flood-stage block on logs");
+  EXPECT_EQ(blocks({200, "{}"}), "");
+  EXPECT_EQ(blocks({403, "{}"}), "unknown");
 }
 
 TEST(ObserveEndpoints, SaysWhatIsWrongWithEach) {
