@@ -81,6 +81,13 @@ bool HoldsData(const ContainerMount& mount, const TrialData& data) {
       data.paths, [&mount](const std::string& path) { return LiesUnder(path, mount.destination); });
 }
 
+// Unlike logs and snapshots, these cannot be replaced by an empty directory.
+bool IsReadAtStart(const ContainerMount& mount) {
+  return std::ranges::any_of(fs::path(mount.destination), [](const fs::path& part) {
+    return part == "config" || part == "modules" || part == "plugins";
+  });
+}
+
 // The node runs, and writes meanwhile.
 Status CopyDirectory(const std::string& source, const std::string& target,
                      const ContainerMount& mount, const TrialData& data) {
@@ -93,7 +100,8 @@ Status CopyDirectory(const std::string& source, const std::string& target,
     }
     if (copied.code() != StatusCode::kDataLoss) break;
   }
-  if (copied.code() != StatusCode::kOutOfRange || HoldsData(mount, data)) return copied;
+  if (copied.code() != StatusCode::kOutOfRange || HoldsData(mount, data) || IsReadAtStart(mount))
+    return copied;
   return CopyFiltered(source, target,
                       [](const Entry&, const std::string&, struct stat*) { return true; });
 }
@@ -135,7 +143,12 @@ StatusOr<std::optional<ContainerMount>> TrialMountFor(Engine* engine, ContainerM
   }
   // The Engine fills an empty volume from the image.
   if (!fs::is_directory(status) || (is_volume && fs::is_empty(*source, error))) return new_volume;
-  DROVER_RETURN_IF_ERROR(CopyDirectory(*source, target, mount, data));
+  const Status copied = CopyDirectory(*source, target, mount, data);
+  if (copied.code() == StatusCode::kOutOfRange && !HoldsData(mount, data)) {
+    mount.writable = false;
+    return mount;
+  }
+  DROVER_RETURN_IF_ERROR(copied);
   return ContainerMount{"bind", "", target, mount.destination};
 }
 

@@ -17,8 +17,8 @@ struct TrialData {
   std::optional<ManifestEntry> owner = std::nullopt;  // of the paths, instead of the real one
 };
 
-// Read-only mounts stay. Small writable ones are copied into `scratch`, and large ones are empty.
-// Sockets and devices are left out.
+// Read-only mounts stay. Small writable ones are copied into `scratch`, and large ones are empty
+// or, if the node reads them at its start, read-only. Sockets and devices are left out.
 StatusOr<std::vector<ContainerMount>> MakeTrialMounts(Engine* engine,
                                                       const std::vector<ContainerMount>& mounts,
                                                       const TrialData& data,

@@ -60,5 +60,18 @@ TEST(TrialMountsTest, NoWritableMountIsTheRealOne) {
   EXPECT_FALSE(sources.contains("/device"));
 }
 
+TEST(TrialMountsTest, LargePluginsAreReadOnlyAndNotEmpty) {
+  TempFolder folder;
+  FakeEngine engine;
+  folder.Write("plugins/big.jar", "x");
+  std::filesystem::resize_file(folder.At("plugins/big.jar"), kGiB);
+  const auto mounts = MakeTrialMounts(&engine, {{"bind", "", folder.At("plugins"), "/os/plugins"}},
+                                      {}, folder.At("scratch"));
+  ASSERT_TRUE(mounts.ok()) << mounts.status();
+  ASSERT_EQ(mounts->size(), 1U);
+  EXPECT_EQ(mounts->front().source, folder.At("plugins"));
+  EXPECT_FALSE(mounts->front().writable);
+}
+
 }  // namespace
 }  // namespace drover::agent
