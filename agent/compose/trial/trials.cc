@@ -141,8 +141,17 @@ StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& defin
   const std::string entry = FieldOf(definition.fields, {"Config", "Env", variable});
   const uint64_t limit =
       std::strtoull(FieldOf(definition.fields, {"HostConfig", "Memory"}).c_str(), nullptr, 10);
-  DROVER_ASSIGN_OR_RETURN(const TrialMemory memory,
-                          FitTrial(entry.substr(entry.find('=') + 1), limit, AvailableMemory()));
+  const std::string java_options = entry.substr(entry.find('=') + 1);
+  const StatusOr<TrialMemory> fitted = FitTrial(java_options, limit, AvailableMemory());
+  if (!fitted.ok() && limit > 0 && HeapIn(java_options) >= limit) {
+    // That needs no start.
+    v1::TrialRun run;
+    run.set_memory_limit_bytes(limit);
+    run.set_heap_bytes(HeapIn(java_options));
+    run.set_small_heap(true);
+    return run;
+  }
+  DROVER_ASSIGN_OR_RETURN(const TrialMemory memory, fitted);
   Isolation isolation{
       .image = image_id,
       // An image that Compose has built passes these two labels on.

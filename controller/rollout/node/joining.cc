@@ -35,7 +35,9 @@ void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
         container.state == "running" ? "" : ", exit code " + std::to_string(container.exit_code);
     FailMember(
         e, i,
-        "its container exited at startup" + code +
+        (container.oom_killed ? "its container was killed for lack of memory at startup"
+                              : "its container exited at startup") +
+            code +
             (container.restart_count > 0
                  ? ", restarted " + std::to_string(container.restart_count) + " times"
                  : ""),

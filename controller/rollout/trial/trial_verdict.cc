@@ -46,10 +46,10 @@ bool IsCausedByIsolation(const std::string& errors) {
 
 // These would stop the running definition too at its next start, with or without a network.
 bool IsFaultOfConfiguration(const std::string& errors) {
-  return ContainsAny(
-      errors, {"CertificateExpiredException", "CertificateNotYetValidException",
-               "SettingsException", "unknown setting", "YAMLException", "bootstrap checks failed",
-               "Could not create the Java Virtual Machine", "initialization of VM"});
+  return ContainsAny(errors, {"CertificateExpiredException", "CertificateNotYetValidException",
+                              "Please make sure this files exists", "SettingsException",
+                              "unknown setting", "YAMLException", "bootstrap checks failed",
+                              "Could not create the Java Virtual Machine", "initialization of VM"});
 }
 
 std::string Mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20) + " MiB"; }
