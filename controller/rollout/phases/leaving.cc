@@ -109,6 +109,13 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   e.r().restoring.looked = true;
 }
 
+// Every node was stopped and runs again.
+bool WasDown(const Engine& e) {
+  return std::ranges::all_of(e.r().members, [](const MemberState& m) {
+    return !m.node.stopped() && !m.restoring.fate.empty();
+  });
+}
+
 }  // namespace
 
 bool OwesWhatIsUnsure(Engine& e) {
@@ -167,7 +174,7 @@ void OnRestoringObserved(Engine& e, const World& world) {
   }
   NoteWayBack(e, world);
   if (MarkLate(e, world.cluster) || MarkLateExclusions(e, world.cluster)) return;
-  if (HasReturned(e.r())) {
+  if (HasReturned(e.r()) || WasDown(e)) {
     if (RevivesServices(e, world)) return;
     ReportStack(e, world);
   }

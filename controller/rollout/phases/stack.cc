@@ -27,7 +27,15 @@ bool HasFailed(const ContainerView& container) {
          (IsDown(container) && (container.oom_killed || (code != 0 && code != 137 && code != 143)));
 }
 
-// Those of the nodes' projects that ran when the rollout began.
+// When the rollout began, or the upgrade that it rolls back, which may have made it exit.
+bool RanBefore(const Engine& e, const StoppedService& service) {
+  const auto lists = [&service](const Inventory& inventory) {
+    return ListsRunningService(inventory, service.host, service.project, service.name);
+  };
+  return lists(*e.r().inventory) || (e.plan().undo && lists(e.plan().undo->expected));
+}
+
+// Those of the nodes' projects that ran before.
 std::vector<StoppedService> FailedServices(const Engine& e, const World& world) {
   std::vector<StoppedService> failed;
   if (!e.r().inventory || e.plan().request.drain) return failed;
@@ -44,10 +52,7 @@ std::vector<StoppedService> FailedServices(const Engine& e, const World& world) 
       const bool is_companion = std::ranges::any_of(e.plan().companions, [&](const auto& other) {
         return other.host == one.host && other.project == one.project && other.service == one.name;
       });
-      if (!is_companion &&
-          ListsRunningService(*e.r().inventory, name, project_name, service.name)) {
-        failed.push_back(one);
-      }
+      if (!is_companion && RanBefore(e, one)) failed.push_back(one);
     }
   }
   return failed;

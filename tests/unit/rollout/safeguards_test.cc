@@ -4,7 +4,7 @@
 
 #include "common/base/capabilities.h"
 #include "controller/rollout/trial/trial_verdict.h"
-#include "tests/unit/rollout/harness.h"
+#include "tests/unit/rollout/undo_runs.h"
 
 namespace drover::rollout {
 namespace {
@@ -56,8 +56,19 @@ TEST(TrialVerdictTest, BlamesTheTrialOnlyIfTheCauseMayBeItsOwn) {
   EXPECT_EQ(verdict("curl: (7) failed to connect", TrialOutcome::kExited), Verdict::kNotChecked);
   EXPECT_EQ(verdict("java.net.UnknownHostException: artifacts", TrialOutcome::kStarted),
             Verdict::kNotChecked);
-  EXPECT_EQ(verdict("CertificateExpiredException: NotAfter", TrialOutcome::kExited),
-            Verdict::kBlock);
+  for (const char* line : {"CertificateExpiredException: NotAfter",
+                           "OpenSearchException[Unable to read the file key.pem. Please make sure "
+                           "this files exists"}) {
+    EXPECT_EQ(verdict(line, TrialOutcome::kExited), Verdict::kBlock);
+  }
+}
+
+TEST(TrialVerdictTest, AnUnusedDataDirectoryOrAHeapAboveTheLimitBlocks) {
+  OperationEnd end;
+  end.trial.outcome = TrialOutcome::kDataUnused;
+  EXPECT_EQ(JudgeTrial(end).verdict, Verdict::kBlock);
+  end.trial = {.memory_limit_bytes = 1 << 20, .heap_bytes = 2 << 20, .small_heap = true};
+  EXPECT_EQ(JudgeTrial(end).verdict, Verdict::kBlock);
 }
 
 TEST(TrialVerdictTest, AKillCountsOnlyUnderTheContainersOwnLimit) {
@@ -213,7 +224,7 @@ TEST(ReturnTest, NoNodeStartsOnHalfRestoredDataAfterAnotherHasOpenedItsShards) {
 }
 
 // An upgrade during which the service `app` exits with that code, and stays down.
-Harness WithExitingApp(int exit_code, int* starts) {
+Harness WithExitingApp(int exit_code, int* starts, bool aborts = false) {
   World world = testing::HealthyWorld();
   ServiceView app;
   app.name = "app";
@@ -231,8 +242,30 @@ Harness WithExitingApp(int exit_code, int* starts) {
     ++*starts;
     return OperationEnded{action.id, {}};
   };
+  if (aborts) {
+    h.Run([&] { return h.rollout().members[0].step == MemberStep::kCopy; });
+    h.Ask(Request::kAbort);
+  }
   h.Run();
   return h;
+}
+
+TEST(StackTest, AnAbortAfterTheStopStartsAFailedService) {
+  int starts = 0;
+  EXPECT_EQ(WithExitingApp(1, &starts, true).rollout().phase, Phase::kAborted);
+  EXPECT_EQ(starts, 1);
+}
+
+TEST(StackTest, ARollbackReportsAServiceThatTheUpgradeHasLeftDown) {
+  int starts = 0;
+  const Harness h = WithExitingApp(1, &starts);
+  Harness back = testing::Back(h, testing::UndoOf(h).value());
+  back.override = h.override;
+  back.Ask(Request::kStart);
+  back.Run();
+  EXPECT_EQ(back.rollout().phase, Phase::kRolledBack) << back.rollout().reason;
+  EXPECT_EQ(starts, 2);
+  EXPECT_EQ(back.rollout().stack.problems.size(), 1U);
 }
 
 TEST(StackTest, AServiceThatHasFailedIsStartedOnceAndThenReported) {
