@@ -41,7 +41,9 @@ class StartOperations {
                                          const ContainerDetail& container);
   // A sentence that says what was done; empty: nothing.
   std::string BringNeighbours(const Job& job, const Prepared& prepared, const std::string& former,
-                              const std::string& now);
+                              const ContainerDetail& now);
+  bool HasLostNetwork(const Job& job, const Prepared& prepared, const ContainerDetail& neighbor,
+                      const std::string& service);
 
   const Parts parts_;
 };

@@ -76,17 +76,35 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
                                    {verb.service(), verb.recreate(), rules.pulls}, rules, options);
 }
 
+// Whether it was in the network of a container of `service` that has been removed, as one is that
+// has failed.
+bool StartOperations::HasLostNetwork(const Job& job, const Prepared& prepared,
+                                     const ContainerDetail& neighbor, const std::string& service) {
+  const std::string prefix = "container:";
+  if (!neighbor.network_mode.starts_with(prefix)) return false;
+  const auto owner = parts_.engine->InspectContainer(neighbor.network_mode.substr(prefix.size()));
+  if (owner.status().code() != StatusCode::kNotFound) return false;
+  const auto config = parts_.catalog->Resolve(prepared.place, prepared.files, OptionsOf(job));
+  if (!config.ok()) return false;
+  const auto found = (*config)->services.find(Label(neighbor.labels, kServiceLabel));
+  return found != (*config)->services.end() && found->second.network_mode == "service:" + service;
+}
+
 // Services in the network of the container `former` have none any more: it is gone, or was stopped.
 std::string StartOperations::BringNeighbours(const Job& job, const Prepared& prepared,
-                                             const std::string& former, const std::string& now) {
+                                             const std::string& former,
+                                             const ContainerDetail& now) {
   std::string done;
   for (const ContainerSummary& container : prepared.scan.containers) {
     if (Label(container.labels, kProjectLabel) != job.order.project()) continue;
     const StatusOr<ContainerDetail> neighbour = parts_.engine->InspectContainer(container.id);
-    if (!neighbour.ok() || neighbour->network_mode != "container:" + former) continue;
+    if (!neighbour.ok()) continue;
+    const bool shares = neighbour->network_mode == "container:" + former;
+    if (!shares && !HasLostNetwork(job, prepared, *neighbour, Label(now.labels, kServiceLabel)))
+      continue;
     if (neighbour->state != "running" && neighbour->state != "restarting") continue;
     const std::string name = Label(container.labels, kServiceLabel);
-    const Status status = former == now
+    const Status status = shares && former == now.id
                               ? parts_.engine->RestartContainer(container.id, kNeighbourGrace)
                               : parts_.guarded->GuardedUp(prepared.place, prepared.files,
                                                           {name, true}, {}, OptionsOf(job));
@@ -137,7 +155,7 @@ StatusOr<v1::OperationEnd> StartOperations::StartAsItIs(const Job& job, const Pr
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail now, parts_.engine->InspectContainer(container.id));
   v1::OperationEnd end = CameUp(now, &container);
   end.mutable_up_service()->set_former(true);
-  const std::string others = BringNeighbours(job, prepared, now.id, now.id);
+  const std::string others = BringNeighbours(job, prepared, now.id, now);
   end.mutable_up_service()->set_followed(hooks + (hooks.empty() || others.empty() ? "" : "; ") +
                                          others);
   return end;
@@ -167,7 +185,7 @@ StatusOr<v1::OperationEnd> StartOperations::Up(const Job& job, const Prepared& p
   if (failure.ok() && now && now->state == "running") {
     v1::OperationEnd end = CameUp(*now, before ? &*before : nullptr);
     if (before) {
-      end.mutable_up_service()->set_followed(BringNeighbours(job, prepared, before->id, now->id));
+      end.mutable_up_service()->set_followed(BringNeighbours(job, prepared, before->id, *now));
     }
     return end;
   }

@@ -180,6 +180,15 @@ TEST_F(WayBackTest, WhatLivesInTheNetworkOfTheOldContainerIsStartedAgainWithIt) 
   EXPECT_THAT(engine_.restarted, ElementsAre("x1"));
 }
 
+TEST_F(WayBackTest, WhatLivedInTheNetworkOfAFailedContainerIsRecreated) {
+  AddContainer("x1", "exporter", "r:5000/os:2.17.1", "running");
+  engine_.containers[1].network_mode = "container:removed";
+  engine_.containers[0].state = "exited";
+  config_patch_["exporter"]["network_mode"] = "service:os1";
+  EXPECT_THAT(Run(FormerStart("c1")).up_service().followed(), HasSubstr("exporter"));
+  EXPECT_THAT(runner_.lines().back(), HasSubstr("--force-recreate exporter"));
+}
+
 // The agent died after the new container was made and before it was started.
 TEST_F(WayBackTest, AnUpThatWasCutOffLeavesTheOldContainerAlone) {
   engine_.containers[0].state = "exited";
