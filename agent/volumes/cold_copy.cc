@@ -113,6 +113,7 @@ StatusOr<ColdCopies::Copy> FillCopy(ColdCopies::Copy copy, const WriteOnceFiles&
   }
   DROVER_ASSIGN_OR_RETURN(const Descriptor folder, MakeDataFolder(copy));
   DROVER_RETURN_IF_ERROR(CheckRoom(copy.path, look.bytes, "The volume backup of " + source));
+  options.total(look.bytes);
   DROVER_ASSIGN_OR_RETURN(copy.sum, CopyTree(source, copy.data(), options));
   DROVER_RETURN_IF_ERROR(SyncDisk(folder, copy.path));
   return copy;
@@ -227,6 +228,7 @@ Status ColdCopies::Extract(const Copy& copy, const std::string& target,
     DROVER_ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(copy));
     return RestoreLinkedTree(copy.data(), target, manifest, copy.checksum_marker, options);
   };
+  options.total(copy.sum.bytes);
   const StatusOr<TreeSum> sum = extract();
   if (sum.ok() ? sum->sha256 == copy.sum.sha256 : sum.status().code() != StatusCode::kDataLoss) {
     return sum.status();

@@ -167,6 +167,11 @@ StatusOr<TreeSum> RestoreLinkedTree(const std::string& source, const std::string
                                     const Manifest& manifest, const std::string& checksum_marker,
                                     CopyOptions options) {
   FileSharer sharer;
+  uint64_t copied = 0, verified = 0;
+  options.progress = [&, report = options.progress](uint64_t bytes) {
+    copied = bytes;
+    report(copied + verified);
+  };
   options.handler = [&](const Entry& entry, const std::string& path,
                         struct stat* info) -> StatusOr<bool> {
     const auto found = manifest.find(path);
@@ -180,6 +185,8 @@ StatusOr<TreeSum> RestoreLinkedTree(const std::string& source, const std::string
     DROVER_ASSIGN_OR_RETURN(const bool intact,
                             IsIntact(entry, now, recorded, checksum_marker, options));
     if (!intact) return DataLoss(entry.path + " is damaged");
+    verified += static_cast<uint64_t>(now.st_size);
+    options.progress(copied);
     // Changing the owner of a hard link would change the data that is being replaced too.
     if (now.st_uid == info->st_uid && now.st_gid == info->st_gid && now.st_mode == info->st_mode) {
       DROVER_ASSIGN_OR_RETURN(const bool shared, sharer.Share(entry, *info));

@@ -48,6 +48,8 @@ struct CopyOptions {
   std::function<Status()> go_on = [] { return OkStatus(); };
   // Told at each piece how many bytes are done.
   std::function<void(uint64_t bytes)> progress = [](uint64_t) {};
+  // Told before a copy that can take long how many bytes it has.
+  std::function<void(uint64_t bytes)> total = [](uint64_t) {};
   EntryHandler handler = nullptr;
   // The source is in use, and the copy need not be of one moment.
   bool may_change = false;

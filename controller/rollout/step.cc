@@ -120,15 +120,15 @@ struct Dispatch {
     const Outstanding* o = e.Find(event.id);
     if (o == nullptr || o->member == kOwnSlot) return;
     const auto* start = std::get_if<StartOperation>(&o->action);
-    if (start == nullptr || !std::holds_alternative<PullImage>(start->order.verb)) return;
-    CellTimes& cell = e.member(o->member).cells[static_cast<size_t>(Cell::kPrefetch)];
-    cell.text = event.progress.text;
-    if (event.progress.total_bytes > 0) {
-      cell.bytes_done = static_cast<uint64_t>(event.progress.current_bytes);
-      cell.bytes_total = static_cast<uint64_t>(event.progress.total_bytes);
-      cell.text =
-          std::to_string(100 * event.progress.current_bytes / event.progress.total_bytes) + " %";
-    }
+    if (start == nullptr) return;
+    const bool pulls = std::holds_alternative<PullImage>(start->order.verb);
+    CellTimes& cell =
+        e.member(o->member).cells[static_cast<size_t>(pulls ? Cell::kPrefetch : Cell::kUp)];
+    if (pulls) cell.text = event.progress.text;
+    if (event.progress.total_bytes <= 0) return;
+    cell.bytes_done = static_cast<uint64_t>(event.progress.current_bytes);
+    cell.bytes_total = static_cast<uint64_t>(event.progress.total_bytes);
+    if (pulls) cell.text = std::to_string(100 * cell.bytes_done / cell.bytes_total) + " %";
   }
 
   void operator()(const OperationEnded& event) {

@@ -31,13 +31,16 @@ CopyOptions VolumeOperations::CopyOptionsOf(const Job& job) const {
     const bool late = std::chrono::steady_clock::now() > job.deadline;
     return late ? DeadlineExceeded("The copy timed out") : OkStatus();
   };
-  options.progress = [&job, next = SteadyTime{}](uint64_t bytes) mutable {
+  const auto total = std::make_shared<uint64_t>(0);
+  options.total = [total](uint64_t bytes) { *total = bytes; };
+  options.progress = [&job, total, next = SteadyTime{}](uint64_t bytes) mutable {
     const SteadyTime now = std::chrono::steady_clock::now();
     if (now < next) return;
     next = now + kProgressEach;
     v1::OperationProgress progress;
     progress.set_text("copied " + std::to_string(bytes >> 20) + " MiB");
     progress.set_current_bytes(static_cast<int64_t>(bytes));
+    progress.set_total_bytes(static_cast<int64_t>(*total));
     job.progress(progress);
   };
   return options;

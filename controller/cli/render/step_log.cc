@@ -93,10 +93,13 @@ std::string RunningStepOf(const v1::MemberProgress& member, Time now) {
       return "Pulling the image of " + service +
              BytesAndTimeLeft(cell.bytes_done(), cell.bytes_total(), elapsed);
     }
-    const std::string doing = member.state() == v1::MEMBER_STATE_COPY ? "Copying the data of "
-                              : cell.column() == v1::COLUMN_STOP      ? "Stopping "
-                              : cell.column() == v1::COLUMN_RECOVER   ? "Opening the shards of "
-                                                                      : "Starting ";
+    if (member.state() == v1::MEMBER_STATE_COPY) {
+      return "Copying the data of " + service +
+             BytesAndTimeLeft(cell.bytes_done(), cell.bytes_total(), elapsed);
+    }
+    const std::string doing = cell.column() == v1::COLUMN_STOP      ? "Stopping "
+                              : cell.column() == v1::COLUMN_RECOVER ? "Opening the shards of "
+                                                                    : "Starting ";
     return doing + service + ", " + WholeSeconds(elapsed);
   }
   return member.has_wait() ? service + " " + WaitReason(member.wait()) : "";
