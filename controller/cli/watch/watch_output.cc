@@ -11,6 +11,7 @@ namespace {
 constexpr Millis kRedraw{200};
 // Running clocks on the screen.
 constexpr Millis kTick{1000};
+constexpr Millis kLongestSilence{30'000};
 
 std::unique_ptr<Screen> ScreenOf(Session& session) {
   const Environment& env = session.env();
@@ -44,6 +45,7 @@ void WatchOutput::Take(const Events& events) {
     } else if (const Lines lines = describe_(event); !lines.empty()) {
       if (screen_) screen_->Draw("");
       session_.Explain(lines);
+      printed_at_ = Steady::now();
     }
   }
   as_of_ = session_.env().clock->Now();
@@ -53,6 +55,17 @@ void WatchOutput::Take(const Events& events) {
 WatchOutput::Steady::time_point WatchOutput::Draw(const std::string& notice) {
   if (Steady::now() - drawn_at_ >= (is_new_ ? kRedraw : kTick)) Redraw(notice, false);
   return drawn_at_ + (is_new_ ? kRedraw : kTick);
+}
+
+WatchOutput::Steady::time_point WatchOutput::BreakSilence(const std::string& notice) {
+  if (!describe_ || !session_.is_table()) return Steady::time_point::max();
+  if (Steady::now() - printed_at_ >= kLongestSilence) {
+    View view = session_.OutView();
+    view.notice = notice;
+    session_.Explain(render_(view));
+    printed_at_ = Steady::now();
+  }
+  return printed_at_ + kLongestSilence;
 }
 
 Exit WatchOutput::Leave(FollowEnd end, const grpc::Status& status, const std::string& what,

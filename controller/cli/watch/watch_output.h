@@ -38,7 +38,7 @@ class WatchOutput {
   // Runs `stream`, on the screen where there is one; the last picture has all its rows.
   template <typename Message>
   FollowEnd Follow(Following<Message>& stream, const typename Following<Message>::Take& take) {
-    if (!screen_) return stream.Run(take);
+    if (!screen_) return stream.Run(take, [&] { return BreakSilence(stream.notice()); });
     const FollowEnd end = stream.Run(take, [&] { return Draw(stream.notice()); });
     Redraw(stream.notice(), true);
     return end;
@@ -51,6 +51,8 @@ class WatchOutput {
  private:
   // Draws where it is time, and says when it is again.
   Steady::time_point Draw(const std::string& notice);
+  // The same without a screen: described events can be minutes apart.
+  Steady::time_point BreakSilence(const std::string& notice);
   void Redraw(const std::string& notice, bool whole);
 
   Session& session_;
@@ -59,7 +61,7 @@ class WatchOutput {
   Describe describe_;
   const std::unique_ptr<Screen> screen_;
   Time as_of_{};
-  Steady::time_point drawn_at_{};
+  Steady::time_point drawn_at_{}, printed_at_ = Steady::now();
   bool is_new_ = false;
 };
 
