@@ -19,7 +19,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "scripts/lib"))
 sys.dont_write_bytecode = True
 
 from bench_fleet import PATIENCE, Fleet, allow_files, cpu  # noqa: E402
-from bench_roll import BIN, machine, put_part, say  # noqa: E402
+from bench_report import add_record_option, report  # noqa: E402
+from bench_roll import BIN, say  # noqa: E402
 from operate import FAULTS, Planned, Stage  # noqa: E402
 
 HANGING_CALLS = 50
@@ -157,26 +158,17 @@ def main() -> int:
     parser.add_argument("--clusters", type=int, default=200)
     parser.add_argument("--rollouts", type=int, default=10_000)
     parser.add_argument("--folder", default="/var/tmp")
-    parser.add_argument("--record", action="store_true")
+    add_record_option(parser)
     arguments = parser.parse_args()
     if not 1 <= arguments.clusters <= arguments.rollouts:
         parser.error("--clusters must be at least 1 and at most --rollouts")
     with tempfile.TemporaryDirectory(prefix="drover-bench-", dir=arguments.folder) as folder:
         rows = asyncio.run(run(Path(folder), arguments.clusters, arguments.rollouts))
-    exceeded = [what for what, result, _, limit in rows if limit is not None and result > limit]
-    table = "| Measurement | Result | Limit |\n|---|---|---|"
-    for what, result, unit, limit in rows:
-        bound = "" if limit is None else f"{limit} {unit}{' (exceeded)' if what in exceeded else ''}"
-        table += f"\n| {what} | {round(result, 1):g} {unit} | {bound} |".replace("  ", " ")
-    print(f"{machine()}\n{table}")
-    if arguments.record:
-        head = (
-            f"## {arguments.clusters} clusters and {arguments.rollouts:,} past rollouts (`scripts/bench fleet --only history`)\n\n"
-            "Hosts and clusters are mocks on the controller's machine. The history consists of copies of one campaign's rollouts,\n"
-            f"with their events. CPU is the controller's only. Scrapes are the mean of {SAMPLES} calls, and `status` is the median."
-        )
-        put_part("<!-- history -->\n", "<!-- /history -->\n", head, "one run", table)
-    return 1 if exceeded else 0
+    figures = [
+        (what, f"{round(result, 1):g} {unit}".strip(), "" if limit is None else f"≤ {limit}", limit is None or result <= limit)
+        for what, result, unit, limit in rows
+    ]
+    return report("history", f"{arguments.clusters} clusters, {arguments.rollouts:,} rollouts, one run", figures, arguments.record)
 
 
 if __name__ == "__main__":
