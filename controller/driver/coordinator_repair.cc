@@ -26,7 +26,7 @@ void AddVolumeBackups(fleet::Leftovers& leftovers, const rollout::MemberSpec& me
     if (one.project != member.project || one.service != member.service ||
         one.kind == fleet::LeftoverKind::kImage)
       continue;
-    report->Advise({"Its data of " + FormatTime(one.created_at) + " is in " + one.path});
+    report->Advise({"A backup of " + FormatTime(one.created_at) + " is in " + one.path});
   }
 }
 

@@ -253,7 +253,7 @@ Exit Remove(Session& session, const ClusterArgs& args) {
 // As `upgrade` has them, so that the checks are those of the plan.
 void AddHow(ArgParser* sub, ClusterArgs& args) {
   AddWaive(sub, args.waive);
-  sub->add_option("--strategy", args.strategy, "rolling (default) or full")
+  sub->add_option("--strategy", args.strategy, "rolling or full, as for upgrade")
       ->OneOf({"rolling", "full"})
       ->type_name("STRATEGY");
   sub->add_flag("--accept-downtime", args.accept_downtime,

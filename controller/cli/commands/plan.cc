@@ -228,7 +228,7 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
       "rollback of " + rollout.id() +
       (returned
            ? ": Drover has already returned to the old version, so this only ends the rollout. "
-           : ": the new image has opened no volume (tier 0). "
+           : ": the new image has opened no volume. "
              "Drover aborts the rollout and starts the nodes that it stopped with the old "
              "image. ") +
       "No data is lost.");

@@ -345,9 +345,8 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
       m.restoring.fate = planned.name + " was started again and runs " + node->version;
       if (e.plan().ChangesImages() && !m.NewImageRan()) {
         m.restoring.fate += m.return_step == ReturnStep::kRestored ? " with all its data"
-                            : e.plan().ChangesVersion()
-                                ? ": the new image never ran on its volume (tier 0)"
-                                : " with its previous image";
+                            : e.plan().ChangesVersion() ? ": the new image never ran on its volume"
+                                                        : " with its previous image";
       }
       e.Say("member.restarted", m.restoring.fate, i);
     } else if (Overdue(e) && !MustStart(e, i)) {
