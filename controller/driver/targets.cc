@@ -29,7 +29,7 @@ class TargetLookup {
     if (request_.to_version.empty()) return FromImage();
     const std::optional<rollout::Version> target = rollout::ParseVersion(request_.to_version);
     if (!target || !request_.image.empty()) return ExactTarget{request_};
-    if (*target == running_.Tag() && IsUniform()) return Reached();
+    if (*target == running_.Tag() && !running_.prerelease && IsUniform()) return Reached();
     if (!rollout::IsVendorTag(running_, *target)) return ExactTarget{request_};
     request_.image = rollout::WithTag(running_.image, request_.to_version);
     return FromImage();
@@ -68,6 +68,12 @@ class TargetLookup {
                                    : "on the hosts (no registry: " + tags.no_registry + ")";
     const auto available = rollout::VersionsInTags(tags.tags, parts.tag);
     const auto candidates = rollout::VersionsInRange(available, range, running_.Tag());
+    const std::string major = std::to_string(running_.opensearch.major);
+    if (running_.maybe_vendor && !available.empty() &&
+        rollout::VersionsInRange(available, major, running_.Tag()).empty()) {
+      return FailedPrecondition("--to " + range + " cannot tell which release " + running_.image +
+                                " is; name the new tag with --to or --image");
+    }
     // A registry may have removed the release that runs.
     if (available.empty() ||
         (candidates.empty() &&
@@ -129,7 +135,7 @@ class TargetLookup {
     if (request_.image.find(rollout::kVersionMark) != std::string::npos)
       return InvalidArgument("--image " + request_.image + " needs --to, to replace {version}");
     // Any other tag may have moved in the registry.
-    const bool exact = rollout::ParseVersion(rollout::ParseImage(request_.image).tag).has_value();
+    const bool exact = rollout::ParseVersionTag(request_.image).has_value();
     if (exact && IsUniform() && AllRun(request_.image)) return Reached();
     DROVER_ASSIGN_OR_RETURN(const rollout::Version version, ReadVersion());
     request_.resolved = true;

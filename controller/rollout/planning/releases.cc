@@ -36,7 +36,38 @@ std::string WhyHeldBack(const Version& version, const RunningRelease& running,
   return "";
 }
 
+// Sets what the tag of the running container says.
+void ReadRunningTag(const std::string& image, const ClusterObservation& cluster,
+                    RunningRelease* running) {
+  const bool is_plain = ("/" + ParseImage(image).repository).ends_with("/opensearch");
+  const std::optional<VersionTag> tag = ParseVersionTag(image);
+  running->maybe_vendor = !tag && !is_plain;
+  if (!tag) return;
+  const auto runs_it = [&](const NodeView& node) {
+    return node.version == tag->version.ToString() ||
+           (is_plain && node.version.starts_with(std::to_string(tag->version.major) + "."));
+  };
+  if (std::ranges::any_of(cluster.nodes, runs_it)) return;
+  running->vendor = tag->version;
+  running->prerelease = tag->IsPrerelease();
+}
+
 }  // namespace
+
+bool VersionTag::IsPrerelease() const {
+  return suffix.starts_with("-rc") || suffix.starts_with("-alpha") || suffix.starts_with("-beta");
+}
+
+std::optional<VersionTag> ParseVersionTag(const std::string& image) {
+  const std::string tag = ParseImage(image).tag;
+  for (size_t begin = 0, end = 0;
+       (begin = tag.find_first_of("0123456789", end)) != std::string::npos;) {
+    end = std::min(tag.find_first_not_of("0123456789.", begin), tag.size());
+    if (const auto version = ParseVersion(tag.substr(begin, end - begin)))
+      return VersionTag{tag.substr(0, begin), *version, tag.substr(end)};
+  }
+  return std::nullopt;
+}
 
 StatusOr<RunningRelease> FindRunningRelease(const ClusterSpec& spec, const World& world) {
   if (!world.cluster_error.empty()) return Unavailable(world.cluster_error);
@@ -54,11 +85,7 @@ StatusOr<RunningRelease> FindRunningRelease(const ClusterSpec& spec, const World
         .image = service->image.empty() ? service->container->image : service->image,
         .built = service->built,
         .opensearch = *lowest};
-    const std::optional<Version> tag = ParseVersion(ParseImage(service->container->image).tag);
-    const auto same_major = [&tag](const NodeView& node) {
-      return node.version.starts_with(std::to_string(tag->major) + ".");
-    };
-    if (tag && std::ranges::none_of(world.cluster.nodes, same_major)) running.vendor = tag;
+    ReadRunningTag(service->container->image, world.cluster, &running);
     if (!oldest || (oldest->vendor && (!running.vendor || running.vendor < oldest->vendor)))
       oldest = running;
   }
@@ -68,8 +95,10 @@ StatusOr<RunningRelease> FindRunningRelease(const ClusterSpec& spec, const World
 }
 
 bool IsVendorTag(const RunningRelease& running, const Version& target) {
-  return running.vendor && (target.major == running.vendor->major ||
-                            (target.major > running.vendor->major && !IsKnownMajor(target)));
+  if (!running.vendor) return running.maybe_vendor && !IsKnownMajor(target);
+  // Any other reading would be a downgrade, or a version that Drover refuses.
+  return target.major == running.vendor->major ||
+         (target > *running.vendor && (target < running.opensearch || !IsKnownMajor(target)));
 }
 
 std::vector<Version> VersionsInTags(const std::vector<std::string>& tags,
@@ -109,7 +138,7 @@ ReleaseChoice ChooseRelease(const std::vector<Version>& candidates, const Runnin
   const std::vector<Application> applications = ApplicationsOf(spec, world);
   ReleaseChoice choice;
   for (const Version& version : std::views::reverse(candidates)) {
-    if (version <= running.Tag()) break;
+    if (running.prerelease ? version < running.Tag() : version <= running.Tag()) break;
     std::string why = WhyHeldBack(version, running, request, spec, applications);
     if (why.empty()) {
       choice.version = version;

@@ -11,6 +11,16 @@
 
 namespace drover::rollout {
 
+// The first three numbers in an image's tag: "v2.19.1-s3" is "v", 2.19.1 and "-s3".
+struct VersionTag {
+  std::string prefix;
+  Version version;
+  std::string suffix;
+
+  [[nodiscard]] bool IsPrerelease() const;
+};
+std::optional<VersionTag> ParseVersionTag(const std::string& image);
+
 // What a cluster runs.
 struct RunningRelease {
   const MemberSpec* member = nullptr;  // an oldest node's, or the first whose host reported it
@@ -19,6 +29,9 @@ struct RunningRelease {
   Version opensearch;  // of the oldest node
   // Set if the image's tags are versions of a vendor's product.
   std::optional<Version> vendor = std::nullopt;
+  bool prerelease = false;  // of `vendor`, so that release itself is newer
+  // The tag has no version, and the repository's name does not say that its tags are OpenSearch's.
+  bool maybe_vendor = false;
 
   [[nodiscard]] Version Tag() const { return vendor.value_or(opensearch); }
 };

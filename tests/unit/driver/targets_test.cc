@@ -151,6 +151,23 @@ TEST_F(TargetsTest, AVendorsTagOrAnImageAloneIsReadFromTheImage) {
   EXPECT_EQ(To("patch"), "nothing");
 }
 
+TEST_F(TargetsTest, AVendorsTagIsRecognizedInEveryForm) {
+  hosts_.contents = {{"r/indexer:4.14.0", "2.19.4"}, {"r/search:2.5.0", "2.19.4"}};
+  hosts_.registry = fleet::ImageTags{{"4.14.0"}, ""};
+  Run("2.19.1", "r/indexer:4.14.0-rc1");
+  EXPECT_EQ(To("4.14.0"), "2.19.4");
+  EXPECT_EQ(To("patch"), "2.19.4");
+  Run("2.19.1", "r/indexer:latest");
+  EXPECT_EQ(To("4.14.0"), "2.19.4");
+  EXPECT_THAT(To("patch"), HasSubstr("cannot tell which release"));
+  for (const char* image : {"r/search:2.4.0", "r/search:1.9.0"}) {
+    Run("2.19.1", image);
+    EXPECT_EQ(To("2.5.0"), "2.19.4") << image;
+  }
+  Run("2.19.1", "r/opensearch:latest");
+  EXPECT_EQ(To("4.0.0"), "4.0.0") << "P8 refuses it";
+}
+
 TEST_F(TargetsTest, GraylogsDataNodeIsRefused) {
   Run("2.15.0", "graylog/graylog-datanode:6.1.4");
   EXPECT_THAT(To("6.2.0"), HasSubstr("together with Graylog"));
