@@ -30,8 +30,8 @@ class TargetLookup {
     const std::optional<rollout::Version> target = rollout::ParseVersion(request_.to_version);
     if (!target || !request_.image.empty()) return ExactTarget{request_};
     if (*target == running_.Tag() && !running_.prerelease && IsUniform()) return Reached();
-    if (!rollout::IsVendorTag(running_, *target)) return ExactTarget{request_};
-    request_.image = rollout::WithTag(running_.image, request_.to_version);
+    if (!rollout::IsVendorTag(running_, *target)) return InRunningForm();
+    request_.image = Filled(RunningPattern());
     return FromImage();
   }
 
@@ -45,6 +45,24 @@ class TargetLookup {
         std::max(spec_.members.size(), world_.cluster.nodes.size()));
   }
 
+  [[nodiscard]] std::string RunningPattern() const {
+    return rollout::WithTag(running_.image, running_.tag_pattern);
+  }
+
+  [[nodiscard]] std::string Filled(std::string pattern) const {
+    return pattern.replace(pattern.rfind(rollout::kVersionMark), sizeof(rollout::kVersionMark) - 1,
+                           request_.to_version);
+  }
+
+  // Keeps the prefix and suffix of the running tag. P23 says what to do about a build or a digest.
+  ExactTarget InRunningForm() {
+    if (request_.image.empty() && running_.tag_pattern != rollout::kVersionMark &&
+        !running_.vendor && !running_.built && rollout::ParseImage(running_.image).digest.empty()) {
+      request_.image = request_.follow_path ? RunningPattern() : Filled(RunningPattern());
+    }
+    return {request_};
+  }
+
   ExactTarget Reached() {
     request_.resolved = true;
     request_.to_version = running_.opensearch.ToString();
@@ -53,9 +71,7 @@ class TargetLookup {
 
   StatusOr<ExactTarget> FromRange() {
     const std::string range = request_.to_version;
-    const std::string pattern = request_.image.empty()
-                                    ? rollout::WithTag(running_.image, rollout::kVersionMark)
-                                    : request_.image;
+    const std::string pattern = request_.image.empty() ? RunningPattern() : request_.image;
     const rollout::ImageReference parts = rollout::ParseImage(pattern);
     if (parts.tag.find(rollout::kVersionMark) == std::string::npos) {
       return InvalidArgument("--to " + range + " cannot choose a tag for --image " + pattern +
@@ -66,6 +82,7 @@ class TargetLookup {
     const std::string source = tags.no_registry.empty()
                                    ? "in the registry"
                                    : "on the hosts (no registry: " + tags.no_registry + ")";
+    const std::string searched = parts.tag == rollout::kVersionMark ? parts.repository : pattern;
     const auto available = rollout::VersionsInTags(tags.tags, parts.tag);
     const auto candidates = rollout::VersionsInRange(available, range, running_.Tag());
     const std::string major = std::to_string(running_.opensearch.major);
@@ -78,8 +95,8 @@ class TargetLookup {
     if (available.empty() ||
         (candidates.empty() &&
          rollout::VersionsInRange({running_.Tag()}, range, running_.Tag()).empty())) {
-      return FailedPrecondition("--to " + range + " matches no tag of " + parts.repository + " " +
-                                source + "; name a version such as 2.19.1, or an --image");
+      return FailedPrecondition("--to " + range + " matches no tag of " + searched + " " + source +
+                                "; name a version such as 2.19.1, or an --image");
     }
     const rollout::ReleaseChoice choice =
         rollout::ChooseRelease(candidates, running_, request_, spec_, world_);
@@ -87,7 +104,7 @@ class TargetLookup {
                                     (choice.version
                                          ? choice.version->ToString() + " is the newest allowed"
                                          : "no newer allowed") +
-                                    " tag of " + parts.repository + " " + source);
+                                    " tag of " + searched + " " + source);
     if (choice.newest)
       request_.target_notes.push_back(choice.newest->ToString() +
                                       " is held back: " + choice.held_back);
@@ -96,16 +113,14 @@ class TargetLookup {
     request_.resolved = true;
     request_.to_version = target.ToString();
     if (running_.vendor) {
-      request_.image = pattern;
-      request_.image.replace(pattern.rfind(rollout::kVersionMark),
-                             sizeof(rollout::kVersionMark) - 1, request_.to_version);
+      request_.image = Filled(pattern);
       return FromImage();
     }
     if (request_.follow_path && request_.via.empty()) {
       request_.via = rollout::NewestStopOvers(available, running_.opensearch, target,
                                               rollout::IsSecured(spec_));
     }
-    return ExactTarget{request_};
+    return InRunningForm();
   }
 
   StatusOr<rollout::Version> ReadVersion() {

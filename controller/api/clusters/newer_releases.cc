@@ -81,11 +81,13 @@ Status NewerReleases::List(const pb::ListVersionsRequest& request,
     }
     const fleet::ImageTags& tags = listed[repository];
     out->set_no_registry(tags.no_registry);
-    const auto available = rollout::VersionsInTags(tags.tags, rollout::kVersionMark);
+    const auto available = rollout::VersionsInTags(tags.tags, running.tag_pattern);
     if (available.empty()) return NotFound("no tag of " + repository + " is a version");
     DescribeReleases(available, running, spec, world, out);
     const std::lock_guard lock(mutex_);
-    if (tags.no_registry.empty()) listings_[repository] = {available, parts_.clock->Now()};
+    if (tags.no_registry.empty())
+      listings_[rollout::WithTag(running.image, running.tag_pattern)] = {available,
+                                                                         parts_.clock->Now()};
     return OkStatus();
   };
   for (size_t i = 0; i < clusters.size(); ++i) {
@@ -106,7 +108,7 @@ std::optional<std::string> NewerReleases::NewestPatch(const rollout::ClusterSpec
   const rollout::World world = ReportedWorld(*parts_.agents, spec, version);
   const StatusOr<rollout::RunningRelease> running = rollout::FindRunningRelease(spec, world);
   if (!running.ok()) return std::nullopt;
-  const auto listing = listings_.find(rollout::ParseImage(running->image).repository);
+  const auto listing = listings_.find(rollout::WithTag(running->image, running->tag_pattern));
   if (listing == listings_.end()) return std::nullopt;
   pb::ClusterVersions described;
   DescribeReleases(listing->second.versions, *running, spec, world, &described);

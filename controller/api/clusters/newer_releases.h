@@ -47,7 +47,7 @@ class NewerReleases {
   jobs::ClusterLooks& looks_;
   std::atomic<bool> stopping_{false};
   std::mutex mutex_;
-  std::map<std::string, Listing> listings_;  // by repository
+  std::map<std::string, Listing> listings_;  // by repository and tag pattern
   Millis max_age_{86'400'000};               // after which a listing no longer counts
   Executor timer_;                           // last: its task uses the other members
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 #include <string_view>
 
 #include "controller/rollout/checks/checks.h"
@@ -34,6 +35,12 @@ std::string WhyHeldBack(const Version& version, const RunningRelease& running,
     if (!limit.text.empty()) return std::move(limit.text);
   }
   return "";
+}
+
+std::string TagPatternOf(const std::string& image) {
+  const std::optional<VersionTag> tag = ParseVersionTag(image);
+  if (!tag) return kVersionMark;
+  return tag->prefix + kVersionMark + (tag->IsPrerelease() ? "" : tag->suffix);
 }
 
 // Sets what the tag of the running container says.
@@ -74,6 +81,7 @@ StatusOr<RunningRelease> FindRunningRelease(const ClusterSpec& spec, const World
   const std::optional<Version> lowest = LowestVersion(world.cluster);
   if (!lowest) return Unavailable("the nodes of " + spec.name + " report no version");
   std::optional<RunningRelease> oldest;
+  std::set<std::string> patterns;
   for (const MemberSpec& member : spec.members) {
     const HostView* host = world.Host(member.host);
     const ProjectView* project =
@@ -86,9 +94,11 @@ StatusOr<RunningRelease> FindRunningRelease(const ClusterSpec& spec, const World
         .built = service->built,
         .opensearch = *lowest};
     ReadRunningTag(service->container->image, world.cluster, &running);
+    patterns.insert(WithTag(running.image, TagPatternOf(running.image)));
     if (!oldest || (oldest->vendor && (!running.vendor || running.vendor < oldest->vendor)))
       oldest = running;
   }
+  if (patterns.size() == 1) oldest->tag_pattern = TagPatternOf(oldest->image);
   if (oldest) return *oldest;
   return Unavailable("no connected agent reports a node of " + spec.name +
                      "; check the hosts with: drover host ls");

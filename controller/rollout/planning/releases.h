@@ -32,6 +32,8 @@ struct RunningRelease {
   bool prerelease = false;  // of `vendor`, so that release itself is newer
   // The tag has no version, and the repository's name does not say that its tags are OpenSearch's.
   bool maybe_vendor = false;
+  // The form of its tags, such as "v{version}-s3". The plain one if the nodes' images differ in it.
+  std::string tag_pattern = kVersionMark;
 
   [[nodiscard]] Version Tag() const { return vendor.value_or(opensearch); }
 };

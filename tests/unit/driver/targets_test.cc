@@ -168,6 +168,20 @@ TEST_F(TargetsTest, AVendorsTagIsRecognizedInEveryForm) {
   EXPECT_EQ(To("4.0.0"), "4.0.0") << "P8 refuses it";
 }
 
+TEST_F(TargetsTest, TheTargetKeepsThePrefixAndSuffixOfTheRunningTag) {
+  Run("2.19.1", "r/opensearch:2.19.1-s3");
+  EXPECT_EQ(To("patch"), "2.19.4");
+  EXPECT_EQ(result_.image, "r/opensearch:{version}-s3");
+  EXPECT_EQ(To("3.2.0"), "3.2.0") << "as the hops of a confirmed range ask";
+  EXPECT_EQ(result_.image, "r/opensearch:{version}-s3");
+  hosts_.registry = fleet::ImageTags{{"v2.19.3", "2.19.4"}, ""};
+  Run("2.19.1", "r/search:v2.19.1");
+  EXPECT_EQ(To("patch"), "2.19.3");
+  world_.hosts[1].projects[0].services[0].image = "r/search:2.19.1";
+  EXPECT_EQ(To("2.19.3"), "2.19.3");
+  EXPECT_EQ(result_.image, "") << "one node's form is not given to the others";
+}
+
 TEST_F(TargetsTest, GraylogsDataNodeIsRefused) {
   Run("2.15.0", "graylog/graylog-datanode:6.1.4");
   EXPECT_THAT(To("6.2.0"), HasSubstr("together with Graylog"));
