@@ -19,11 +19,11 @@ std::string DigestOf(const Match& match, const std::string& image) {
 // A new tag beside the old digest would change nothing.
 std::string PinnedRemedy(const CheckInput& in, const Match& match, const std::string& present) {
   const std::string repository = ParseImage(present).repository;
-  if (KindOfTag(present, match.node->version) == TagKind::kOther) {
+  if (in.request.image.empty() && KindOfTag(present, match.node->version) == TagKind::kOther) {
     return "specify the new image with its digest: --image " + repository + ":TAG@sha256:…" +
            kWhatToIs;
   }
-  const std::string image = WithTag(present, in.request.to_version);
+  const std::string image = WantedImage(in.request, present);
   const std::string digest = DigestOf(match, image);
   if (!digest.empty()) return "--image " + image + "@" + digest;
   return "--image " + image + "@sha256:… with the digest that docker buildx imagetools inspect " +
@@ -64,14 +64,17 @@ std::string BuildRemedy(const CheckInput& in, const Match& match) {
 }
 
 Problem TagProblem(const CheckInput& in, const Match& match) {
-  if (!in.request.image.empty() || match.node == nullptr) return {};
+  // Only --image together with an exact --to may give up a digest.
+  const bool is_named = !in.request.image.empty();
+  if (is_named && (!in.request.resolved || !ParseImage(in.request.image).digest.empty())) return {};
+  if (match.node == nullptr) return {};
   if (FileIsAhead(in.request, *match.service)) return {};
   const std::string& present = match.service->image;
   const std::string where = Place(*match.spec) + ": the image " + present;
   if (!ParseImage(present).digest.empty()) {
     return {where + " is pinned by its digest", PinnedRemedy(in, match, present)};
   }
-  if (KindOfTag(present, match.node->version) != TagKind::kOther) return {};
+  if (is_named || KindOfTag(present, match.node->version) != TagKind::kOther) return {};
   return {where + " is not tagged with the running version (" + match.node->version + ")",
           "specify the full image reference: --image " + ParseImage(present).repository + ":TAG" +
               kWhatToIs};

@@ -86,6 +86,17 @@ TEST(P23Test, AFloatingTagPassesAndSaysWhatRuns) {
   }
 }
 
+TEST(P23Test, AVendorsDigestIsNotDropped) {
+  const World world = WithImage("r/indexer:4.14.6@sha256:aa");
+  PlanRequest request = Naming("r/indexer:4.14.7");
+  request.resolved = true;
+  const CheckResult result = RunOne("P23", world, HealthySpec(), request);
+  ExpectBlocks(result, "pinned by its digest");
+  EXPECT_TRUE(result.remedy.starts_with("--image r/indexer:4.14.7@sha256:")) << result.remedy;
+  request.image += "@sha256:bb";
+  ExpectPasses(RunOne("P23", world, HealthySpec(), request), "");
+}
+
 TEST(P23Test, AVendorsTagNeedsTheWholeImage) {
   for (const std::string image :
        {"wazuh/wazuh-indexer:5.0.1", "ghcr.io/x/malcolm/opensearch:26.01.0",
