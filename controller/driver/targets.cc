@@ -8,6 +8,7 @@
 #include "controller/driver/await_agent.h"
 #include "controller/rollout/planning/applications.h"
 #include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::driver {
 namespace {
@@ -83,7 +84,7 @@ class TargetLookup {
                                    ? "in the registry"
                                    : "on the hosts (no registry: " + tags.no_registry + ")";
     const std::string searched = parts.tag == rollout::kVersionMark ? parts.repository : pattern;
-    const auto available = rollout::VersionsInTags(tags.tags, parts.tag);
+    auto available = rollout::VersionsInTags(tags.tags, parts.tag);
     const auto candidates = rollout::VersionsInRange(available, range, running_.Tag());
     const std::string major = std::to_string(running_.opensearch.major);
     if (running_.maybe_vendor && !available.empty() &&
@@ -117,6 +118,8 @@ class TargetLookup {
       return FromImage();
     }
     if (request_.follow_path && request_.via.empty()) {
+      std::erase_if(available,
+                    [this](const auto& one) { return running_.rolled_back.contains(one); });
       request_.via = rollout::NewestStopOvers(available, running_.opensearch, target,
                                               rollout::IsSecured(spec_));
     }
@@ -204,6 +207,30 @@ StatusOr<fleet::ImageTags> FindTags(fleet::Agents& agents, const rollout::Cluste
   return found;
 }
 
+std::set<rollout::Version> RolledBackIn(const std::vector<rollout::Rollout>& newest) {
+  std::set<rollout::Version> seen, rolled_back;
+  for (const rollout::Rollout& one : newest) {
+    if (!one.plan->request.HasTarget() || one.plan->members.empty()) continue;
+    const bool undone = rollout::UndoneBy(one.id.str(), newest) != nullptr;
+    if (!undone && one.phase != rollout::Phase::kSucceeded) continue;
+    const auto tag = rollout::ParseVersionTag(one.plan->members.front().to_image);
+    const auto version =
+        tag ? std::optional(tag->version) : rollout::ParseVersion(one.plan->Target());
+    if (version && seen.insert(*version).second && undone) rolled_back.insert(*version);
+  }
+  return rolled_back;
+}
+
+StatusOr<std::set<rollout::Version>> FindRolledBack(store::RolloutStore& store,
+                                                    const std::string& cluster) {
+  constexpr size_t kRolloutsSearched = 100;
+  const auto rollbacks = store.FindEntries(
+      {.cluster = cluster, .ended_as = {rollout::Phase::kRolledBack}, .limit = 1});
+  if (rollbacks.ok() && rollbacks->empty()) return std::set<rollout::Version>();
+  DROVER_ASSIGN_OR_RETURN(const auto newest, store.ListRollouts(cluster, kRolloutsSearched));
+  return RolledBackIn(newest);
+}
+
 bool MayNeedLookup(const rollout::PlanRequest& request, const rollout::ClusterSpec& spec) {
   return request.kind == rollout::Kind::kUpgrade && !request.adopt && !request.from_files &&
          !spec.external_files && !spec.service &&
@@ -211,9 +238,10 @@ bool MayNeedLookup(const rollout::PlanRequest& request, const rollout::ClusterSp
 }
 
 StatusOr<ExactTarget> MakeTargetExact(fleet::Agents& agents, const rollout::PlanRequest& wanted,
-                                      const rollout::ClusterSpec& spec,
-                                      const rollout::World& world) {
+                                      const rollout::ClusterSpec& spec, const rollout::World& world,
+                                      const std::set<rollout::Version>& rolled_back) {
   StatusOr<rollout::RunningRelease> running = rollout::FindRunningRelease(spec, world);
+  if (running.ok()) running->rolled_back = rolled_back;
   if (running.ok()) return TargetLookup(agents, wanted, spec, world, *std::move(running)).Run();
   if (wanted.to_version.empty() || IsVersionRange(wanted.to_version)) return running.status();
   return ExactTarget{wanted};  // the checks say what does not answer

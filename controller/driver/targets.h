@@ -2,11 +2,13 @@
 #ifndef DROVER_CONTROLLER_DRIVER_TARGETS_H_
 #define DROVER_CONTROLLER_DRIVER_TARGETS_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
 #include "controller/fleet/agents.h"
 #include "controller/rollout/planning/releases.h"
+#include "controller/store/rollout_store.h"
 
 namespace drover::driver {
 
@@ -14,6 +16,12 @@ namespace drover::driver {
 StatusOr<fleet::ImageTags> FindTags(fleet::Agents& agents, const rollout::ClusterSpec& spec,
                                     const rollout::RunningRelease& running,
                                     const std::string& image);
+
+// The tags whose last upgrade was rolled back, by a cluster's rollouts, newest first.
+std::set<rollout::Version> RolledBackIn(const std::vector<rollout::Rollout>& newest);
+// The same, from the store. Cheap for a cluster without rollbacks.
+StatusOr<std::set<rollout::Version>> FindRolledBack(store::RolloutStore& store,
+                                                    const std::string& cluster);
 
 // Whether MakeTargetExact can have anything to do.
 bool MayNeedLookup(const rollout::PlanRequest& request, const rollout::ClusterSpec& spec);
@@ -25,8 +33,8 @@ struct ExactTarget {
 // Turns a range, a vendor's tag or an image alone into an OpenSearch version. `world` has the nodes
 // and the hosts' last reports. Blocks, and may pull an image to read its version.
 StatusOr<ExactTarget> MakeTargetExact(fleet::Agents& agents, const rollout::PlanRequest& wanted,
-                                      const rollout::ClusterSpec& spec,
-                                      const rollout::World& world);
+                                      const rollout::ClusterSpec& spec, const rollout::World& world,
+                                      const std::set<rollout::Version>& rolled_back = {});
 
 // The first path.home that a node reports; may be empty.
 std::string HomeOfNodes(const rollout::ClusterObservation& cluster);

@@ -72,7 +72,9 @@ Status NewerReleases::List(const pb::ListVersionsRequest& request,
     out->set_version(look.version());
     if (look.version().empty()) return Unavailable(look.problem());
     const rollout::World world = ReportedWorld(*parts_.agents, spec, look.version());
-    DROVER_ASSIGN_OR_RETURN(const auto running, rollout::FindRunningRelease(spec, world));
+    DROVER_ASSIGN_OR_RETURN(auto running, rollout::FindRunningRelease(spec, world));
+    DROVER_ASSIGN_OR_RETURN(running.rolled_back,
+                            driver::FindRolledBack(*parts_.rollouts, spec.name));
     out->set_version(running.Tag().ToString());
     const std::string repository = rollout::ParseImage(running.image).repository;
     if (!listed.contains(repository) || !listed[repository].no_registry.empty()) {
@@ -106,10 +108,13 @@ std::optional<std::string> NewerReleases::NewestPatch(const rollout::ClusterSpec
                 [this](const auto& one) { return parts_.clock->Now() - one.second.at > max_age_; });
   if (listings_.empty() || spec.service) return std::nullopt;
   const rollout::World world = ReportedWorld(*parts_.agents, spec, version);
-  const StatusOr<rollout::RunningRelease> running = rollout::FindRunningRelease(spec, world);
+  StatusOr<rollout::RunningRelease> running = rollout::FindRunningRelease(spec, world);
   if (!running.ok()) return std::nullopt;
   const auto listing = listings_.find(rollout::WithTag(running->image, running->tag_pattern));
   if (listing == listings_.end()) return std::nullopt;
+  const auto rolled_back = driver::FindRolledBack(*parts_.rollouts, spec.name);
+  if (!rolled_back.ok()) return std::nullopt;
+  running->rolled_back = *rolled_back;
   pb::ClusterVersions described;
   DescribeReleases(listing->second.versions, *running, spec, world, &described);
   return described.patch().version();

@@ -3,6 +3,7 @@
 #define DROVER_CONTROLLER_ROLLOUT_PLANNING_RELEASES_H_
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,7 @@ struct RunningRelease {
   bool maybe_vendor = false;
   // The form of its tags, such as "v{version}-s3". The plain one if the nodes' images differ in it.
   std::string tag_pattern = kVersionMark;
+  std::set<Version> rolled_back = {};  // tags that no range chooses; the caller fills it
 
   [[nodiscard]] Version Tag() const { return vendor.value_or(opensearch); }
 };

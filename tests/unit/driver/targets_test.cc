@@ -70,13 +70,15 @@ class TargetsTest : public ::testing::Test {
     request_.to_version = to;
     request_.image = image;
     request_.follow_path = true;
-    const StatusOr<ExactTarget> exact = MakeTargetExact(hosts_, request_, spec_, world_);
+    const StatusOr<ExactTarget> exact =
+        MakeTargetExact(hosts_, request_, spec_, world_, RolledBackIn(history_));
     if (!exact.ok()) return Message(exact.status());
     result_ = exact->request;
     return exact->reached ? "nothing" : result_.to_version;
   }
 
   TagHosts hosts_;
+  std::vector<rollout::Rollout> history_;  // newest first
   rollout::World world_ = rollout::testing::HealthyWorld();
   rollout::ClusterSpec spec_ = rollout::testing::HealthySpec();
   rollout::PlanRequest request_ = rollout::testing::UpgradeRequest(), result_;
@@ -180,6 +182,35 @@ TEST_F(TargetsTest, TheTargetKeepsThePrefixAndSuffixOfTheRunningTag) {
   world_.hosts[1].projects[0].services[0].image = "r/search:2.19.1";
   EXPECT_EQ(To("2.19.3"), "2.19.3");
   EXPECT_EQ(result_.image, "") << "one node's form is not given to the others";
+}
+
+TEST_F(TargetsTest, ARangeDoesNotReinstallWhatWasRolledBack) {
+  const auto add = [this](const std::string& id, rollout::Phase phase, const std::string& undoes) {
+    rollout::Plan plan = rollout::testing::HealthyPlan();
+    plan.members.front().to_image = "r/opensearch:2.19.4";
+    if (!undoes.empty()) {
+      plan.request.kind = rollout::Kind::kRollback;
+      plan.undo = rollout::Undo();
+      plan.undo->rollout = undoes;
+    }
+    rollout::Rollout& run = *history_.emplace(history_.begin());
+    run.id = RolloutId(id);
+    run.phase = phase;
+    run.plan = std::make_shared<const rollout::Plan>(plan);
+  };
+  Run("2.19.1", "r/opensearch:2.19.1");
+  hosts_.registry = fleet::ImageTags{{"2.19.1", "2.19.4"}, ""};
+  add("a", rollout::Phase::kSucceeded, "");
+  add("b", rollout::Phase::kRolledBack, "a");
+  add("c", rollout::Phase::kAborted, "");
+  EXPECT_EQ(To("patch"), "nothing");
+  EXPECT_THAT(result_.target_notes,
+              Contains(HasSubstr("2.19.4 is held back: its last upgrade was rolled back")));
+  EXPECT_EQ(To("2.19.4"), "2.19.4");
+  hosts_.registry->tags.emplace_back("2.19.5");
+  EXPECT_EQ(To("patch"), "2.19.5");
+  add("d", rollout::Phase::kSucceeded, "");
+  EXPECT_TRUE(RolledBackIn(history_).empty());
 }
 
 TEST_F(TargetsTest, GraylogsDataNodeIsRefused) {
