@@ -23,6 +23,13 @@ class TargetLookup {
         world_(world),
         running_(std::move(running)) {}
 
+  bool IsReached(TagCache& cache) {
+    cache_ = &cache;
+    may_pull_ = false;
+    const StatusOr<ExactTarget> exact = Run();
+    return exact.ok() && exact->reached;
+  }
+
   StatusOr<ExactTarget> Run() {
     if (const std::string why = rollout::WhyUnsupported(running_.image); !why.empty())
       return FailedPrecondition(why);
@@ -79,7 +86,7 @@ class TargetLookup {
                              ": omit --to, or put {version} into the tag");
     }
     DROVER_ASSIGN_OR_RETURN(const fleet::ImageTags tags,
-                            FindTags(agents_, spec_, running_, parts.repository));
+                            FindTags(agents_, spec_, running_, parts.repository, cache_));
     const std::string source = tags.no_registry.empty()
                                    ? "in the registry"
                                    : "on the hosts (no registry: " + tags.no_registry + ")";
@@ -155,6 +162,7 @@ class TargetLookup {
     // Any other tag may have moved in the registry.
     const bool exact = rollout::ParseVersionTag(request_.image).has_value();
     if (exact && IsUniform() && AllRun(request_.image)) return Reached();
+    if (!may_pull_) return ExactTarget{request_};
     DROVER_ASSIGN_OR_RETURN(const rollout::Version version, ReadVersion());
     request_.resolved = true;
     request_.follow_path = false;
@@ -184,18 +192,23 @@ class TargetLookup {
   const rollout::ClusterSpec& spec_;
   const rollout::World& world_;
   const rollout::RunningRelease running_;
+  TagCache* cache_ = nullptr;
+  bool may_pull_ = true;
 };
 
 }  // namespace
 
 StatusOr<fleet::ImageTags> FindTags(fleet::Agents& agents, const rollout::ClusterSpec& spec,
                                     const rollout::RunningRelease& running,
-                                    const std::string& image) {
+                                    const std::string& image, TagCache* cache) {
   const auto ask = [&](const std::string& host, bool host_only) {
     return AwaitAgent<fleet::ImageTags>(
         [&](const auto& done) { agents.ListTags(host, image, host_only, kListTagsTimeout, done); });
   };
+  if (running.built) cache = nullptr;
+  if (cache != nullptr && cache->contains(image)) return cache->at(image);
   DROVER_ASSIGN_OR_RETURN(fleet::ImageTags found, ask(running.member->host, running.built));
+  if (cache != nullptr && found.no_registry.empty()) cache->emplace(image, found);
   std::set<std::string> asked = {running.member->host};
   for (const rollout::MemberSpec& member : spec.members) {
     if (found.no_registry.empty() || !asked.insert(member.host).second) continue;
@@ -245,6 +258,46 @@ StatusOr<ExactTarget> MakeTargetExact(fleet::Agents& agents, const rollout::Plan
   if (running.ok()) return TargetLookup(agents, wanted, spec, world, *std::move(running)).Run();
   if (wanted.to_version.empty() || IsVersionRange(wanted.to_version)) return running.status();
   return ExactTarget{wanted};  // the checks say what does not answer
+}
+
+rollout::World ReportedWorld(fleet::Agents& agents, const rollout::ClusterSpec& spec,
+                             const std::string& versions) {
+  rollout::World world;
+  std::vector<rollout::NodeView>& nodes = world.cluster.nodes;
+  for (size_t at = 0; at < versions.size();) {
+    const size_t end = std::min(versions.find(", ", at), versions.size());
+    nodes.emplace_back().version = versions.substr(at, end - at);
+    at = end + 2;
+  }
+  // A look names each version once.
+  while (!nodes.empty() && nodes.size() < spec.members.size()) nodes.push_back(nodes.front());
+  std::set<std::string> names;
+  for (const rollout::MemberSpec& member : spec.members) names.insert(member.host);
+  for (const std::string& name : names) {
+    if (auto host = agents.Host(name)) world.hosts.push_back(*std::move(host));
+  }
+  return world;
+}
+
+bool IsIndirectTarget(fleet::Agents& agents, const rollout::PlanRequest& wanted,
+                      const rollout::ClusterSpec& spec, const std::string& versions) {
+  if (!MayNeedLookup(wanted, spec)) return false;
+  const std::optional<rollout::Version> target = rollout::ParseVersion(wanted.to_version);
+  if (!target) return true;
+  if (!wanted.image.empty()) return false;
+  const auto running = rollout::FindRunningRelease(spec, ReportedWorld(agents, spec, versions));
+  return running.ok() && rollout::IsVendorTag(*running, *target);
+}
+
+bool HasReachedTarget(fleet::Agents& agents, store::RolloutStore& store,
+                      const rollout::PlanRequest& wanted, const rollout::ClusterSpec& spec,
+                      const std::string& versions, TagCache& cache) {
+  const rollout::World world = ReportedWorld(agents, spec, versions);
+  StatusOr<rollout::RunningRelease> running = rollout::FindRunningRelease(spec, world);
+  const auto rolled_back = FindRolledBack(store, spec.name);
+  if (!running.ok() || !rolled_back.ok()) return false;
+  running->rolled_back = *rolled_back;
+  return TargetLookup(agents, wanted, spec, world, *std::move(running)).IsReached(cache);
 }
 
 std::string HomeOfNodes(const rollout::ClusterObservation& cluster) {

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_DRIVER_TARGETS_H_
 #define DROVER_CONTROLLER_DRIVER_TARGETS_H_
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,10 +13,13 @@
 
 namespace drover::driver {
 
+// By repository: what its registry answered, so that one request for many clusters asks it once.
+using TagCache = std::map<std::string, fleet::ImageTags>;
+
 // From the registry, or else those that every host of the cluster has. Blocks.
 StatusOr<fleet::ImageTags> FindTags(fleet::Agents& agents, const rollout::ClusterSpec& spec,
                                     const rollout::RunningRelease& running,
-                                    const std::string& image);
+                                    const std::string& image, TagCache* cache = nullptr);
 
 // The tags whose last upgrade was rolled back, by a cluster's rollouts, newest first.
 std::set<rollout::Version> RolledBackIn(const std::vector<rollout::Rollout>& newest);
@@ -35,6 +39,21 @@ struct ExactTarget {
 StatusOr<ExactTarget> MakeTargetExact(fleet::Agents& agents, const rollout::PlanRequest& wanted,
                                       const rollout::ClusterSpec& spec, const rollout::World& world,
                                       const std::set<rollout::Version>& rolled_back = {});
+
+// The hosts' last reports, and nodes with the comma-separated `versions` of a look.
+rollout::World ReportedWorld(fleet::Agents& agents, const rollout::ClusterSpec& spec,
+                             const std::string& versions);
+
+// Whether the target is a range, an image alone or a vendor's tag, which cannot be compared with
+// the version that the nodes report.
+bool IsIndirectTarget(fleet::Agents& agents, const rollout::PlanRequest& wanted,
+                      const rollout::ClusterSpec& spec, const std::string& versions);
+
+// Whether MakeTargetExact would find nothing to upgrade; false if that is unknown. Blocks, but
+// pulls no image and does not contact the cluster.
+bool HasReachedTarget(fleet::Agents& agents, store::RolloutStore& store,
+                      const rollout::PlanRequest& wanted, const rollout::ClusterSpec& spec,
+                      const std::string& versions, TagCache& cache);
 
 // The first path.home that a node reports; may be empty.
 std::string HomeOfNodes(const rollout::ClusterObservation& cluster);

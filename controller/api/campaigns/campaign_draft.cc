@@ -8,6 +8,7 @@
 #include "controller/api/campaigns/host_campaign.h"
 #include "controller/api/rollouts/plan_request.h"
 #include "controller/driver/open_times.h"
+#include "controller/driver/targets.h"
 #include "controller/jobs/selection.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/windows.h"
@@ -85,23 +86,27 @@ Status FindPartners(const jobs::Parts& parts, const pb::CampaignOptions& options
   return OkStatus();
 }
 
-bool IsUpToDate(const rollout::PlanRequest& wanted, const jobs::Look& look) {
+bool IsUpToDate(const jobs::Parts& parts, const rollout::PlanRequest& wanted,
+                const rollout::ClusterSpec& spec, const jobs::Look& look, driver::TagCache& tags) {
   if (wanted.from_files) return false;  // only its plan can tell
   // Mixed versions are a comma-separated list.
   if (wanted.kind != rollout::Kind::kUpgrade || look.version().find(',') != std::string::npos)
     return false;
+  if (driver::IsIndirectTarget(*parts.agents, wanted, spec, look.version()))
+    return driver::HasReachedTarget(*parts.agents, *parts.rollouts, wanted, spec, look.version(),
+                                    tags);
   const auto runs = rollout::ParseVersion(look.version());
   const auto target = rollout::ParseVersion(wanted.to_version);
   return runs && target && !(*runs < *target);
 }
 
 Candidate Assess(const jobs::Parts& parts, const rollout::PlanRequest& wanted,
-                 const rollout::ClusterSpec& spec, const jobs::Look& look) {
+                 const rollout::ClusterSpec& spec, const jobs::Look& look, bool up_to_date) {
   using enum Candidate::Readiness;
   Candidate candidate{kReady, spec.labels};
   const Time now = parts.clock->Now();
   const rollout::OpenTimes open = driver::OpenTimesOf(spec.windows, now);
-  if (!open.times.empty() && !wanted.Waives(rollout::kWindowCheck) && !IsUpToDate(wanted, look)) {
+  if (!open.times.empty() && !wanted.Waives(rollout::kWindowCheck) && !up_to_date) {
     const rollout::OpenTime& next = open.times.front();
     candidate.readiness = next.from > now ? kWindowClosed : kWindowOpen;
     candidate.delay = "its maintenance window " +
@@ -128,6 +133,7 @@ std::vector<Candidate> AddClusters(const jobs::Parts& parts,
   }
   const std::vector<jobs::Look> looks = observe(valid);
   auto look = looks.begin();
+  driver::TagCache tags;
   std::vector<Candidate> candidates;
   for (const jobs::KnownCluster& cluster : known) {
     campaign::ClusterState& state = c->clusters.emplace_back();
@@ -135,8 +141,8 @@ std::vector<Candidate> AddClusters(const jobs::Parts& parts,
     state.apart = ApartValues(cluster, request.options());
     Candidate candidate{Candidate::Readiness::kUnhealthy};
     if (cluster.spec.ok()) {
-      state.up_to_date = IsUpToDate(c->wanted, *look);
-      candidate = Assess(parts, c->wanted, *cluster.spec, *look++);
+      state.up_to_date = IsUpToDate(parts, c->wanted, *cluster.spec, *look, tags);
+      candidate = Assess(parts, c->wanted, *cluster.spec, *look++, state.up_to_date);
     }
     if (std::ranges::count(request.canaries(), state.name) > 0)
       candidate.readiness = Candidate::Readiness::kConfirmed;

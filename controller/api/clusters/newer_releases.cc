@@ -1,7 +1,6 @@
 #include "controller/api/clusters/newer_releases.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "common/base/log.h"
@@ -14,23 +13,6 @@ namespace {
 constexpr Millis kRunningVersionTimeout{15'000};
 // Agents reconnect first.
 constexpr Millis kFirstCheckDelay{60'000};
-
-// `versions` is the comma-separated list of a look.
-rollout::World ReportedWorld(fleet::Agents& agents, const rollout::ClusterSpec& spec,
-                             const std::string& versions) {
-  rollout::World world;
-  for (size_t at = 0; at < versions.size();) {
-    const size_t end = std::min(versions.find(", ", at), versions.size());
-    world.cluster.nodes.emplace_back().version = versions.substr(at, end - at);
-    at = end + 2;
-  }
-  std::set<std::string> names;
-  for (const rollout::MemberSpec& member : spec.members) names.insert(member.host);
-  for (const std::string& name : names) {
-    if (auto host = agents.Host(name)) world.hosts.push_back(*std::move(host));
-  }
-  return world;
-}
 
 void DescribeReleases(const std::vector<rollout::Version>& available,
                       const rollout::RunningRelease& running, const rollout::ClusterSpec& spec,
@@ -66,22 +48,19 @@ Status NewerReleases::List(const pb::ListVersionsRequest& request,
     out->set_problem(Message(spec.status()));
   }
   const auto looks = looks_.At(clusters, jobs::Depth::kHealth, kRunningVersionTimeout);
-  std::map<std::string, fleet::ImageTags> listed;  // by repository
+  driver::TagCache listed;
   const auto describe = [&](const rollout::ClusterSpec& spec, const jobs::Look& look,
                             pb::ClusterVersions* out) -> Status {
     out->set_version(look.version());
     if (look.version().empty()) return Unavailable(look.problem());
-    const rollout::World world = ReportedWorld(*parts_.agents, spec, look.version());
+    const rollout::World world = driver::ReportedWorld(*parts_.agents, spec, look.version());
     DROVER_ASSIGN_OR_RETURN(auto running, rollout::FindRunningRelease(spec, world));
     DROVER_ASSIGN_OR_RETURN(running.rolled_back,
                             driver::FindRolledBack(*parts_.rollouts, spec.name));
     out->set_version(running.Tag().ToString());
     const std::string repository = rollout::ParseImage(running.image).repository;
-    if (!listed.contains(repository) || !listed[repository].no_registry.empty()) {
-      DROVER_ASSIGN_OR_RETURN(listed[repository],
-                              driver::FindTags(*parts_.agents, spec, running, repository));
-    }
-    const fleet::ImageTags& tags = listed[repository];
+    DROVER_ASSIGN_OR_RETURN(const fleet::ImageTags tags,
+                            driver::FindTags(*parts_.agents, spec, running, repository, &listed));
     out->set_no_registry(tags.no_registry);
     const auto available = rollout::VersionsInTags(tags.tags, running.tag_pattern);
     if (available.empty()) return NotFound("no tag of " + repository + " is a version");
@@ -107,7 +86,7 @@ std::optional<std::string> NewerReleases::NewestPatch(const rollout::ClusterSpec
   std::erase_if(listings_,
                 [this](const auto& one) { return parts_.clock->Now() - one.second.at > max_age_; });
   if (listings_.empty() || spec.service) return std::nullopt;
-  const rollout::World world = ReportedWorld(*parts_.agents, spec, version);
+  const rollout::World world = driver::ReportedWorld(*parts_.agents, spec, version);
   StatusOr<rollout::RunningRelease> running = rollout::FindRunningRelease(spec, world);
   if (!running.ok()) return std::nullopt;
   const auto listing = listings_.find(rollout::WithTag(running->image, running->tag_pattern));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "controller/api/clusters/outlook.h"
+#include "controller/driver/targets.h"
 
 namespace drover::api {
 namespace {
@@ -91,8 +92,11 @@ void Outlooks::LookAt(const std::shared_ptr<Run>& run, const jobs::KnownCluster&
   looks_.Then({cluster.record.file, *cluster.spec}, jobs::Depth::kHealth,
               [this, run, cluster](const jobs::Look& look) {
                 if (run->left()) return;
-                auto outlook =
-                    OutlookOfLook(look, run->wanted().from_files ? "" : run->wanted().to_version);
+                const rollout::PlanRequest& wanted = run->wanted();
+                const bool needs_plan =
+                    wanted.from_files ||
+                    driver::IsIndirectTarget(*parts_.agents, wanted, *cluster.spec, look.version());
+                auto outlook = OutlookOfLook(look, needs_plan ? "" : wanted.to_version);
                 if (!outlook) return PlanFor(run, cluster, look.version());
                 run->Add(cluster, std::move(*outlook), look.version());
               });

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/api/campaigns/campaign_view.h"
+#include "controller/campaign/step.h"
 #include "tests/unit/api/fakes.h"
 
 namespace drover::api {
@@ -19,10 +20,14 @@ class CampaignDraftTest : public ::testing::Test {
   CampaignDraftTest() {
     parts_.clusters = &clusters_;
     parts_.clock = &clock_;
+    parts_.agents = &agents_;
+    parts_.rollouts = &rollouts_;
     parts_.coordinator = &coordinator_;
     parts_.parse_cluster_file = [this](const std::string& text, const std::string& file) {
       auto spec = ParseTestFile(text, file);
       if (spec->name == weekend_) spec->windows = {{{5, 6}, 1320, 240, "UTC"}};
+      spec->members.resize(1);
+      spec->members[0].host = spec->members[0].project = spec->members[0].service = spec->name;
       return spec;
     };
     for (int i = 0; i < 10; ++i) {
@@ -56,11 +61,27 @@ class CampaignDraftTest : public ::testing::Test {
     return waves;
   }
 
+  // The clusters before `first_old` run the image `current`, and the others `old`.
+  void SetImages(int first_old, const std::string& current, const std::string& old) {
+    agents_.hosts.clear();
+    for (int i = 0; i < 10; ++i) {
+      rollout::HostView& host = agents_.hosts.emplace_back();
+      rollout::ProjectView& project = host.projects.emplace_back();
+      rollout::ServiceView& service = project.services.emplace_back();
+      host.name = project.name = service.name = "c" + std::to_string(i);
+      host.known = host.connected = true;
+      service.container = rollout::ContainerView();
+      service.image = service.container->image = i < first_old ? current : old;
+      looks_[host.name].set_version(i < first_old ? "2.19.4" : "2.19.1");
+    }
+  }
+
   FakeClusterStore clusters_;
   struct : Clock {
     Time Now() override { return FromUnixMillis(1'766'404'800'000); }  // a Monday
   } clock_;
   FakeRolloutStore rollouts_;
+  FakeAgents agents_;
   FakeCoordinator coordinator_{rollouts_};
   std::string weekend_;  // the cluster that has a maintenance window
   std::map<std::string, jobs::Look> looks_;
@@ -109,6 +130,40 @@ TEST_F(CampaignDraftTest, SizedWavesTakeClustersThatNeedTheChangeAndCanStart) {
   EXPECT_THAT(campaign::Canaries(*Draft()), ElementsAre("c3"));
   looks_["c3"].set_version("2.19.1");
   EXPECT_THAT(Message(Draft().status()), HasSubstr("the canaries have changed"));
+}
+
+TEST_F(CampaignDraftTest, ACurrentClusterIsNoCanaryHoweverTheTargetIsNamed) {
+  AddWave().set_clusters(1);
+  agents_.tags = fleet::ImageTags{{"2.19.1", "2.19.4"}, ""};
+  SetImages(2, "r/opensearch:2.19.4", "r/opensearch:2.19.1");
+  request_.mutable_plan()->set_to_version("patch");
+  EXPECT_THAT(Waves(), ElementsAre("2", "013456789"));
+  EXPECT_EQ(agents_.tag_lookups, 1);
+  SetImages(3, "r/search:2.5.0", "r/search:2.4.0");
+  request_.mutable_plan()->set_to_version("2.5.0");
+  EXPECT_THAT(Waves(), ElementsAre("3", "012456789"));
+  request_.mutable_plan()->clear_to_version();
+  request_.mutable_plan()->set_image("r/search:2.5.0");
+  EXPECT_THAT(Waves(), ElementsAre("3", "012456789"));
+}
+
+TEST_F(CampaignDraftTest, ARangeWithNothingToDoRunsToItsEnd) {
+  pb::WaveSpec& wave = AddWave();
+  wave.set_clusters(1);
+  wave.mutable_soak()->set_seconds(3600);
+  agents_.tags = fleet::ImageTags{{"2.19.1", "2.19.4"}, ""};
+  SetImages(10, "r/opensearch:2.19.4", "");
+  request_.mutable_plan()->set_to_version("patch");
+  campaign::Campaign c = Draft().value();
+  EXPECT_TRUE(warnings_.empty());
+  c = campaign::Step(c, {clock_.Now(), campaign::Asked{campaign::Request::kStart, "alice"}}).next;
+  campaign::PlanView there;
+  there.verdict = campaign::PlanView::Verdict::kThere;
+  for (size_t i = 0; i < c.clusters.size(); ++i) {
+    c = campaign::Step(c, {clock_.Now(), campaign::Planned{i, c.clusters[i].attempt, there}}).next;
+  }
+  EXPECT_EQ(c.phase, campaign::Phase::kDone);
+  EXPECT_EQ(c.reason, "");
 }
 
 TEST_F(CampaignDraftTest, ProblemsOfASelectorWaveAreReported) {
