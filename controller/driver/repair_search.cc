@@ -150,7 +150,7 @@ Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rol
             .status());
   }
   for (const RepairTarget& target :
-       rollout::RepairTargets(report->nodes, draft.spec, world, upgrade)) {
+       rollout::RepairTargets(report->nodes, draft.spec, world, upgrade, draft.request)) {
     rollout::Plan plan = draft;
     plan.members = search.TryAll(target);
     if (plan.members.empty()) continue;

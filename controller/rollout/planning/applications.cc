@@ -78,10 +78,11 @@ std::vector<Application> ApplicationsOf(const ClusterSpec& spec, const World& wo
       project = world.Host(host)->Project(name);
     if (project == nullptr) continue;
     for (const ServiceView& service : project->services) {
-      if (!service.container) continue;
-      Application found{host, name, service.name, service.container->image};
+      Application found{host, name, service.name,
+                        service.container ? service.container->image : ""};
       // A container shows an ID once its tag has moved.
-      if (found.image.starts_with("sha256:")) found.image = service.image;
+      if (found.image.empty() || found.image.starts_with("sha256:")) found.image = service.image;
+      if (!service.container && found.image.empty()) continue;
       const bool is_node = std::ranges::any_of(spec.members, [&found](const MemberSpec& member) {
         return member.host == found.host && member.project == found.project &&
                member.service == found.service;

@@ -11,10 +11,10 @@
 
 namespace drover::rollout {
 
-// A service with a container in a node's project, other than the nodes.
+// A service in a node's project, other than the nodes.
 struct Application {
   std::string host, project, service;
-  std::string image;  // of its container
+  std::string image;  // of its container, or in the files if it has none
 };
 
 // From the projects in `world`, or else from the hosts' last reports.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/applications.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/stay.h"
@@ -22,6 +23,15 @@ bool MayOpen(const DiagnosedNode& node, const Version& version) {
   if (!node.data_version || (node.down && DataObstacle(node))) return false;
   return node.data_version == version ||
          (CheckPath(*node.data_version, version).allowed && node.IndexesTooOldFor(version).empty());
+}
+
+bool CrossesApplicationLimit(const std::vector<DiagnosedNode>& nodes, const ClusterSpec& spec,
+                             const World& world, const Version& to) {
+  const auto& from =
+      std::ranges::min_element(nodes, {}, &DiagnosedNode::data_version)->data_version;
+  return from && std::ranges::any_of(ApplicationsOf(spec, world), [&](const Application& one) {
+           return !LimitOf(one, *from, to).text.empty();
+         });
 }
 
 // An empty node that lists only itself, or only other empty ones, would form a cluster of its own.
@@ -91,7 +101,8 @@ Finding KeepsContainerFiles(const Plan& plan, const World& world) {
 
 std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
                                         const ClusterSpec& spec, const World& world,
-                                        const std::optional<Version>& upgrade) {
+                                        const std::optional<Version>& upgrade,
+                                        const PlanRequest& request) {
   std::vector<RepairTarget> targets;
   const auto add = [&](const std::optional<Version>& version) {
     if (!version || std::ranges::count(targets, *version, &RepairTarget::version) > 0) return;
@@ -104,7 +115,8 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
   // The owner may have adapted the configuration to the new version already.
   const std::optional<Version> wanted = upgrade ? upgrade : nodes.front().image_version;
   if (wanted && std::ranges::all_of(nodes, &DiagnosedNode::down) &&
-      KeptFrom(spec, wanted->ToString()).empty())
+      KeptFrom(spec, wanted->ToString()).empty() &&
+      (request.Waives("P50") || !CrossesApplicationLimit(nodes, spec, world, *wanted)))
     add(wanted);
   if (const auto others = LowestVersion(world.cluster); others && MayRebuild(nodes, world))
     targets.push_back({*others, true});

@@ -18,10 +18,11 @@ struct RepairTarget {
 };
 
 // In the order in which they are tried: the least change first. `upgrade` is the target of an
-// upgrade that is to follow.
+// upgrade that is to follow. Of `request`, the waivers count.
 std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
                                         const ClusterSpec& spec, const World& world,
-                                        const std::optional<Version>& upgrade);
+                                        const std::optional<Version>& upgrade,
+                                        const PlanRequest& request = {});
 
 // `project` has the image that it gets, and what an edit to that would do.
 PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target,

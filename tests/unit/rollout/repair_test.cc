@@ -88,6 +88,19 @@ TEST_F(RepairTest, TriesTheVersionOfTheDataFirstAndNeverAnOlderOne) {
   EXPECT_THAT(Targets(newer), IsEmpty());
 }
 
+TEST_F(RepairTest, DoesNotFallBackToAVersionThatAnApplicationForbids) {
+  Break({"h1", "h2", "h3"}, kOld);
+  for (const auto& [host, facts] : facts_) facts->version = "2.15.0";
+  ServiceView& graylog = Project(world_, "h1").services.emplace_back();
+  graylog.name = "logs";
+  graylog.image = "graylog/graylog:6.0.5";
+  const Version written{2, 15, 0}, newer{2, 19, 1};
+  EXPECT_THAT(Targets(newer), ElementsAre(RepairTarget{written}));
+  PlanRequest waived;
+  waived.waivers = {{"P50", "tested", "ann"}};
+  EXPECT_EQ(RepairTargets(Nodes(), HealthySpec(), world_, newer, waived).size(), 2U);
+}
+
 TEST_F(RepairTest, RebuildsANodeOnlyIfTheOthersHaveEveryShard) {
   Break({"h3"}, kNewMajor);
   facts_["h3"]->version = kNewMajor;

@@ -49,6 +49,12 @@ TEST_F(P50Test, AMajorUpgradeNamesWhatItCouldNotCheck) {
   testing::ExpectNotChecked(Check("2.19.1", "3.8.0"), "3.x is unknown for shop and catalog, and");
 }
 
+TEST_F(P50Test, AnApplicationWithoutAContainerCounts) {
+  Add("logs", "graylog/graylog:6.1");
+  testing::Project(world_, "h1").services.back().container.reset();
+  testing::ExpectBlocks(Check("2.19.1", "3.8.0"), "logs: Graylog 6.1 does not support 3.x");
+}
+
 TEST_F(P50Test, WazuhsOtherImagesMustFollow) {
   Add("manager", "wazuh/wazuh-manager:4.12.0");
   request_.image = "wazuh/wazuh-indexer:4.14.3";
