@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
@@ -48,11 +49,16 @@ Finding RunP50(const CheckInput& in) {
   const std::optional<Version> to = ParseVersion(last.empty() ? in.request.to_version : last);
   if (!from || !to) return NotChecked("the nodes' version cannot be read (GET _nodes)", "");
   std::vector<Application> applications = ApplicationsOf(in.spec, in.world);
-  std::vector<Problem> limits;
+  std::vector<Problem> limits, warnings;
   std::vector<std::string> unchecked;
   for (Application& application : applications) {
     application.image = ImageAfter(in, application);
     const ApplicationLimit limit = LimitOf(application, *from, *to);
+    if (!limit.doubt.empty()) {
+      warnings.push_back({application.service + ": " + limit.doubt + " (" + limit.source +
+                              "), and " + application.image + " does not say which release it is",
+                          "check which release it runs, and give its image that exact tag"});
+    }
     if (!limit.text.empty()) {
       limits.push_back({application.service + ": " + limit.text + " (" + limit.source + ")",
                         "use --to latest for the newest supported release; if the product's "
@@ -65,15 +71,20 @@ Finding RunP50(const CheckInput& in) {
   }
   // An upgrade that has begun must be able to finish.
   if (!limits.empty()) return in.request.adopt ? WarnOf(limits) : BlockOf(limits);
-  if (const auto followers = MustFollow(in, applications); !followers.empty())
-    return WarnOf(followers);
-  if (to->major <= from->major) return Pass("no known limit of an application is crossed");
+  for (Problem& follower : MustFollow(in, applications)) warnings.push_back(std::move(follower));
+  if (to->major <= from->major)
+    return warnings.empty() ? Pass("no known limit of an application is crossed")
+                            : WarnOf(warnings);
   constexpr size_t kMostServices = 20;
-  return NotChecked("support for " + std::to_string(to->major) + ".x is unknown for " +
-                        (unchecked.empty() ? "the cluster's clients"
-                                           : Join(unchecked, kMostServices) +
-                                                 ", and for clients outside the nodes' projects"),
-                    "look it up in the manuals of those that use OpenSearch");
+  const std::string unknown =
+      "support for " + std::to_string(to->major) + ".x is unknown for " +
+      (unchecked.empty()
+           ? "the cluster's clients"
+           : Join(unchecked, kMostServices) + ", and for clients outside the nodes' projects");
+  const std::string remedy = "look it up in the manuals of those that use OpenSearch";
+  if (warnings.empty()) return NotChecked(unknown, remedy);
+  warnings.push_back({unknown, remedy});
+  return WarnOf(warnings);
 }
 
 }  // namespace

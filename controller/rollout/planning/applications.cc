@@ -57,11 +57,17 @@ bool IsImageOf(const std::string& image, std::string_view repository) {
   return ("/" + ParseImage(image).repository).ends_with("/" + std::string(repository));
 }
 
-// Of tags such as "6.1", "19" and "6.1.4-1".
-std::optional<Version> ProductVersion(const std::string& tag) {
+struct ProductReleases {
+  Version oldest, newest;
+};
+
+// What a tag can stand for: "6.1.4-1" for one release, "6.1" and "6" for several.
+std::optional<ProductReleases> ReleasesOfTag(const std::string& tag) {
   const std::string numbers = tag.substr(0, tag.find('-'));
-  for (const char* rest : {"", ".0", ".0.0"}) {
-    if (const auto version = ParseVersion(numbers + rest)) return version;
+  for (const auto& [least, most] :
+       {std::pair("", ""), std::pair(".0", ".999999"), std::pair(".0.0", ".999999.999999")}) {
+    const auto oldest = ParseVersion(numbers + least), newest = ParseVersion(numbers + most);
+    if (oldest && newest) return ProductReleases{*oldest, *newest};
   }
   return std::nullopt;
 }
@@ -95,19 +101,26 @@ std::vector<Application> ApplicationsOf(const ClusterSpec& spec, const World& wo
 
 ApplicationLimit LimitOf(const Application& application, const Version& from, const Version& to) {
   const std::string tag = ParseImage(application.image).tag;
-  const std::optional<Version> release = ProductVersion(tag);
+  const std::optional<ProductReleases> release = ReleasesOfTag(tag);
+  ApplicationLimit possible;
   for (const ProductLimit& row : kProductLimits) {
     if (!IsImageOf(application.image, row.repository)) continue;
-    if (row.before && !(release && *release < *row.before)) continue;
+    if (row.before && release && release->oldest >= *row.before) continue;
     if (from >= row.unsupported || to < row.unsupported) continue;
     const std::string versions =
         std::to_string(row.unsupported.major) + "." +
         (row.unsupported.minor == 0 ? "x" : std::to_string(row.unsupported.minor) + " or later");
+    if (row.before && !(release && release->newest < *row.before)) {
+      possible.source = row.source;
+      possible.doubt = std::string(row.product) + " before " + row.before->ToString() +
+                       " does not support " + versions;
+      continue;
+    }
     return {.text = std::string(row.product) + (release ? " " + tag : "") + " does not support " +
                     versions,
             .source = std::string(row.source)};
   }
-  return {};
+  return possible;
 }
 
 // Wazuh's upgrade guide, "Wazuh components compatibility".

@@ -23,6 +23,8 @@ std::vector<Application> ApplicationsOf(const ClusterSpec& spec, const World& wo
 struct ApplicationLimit {
   std::string text;  // "Graylog 6.3 does not support 3.x"; empty: no known limit is crossed
   std::string source = {};
+  std::string doubt =
+      {};  // instead of `text`: a limit of only some releases that a floating tag may be
 };
 // A limit that the cluster has passed already does not count.
 ApplicationLimit LimitOf(const Application& application, const Version& from, const Version& to);

@@ -44,7 +44,7 @@ TEST_F(P50Test, ALimitHoldsForItsReleasesAndUntilItIsPassed) {
 TEST_F(P50Test, AMajorUpgradeNamesWhatItCouldNotCheck) {
   testing::ExpectNotChecked(Check("2.19.1", "3.8.0"), "unknown for the cluster's clients");
   Add("shop", "example/shop:1");
-  Add("catalog", "openmetadata/server:latest");
+  Add("catalog", "openmetadata/server:1.12.0");
   Add("dashboards", "opensearch-dashboards:2.19.1");
   testing::ExpectNotChecked(Check("2.19.1", "3.8.0"), "3.x is unknown for shop and catalog, and");
 }
@@ -53,6 +53,18 @@ TEST_F(P50Test, AnApplicationWithoutAContainerCounts) {
   Add("logs", "graylog/graylog:6.1");
   testing::Project(world_, "h1").services.back().container.reset();
   testing::ExpectBlocks(Check("2.19.1", "3.8.0"), "logs: Graylog 6.1 does not support 3.x");
+}
+
+TEST_F(P50Test, AFloatingTagThatMayCrossALimitWarns) {
+  Add("logs", "graylog/graylog:6");
+  testing::ExpectWarns(Check("2.15.0", "2.19.4"), "Graylog before 6.1.0 does not support 2.16");
+  testing::ExpectBlocks(Check("2.19.1", "3.8.0"), "Graylog 6 does not support 3.x");
+  for (const char* image : {"jaegertracing/jaeger:2", "jaegertracing/jaeger:latest"}) {
+    testing::Project(world_, "h1").services.back().container->image = image;
+    testing::ExpectWarns(Check("2.19.1", "3.8.0"), "does not say which release it is");
+  }
+  Add("old", "graylog/graylog:5");
+  testing::ExpectBlocks(Check("2.15.0", "2.19.4"), "Graylog 5 does not support 2.16");
 }
 
 TEST_F(P50Test, WazuhsOtherImagesMustFollow) {
