@@ -1,7 +1,9 @@
 #include "controller/cli/commands/keep_backups.h"
 
+#include <algorithm>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "controller/cli/render/text.h"
 
@@ -10,28 +12,46 @@ namespace {
 
 constexpr Millis kBackupRemovalTimeout{600'000};
 
-// By the controller's order of rollouts, not by the hosts' clocks.
-grpc::Status FindExpiredRollouts(Session& session, const std::string& cluster, uint32_t keep,
-                                 std::set<std::string>& expired) {
+struct EndedRollout {
+  std::string id;
+  bool upgraded = false;
+};
+
+// Newest first, by the controller's order and not by the hosts' clocks. None while one is open.
+grpc::Status ListEndedRollouts(Session& session, const std::string& cluster,
+                               std::vector<EndedRollout>& ended) {
   v1::ListRolloutsRequest request;
   request.set_cluster(cluster);
-  for (uint32_t upgrades = 0;;) {
+  while (true) {
     v1::ListRolloutsResponse page;
     grpc::Status status = session.Call(session.connection().rollouts(),
                                        &v1::RolloutService::Stub::ListRollouts, request, page);
     for (const v1::Rollout& rollout : page.rollouts()) {
       if (!rollout.has_ended_at()) {
-        expired.clear();  // it may need any of them
+        ended.clear();  // it may need any of them
         return status;
       }
-      if (upgrades >= keep) expired.insert(rollout.id());
-      if (rollout.kind() == v1::ROLLOUT_KIND_UPGRADE &&
-          rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED)
-        ++upgrades;
+      ended.push_back({rollout.id(), rollout.kind() == v1::ROLLOUT_KIND_UPGRADE &&
+                                         rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED});
     }
     if (!status.ok() || page.next_page_token().empty()) return status;
     request.set_page_token(page.next_page_token());
   }
+}
+
+// Those before the newest `keep` successful upgrades.
+std::set<std::string> ExpiredRollouts(const std::vector<EndedRollout>& ended, uint32_t keep) {
+  std::set<std::string> expired;
+  uint32_t upgrades = 0;
+  for (const EndedRollout& rollout : ended) {
+    if (upgrades >= keep) expired.insert(rollout.id);
+    if (rollout.upgraded) ++upgrades;
+  }
+  return expired;
+}
+
+bool IsListedBackup(const v1::Leftover& one) {
+  return one.kind() == v1::LEFTOVER_KIND_SNAPSHOT || one.kind() == v1::LEFTOVER_KIND_COLD_COPY;
 }
 
 grpc::Status RemoveBackup(Session& session, const v1::Leftover& backup) {
@@ -63,10 +83,10 @@ bool RemoveExpiredBackups(Session& session, const std::string& cluster, uint32_t
                 Tone::kBad);
     complete = false;
   };
-  std::set<std::string> expired;
-  grpc::Status status = FindExpiredRollouts(session, cluster, keep, expired);
+  std::vector<EndedRollout> ended;
+  grpc::Status status = ListEndedRollouts(session, cluster, ended);
   v1::ListLeftoversResponse listed;
-  if (status.ok() && !expired.empty()) {
+  if (status.ok() && !ExpiredRollouts(ended, keep).empty()) {
     v1::ListLeftoversRequest request;
     request.set_cluster(cluster);
     status = session.Call(session.connection().fleet(), &v1::FleetService::Stub::ListLeftovers,
@@ -74,10 +94,16 @@ bool RemoveExpiredBackups(Session& session, const std::string& cluster, uint32_t
   }
   if (!status.ok()) fail(status.error_message());
   for (const auto& unseen : listed.unseen()) fail(unseen.what() + ": " + unseen.reason());
+  // An upgrade without a backup must not push out one that has a backup.
+  std::erase_if(ended, [&listed](const EndedRollout& rollout) {
+    return std::ranges::none_of(listed.leftovers(), [&rollout](const v1::Leftover& one) {
+      return IsListedBackup(one) && one.rollout() == rollout.id;
+    });
+  });
+  const std::set<std::string> expired = ExpiredRollouts(ended, keep);
   for (const v1::Leftover& one : listed.leftovers()) {
     const bool is_snapshot = one.kind() == v1::LEFTOVER_KIND_SNAPSHOT;
-    if (!is_snapshot && one.kind() != v1::LEFTOVER_KIND_COLD_COPY) continue;
-    if (!expired.contains(one.rollout())) continue;
+    if (!IsListedBackup(one) || !expired.contains(one.rollout())) continue;
     if (const grpc::Status removed = RemoveBackup(session, one); !removed.ok()) {
       fail(removed.error_message());
     } else {

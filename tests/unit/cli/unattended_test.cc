@@ -93,6 +93,16 @@ TEST_F(UnattendedTest, FailedAttemptsDoNotPushOutTheBackupOfASuccessfulUpgrade) 
   EXPECT_EQ(Patch("1").exit, Exit::kError);
 }
 
+TEST_F(UnattendedTest, AnUpgradeWithoutABackupDoesNotPushOutTheLastOne) {
+  AddRollout("c", v1::ROLLOUT_STATE_SUCCEEDED);
+  fleet_.leftovers.clear_leftovers();
+  AddRollout("b", v1::ROLLOUT_STATE_SUCCEEDED);
+  EXPECT_EQ(Patch("1").err, "");
+  AddRollout("a", v1::ROLLOUT_STATE_SUCCEEDED);
+  EXPECT_EQ(Patch("1").exit, Exit::kOk);
+  EXPECT_THAT(snapshots_.deleted.names(), ElementsAre("drover-a"));
+}
+
 TEST_F(UnattendedTest, NoBackupGoesWhileARolloutIsOpenOrWithZero) {
   AddRollout("c", v1::ROLLOUT_STATE_PAUSED);
   AddRollout("b", v1::ROLLOUT_STATE_SUCCEEDED);
