@@ -60,6 +60,8 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
     for (const v1::MemberProgress& member : one.members()) {
       work.back().nodes.insert(member.member().name());
       work.back().images.insert(member.to_image());
+      if (member.from_image() != member.to_image())
+        work.back().image_changes[member.from_image()] = member.to_image();
     }
   }
   return work;

@@ -3,6 +3,7 @@
 #define DROVER_CONTROLLER_CLI_LOCAL_CALLS_H_
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -46,6 +47,7 @@ struct OpenWork {
   std::set<std::string> nodes = {}, images = {};
   std::string from_version = {};  // of a rollout
   bool is_repair = false;
+  std::map<std::string, std::string> image_changes = {};  // of its nodes: old image → another
 };
 
 // Campaigns come first.

@@ -46,37 +46,25 @@ std::vector<std::string> OtherServices(const v1::Host& host, const v1::Plan& pla
   return names;
 }
 
-bool HasTag(const OpenWork& open, const std::string& tag) {
-  return std::ranges::any_of(
-      open.images, [&tag](const std::string& image) { return image.ends_with(":" + tag); });
+// "4.12.1" of "repository:v4.12.1-s3".
+std::string NumbersOfTag(const std::string& image) {
+  const std::string name = image.substr(0, image.find('@'));
+  const size_t begin = name.find_first_of("0123456789", name.rfind(':'));
+  if (begin == std::string::npos) return "";
+  return name.substr(begin, name.find_first_not_of("0123456789.", begin) - begin);
+}
+
+bool FitsTarget(const std::string& to, const std::string& from, const std::string& version) {
+  if (!IsVersionRange(to)) return version == to;
+  return to == "latest" ||
+         version.starts_with((to == "patch" ? from.substr(0, from.rfind('.')) : to) + ".");
 }
 
 // A range was resolved when the rollout began, and a vendor's tag is not its version.
-bool MeansTarget(const std::string& to, const OpenWork& open) {
-  const std::string minor = open.from_version.substr(0, open.from_version.rfind('.'));
-  const bool in_range =
-      to == "latest" || open.to_version.starts_with((to == "patch" ? minor : to) + ".");
-  return open.to_version == to || (IsVersionRange(to) && in_range) || HasTag(open, to);
-}
-
-// Whether the open rollout does what the command asks for.
-bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files) {
-  // From the files, an upgrade to the running version is a restart.
-  // So is one to another image of that version.
-  const bool new_image = open.kind == v1::ROLLOUT_KIND_RESTART && args.kind != open.kind &&
-                         (HasTag(open, args.to) || open.images.contains(args.image));
-  if (open.from_files != from_files || (!from_files && !new_image && open.kind != args.kind))
-    return false;
-  if (!args.to.empty() && !open.to_version.empty() && !MeansTarget(args.to, open)) return false;
-  if (open.is_campaign) return true;
-  std::string image = args.image;
-  const std::string placeholder = "{version}";
-  if (const size_t at = image.find(placeholder); at != std::string::npos) {
-    image.replace(at, placeholder.size(), open.to_version);
-  }
-  return (image.empty() || open.images.contains(image)) &&
-         std::ranges::all_of(args.members,
-                             [&open](const auto& name) { return open.nodes.contains(name); });
+bool FitsNewTag(const std::string& to, const OpenWork& open) {
+  return std::ranges::any_of(open.image_changes, [&to](const auto& change) {
+    return FitsTarget(to, NumbersOfTag(change.first), NumbersOfTag(change.second));
+  });
 }
 
 // The user may have detached, and the rollout has finished since.
@@ -102,6 +90,28 @@ std::optional<Exit> ReportFinishedUpgrade(Session& session, const PlanArgs& args
 }
 
 }  // namespace
+
+bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files) {
+  // From the files, an upgrade to the running version is a restart.
+  // So is one to another image of that version.
+  const bool new_image =
+      open.kind == v1::ROLLOUT_KIND_RESTART && args.kind != open.kind &&
+      ((!args.to.empty() && FitsNewTag(args.to, open)) || open.images.contains(args.image));
+  if (open.from_files != from_files || (!from_files && !new_image && open.kind != args.kind))
+    return false;
+  if (!args.to.empty() && !open.to_version.empty() &&
+      !FitsTarget(args.to, open.from_version, open.to_version) && !FitsNewTag(args.to, open))
+    return false;
+  if (open.is_campaign) return true;
+  std::string image = args.image;
+  const std::string placeholder = "{version}";
+  if (const size_t at = image.find(placeholder); at != std::string::npos) {
+    image.replace(at, placeholder.size(), open.to_version);
+  }
+  return (image.empty() || open.images.contains(image)) &&
+         std::ranges::all_of(args.members,
+                             [&open](const auto& name) { return open.nodes.contains(name); });
+}
 
 PlanArgs WithDefaults(Session& session, PlanArgs args) {
   const Mode* mode = session.local();

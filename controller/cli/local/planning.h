@@ -14,6 +14,10 @@ namespace drover::cli::local {
 // backup, and allows downtime: the question or --accept-downtime confirms it later.
 PlanArgs WithDefaults(Session& session, PlanArgs args);
 
+struct OpenWork;
+// Whether the open rollout does what the command asks for.
+bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files);
+
 // If the cluster has an open rollout, watches it, or refuses a command that asks for another one.
 // Also ends an upgrade that an earlier command has finished.
 std::optional<Exit> Attach(Session& session, const PlanArgs& args);

@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "common/base/files.h"
+#include "controller/cli/local/calls.h"
 #include "controller/cli/local/cluster_file.h"
 #include "controller/cli/local/hints.h"
+#include "controller/cli/local/planning.h"
 #include "controller/cli/local/policy.h"
 #include "controller/cli/local/programs.h"
 #include "controller/cli/render/line.h"
@@ -166,6 +168,23 @@ TEST_F(LocalPartsTest, ADockerConfigurationLastsOnlyWhileItsRolloutIsOpen) {
   run("/home/bob/.docker");
   TrackDockerConfig(state_, true);
   EXPECT_EQ(run(""), "") << "root began this rollout";
+}
+
+TEST_F(LocalPartsTest, ARangeAttachesToItsOwnVendorPatch) {
+  OpenWork open{"7f", "search", v1::ROLLOUT_KIND_RESTART, "2.19.1"};
+  open.from_version = "2.19.1";
+  const auto attaches = [&open](const std::string& to) {
+    PlanArgs args;
+    args.kind = v1::ROLLOUT_KIND_UPGRADE;
+    args.to = to;
+    return IsSameRequest(open, args, false);
+  };
+  EXPECT_FALSE(attaches("patch")) << "a plain restart";
+  open.image_changes = {{"r:5000/indexer:4.12.0", "r:5000/indexer:4.12.1"}};
+  for (const char* to : {"patch", "latest", "4", "4.12", "4.12.1"}) EXPECT_TRUE(attaches(to)) << to;
+  for (const char* to : {"4.14", "4.12.2"}) EXPECT_FALSE(attaches(to)) << to;
+  open.image_changes = {{"indexer:4.12.0", "indexer:4.14.3"}};
+  EXPECT_FALSE(attaches("patch"));
 }
 
 TEST_F(LocalPartsTest, MistakesAreRefusedBeforeAnythingStarts) {
