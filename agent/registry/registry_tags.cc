@@ -37,6 +37,11 @@ std::string TextField(const nlohmann::json& object, const char* name) {
   return object.contains(name) && object[name].is_string() ? object[name].get<std::string>() : "";
 }
 
+std::string WithoutDefaultPort(const RegistryUrl& url) {
+  const bool is_default = url.host.ends_with(url.tls ? ":443" : ":80");
+  return is_default ? url.host.substr(0, url.host.rfind(':')) : url.host;
+}
+
 class TagReader {
  public:
   explicit TagReader(const TagQuery& query)
@@ -149,7 +154,8 @@ class TagReader {
 
   Status Follow(const std::string& link) {
     const std::optional<RegistryUrl> next = url_.Resolve(link);
-    if (!next || next->host != url_.host) return Failure("continues its tags on another server");
+    if (!next || (next->host != url_.host && WithoutDefaultPort(*next) != WithoutDefaultPort(url_)))
+      return Failure("continues its tags on another server");
     // Behind a proxy, a registry may not know its own scheme.
     url_.target = next->target;
     return OkStatus();

@@ -107,6 +107,16 @@ TEST_F(RegistryTagsTest, CredentialsGoNowhereElse) {
   EXPECT_THAT(sent_, ::testing::Each("https://r.test/v2/a/b/tags/list?n=1000 "));
 }
 
+TEST_F(RegistryTagsTest, ADefaultPortIsTheSameServer) {
+  EXPECT_TRUE(List({Page("[]", "https://r.test:443/next"), Page("[]")}).ok());
+  EXPECT_EQ(sent_.back(), "https://r.test/next ");
+  ExpectFailure({Page("[]", "https://r.test:8443/next")}, "another server");
+  ExpectFailure({Page("[]", "https://other.test:443/next")}, "another server");
+  endpoint_.host = "r.test:443";
+  EXPECT_TRUE(
+      List({RegistryResponse{307, {{"location", "https://r.test/next"}}}, Page("[]")}).ok());
+}
+
 TEST_F(RegistryTagsTest, OnlyAnInsecureRegistryIsTriedWithoutTls) {
   endpoint_.insecure = true;
   ASSERT_TRUE(List({Unavailable("wrong version number"), Page("[]")}).ok());
