@@ -116,6 +116,7 @@ class ClosedPortsCase(unittest.TestCase):
         return json.loads(text) if text.startswith("{") else {}
 
     def discover(self):
+        self.file.unlink(missing_ok=True)
         cli("cluster", "discover", self.name, "--out", self.file, "--force")
         return self.file.read_text(encoding="utf-8")
 

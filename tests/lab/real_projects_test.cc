@@ -95,6 +95,7 @@ class RealProjectsTest : public LabTest, public testing::WithParamInterface<Proj
   // The cluster file as it was found out, applied as it is.
   void Discover(const std::string& cluster) {
     const std::string path = LabHome() + "/" + cluster + ".found.yaml";
+    std::filesystem::remove(path);
     const Outcome found = Drover({"cluster", "discover", cluster, "-o", path, "--force"});
     ASSERT_EQ(found.exit_code, 0) << found.out << found.err;
     const Outcome apply = Drover({"cluster", "apply", path});

@@ -8,6 +8,7 @@
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/commands/several.h"
+#include "controller/cli/local/cluster_file.h"
 #include "controller/cli/local/planning.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/listings.h"
@@ -171,14 +172,21 @@ Status CanWrite(const ClusterArgs& args) {
   struct stat existing {};
   if (args.file.empty() || args.force || stat(args.file.c_str(), &existing) != 0) return OkStatus();
   return AlreadyExists(args.file +
-                       " already exists; use --force to overwrite it, or choose another file");
+                       " already exists; use --force to update it, or choose another file");
 }
 
 Exit WriteFile(Session& session, const v1::DiscoveredCluster& cluster, const ClusterArgs& args) {
-  const Status written = WriteFileAtomically(args.file, cluster.file());
+  const auto old = local::ClusterFile::Parse(ReadFile(args.file).value_or(""), args.file);
+  StatusOr<local::ClusterFile> file = local::ClusterFile::Parse(cluster.file(), cluster.name());
+  const bool updates =
+      old.ok() && file.ok() && (old->name == cluster.name() || old->SharesMemberWith(*file));
+  if (updates) file = old->WithNodesOf(*file);
+  if (!file.ok()) return session.Fail(file.status());
+  const Status written = WriteFileAtomically(args.file, file->text);
   if (!written.ok()) return session.Fail(written);
-  session.Say("cluster " + cluster.name() + " written to " + args.file +
-              "; review the file, then run: drover cluster apply " + args.file);
+  session.Say((updates ? "members and endpoints of cluster " : "cluster ") + cluster.name() +
+              " written to " + args.file + "; review the file, then run: drover cluster apply " +
+              args.file);
   return Exit::kOk;
 }
 
@@ -283,7 +291,8 @@ void AddClusters(ArgParser& app, Command& selected) {
       group->add_subcommand("discover", "Generate a cluster file from the running containers");
   sub->add_option("name", args->name, "Only this cluster");
   sub->add_option("-o,--out", args->file, "Write the cluster file to this path")->type_name("FILE");
-  sub->add_flag("--force", args->force, "Overwrite the file if it exists");
+  sub->add_flag("--force", args->force,
+                "Update members and endpoints in this cluster's file, or overwrite another file");
   OnRun(sub, selected, args, &Discover);
   AddClusterApply(*group, selected);
   sub = group->add_subcommand("ls", "List clusters");

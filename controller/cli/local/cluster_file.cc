@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
+#include <utility>
 
 #include "common/base/local_state.h"
 #include "common/base/words.h"
@@ -68,6 +70,22 @@ StatusOr<ClusterFile> Rewritten(const ClusterFile& file, bool generated,
   return ClusterFile::Parse(generated ? HeaderFor(body) + body : body, "cluster " + file.name);
 }
 
+// The offset and length of a top-level key with its value, without the comments that follow it.
+std::optional<std::pair<size_t, size_t>> FindTopLevelKey(const std::string& text,
+                                                         const std::string& key) {
+  const size_t begin = ("\n" + text).find("\n" + key + ":");
+  if (begin == std::string::npos) return std::nullopt;
+  size_t end = begin;
+  for (size_t at = begin, next = 0; at < text.size(); at = next + 1) {
+    next = std::min(text.find('\n', at), text.size());
+    const size_t first = text.find_first_not_of(" \t\r", at);
+    if (first >= next || text[first] == '#') continue;
+    if (at > begin && first == at && text[at] != '-' && text[at] != ']' && text[at] != '}') break;
+    end = next;
+  }
+  return std::pair(begin, end - begin);
+}
+
 }  // namespace
 
 StatusOr<ClusterFile> ClusterFile::Parse(const std::string& text, const std::string& file_name) {
@@ -96,6 +114,22 @@ bool ClusterFile::HasMemberIn(const std::set<std::string>& projects) const {
 
 bool ClusterFile::SharesMemberWith(const ClusterFile& other) const {
   return std::ranges::find_first_of(members, other.members) != members.end();
+}
+
+StatusOr<ClusterFile> ClusterFile::WithNodesOf(const ClusterFile& found) const {
+  std::string edited = text;
+  for (const char* key : {"members", "endpoints"}) {
+    const auto old = FindTopLevelKey(edited, key), fresh = FindTopLevelKey(found.text, key);
+    if (!old || !fresh) {
+      return Rewritten(*this, false, [&found](YAML::Node& root) {
+        const YAML::Node other = YAML::Load(found.text);
+        root["members"] = other["members"];
+        root["endpoints"] = other["endpoints"];
+      });
+    }
+    edited.replace(old->first, old->second, found.text, fresh->first, fresh->second);
+  }
+  return Parse(edited, "cluster " + name);
 }
 
 StatusOr<ClusterFile> ClusterFile::AsGenerated(const std::string& new_name) const {

@@ -35,6 +35,10 @@ struct ClusterFile {
   bool HasMemberIn(const std::set<std::string>& projects) const;
   bool SharesMemberWith(const ClusterFile& other) const;
 
+  // A copy with the `members` and `endpoints` of `found`. Other lines stay as they are, unless the
+  // file is not written with one key per line.
+  StatusOr<ClusterFile> WithNodesOf(const ClusterFile& found) const;
+
   // Each returns a copy whose text is written again, without its comments.
   StatusOr<ClusterFile> AsGenerated(const std::string& new_name) const;
   StatusOr<ClusterFile> WithLogin(const std::string& user, const std::string& password_path) const;

@@ -287,6 +287,26 @@ TEST_F(ArgsTest, DiscoverWritesOneFileAndNoneOver) {
   EXPECT_TRUE(Has(Run({"cluster", "discover", "-o", "json"}).err, "--output json"));
 }
 
+TEST_F(ArgsTest, DiscoverUpdatesOnlyMembersAndEndpoints) {
+  const std::string endpoints = "endpoints: [http://a, http://b]\n",
+                    members = "members:\n  - {host: a}\n  - {host: b}\n";
+  v1::DiscoveredCluster& cluster = *clusters_.discovered.add_clusters();
+  cluster.set_name("search");
+  cluster.set_file("name: search\n" + endpoints + "# snapshot: x\n" + members + "rules: {}\n");
+  const auto update = [this](const std::string& text) {
+    EXPECT_TRUE(WriteFileAtomically(Path("c.yaml"), text).ok());
+    EXPECT_EQ(Run({"cluster", "discover", "-o", Path("c.yaml"), "--force"}).exit, Exit::kOk);
+    return *ReadFile(Path("c.yaml"));
+  };
+  const std::string own = "\n# ours\nhooks: {around: drain}\nsnapshot:\n  repository: two\n";
+  EXPECT_EQ(update("name: search\nmembers:\n- host: a\n# old\n- host: c\n" + own +
+                   "endpoints: [\n  http://a\n]\n"),
+            "name: search\n" + members + own + endpoints);
+  const std::string flow = update("{name: renamed, members: [{host: a}], hooks: {around: drain}}");
+  EXPECT_TRUE(Has(flow, "drain") && Has(flow, "host: b") && Has(flow, "http://b")) << flow;
+  EXPECT_EQ(update("name: other\n"), cluster.file());
+}
+
 TEST_F(ArgsTest, DiscoverNamesWhatItLeavesOutAndAnswersForItByName) {
   clusters_.discovered.add_clusters()->set_name("search");
   clusters_.discovered.add_left_out("h1/port (os) runs OpenSearch: its folder is not on this host");
