@@ -120,8 +120,9 @@ bool RemoveExpiredBackups(Session& session, const std::string& cluster, uint32_t
 Exit KeepNewestBackups(Session& session, const PlanArgs& args, Exit upgraded) {
   // One cluster that a campaign cannot upgrade must not fill the disks of the others.
   const bool campaign_finished =
-      !args.choice.empty() && (upgraded == Exit::kRefused || upgraded == Exit::kFailed ||
-                               upgraded == Exit::kHostsUnreachable);
+      !args.choice.empty() &&
+      (upgraded == Exit::kRefused || upgraded == Exit::kFailed ||
+       upgraded == Exit::kHostsUnreachable || upgraded == Exit::kPartlyUpgraded);
   if (args.keep_backups == 0 || (upgraded != Exit::kOk && !campaign_finished)) return upgraded;
   v1::ListClustersResponse selected;
   if (args.choice.empty()) {

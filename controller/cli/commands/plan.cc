@@ -165,6 +165,7 @@ void ExplainHalfway(Session& session, const PlanArgs& args, const std::string& t
     if (check.verdict() == v1::VERDICT_BLOCK && !check.remedy().empty())
       session.Say("first (" + Sanitize(check.id()) + "): " + Sanitize(check.remedy()));
   }
+  session.Say("then run the remaining hops: " + UpgradeCommand(args));
 }
 
 // A way over several versions is the controller's: it works out each hop from what the cluster runs
@@ -173,7 +174,10 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   const PlanArgs args = local::WithDefaults(session, given);
   const Status can = CanRun(session, args);
   if (!can.ok()) return session.Fail(can);
-  if (const std::optional<Exit> attached = local::Attach(session, args)) return *attached;
+  if (const std::optional<Exit> attached = local::Attach(session, args)) {
+    if (*attached == Exit::kPartlyUpgraded) ExplainHalfway(session, args, args.to);
+    return *attached;
+  }
   v1::Plan plan;
   const grpc::Status status = CreatePlan(session, args, plan);
   if (!status.ok()) return session.Fail(status);
@@ -181,12 +185,10 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   if (const std::optional<Exit> refusal = Refusal(session, args, plan)) return *refusal;
   session.Explain({Line()});
   const Exit exit = StartWay(session, AsConfirmed(args, plan));
-  if (exit == Exit::kPartlyUpgraded) ExplainHalfway(session, args, plan.final_version());
-  if (exit != Exit::kOk && exit != Exit::kPaused && exit != Exit::kWatchEnded) {
-    session.Say((exit == Exit::kPartlyUpgraded
-                     ? "then run the remaining hops: "
-                     : "to run the remaining hops once no rollout is active: ") +
-                UpgradeCommand(args));
+  if (exit == Exit::kPartlyUpgraded) {
+    ExplainHalfway(session, args, plan.final_version());
+  } else if (exit != Exit::kOk && exit != Exit::kPaused && exit != Exit::kWatchEnded) {
+    session.Say("to run the remaining hops once no rollout is active: " + UpgradeCommand(args));
   }
   return exit;
 }

@@ -361,6 +361,11 @@ Exit ExitOf(const v1::Campaign& campaign) {
     return GoesOn(campaign.state()) ? Exit::kWatchEnded : Exit::kPaused;
   }
   if (CountOf(campaign, "failed") > 0) return Exit::kFailed;
+  for (const v1::CampaignCluster& cluster : campaign.clusters()) {
+    const bool refused = cluster.standing() == v1::CLUSTER_STANDING_BLOCKED ||
+                         cluster.standing() == v1::CLUSTER_STANDING_UNREACHABLE;
+    if (refused && cluster.hops() > 0) return Exit::kPartlyUpgraded;
+  }
   if (CountOf(campaign, "unreachable") > 0) return Exit::kHostsUnreachable;
   return CountOf(campaign, "blocked") > 0 ? Exit::kRefused : Exit::kOk;
 }

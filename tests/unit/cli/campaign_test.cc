@@ -118,6 +118,12 @@ TEST_F(CampaignCliTest, AnApprovalNamesWhereItComesFrom) {
   EXPECT_EQ(campaigns_.asked.reason(), "approved by CHG0042");
 }
 
+TEST_F(CampaignCliTest, AClusterThatIsBlockedAfterAHopIsPartlyUpgraded) {
+  EndAs({{"done", 199}, {"blocked", 1}});
+  Add(*campaigns_.messages[0].mutable_campaign(), "old", v1::CLUSTER_STANDING_BLOCKED).set_hops(1);
+  EXPECT_EQ(Run({"rollout", "watch", "5e21"}).exit, Exit::kPartlyUpgraded);
+}
+
 TEST_F(CampaignCliTest, TheWorstClusterIsTheExitCode) {
   const std::vector<std::pair<std::string, Exit>> cases = {{"failed", Exit::kFailed},
                                                            {"unreachable", Exit::kHostsUnreachable},
