@@ -75,7 +75,13 @@ Finding JudgeRed(const CheckInput& in, const std::vector<std::string>& red) {
   if (in.request.drain || in.request.adopt) {
     return Block(evidence, choices + retry, "a shard with no active copy may have lost its data");
   }
-  if (in.request.kind == Kind::kRestart) return Warn(evidence, choices + retry);
+  if (in.request.kind == Kind::kRestart) {
+    if (in.spec.snapshot.repository.empty()) return Warn(evidence, choices + retry);
+    return Block(evidence, choices +
+                               ". A snapshot would fail; to restart without one, add --waive P2 "
+                               "--reason TEXT" +
+                               retry);
+  }
   const bool backs_up_volumes = in.request.strategy == Strategy::kFull;
   return Block(evidence,
                choices + ". To upgrade with red indexes and a volume backup, add " +

@@ -29,6 +29,7 @@ PlanRequest PlainRestart() {
   PlanRequest request = testing::UpgradeRequest();
   request.kind = Kind::kRestart;
   request.to_version.clear();
+  request.waivers = {{"P2", "not needed", "alice"}};
   return request;
 }
 
@@ -56,6 +57,15 @@ TEST(RedIndexTest, P2NamesTheIndexTheReasonAndTheChoices) {
   EXPECT_THAT(result.remedy, ContainsRegex("retry_failed.*restore.*DELETE old.*full --waive P2"));
 }
 
+TEST(RedIndexTest, ARestartNeedsAWaiverOnlyToGoWithoutItsSnapshot) {
+  PlanRequest request = PlainRestart();
+  request.waivers.clear();
+  ClusterSpec spec = testing::HealthySpec();
+  testing::ExpectBlocks(testing::RunOne("P2", WithRed("old"), spec, request), "is red");
+  spec.snapshot = {};
+  testing::ExpectWarns(testing::RunOne("P2", WithRed("old"), spec, request), "is red");
+}
+
 TEST(RedIndexTest, ARestartFinishesWithoutASnapshotOrAFlush) {
   const Harness h = RunOn(PlanFor(PlainRestart()));
   ASSERT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
@@ -79,6 +89,7 @@ TEST(RedIndexTest, AnUpgradeNeedsAWaiverAndAVolumeBackupAndCanBeRolledBack) {
   const StatusOr<Plan> rollback = testing::UndoOf(h);
   ASSERT_TRUE(rollback.ok()) << rollback.status();
   Harness back = testing::Back(h, *rollback);
+  back.Ask(Request::kStart);
   back.Run();
   EXPECT_EQ(back.rollout().phase, Phase::kRolledBack) << back.rollout().reason;
 }
