@@ -181,7 +181,8 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
   ArgOption* const to =
       sub->add_option(
              "--to", args.to,
-             "Target version, or the newest allowed release in a range: 2.19, 2, patch or latest")
+             "Target version, or the newest allowed release in a range: 2.19, 2, patch or latest. "
+             "Not required with --image or --from-files")
           ->type_name("VERSION")
           ->required();
   sub->add_flag_callback(
