@@ -28,9 +28,10 @@ class Following {
   Following(Session& session, typename Stream::Open open)
       : session_(session), open_(std::move(open)) {}
 
-  // Where there is a screen, `draw` shows what is new, notice() too, and says when it wants to be
-  // called again; without one a connection that is lost is said here.
-  FollowEnd Run(const Take& take, const std::function<Steady::time_point()>& draw = nullptr) {
+  // `draw` shows what is new, and says when it wants to be called again. Unless it shows notice()
+  // too, a connection that is lost is said here.
+  FollowEnd Run(const Take& take, const std::function<Steady::time_point()>& draw = nullptr,
+                bool draws_notice = false) {
     const std::optional<Millis> timeout = session_.options().timeout;
     const auto ends = timeout ? Steady::now() + *timeout : Steady::time_point::max();
     FollowerLimits limits;
@@ -55,10 +56,10 @@ class Following {
           stream.Lost();
           [[fallthrough]];
         case Stream::What::kNotice:
-          Note(stream.notice(), !draw);
+          Note(stream.notice(), !draws_notice);
           break;
         case Stream::What::kFailed:
-          if (!draw && !notice_.empty()) session_.Say(stream.notice(), Tone::kWarn);
+          if (!draws_notice && !notice_.empty()) session_.Say(stream.notice(), Tone::kWarn);
           status_ = stream.status();
           return FollowEnd::kFailed;
       }

@@ -39,7 +39,8 @@ class WatchOutput {
   template <typename Message>
   FollowEnd Follow(Following<Message>& stream, const typename Following<Message>::Take& take) {
     if (!screen_) return stream.Run(take, [&] { return BreakSilence(stream.notice()); });
-    const FollowEnd end = stream.Run(take, [&] { return Draw(stream.notice()); });
+    const FollowEnd end = stream.Run(
+        take, [&] { return Draw(stream.notice()); }, true);
     Redraw(stream.notice(), true);
     return end;
   }
