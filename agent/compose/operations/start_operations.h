@@ -31,6 +31,12 @@ class StartOperations {
   StatusOr<v1::OperationEnd> StartFormer(const Job& job, const Prepared& prepared);
 
  private:
+  struct Definition {
+    ProjectPlace place;
+    ProjectFiles files;
+    ResolvedService service;
+  };
+
   Status UpByCompose(const Job& job, const Prepared& prepared,
                      const std::optional<ContainerDetail>& before);
   Status MayStart(const v1::UpService& verb, const std::optional<ContainerDetail>& before,
@@ -42,8 +48,12 @@ class StartOperations {
   // A sentence that says what was done; empty: nothing.
   std::string BringNeighbours(const Job& job, const Prepared& prepared, const std::string& former,
                               const ContainerDetail& now);
-  bool HasLostNetwork(const Job& job, const Prepared& prepared, const ContainerDetail& neighbor,
-                      const std::string& service);
+  std::optional<Definition> LostNetwork(const Job& job, const HostScan& scan,
+                                        const ContainerDetail& neighbor,
+                                        const std::string& service);
+  // StartFormer has no prepared files, because it has to work without them.
+  StatusOr<Definition> DefinitionOf(const Job& job, const HostScan& scan,
+                                    const std::string& service);
 
   const Parts parts_;
 };

@@ -76,18 +76,32 @@ Status StartOperations::UpByCompose(const Job& job, const Prepared& prepared,
                                    {verb.service(), verb.recreate(), rules.pulls}, rules, options);
 }
 
-// Whether it was in the network of a container of `service` that has been removed, as one is that
-// has failed.
-bool StartOperations::HasLostNetwork(const Job& job, const Prepared& prepared,
-                                     const ContainerDetail& neighbor, const std::string& service) {
+StatusOr<StartOperations::Definition> StartOperations::DefinitionOf(const Job& job,
+                                                                    const HostScan& scan,
+                                                                    const std::string& service) {
+  Definition result;
+  DROVER_ASSIGN_OR_RETURN(result.place, ProjectCatalog::Find(scan, job.order.project(), service));
+  DROVER_ASSIGN_OR_RETURN(result.files, parts_.catalog->Open(result.place));
+  parts_.catalog->AddShell(scan, {service}, &result.files, &result.place);
+  DROVER_ASSIGN_OR_RETURN(const auto config,
+                          parts_.catalog->Resolve(result.place, result.files, OptionsOf(job)));
+  const auto found = config->services.find(service);
+  if (found == config->services.end()) return NotFound("The files have no service " + service);
+  result.service = found->second;
+  return result;
+}
+
+// The neighbor's definition, if it was in the network of a removed container of `service`.
+std::optional<StartOperations::Definition> StartOperations::LostNetwork(
+    const Job& job, const HostScan& scan, const ContainerDetail& neighbor,
+    const std::string& service) {
   const std::string prefix = "container:";
-  if (!neighbor.network_mode.starts_with(prefix)) return false;
+  if (!neighbor.network_mode.starts_with(prefix)) return std::nullopt;
   const auto owner = parts_.engine->InspectContainer(neighbor.network_mode.substr(prefix.size()));
-  if (owner.status().code() != StatusCode::kNotFound) return false;
-  const auto config = parts_.catalog->Resolve(prepared.place, prepared.files, OptionsOf(job));
-  if (!config.ok()) return false;
-  const auto found = (*config)->services.find(Label(neighbor.labels, kServiceLabel));
-  return found != (*config)->services.end() && found->second.network_mode == "service:" + service;
+  if (owner.status().code() != StatusCode::kNotFound) return std::nullopt;
+  StatusOr<Definition> own = DefinitionOf(job, scan, Label(neighbor.labels, kServiceLabel));
+  if (!own.ok() || own->service.network_mode != "service:" + service) return std::nullopt;
+  return *std::move(own);
 }
 
 // Services in the network of the container `former` have none any more: it is gone, or was stopped.
@@ -100,13 +114,16 @@ std::string StartOperations::BringNeighbours(const Job& job, const Prepared& pre
     const StatusOr<ContainerDetail> neighbour = parts_.engine->InspectContainer(container.id);
     if (!neighbour.ok()) continue;
     const bool shares = neighbour->network_mode == "container:" + former;
-    if (!shares && !HasLostNetwork(job, prepared, *neighbour, Label(now.labels, kServiceLabel)))
-      continue;
+    const std::optional<Definition> lost =
+        shares ? std::nullopt
+               : LostNetwork(job, prepared.scan, *neighbour, Label(now.labels, kServiceLabel));
+    if (!shares && !lost) continue;
     if (neighbour->state != "running" && neighbour->state != "restarting") continue;
     const std::string name = Label(container.labels, kServiceLabel);
     const Status status = shares && former == now.id
                               ? parts_.engine->RestartContainer(container.id, kNeighbourGrace)
-                              : parts_.guarded->GuardedUp(prepared.place, prepared.files,
+                              : parts_.guarded->GuardedUp(lost ? lost->place : prepared.place,
+                                                          lost ? lost->files : prepared.files,
                                                           {name, true}, {}, OptionsOf(job));
     done += (done.empty() ? "" : "; ") + name + ", which shares its network namespace, " +
             (status.ok() ? "was recreated" : "could not be recreated: " + Message(status));
@@ -119,21 +136,13 @@ std::string StartOperations::BringNeighbours(const Job& job, const Prepared& pre
 std::string StartOperations::StartWithHooks(const Job& job, const Prepared& prepared,
                                             const ContainerDetail& container) {
   const std::string service = Label(container.labels, kServiceLabel);
-  // The container has to start without its files too.
-  StatusOr<ProjectPlace> place = ProjectCatalog::Find(prepared.scan, job.order.project(), service);
-  if (!place.ok()) return "";
-  StatusOr<ProjectFiles> files = parts_.catalog->Open(*place);
-  if (!files.ok()) return "";
-  parts_.catalog->AddShell(prepared.scan, {service}, &*files, &*place);
-  const auto config = parts_.catalog->Resolve(*place, *files, OptionsOf(job));
-  if (!config.ok()) return "";
-  const auto found = (*config)->services.find(service);
-  if (found == (*config)->services.end() || !found->second.has_post_start) return "";
+  const StatusOr<Definition> own = DefinitionOf(job, prepared.scan, service);
+  if (!own.ok() || !own->service.has_post_start) return "";
   GuardRules rules;
   rules.keep = container.id;
   rules.aside = NameAside(container.name);
   const Status started = parts_.guarded->GuardedUp(
-      *place, *files, {.service = service, .no_recreate = true}, rules, OptionsOf(job));
+      own->place, own->files, {.service = service, .no_recreate = true}, rules, OptionsOf(job));
   return started.ok() ? "" : "its post_start hooks failed: " + Message(started);
 }
 
