@@ -127,13 +127,19 @@ v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeS
   facts.set_user(ValidUtf8(node.config.user.empty() ? image.user : node.config.user));
   if (!node.container) return facts;
   facts.set_memory_limit_bytes(static_cast<uint64_t>(node.container->memory_bytes));
-  if (const auto ports = ListeningPorts(proc, *node.container); ports.ok()) {
+  ContainerDetail container = *node.container;
+  if (const auto ports = ListeningPorts(proc, container); ports.ok()) {
     const auto set = std::strtoul(settings["http.port"].value.c_str(), nullptr, 10);
     facts.set_listens(std::ranges::any_of(*ports, [set](uint32_t port) {
       return set == 0 ? port >= 9200 && port < 9300 : port == set;
     }));
+  } else {
+    // In a restart loop, the process may have ended since the container was read.
+    container = engine->InspectContainer(container.id).value_or(container);
+    if (container.state != "running" || container.pid != node.container->pid)
+      facts.set_listens(false);
   }
-  if (!facts.listens()) AddLastExit(engine, *node.container, &facts);
+  if (!facts.listens()) AddLastExit(engine, container, &facts);
   return facts;
 }
 
