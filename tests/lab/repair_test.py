@@ -141,6 +141,7 @@ class LongVersionTest(RepairCase):
         self.assertTrue(self.containers()["dashboards"]["Config"]["Image"].endswith(NEW))
         self.expect(self.drover("rollback", ".", "--yes"), 0)
         self.assert_cluster(OLD)
+        self.assertTrue(self.containers()["dashboards"]["Config"]["Image"].endswith(OLD))
 
     def test_a_secured_node_asks_for_its_password_once_it_runs(self):
         distribution.ensure([OLD, NEW])

@@ -14,6 +14,7 @@
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/current_nodes.h"
@@ -191,6 +192,31 @@ void AddCompanions(const Rollout& undone, const World& world, Plan* plan) {
     companion.restores_image = RetainedBy(*undone.plan, was);
     if (from_files) PlanReturnFromFiles(plan->Target(), world, &companion);
     plan->companions.push_back(std::move(companion));
+  }
+}
+
+// A service may have been created since the upgrade, from the line that goes back. The agent would
+// refuse that edit after the stop. Dashboards goes back too; others keep their containers.
+void AddSharers(const World& world, Plan* plan) {
+  for (PlannedMember& member : plan->members) {
+    const ProjectView* project = world.Project(member.host, member.project);
+    const ImageEdit* edit =
+        project == nullptr ? nullptr : project->Edit(member.service, member.to_image);
+    if (edit == nullptr || !plan->EditsFiles()) continue;
+    for (const auto& [name, image] : edit->others) {
+      const ServiceView* service = project->Service(name);
+      if (service == nullptr || !service->container || std::ranges::count(member.along, name) > 0)
+        continue;
+      member.along.push_back(name);
+      const CompanionSpec spec{member.host, member.project, name, image};
+      if (!IsDashboards(image) || service->container->image == image ||
+          ListsService(plan->companions, spec))
+        continue;
+      PlannedMember companion = ToPlanned(spec, plan->Target());
+      companion.from_image = service->image;
+      companion.image_id = service->container->image_id;
+      plan->companions.push_back(std::move(companion));
+    }
   }
 }
 
@@ -398,6 +424,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   AddMembers(undone, world, &plan, &status);
   DROVER_RETURN_IF_ERROR(status);
   AddCompanions(undone, world, &plan);
+  AddSharers(world, &plan);
   AddSafeguards(world, &plan);
   if (const auto uuid = undone.plan->fingerprint.find("cluster uuid");
       uuid != undone.plan->fingerprint.end()) {

@@ -7,9 +7,11 @@
 
 #include <functional>
 
+#include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/matchers.h"
 #include "tests/unit/rollout/shared_world.h"
+#include "tests/unit/rollout/undo_runs.h"
 
 namespace drover::rollout {
 namespace {
@@ -81,6 +83,25 @@ TEST(SharedVersion, DashboardsWithoutAContainerDoNotMatter) {
 }
 
 // Somebody wrote the new version into the file: Dashboards still runs the old one.
+TEST(SharedVersion, ServicesThatWereCreatedAfterTheUpgradeDoNotStopItsRollback) {
+  Harness h(PlanOf(SharedWorld()), SharedWorld());
+  h.Ask(Request::kStart);
+  h.Run();
+  World world = testing::Told(h.Now());
+  AddSharer(world, "dashboards", std::string(kDashboards) + ":" + kNew);
+  AddSharer(world, "exporter", std::string("registry.test:5000/exporter:") + kNew);
+  for (ImageEdit& edit : testing::Project(world, "h1").edits) {
+    edit.image = WithTag(edit.image, kOld);
+    for (auto& [name, image] : edit.others) image = WithTag(image, kOld);
+  }
+  const PlanRequest request = UndoRequest(h.rollout(), 0, world).value();
+  const Plan plan =
+      MakeUndoPlan(PlanId("b0b0b0b0"), request, h.rollout(), SharedSpec(), world, {}).value();
+  EXPECT_THAT(plan.members[0].along, AllOf(Contains("dashboards"), Contains("exporter")));
+  ASSERT_EQ(plan.companions.size(), 1U);
+  EXPECT_EQ(plan.companions[0].to_image, std::string(kDashboards) + ":" + kOld);
+}
+
 TEST(SharedVersion, DashboardsGoAlongWhereTheFileIsAhead) {
   World world = WithDashboards();
   for (ServiceView& service : testing::Project(world, "h1").services) {
