@@ -22,6 +22,14 @@ Advice DamagedMetadata(const DiagnosedNode& node) {
       "", true};
 }
 
+// A name cannot be compared with the owner's ID, unless that is root's.
+bool IsOwnedByAnother(const NodeFacts& facts) {
+  const std::string user = facts.user.substr(0, facts.user.find(':'));
+  if (user.empty() || user == "0" || user == "root") return false;
+  const bool is_id = user.find_first_not_of("0123456789") == std::string::npos;
+  return is_id ? user != std::to_string(facts.owner) : facts.owner == 0;
+}
+
 // In a container, because the host may know that user by another ID.
 Advice WrongOwner(const DiagnosedNode& node) {
   const NodeFacts& facts = node.facts();
@@ -107,6 +115,9 @@ std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& r
     return WrongOwner(node);
   if (ContainsAny(cause, {"CorruptIndexException", "CorruptStateException"}))
     return DamagedMetadata(node);
+  // Lucene reports a lock file that it may not create as missing.
+  if (IsOwnedByAnother(node.facts()) && ContainsAny(cause, {node.facts().data_path}))
+    return WrongOwner(node);
   if (ContainsAny(cause, {"vm.max_map_count"})) {
     return Advice{"Raise this limit of the kernel, and also set it in /etc/sysctl.d:",
                   "sysctl -w vm.max_map_count=262144"};

@@ -159,6 +159,15 @@ TEST_F(RepairTest, StopsNoNodeThatItsOwnerHasStartedMeanwhile) {
   EXPECT_EQ(h.Count("StopService os-3"), 0);
 }
 
+TEST_F(RepairTest, BlamesTheOwnerForALockOnlyIfItIsAnotherUser) {
+  facts_["h1"]->user = "1000:1000";
+  facts_["h1"]->mount = "/srv/data:/data";
+  const TrialRun run{.log = {"NoSuchFileException: /data/nodes/0/node.lock"}};
+  EXPECT_THAT(AdviceForExit(Nodes().front(), run).value_or(Advice()).command, HasSubstr("chown"));
+  facts_["h1"]->owner = 1000;
+  EXPECT_EQ(AdviceForExit(Nodes().front(), run), std::nullopt);
+}
+
 TEST_F(RepairTest, NamesTheUnknownSettingAndNotTheSuggestedOne) {
   facts_["h1"]->locations = {
       {"cluster.name", "a.yml:1"}, {"cluster.nmae", "a.yml:2"}, {"cluster", "a.yml:3"}};
