@@ -102,7 +102,7 @@ Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<E
     return response.checks().empty() && response.advice().empty() ? next() : Exit::kRefused;
   }
   session.Explain(RenderDiagnosis(response, ExplanationView(session)));
-  session.Say("looking for a version that starts", Tone::kDim);
+  session.Say("Trying which version starts, on a copy of the metadata…", Tone::kDim);
   status = AskForRepair(session, args, false, response);
   if (!status.ok()) return session.Fail(status);
   if (response.nodes().empty()) return ShowDiagnosis(session, response);

@@ -61,13 +61,16 @@ Lines RenderDiagnosis(const v1::PlanRepairResponse& response, const View& view) 
 
 Lines RenderRepair(const v1::PlanRepairResponse& response, const View& view) {
   Lines out;
+  std::string last_cause;
   for (const v1::RepairTrial& trial : response.trials()) {
     const bool started = trial.verdict() == v1::VERDICT_PASS;
     const bool failed = trial.verdict() == v1::VERDICT_BLOCK;
     const std::string result = started ? "succeeded." : failed ? "failed: " : "was inconclusive: ";
+    const bool repeats = !started && trial.evidence() == last_cause;
+    last_cause = trial.evidence();
     AppendWrapped(out,
                   "A trial start of " + trial.node() + " on " + trial.version() + " " + result +
-                      trial.evidence(),
+                      (repeats ? "the cause is the same." : trial.evidence()),
                   0, started ? Tone::kGood : Tone::kWarn, view);
   }
   if (!response.has_plan() && response.advice().empty())

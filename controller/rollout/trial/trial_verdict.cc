@@ -11,6 +11,8 @@ namespace {
 
 constexpr size_t kMostCauseLines = 3;
 constexpr size_t kLongestCauseLine = 400;
+// The agent cuts long lines, so a repetition may be incomplete.
+constexpr size_t kComparedCharacters = 60;
 
 // Without the exceptions that belong to a warning, and the lines that follow every failure.
 std::vector<std::string> ErrorLines(const std::vector<std::string>& log) {
@@ -107,8 +109,8 @@ std::string RootCause(const std::vector<std::string>& log) {
     }
     const auto repeats = [&line](const std::string& other) {
       const size_t message = other.find(": ");
-      return line.find(other.substr(message == std::string::npos ? 0 : message + 2)) !=
-             std::string::npos;
+      return line.find(other.substr(message == std::string::npos ? 0 : message + 2,
+                                    kComparedCharacters)) != std::string::npos;
     };
     if (std::ranges::none_of(chosen, repeats)) chosen.insert(chosen.begin(), line);
   }

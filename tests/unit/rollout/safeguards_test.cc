@@ -89,6 +89,9 @@ TEST(TrialVerdictTest, TheCauseIsSaidOnceAndWithoutWarnings) {
            "org.opensearch.bootstrap.StartupException: SettingsException: unknown setting [a]",
            "Caused by: SettingsException: unknown setting [a]"}),
       "SettingsException: unknown setting [a]");
+  const std::string message(100, 'm');
+  EXPECT_EQ(RootCause({"OuterException[" + message + " …", "InnerException: " + message + " end"}),
+            "InnerException: " + message + " end");
 }
 
 TEST(TrialTest, AFailureRefusesTheRolloutBeforeAnyStop) {
