@@ -36,7 +36,8 @@ Hints::Hints(const Environment& env, const LocalState& state, std::set<std::stri
   prefix_ += ProgramWord(env) + " ";
 }
 
-void Hints::KeepPathCommand(const std::string& words) {
+void Hints::KeepPathCommand(const std::string& words, const std::string& instead_of) {
+  if (!instead_of.empty()) Replace(std::string(kProgramName) + instead_of, prefix_ + words);
   Replace(std::string(kProgramName) + words, prefix_ + words);
   Replace(prefix_ + words, prefix_ + words);
 }

@@ -25,7 +25,8 @@ class Hints {
   void Replace(const std::string& phrase, const std::string& by) { replacements_[phrase] = by; }
 
   // `words` follow "drover" and hold a path, so Rewrite does not add --local to them.
-  void KeepPathCommand(const std::string& words);
+  // It also writes them for the words `instead_of`.
+  void KeepPathCommand(const std::string& words, const std::string& instead_of = "");
 
   // "drover status" becomes "sudo drover --local status", and the path of a fleet agent's backups
   // becomes that of the local agent's. Rewriting a text again does not change it.

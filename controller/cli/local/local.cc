@@ -287,6 +287,8 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   if (file) {
     DROVER_RETURN_IF_ERROR(GrantCluster(session, *file, command.Value("--image")));
     mode.cluster = file->name;
+    if (!path.empty() && options.cluster.empty())
+      mode.hints.KeepPathCommand("repair " + ShellWord(path), "repair " + file->name);
     mode.starts_nodes = command.StartsNodes(inspection) && !IsBusy(session, file->name);
     mode.downtime_accepted |= mode.starts_nodes;
     mode.can_snapshot = file->has_repository || file->is_service;

@@ -89,8 +89,13 @@ StatusOr<Found> ChooseFound(const Discovery& discovery, const std::string& choic
     std::vector<std::string> services;
     services.reserve(found.file.members.size());
     for (const ServiceRef& member : found.file.members) services.push_back(member.service);
-    list += "\n  " + ShellOption("--cluster", found.file.name) + "   (project " +
-            found.file.members.front().project + ": " + Joined(services, ", ") + ")";
+    const auto has_its_name = [&found](const Found& one) {
+      return one.file.name == found.file.name;
+    };
+    const bool is_unique = std::ranges::count_if(discovery.clusters, has_its_name) == 1;
+    list += "\n  " + ShellOption("--cluster", is_unique ? found.file.name : services.front()) +
+            "   (project " + found.file.members.front().project + ": " + Joined(services, ", ") +
+            ")";
   }
   if (chosen.size() == 1) return *chosen.front();
   return InvalidArgument(

@@ -23,6 +23,16 @@ bool IsRefusedLogin(const Status& status) {
          status.code() == StatusCode::kPermissionDenied;
 }
 
+std::string ClusterKey(const InspectedNode& node) {
+  return node.service.project + "/" + node.cluster;
+}
+
+// According to their Compose files.
+bool AreOneCluster(const InspectedNodes& nodes) {
+  return nodes.size() > 1 &&
+         std::ranges::count(nodes, ClusterKey(nodes.front()), ClusterKey) == std::ssize(nodes);
+}
+
 // The nodes of the one cluster that has a node down; empty if there is none.
 StatusOr<InspectedNodes> ChooseDownCluster(const Inspection& inspection,
                                            const std::vector<ClusterFile>& registered,
@@ -31,7 +41,7 @@ StatusOr<InspectedNodes> ChooseDownCluster(const Inspection& inspection,
   std::map<std::string, std::string> down;  // cluster → one of its services
   const auto named = std::ranges::find(registered, choice, &ClusterFile::name);
   for (const InspectedNode& node : inspection.nodes) {
-    const std::string key = node.service.project + "/" + node.cluster;
+    const std::string key = ClusterKey(node);
     clusters[key].push_back(node);
     const bool is_chosen =
         choice.empty() || node.service.service == choice ||
@@ -58,9 +68,16 @@ StatusOr<ClusterFile> DefaultFile(const std::vector<ServiceRef>& members,
 
 StatusOr<ClusterFile> RegisterForRepair(Session& session, const Inspection& inspection) {
   DROVER_ASSIGN_OR_RETURN(const auto registered, RegisteredClusters(session));
-  DROVER_ASSIGN_OR_RETURN(const InspectedNodes nodes,
+  DROVER_ASSIGN_OR_RETURN(InspectedNodes nodes,
                           ChooseDownCluster(inspection, registered, session.options().cluster));
-  if (nodes.empty()) return RegisterProject(session, inspection, false);
+  if (nodes.empty()) {
+    StatusOr<ClusterFile> found = RegisterProject(session, inspection, false);
+    // A node that runs but cannot join the others is discovered as a cluster of its own.
+    if (found.status().code() != StatusCode::kInvalidArgument ||
+        !session.options().cluster_file.empty() || !AreOneCluster(inspection.nodes))
+      return found;
+    nodes = inspection.nodes;
+  }
   if (!session.options().cluster_file.empty()) {
     Inspection usable = inspection;
     usable.problem.clear();
@@ -74,10 +91,12 @@ StatusOr<ClusterFile> RegisterForRepair(Session& session, const Inspection& insp
   if (known != registered.end() && std::ranges::count(open, file.name, &OpenWork::cluster) > 0)
     return *known;
   if (2 * std::ranges::count(nodes, "", &InspectedNode::down) > std::ssize(nodes)) {
-    const std::string& running =
-        std::ranges::find(nodes, "", &InspectedNode::down)->service.service;
-    auto found = RegisterDiscovered(session, inspection.Projects(), running, members);
-    if (found.ok() || IsRefusedLogin(found.status())) return found;
+    for (const InspectedNode& node : nodes) {
+      if (!node.down.empty()) continue;
+      auto found =
+          RegisterDiscovered(session, inspection.Projects(), node.service.service, members);
+      if (found.ok() || IsRefusedLogin(found.status())) return found;
+    }
   }
   if (known != registered.end() &&
       (!known->is_generated || std::ranges::is_permutation(known->members, members)))
@@ -101,7 +120,7 @@ Status DiscoverOnceStarted(Session& session, const std::string& rollout) {
   const auto file = std::ranges::find(registered, session.local()->cluster, &ClusterFile::name);
   if (file == registered.end()) return OkStatus();
   if (!file->is_generated) return EnsureLogin(session, *file, false);
-  session.Say("waiting for OpenSearch to start", Tone::kDim);
+  session.Say("Waiting for OpenSearch to start…", Tone::kDim);
   v1::GetRolloutRequest request;
   request.set_id(rollout);
   // The rollout's join timeout ends this.
