@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "controller/cli/commands/commands.h"
@@ -13,13 +14,8 @@ namespace {
 
 Line ReleaseCell(const v1::ClusterVersions& cluster, const v1::NewerRelease& release) {
   if (!cluster.problem().empty()) return Line("?");
-  Line cell(Sanitize(release.version()));
-  if (!release.held_back().empty()) {
-    return cell.Add((release.version().empty() ? "held back: " : "; newer held back: ") +
-                        Sanitize(release.held_back()),
-                    Tone::kDim);
-  }
-  if (!release.version().empty()) return cell;
+  if (!release.version().empty()) return Line(Sanitize(release.version()));
+  if (!release.held_back().empty()) return Line("held back", Tone::kDim);
   return Line(cluster.no_registry().empty() ? "-" : "?");
 }
 
@@ -32,6 +28,13 @@ Lines RenderVersions(const v1::ListVersionsResponse& response, const View& view)
                Line(cluster.version().empty() ? "?" : Sanitize(cluster.version())),
                ReleaseCell(cluster, cluster.patch()), ReleaseCell(cluster, cluster.minor()),
                ReleaseCell(cluster, cluster.major())});
+    std::set<std::string> reasons = {""};
+    for (const auto* release : {&cluster.patch(), &cluster.minor(), &cluster.major()}) {
+      if (!reasons.insert(release->held_back()).second) continue;
+      AppendWrapped(notes,
+                    cluster.name() + ": a newer release is held back: " + release->held_back(), 0,
+                    Tone::kPlain, view);
+    }
     if (!cluster.no_registry().empty()) {
       AppendWrapped(
           notes, cluster.name() + ": only the images on its hosts count: " + cluster.no_registry(),

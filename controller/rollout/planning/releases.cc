@@ -17,7 +17,7 @@ std::string WhyHeldBack(const Version& version, const RunningRelease& running,
                         const PlanRequest& request, const ClusterSpec& spec,
                         const std::vector<Application>& applications) {
   if (running.rolled_back.contains(version))
-    return "its last upgrade was rolled back; to install it, use --to " + version.ToString();
+    return "the upgrade to it was rolled back; to install it, use --to " + version.ToString();
   // The OpenSearch version behind a vendor's tag is not known yet; the checks judge it later.
   if (!running.vendor) {
     if (!KeptFrom(spec, version.ToString()).empty())

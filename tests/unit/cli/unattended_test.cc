@@ -120,7 +120,8 @@ TEST_F(UnattendedTest, OutdatedTellsNoneFromUnknown) {
   logs.mutable_major()->set_held_back("Graylog");
   Result result = Run({"outdated"});
   EXPECT_EQ(result.exit, Exit::kOk);
-  EXPECT_THAT(result.out, ContainsRegex("logs +2.17.1 +- +2.19.6 +held back: Graylog"));
+  EXPECT_THAT(result.out, ContainsRegex("logs +2.17.1 +- +2.19.6 +held back\n"));
+  EXPECT_THAT(result.out, HasSubstr("logs: a newer release is held back: Graylog"));
   logs.set_problem("rate limited");
   result = Run({"outdated"});
   EXPECT_EQ(result.exit, Exit::kError);

@@ -205,7 +205,7 @@ TEST_F(TargetsTest, ARangeDoesNotReinstallWhatWasRolledBack) {
   add("c", rollout::Phase::kAborted, "");
   EXPECT_EQ(To("patch"), "nothing");
   EXPECT_THAT(result_.target_notes,
-              Contains(HasSubstr("2.19.4 is held back: its last upgrade was rolled back")));
+              Contains(HasSubstr("2.19.4 is held back: the upgrade to it was rolled back")));
   EXPECT_EQ(To("2.19.4"), "2.19.4");
   hosts_.registry->tags.emplace_back("2.19.5");
   EXPECT_EQ(To("patch"), "2.19.5");
