@@ -37,7 +37,8 @@ Status CheckNewest(const rollout::Rollout& undone, const std::vector<rollout::Ro
   const std::string id = undone.id.str();
   if (const rollout::Rollout* rollback = rollout::UndoneBy(id, newest)) {
     return FailedPrecondition("rollout " + id + " was already rolled back by rollback " +
-                              rollback->id.str());
+                              rollback->id.str() + ", to " + rollback->plan->Target() +
+                              ". To see what runs now: drover status");
   }
   for (const rollout::Rollout& rollout : newest) {
     if (rollout.id == undone.id) return OkStatus();
