@@ -170,10 +170,10 @@ TEST_P(Observe, ReadsHealthAndSnapshots) {
 }
 
 TEST_P(Observe, AsksEachQuestionOnce) {
-  // The recorded cluster is red, and the client identifies it again before a POST.
-  EXPECT_EQ(server_.Count("POST /_cluster/allocation/explain"), 1);
+  // Two primaries are unassigned, and the client identifies the cluster again before each POST.
+  EXPECT_EQ(server_.Count("POST /_cluster/allocation/explain"), 2);
   for (const auto& [line, name] : kRecordings)
-    EXPECT_EQ(server_.Count(line), line == "GET /" ? 2 : 1) << line;
+    EXPECT_EQ(server_.Count(line), line == "GET /" ? 3 : 1) << line;
 }
 
 TEST(ObserveBlocks, NamesThoseOfTheClusterAndOfIndexes) {

@@ -72,7 +72,8 @@ TEST_F(FailingTest, AFileThatCannotBeEditedGivesTheOldVersionBack) {
   ExpectPausedAndPutBack();
   EXPECT_TRUE(h.members["os-2"].running);
   EXPECT_EQ(h.members["os-2"].running_version, kOld);
-  EXPECT_THAT(h.rollout().outcome, Contains(AllOf(HasSubstr("os-2"), HasSubstr("tier 0"))));
+  EXPECT_THAT(h.rollout().outcome,
+              Contains(AllOf(HasSubstr("os-2"), HasSubstr("the new image never ran"))));
   EXPECT_FALSE(h.state("os-2").NewImageRan());
   ExpectResumeSucceeds();
 }
@@ -93,7 +94,7 @@ TEST_F(FailingTest, AnImageThatNeverStartedGivesTheOldVersionBack) {
   EXPECT_EQ(h.members["os-2"].running_version, kOld);
   EXPECT_FALSE(h.state("os-2").NewImageRan());
   EXPECT_FALSE(h.state("os-2").node.stopped());
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("tier 0")));
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("the new image never ran")));
   ExpectResumeSucceeds();
 }
 

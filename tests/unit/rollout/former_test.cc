@@ -126,7 +126,7 @@ TEST_F(FormerTest, AHostWhereComposeFailsGetsItsContainerBack) {
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_TRUE(os2().running);
   EXPECT_EQ(os2().container->id, "old-os-2");
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("tier 0")));
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("the new image never ran")));
   EXPECT_THAT(h.rollout().outcome,
               Contains(AllOf(HasSubstr("os-2"), HasSubstr("file could not be restored"))));
 }
@@ -179,7 +179,7 @@ TEST_F(FormerTest, AnUpThatFailedAndGaveTheContainerBackSaysSo) {
   EXPECT_FALSE(h.state("os-2").NewImageRan());
   EXPECT_FALSE(h.state("os-2").node.stopped());
   EXPECT_TRUE(os2().file_image.ends_with(kOld));
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("tier 0")));
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("the new image never ran")));
   h.override = nullptr;
   h.Ask(Request::kResume);
   h.Run();
