@@ -30,7 +30,7 @@ Lines RenderVersions(const v1::ListVersionsResponse& response, const View& view)
                ReleaseCell(cluster, cluster.major())});
     std::set<std::string> reasons = {""};
     for (const auto* release : {&cluster.patch(), &cluster.minor(), &cluster.major()}) {
-      if (!reasons.insert(release->held_back()).second) continue;
+      if (!cluster.problem().empty() || !reasons.insert(release->held_back()).second) continue;
       AppendWrapped(notes,
                     cluster.name() + ": a newer release is held back: " + release->held_back(), 0,
                     Tone::kPlain, view);
