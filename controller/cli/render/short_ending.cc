@@ -135,7 +135,8 @@ std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
       // After a return to service it does the same as an abort.
       {"drover rollout rollback ", rollout.returned_to_service() ? "" : "To go back"},
       {"drover rollout revert ", "To undo the rollback"},
-      {"drover logs ", "To read the log"}};
+      // That would be the log of the old container, which runs again.
+      {"drover logs ", rollout.returned_to_service() ? "" : "To read the log"}};
   if (action.kind() == v1::ACTION_KIND_SKIP) return "To go on without it";
   for (const auto& [start, purpose] : purposes) {
     if (action.command().starts_with(start)) return purpose;
