@@ -114,6 +114,7 @@ class LongNewHostTest(SingleHostCase):
         self.move_to_new_host()
         self.assertIn(NEW, self.file.read_text())
         self.assertIn(f"last written by {OLD}", self.follow("import", {"VOLUME": "single-host_data"}))
+        self.follow("settings")
         self.assert_restored()
 
 
