@@ -100,6 +100,7 @@ class SingleHostTest(unittest.TestCase):
         self.engine.containers = [{"Id": "1", "Names": ["/shop-1"], "Image": "opensearch", "State": "exited",
                                    "Labels": {f"com.docker.compose.{name}": value for name, value in labels.items()}}]
         self.expect(["restart", "."], 1, "search is stopped. To see why, and to start it safely: ")
+        self.expect(["restart", "."], 1, "repair .")
         self.expect(UPGRADE, 1, "no Docker Engine answers", DOCKER_HOST=f"unix://{self.home}/none.sock")
         self.expect(UPGRADE, 1, "remote Engines are not supported", DOCKER_HOST="tcp://127.0.0.1:2375")
         self.engine.root = str(self.home / "in-a-virtual-machine")
