@@ -42,6 +42,7 @@ class RepairCase(SafeguardCase):
         self.assertEqual((status, screen.count("[y/N]")), (0, 1), screen)
         self.assert_cluster(version, nodes)
         self.assertEqual(self.trials(), [])
+        return screen
 
     def refuse(self, *texts):
         before = self.file.read_text(), self.data()
@@ -67,12 +68,13 @@ class SetBackTest(RepairCase):
         before = self.file.read_text(), self.data()
         self.diagnose("cannot downgrade a node", f"last written by {NEW}", "compose.yaml:3")
         self.assertEqual((self.file.read_text(), self.data()), before)
-        self.repair(NEW)
+        screen = self.repair(NEW)
         self.assertEqual(self.file.read_text(), text)
         self.expect(self.drover(*REPAIR), 0, "nothing to repair")
 
         self.call("PUT", "/books/_doc/later?refresh", {})
-        self.expect(self.drover("rollback", ".", "--yes"), 0, "loses 1 operation")
+        self.expect(self.drover("rollback", ".", "--yes"), 1, "has not upgraded")
+        self.expect(self.type_hint(screen, r"rollout rollback \w+", "--yes"), 0, "loses 1 operation")
         self.assert_cluster(NEW)
 
 
@@ -91,6 +93,15 @@ class LongVersionTest(RepairCase):
         self.break_by_up()
         self.diagnose(f"unknown setting [{REMOVED_IN_3}]", "moving (3.8.0)", f"is set in {self.file}:5")
         self.repair(OLD)
+
+    def test_the_owner_sets_the_tag_back_after_an_upgrade(self):
+        self.start_one(OLD)
+        self.expect(self.drover(*UPGRADE), 0)
+        self.edit(NEW, OLD)
+        self.break_by_up()
+        self.repair(NEW)
+        self.expect(self.drover("rollback", ".", "--yes"), 0, f"Rolled back to {OLD}")
+        self.assert_cluster(OLD)
 
     def test_3_on_data_of_1(self):
         self.start_one("1.3.20")

@@ -1,5 +1,6 @@
 // `drover rollback`: finds a cluster's last upgrade, and does what `rollout rollback` does with it.
 #include <algorithm>
+#include <set>
 
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/local/mode.h"
@@ -8,13 +9,11 @@
 namespace drover::cli {
 namespace {
 
-// Empty for a restart, and for an upgrade that ended before it changed anything.
-std::string UpgradeBehind(const v1::Rollout& rollout) {
-  if (rollout.kind() != v1::ROLLOUT_KIND_UPGRADE && !rollout.repair()) return rollout.undoes();
-  const bool has_effect =
-      !HasEnded(rollout.state()) || rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
-      std::ranges::count(rollout.actions(), v1::ACTION_KIND_ROLL_BACK, &v1::Action::kind) > 0;
-  return has_effect ? rollout.id() : "";
+// False for a restart, and for an upgrade that ended before it changed anything.
+bool HasUpgraded(const v1::Rollout& rollout) {
+  return rollout.kind() == v1::ROLLOUT_KIND_UPGRADE &&
+         (!HasEnded(rollout.state()) || rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
+          std::ranges::count(rollout.actions(), v1::ACTION_KIND_ROLL_BACK, &v1::Action::kind) > 0);
 }
 
 Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
@@ -23,15 +22,21 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
     return session.Fail(found);
   v1::ListRolloutsRequest request;
   request.set_cluster(cluster);
+  std::set<std::string> undone;
   do {
     v1::ListRolloutsResponse page;
     const grpc::Status status = session.Call(
         session.connection().rollouts(), &v1::RolloutService::Stub::ListRollouts, request, page);
     if (!status.ok()) return session.Fail(status);
     for (const v1::Rollout& rollout : page.rollouts()) {
+      undone.insert(rollout.undoes());
+      // The controller says so if it was rolled back already. An earlier one is not meant.
+      const bool was_undone =
+          rollout.kind() == v1::ROLLOUT_KIND_UPGRADE && undone.contains(rollout.id());
+      if (!was_undone && !HasUpgraded(rollout)) continue;
       RollBackArgs args = given;
-      args.id = UpgradeBehind(rollout);
-      if (!args.id.empty()) return RollBack(session, args);
+      args.id = rollout.id();
+      return RollBack(session, args);
     }
     request.set_page_token(page.next_page_token());
   } while (!request.page_token().empty());

@@ -67,6 +67,31 @@ TEST_F(RolloutListTest, RollbackPassesOverRestartsAndRefusedUpgrades) {
   EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("asked for number3"));
 }
 
+TEST_F(RolloutListTest, RollbackPassesOverARepairThatKeptTheVersion) {
+  clusters_.clusters.add_clusters()->set_name("search");
+  std::string undone = "repair";
+  rollouts_.list = [&undone](const auto&, v1::ListRolloutsResponse& response) {
+    const auto add = [&response](const char* id, v1::RolloutKind kind, v1::RolloutState state) {
+      v1::Rollout* rollout = response.add_rollouts();
+      rollout->set_id(id);
+      rollout->set_kind(kind);
+      rollout->set_state(state);
+      return rollout;
+    };
+    add("rollback", v1::ROLLOUT_KIND_ROLLBACK, v1::ROLLOUT_STATE_ROLLED_BACK)->set_undoes(undone);
+    add("repair", v1::ROLLOUT_KIND_RESTART, v1::ROLLOUT_STATE_SUCCEEDED)->set_repair(true);
+    add("aborted", v1::ROLLOUT_KIND_UPGRADE, v1::ROLLOUT_STATE_ABORTED);
+    add("upgrade", v1::ROLLOUT_KIND_UPGRADE, v1::ROLLOUT_STATE_SUCCEEDED);
+    return grpc::Status::OK;
+  };
+  rollouts_.roll_back = [](const v1::RollBackRolloutRequest& request, auto&) {
+    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "asked for " + request.id());
+  };
+  EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("asked for upgrade"));
+  undone = "aborted";
+  EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("asked for aborted"));
+}
+
 TEST_F(RolloutListTest, AbortNamesTheCluster) {
   rollouts_.abort = [](const v1::AbortRolloutRequest&, v1::AbortRolloutResponse& response) {
     response.mutable_rollout()->set_id("dbc05878");
