@@ -92,8 +92,12 @@ void Append(Lines& to, const Lines& more) { to.insert(to.end(), more.begin(), mo
 
 void AppendWrapped(Lines& to, const std::string& text, int indent, Tone tone, const View& view) {
   const int room = view.width == 0 ? 0 : std::max(20, view.width - indent);
-  for (const std::string& part : Wrap(Sanitize(view.rewrite ? view.rewrite(text) : text), room)) {
+  // A screen that is redrawn counts its rows, so the terminal must not wrap them.
+  const Copyable copyable = view.height == 0 ? Copyable::kKeepWhole : Copyable::kBreak;
+  for (const std::string& part :
+       Wrap(Sanitize(view.rewrite ? view.rewrite(text) : text), room, copyable)) {
     to.push_back(Line(std::string(static_cast<size_t>(indent), ' ')).Add(part, tone));
+    if (DisplayWidth(part) > room) to.back().KeepWhole();
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "common/base/words.h"
 #include "controller/cli/render/checks.h"
@@ -85,11 +86,13 @@ std::string DowntimeInWords(const v1::Plan& plan, const std::vector<std::string>
 void AppendPlanRow(Lines& out, const std::string& label, const std::string& value, Tone tone,
                    const View& view) {
   if (value.empty()) return;
-  const int room = view.width == 0 ? 0 : std::max(20, view.width - kValueColumn);
-  Line line("  " + label, Tone::kDim);
-  for (const std::string& part : Wrap(Sanitize(view.rewrite ? view.rewrite(value) : value), room)) {
-    out.push_back(line.To(kValueColumn).Add(part, tone));
-    line = Line();
+  Line first("  " + label, Tone::kDim);
+  View rest = view;
+  if (view.width != 0) rest.width = std::max(20, view.width - kValueColumn);
+  Lines parts;
+  AppendWrapped(parts, value, 0, tone, rest);
+  for (const Line& part : parts) {
+    out.push_back(std::exchange(first, Line()).To(kValueColumn).Add(part).KeepWhole());
   }
 }
 

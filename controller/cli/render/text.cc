@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <string_view>
 #include <utility>
 
 namespace drover::cli {
@@ -72,7 +73,30 @@ size_t Fit(const std::string& text, size_t from, int width) {
   return at - from;
 }
 
-void WrapLine(const std::string& line, int width, std::vector<std::string>& out) {
+bool BeginsCommand(std::string_view word) {
+  constexpr std::array<std::string_view, 6> kPrograms = {"sudo",   "drover",         "drover-agent",
+                                                         "docker", "docker-compose", "curl"};
+  return std::ranges::count(kPrograms, word.substr(word.rfind('/') + 1)) > 0 ||
+         word.starts_with("DROVER_");
+}
+
+// `line` with each command as one word. A command ends with its clause; " . " is a path.
+std::string WithCommandsAsWords(std::string line) {
+  bool in_command = false;
+  for (size_t at = 0, end = 0; (end = line.find(' ', at)) != std::string::npos; at = end + 1) {
+    const std::string_view word = std::string_view(line).substr(at, end - at);
+    const bool ends_clause =
+        word.ends_with(';') || word.ends_with(',') || (word.ends_with('.') && word.size() > 1);
+    in_command = (in_command || BeginsCommand(word)) && !ends_clause;
+    if (in_command) line[end] = '\0';
+  }
+  return line;
+}
+
+void WrapLine(const std::string& line, int width, Copyable copyable,
+              std::vector<std::string>& out) {
+  const bool keeps = copyable == Copyable::kKeepWhole;
+  const std::string words = keeps ? WithCommandsAsWords(line) : line;
   size_t from = 0;
   while (from < line.size()) {
     size_t take = Fit(line, from, width);
@@ -82,7 +106,11 @@ void WrapLine(const std::string& line, int width, std::vector<std::string>& out)
     }
     if (take == 0) take = Decode(line, from).bytes;
     // The space may stand just behind the line.
-    const size_t space = line.rfind(' ', from + take);
+    size_t space = words.rfind(' ', from + take);
+    if (keeps && (space == std::string::npos || space <= from) &&
+        (line[from] == '/' || BeginsCommand(line.substr(from, line.find(' ', from) - from)))) {
+      space = std::min(words.find(' ', from), line.size());
+    }
     if (space != std::string::npos && space > from) {
       out.push_back(line.substr(from, space - from));
       from = space + 1;
@@ -131,7 +159,7 @@ std::string PadRight(const std::string& text, int width) {
   return missing > 0 ? text + std::string(static_cast<size_t>(missing), ' ') : text;
 }
 
-std::vector<std::string> Wrap(const std::string& text, int width) {
+std::vector<std::string> Wrap(const std::string& text, int width, Copyable copyable) {
   std::vector<std::string> out;
   size_t from = 0;
   while (from <= text.size()) {
@@ -140,7 +168,7 @@ std::vector<std::string> Wrap(const std::string& text, int width) {
     if (width < 1 || line.empty()) {
       out.push_back(line);
     } else {
-      WrapLine(line, width, out);
+      WrapLine(line, width, copyable, out);
     }
     from = end + 1;
   }

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_CLI_RENDER_TEXT_H_
 #define DROVER_CONTROLLER_CLI_RENDER_TEXT_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -16,9 +17,13 @@ std::string Truncate(const std::string& text, int width);
 // `text` and spaces up to `width` columns; longer text stays as it is.
 std::string PadRight(const std::string& text, int width);
 
+// What Wrap does with commands and absolute paths. One that is kept whole may exceed the width.
+enum class Copyable : uint8_t { kBreak, kKeepWhole };
+
 // Lines of at most `width` columns, broken at spaces; a word longer than a line is broken anywhere.
 // Line breaks in `text` are kept. Never empty. A width below 1 means no limit.
-std::vector<std::string> Wrap(const std::string& text, int width);
+std::vector<std::string> Wrap(const std::string& text, int width,
+                              Copyable copyable = Copyable::kBreak);
 
 // `text` without control characters: what other machines wrote must not drive the terminal. Tabs
 // become a space; line feeds are kept.

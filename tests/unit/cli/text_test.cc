@@ -26,6 +26,19 @@ TEST(Truncate, NeverSplitsACharacter) {
   EXPECT_EQ(Truncate("abc", 0), "");
 }
 
+TEST(Wrap, KeepsCommandsAndPathsWholeSoThatTheyCanBePasted) {
+  using Parts = std::vector<std::string>;
+  const auto wrap = [](const std::string& text) { return Wrap(text, 20, Copyable::kKeepWhole); };
+  EXPECT_EQ(wrap("then run: sudo drover repair . --plan; it changes nothing at all"),
+            (Parts{"then run:", "sudo drover repair . --plan;", "it changes nothing", "at all"}));
+  EXPECT_EQ(wrap("see /opt/bin/drover rollout show 1234"),
+            (Parts{"see", "/opt/bin/drover rollout show 1234"}));
+  EXPECT_EQ(wrap("it is in /var/lib/drover/failed.log on h1"),
+            (Parts{"it is in", "/var/lib/drover/failed.log", "on h1"}));
+  EXPECT_EQ(wrap("Drover asks Docker which image it has"),
+            (Parts{"Drover asks Docker", "which image it has"}));
+}
+
 TEST(Wrap, BreaksAtSpacesAndKeepsLineBreaks) {
   EXPECT_EQ(Wrap("one two three", 7), (std::vector<std::string>{"one two", "three"}));
   EXPECT_EQ(Wrap("abcdefgh", 3), (std::vector<std::string>{"abc", "def", "gh"}));
