@@ -108,7 +108,9 @@ void AppendCause(Lines& out, const v1::Rollout& rollout, const View& view) {
   for (const auto* list : {&rollout.members(), &rollout.companions()}) {
     for (const v1::MemberProgress& member : *list) {
       const v1::MemberFailure& failure = member.failure();
-      if (is_new(failure.evidence())) AppendWrapped(out, failure.evidence(), 2, Tone::kPlain, view);
+      for (const std::string& line : Wrap(failure.evidence(), 0)) {
+        if (is_new(line)) AppendWrapped(out, line, 2, Tone::kPlain, view);
+      }
       if (!shown.empty()) continue;
       const auto& log = failure.log_lines();
       std::copy_if(log.end() - std::min(kLastLogLines, log.size()), log.end(),
