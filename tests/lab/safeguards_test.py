@@ -106,6 +106,7 @@ class OneNodeTest(SafeguardCase):
         output = self.fail_and_return(1)
         self.assertIn(f"Search is up, on {OLD}", output)
         self.assertIn("linked", self.drover("--local", "events").stdout)
+        self.assertNotIn(self.rollout()["members"][0]["member"]["name"], self.drover("status", ".").stdout)
         self.assertNotIn("node.attr.added=x", self.containers()["opensearch"]["Config"]["Env"])
         self.assertEqual(self.containers()["app"]["State"]["Status"], "running")
 

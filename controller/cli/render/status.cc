@@ -7,6 +7,7 @@
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
+#include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -176,11 +177,15 @@ void AppendCampaigns(Lines& out, const v1::ListCampaignsResponse& campaigns, con
 
 Lines RenderStatus(const StatusData& data, const View& view) {
   if (data.is_short && data.attention) {
-    Lines out = RenderAttention(*data.attention, view);
+    View named = view;
+    for (const v1::Rollout& rollout : data.rollouts.rollouts())
+      named = WithServiceNames(named, rollout.members());
+    Lines out = RenderAttention(*data.attention, named);
     out.emplace_back();
-    AppendClusters(out, data.clusters.clusters(), view);
-    AppendDrift(out, data.clusters, view);
-    AppendRollouts(out, data.rollouts, view);
+    AppendClusters(out, data.clusters.clusters(), named);
+    AppendDrift(out, data.clusters, named);
+    AppendRollouts(out, data.rollouts, named);
+    for (Line& line : out) line = line.Rewritten(named);
     return out;
   }
   Lines out = Controller(data, view);
