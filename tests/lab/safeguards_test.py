@@ -110,6 +110,9 @@ class OneNodeTest(SafeguardCase):
         self.assertNotIn("node.attr.added=x", self.containers()["opensearch"]["Config"]["Env"])
         self.assertEqual(self.containers()["app"]["State"]["Status"], "running")
 
+        again = self.expect(self.drover(*UPGRADE), PAUSED, "neither resumes it", "only with a network")
+        self.assertNotIn("Trial start", again)
+
         self.call("PUT", "/returned/_doc/1?refresh", {})
         self.fix_and_resume(output, 1)
         self.assertEqual(self.containers()["app"]["State"]["Status"], "running")

@@ -57,6 +57,7 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
         {one.id(), one.cluster(), one.kind(), one.to_version(), false, one.has_changed()});
     work.back().from_version = one.from_version();
     work.back().is_repair = one.repair();
+    if (one.state() == v1::ROLLOUT_STATE_PAUSED) work.back().paused_at = one.sequence();
     for (const v1::MemberProgress& member : one.members()) {
       work.back().nodes.insert(member.member().name());
       work.back().images.insert(member.to_image());

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -48,6 +49,7 @@ struct OpenWork {
   std::string from_version = {};  // of a rollout
   bool is_repair = false;
   std::map<std::string, std::string> image_changes = {};  // of its nodes: old image → another
+  std::optional<uint64_t> paused_at = {};  // the last event of a rollout that is paused
 };
 
 // Campaigns come first.

@@ -148,12 +148,15 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
     session.Say(what + " has already started; follow it with: drover rollout watch " + open->id);
     return Exit::kOk;
   }
-  session.Say(what + " has already started; attaching to it");
+  session.Say(what + (open->paused_at
+                          ? " is paused. This command neither resumes it nor changes its options."
+                          : " has already started; attaching to it"));
   if (open->images.size() == 1 && open->kind == v1::ROLLOUT_KIND_UPGRADE) {
     session.Say("its image is " + *open->images.begin() + "; to use another, end it first");
   }
   WatchOptions options;
   options.id = open->id;
+  options.since = open->paused_at.value_or(0);
   return open->is_campaign ? FollowCampaign(session, options).value_or(Exit::kError)
                            : Watch(session, options);
 }
