@@ -203,7 +203,10 @@ Exit StartAndUpgrade(Session& session, const PlanArgs& args) {
   session.Say("Drover first starts the version that wrote the data, to check the upgrade.");
   return RepairAndThen(session, args, [&] {
     session.Explain({Line()});
-    return Upgrade(session, args);
+    const Exit exit = Upgrade(session, args);
+    if (exit == Exit::kError || exit == Exit::kRefused)
+      session.Say("The nodes that Drover started for the checks were not stopped again.");
+    return exit;
   });
 }
 
