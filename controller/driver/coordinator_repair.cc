@@ -60,8 +60,7 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
     if (!node.down) continue;
     // The owner may have fixed what the log says, which a trial shows.
     const bool by_log = node.HasFailed() && (diagnose_only || targets.empty());
-    const auto of_exit =
-        by_log ? rollout::AdviceForExit(node, rollout::LastRun(node)) : std::nullopt;
+    const auto of_exit = by_log ? rollout::AdviceForLastRun(node) : std::nullopt;
     if (of_exit) report->Advise(*of_exit);
     if (const auto obstacle = rollout::DataObstacle(node)) report->Advise(*obstacle);
   }

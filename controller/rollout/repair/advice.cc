@@ -133,6 +133,16 @@ std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& r
   return Advice{"Java's options are set in " + ListInWords(options) + "."};
 }
 
+std::optional<Advice> AdviceForLastRun(const DiagnosedNode& node) {
+  const std::optional<Version> ran =
+      node.ExitedOnAnotherImage() ? ParseVersion(ParseImage(node.service.container->image).tag)
+                                  : node.image_version;
+  if (!ran || ran >= node.data_version) return AdviceForExit(node, LastRun(node));
+  // Its log may call the newer files corrupt.
+  return Advice{"OpenSearch " + ran->ToString() + " cannot open data that " + node.facts().version +
+                " has written. That is no sign of damage."};
+}
+
 std::vector<Advice> AdviceAfterRepair(const std::vector<DiagnosedNode>& nodes, const World& world,
                                       const std::string& version) {
   std::vector<Advice> advice;

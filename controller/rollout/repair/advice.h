@@ -26,6 +26,9 @@ TrialRun LastRun(const DiagnosedNode& node);
 // For a run that has exited. Nothing if Drover knows no fix.
 std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& run);
 
+// For the last run of the node's container.
+std::optional<Advice> AdviceForLastRun(const DiagnosedNode& node);
+
 // The services that a repair to `version` leaves stopped, or on another version.
 std::vector<Advice> AdviceAfterRepair(const std::vector<DiagnosedNode>& nodes, const World& world,
                                       const std::string& version);

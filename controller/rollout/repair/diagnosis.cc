@@ -43,6 +43,10 @@ bool DiagnosedNode::HasFailed() const {
          facts().oom_killed || (code != 0 && code != 137 && code != 143);
 }
 
+bool DiagnosedNode::ExitedOnAnotherImage() const {
+  return HasFailed() && service.container->image != service.image;
+}
+
 std::vector<std::string> DiagnosedNode::IndexesTooOldFor(const Version& version) const {
   std::vector<std::string> names;
   for (const auto& [index, created] : facts().indexes) {
@@ -57,6 +61,7 @@ std::string DiagnosedNode::Summary() const {
   if (!HasFailed()) return name + " is stopped";
   std::string text = name + (facts().oom_killed ? " was killed for lack of memory" : " has exited");
   if (facts().exit_code) text += " with code " + std::to_string(*facts().exit_code);
+  if (ExitedOnAnotherImage()) text += " on its earlier image " + service.container->image;
   const int restarts = service.container->restart_count;
   if (restarts == 0) return text;
   return text + ", and has restarted " +

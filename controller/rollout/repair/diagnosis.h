@@ -23,6 +23,8 @@ struct DiagnosedNode {
   [[nodiscard]] std::string LocationOf(const std::string& setting) const;
   // It did not end by a stop.
   [[nodiscard]] bool HasFailed() const;
+  // The Compose file has changed since.
+  [[nodiscard]] bool ExitedOnAnotherImage() const;
   [[nodiscard]] std::vector<std::string> IndexesTooOldFor(const Version& version) const;
   // "opensearch has exited with code 1"
   [[nodiscard]] std::string Summary() const;

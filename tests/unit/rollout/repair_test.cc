@@ -168,6 +168,17 @@ TEST_F(RepairTest, BlamesTheOwnerForALockOnlyIfItIsAnotherUser) {
   EXPECT_EQ(AdviceForExit(Nodes().front(), run), std::nullopt);
 }
 
+TEST_F(RepairTest, DoesNotCallDataDamagedThatAnOlderImageCouldNotRead) {
+  Break({"h1"}, kOld);
+  facts_["h1"]->exit_code = 1;
+  facts_["h1"]->log = {"CorruptIndexException: checksum status indeterminate"};
+  EXPECT_TRUE(AdviceForLastRun(Nodes().front()).value_or(Advice()).data_is_unusable);
+  Service("h1").container->image = WithTag(kImage, "2.11.0");
+  EXPECT_THAT(Nodes().front().Summary(), HasSubstr("on its earlier image"));
+  EXPECT_THAT(AdviceForLastRun(Nodes().front()).value_or(Advice()).text,
+              HasSubstr("2.11.0 cannot open data that 2.17.1 has written"));
+}
+
 TEST_F(RepairTest, NamesTheUnknownSettingAndNotTheSuggestedOne) {
   facts_["h1"]->locations = {
       {"cluster.name", "a.yml:1"}, {"cluster.nmae", "a.yml:2"}, {"cluster", "a.yml:3"}};
