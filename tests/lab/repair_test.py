@@ -60,6 +60,7 @@ class RepairCase(SafeguardCase):
 class SetBackTest(RepairCase):
     def test_a_tag_that_was_set_back(self):
         self.start_one(NEW)
+        self.call("PUT", "/_cluster/settings", {"persistent": {"cluster.routing.allocation.enable": "primaries"}})
         text = self.file.read_text()
         self.edit(NEW, OLD)
         self.break_by_up()
@@ -70,6 +71,8 @@ class SetBackTest(RepairCase):
         self.assertEqual((self.file.read_text(), self.data()), before)
         screen = self.repair(NEW)
         self.assertEqual(self.file.read_text(), text)
+        self.assertIn("shard allocation is still restricted", screen)
+        self.call("PUT", "/_cluster/settings", {"persistent": {"cluster.routing.allocation.enable": None}})
         self.expect(self.drover(*REPAIR), 0, "nothing to repair")
 
         self.call("PUT", "/books/_doc/later?refresh", {})

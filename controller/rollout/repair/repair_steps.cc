@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/gates.h"
@@ -64,6 +65,12 @@ void SayRepairOutcome(Engine& e, const World& world) {
   if (const GateVerdict shards = HasRecovered(cluster); !shards.holds) {
     problems.push_back({Join(shards.reasons, 3) +
                         "; for the reason and your choices: drover repair " + e.plan().spec.name});
+  }
+  const auto allocation = cluster.persistent_settings.find(kAllocation);
+  if (allocation != cluster.persistent_settings.end() && allocation->second != "all") {
+    e.r().outcome.push_back(
+        "shard allocation is still restricted to " + allocation->second +
+        "; to lift that: " + PutClusterSettings("persistent", {{kAllocation, std::nullopt}}));
   }
   std::vector<std::string> missing = e.plan().stored_indexes;
   uint64_t documents = 0;
