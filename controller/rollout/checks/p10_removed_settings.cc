@@ -72,10 +72,19 @@ class Search {
     for (const auto& [name, rule] : found) Add(kind, name, *rule, remedy);
   }
 
-  void In(const std::string& where, const NodeSettings& settings, const std::string& remedy) {
-    for (const auto& [name, value] : settings) {
+  // No request changes one setting of a template, and without its k-NN settings a new index would
+  // rank its hits differently.
+  void InTemplate(const TemplateView& view) {
+    for (const auto& [name, value] : view.settings) {
       const RemovedSetting* rule = FindRemoved(name, value, from_, to_);
-      if (rule != nullptr) Add(where, name, *rule, remedy);
+      if (rule == nullptr) continue;
+      Add("template " + view.name, name, *rule,
+          "update template " + view.name + ": read it with GET _index_template/" +
+              UrlWord(view.name) + " (or _template, _component_template), " +
+              (name.starts_with("index.knn.")
+                   ? "move the removed k-NN settings into the method of its knn_vector fields"
+                   : "remove the setting") +
+              ", and put it back");
     }
   }
 
@@ -149,10 +158,7 @@ Finding RunP10(const CheckInput& in) {
   search.InCluster("persistent", in.world.cluster.persistent_settings);
   search.InCluster("transient", in.world.cluster.transient_settings);
   for (const IndexView& index : in.world.cluster.indices) search.InIndex(index);
-  for (const TemplateView& view : in.world.cluster.templates) {
-    search.In("template " + view.name, view.settings,
-              "update template " + view.name + " to remove the setting");
-  }
+  for (const TemplateView& view : in.world.cluster.templates) search.InTemplate(view);
   Finding finding = search.Result();
   for (const NodeView& node : in.world.cluster.nodes) {
     // One response has a node's plugins and most of its settings.
