@@ -1,4 +1,4 @@
-// The forms of --to that stand for the newest of several releases.
+// The forms of --to and --image that stand for one of several releases.
 #ifndef DROVER_COMMON_BASE_VERSION_RANGE_H_
 #define DROVER_COMMON_BASE_VERSION_RANGE_H_
 
@@ -11,6 +11,13 @@ inline bool IsVersionRange(const std::string& text) {
   if (text == "patch" || text == "latest") return true;
   return !text.empty() && text.find_first_not_of("0123456789.") == std::string::npos &&
          text.find('.') == text.rfind('.') && text.front() != '.' && text.back() != '.';
+}
+
+// `pattern` with `version` in place of its {version}, if it has one.
+inline std::string FillVersion(std::string pattern, const std::string& version) {
+  const std::string mark = "{version}";
+  const size_t at = pattern.find(mark);
+  return at == std::string::npos ? pattern : pattern.replace(at, mark.size(), version);
 }
 
 inline std::string NotATarget(const std::string& text) {

@@ -57,9 +57,8 @@ class TargetLookup {
     return rollout::WithTag(running_.image, running_.tag_pattern);
   }
 
-  [[nodiscard]] std::string Filled(std::string pattern) const {
-    return pattern.replace(pattern.rfind(rollout::kVersionMark), sizeof(rollout::kVersionMark) - 1,
-                           request_.to_version);
+  [[nodiscard]] std::string Filled(const std::string& pattern) const {
+    return FillVersion(pattern, request_.to_version);
   }
 
   // Keeps the prefix and suffix of the running tag. P23 says what to do about a build or a digest.

@@ -103,11 +103,7 @@ bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files) 
       !FitsTarget(args.to, open.from_version, open.to_version) && !FitsNewTag(args.to, open))
     return false;
   if (open.is_campaign) return true;
-  std::string image = args.image;
-  const std::string placeholder = "{version}";
-  if (const size_t at = image.find(placeholder); at != std::string::npos) {
-    image.replace(at, placeholder.size(), open.to_version);
-  }
+  const std::string image = FillVersion(args.image, open.to_version);
   return (image.empty() || open.images.contains(image)) &&
          std::ranges::all_of(args.members,
                              [&open](const auto& name) { return open.nodes.contains(name); });

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "common/base/retained_image.h"
+#include "common/base/version_range.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/from_files.h"
@@ -174,12 +175,7 @@ void AddColdCopies(const ClusterObservation& cluster, Plan* plan) {
 }
 
 std::string CompanionImage(const CompanionSpec& companion, const std::string& version) {
-  constexpr std::string_view kMark = "{version}";
-  std::string image = companion.image;
-  if (const size_t at = image.find(kMark); at != std::string::npos) {
-    image.replace(at, kMark.size(), version);
-  }
-  return image;
+  return FillVersion(companion.image, version);
 }
 
 }  // namespace drover::rollout
