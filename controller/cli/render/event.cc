@@ -16,14 +16,14 @@ Line RenderEvent(const v1::Event& event, bool with_rollout) {
              Tone::kDim);
     line.Add("  ");
   }
+  std::string text = Sanitize(event.text().empty() ? event.kind() : event.text());
   std::string who = Sanitize(event.member());
-  if (who.empty()) {
+  if (who.empty() || text.starts_with(who + " ") || text.starts_with(who + ":")) {
     who = Sanitize(event.host());
   } else if (!event.host().empty()) {
     who += " (" + Sanitize(event.host()) + ")";
   }
   if (!who.empty()) line.Add(who, Tone::kBold).Add(": ");
-  std::string text = Sanitize(event.text().empty() ? event.kind() : event.text());
   for (char& c : text) c = c == '\n' ? ' ' : c;
   return line.Add(text);
 }
