@@ -65,19 +65,6 @@ std::string SuccessInWords(const v1::Rollout& rollout) {
          (rollout.undoes().empty() && !rollout.repair() ? "; none is missing." : ".");
 }
 
-void AppendWhetherUp(Lines& out, const v1::Cluster* cluster, const View& view) {
-  if (cluster == nullptr) {
-    AppendWrapped(out, "Whether search is up could not be checked.", 0, Tone::kWarn, view);
-  } else if (cluster->health().empty()) {
-    AppendWrapped(out, "Search is DOWN, or does not answer Drover.", 0, Tone::kBad, view);
-  } else if (cluster->health() == "red") {
-    AppendWrapped(out, "Search runs " + cluster->version() + ", but some indexes are unavailable.",
-                  0, Tone::kBad, view);
-  } else {
-    AppendWrapped(out, "Search is up, on " + cluster->version() + ".", 0, Tone::kGood, view);
-  }
-}
-
 std::string StopInWords(const v1::Rollout& rollout) {
   const std::string what = "The " + (rollout.reverts().empty() ? KindOf(rollout) : "revert");
   if (rollout.state() == v1::ROLLOUT_STATE_ABORTED) return what + " was " + rollout.reason();
@@ -185,6 +172,23 @@ bool HasReachedTarget(const v1::Rollout& rollout) {
          rollout.state() == v1::ROLLOUT_STATE_ROLLED_BACK;
 }
 
+Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, const View& view) {
+  Lines out;
+  const auto say = [&](const std::string& text, Tone tone) {
+    AppendWrapped(out, subject + text, 0, tone, view);
+  };
+  if (cluster == nullptr) {
+    say(" could not be checked, and may be down.", Tone::kWarn);
+  } else if (cluster->health().empty()) {
+    say(" is DOWN, or does not answer Drover.", Tone::kBad);
+  } else if (cluster->health() == "red") {
+    say(" runs " + cluster->version() + ", but some indexes are unavailable.", Tone::kBad);
+  } else {
+    say(" is up, on " + cluster->version() + ".", Tone::kGood);
+  }
+  return out;
+}
+
 Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
                         const std::string& path, const View& given) {
   const View view = WithServiceNames(given, rollout.members());
@@ -193,7 +197,7 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
     const Tone tone = rollout.problems().empty() ? Tone::kGood : Tone::kWarn;
     AppendWrapped(out, SuccessInWords(rollout), 0, tone, view);
   } else {
-    AppendWhetherUp(out, cluster, view);
+    out = RenderWhetherUp("Search", cluster, view);
     AppendCause(out, rollout, view);
   }
   for (const v1::StackProblem& problem : rollout.problems()) {

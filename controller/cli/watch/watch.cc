@@ -1,5 +1,7 @@
 #include "controller/cli/watch/watch.h"
 
+#include <optional>
+
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/rollout.h"
@@ -10,6 +12,8 @@
 
 namespace drover::cli {
 namespace {
+
+constexpr Millis kClusterPatience{10'000};
 
 class RolloutWatch {
  public:
@@ -57,30 +61,35 @@ class RolloutWatch {
     if (session_.options().format == Format::kJson || session_.options().format == Format::kYaml) {
       session_.Show(rollout_, {});
     }
+    const std::optional<v1::Cluster> now = ObserveAfterFailure();
+    const v1::Cluster* cluster = now ? &*now : nullptr;
+    const View view = session_.ErrView();
     if (session_.is_short()) {
-      SayShortEnding();
-    } else if (!output_.has_screen()) {
+      session_.SayLines({Line()});
+      session_.SayLines(RenderShortEnding(rollout_, cluster, session_.local()->path, view));
+      return ExitOf(rollout_);
+    }
+    if (!output_.has_screen()) {
       Line head = StateBadge(rollout_);
       head.Add(" " + (rollout_.repair() ? "repair" : KindWord(rollout_.kind())) + " " +
                rollout_.id() + " · " + rollout_.cluster());
       session_.SayLines({head});
-      session_.SayLines(RenderEnding(rollout_, session_.ErrView()));
     }
+    if (!HasReachedTarget(rollout_))
+      session_.SayLines(RenderWhetherUp(rollout_.cluster(), cluster, view));
+    if (!output_.has_screen()) session_.SayLines(RenderEnding(rollout_, view));
     return ExitOf(rollout_);
   }
 
-  void SayShortEnding() {
+  std::optional<v1::Cluster> ObserveAfterFailure() {
+    if (HasReachedTarget(rollout_)) return std::nullopt;
     v1::GetClusterRequest request;
     request.set_name(rollout_.cluster());
     v1::GetClusterResponse now;
-    const bool observed = !HasReachedTarget(rollout_) &&
-                          session_
-                              .Call(session_.connection().clusters(),
-                                    &v1::ClusterService::Stub::GetCluster, request, now)
-                              .ok();
-    session_.SayLines({Line()});
-    session_.SayLines(RenderShortEnding(rollout_, observed ? &now.cluster() : nullptr,
-                                        session_.local()->path, session_.ErrView()));
+    const grpc::Status status =
+        session_.Call(session_.connection().clusters(), &v1::ClusterService::Stub::GetCluster,
+                      request, now, kClusterPatience);
+    return status.ok() ? std::optional(now.cluster()) : std::nullopt;
   }
 
   Session& session_;

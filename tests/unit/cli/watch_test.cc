@@ -59,6 +59,22 @@ class WatchTest : public CliTest {
   }
 };
 
+TEST_F(WatchTest, APauseSaysWhetherTheClusterIsUp) {
+  v1::WatchRolloutResponse paused = Message(v1::ROLLOUT_STATE_PAUSED);
+  paused.mutable_rollout()->set_cluster("logs");
+  Send({paused});
+  const auto says = [this](const std::string& text) {
+    return Has(Run({"rollout", "watch", "7f3c"}).err, text);
+  };
+  EXPECT_TRUE(says("logs could not be checked"));
+  v1::Cluster& cluster = *clusters_.clusters.add_clusters();
+  cluster.set_name("logs");
+  EXPECT_TRUE(says("logs is DOWN"));
+  cluster.set_health("yellow");
+  cluster.set_version("2.17.1");
+  EXPECT_TRUE(says("logs is up, on 2.17.1."));
+}
+
 TEST_F(WatchTest, TheEndGivesTheExitCode) {
   const std::vector<std::pair<v1::RolloutState, Exit>> wanted = {
       {v1::ROLLOUT_STATE_SUCCEEDED, Exit::kOk},
