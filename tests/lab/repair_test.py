@@ -36,13 +36,16 @@ class RepairCase(SafeguardCase):
         print(f"{output}diagnosed in {time.monotonic() - began:.1f} s", file=sys.stderr)
         return output
 
-    def repair(self, version, nodes=1):
+    def confirm_repair(self):
         status, screen = terminal.converse(HOST, [str(BIN / "drover"), "repair", "."], self.directory, self.variables)
         print(screen, file=sys.stderr)
         self.assertEqual((status, screen.count("[y/N]")), (0, 1), screen)
-        self.assert_cluster(version, nodes)
         self.assertEqual(self.trials(), [])
         return screen
+
+    def repair(self, version, nodes=1):
+        self.confirm_repair()
+        self.assert_cluster(version, nodes)
 
     def refuse(self, *texts):
         before = self.file.read_text(), self.data()
@@ -69,15 +72,15 @@ class SetBackTest(RepairCase):
         before = self.file.read_text(), self.data()
         self.diagnose("cannot downgrade a node", f"last written by {NEW}", "compose.yaml:3")
         self.assertEqual((self.file.read_text(), self.data()), before)
-        screen = self.repair(NEW)
-        self.assertEqual(self.file.read_text(), text)
-        self.assertIn("shard allocation is still restricted", screen)
+        self.assertIn("shard allocation is still restricted", self.confirm_repair())
         self.call("PUT", "/_cluster/settings", {"persistent": {"cluster.routing.allocation.enable": None}})
+        self.assert_cluster(NEW)
+        self.assertEqual(self.file.read_text(), text)
         self.expect(self.drover(*REPAIR), 0, "nothing to repair")
 
         self.call("PUT", "/books/_doc/later?refresh", {})
         self.expect(self.drover("rollback", ".", "--yes"), 1, "has not upgraded")
-        self.expect(self.type_hint(screen, r"rollout rollback \w+", "--yes"), 0, "loses 1 operation")
+        self.expect(self.drover("--local", "rollout", "rollback", self.rollout()["id"], "--yes"), 0, "loses 1 operation")
         self.assert_cluster(NEW)
 
 

@@ -127,7 +127,6 @@ std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
       // That would be the log of the old container, which runs again.
       {"drover logs ", rollout.returned_to_service() ? "" : "To read the log"}};
   if (action.kind() == v1::ACTION_KIND_SKIP) return "To go on without it";
-  if (action.kind() == v1::ACTION_KIND_ROLL_BACK && rollout.repair()) return "To undo the repair";
   for (const auto& [start, purpose] : purposes) {
     if (action.command().starts_with(start)) return purpose;
   }
@@ -142,9 +141,7 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
   }
   for (const v1::Action& action : rollout.actions()) {
     const std::string purpose = PurposeOf(action, rollout);
-    // With a path, it means the last upgrade.
-    const bool by_path = done && action.kind() == v1::ACTION_KIND_ROLL_BACK && !path.empty() &&
-                         rollout.kind() == v1::ROLLOUT_KIND_UPGRADE;
+    const bool by_path = done && action.kind() == v1::ACTION_KIND_ROLL_BACK && !path.empty();
     if (purpose.empty()) continue;
     steps.push_back({purpose, by_path ? "drover rollback " + ShellWord(path) : action.command()});
   }
