@@ -12,6 +12,7 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/interrupting.h"
 #include "controller/rollout/phases/stack.h"
+#include "controller/rollout/phases/starting.h"
 #include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
@@ -85,6 +86,7 @@ struct Dispatch {
   // Whatever comes from an agent says that it is there.
   void Heard(const std::string& host) {
     if (std::erase(e.r().lost_hosts, host) == 0) return;
+    RetryStartsOnHost(e, host);
     for (const Outstanding& o : e.r().outstanding) {
       const auto* start = std::get_if<StartOperation>(&o.action);
       if (start == nullptr || start->order.host != host || o.member < 0) continue;

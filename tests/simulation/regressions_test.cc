@@ -36,6 +36,15 @@ TEST(Regression, APauseWhileALateRequestMayStillLand) {
     CallsLate at=2330 lasts=1888)");
 }
 
+TEST(Regression, AnAgentReturnsWhileAnAbortWaitsForItsHooks) {
+  ExpectNoViolation(R"(
+    seed=5728022684 members=5 major shared hooks
+    Abort at=50488
+    ControllerDiesBeforeAction count=49
+    LinkDown host=2 at=29330 lasts=39489
+    RepliesLost at=3412 lasts=12729)");
+}
+
 TEST(Regression, AResumeAfterAReturnThatWasGivenUp) {
   ExpectNoViolation(R"(
     seed=5027300749 managers=2 full_stop no_repository

@@ -1,6 +1,8 @@
 // RESTORING: members that were stopped start again. One whose volume the new image has never opened
 // starts first, in the container that it had: no file, registry, network or Compose is needed for
 // that. Its file is put back afterwards, and what becomes of the file keeps no member down.
+#include "controller/rollout/phases/starting.h"
+
 #include <algorithm>
 
 #include "controller/rollout/drain/draining.h"
@@ -276,6 +278,24 @@ void StartOnceMore(Engine& e) {
     if (!MustStart(e, i) || !e.member(i).restoring.awaited || !Overdue(e)) continue;
     e.member(i).restoring.awaited = false;
     e.r().restoring.restore_since = e.now();
+  }
+}
+
+void RetryStartsOnHost(Engine& e, const std::string& host) {
+  const auto observes = [](const Outstanding& o) {
+    return std::holds_alternative<ObserveWorld>(o.action);
+  };
+  if (e.r().phase != Phase::kRestoring || e.r().restoring.looked || Overdue(e) ||
+      std::ranges::any_of(e.r().outstanding, observes)) {
+    return;
+  }
+  for (int i = 0; i < e.members(); ++i) {
+    MemberState& m = e.member(i);
+    if (e.planned(i).host != host || !m.node.stopped() || m.restoring.fate.empty()) continue;
+    m.restoring = {};
+    m.attempts = 0;
+    // An operation that was given up may have reached the agent.
+    if (e.plan().EditsFiles()) m.node.FileMayHaveChanged();
   }
 }
 
