@@ -62,14 +62,14 @@ TEST_F(LocalPartsTest, HintsRepeatTheWayThatTheProgramWasRun) {
   EXPECT_EQ(hints.Rewrite(prose), prose);
 }
 
-TEST_F(LocalPartsTest, AHintIsRewrittenEvenIfTheLineBreaksInsideIt) {
+TEST_F(LocalPartsTest, AHintIsRewrittenBeforeItsSentenceIsWrapped) {
   View view;
   view.width = 20;
   view.rewrite = [this](const std::string& text) { return MakeHints().Rewrite(text); };
   Lines lines{Line("drover status")};
   AppendWrapped(lines, "continue with drover status", 0, Tone::kPlain, view);
   view.width = 0;
-  EXPECT_EQ(Print(lines, view), "drover --local status\ncontinue with drover\n--local status\n");
+  EXPECT_EQ(Print(lines, view), "drover --local status\ncontinue with\ndrover --local status\n");
 }
 
 TEST_F(LocalPartsTest, InJsonOnlyAdviceIsRewritten) {
