@@ -61,9 +61,12 @@ class RepairCase(SafeguardCase):
 
 
 class SetBackTest(RepairCase):
+    def allocate(self, which):
+        self.call("PUT", "/_cluster/settings", {"persistent": {"cluster.routing.allocation.enable": which}})
+
     def test_a_tag_that_was_set_back(self):
         self.start_one(NEW)
-        self.call("PUT", "/_cluster/settings", {"persistent": {"cluster.routing.allocation.enable": "primaries"}})
+        self.allocate("primaries")
         text = self.file.read_text()
         self.edit(NEW, OLD)
         self.break_by_up()
@@ -73,7 +76,7 @@ class SetBackTest(RepairCase):
         self.diagnose("cannot downgrade a node", f"last written by {NEW}", "compose.yaml:3")
         self.assertEqual((self.file.read_text(), self.data()), before)
         self.assertIn("shard allocation is still restricted", self.confirm_repair())
-        self.call("PUT", "/_cluster/settings", {"persistent": {"cluster.routing.allocation.enable": None}})
+        self.allocate(None)
         self.assert_cluster(NEW)
         self.assertEqual(self.file.read_text(), text)
         self.expect(self.drover(*REPAIR), 0, "nothing to repair")
@@ -81,6 +84,7 @@ class SetBackTest(RepairCase):
         self.call("PUT", "/books/_doc/later?refresh", {})
         self.expect(self.drover("rollback", ".", "--yes"), 1, "has not upgraded")
         self.expect(self.drover("--local", "rollout", "rollback", self.rollout()["id"], "--yes"), 0, "loses 1 operation")
+        self.allocate(None)  # the backup has the restriction
         self.assert_cluster(NEW)
 
 
