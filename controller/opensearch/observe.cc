@@ -243,6 +243,11 @@ StatusOr<rollout::ClusterObservation> ObserveCluster(RestClient& client, bool ga
   DROVER_ASSIGN_OR_RETURN(RestClient::Survey survey, client.AskAll(gates ? of_gates : Questions()));
   rollout::ClusterObservation cluster;
   cluster.at = SystemClock().Now();
+  // One of them has just answered. Their time limit is short, and the first login to a secured
+  // node that has just started can exceed it.
+  if (std::ranges::none_of(survey.identities, [](const auto& one) { return one.ok(); })) {
+    DROVER_ASSIGN_OR_RETURN(survey.identities, client.AskEachWhoItIs());
+  }
   cluster.endpoints = ReadIdentities(client, survey.identities);
   Answers answers(std::move(survey.answers));
   cluster.health = ParseHealth(answers.Need(kHealth, /*also=*/408));

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <atomic>
 #include <set>
 
 #include "controller/rollout/planning/zones.h"
@@ -204,6 +205,21 @@ TEST(ObserveEndpoints, SaysWhatIsWrongWithEach) {
   EXPECT_THAT(cluster->endpoints[3].error, HasSubstr("Connection refused"));
   EXPECT_EQ(cluster->endpoints[3].url, dead);
   EXPECT_THAT(cluster->nodes, SizeIs(3));
+}
+
+TEST(ObserveEndpoints, AsksAgainIfOnlyTheQuestionForItsIdentityFailed) {
+  std::atomic<int> asked = 0, failing = 0;
+  HttpServer server([&, replay = ReplayAll("2.19.1")](const SeenRequest& seen) {
+    Reply reply = replay(seen);
+    reply.hang_up = seen.Line() == "GET /" && ++asked == failing;
+    return reply;
+  });
+  ASSERT_TRUE(ApiOf(SpecOf({server.url()}))->Observe().ok());
+  failing = asked.exchange(0);  // the last one, which goes with the other requests
+  const auto cluster = ApiOf(SpecOf({server.url()}))->Observe();
+  ASSERT_TRUE(cluster.ok()) << cluster.status();
+  EXPECT_EQ(cluster->endpoints.at(0).error, "");
+  EXPECT_GT(asked, failing);
 }
 
 TEST(ObserveEndpoints, GoesToAnotherWhereTheFirstIsDead) {
