@@ -45,6 +45,12 @@ TEST(Regression, AnAgentReturnsWhileAnAbortWaitsForItsHooks) {
     RepliesLost at=3412 lasts=12729)");
 }
 
+TEST(Regression, AnAbortWhileARollbackFromExternalFilesEmptiesAVolume) {
+  ExpectNoViolation(R"(
+    seed=5729027955 undo=1 pause_after_first external_files
+    Abort at=4242)");
+}
+
 TEST(Regression, AResumeAfterAReturnThatWasGivenUp) {
   ExpectNoViolation(R"(
     seed=5027300749 managers=2 full_stop no_repository

@@ -179,7 +179,8 @@ void OnRestoringDone(Engine& e, int i, const OperationOrder& order, const Operat
   if (std::holds_alternative<SetAsideVolume>(order.verb) ||
       std::holds_alternative<RestoreVolume>(order.verb)) {
     OnVolumeChanged(e, i, end);
-    m.node.FileMayHaveChanged();  // it has yet to name the image that fits this data
+    // It has yet to name the image that fits this data.
+    if (e.plan().EditsFiles()) m.node.FileMayHaveChanged();
   }
   if (const auto* set = std::get_if<SetImage>(&order.verb)) {
     if (set->image == e.planned(i).to_image) return OnImageSet(e, i, order.id, end);
