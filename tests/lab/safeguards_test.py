@@ -238,7 +238,7 @@ class LongTrialTest(SafeguardCase):
         self.file.write_text(good.replace(f"      - ./jvm.options:{HOME}/config/jvm.options\n", ""))
         upgrade += ("--waive", "P31", "--reason", "the image's own jvm.options")
         self.edit(variable, f'"plugins.security.ssl.http.enable_openssl_if_available=false", {variable}')
-        self.expect_refusal("enable_openssl_if_available", *upgrade)
+        self.expect_refusal("enable_openssl_if_available", *upgrade, "--waive", "P10")  # which knows this one
         self.edit('"plugins.security.ssl.http.enable_openssl_if_available=false", ', "")
         self.expect(self.drover(*upgrade), 0, "✔ Trial start")
         self.assert_cluster("3.5.0")
