@@ -9,11 +9,10 @@
 namespace drover::cli {
 namespace {
 
-// False for a restart, and for an upgrade that ended before it changed anything.
-bool HasUpgraded(const v1::Rollout& rollout) {
-  return rollout.kind() == v1::ROLLOUT_KIND_UPGRADE &&
-         (!HasEnded(rollout.state()) || rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
-          std::ranges::count(rollout.actions(), v1::ACTION_KIND_ROLL_BACK, &v1::Action::kind) > 0);
+// False if it ended before it changed anything.
+bool HasEffect(const v1::Rollout& upgrade) {
+  return !HasEnded(upgrade.state()) || upgrade.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
+         std::ranges::count(upgrade.actions(), v1::ACTION_KIND_ROLL_BACK, &v1::Action::kind) > 0;
 }
 
 Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
@@ -30,10 +29,9 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
     if (!status.ok()) return session.Fail(status);
     for (const v1::Rollout& rollout : page.rollouts()) {
       undone.insert(rollout.undoes());
+      if (rollout.kind() != v1::ROLLOUT_KIND_UPGRADE) continue;
       // The controller says so if it was rolled back already. An earlier one is not meant.
-      const bool was_undone =
-          rollout.kind() == v1::ROLLOUT_KIND_UPGRADE && undone.contains(rollout.id());
-      if (!was_undone && !HasUpgraded(rollout)) continue;
+      if (!undone.contains(rollout.id()) && !HasEffect(rollout)) continue;
       RollBackArgs args = given;
       args.id = rollout.id();
       return RollBack(session, args);
