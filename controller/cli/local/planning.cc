@@ -152,7 +152,8 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
   }
   WatchOptions options;
   options.id = open->id;
-  options.since = open->paused_at.value_or(0);
+  // Scripts get every event.
+  if (session.is_table()) options.since = open->paused_at.value_or(0);
   return open->is_campaign ? FollowCampaign(session, options).value_or(Exit::kError)
                            : Watch(session, options);
 }
