@@ -255,6 +255,15 @@ TEST(Regression, AVolumeThatWasSetAsideDuringAnAbortIsNotTakenForHalfMoved) {
     Abort at=4666)");
 }
 
+TEST(Regression, ASuccessNamesACompanionThatItCannotSeeAtTheEnd) {
+  ExpectNoViolation(R"(
+    seed=5730028804 companions=2 allocation_was_set no_repository
+    ControllerDiesAfterCommit count=90
+    ControllerDiesAfterCommit count=26
+    AgentDiesAfterWrite count=6
+    SecondController at=33641)");
+}
+
 TEST(Regression, ALateRequestIsUndoneAfterManyRefusals) {
   ExpectNoViolation(R"(
     seed=6201087996 full_stop hooks

@@ -14,6 +14,7 @@ namespace {
 std::string OutcomeText(const rollout::Rollout& rollout) {
   std::string text;
   for (const std::string& line : rollout.outcome) text += line + "\n";
+  for (const rollout::StackProblem& problem : rollout.stack.problems) text += problem.text + "\n";
   return text;
 }
 
@@ -201,9 +202,11 @@ void Simulation::CheckSuccess() {
     const bool runs = each->Container().image_id ==
                       "sha256:" + version + (scenario_.same_version ? kNewDigest : "");
     const SimCompanion* companion = each->companion();
-    // The other controller may be at work on it until it is fenced.
+    // The other controller may be at work on it until it is fenced. CheckCompanion demands that
+    // the outcome names one that it has stopped.
     if (companion != nullptr && !companion->Runs(version) &&
-        !promises_.Exempt(Exemption::kNodeTwoControllers, outlived_)) {
+        !promises_.Exempt(Exemption::kNodeTwoControllers,
+                          outlived_ || (Restored() && companion->stopped_by_verb()))) {
       promises_.Violated("ended as SUCCEEDED and the companion of " + each->name() +
                          " does not run " + version);
     }

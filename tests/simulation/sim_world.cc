@@ -67,6 +67,7 @@ rollout::World SimReach::Observe(bool with_hosts, bool assume_connected) {
     }
     if (host->service() != host->node()) world.hosts.back().projects = {host->Project()};
     if (host->companion() == nullptr) continue;
+    world.hosts.back().projects.push_back(host->companion()->Project());
     world.projects[{host->name(), kCompanionService}] = host->companion()->Project();
   }
   for (auto& [key, project] : world.projects) {

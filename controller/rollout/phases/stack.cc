@@ -71,6 +71,27 @@ void StartService(Engine& e, const StoppedService& service) {
   e.Do(kOwnSlot, "start-service", std::move(start));
 }
 
+// A companion has answered after its start, and may have exited or been stopped since.
+void ReportCompanion(Engine& e, const World& world, const PlannedMember& companion) {
+  const std::string name = companion.name + " on " + companion.host;
+  const HostView* host = world.Host(companion.host);
+  if (host == nullptr || !host->connected) {
+    e.r().outcome.push_back("not checked: whether " + name +
+                            " still runs: its agent is not connected");
+    return;
+  }
+  const ProjectView* project = host->Project(companion.project);
+  const ServiceView* service = project != nullptr ? project->Service(companion.service) : nullptr;
+  if (service == nullptr || !service->container || service->container->state == "running") return;
+  const std::string path = companion.host + "/" + companion.project + "/" + companion.service;
+  e.r().stack.problems.push_back({name + " was started, and has since exited with code " +
+                                      std::to_string(service->container->exit_code) +
+                                      "; once it is fixed, run there: docker start " +
+                                      ShellWord(service->container->name),
+                                  "drover logs " + ShellWord(path) + " --tail 20", companion.host,
+                                  companion.project, companion.service});
+}
+
 }  // namespace
 
 bool RevivesServices(Engine& e, const World& world) {
@@ -136,9 +157,10 @@ void ReportStack(Engine& e, const World& world) {
   if (!started.empty()) {
     e.r().outcome.push_back("exited during the rollout, and started again: " + Join(started));
   }
-  for (int i = 0; i < e.slots(); ++i) {
+  for (int i = e.members(); i < e.slots(); ++i) {
+    if (e.member(i).step == MemberStep::kDone) ReportCompanion(e, world, e.planned(i));
     const std::optional<StartCheck>& check = e.member(i).start_check;
-    if (!e.IsCompanion(i) || !check || check->verdict == Verdict::kPass) continue;
+    if (!check || check->verdict == Verdict::kPass) continue;
     e.r().outcome.push_back("not checked: whether " + e.planned(i).name +
                             " answers: " + check->evidence);
   }

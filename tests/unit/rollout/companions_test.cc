@@ -72,6 +72,33 @@ std::vector<std::string> OfCompanions(const Harness& h) {
   return verbs;
 }
 
+// Both companions have been started and have answered.
+Harness BeforeTheFinalObservation() {
+  Harness h = Cluster();
+  h.Ask(Request::kStart);
+  h.Run([&] { return h.rollout().phase == Phase::kFinishing; });
+  return h;
+}
+
+TEST(CompanionsTest, OneThatExitsBeforeTheEndIsAProblem) {
+  Harness h = BeforeTheFinalObservation();
+  ProjectView project = h.world.projects[{"h1", "ui"}];
+  project.services[0].container->name = "ui-dash-1";
+  project.services[0].container->state = "exited";
+  h.world.hosts[0].projects.push_back(project);
+  h.Run();
+  ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
+  EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("docker start ui-dash-1"));
+}
+
+TEST(CompanionsTest, OneWhoseAgentIsGoneAtTheEndIsNotChecked) {
+  Harness h = BeforeTheFinalObservation();
+  h.world.hosts[0].connected = false;
+  h.Run();
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("not checked: whether dash@h1 on h1")));
+  EXPECT_THAT(h.rollout().outcome, Not(Contains(HasSubstr("not checked: whether dash@h2"))));
+}
+
 bool AnyCompanionTouched(const Rollout& rollout) {
   for (const MemberState& m : rollout.companions) {
     if (m.step != MemberStep::kPending) return true;
