@@ -264,6 +264,13 @@ TEST(Regression, ASuccessNamesACompanionThatItCannotSeeAtTheEnd) {
     SecondController at=33641)");
 }
 
+TEST(Regression, ABrokenLinkCutsOffEveryNodeOfASharedHost) {
+  ExpectNoViolation(R"(
+    seed=5729036794 companions=1 allocation_was_set shared
+    LinkDown host=2 at=5784 lasts=88335
+    ControllerDiesAfterCommit count=19)");
+}
+
 TEST(Regression, ALateRequestIsUndoneAfterManyRefusals) {
   ExpectNoViolation(R"(
     seed=6201087996 full_stop hooks

@@ -1,5 +1,7 @@
 #include "tests/simulation/world_faults.h"
 
+#include <algorithm>
+
 namespace drover::simulation {
 namespace {
 
@@ -126,7 +128,12 @@ void RecordOutages(const Surroundings& around, bool controller_works) {
   bool has_endpoint = !around.rest.via_agents;
   for (const auto& host : around.hosts) {
     const bool reachable = controller_works && around.network.IsReachable(host->index());
-    around.promises.host_outages(host->index()).Record(now, !reachable || !host->engine_up());
+    // Nodes that share a host have a link each, and the controller sees one agent.
+    const bool cut_off = std::ranges::any_of(around.hosts, [&](const auto& other) {
+      return other->name() == host->name() && !around.network.IsReachable(other->index());
+    });
+    around.promises.host_outages(host->index())
+        .Record(now, !controller_works || cut_off || !host->engine_up());
     has_endpoint = has_endpoint || (reachable && host->running());
   }
   const bool available =
