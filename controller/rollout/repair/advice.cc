@@ -93,7 +93,11 @@ std::optional<Advice> DataObstacle(const DiagnosedNode& node) {
                   "check that the disk is mounted and that the project has its old name. Start a "
                   "new node with Compose."};
   }
-  if (facts.version.empty()) return DamagedMetadata(node);
+  if (facts.version.empty()) {
+    Advice advice = DamagedMetadata(node);
+    advice.text += " If Elasticsearch before 7.6 wrote this data, start that version instead.";
+    return advice;
+  }
   if (node.data_version) return std::nullopt;
   return Advice{"The data of " + node.name + " was written by " + facts.version +
                 ", which Drover does not migrate. Start that version again."};
