@@ -112,6 +112,7 @@ class OneNodeTest(SafeguardCase):
 
         again = self.expect(self.drover(*UPGRADE), PAUSED, "neither resumes it", "only with a network")
         self.assertNotIn("Trial start", again)
+        self.assertIn('"member.trial"', self.drover(*UPGRADE, "-o", "ndjson").stdout)
 
         self.call("PUT", "/returned/_doc/1?refresh", {})
         self.fix_and_resume(output, 1)
