@@ -28,6 +28,23 @@ void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
         i);
 }
 
+// The owner has started an image that the upgrade does not know. Unless the old version serves in
+// it, it may have upgraded the data.
+void NoteUnplannedImage(Engine& e, int i, const ContainerView& container, const NodeView* node) {
+  const PlannedMember& planned = e.planned(i);
+  const bool is_unplanned = container.image != planned.from_image &&
+                            container.image != planned.to_image &&
+                            container.image_id != planned.image_id;
+  const bool serves_old = node != nullptr && node->version == e.plan().from_version;
+  if (!is_unplanned || serves_old || container.started_at == Time{} || e.member(i).NewImageRan() ||
+      !e.plan().ChangesVersion() || e.plan().request.repair) {
+    return;
+  }
+  e.member(i).node.NewImageSeen();
+  e.Say("member.new_volume",
+        planned.name + ": somebody else has started " + container.image + " on its volume", i);
+}
+
 void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const World& world) {
   MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
@@ -39,6 +56,7 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
   NoteNewImage(e, i, container);
 
   const NodeView* node = world.cluster.NodeWithId(planned.node_id);
+  if (container) NoteUnplannedImage(e, i, *container, node);
   const bool runs = container && container->state == "running";
   // An abort has to start it again, whoever has stopped it since.
   if (node == nullptr && !runs && e.r().phase == Phase::kPaused && IsUnfinished(m)) {

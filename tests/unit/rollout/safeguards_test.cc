@@ -159,6 +159,27 @@ TEST(ReturnTest, TheOldVersionServesAgainAndResumeCompletes) {
   EXPECT_EQ(h.Count("CopyVolume os-1"), 2);
 }
 
+TEST(ReturnTest, AnotherImageThatTheOwnerHasStartedIsNeitherStoppedNorSetBack) {
+  for (const Request request : {Request::kResume, Request::kAbort}) {
+    Harness h = CrashingUpgrade();
+    RunToPause(h);
+    for (auto& [name, member] : h.members) {
+      member.container->image = member.file_image = "other:" + std::string(testing::kNew);
+      member.container->image_id = "sha256:other";
+      member.running_version = member.opened = testing::kNew;
+    }
+    const auto stops = h.Count("StopService os-1");
+    h.Give(Observed{{}, h.Now()});
+    EXPECT_FALSE(HasReturned(h.rollout()));
+    h.Ask(request);
+    h.Run();
+    EXPECT_EQ(h.rollout().phase, request == Request::kAbort ? Phase::kAborted : Phase::kSucceeded)
+        << h.rollout().reason;
+    EXPECT_EQ(h.Count("StopService os-1"), stops);
+    EXPECT_THAT(h.members["os-1"].file_image, HasSubstr("other:"));
+  }
+}
+
 TEST(ReturnTest, NothingIsRestoredIfAShardWasOpened) {
   Harness h = CrashingUpgrade();
   OperationEnd opened;
