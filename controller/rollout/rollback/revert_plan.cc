@@ -7,6 +7,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_plan.h"
 
@@ -56,6 +57,8 @@ Undo ReversedUndo(const Rollout& rollback) {
   undo.lossy = rollback.plan->StopsAll();
   undo.loss =
       undo.lossy ? "loses what was written since the rollback replaced the data" : "no loss";
+  // The rollback has left the data as the backups had it.
+  if (rollback.phase == Phase::kRolledBack) undo.operations = before.operations;
   undo.settings = rollback.cleanup.SettingsToRestore();
   undo.settings.insert(before.settings.begin(), before.settings.end());
   undo.policies = rollback.cleanup.policies();
@@ -165,6 +168,10 @@ void CompleteRevert(const Rollout& rollback, const World& world, Plan* plan) {
   if (std::ranges::none_of(plan->members, is_replaced)) {
     undo.lossy = false;
     undo.loss = "no loss";
+  }
+  if (undo.lossy && undo.operations && world.cluster_error.empty()) {
+    if (const auto written = WrittenSince(*undo.operations, world.cluster))
+      undo.loss += " (operations so far: " + std::to_string(*written) + ")";
   }
   const std::vector<std::string> newer =
       NewerObjects(undo.expected, TakeInventory(plan->spec, world));

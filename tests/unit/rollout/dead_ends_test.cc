@@ -72,6 +72,16 @@ TEST(RevertTest, Issue32EachNodeReturnsToItsDataAndVersion) {
   }
 }
 
+TEST(RevertTest, CountsWhatWasWrittenSinceARollbackFromVolumeBackups) {
+  Harness upgrade = Finished(FullStop());
+  const Harness rollback = Finished(Back(upgrade, *UndoOf(upgrade, 2)));
+  auto& operations = upgrade.world.cluster.indices.front().operations;
+  operations = operations.value_or(0) + 3;
+  const Harness h = Finished(RevertOf(rollback, upgrade));
+  EXPECT_THAT(h.rollout().plan->undo.value_or(Undo()).loss, HasSubstr("so far: 3"));
+  EXPECT_EQ(h.rollout().offline_backups.operations_lost, 3U);
+}
+
 TEST(RevertTest, ReturnsToAPatchThatTheOwnerInstalledByHand) {
   Harness upgrade = Finished(Harness());
   for (auto& [name, member] : upgrade.members) {
