@@ -1,5 +1,6 @@
 #include "controller/rollout/rollback/undo_refusal.h"
 
+#include "controller/rollout/control.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_files.h"
 
@@ -47,6 +48,10 @@ Status CheckUndoable(const Rollout& undone) {
   if (!undone.plan->ChangesImages()) {
     return FailedPrecondition(
         "rollout " + id + " is a restart: it changed no image, so there is nothing to roll back");
+  }
+  if (IsPausing(undone)) {
+    return FailedPrecondition("rollout " + id + " is still cleaning up for its pause; try again " +
+                              "when this has ended: drover rollout watch " + id);
   }
   if (!HasEnded(undone.phase) && undone.phase != Phase::kPaused) {
     return FailedPrecondition("rollout " + id + " is " + Name(undone.phase) +
