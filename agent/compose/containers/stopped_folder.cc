@@ -74,7 +74,9 @@ StatusOr<std::string> FolderAt(Engine* engine, const ContainerDetail& container,
   }
   if (to_change && !mount->writable) {
     return InvalidVolume(container.name + " mounts " + mount->source + " read-only at " +
-                         mount->destination + ", so Drover does not change it");
+                         mount->destination +
+                         ", so Drover does not change it. Remove :ro or read_only in the Compose "
+                         "file, and recreate the container");
   }
   DROVER_ASSIGN_OR_RETURN(const std::string top, FolderOfMount(engine, container, *mount));
   const std::string named = top + path.substr(mount->destination.size());

@@ -77,9 +77,10 @@ std::optional<Advice> DataObstacle(const DiagnosedNode& node) {
     return Advice{
         "Drover cannot back up the data of " + node.name + ": " + facts.unreadable + ". " +
         (node.service.container
-             ? "Do not remove or recreate its container until you have a copy of the data."
-             : "If the project ran under another name, run Compose with that -p and up --no-start, "
-               "which starts nothing.")};
+             ? "If the data is only in its container, copy it before you remove or recreate that."
+             : "If the volume had another name, restore that in the Compose file; docker volume ls "
+               "lists them. If the project had, run Compose with that -p and up --no-start, which "
+               "starts nothing.")};
   }
   if (facts.free_bytes.value_or(kLeastFreeBytes) < kLeastFreeBytes) {
     return Advice{"The disk of " + facts.directory +
@@ -114,13 +115,16 @@ TrialRun LastRun(const DiagnosedNode& node) {
 std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& run) {
   if (IsOutOfMemory(run)) return TooLittleMemory(node, run);
   const std::string cause = RootCause(run.log);
-  if (ContainsAny(cause, {"AccessDeniedException: " + node.facts().data_path,
-                          "AccessDeniedException[" + node.facts().data_path}))
+  // DataObstacle explains a data directory that the agent could not examine.
+  const bool has_directory = !node.facts().directory.empty();
+  if (has_directory && ContainsAny(cause, {"AccessDeniedException: " + node.facts().data_path,
+                                           "AccessDeniedException[" + node.facts().data_path}))
     return WrongOwner(node);
   if (ContainsAny(cause, {"CorruptIndexException", "CorruptStateException"}))
     return DamagedMetadata(node);
   // Lucene reports a lock file that it may not create as missing.
-  if (IsOwnedByAnother(node.facts()) && ContainsAny(cause, {node.facts().data_path}))
+  if (has_directory && IsOwnedByAnother(node.facts()) &&
+      ContainsAny(cause, {node.facts().data_path}))
     return WrongOwner(node);
   if (ContainsAny(cause, {"vm.max_map_count"})) {
     return Advice{"Raise this limit of the kernel, and also set it in /etc/sysctl.d:",
