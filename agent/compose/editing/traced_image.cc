@@ -162,10 +162,12 @@ Status CheckVariables(const ProjectFiles& files, const std::string& service,
     }
   }
   const bool one = unset.size() == 1;
-  return FailedPrecondition(
-      Listed(unset) + (one ? " is" : " are") + " not set in the agent's Compose environment; add " +
-      (one ? "it" : "them") + " to " + files.env_file +
-      (started_with.empty() ? "" : ", so that the image of " + service + " is " + started_with));
+  return FailedPrecondition(Listed(unset) + (one ? " is" : " are") +
+                            " not set in the agent's Compose environment; add " +
+                            (one ? "it" : "them") + " to " + files.env_file +
+                            (ParseImageReference(started_with).ok()
+                                 ? ", so that the image of " + service + " is " + started_with
+                                 : ""));
 }
 
 std::string PlatformOf(const ProjectFiles& files, const std::string& service) {
