@@ -7,6 +7,7 @@
 #include "controller/driver/new_id.h"
 #include "controller/driver/repair_search.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/identity.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_refusal.h"
@@ -76,6 +77,18 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
        "drover repair " + spec.name});
 }
 
+// A node that has started on an empty volume is healthy, as a new cluster.
+void AdviseIfNewCluster(const std::vector<rollout::Rollout>& newest, const rollout::World& world,
+                        RepairReport* report) {
+  const auto last = std::ranges::find_if(
+      newest, [](const rollout::Rollout& one) { return !one.plan->ClusterUuid().empty(); });
+  if (last == newest.end() || rollout::CheckKnownCluster(*last, newest, world).ok()) return;
+  report->Advise({"The nodes have formed a new cluster since rollout " + last->id.str() +
+                      ". If its data is missing, check whether the project, a volume or a "
+                      "directory was renamed. This lists the volumes:",
+                  "docker volume ls"});
+}
+
 std::vector<rollout::CheckResult> HealthProblems(std::vector<rollout::CheckResult> checks) {
   std::erase_if(checks, [](const rollout::CheckResult& check) {
     const bool of_shards = check.id == "P2" || check.id == "P19";
@@ -117,7 +130,9 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
          "drover rollout show " + open.front().id.str()});
     return report;
   }
+  DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, kRolloutsWithBackups));
   if (std::ranges::none_of(report.nodes, &rollout::DiagnosedNode::down)) {
+    AdviseIfNewCluster(newest, world, &report);
     DROVER_ASSIGN_OR_RETURN(report.checks, Check(restart));
     report.checks = HealthProblems(std::move(report.checks));
     return report;
@@ -129,7 +144,6 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   if (report.plan) {
     DROVER_RETURN_IF_ERROR(store_.SavePlan(*report.plan));
   } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable)) {
-    DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, kRolloutsWithBackups));
     AddKnownBackups(leftovers_, newest, &report);
   }
   return report;
