@@ -197,7 +197,7 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
 Exit StartAndUpgrade(Session& session, const PlanArgs& args) {
   const local::Mode* mode = session.local();
   const bool is_stopped =
-      mode != nullptr && (mode->starts_nodes || !local::OpenRepair(session).empty());
+      mode != nullptr && (mode->starts_nodes || local::OpenRepair(session).has_value());
   if (!is_stopped) return Upgrade(session, args);
   if (const Status can = CanRun(session, args); !can.ok()) return session.Fail(can);
   session.Say("Drover first starts the version that wrote the data, to check the upgrade.");

@@ -52,17 +52,34 @@ Exit ShowDiagnosis(Session& session, const v1::PlanRepairResponse& response) {
   return session.Show(response, lines);
 }
 
-Exit FollowRepair(Session& session, const std::string& id) {
-  if (const Status found = local::DiscoverOnceStarted(session, id); !found.ok()) {
+Exit FollowRepair(Session& session, const WatchOptions& options) {
+  if (const Status found = local::DiscoverOnceStarted(session, options.id); !found.ok()) {
     const Exit exit = session.Fail(found);
     session.Say(
         "The nodes have started, but the repair cannot verify them yet. Run the command again to "
         "finish it.");
     return exit;
   }
-  WatchOptions options;
-  options.id = id;
   return Watch(session, options);
+}
+
+// The owner may have fixed the cause of a pause.
+Exit ContinueRepair(Session& session, const PlanArgs& args, const local::OpenWork& open) {
+  if (!open.paused_at) {
+    session.Say("repair " + open.id + " has already started; attaching to it");
+    return FollowRepair(session, {.id = open.id});
+  }
+  session.Say("repair " + open.id + " is paused. For the reason: drover rollout show " + open.id);
+  if (!session.Confirm("\nTry again now?", args.yes)) return Exit::kPaused;
+  v1::ResumeRolloutRequest request;
+  request.set_id(open.id);
+  v1::ResumeRolloutResponse response;
+  const grpc::Status status =
+      session.Call(session.connection().rollouts(), &v1::RolloutService::Stub::ResumeRollout,
+                   request, response, kObserveTimeout);
+  if (!status.ok()) return session.Fail(status);
+  return FollowRepair(session,
+                      {.id = open.id, .since = *open.paused_at, .resumed_at = open.paused_at});
 }
 
 Exit StartRepair(Session& session, const PlanArgs& args, const v1::Plan& plan) {
@@ -76,7 +93,7 @@ Exit StartRepair(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   const grpc::Status status =
       session.Call(session.connection().rollouts(), &v1::RolloutService::Stub::StartRollout,
                    request, response, kObserveTimeout);
-  return status.ok() ? FollowRepair(session, plan.id()) : session.Fail(status);
+  return status.ok() ? FollowRepair(session, {.id = plan.id()}) : session.Fail(status);
 }
 
 Exit Repair(Session& session, const RepairArgs& args) {
@@ -89,9 +106,8 @@ Exit Repair(Session& session, const RepairArgs& args) {
 }  // namespace
 
 Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<Exit()>& next) {
-  if (const std::string open = local::OpenRepair(session); !open.empty()) {
-    session.Say("repair " + open + " has already started; attaching to it");
-    const Exit exit = FollowRepair(session, open);
+  if (const auto open = local::OpenRepair(session)) {
+    const Exit exit = ContinueRepair(session, args, *open);
     return exit == Exit::kOk ? next() : exit;
   }
   v1::PlanRepairResponse response;

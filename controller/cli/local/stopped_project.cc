@@ -105,13 +105,13 @@ StatusOr<ClusterFile> RegisterForRepair(Session& session, const Inspection& insp
   return file;
 }
 
-std::string OpenRepair(Session& session) {
-  if (session.local() == nullptr) return "";
+std::optional<OpenWork> OpenRepair(Session& session) {
+  if (session.local() == nullptr) return std::nullopt;
   for (const OpenWork& open :
        ListOpenWork(session.connection()).value_or(std::vector<OpenWork>())) {
-    if (open.is_repair && open.cluster == session.local()->cluster) return open.id;
+    if (open.is_repair && open.cluster == session.local()->cluster) return open;
   }
-  return "";
+  return std::nullopt;
 }
 
 Status DiscoverOnceStarted(Session& session, const std::string& rollout) {

@@ -2,8 +2,10 @@
 #ifndef DROVER_CONTROLLER_CLI_LOCAL_STOPPED_PROJECT_H_
 #define DROVER_CONTROLLER_CLI_LOCAL_STOPPED_PROJECT_H_
 
+#include <optional>
 #include <string>
 
+#include "controller/cli/local/calls.h"
 #include "controller/cli/local/project.h"
 
 namespace drover::cli::local {
@@ -11,8 +13,8 @@ namespace drover::cli::local {
 // Asks for no password unless most nodes run. Endpoints that are unknown get a default.
 StatusOr<ClusterFile> RegisterForRepair(Session& session, const Inspection& inspection);
 
-// The ID of the cluster's open repair; empty if it has none, and in a fleet.
-std::string OpenRepair(Session& session);
+// The cluster's open repair; nothing in a fleet.
+std::optional<OpenWork> OpenRepair(Session& session);
 
 // Waits until the repair has started its nodes, and replaces the default by what they answer. Fails
 // if they refuse the login. Does nothing in a fleet.

@@ -18,7 +18,7 @@ struct WatchOptions {
   // Goes on while the rollout is paused instead of ending with exit code 5.
   bool through_pauses = false;
   // A pause that the rollout was in at this sequence is over: it was just resumed.
-  std::optional<uint64_t> resumed_at;
+  std::optional<uint64_t> resumed_at = {};
 };
 
 // The exit code says how the rollout stands. Ctrl-C and --timeout end the watch with kWatchEnded,
