@@ -30,6 +30,18 @@ grpc::Status FetchRecentRollouts(Session& session, const std::string& cluster,
   return {};
 }
 
+// Items that name no cluster, such as those of the controller, concern every one.
+void KeepItemsOf(const std::string& cluster, v1::GetAttentionResponse& attention) {
+  auto& items = *attention.mutable_items();
+  const auto is_of_others = [&cluster](const v1::AttentionItem& item) {
+    return !item.clusters().empty() && std::ranges::count(item.clusters(), cluster) == 0 &&
+           std::ranges::count(item.related_clusters(), cluster) == 0;
+  };
+  const int before = items.size();
+  items.erase(std::remove_if(items.begin(), items.end(), is_of_others), items.end());
+  attention.set_total(attention.total() - static_cast<uint32_t>(before - items.size()));
+}
+
 // One JSON object of the answers, under the names that their own commands use.
 Exit ShowStatus(Session& session, const StatusData& data) {
   if (session.options().format == Format::kTable) {
@@ -101,6 +113,7 @@ Exit RunStatus(Session& session, const StatusArgs& args) {
   // After ListClusters, whose health checks it includes.
   status = FetchAttention(session, data.attention);
   if (!status.ok()) return FailOrShowOutage(session, data, status);
+  if (data.attention && !cluster.empty()) KeepItemsOf(cluster, *data.attention);
   status = FetchRecentRollouts(session, cluster, data.rollouts);
   if (!status.ok()) return FailOrShowOutage(session, data, status);
   data.campaigns = KnownCampaigns(session);
