@@ -165,14 +165,16 @@ TEST(ReturnTest, AnotherImageThatTheOwnerHasStartedIsNeitherStoppedNorSetBack) {
     RunToPause(h);
     for (auto& [name, member] : h.members) {
       member.container->image = member.file_image = "other:" + std::string(testing::kNew);
-      member.container->image_id = "sha256:other";
       member.running_version = member.opened = testing::kNew;
     }
+    for (auto& [key, project] : h.world.projects)
+      project.services[0].container->image_id = "sha256:other";
     const auto stops = h.Count("StopService os-1");
-    h.Give(Observed{{}, h.Now()});
-    EXPECT_FALSE(HasReturned(h.rollout()));
+    // The controller observes a paused rollout before it takes an abort.
+    if (request == Request::kAbort) h.Give(Observed{{}, h.Now()});
     h.Ask(request);
     h.Run();
+    EXPECT_FALSE(HasReturned(h.rollout()));
     EXPECT_EQ(h.rollout().phase, request == Request::kAbort ? Phase::kAborted : Phase::kSucceeded)
         << h.rollout().reason;
     EXPECT_EQ(h.Count("StopService os-1"), stops);
