@@ -9,6 +9,7 @@
 #include "controller/rollout/gate/majors.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/planning/snapshots/restore.h"
 
 namespace drover::rollout {
 namespace {
@@ -168,6 +169,17 @@ std::vector<std::string> CompareContents(Engine& e, const World& world) {
   return lines;
 }
 
+void SummarizeDocuments(Engine& e, const std::map<std::string, uint64_t>& counts) {
+  uint64_t documents = 0;
+  e.r().summary.indexes = 0;
+  for (const auto& [index, count] : counts) {
+    if (IsPluginLog(index) || (index.starts_with(".") && !index.starts_with(".ds-"))) continue;
+    documents += count;
+    ++e.r().summary.indexes;
+  }
+  e.r().summary.documents = documents;
+}
+
 std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   std::map<std::string, uint64_t> before = ExpectedInventory(e.r()).documents;
   std::map<std::string, uint64_t> now = world.contents.documents;
@@ -198,8 +210,8 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   const std::string sums =
       "documents: " + std::to_string(sum_before) + " before, " + std::to_string(sum_now) + " now";
   if (lines.empty()) {
-    e.r().summary.documents = sum_now;
-    e.r().summary.indexes = static_cast<int>(before.size());
+    std::erase_if(now, [&before](const auto& index) { return !before.contains(index.first); });
+    SummarizeDocuments(e, now);
   }
   lines.push_back(lines.empty() ? Routine(e, sums) : sums);
   return lines;

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_PHASES_COMPARING_H_
 #define DROVER_CONTROLLER_ROLLOUT_PHASES_COMPARING_H_
 
+#include <map>
 #include <string>
 #include <vector>
 #include "controller/rollout/engine.h"
@@ -32,6 +33,9 @@ void OnMetadataRestored(Engine& e, const CallEnded& ended);
 // Updates the repositories in the inventory of `upgrade` to those that earlier rollbacks of it
 // found, since its cluster may be gone by now. `newest` has the newest rollout first.
 void TakeRepositoriesOfAttempts(const std::vector<Rollout>& newest, Rollout* upgrade);
+
+// Sums up the indexes of users, which they can check: not those that OpenSearch writes itself.
+void SummarizeDocuments(Engine& e, const std::map<std::string, uint64_t>& counts);
 
 }  // namespace drover::rollout
 

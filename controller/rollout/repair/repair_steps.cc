@@ -73,18 +73,18 @@ void SayRepairOutcome(Engine& e, const World& world) {
         "; to lift that: " + PutClusterSettings("persistent", {{kAllocation, std::nullopt}}));
   }
   std::vector<std::string> missing = e.plan().stored_indexes;
-  uint64_t documents = 0;
+  std::map<std::string, uint64_t> counts;
   for (const IndexView& index : cluster.indices) {
     std::erase(missing, index.name);
     const auto counted = world.contents.documents.find(index.name);
-    documents +=
+    counts[index.name] =
         counted == world.contents.documents.end() ? index.docs.value_or(0) : counted->second;
   }
   if (!missing.empty())
     problems.push_back({"these indexes were on disk, and are not in the cluster: " + Join(missing) +
                         "; see GET _dangling"});
-  e.r().summary.documents = documents;
-  e.r().summary.indexes = static_cast<int>(cluster.indices.size());
+  SummarizeDocuments(e, counts);
+  const uint64_t documents = e.r().summary.documents.value_or(0);
   e.r().outcome.push_back(Routine(e, "documents: " + std::to_string(documents)));
   for (int i = 0; i < e.members(); ++i) {
     const MemberState& m = e.member(i);

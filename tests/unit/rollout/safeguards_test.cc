@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/capabilities.h"
+#include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/trial/trial_verdict.h"
 #include "tests/unit/rollout/undo_runs.h"
 
@@ -318,6 +319,16 @@ TEST(SummaryTest, OnlyWhatDiffersFromThePlanIsNotRoutine) {
   losing.Run();
   EXPECT_FALSE(losing.rollout().summary.documents.has_value());
   EXPECT_THAT(losing.rollout().summary.routine, Not(Contains(HasSubstr("documents"))));
+}
+
+TEST(SummaryTest, TheIndexesThatOpenSearchWritesAreNotCounted) {
+  Engine e(Harness().rollout(), Time{});
+  SummarizeDocuments(e, {{"books", 9},
+                         {".ds-logs-000001", 1},
+                         {".opendistro_security", 10},
+                         {"security-auditlog-2026.01.01", 43}});
+  EXPECT_EQ(e.r().summary.documents, 10U);
+  EXPECT_EQ(e.r().summary.indexes, 2);
 }
 
 TEST(StackTest, AJobThatHasFinishedIsNotRunAgain) {
