@@ -33,15 +33,15 @@ void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
     // The Engine resets the exit code at each restart.
     const std::string code =
         container.state == "running" ? "" : ", exit code " + std::to_string(container.exit_code);
-    FailMember(
-        e, i,
-        (container.oom_killed ? "its container was killed for lack of memory at startup"
-                              : "its container exited at startup") +
-            code +
-            (container.restart_count > 0
-                 ? ", restarted " + std::to_string(container.restart_count) + " times"
-                 : ""),
-        "container " + container.name + " of image " + container.image + " is " + container.state);
+    FailMember(e, i,
+               (container.oom_killed ? "its container was killed for lack of memory at startup"
+                                     : "its container exited at startup") +
+                   code +
+                   (container.restart_count > 0
+                        ? ", restarted " + std::to_string(container.restart_count) + " times"
+                        : ""),
+               "container " + container.name + " of image " + container.image + " is " +
+                   (container.state == "running" ? "restarting" : container.state));
   }
 }
 
