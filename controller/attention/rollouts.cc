@@ -19,7 +19,8 @@ std::string Title(const pb::Rollout& rollout) {
   if (rollout.has_drain()) return rollout.cluster() + ": " + DrainTitle(rollout.drain());
   const bool changes =
       !rollout.to_version().empty() && rollout.to_version() != rollout.from_version();
-  return rollout.cluster() + ": " + EnumWord(pb::RolloutKind_Name(rollout.kind())) +
+  return rollout.cluster() + ": " +
+         (rollout.repair() ? "repair" : EnumWord(pb::RolloutKind_Name(rollout.kind()))) +
          (changes ? " " + rollout.from_version() + " → " + rollout.to_version() : "");
 }
 
