@@ -85,7 +85,10 @@ class Runner:
         self.site.break_nodes()
         if self.scenario.broken != "tag-set-back":  # Docker restarts that container meanwhile
             self._check_read_only([["repair", *self._target, "--plan"]])
-        if code := self._drover("repair", *self._target, "--yes"):
+        code = self._drover("repair", *self._target, "--yes")
+        if code == PAUSED and "upgrade-until-approval" in self.scenario.steps:  # the cluster file's rule holds for a repair too
+            code = self._drover("rollout", "approve", NAME, "--watch")
+        if code:
             raise LabError(f"drover repair exited with {code}")
         if problems := self._compare("restart", "old", before, self.site.take_dump()):
             raise LabError("\n  ".join(["the repair left differences:", *problems[:40]]))

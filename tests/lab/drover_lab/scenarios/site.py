@@ -3,8 +3,10 @@
 import os
 import re
 import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from .. import (
@@ -25,7 +27,7 @@ from .. import (
 )
 from ..rest import Cluster
 from ..shell import exclusive, run, wait_until
-from . import dump
+from . import dump, engine_events
 from .generator import VARIATIONS, Scenario
 from .layouts import Project
 from .oracle import REBUILT, REBUILT_VARIABLE
@@ -95,7 +97,11 @@ class Site:
         """Does what `scenario.broken` says. A repair is expected to put the tag back."""
         how, too_old = self.scenario.broken, "1.3.20"
         for project in self.projects:
+            began = time.time()
             hosts.compose(project.host, NAME, *(["rm", "-sf"] if how == "removed" else ["stop"]), "opensearch")
+            # The Engine may log this event after the stop has returned.
+            changes = partial(engine_events.changes_since, began, [project.host], NAME)
+            wait_until("the die event", lambda changes=changes: any(": die " in change for change in changes()), 30)
         if how.startswith("tag"):
             self.deliver(too_old if how == "tag-set-back" else self.scenario.versions[1])
             self.delivered = self.scenario.versions[0]
