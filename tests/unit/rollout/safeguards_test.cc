@@ -167,6 +167,7 @@ TEST(ReturnTest, AnotherImageThatTheOwnerHasStartedIsNeitherStoppedNorSetBack) {
     for (auto& [name, member] : h.members) {
       member.container->image = member.file_image = "other:" + std::string(testing::kNew);
       member.running_version = member.opened = testing::kNew;
+      member.container->started_at = h.now();
     }
     for (auto& [key, project] : h.world.projects)
       project.services[0].container->image_id = "sha256:other";
