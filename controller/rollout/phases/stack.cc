@@ -71,6 +71,14 @@ void StartService(Engine& e, const StoppedService& service) {
   e.Do(kOwnSlot, "start-service", std::move(start));
 }
 
+// `what` names the service, and its text goes on with " exited".
+StackProblem ProblemOf(const StoppedService& service, const std::string& what) {
+  return {what + " exited with code " + std::to_string(service.container->exit_code) +
+              "; once it is fixed, run there: docker start " + ShellWord(service.container->name),
+          "drover logs " + ShellWord(service.Path()) + " --tail 20", service.host, service.project,
+          service.name};
+}
+
 // A companion has answered after its start, and may have exited or been stopped since.
 void ReportCompanion(Engine& e, const World& world, const PlannedMember& companion) {
   const std::string name = companion.name + " on " + companion.host;
@@ -83,13 +91,9 @@ void ReportCompanion(Engine& e, const World& world, const PlannedMember& compani
   const ProjectView* project = host->Project(companion.project);
   const ServiceView* service = project != nullptr ? project->Service(companion.service) : nullptr;
   if (service == nullptr || !service->container || service->container->state == "running") return;
-  const std::string path = companion.host + "/" + companion.project + "/" + companion.service;
-  e.r().stack.problems.push_back({name + " was started, and has since exited with code " +
-                                      std::to_string(service->container->exit_code) +
-                                      "; once it is fixed, run there: docker start " +
-                                      ShellWord(service->container->name),
-                                  "drover logs " + ShellWord(path) + " --tail 20", companion.host,
-                                  companion.project, companion.service});
+  e.r().stack.problems.push_back(
+      ProblemOf({companion.host, companion.project, companion.service, &*service->container},
+                name + " was started, and has since"));
 }
 
 }  // namespace
@@ -146,13 +150,8 @@ void ReportStack(Engine& e, const World& world) {
   std::vector<std::string> started = stack.started;
   for (const StoppedService& service : FailedServices(e, world)) {
     std::erase(started, service.Path());
-    stack.problems.push_back({"the service " + service.name + " on " + service.host +
-                                  " ran before, and has exited with code " +
-                                  std::to_string(service.container->exit_code) +
-                                  "; once it is fixed, run there: docker start " +
-                                  ShellWord(service.container->name),
-                              "drover logs " + ShellWord(service.Path()) + " --tail 20",
-                              service.host, service.project, service.name});
+    stack.problems.push_back(ProblemOf(
+        service, "the service " + service.name + " on " + service.host + " ran before, and has"));
   }
   if (!started.empty()) {
     e.r().outcome.push_back("exited during the rollout, and started again: " + Join(started));
