@@ -71,12 +71,23 @@ void StartService(Engine& e, const StoppedService& service) {
   e.Do(kOwnSlot, "start-service", std::move(start));
 }
 
-// `what` names the service, and its text goes on with " exited".
+// `what` names the service, and its text goes on with a participle, such as " exited".
 StackProblem ProblemOf(const StoppedService& service, const std::string& what) {
-  return {what + " exited with code " + std::to_string(service.container->exit_code) +
-              "; once it is fixed, run there: docker start " + ShellWord(service.container->name),
-          "drover logs " + ShellWord(service.Path()) + " --tail 20", service.host, service.project,
-          service.name};
+  StackProblem problem{what, "", service.host, service.project, service.name};
+  const ContainerView* container = service.container;
+  if (container == nullptr) {
+    problem.text += " been removed; start it with Compose";
+  } else if (container->state == "paused") {
+    problem.text += " been paused; run there: docker unpause " + ShellWord(container->name);
+  } else {
+    problem.text +=
+        " exited with code " + std::to_string(container->exit_code) +
+        (container->state == "restarting"
+             ? "; Docker keeps restarting it"
+             : "; once it is fixed, run there: docker start " + ShellWord(container->name));
+    problem.command = "drover logs " + ShellWord(service.Path()) + " --tail 20";
+  }
+  return problem;
 }
 
 // A companion has answered after its start, and may have exited or been stopped since.
@@ -89,10 +100,13 @@ void ReportCompanion(Engine& e, const World& world, const PlannedMember& compani
     return;
   }
   const ProjectView* project = host->Project(companion.project);
-  const ServiceView* service = project != nullptr ? project->Service(companion.service) : nullptr;
-  if (service == nullptr || !service->container || service->container->state == "running") return;
+  if (project == nullptr) return;
+  const ServiceView* service = project->Service(companion.service);
+  const ContainerView* container =
+      service != nullptr && service->container ? &*service->container : nullptr;
+  if (container != nullptr && container->state == "running") return;
   e.r().stack.problems.push_back(
-      ProblemOf({companion.host, companion.project, companion.service, &*service->container},
+      ProblemOf({companion.host, companion.project, companion.service, container},
                 name + " was started, and has since"));
 }
 

@@ -80,15 +80,22 @@ Harness BeforeTheFinalObservation() {
   return h;
 }
 
-TEST(CompanionsTest, OneThatExitsBeforeTheEndIsAProblem) {
-  Harness h = BeforeTheFinalObservation();
-  ProjectView project = h.world.projects[{"h1", "ui"}];
-  project.services[0].container->name = "ui-dash-1";
-  project.services[0].container->state = "exited";
-  h.world.hosts[0].projects.push_back(project);
-  h.Run();
-  ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
-  EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("docker start ui-dash-1"));
+TEST(CompanionsTest, OneThatDoesNotRunAtTheEndIsAProblem) {
+  const std::map<std::string, std::string> texts = {{"exited", "docker start ui-dash-1"},
+                                                    {"paused", "docker unpause ui-dash-1"},
+                                                    {"restarting", "keeps restarting"},
+                                                    {"", "been removed"}};
+  for (const auto& [state, text] : texts) {
+    Harness h = BeforeTheFinalObservation();
+    ProjectView project = h.world.projects[{"h1", "ui"}];
+    project.services[0].container->name = "ui-dash-1";
+    project.services[0].container->state = state;
+    if (state.empty()) project.services[0].container.reset();
+    h.world.hosts[0].projects.push_back(project);
+    h.Run();
+    ASSERT_EQ(h.rollout().stack.problems.size(), 1U) << state;
+    EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr(text));
+  }
 }
 
 TEST(CompanionsTest, OneWhoseAgentIsGoneAtTheEndIsNotChecked) {
