@@ -63,12 +63,14 @@ Exit FollowRepair(Session& session, const WatchOptions& options) {
   return Watch(session, options);
 }
 
-// The owner may have fixed the cause of a pause.
+// The owner may have fixed the cause of a failure. Any other pause is somebody's decision.
 Exit ContinueRepair(Session& session, const PlanArgs& args, const local::OpenWork& open) {
   if (!open.paused_at) {
     session.Say("repair " + open.id + " has already started; attaching to it");
     return FollowRepair(session, {.id = open.id});
   }
+  if (!open.paused_by_failure)
+    return Watch(session, {.id = open.id, .since = session.is_table() ? *open.paused_at : 0});
   session.Say("repair " + open.id + " is paused. For the reason: drover rollout show " + open.id);
   if (!session.Confirm("\nTry again now?", args.yes)) return Exit::kPaused;
   v1::ResumeRolloutRequest request;

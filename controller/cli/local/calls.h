@@ -50,6 +50,7 @@ struct OpenWork {
   bool is_repair = false;
   std::map<std::string, std::string> image_changes = {};  // of its nodes: old image → another
   std::optional<uint64_t> paused_at = {};  // the last event of a rollout that is paused
+  bool paused_by_failure = false;          // and by nothing else
 };
 
 // Campaigns come first.
