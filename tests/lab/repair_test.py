@@ -11,7 +11,7 @@ from drover_lab import check, companion, distribution, hosts, images, registry, 
 from drover_lab.rest import Access, Cluster
 from drover_lab.shell import exclusive, run, wait_until, write_file
 from safeguards_test import HOME, PORT, REFUSED, SafeguardCase, node
-from single_host_test import BIN, HOST, NEW, OLD, PROJECT, UPGRADE
+from single_host_test import BIN, HOST, NEW, OLD, PAUSED, PROJECT, UPGRADE
 
 SINGLE = "discovery.type=single-node"
 REMOVED_IN_3 = "compatibility.override_main_response_version"
@@ -210,6 +210,17 @@ class LongCauseTest(RepairCase):
         output = self.refuse("version unknown", "is missing or damaged", "Drover has no command", "/files/copies/")
         self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes"), 0)
         self.assert_cluster(OLD)
+
+    def test_another_container_has_the_port(self):
+        self.start_one(OLD)
+        self.shell(*self.compose, "stop")
+        hosts.docker(HOST, "run", "-d", "--name", "other", "-p", f"{PORT}:9200", "--entrypoint", "sleep", images.reference(OLD), "600")
+        self.addCleanup(hosts.docker, HOST, "rm", "-f", "other")
+        self.expect(terminal.execute(HOST, [*self.compose, "start"], self.directory), 1)
+        self.assertIn("other", self.paste(self.diagnose("Another container has that port"), "docker ps"))
+        self.expect(self.drover(*REPAIR), PAUSED, "port is already allocated")
+        hosts.docker(HOST, "kill", "other")
+        self.repair(OLD)
 
     def test_a_full_disk(self):
         disk = self.directory / "opensearch-data"

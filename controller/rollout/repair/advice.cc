@@ -126,6 +126,13 @@ std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& r
   if (has_directory && IsOwnedByAnother(node.facts()) &&
       ContainsAny(cause, {node.facts().data_path}))
     return WrongOwner(node);
+  if (ContainsAny(cause, {"port is already allocated"})) {
+    return Advice{"Another container has that port. Stop it, or change the port. To find it:",
+                  "docker ps --format '{{.Names}} {{.Ports}}'"};
+  }
+  if (ContainsAny(cause, {"address already in use", "Address already in use"}))
+    return Advice{"Another program has that port. Stop it, or change the port. To find it:",
+                  "ss -ltnp"};
   if (ContainsAny(cause, {"vm.max_map_count"})) {
     return Advice{"Raise this limit of the kernel, and also set it in /etc/sysctl.d:",
                   "sysctl -w vm.max_map_count=262144"};
