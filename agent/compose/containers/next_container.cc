@@ -207,7 +207,7 @@ Status KeepsPlaces(const std::string& service, const std::vector<ContainerMount>
     return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
                      "A new container of " + service + " would use different data: " + path +
                          " is on " + before + " now and would be on " + after +
-                         "; set the current location in its Compose file");
+                         "; set the current location in its Compose file before you recreate it");
   }
   return OkStatus();
 }

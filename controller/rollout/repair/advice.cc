@@ -75,10 +75,11 @@ std::optional<Advice> DataObstacle(const DiagnosedNode& node) {
   const NodeFacts& facts = node.facts();
   if (!facts.unreadable.empty()) {
     return Advice{
-        "Drover cannot back up the data of " + node.name + ": " + facts.unreadable + ". " +
+        "Drover cannot back up the data of " + node.name + ": " + facts.unreadable + "." +
         (node.service.container
-             ? "If the data is only in its container, copy it before you remove or recreate that."
-             : "If the volume had another name, restore that in the Compose file; docker volume ls "
+             ? ""
+             : " If the volume had another name, restore that in the Compose file; docker volume "
+               "ls "
                "lists them. If the project had, run Compose with that -p and up --no-start, which "
                "starts nothing.")};
   }
