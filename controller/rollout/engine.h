@@ -263,8 +263,9 @@ void OnFailedLog(Engine& e, int i, const LogSeen& seen);
 std::string NotInspected(const ContainerSeen& seen);
 void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen);
 void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end);
-// Sets new_image where `container` is of the new image and has run.
-void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container);
+// Sets new_image if `container` has run, on the new image or on another that may be newer.
+void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container,
+                  const ClusterObservation* cluster = nullptr);
 // Decides new_image of a member whose UpService did not succeed by what its host shows.
 void DecideWhetherItRan(Engine& e, int i, const std::optional<ContainerView>& container);
 // Whether `container` is known to be of the image from before the rollout.

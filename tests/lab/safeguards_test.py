@@ -133,6 +133,22 @@ class LongReturnTest(SafeguardCase):
         self.write_large_index()
         self.fix_and_resume(self.fail_and_return(3), 3)
 
+    def test_the_owner_starts_another_image_during_the_pause(self):
+        self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node"))
+        self.seed()
+        self.write_large_index()
+        output = self.fail_and_return(1)
+        self.edit(OLD, NEW)
+        self.shell(*self.compose, "up", "-d")
+        self.await_cluster()
+        self.call("PUT", "/later/_doc/1?refresh", {})
+        before = self.snapshot()
+        self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), 0)
+        self.assertEqual(self.snapshot(), before)
+        self.assert_cluster(NEW)
+        self.expect(self.drover("rollback", ".", "--yes"), 0, "loses 1 operation")
+        self.assert_cluster(OLD)
+
     def test_another_user_and_a_state_directory_on_another_file_system(self):
         self.state.mkdir()
         mount = ["mount", "-t", "tmpfs", "state", self.state]

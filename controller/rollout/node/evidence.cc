@@ -1,6 +1,8 @@
 #include "controller/rollout/node/evidence.h"
 
+#include "controller/model/version.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {
 namespace {
@@ -28,21 +30,30 @@ void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
         i);
 }
 
+// Both images have one name, and only their IDs tell them apart.
+bool HasMovedTag(const PlannedMember& planned) {
+  return !planned.to_image_id.empty() && planned.to_image_id != planned.image_id;
+}
+
+bool HasTargetImage(const PlannedMember& planned, const ContainerView& container) {
+  return container.image == planned.to_image && !HasOldImage(planned, container) &&
+         (planned.from_image != planned.to_image || HasMovedTag(planned));
+}
+
 // The owner has started an image that the upgrade does not know. Unless the old version serves in
-// it, it may have upgraded the data.
-void NoteUnplannedImage(Engine& e, int i, const ContainerView& container, const NodeView* node) {
-  const PlannedMember& planned = e.planned(i);
-  const bool is_unplanned = container.image != planned.from_image &&
-                            container.image != planned.to_image &&
-                            container.image_id != planned.image_id;
-  const bool serves_old = node != nullptr && node->version == e.plan().from_version;
-  if (!is_unplanned || serves_old || container.started_at == Time{} || e.member(i).NewImageRan() ||
-      !e.plan().ChangesVersion() || e.plan().request.repair) {
-    return;
+// it, it may have upgraded the data. While the cluster is not observed, its tag decides.
+bool HasUnplannedImage(const Plan& plan, const PlannedMember& planned,
+                       const ContainerView& container, const ClusterObservation* cluster) {
+  if (!plan.ChangesVersion() || plan.undo || container.image == planned.from_image ||
+      container.image == planned.to_image || container.image_id == planned.image_id) {
+    return false;
   }
-  e.member(i).node.NewImageSeen();
-  e.Say("member.new_volume",
-        planned.name + ": somebody else has started " + container.image + " on its volume", i);
+  if (cluster == nullptr) {
+    const std::optional<Version> before = ParseVersion(ParseImage(planned.from_image).tag);
+    return before && ParseVersion(ParseImage(container.image).tag) > before;
+  }
+  const NodeView* node = cluster->NodeWithId(planned.node_id);
+  return node == nullptr || node->version != plan.from_version;
 }
 
 void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const World& world) {
@@ -53,10 +64,9 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
   if (!m.cold_copy.empty() && believed_down && MayHaveRunSinceStop(m, container)) {
     e.r().offline_backups.copies_outdated = true;
   }
-  NoteNewImage(e, i, container);
+  NoteNewImage(e, i, container, &world.cluster);
 
   const NodeView* node = world.cluster.NodeWithId(planned.node_id);
-  if (container) NoteUnplannedImage(e, i, *container, node);
   const bool runs = container && container->state == "running";
   // An abort has to start it again, whoever has stopped it since.
   if (node == nullptr && !runs && e.r().phase == Phase::kPaused && IsUnfinished(m)) {
@@ -89,6 +99,26 @@ const ServiceView* InspectedService(const PlannedMember& node, const World& worl
 }
 
 }  // namespace
+
+bool HasOldImage(const PlannedMember& planned, const ContainerView& container) {
+  if (planned.from_image != planned.to_image) return container.image == planned.from_image;
+  return HasMovedTag(planned) && container.image_id == planned.image_id;
+}
+
+void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container,
+                  const ClusterObservation* cluster) {
+  if (e.plan().request.repair) return;  // its image has usually run before
+  const PlannedMember& planned = e.planned(i);
+  const bool has_run = container && container->started_at != Time{} && KeepsData(e.plan(), planned);
+  if (e.member(i).NewImageRan() || !has_run) return;
+  const bool is_target = HasTargetImage(planned, *container);
+  if (!is_target && !HasUnplannedImage(e.plan(), planned, *container, cluster)) return;
+  e.member(i).node.NewImageSeen();
+  e.Say("member.new_volume",
+        planned.name + ": a container of " + (is_target ? "the new image" : container->image) +
+            " has run on its volume, whoever started it",
+        i);
+}
 
 bool ApplyEvidence(Engine& e, const World& world) {
   // A drain watches its own containers.

@@ -22,11 +22,6 @@ void Settle(Engine& e, int i, const std::string& what) {
   e.Say("member.settled", e.planned(i).name + ": " + what, i);
 }
 
-// Both images have one name, and only their IDs tell them apart.
-bool HasMovedTag(const PlannedMember& planned) {
-  return !planned.to_image_id.empty() && planned.to_image_id != planned.image_id;
-}
-
 // Nothing may be known of the new image: then it may have run.
 bool NeverStarted(const Engine& e, int i, const std::optional<ContainerView>& container) {
   if (!container) return true;
@@ -79,32 +74,12 @@ std::vector<std::string> LastWords(const std::vector<std::string>& lines) {
 
 }  // namespace
 
-bool HasOldImage(const PlannedMember& planned, const ContainerView& container) {
-  if (planned.from_image != planned.to_image) return container.image == planned.from_image;
-  return HasMovedTag(planned) && container.image_id == planned.image_id;
-}
-
 bool IsDown(const ContainerView& container) {
   return container.state == "exited" || container.state == "dead";
 }
 
 bool Crashes(const ContainerView& container) {
   return IsDown(container) || container.state == "restarting" || container.restart_count > 0;
-}
-
-void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container) {
-  if (e.plan().request.repair) return;  // its image has usually run before
-  MemberState& m = e.member(i);
-  const PlannedMember& planned = e.planned(i);
-  const bool new_image = container && container->image == planned.to_image &&
-                         (planned.from_image != planned.to_image || HasMovedTag(planned)) &&
-                         !HasOldImage(planned, *container);
-  const bool ran = new_image && container->started_at != Time{} && KeepsData(e.plan(), planned);
-  if (m.NewImageRan() || !ran) return;
-  m.node.NewImageSeen();
-  e.Say("member.new_volume",
-        planned.name + ": a container of the new image has run on its volume, whoever started it",
-        i);
 }
 
 void DecideWhetherItRan(Engine& e, int i, const std::optional<ContainerView>& container) {

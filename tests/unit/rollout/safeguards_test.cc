@@ -184,6 +184,18 @@ TEST(ReturnTest, AnotherImageThatTheOwnerHasStartedIsNeitherStoppedNorSetBack) {
   }
 }
 
+TEST(ReturnTest, WhileTheClusterIsDownAnUnplannedImageIsJudgedByItsTag) {
+  for (const std::string tag : {testing::kOld, testing::kNewMajor}) {
+    Engine e(CrashingUpgrade().rollout(), Time{});
+    ContainerView container;
+    container.image = "other:" + tag;
+    container.image_id = "sha256:other";
+    container.started_at = Time{} + Millis(1);
+    NoteNewImage(e, 0, container);
+    EXPECT_EQ(e.member(0).NewImageRan(), tag != testing::kOld);
+  }
+}
+
 TEST(ReturnTest, NothingIsRestoredIfAShardWasOpened) {
   Harness h = CrashingUpgrade();
   OperationEnd opened;
