@@ -282,9 +282,10 @@ void NoteOperationsBeforeStop(Engine& e, const World& world) {
 
 // The operations at the stop are the current ones minus those since the restart. A restart resets a
 // node's counters but not the sequence numbers, so this holds only for the first run after the
-// backups.
+// backups. After a restore from the snapshot, the same difference gives the snapshot's operations.
 void NoteOperations(Engine& e, const World& world) {
-  if (!std::exchange(e.r().offline_backups.operations_provisional, false)) return;
+  const bool has_restored = e.plan().undo && e.plan().undo->tier == 3 && !e.r().operations;
+  if (!std::exchange(e.r().offline_backups.operations_provisional, false) && !has_restored) return;
   for (int i = 0; i < e.members(); ++i) {
     if (!IsStillTheRunThatWasOrdered(e, i, world)) return;
   }

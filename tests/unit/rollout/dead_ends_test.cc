@@ -82,6 +82,15 @@ TEST(RevertTest, CountsWhatWasWrittenSinceARollbackFromVolumeBackups) {
   EXPECT_EQ(h.rollout().offline_backups.operations_lost, 3U);
 }
 
+TEST(RevertTest, CountsWhatWasWrittenSinceARollbackFromTheSnapshot) {
+  Harness upgrade = Finished(FullStop());
+  for (HostView& host : upgrade.world.hosts) host.projects = {Project(upgrade.world, host.name)};
+  const Harness rollback = Finished(Back(upgrade, *UndoOf(upgrade, 3)));
+  auto& operations = upgrade.world.cluster.indices.front().operations;
+  operations = operations.value_or(0) + 3;
+  EXPECT_EQ(Finished(RevertOf(rollback, upgrade)).rollout().offline_backups.operations_lost, 3U);
+}
+
 TEST(RevertTest, ReturnsToAPatchThatTheOwnerInstalledByHand) {
   Harness upgrade = Finished(Harness());
   for (auto& [name, member] : upgrade.members) {
