@@ -173,7 +173,7 @@ void SummarizeDocuments(Engine& e, const std::map<std::string, uint64_t>& counts
   uint64_t documents = 0;
   e.r().summary.indexes = 0;
   for (const auto& [index, count] : counts) {
-    if (IsPluginLog(index) || (index.starts_with(".") && !index.starts_with(".ds-"))) continue;
+    if (!IsUserIndex(index)) continue;
     documents += count;
     ++e.r().summary.indexes;
   }

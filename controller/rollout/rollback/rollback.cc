@@ -249,13 +249,10 @@ std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObserva
   return upgraded;
 }
 
+// Saved objects and accounts are not documents to their owner, but a rollback loses them too.
 bool CountsAsWritten(const IndexView& index) {
-  if (index.name.starts_with(".")) {
-    const bool of_clients = index.name.starts_with(".ds-") || index.name.starts_with(".kibana") ||
-                            NeedsAdmin(index.name);
-    return index.operations && of_clients;
-  }
-  return index.operations && !IsPluginLog(index.name);
+  return index.operations &&
+         (IsUserIndex(index.name) || index.name.starts_with(".kibana") || NeedsAdmin(index.name));
 }
 
 std::string OperationsKey(const IndexView& index) {

@@ -212,6 +212,10 @@ bool IsPluginLog(const std::string& index) {
   return index.starts_with("security-auditlog-") || index.starts_with("top_queries-");
 }
 
+bool IsUserIndex(const std::string& index) {
+  return index.starts_with(".") ? index.starts_with(".ds-") : !IsPluginLog(index);
+}
+
 std::vector<std::string> MayBeKeptForAdmin(const SnapshotView& snapshot,
                                            const ClusterObservation& cluster) {
   std::set<std::string> present;

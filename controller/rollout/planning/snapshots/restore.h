@@ -32,6 +32,8 @@ Status CheckWhole(const SnapshotView& snapshot);
 
 // What plugins log by the day and write again at once where it is deleted.
 bool IsPluginLog(const std::string& index);
+// Neither a system index nor a plugin's log.
+bool IsUserIndex(const std::string& index);
 
 // Those of the indexes that hold the data of the stream: `.ds-STREAM-000001`.
 std::vector<std::string> BackingIndices(const std::string& stream,
