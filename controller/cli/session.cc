@@ -58,6 +58,7 @@ View Session::MakeView(bool is_terminal) const {
   View view;
   view.now = env_.clock->Now();
   view.verbose = options_.verbose;
+  view.in_fleet = local_ == nullptr;
   if (local_ != nullptr) {
     view.rewrite = [this](const std::string& text) { return local_->hints.Rewrite(text); };
   }

@@ -43,7 +43,8 @@ class Session {
   // For text on stdout and on stderr.
   View OutView() const;
   View ErrView() const;
-  // Whether plans, progress and outcomes are shown in their short form.
+  // Whether every screen has its short form. In a fleet, only those of a command that starts work
+  // do.
   bool is_short() const { return local_ != nullptr && !options_.verbose; }
   bool is_table() const { return options_.format == Format::kTable; }
 

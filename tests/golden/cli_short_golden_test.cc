@@ -1,4 +1,4 @@
-// The screens of single-host mode.
+// The screens without -v.
 #include <gmock/gmock.h>
 
 #include "controller/cli/exit_code.h"
@@ -36,6 +36,22 @@ TEST(ShortScreens, APlanAndABlockedOne) {
          cli::Print(cli::RenderShortPlan(PlanWithCompanions(), {}, At(80)), At(80)));
   Expect("cli/short_plan_blocked.txt",
          cli::Print(cli::RenderShortPlan(BlockedPlan(), {}, At(80)), At(80)));
+}
+
+TEST(ShortScreens, AFleetNamesItsNodesAndItsCluster) {
+  cli::View view = At(80);
+  view.in_fleet = true;
+  Expect("cli/short_plan_fleet.txt",
+         cli::Print(cli::RenderShortPlan(PlanWithCompanions(), {}, view), view));
+  v1::Rollout rollout = OneNode("state: ROLLOUT_STATE_ROLLING");
+  rollout.mutable_members(0)->mutable_wait()->set_reason("waits for its agent");
+  const v1::MemberProgress node = rollout.members(0);
+  for (int i = 1; i < 100; ++i) *rollout.add_members() = node;
+  EXPECT_THAT(cli::Print(cli::RenderRunningStep(rollout, view), view),
+              HasSubstr("697ebfc37982 waits for its agent\n  ◷ and 96 more"));
+  const v1::Cluster down;
+  EXPECT_THAT(cli::Print(cli::RenderShortEnding(PausedAtCrash(), &down, "", view), view),
+              HasSubstr("search-prod is DOWN"));
 }
 
 TEST(ShortScreens, AFailureSaysWhetherSearchIsUpThenWhyThenWhatToDo) {

@@ -28,7 +28,7 @@ class DeadEndTest : public RollTest {
 
   std::string Upgrade(int expected) {
     return Expect(expected, {"upgrade", name(), "--to", "2.19.1", "--strategy", "rolling",
-                             "--accept-downtime", "--yes"});
+                             "--accept-downtime", "--yes", "-v"});
   }
   std::string Show() { return Drover({"rollout", "show", name()}).Text(); }
   void AwaitShown(const std::string& text) {
@@ -146,8 +146,7 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
   }
   EXPECT_THAT(Expect(5, {"rollout", "rollback", name(), "--yes"}),
               HasSubstr("drover rollout revert"));
-  EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes"}),
-              HasSubstr("documents: 200 before, 200 now"));
+  EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes"}), HasSubstr("It has 200 documents"));
   EXPECT_EQ(Call("GET", "/"), upgraded);
   EXPECT_EQ(Call("GET", "/seed-*/_count")["count"], 200);
 }

@@ -120,8 +120,8 @@ TEST_F(LongRestartTest, ABrokenLineStopsTheLineUntilItIsMended) {
       Drover({"restart", name(), "--yes", "--waive", "T1", "--reason", "fails in the cluster"});
 
   EXPECT_EQ(restart.exit_code, kPaused) << restart.out << restart.err;
-  EXPECT_THAT(restart.Text(), AllOf(HasSubstr(first), HasSubstr("its last log lines"),
-                                    HasSubstr("no.such.setting")));
+  EXPECT_THAT(restart.Text(),
+              AllOf(HasSubstr(first), HasSubstr("To read the log"), HasSubstr("no.such.setting")));
   const json paused = MustLab({"evidence", "compare", name()}).Json();
   EXPECT_TRUE(paused["settings"]["equal"]) << paused["settings"];
   std::map<std::string, int> others = {{"os-1", 0}, {"os-2", 0}, {"os-3", 0}};

@@ -94,7 +94,7 @@ class RollbackTest : public WayBackTest {
   }
 
   std::string PlanOf(const Arguments& options = {}) {
-    Arguments command = {"rollout", "rollback", id_, "--plan"};
+    Arguments command = {"rollout", "rollback", id_, "--plan", "-v"};
     command.insert(command.end(), options.begin(), options.end());
     return Drover(command).Text();
   }

@@ -25,7 +25,7 @@ int WayBackTest::AwaitEnd(const std::string& id) {
 }
 
 std::string WayBackTest::RollBack(const Arguments& options) {
-  Arguments command = {"rollout", "rollback", id_, "--yes"};
+  Arguments command = {"rollout", "rollback", id_, "--yes", "-v"};
   command.insert(command.end(), options.begin(), options.end());
   const Outcome back = Drover(command);
   EXPECT_EQ(back.exit_code, 0) << back.command << "\n" << back.out << back.err;

@@ -131,7 +131,7 @@ class TakeoverTest(unittest.TestCase):
         self.assertEqual(self.history(DRAINED), [("HOOK_PART_RUN", drained), ("down", drained)])
         wait_until(lambda: self.json("rollout", "show", soaking)["state"] == "CAMPAIGN_STATE_SOAKING", "the soak")
         # A remote client, which has the addresses from its certificate file.
-        self.spawn("upgrade", "drover", "--certificate", alice, "upgrade", self.name(ROLLING), "--to", TARGET, "--yes")
+        self.spawn("upgrade", "drover", "--certificate", alice, "upgrade", self.name(ROLLING), "--to", TARGET, "--yes", "-v")
         wait_until(lambda: self.history(ROLLING), "a node stops")
 
         self.first.lose_machine()

@@ -75,6 +75,7 @@ Exit Follow(Session& session, const PlanArgs& args, const v1::Rollout& rollout) 
   }
   WatchOptions options;
   options.id = rollout.id();
+  options.started_here = true;
   return Watch(session, options);
 }
 
@@ -123,7 +124,7 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   const grpc::Status status = session.Call(session.connection().rollouts(), &Rollouts::StartRollout,
                                            request, response, kObserveTimeout);
   if (status.ok()) {
-    if (args.yes || !session.is_short()) session.Explain({Line()});
+    if (args.yes || session.options().verbose) session.Explain({Line()});
     const Exit exit = Follow(session, args, response.rollout());
     // That is what was asked for; to `rollout watch` it is 6.
     return exit == Exit::kRolledBack ? Exit::kOk : exit;

@@ -23,6 +23,8 @@ struct View {
   bool color = false;
   // Passing checks too.
   bool verbose = false;
+  // A node goes by its own name, not by that of its service.
+  bool in_fleet = false;
   Time now{};
   // When the message arrived; "about … left" counts down from there.
   Time as_of{};

@@ -13,30 +13,12 @@
 namespace drover::cli {
 namespace {
 
-size_t HostCount(const v1::Plan& plan) {
-  std::set<std::string> hosts;
-  for (const v1::PlannedMember& member : plan.members()) hosts.insert(member.member().host());
-  return hosts.size();
-}
-
 // A restart may be of fewer members than the cluster has nodes.
 std::string VerifiedNodes(const v1::Plan& plan) {
   const size_t verified = plan.repository_verified_nodes();
   const auto members = static_cast<size_t>(plan.members_size());
   if (verified > members) return Count(verified, "node");
   return std::to_string(verified) + " of " + Count(members, "node");
-}
-
-std::string CostText(const v1::SnapshotCost& cost) {
-  const std::string total = FormatBytes(cost.total_bytes());
-  std::string text = "to copy: ";
-  if (cost.has_copy_bytes()) {
-    text += "about " + FormatBytes(cost.copy_bytes()) + " of " + total + ", in about " +
-            FormatClock(ToMillis(cost.expected()));
-  } else {
-    text += cost.has_total_bytes() ? "unknown, up to " + total : "unknown";
-  }
-  return text + " (" + cost.basis() + ")";
 }
 
 void AppendPreparation(Lines& out, const v1::Plan& plan, const View& view) {
@@ -182,6 +164,24 @@ void AppendEnd(Lines& out, const v1::Plan& plan, const View& view) {
 }
 
 }  // namespace
+
+size_t HostCount(const v1::Plan& plan) {
+  std::set<std::string> hosts;
+  for (const v1::PlannedMember& member : plan.members()) hosts.insert(member.member().host());
+  return hosts.size();
+}
+
+std::string CostText(const v1::SnapshotCost& cost) {
+  const std::string total = FormatBytes(cost.total_bytes());
+  std::string text = "to copy: ";
+  if (cost.has_copy_bytes()) {
+    text += "about " + FormatBytes(cost.copy_bytes()) + " of " + total + ", in about " +
+            FormatClock(ToMillis(cost.expected()));
+  } else {
+    text += cost.has_total_bytes() ? "unknown, up to " + total : "unknown";
+  }
+  return text + " (" + cost.basis() + ")";
+}
 
 void AppendHops(Lines& out, const v1::Plan& plan, const View& view) {
   const bool several = plan.hops_size() > 1;

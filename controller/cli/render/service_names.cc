@@ -10,10 +10,11 @@ bool IsContainerId(const std::string& name) {
 }  // namespace
 
 View WithServiceNames(View view, const std::map<std::string, std::string>& services) {
-  view.rewrite = [services, first = view.rewrite](const std::string& given) {
+  view.rewrite = [services, in_fleet = view.in_fleet,
+                  first = view.rewrite](const std::string& given) {
     std::string text = first ? first(given) : given;
     for (const auto& [name, service] : services) {
-      if (!IsContainerId(name)) continue;
+      if (in_fleet || !IsContainerId(name)) continue;
       for (size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
         // Not the beginning of a full ID, and not the value of an option.
         const bool is_word =

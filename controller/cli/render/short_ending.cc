@@ -116,6 +116,7 @@ std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
   const std::vector<std::pair<std::string, std::string>> purposes = {
       {"drover rollout show ", ""},
       {"drover events ", ""},
+      {"drover snapshot ls ", ""},
       {"drover cluster show ", ""},
       {"drover cluster check ", ""},
       {"drover rollout resume ", failed ? "To try again" : "To continue"},
@@ -194,13 +195,15 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
     const Tone tone = rollout.problems().empty() ? Tone::kGood : Tone::kWarn;
     AppendWrapped(out, SuccessInWords(rollout), 0, tone, view);
   } else {
-    out = RenderWhetherUp("Search", cluster, view);
+    out = RenderWhetherUp(view.in_fleet ? rollout.cluster() : "Search", cluster, view);
     AppendCause(out, rollout, view);
   }
   for (const v1::StackProblem& problem : rollout.problems()) {
     AppendWrapped(out, problem.text(), 2, Tone::kWarn, view);
   }
-  for (const std::string& note : rollout.summary().notes()) {
+  // An older controller sends no summary.
+  for (const std::string& note :
+       rollout.has_summary() ? rollout.summary().notes() : rollout.outcome()) {
     AppendWrapped(out, note, 2, Tone::kPlain, view);
   }
   for (const v1::PendingUndo& undo : rollout.pending_undo()) {

@@ -1,4 +1,4 @@
-// The end of a rollout in single-host mode. Unless it has succeeded: whether search is up, why it
+// The end of a rollout, without -v. Unless it has succeeded: whether search is up, why it
 // stopped, and what to type next.
 #ifndef DROVER_CONTROLLER_CLI_RENDER_SHORT_ENDING_H_
 #define DROVER_CONTROLLER_CLI_RENDER_SHORT_ENDING_H_

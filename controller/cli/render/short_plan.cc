@@ -17,6 +17,7 @@ namespace {
 using PlannedServices = google::protobuf::RepeatedPtrField<v1::PlannedMember>;
 
 constexpr int kValueColumn = 13;
+constexpr int kMostNamedNodes = 6;
 constexpr Millis kLongRollout{120'000};
 
 std::string PlanTitle(const v1::Plan& plan) {
@@ -41,6 +42,36 @@ std::string OrderOfServices(const v1::Plan& plan) {
     text += plan.strategy() == v1::STRATEGY_FULL ? " together" : " in turn";
   }
   return plan.companions().empty() ? text : text + ", then " + ServicesInWords(plan.companions());
+}
+
+std::string NodesInWords(const PlannedServices& planned, const std::string& noun) {
+  if (planned.size() > kMostNamedNodes) return Count(static_cast<size_t>(planned.size()), noun);
+  std::vector<std::string> names;
+  for (const v1::PlannedMember& one : planned) names.push_back(MemberName(one.member()));
+  return ListInWords(names);
+}
+
+std::string OrderOfNodes(const v1::Plan& plan) {
+  std::set<uint32_t> batches;
+  for (const v1::PlannedMember& one : plan.members()) batches.insert(one.batch());
+  std::string text = NodesInWords(plan.members(), "node") + " on " + Count(HostCount(plan), "host");
+  if (batches.size() > 1) text += ", in " + std::to_string(batches.size()) + " batches";
+  return plan.companions().empty()
+             ? text
+             : text + "; then " + NodesInWords(plan.companions(), "companion");
+}
+
+std::string FleetBackupInWords(const v1::Plan& plan) {
+  if (plan.snapshot().empty()) return plan.backup();
+  return "a snapshot in repository " + plan.repository() +
+         (plan.has_snapshot_cost() ? "; " + CostText(plan.snapshot_cost()) : "");
+}
+
+// A rollback's loss has its own row.
+std::string ImpactInWords(const v1::Plan& plan) {
+  std::vector<std::string> parts(plan.promises().begin(), plan.promises().end());
+  std::erase(parts, plan.loss());
+  return Join(parts, "; ");
 }
 
 std::string NewImages(const v1::Plan& plan) {
@@ -81,6 +112,27 @@ std::string DowntimeInWords(const v1::Plan& plan, const std::vector<std::string>
   return neighbors.empty() ? text : text + "; affects " + ListInWords(neighbors);
 }
 
+void AppendWhatChanges(Lines& out, const v1::Plan& plan, const std::vector<std::string>& neighbors,
+                       const View& view) {
+  const auto row = [&](const std::string& label, const std::string& value,
+                       Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
+  view.in_fleet ? row("Nodes", OrderOfNodes(plan)) : row("Services", OrderOfServices(plan));
+  row("Batches", plan.slowed_by(), Tone::kWarn);
+  row("Image", NewImages(plan));
+  if (plan.undoes().empty()) {
+    row("Backup", view.in_fleet ? FleetBackupInWords(plan) : BackupInWords(plan));
+  } else {
+    row("Restores",
+        RestoreInWords(plan) + (view.in_fleet ? "" : "; the current data is kept aside"));
+    row("Data", plan.loss(), Tone::kWarn);
+  }
+  view.in_fleet ? row("Impact", ImpactInWords(plan))
+                : row("Downtime", DowntimeInWords(plan, neighbors));
+  if (const Millis expected = ToMillis(plan.expected()); expected >= kLongRollout) {
+    row("Duration", "about " + std::to_string(expected.count() / 60'000) + " min in all");
+  }
+}
+
 }  // namespace
 
 void AppendPlanRow(Lines& out, const std::string& label, const std::string& value, Tone tone,
@@ -111,20 +163,7 @@ Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neig
                        Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
   AppendHops(out, plan, view);
   row("Target", Join({plan.target_notes().begin(), plan.target_notes().end()}, "; "));
-  if (!IsBlocked(plan)) {
-    row("Services", OrderOfServices(plan));
-    row("Image", NewImages(plan));
-    if (plan.undoes().empty()) {
-      row("Backup", BackupInWords(plan));
-    } else {
-      row("Restores", RestoreInWords(plan) + "; the current data is kept aside");
-      row("Data", plan.loss(), Tone::kWarn);
-    }
-    row("Downtime", DowntimeInWords(plan, neighbors));
-    if (const Millis expected = ToMillis(plan.expected()); expected >= kLongRollout) {
-      row("Duration", "about " + std::to_string(expected.count() / 60'000) + " min in all");
-    }
-  }
+  if (!IsBlocked(plan)) AppendWhatChanges(out, plan, neighbors, view);
   Checks checks;
   for (const v1::CheckResult& check : plan.checks()) {
     const bool repeats_loss =

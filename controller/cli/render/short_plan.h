@@ -1,4 +1,4 @@
-// The plan in single-host mode: what changes, what it costs, and the checks that did not pass.
+// The plan without -v: what changes, what it costs, and the checks that did not pass.
 #ifndef DROVER_CONTROLLER_CLI_RENDER_SHORT_PLAN_H_
 #define DROVER_CONTROLLER_CLI_RENDER_SHORT_PLAN_H_
 

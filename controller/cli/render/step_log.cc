@@ -13,6 +13,8 @@ namespace drover::cli {
 namespace {
 
 constexpr int kTimeColumn = 46;
+constexpr Millis kSlowStep{60'000};
+constexpr size_t kMostRunningSteps = 5;
 
 struct FinishedStep {
   std::string text;
@@ -24,17 +26,22 @@ std::string EventField(const v1::Event& event, const std::string& name) {
   return found == event.fields().end() ? "" : found->second;
 }
 
-std::string ServiceOfEvent(const v1::Event& event, const v1::Rollout& rollout) {
+std::string ShownName(const v1::MemberRef& node, const View& view) {
+  return view.in_fleet ? MemberName(node) : Sanitize(node.service());
+}
+
+std::string ServiceOfEvent(const v1::Event& event, const v1::Rollout& rollout, const View& view) {
   for (const auto* list : {&rollout.members(), &rollout.companions()}) {
     for (const v1::MemberProgress& one : *list) {
-      if (one.member().name() == event.member()) return Sanitize(one.member().service());
+      if (one.member().name() == event.member()) return ShownName(one.member(), view);
     }
   }
   return Sanitize(event.member());
 }
 
-std::optional<FinishedStep> StepOfEvent(const v1::Event& event, const v1::Rollout& rollout) {
-  const std::string service = ServiceOfEvent(event, rollout);
+std::optional<FinishedStep> StepOfEvent(const v1::Event& event, const v1::Rollout& rollout,
+                                        const View& view) {
+  const std::string service = ServiceOfEvent(event, rollout, view);
   const std::string& kind = event.kind();
   if (kind == "snapshot.done") return {{"Took the snapshot"}};
   if (kind == "member.copied") return {{"Backed up the data of " + service}};
@@ -84,11 +91,11 @@ std::string BytesAndTimeLeft(uint64_t done, uint64_t total, Millis elapsed) {
   return text + ", about " + WholeSeconds(Millis(static_cast<int64_t>(left))) + " left";
 }
 
-std::string RunningStepOf(const v1::MemberProgress& member, Time now) {
-  const std::string service = Sanitize(member.member().service());
+std::string RunningStepOf(const v1::MemberProgress& member, const View& view) {
+  const std::string service = ShownName(member.member(), view);
   for (const v1::Cell& cell : member.cells()) {
     if (cell.state() != v1::CELL_STATE_RUNNING) continue;
-    const Millis elapsed = Span(ToTime(cell.started_at()), now);
+    const Millis elapsed = Span(ToTime(cell.started_at()), view.now);
     if (cell.column() == v1::COLUMN_PREFETCH) {
       return "Pulling the image of " + service +
              BytesAndTimeLeft(cell.bytes_done(), cell.bytes_total(), elapsed);
@@ -100,7 +107,9 @@ std::string RunningStepOf(const v1::MemberProgress& member, Time now) {
     const std::string doing = cell.column() == v1::COLUMN_STOP      ? "Stopping "
                               : cell.column() == v1::COLUMN_RECOVER ? "Opening the shards of "
                                                                     : "Starting ";
-    return doing + service + ", " + WholeSeconds(elapsed);
+    const bool is_slow = elapsed >= kSlowStep && member.has_wait();
+    return doing + service + ", " + WholeSeconds(elapsed) +
+           (is_slow ? "; it " + WaitReason(member.wait()) : "");
   }
   return member.has_wait() ? service + " " + WaitReason(member.wait()) : "";
 }
@@ -114,11 +123,11 @@ Lines StepLog::Describe(const v1::Event& event, const v1::Rollout& rollout, cons
   Lines out;
   if (IsWorthANote(event)) AppendWrapped(out, event.text(), 4, Tone::kDim, view);
   Time& since = step_since_[event.member()];
-  if (const auto step = StepOfEvent(event, rollout)) {
+  if (const auto step = StepOfEvent(event, rollout, view)) {
     const char* sign = step->tone == Tone::kGood ? "✔" : step->tone == Tone::kBad ? "✖" : "!";
     const std::string took = WholeSeconds(Span(std::max(since, phase_since_), at));
     Line line("  ");
-    line.Add(sign, step->tone).Add(" " + step->text).To(kTimeColumn - DisplayWidth(took));
+    line.Add(sign, step->tone).Add(" " + step->text + " ").To(kTimeColumn - DisplayWidth(took));
     out.push_back(line.Add(took, Tone::kDim));
     if (step->tone == Tone::kWarn) {
       AppendWrapped(out, EventField(event, "evidence"), 4, Tone::kDim, view);
@@ -141,11 +150,15 @@ Lines RenderRunningStep(const v1::Rollout& rollout, const View& given) {
                                      Span(ToTime(snapshot.started_at()), view.now)));
   }
   for (const auto* list : {&rollout.members(), &rollout.companions()}) {
-    for (const v1::MemberProgress& member : *list) steps.push_back(RunningStepOf(member, view.now));
+    for (const v1::MemberProgress& member : *list) steps.push_back(RunningStepOf(member, view));
   }
   std::erase(steps, "");
   if (steps.empty()) {
     steps.push_back(rollout.has_wait() ? "Drover " + WaitReason(rollout.wait()) : "Working");
+  }
+  if (const size_t count = steps.size(); count > kMostRunningSteps) {
+    steps.resize(kMostRunningSteps);
+    steps.back() = "and " + std::to_string(count - kMostRunningSteps + 1) + " more";
   }
   Lines out;
   for (const std::string& step : steps) {

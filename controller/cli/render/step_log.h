@@ -1,4 +1,4 @@
-// Progress in single-host mode: a line for each finished step, and one for the step that runs.
+// Progress without -v: a line for each finished step, and one for the step that runs.
 #ifndef DROVER_CONTROLLER_CLI_RENDER_STEP_LOG_H_
 #define DROVER_CONTROLLER_CLI_RENDER_STEP_LOG_H_
 

@@ -20,14 +20,15 @@ class RolloutWatch {
   RolloutWatch(Session& session, const WatchOptions& options)
       : session_(session),
         options_(options),
+        is_short_(session.is_short() || (options.started_here && !session.options().verbose)),
         output_(session, options.since,
                 [this](const View& view) {
                   if (rollout_.id().empty()) return Lines();
-                  return session_.is_short() ? RenderRunningStep(rollout_, view)
-                                             : RenderRollout(rollout_, view);
+                  return is_short_ ? RenderRunningStep(rollout_, view)
+                                   : RenderRollout(rollout_, view);
                 }),
         stream_(session, [this](grpc::ClientContext* context) { return Open(context); }) {
-    if (!session.is_short()) return;
+    if (!is_short_) return;
     output_.DescribeEvents([this](const v1::Event& event) {
       return steps_.Describe(event, rollout_, session_.OutView());
     });
@@ -64,9 +65,10 @@ class RolloutWatch {
     const std::optional<v1::Cluster> now = ObserveAfterFailure();
     const v1::Cluster* cluster = now ? &*now : nullptr;
     const View view = session_.ErrView();
-    if (session_.is_short()) {
+    if (is_short_) {
       session_.SayLines({Line()});
-      session_.SayLines(RenderShortEnding(rollout_, cluster, session_.local()->path, view));
+      session_.SayLines(
+          RenderShortEnding(rollout_, cluster, view.in_fleet ? "" : session_.local()->path, view));
       return ExitOf(rollout_);
     }
     if (!output_.has_screen()) {
@@ -94,6 +96,7 @@ class RolloutWatch {
 
   Session& session_;
   const WatchOptions options_;
+  const bool is_short_;
   v1::Rollout rollout_;
   StepLog steps_;
   WatchOutput output_;

@@ -39,6 +39,7 @@ class PlanTest : public CliTest {
                          grpc::ServerWriter<v1::WatchRolloutResponse>* writer) {
       v1::WatchRolloutResponse message;
       message.mutable_rollout()->set_id(request.id());
+      message.mutable_rollout()->set_kind(v1::ROLLOUT_KIND_UPGRADE);
       message.mutable_rollout()->set_state(v1::ROLLOUT_STATE_SUCCEEDED);
       writer->Write(message);
       return grpc::Status::OK;
@@ -69,8 +70,8 @@ TEST_F(PlanTest, UpgradeRunsToItsEnd) {
   EXPECT_EQ(created_.to_version(), "2.19.1");
   EXPECT_EQ(created_.strategy(), v1::STRATEGY_ROLLING);
   EXPECT_EQ(started_, "7f3c9a1e");
-  EXPECT_TRUE(Has(result.out, "plan 7f3c9a1e"));
-  EXPECT_TRUE(Has(result.err, "SUCCEEDED"));
+  EXPECT_TRUE(Has(result.out, "  Checks  "));
+  EXPECT_TRUE(Has(result.err, "Upgraded to"));
 }
 
 TEST_F(PlanTest, FromFilesStartsNothingIfNothingDiffersOrTheControllerIsOlder) {
@@ -440,7 +441,7 @@ TEST_F(PlanTest, JsonOfAnUpgradeIsTheRolloutAlone) {
   EXPECT_EQ(result.exit, Exit::kOk);
   EXPECT_TRUE(Has(result.out, "ROLLOUT_STATE_SUCCEEDED"));
   EXPECT_EQ(result.out.front(), '{');
-  EXPECT_TRUE(Has(result.err, "plan 7f3c9a1e"));
+  EXPECT_TRUE(Has(result.err, "  Checks  "));
 }
 
 }  // namespace

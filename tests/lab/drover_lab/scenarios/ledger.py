@@ -7,6 +7,7 @@ from datetime import datetime
 from ..shell import LabError
 
 LOSS = re.compile(r"^(rolls back rollout|reverts rollback) [0-9a-f]{8}[^:]*: (.*?)(?:\n\n|\Z)", re.MULTILINE | re.DOTALL)
+SHORT_LOSS = re.compile(r"^(Roll back|Revert the rollback) .*?^  Data +(.*?)\n  \S", re.MULTILINE | re.DOTALL)
 
 
 class Ledger:
@@ -22,10 +23,10 @@ class Ledger:
 
     def confirm(self, output: str, at: float) -> None:
         """Notes the loss that a rollback or revert printed before it started. Any other output allows no loss."""
-        if not (plan := LOSS.search(output)):
+        if not (plan := LOSS.search(output) or SHORT_LOSS.search(output)):
             return
         loss = " ".join(plan[2].split()).partition(";")[0]
-        reverts = plan[1].startswith("reverts")
+        reverts = plan[1].lower().startswith("revert")
         if reverts:
             self._expected |= self._retained
             self._counted, self._since = 0, float("inf")
