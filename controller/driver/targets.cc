@@ -6,6 +6,7 @@
 
 #include "common/base/version_range.h"
 #include "controller/driver/await_agent.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/planning/applications.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -223,7 +224,8 @@ std::set<rollout::Version> RolledBackIn(const std::vector<rollout::Rollout>& new
   std::set<rollout::Version> seen, rolled_back;
   for (const rollout::Rollout& one : newest) {
     if (!one.plan->request.HasTarget() || one.plan->members.empty()) continue;
-    const bool undone = rollout::UndoneBy(one.id.str(), newest) != nullptr;
+    const bool undone = rollout::UndoneBy(one.id.str(), newest) != nullptr ||
+                        (one.phase == rollout::Phase::kAborted && rollout::HasReturned(one));
     if (!undone && one.phase != rollout::Phase::kSucceeded) continue;
     const auto tag = rollout::ParseVersionTag(one.plan->members.front().to_image);
     const auto version =
@@ -236,8 +238,10 @@ std::set<rollout::Version> RolledBackIn(const std::vector<rollout::Rollout>& new
 StatusOr<std::set<rollout::Version>> FindRolledBack(store::RolloutStore& store,
                                                     const std::string& cluster) {
   constexpr size_t kRolloutsSearched = 100;
-  const auto rollbacks = store.FindEntries(
-      {.cluster = cluster, .ended_as = {rollout::Phase::kRolledBack}, .limit = 1});
+  const auto rollbacks =
+      store.FindEntries({.cluster = cluster,
+                         .ended_as = {rollout::Phase::kRolledBack, rollout::Phase::kAborted},
+                         .limit = 1});
   if (rollbacks.ok() && rollbacks->empty()) return std::set<rollout::Version>();
   DROVER_ASSIGN_OR_RETURN(const auto newest, store.ListRollouts(cluster, kRolloutsSearched));
   return RolledBackIn(newest);

@@ -211,6 +211,10 @@ TEST_F(TargetsTest, ARangeDoesNotReinstallWhatWasRolledBack) {
   EXPECT_EQ(To("patch"), "2.19.5");
   add("d", rollout::Phase::kSucceeded, "");
   EXPECT_TRUE(RolledBackIn(history_).empty());
+  add("e", rollout::Phase::kAborted, "");
+  EXPECT_TRUE(RolledBackIn(history_).empty());
+  history_.front().members.emplace_back().return_step = rollout::ReturnStep::kRestored;
+  EXPECT_EQ(RolledBackIn(history_).size(), 1U);
 }
 
 TEST_F(TargetsTest, GraylogsDataNodeIsRefused) {
