@@ -7,6 +7,7 @@ import shlex
 import subprocess
 import sys
 import unittest
+from pathlib import Path
 
 from drover_lab import check, companion, distribution, hosts, images, registry, settings, terminal, token_registry
 from drover_lab.rest import Access, Cluster
@@ -202,11 +203,11 @@ class LongMajorTest(VersionsCase):
         output = " ".join(self.expect(self.drover(*upgrade, *login), REFUSED, "P9", "P30").split())
         reindex = re.search(r"index reindex [^;]*", output)[0].split()
         self.expect(self.drover("--local", *reindex[:3], ".opendistro_security", "--yes", *login), 1, "admin certificate")
-        generated = self.state / "clusters" / f"{reindex[2]}.yaml"
+        generated = Path(re.search(r"cluster apply (/\S+)", output)[1])
         admin = f"client_certificate: {self.directory}/kirk.pem, client_key: {self.directory}/kirk-key.pem"
         text = re.sub(r"(?m)^tls:.*\n( .*\n)*", "", generated.read_text())
-        write_file(self.directory / "cluster.yaml", f"{text}\ntls: {{trust: agent, {admin}}}\n")
-        self.expect(self.drover("--local", "cluster", "apply", "cluster.yaml"), 0)
+        write_file(generated, f"{text}\ntls: {{trust: agent, {admin}}}\n")
+        self.expect(self.type_hint(output, r"cluster apply \S+"), 0)
         self.expect(self.drover("--local", *reindex, "--yes", *login), 0, ".opendistro_security was reindexed")
         requests = re.findall(r"(POST|DELETE) ([\w./-]*\w)( \{.*?\}\})?", output[output.index("belongs to the data stream"):])
         for method, path, body in requests[:3]:

@@ -287,6 +287,10 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   if (file) {
     DROVER_RETURN_IF_ERROR(GrantCluster(session, *file, command.Value("--image")));
     mode.cluster = file->name;
+    if (file->is_generated) {
+      mode.hints.Replace("cluster apply FILE",
+                         "cluster apply " + ShellWord(ClusterFilePath(session, file->name)));
+    }
     if (!path.empty() && options.cluster.empty())
       mode.hints.KeepPathCommand("repair " + ShellWord(path), "repair " + file->name);
     mode.starts_nodes = command.StartsNodes(inspection) && !IsBusy(session, file->name);
