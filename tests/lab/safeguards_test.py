@@ -228,7 +228,7 @@ class LongTrialTest(SafeguardCase):
     def test_each_fault_is_refused_with_its_cause(self):
         self.start_secured()
         upgrade, restart = ("upgrade", ".", "--to", "3.5.0", *self.options), ("restart", ".", *self.options)
-        self.expect_refusal("javaagent", *upgrade)
+        self.assertIn("jvm.options.d", self.expect_refusal("javaagent", *upgrade))
         write_file(self.directory / "plugin/plugin-descriptor.properties",
                    "description=x\nversion=1\nname=old\nclassname=x.X\njava.version=11\nopensearch.version=2.17.1\n")
         variable, mount = '"discovery.type', "    ports:"
@@ -259,6 +259,13 @@ class LongTrialTest(SafeguardCase):
         self.edit('"plugins.security.ssl.http.enable_openssl_if_available=false", ', "")
         self.expect(self.drover(*upgrade), 0, "✔ Trial start")
         self.assert_cluster("3.5.0")
+
+        running = self.containers()["opensearch"]["Id"]
+        write_file(self.directory / "jvm.options", hosts.docker(HOST, "exec", running, "cat", "config/jvm.options"))
+        self.edit(mount, f"      - ./jvm.options:{HOME}/config/jvm.options\n{mount}")
+        before = self.snapshot()
+        self.expect(self.drover("rollback", ".", "--yes"), PAUSED, "opensearch-agent.jar", "jvm.options.d")
+        self.assertEqual(self.snapshot(), before)
 
     def test_an_expired_ca_stops_nothing(self):
         distribution.ensure([OLD, NEW])

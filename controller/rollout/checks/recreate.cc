@@ -132,7 +132,10 @@ class DifferenceJudge {
                              path.substr(path.rfind('/') + 1);
     return "on " + match_.spec->host + ": docker cp -a " + ShellWord(container_.name + ":" + path) +
            " " + ShellWord(copy) + ", chown the copy to the container's user, and add \"" + copy +
-           ":" + path + "\" under volumes of " + match_.service->name;
+           ":" + path + "\" under volumes of " + match_.service->name +
+           (path.ends_with("/config")
+                ? "; for another major version, replace its jvm.options by the new image's"
+                : "");
   }
 
   bool HoldsSnapshots(const std::string& path) const {

@@ -53,7 +53,8 @@ std::vector<std::string> DescribeTrials(const Engine& e, Verdict verdict) {
   return lines;
 }
 
-std::string TrialRemedy(const Engine& e) {
+std::string TrialRemedy(const Engine& e, const std::string& cause) {
+  if (std::string advice = AdviceOnJvmOptions(cause); !advice.empty()) return advice;
   const CheckResult* drift = FindCheck(e.r().checks, "P31");
   const bool differs = drift != nullptr && drift->verdict != Verdict::kPass;
   return std::string("fix the cause and try again") +
@@ -75,7 +76,7 @@ std::optional<CheckResult> TrialCheck(const Engine& e) {
     check.verdict = verdict;
     check.not_checked = verdict == Verdict::kNotChecked;
     check.evidence = (check.not_checked ? "inconclusive: " : "") + Joined(lines, "; ");
-    if (verdict == Verdict::kBlock) check.remedy = TrialRemedy(e);
+    if (verdict == Verdict::kBlock) check.remedy = TrialRemedy(e, check.evidence);
     return check;
   }
   return std::nullopt;

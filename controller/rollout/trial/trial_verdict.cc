@@ -122,6 +122,14 @@ std::string RootCause(const std::vector<std::string>& log) {
   return Joined(chosen, " | ");
 }
 
+std::string AdviceOnJvmOptions(const std::string& cause) {
+  if (!ContainsAny(cause, {"org/opensearch/javaagent", "org.opensearch.javaagent",
+                           "opensearch-agent.jar", "enable the Security Manager"}))
+    return "";
+  return "its config/jvm.options is from another major version: use the image's own file, and put "
+         "your lines in config/jvm.options.d";
+}
+
 StartCheck JudgeTrial(const OperationEnd& end) {
   if (end.state != OperationState::kSucceeded) return {Verdict::kNotChecked, end.message};
   const TrialRun& run = end.trial;

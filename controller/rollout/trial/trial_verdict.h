@@ -17,6 +17,9 @@ std::string RootCause(const std::vector<std::string>& log);
 // kPass, kBlock, or kNotChecked if the trial was inconclusive.
 StartCheck JudgeTrial(const OperationEnd& end);
 
+// What to do if `cause` shows a jvm.options of another major version; otherwise empty.
+std::string AdviceOnJvmOptions(const std::string& cause);
+
 bool ContainsAny(const std::string& text, std::initializer_list<std::string_view> parts);
 bool IsOutOfMemory(const TrialRun& run);
 // "its memory limit is 256 MiB and its heap is 512 MiB; …"
