@@ -149,6 +149,18 @@ class LongReturnTest(SafeguardCase):
         self.expect(self.drover("rollback", ".", "--yes"), 0, "loses 1 operation")
         self.assert_cluster(OLD)
 
+    def test_one_node_with_a_repository_rolls_back_from_its_volume_backup(self):
+        images.ensure(["3.8.0"])
+        run(["install", "-d", "-o", "1000", self.directory / "snapshot-data"])
+        self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node", "path.repo=/snap",
+                        more="      - ./snapshot-data:/snap\n"))
+        self.seed()
+        self.call("PUT", "/_snapshot/own", {"type": "fs", "settings": {"location": "/snap/own"}})
+        self.expect(self.drover("plan", ".", "--to", NEW), 0, "a snapshot in repository own, and the data volume")
+        self.expect(self.drover("upgrade", ".", "--to", "3.8.0", "--strategy", "rolling", "--no-pause", *UPGRADE[4:]), 0)
+        self.expect(self.drover("rollback", ".", "--yes"), 0, "the volume backup", "loses every write since")
+        self.assert_cluster(OLD)
+
     def test_another_user_and_a_state_directory_on_another_file_system(self):
         self.state.mkdir()
         mount = ["mount", "-t", "tmpfs", "state", self.state]

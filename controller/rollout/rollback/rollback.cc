@@ -125,7 +125,9 @@ void CountLoss(const Rollout& rollout, const ClusterObservation* cluster, WayBac
 
 WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
   WayBack way;
-  if (!rollout.plan->StopsAll()) {
+  const bool covers_only_node = rollout.members.size() == 1 && rollout.plan->others.empty() &&
+                                !rollout.members.front().cold_copy.empty();
+  if (!rollout.plan->StopsAll() && !covers_only_node) {
     way.because = "only a full-cluster restart makes offline backups of every node";
     return way;
   }
@@ -335,7 +337,7 @@ WayBack FindWayBack(const Rollout& rollout, const ClusterObservation* cluster, i
     return way;
   }
   std::string because;
-  const bool full = rollout.plan->StopsAll();
+  const bool full = rollout.plan->StopsAll() || FromCopies(rollout, cluster).tier != kNoTier;
   for (const int next : full ? std::vector<int>{2, 3} : std::vector<int>{1, 3}) {
     way = OfTier(rollout, cluster, next);
     if (way.tier != kNoTier) break;
