@@ -412,9 +412,12 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (e.plan().OfService()) return OnServingAgain(e, i, seen);
   if (!seen.connected || !seen.container || seen.container->id != m.container) return;
   if (m.container.empty() || !Crashes(*seen.container)) return;
+  // The Engine resets the exit code at each restart.
   GiveUpOn(e, i,
-           "was started again and its container exited, exit code " +
-               std::to_string(seen.container->exit_code));
+           "was started again and its container " +
+               (seen.container->state == "running"
+                    ? "keeps restarting"
+                    : "exited, exit code " + std::to_string(seen.container->exit_code)));
 }
 
 }  // namespace drover::rollout
