@@ -50,8 +50,8 @@ void OnOtherData(Engine& e, int i, const std::string& what, const std::string& e
   FailMember(e, i,
              what +
                  ": its data path is empty or another one. Make its mount lead to the original "
-                 "data, run docker compose up -d " +
-                 e.planned(i).service + ", then resume",
+                 "data, recreate " +
+                 e.planned(i).service + " with Compose, then resume",
              evidence);
   MemberState& m = e.member(i);
   m.node.FoundDown();
