@@ -65,7 +65,8 @@ Finding RunP33(const CheckInput& in) {
                      "/.env)");
   }
   const std::string remedy = std::string("write ") + kAdminPassword + " into " + Join(places, 20) +
-                             ". If the cluster has its own "
+                             ". It must be hard to guess, and have at least 8 characters with both "
+                             "cases, a digit and a symbol. If the cluster has its own "
                              "certificates, set DISABLE_INSTALL_DEMO_CONFIG=true instead";
   const std::string why = std::string(kAdminPassword) +
                           " is not set, and images since 2.12 exit at startup without it: ";
