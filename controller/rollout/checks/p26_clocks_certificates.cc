@@ -70,7 +70,9 @@ Finding RunP26(const CheckInput& in) {
   if (!seen.unknown.empty())
     return NotChecked(Join(seen.unknown), "check it with openssl s_client");
   if (certificates)
-    return Pass("clocks are in sync, and all node certificates are valid for at least 30 days");
+    return Pass(
+        "clocks are in sync, and all node certificates are valid for at least 30 days; only the "
+        "trial start tests their CA");
   return Pass(secured ? "clocks are in sync, and endpoint certificates are valid for at least 30 "
                         "days; checking transport certificates requires the admin certificate"
                       : "clocks are in sync; the endpoints present no certificate");
