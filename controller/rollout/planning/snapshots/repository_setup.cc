@@ -285,8 +285,8 @@ class FolderSetup {
 };
 
 // The ways on where the nodes cannot speak to an object store.
-void SayWithoutPlugin(const ClusterSpec& spec, const std::vector<std::string>& without,
-                      RepositorySetup* out) {
+void SayWithoutPlugin(const ClusterSpec& spec, const std::string& bucket,
+                      const std::vector<std::string>& without, RepositorySetup* out) {
   out->findings.push_back("the plugin " + std::string(kPlugin) + " is not installed on " +
                           Join(without) + "; the official image does not have it");
   out->next = {
@@ -296,7 +296,9 @@ void SayWithoutPlugin(const ClusterSpec& spec, const std::vector<std::string>& w
       "in a container of that image, run bin/opensearch-keystore add s3.client.default.access_key "
       "and the same for secret_key; copy config/opensearch.keystore out and mount it in every node",
       "drover restart " + spec.name + " --image REF   # same version, so it needs no snapshot",
-      "drover snapshot setup " + spec.name + " --type s3   # prints the remaining steps",
+      "drover snapshot setup " + spec.name + " --type s3" +
+          (bucket.empty() ? "" : " --place " + ShellWord(bucket)) +
+          "   # prints the remaining steps",
       "or: drover snapshot setup " + spec.name + " --type fs   # needs no plugin"};
 }
 
@@ -307,7 +309,7 @@ void SetUpBucket(const SetupRequest& request, const ClusterSpec& spec, const Wor
     const bool writes = node.HoldsData() || node.ManagerEligible();
     if (writes && node.plugins && !node.plugins->contains(kPlugin)) without.push_back(node.name);
   }
-  if (!without.empty()) return SayWithoutPlugin(spec, without, out);
+  if (!without.empty()) return SayWithoutPlugin(spec, request.place, without, out);
   out->findings = {
       "every node has the plugin " + std::string(kPlugin),
       "write access to the bucket has not been checked; repository verification will test it"};
