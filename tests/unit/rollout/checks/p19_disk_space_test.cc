@@ -31,6 +31,33 @@ TEST(P19Test, FullDisk) {
   EXPECT_EQ(RunOne("P19", world).verdict, Verdict::kPass);
 }
 
+TEST(P19Test, ABackupThatCanGrowPastTheHighWatermark) {
+  World world = HealthyWorld();
+  NodeView& node = Node(world, "os-3");
+  node.disk_used_percent = 80;
+  node.disk_free_bytes = 20 * kGiga;
+  PlanRequest request = testing::UpgradeRequest();
+  request.strategy = Strategy::kFull;
+  world.inspection.stored_bytes[node.id] = 9 * kGiga;
+  ExpectPasses(RunOne("P19", world, testing::HealthySpec(), request), "low watermark");
+  world.inspection.stored_bytes[node.id] = 11 * kGiga;
+  testing::ExpectWarns(RunOne("P19", world, testing::HealthySpec(), request), "backup grows");
+}
+
+TEST(P19Test, AnImageThatTakesTheDiskPastTheFloodStage) {
+  World world = HealthyWorld();
+  Node(world, "os-1").disk_used_percent = 80;
+  Node(world, "os-1").disk_free_bytes = 2 * kGiga;
+  world.hosts[0].disks.assign(1, DiskView());
+  world.hosts[0].disks[0].total_bytes = 10 * kGiga;
+  ProjectView& project = testing::Project(world, "h1");
+  project.images.assign(1, ImageView());
+  project.services[0].container->image_bytes = 2 * kGiga;
+  ExpectBlocks(RunOne("P19", world), "past the watermark of 95%");
+  project.images[0].present = true;
+  ExpectPasses(RunOne("P19", world), "low watermark");
+}
+
 TEST(P19Test, EverySpellingOfTheWatermark) {
   for (const char* above : {"60%", "60.5%", "0.60", "80gb", "80GB", "80 gb", "81920mb", "0.1tb"}) {
     ExpectBlocks(With(above), "os-3");
