@@ -183,6 +183,15 @@ TEST(ParseTemplates, ReadsEveryKind) {
   EXPECT_EQ(templates[2].name, "part");
 }
 
+// A setting that is also a group has its children beside it.
+TEST(ParseTemplates, ReadsTheDottedSiblingsOfKnn) {
+  const auto templates = ParseTemplates(ParseJson(R"({"metadata": {"templates": {"a": {"settings":
+    {"index": {"knn": "true", "knn.algo_param": {"m": "16"}, "knn.space_type": "l2"}}}}}})"));
+  ASSERT_EQ(templates.size(), 1U);
+  EXPECT_EQ(templates[0].settings.at("index.knn.algo_param.m"), "16");
+  EXPECT_EQ(templates[0].settings.at("index.knn.space_type"), "l2");
+}
+
 TEST(AddClusterSettings, TakesTheShardLimitThatCounts) {
   rollout::ClusterObservation cluster;
   AddClusterSettings(ParseJson(R"({"persistent": {"cluster.max_shards_per_node": "500"},
