@@ -1,8 +1,11 @@
 #include <gmock/gmock.h>
+#include <sys/ptrace.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <zlib.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 
@@ -30,6 +33,22 @@ struct stat StatOf(const std::string& path) {
   struct stat info {};
   EXPECT_EQ(::lstat(path.c_str(), &info), 0) << path;
   return info;
+}
+
+// Runs `work` in a child process, and kills that after `calls` system calls. False if it has
+// finished.
+bool IsKilledAfter(int calls, const std::function<void()>& work) {
+  const pid_t child = ::fork();
+  if (child == 0) {
+    if (::ptrace(PTRACE_TRACEME, 0, nullptr, nullptr) == 0 && ::raise(SIGSTOP) == 0) work();
+    ::_exit(0);
+  }
+  // It stops at the entry to each call, and at its exit.
+  for (int stops = 0, status = 0; ::waitpid(child, &status, 0) > 0 && WIFSTOPPED(status); ++stops) {
+    if (stops == 2 * calls) return ::kill(child, SIGKILL) == 0 && ::waitpid(child, &status, 0) > 0;
+    ::ptrace(PTRACE_SYSCALL, child, nullptr, nullptr);
+  }
+  return false;
 }
 
 class LinkedBackupTest : public testing::Test {
@@ -129,6 +148,21 @@ TEST_F(LinkedBackupTest, StaysInTheVolumeIfTheStateIsOnAnotherFileSystem) {
   EXPECT_EQ(elsewhere.FindOrClear(backup_).status().code(), StatusCode::kNotFound);
   EXPECT_FALSE(std::filesystem::exists(copy.data()));
   std::filesystem::remove_all(state);
+}
+
+TEST_F(LinkedBackupTest, IsCompleteOrAbsentAfterACrashAtAnySystemCall) {
+  int calls = 0, complete = 0;
+  for (; IsKilledAfter(calls, [this] { BackUp(&copies_); }) && !HasFailure(); ++calls) {
+    SCOPED_TRACE(calls);
+    ExpectOldData();
+    if (copies_.FindOrClear(backup_).status().code() == StatusCode::kNotFound) continue;
+    std::filesystem::remove_all(folder_.At("volume/nodes/0"));
+    ASSERT_EQ(Restore(copies_, "aside-" + std::to_string(++complete)), OkStatus());
+    ExpectOldData();
+    ASSERT_EQ(copies_.Remove(backup_), OkStatus());
+  }
+  EXPECT_GT(complete, 0);
+  EXPECT_GT(calls, complete);
 }
 
 TEST_F(LinkedBackupTest, FindsAFileThatWasAddedSince) {
