@@ -9,7 +9,7 @@ drover_room(drover_cli
     render/campaign.cc render/checks.cc render/event.cc render/format.cc render/line.cc render/listings.cc
     render/member_grid.cc render/operators.cc render/outlook.cc render/plan.cc render/rehearsal.cc render/rollout.cc
     render/attention.cc render/drain.cc render/setup.cc render/status.cc render/table.cc render/text.cc
-    render/service_names.cc render/short_ending.cc render/short_plan.cc render/step_log.cc
+    render/service_names.cc render/short/short_ending.cc render/short/short_plan.cc render/short/step_log.cc
     commands/rollback.cc help.cc commands/repair.cc render/repair.cc local/stopped_project.cc
     commands/cluster_apply.cc commands/keep_backups.cc commands/outdated.cc
     commands/controller.cc commands/host_maintenance.cc commands/token.cc

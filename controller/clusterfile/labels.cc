@@ -8,7 +8,7 @@
 
 #include "common/base/selector.h"
 #include "controller/clusterfile/keys.h"
-#include "controller/rollout/planning/stay.h"
+#include "controller/rollout/planning/versions/stay.h"
 
 namespace drover::clusterfile {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "controller/driver/repair_report.h"
+#include "controller/driver/repair/repair_report.h"
 #include "controller/rollout/event.h"
 #include "controller/rollout/planning/plan.h"
 #include "controller/rollout/rollout.h"

@@ -7,7 +7,7 @@
 #include "common/base/version_range.h"
 #include "controller/driver/await_agent.h"
 #include "controller/rollout/full_restart/return_to_service.h"
-#include "controller/rollout/planning/applications.h"
+#include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/rollback.h"
 

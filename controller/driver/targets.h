@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "controller/fleet/agents.h"
-#include "controller/rollout/planning/releases.h"
+#include "controller/rollout/planning/versions/releases.h"
 #include "controller/store/rollout_store.h"
 
 namespace drover::driver {

@@ -31,7 +31,7 @@ drover_room(drover_planning
     checks/repository_state.cc
     checks/waivers.cc
     checks/write_blocks.cc
-    planning/applications.cc
+    planning/versions/applications.cc
     planning/snapshots/backup.cc
     planning/batches.cc
     planning/drain_plan.cc
@@ -41,12 +41,12 @@ drover_room(drover_planning
     planning/grouping.cc
     planning/inventory.cc
     planning/match.cc
-    planning/old_indexes.cc
+    planning/versions/old_indexes.cc
     planning/snapshots/own_repository.cc
     planning/paths.cc
     planning/plan.cc
     planning/planned_members.cc
-    planning/releases.cc
+    planning/versions/releases.cc
     planning/snapshots/repository_setup.cc
     planning/snapshots/restore.cc
     planning/safeguards.cc
@@ -56,7 +56,7 @@ drover_room(drover_planning
     planning/shard_map.cc
     planning/sharing.cc
     planning/snapshots/snapshot_cost.cc
-    planning/stay.cc
+    planning/versions/stay.cc
     planning/wanted_image.cc
     planning/windows.cc
     planning/zones.cc

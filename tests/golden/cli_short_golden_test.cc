@@ -2,9 +2,9 @@
 #include <gmock/gmock.h>
 
 #include "controller/cli/exit_code.h"
-#include "controller/cli/render/short_ending.h"
-#include "controller/cli/render/short_plan.h"
-#include "controller/cli/render/step_log.h"
+#include "controller/cli/render/short/short_ending.h"
+#include "controller/cli/render/short/short_plan.h"
+#include "controller/cli/render/short/step_log.h"
 #include "tests/golden/cli_fixtures.h"
 #include "tests/golden/golden.h"
 #include "tests/golden/parse.h"

@@ -3,7 +3,7 @@
 #include "common/base/words.h"
 #include "controller/driver/campaigns/campaign_views.h"
 #include "controller/model/version.h"
-#include "controller/rollout/planning/stay.h"
+#include "controller/rollout/planning/versions/stay.h"
 
 namespace drover::api {
 namespace {

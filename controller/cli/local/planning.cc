@@ -12,7 +12,7 @@
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
-#include "controller/cli/render/short_plan.h"
+#include "controller/cli/render/short/short_plan.h"
 #include "controller/cli/render/text.h"
 #include "controller/cli/watch/watch.h"
 

@@ -3,7 +3,7 @@
 #include "common/base/words.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/format.h"
-#include "controller/cli/render/short_plan.h"
+#include "controller/cli/render/short/short_plan.h"
 
 namespace drover::cli {
 namespace {

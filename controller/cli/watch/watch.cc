@@ -5,8 +5,8 @@
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/rollout.h"
-#include "controller/cli/render/short_ending.h"
-#include "controller/cli/render/step_log.h"
+#include "controller/cli/render/short/short_ending.h"
+#include "controller/cli/render/short/step_log.h"
 #include "controller/cli/watch/following.h"
 #include "controller/cli/watch/watch_output.h"
 

@@ -1,7 +1,7 @@
 #include "controller/jobs/reindex/reindex.h"
 
 #include "controller/model/version.h"
-#include "controller/rollout/planning/old_indexes.h"
+#include "controller/rollout/planning/versions/old_indexes.h"
 
 namespace drover::rollout {
 namespace {

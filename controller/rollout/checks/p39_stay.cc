@@ -1,7 +1,7 @@
 #include <string>
 
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/stay.h"
+#include "controller/rollout/planning/versions/stay.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::rollout {

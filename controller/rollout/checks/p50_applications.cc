@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/applications.h"
 #include "controller/rollout/planning/sharing.h"
+#include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/old_indexes.h"
+#include "controller/rollout/planning/versions/old_indexes.h"
 
 namespace drover::rollout {
 namespace {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "controller/rollout/checks/removed_settings.h"
-#include "controller/rollout/planning/old_indexes.h"
+#include "controller/rollout/planning/versions/old_indexes.h"
 
 namespace drover::rollout {
 namespace {

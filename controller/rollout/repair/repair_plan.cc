@@ -4,10 +4,10 @@
 #include <set>
 
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/applications.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/sharing.h"
-#include "controller/rollout/planning/stay.h"
+#include "controller/rollout/planning/versions/applications.h"
+#include "controller/rollout/planning/versions/stay.h"
 #include "controller/rollout/repair/advice.h"
 #include "controller/rollout/rollback/rollback.h"
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "controller/rollout/planning/stay.h"
+#include "controller/rollout/planning/versions/stay.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {

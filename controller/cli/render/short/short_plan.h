@@ -1,6 +1,6 @@
 // The plan without -v: what changes, what it costs, and the checks that did not pass.
-#ifndef DROVER_CONTROLLER_CLI_RENDER_SHORT_PLAN_H_
-#define DROVER_CONTROLLER_CLI_RENDER_SHORT_PLAN_H_
+#ifndef DROVER_CONTROLLER_CLI_RENDER_SHORT_SHORT_PLAN_H_
+#define DROVER_CONTROLLER_CLI_RENDER_SHORT_SHORT_PLAN_H_
 
 #include <string>
 #include <vector>
@@ -23,4 +23,4 @@ void AppendPlanRow(Lines& out, const std::string& label, const std::string& valu
 
 }  // namespace drover::cli
 
-#endif  // DROVER_CONTROLLER_CLI_RENDER_SHORT_PLAN_H_
+#endif  // DROVER_CONTROLLER_CLI_RENDER_SHORT_SHORT_PLAN_H_

@@ -5,7 +5,7 @@
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/new_id.h"
-#include "controller/driver/repair_search.h"
+#include "controller/driver/repair/repair_search.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/repair/repair_plan.h"

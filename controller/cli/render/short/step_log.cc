@@ -1,4 +1,4 @@
-#include "controller/cli/render/step_log.h"
+#include "controller/cli/render/short/step_log.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "controller/cli/render/short_plan.h"
+#include "controller/cli/render/short/short_plan.h"
 
 #include <algorithm>
 #include <set>

@@ -1,4 +1,4 @@
-#include "controller/driver/repair_search.h"
+#include "controller/driver/repair/repair_search.h"
 
 #include <algorithm>
 

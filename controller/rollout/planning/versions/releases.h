@@ -1,6 +1,6 @@
 // Chooses a target among the tags of an image (docs/reference/versions.md).
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_RELEASES_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_RELEASES_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_RELEASES_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_RELEASES_H_
 
 #include <optional>
 #include <set>
@@ -70,4 +70,4 @@ std::vector<std::string> NewestStopOvers(const std::vector<Version>& available, 
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_RELEASES_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_RELEASES_H_

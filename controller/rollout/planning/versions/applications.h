@@ -1,7 +1,7 @@
 // Products that use or contain OpenSearch, and the versions that their manuals allow
 // (docs/checks/P50.md has the table for a person).
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_APPLICATIONS_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_APPLICATIONS_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_APPLICATIONS_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_APPLICATIONS_H_
 
 #include <string>
 #include <vector>
@@ -37,4 +37,4 @@ std::string WhyUnsupported(const std::string& node_image);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_APPLICATIONS_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_APPLICATIONS_H_

@@ -1,4 +1,4 @@
-#include "controller/rollout/planning/stay.h"
+#include "controller/rollout/planning/versions/stay.h"
 
 #include <optional>
 

@@ -1,7 +1,7 @@
 // The end of a rollout, without -v. Unless it has succeeded: whether search is up, why it
 // stopped, and what to type next.
-#ifndef DROVER_CONTROLLER_CLI_RENDER_SHORT_ENDING_H_
-#define DROVER_CONTROLLER_CLI_RENDER_SHORT_ENDING_H_
+#ifndef DROVER_CONTROLLER_CLI_RENDER_SHORT_SHORT_ENDING_H_
+#define DROVER_CONTROLLER_CLI_RENDER_SHORT_SHORT_ENDING_H_
 
 #include <string>
 
@@ -24,4 +24,4 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
 
 }  // namespace drover::cli
 
-#endif  // DROVER_CONTROLLER_CLI_RENDER_SHORT_ENDING_H_
+#endif  // DROVER_CONTROLLER_CLI_RENDER_SHORT_SHORT_ENDING_H_

@@ -1,4 +1,4 @@
-#include "controller/cli/render/short_ending.h"
+#include "controller/cli/render/short/short_ending.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "controller/rollout/planning/old_indexes.h"
+#include "controller/rollout/planning/versions/old_indexes.h"
 
 #include <string_view>
 

@@ -1,6 +1,6 @@
 // Progress without -v: a line for each finished step, and one for the step that runs.
-#ifndef DROVER_CONTROLLER_CLI_RENDER_STEP_LOG_H_
-#define DROVER_CONTROLLER_CLI_RENDER_STEP_LOG_H_
+#ifndef DROVER_CONTROLLER_CLI_RENDER_SHORT_STEP_LOG_H_
+#define DROVER_CONTROLLER_CLI_RENDER_SHORT_STEP_LOG_H_
 
 #include <map>
 #include <string>
@@ -25,4 +25,4 @@ Lines RenderRunningStep(const v1::Rollout& rollout, const View& view);
 
 }  // namespace drover::cli
 
-#endif  // DROVER_CONTROLLER_CLI_RENDER_STEP_LOG_H_
+#endif  // DROVER_CONTROLLER_CLI_RENDER_SHORT_STEP_LOG_H_

@@ -1,10 +1,10 @@
 // Finds by trial starts a version on which the nodes that are down start.
-#ifndef DROVER_CONTROLLER_DRIVER_REPAIR_SEARCH_H_
-#define DROVER_CONTROLLER_DRIVER_REPAIR_SEARCH_H_
+#ifndef DROVER_CONTROLLER_DRIVER_REPAIR_REPAIR_SEARCH_H_
+#define DROVER_CONTROLLER_DRIVER_REPAIR_REPAIR_SEARCH_H_
 
 #include <optional>
 
-#include "controller/driver/repair_report.h"
+#include "controller/driver/repair/repair_report.h"
 #include "controller/fleet/agents.h"
 
 namespace drover::driver {
@@ -16,4 +16,4 @@ Status SearchRepair(fleet::Agents& agents, const rollout::Plan& draft, const rol
 
 }  // namespace drover::driver
 
-#endif  // DROVER_CONTROLLER_DRIVER_REPAIR_SEARCH_H_
+#endif  // DROVER_CONTROLLER_DRIVER_REPAIR_REPAIR_SEARCH_H_

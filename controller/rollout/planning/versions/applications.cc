@@ -1,4 +1,4 @@
-#include "controller/rollout/planning/applications.h"
+#include "controller/rollout/planning/versions/applications.h"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 // See drover.control.v1.PlanRepairResponse.
-#ifndef DROVER_CONTROLLER_DRIVER_REPAIR_REPORT_H_
-#define DROVER_CONTROLLER_DRIVER_REPAIR_REPORT_H_
+#ifndef DROVER_CONTROLLER_DRIVER_REPAIR_REPAIR_REPORT_H_
+#define DROVER_CONTROLLER_DRIVER_REPAIR_REPAIR_REPORT_H_
 
 #include <optional>
 #include <string>
@@ -31,4 +31,4 @@ struct RepairReport {
 
 }  // namespace drover::driver
 
-#endif  // DROVER_CONTROLLER_DRIVER_REPAIR_REPORT_H_
+#endif  // DROVER_CONTROLLER_DRIVER_REPAIR_REPAIR_REPORT_H_

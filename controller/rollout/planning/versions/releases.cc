@@ -1,4 +1,4 @@
-#include "controller/rollout/planning/releases.h"
+#include "controller/rollout/planning/versions/releases.h"
 
 #include <algorithm>
 #include <ranges>
@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "controller/rollout/checks/checks.h"
-#include "controller/rollout/planning/applications.h"
-#include "controller/rollout/planning/stay.h"
+#include "controller/rollout/planning/versions/applications.h"
+#include "controller/rollout/planning/versions/stay.h"
 
 namespace drover::rollout {
 namespace {

@@ -1,6 +1,6 @@
 // A cluster whose file keeps it at one minor version.
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_STAY_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_STAY_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_STAY_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_STAY_H_
 
 #include <string>
 
@@ -17,4 +17,4 @@ std::string KeptFrom(const ClusterSpec& spec, const std::string& version);
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_STAY_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_STAY_H_

@@ -1,6 +1,6 @@
 // What to do about indexes that are too old for the next major version.
-#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_OLD_INDEXES_H_
-#define DROVER_CONTROLLER_ROLLOUT_PLANNING_OLD_INDEXES_H_
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_OLD_INDEXES_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_OLD_INDEXES_H_
 
 #include <string>
 #include <vector>
@@ -15,4 +15,4 @@ std::string HowToReplace(const std::string& cluster, const std::vector<std::stri
 
 }  // namespace drover::rollout
 
-#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_OLD_INDEXES_H_
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_OLD_INDEXES_H_
