@@ -25,7 +25,7 @@ for name in "${!settings[@]}"; do
   [[ $name =~ $foreign ]] || options+=("-E$name=${settings[$name]}")
 done
 [[ -n $(setting network.host) ]] || options+=(-Enetwork.host=0.0.0.0)
-if ! { echo "${!settings[*]}"; cat $conf/own.yml; } | grep -E 'discovery[.:]|initial_[a-z_]*nodes' > /dev/null; then
+if ! { echo "${!settings[*]}"; cat $conf/own.yml; } | grep -E 'discovery(:|\.(type|seed|zen))|initial_[a-z_]*nodes' > /dev/null; then
   options+=(-Ediscovery.type=single-node)
 fi
 # A vendor's image keeps its data in /var/lib.
