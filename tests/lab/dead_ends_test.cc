@@ -71,7 +71,7 @@ TEST_F(DeadEndTest, ARollbackKeepsEverythingAndCanBeReverted) {
   EXPECT_EQ(Call("PUT", "/_snapshot/archive/nightly?wait_for_completion=true")["snapshot"]["state"],
             "SUCCESS");
 
-  EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes"}), whole);
+  EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes", "-v"}), whole);
   EXPECT_EQ(Call("GET", "/"), upgraded);
   EXPECT_EQ(Call("GET", "/later/_doc/1")["found"], true);
   EXPECT_EQ(Call("PUT", "/_snapshot/archive/next?wait_for_completion=true")["snapshot"]["state"],

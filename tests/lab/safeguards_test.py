@@ -157,7 +157,7 @@ class LongReturnTest(SafeguardCase):
         self.seed()
         self.call("PUT", "/_snapshot/own", {"type": "fs", "settings": {"location": "/snap/own"}})
         self.expect(self.drover("plan", ".", "--to", NEW), 0, "a snapshot in repository own, and the data volume")
-        self.expect(self.drover("upgrade", ".", "--to", "3.8.0", "--strategy", "rolling", "--no-pause", *UPGRADE[4:]), 0)
+        self.expect(self.drover("upgrade", ".", "--to", "3.8.0", "--strategy", "rolling", "--accept-no-return", *UPGRADE[4:]), 0)
         self.expect(self.drover("rollback", ".", "--yes"), 0, "the volume backup", "loses every write since")
         self.assert_cluster(OLD)
 
