@@ -161,6 +161,12 @@ class LongReturnTest(SafeguardCase):
         self.expect(self.drover("rollback", ".", "--yes"), 0, "the volume backup", "loses every write since")
         self.assert_cluster(OLD)
 
+    def test_an_image_with_another_data_path_stops_nothing(self):
+        self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node"))
+        self.seed()
+        registry.tag(NEW, "opensearch", "elsewhere", entrypoint=["/usr/bin/env", "path.data=/tmp/data", f"{HOME}/entry.sh"])
+        self.expect_refusal("without opening the node's data directory", *UPGRADE, "--image", images.reference("elsewhere"))
+
     def test_another_user_and_a_state_directory_on_another_file_system(self):
         self.state.mkdir()
         mount = ["mount", "-t", "tmpfs", "state", self.state]

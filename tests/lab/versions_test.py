@@ -94,6 +94,8 @@ class LongUnattendedTest(VersionsCase):
         for _ in range(2):
             self.expect(self.drover(*service), PAUSED, "only with a network")
             self.assert_cluster(patches[2])
+        self.expect(self.drover("rollback", ".", "--yes"), 0)
+        self.expect(self.drover(*service), 0, f"{NEW} is held back")
         for path in self.state.rglob("*"):
             if path.is_file():
                 self.assertNotIn(server.token.encode(), path.read_bytes(), path)
