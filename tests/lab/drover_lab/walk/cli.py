@@ -133,7 +133,7 @@ def _set_up(arguments: argparse.Namespace) -> None:
             secured.ensure([FIRST["3"]])
         hosts.bring_up(max(map(settings.host_number, arguments.hosts)), "h2")
     for host in arguments.hosts:
-        _clear(host)
+        _clear(host, arguments.newest)
 
 
 def _recorded(results: Path, sources: list[Path]) -> dict[str, Result]:
@@ -158,9 +158,9 @@ def _prepare(project: Project, arguments: argparse.Namespace) -> bool:
     return True
 
 
-def _clear(host: str) -> None:
+def _clear(host: str, newest: bool) -> None:
     local.remove(host)
-    running.clear(host)
+    running.clear(host, newest)
 
 
 def _work(host: str, waiting: queue.SimpleQueue[Project | None], arguments: argparse.Namespace) -> None:
@@ -169,14 +169,14 @@ def _work(host: str, waiting: queue.SimpleQueue[Project | None], arguments: argp
         if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0):
             raise LabError(f"cannot enter the network of {host}: {os.strerror(ctypes.get_errno())}")
     while project := waiting.get():
-        _clear(host)
+        _clear(host, arguments.newest)
         site = running.Running(project, host)
         try:
             _record(arguments.results, project, _visit(site, arguments.start_only))
         finally:
             write_file(arguments.results / f"{project.name}.log", site.log)
     if not arguments.keep:
-        _clear(host)
+        _clear(host, arguments.newest)
 
 
 def _visit(site: running.Running, start_only: bool) -> Result:

@@ -12,12 +12,13 @@ from typing import Any
 from .. import distribution, hosts, images, terminal
 from ..shell import LabError, wait_until
 from . import stand_ins
-from .project import DOCKER_BRIDGE, NEW, OLD, Project
+from .project import DOCKER_BRIDGE, NEW, NEWEST, OLD, Project
 
 INDEX = "walk"
 DOCUMENTS = {str(n): {"n": n} for n in range(200)}
 PATIENCE = 400
 BASES = [images.reference(version, distribution.REPOSITORY) for version in (OLD, NEW)]
+NEWEST_BASES = [images.reference(*base) for base in ((NEWEST, distribution.REPOSITORY), *stand_ins.OTHER_BASES.items())]
 
 
 @dataclass(frozen=True)
@@ -59,16 +60,17 @@ def version_of(node: Node) -> str:
     return str(next(iter(node.call("GET", "/_nodes/_local/os")["nodes"].values()))["version"])
 
 
-def clear(host: str) -> None:
+def clear(host: str, newest: bool) -> None:
     """Removes all containers, volumes, networks and images, except the layers that all nodes share."""
     for listing, removal in ((["ps", "-aq"], ["rm", "-fv"]), (["volume", "ls", "-q"], ["volume", "rm"])):
         if found := hosts.docker(host, *listing).split():
             hosts.docker(host, *removal, *found)
     hosts.docker(host, "network", "prune", "-f")
+    bases = BASES + NEWEST_BASES if newest else BASES
     found = [line.split() for line in hosts.docker(host, "images", "--format", "{{.Repository}}:{{.Tag}} {{.ID}}").splitlines()]
-    if others := [image if "<none>" in name else name for name, image in found if name not in BASES]:
+    if others := [image if "<none>" in name else name for name, image in found if name not in bases]:
         hosts.docker(host, "rmi", "-f", *others, check=False)
-    for base in set(BASES) - {name for name, _ in found}:
+    for base in set(bases) - {name for name, _ in found}:
         hosts.docker(host, "pull", "-q", base)
 
 
