@@ -222,6 +222,14 @@ class LongCauseTest(RepairCase):
         hosts.docker(HOST, "kill", "other")
         self.repair(OLD)
 
+    def test_only_the_files_belong_to_root(self):
+        self.start_one(OLD)
+        self.shell(*self.compose, "stop")
+        run(["chown", "-R", "0:0", self.directory / "opensearch-data/nodes"])
+        self.break_by_up()
+        self.paste(self.refuse("may not write to its data directory"), "docker run")
+        self.assert_cluster(OLD)
+
     def test_a_full_disk(self):
         disk = self.directory / "opensearch-data"
         disk.mkdir(parents=True)

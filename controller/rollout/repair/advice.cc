@@ -124,7 +124,9 @@ std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& r
   if (ContainsAny(cause, {"CorruptIndexException", "CorruptStateException"}))
     return DamagedMetadata(node);
   // Lucene reports a lock file that it may not create as missing.
-  if (has_directory && IsOwnedByAnother(node.facts()) &&
+  const bool was_denied =
+      ContainsAny(Joined(run.log, "\n"), {"AccessDeniedException: " + node.facts().data_path});
+  if (has_directory && (was_denied || IsOwnedByAnother(node.facts())) &&
       ContainsAny(cause, {node.facts().data_path}))
     return WrongOwner(node);
   if (ContainsAny(cause, {"port is already allocated"})) {
