@@ -143,11 +143,10 @@ class LongReturnTest(SafeguardCase):
         self.await_cluster()
         self.call("PUT", "/later/_doc/1?refresh", {})
         before = self.snapshot()
-        self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), 0)
+        self.assertNotIn("To go back", self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), 0))
         self.assertEqual(self.snapshot(), before)
         self.assert_cluster(NEW)
-        self.expect(self.drover("rollback", ".", "--yes"), 0, "loses 1 operation")
-        self.assert_cluster(OLD)
+        self.assertEqual(self.call("GET", "/later/_count")["count"], 1)
 
     def test_one_node_with_a_repository_rolls_back_from_its_volume_backup(self):
         images.ensure(["3.8.0"])

@@ -150,8 +150,13 @@ bool CanRollBack(const Rollout& rollout) {
   if (rollout.plan->OfService()) return false;
   if (rollout.plan->request.repair && !rollout::CheckUndoable(rollout).ok()) return false;
   if (rollout.plan->request.kind != Kind::kUpgrade || !rollout::NewImageRan(rollout)) return false;
+  // It gives them up when the old version serves again.
+  const bool lacks_backups =
+      HasEnded(rollout.phase) && std::ranges::all_of(rollout.members, [](const MemberState& m) {
+        return m.cold_copy.empty();
+      });
   return (!rollout.plan->snapshot.empty() && !rollout.plan->mixed_versions) ||
-         rollout.plan->StopsAll() ||
+         (rollout.plan->StopsAll() && !lacks_backups) ||
          std::any_of(rollout.members.begin(), rollout.members.end(),
                      [](const MemberState& member) { return !member.NewImageRan(); });
 }

@@ -362,8 +362,8 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World&
   const WayBack way = FindWayBack(undone, ClusterOf(world), tier);
   if (way.tier == kNoTier) {
     return FailedPrecondition("there is no " +
-                              (tier == 0 ? std::string("way") : "tier " + std::to_string(tier)) +
-                              " rollback of rollout " + id + ": " + way.because);
+                              (tier == 0 ? "" : "tier " + std::to_string(tier) + " ") +
+                              "rollback of rollout " + id + ": " + way.because);
   }
   if (UpgradedMembers(undone, ClusterOf(world)).empty() && tier == 0) {
     return FailedPrecondition(
