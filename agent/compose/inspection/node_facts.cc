@@ -94,7 +94,10 @@ Status AddDataDirectory(Engine* engine, const NodeService& node, const std::stri
 // The Engine resets the exit code and the out-of-memory flag at each restart.
 void AddLastExit(Engine* engine, const ContainerDetail& container, v1::NodeFacts* facts) {
   if (container.state != "running") {
-    facts->set_exit_code(container.exit_code);
+    // After a start that failed, the Engine keeps the exit code of the stop before it.
+    constexpr int kTerminated = 143, kCouldNotStart = 128;
+    const bool is_outdated = !container.error.empty() && container.exit_code == kTerminated;
+    facts->set_exit_code(is_outdated ? kCouldNotStart : container.exit_code);
     facts->set_oom_killed(container.oom_killed);
   } else if (container.restart_count > 0) {
     const auto events = engine->PastEvents(container.id, container.started_at - kExitEventSpan,
