@@ -123,11 +123,15 @@ void CountLoss(const Rollout& rollout, const ClusterObservation* cluster, WayBac
   }
 }
 
+// A rolling major upgrade backs up each cluster manager, which may be the only node.
+bool BacksUpAllAtOnce(const Rollout& rollout) {
+  return rollout.plan->StopsAll() || (rollout.members.size() == 1 && rollout.plan->others.empty() &&
+                                      !rollout.members.front().cold_copy.empty());
+}
+
 WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
   WayBack way;
-  const bool covers_only_node = rollout.members.size() == 1 && rollout.plan->others.empty() &&
-                                !rollout.members.front().cold_copy.empty();
-  if (!rollout.plan->StopsAll() && !covers_only_node) {
+  if (!BacksUpAllAtOnce(rollout)) {
     way.because = "only a full-cluster restart makes offline backups of every node";
     return way;
   }
@@ -337,7 +341,7 @@ WayBack FindWayBack(const Rollout& rollout, const ClusterObservation* cluster, i
     return way;
   }
   std::string because;
-  const bool full = rollout.plan->StopsAll() || FromCopies(rollout, cluster).tier != kNoTier;
+  const bool full = BacksUpAllAtOnce(rollout);
   for (const int next : full ? std::vector<int>{2, 3} : std::vector<int>{1, 3}) {
     way = OfTier(rollout, cluster, next);
     if (way.tier != kNoTier) break;
