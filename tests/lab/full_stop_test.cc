@@ -27,7 +27,7 @@ class FullStopTest : public WayBackTest {
 
     const Outcome plan = Drover({"rollout", "rollback", id_, "--plan"});
     EXPECT_EQ(plan.exit_code, 0) << plan.err;
-    EXPECT_THAT(plan.Text(), HasSubstr(std::string("Data ") + kNoLoss));
+    EXPECT_THAT(plan.Text(), HasSubstr(std::string("Restores the volume backup Data ") + kNoLoss));
     EXPECT_THAT(RollBack(), AllOf(HasSubstr(kNoLoss), HasSubstr("ROLLED_BACK")));
     ExpectBack(from, 2);
   }
