@@ -189,6 +189,14 @@ struct RestoringState {
   std::optional<Time> pause_by = std::nullopt;
 };
 
+// The volume backups that the last return to service has restored. They stay on the hosts.
+struct RestoredBackup {
+  std::string name;
+  std::vector<std::string> paths;  // by node
+  std::optional<Time> taken_at;
+  std::optional<std::map<std::string, uint64_t>> operations;
+};
+
 // What is known about the offline backups that `Rollout::copies` names.
 struct OfflineBackupState {
   std::optional<Time> copies_taken_at;
@@ -197,6 +205,7 @@ struct OfflineBackupState {
   bool operations_provisional = false;
   // In a rollback: the operations that the backups lack, counted right before the nodes stopped.
   std::optional<uint64_t> operations_lost;
+  std::optional<RestoredBackup> restored;
 };
 
 // How the cluster's nodes differed from the plan's when they were last compared.

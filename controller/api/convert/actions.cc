@@ -8,6 +8,7 @@
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/drain_peers.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/hooks/hook_undo.h"
@@ -150,13 +151,9 @@ bool CanRollBack(const Rollout& rollout) {
   if (rollout.plan->OfService()) return false;
   if (rollout.plan->request.repair && !rollout::CheckUndoable(rollout).ok()) return false;
   if (rollout.plan->request.kind != Kind::kUpgrade || !rollout::NewImageRan(rollout)) return false;
-  // It gives them up when the old version serves again.
-  const bool lacks_backups =
-      HasEnded(rollout.phase) && std::ranges::all_of(rollout.members, [](const MemberState& m) {
-        return m.cold_copy.empty();
-      });
   return (!rollout.plan->snapshot.empty() && !rollout.plan->mixed_versions) ||
-         (rollout.plan->StopsAll() && !lacks_backups) ||
+         (rollout.plan->StopsAll() && !HasEnded(rollout.phase)) ||
+         FindWayBack(WithRestoredBackup(rollout), nullptr, 2).tier == 2 ||
          std::any_of(rollout.members.begin(), rollout.members.end(),
                      [](const MemberState& member) { return !member.NewImageRan(); });
 }

@@ -62,6 +62,13 @@ void OrderReturnStep(Engine& e, int i) {
   e.Order(i, "return", RestoreContainer{volume, planned.image_id}, kRestoreLimit);
 }
 
+RestoredBackup CurrentBackup(const Rollout& rollout) {
+  RestoredBackup backup{
+      rollout.copies, {}, rollout.offline_backups.copies_taken_at, rollout.operations};
+  for (const MemberState& m : rollout.members) backup.paths.push_back(m.cold_copy);
+  return backup;
+}
+
 void OnBackupRestored(Engine& e, int i, const OperationEnd& end) {
   MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
@@ -69,6 +76,7 @@ void OnBackupRestored(Engine& e, int i, const OperationEnd& end) {
   m.crashed = false;
   m.return_step = ReturnStep::kRestored;
   e.r().snapshot.outdated = true;
+  e.r().offline_backups.restored = CurrentBackup(e.r());
   e.r().returning.kept.push_back(end.aside + (end.path.empty() ? "" : " and " + end.path) + " on " +
                                  planned.host);
   e.Say("member.returned", planned.name + ": its backup and its previous container are restored", i,
@@ -88,6 +96,24 @@ void OnReturnStepFailed(Engine& e, int i, const OperationEnd& end) {
 
 bool HasReturned(const Rollout& rollout) {
   return EarliestReturnStep(rollout) == ReturnStep::kRestored && !NewImageRan(rollout);
+}
+
+Rollout WithRestoredBackup(Rollout rollout) {
+  OfflineBackupState& backups = rollout.offline_backups;
+  const auto lacks_backup = [](const MemberState& m) { return m.cold_copy.empty(); };
+  if (!backups.restored || !NewImageRan(rollout) ||
+      std::ranges::none_of(rollout.members, lacks_backup)) {
+    return rollout;
+  }
+  const RestoredBackup& restored = *backups.restored;
+  rollout.copies = restored.name;
+  rollout.operations = restored.operations;
+  backups.copies_taken_at = restored.taken_at;
+  backups.copies_outdated = true;
+  for (size_t i = 0; i < std::min(rollout.members.size(), restored.paths.size()); ++i) {
+    rollout.members[i].cold_copy = restored.paths[i];
+  }
+  return rollout;
 }
 
 // All nodes take each step together. A running node is compared before it is stopped, because it

@@ -95,7 +95,7 @@ void GiveUpCopies(Engine& e, int i) {
     if (!e.member(k).cold_copy.empty()) {
       e.Say("member.copy_given_up",
             e.planned(i).name + " has run again: the offline backup " + e.member(k).cold_copy +
-                " of " + e.planned(k).name + " is outdated and is not used",
+                " of " + e.planned(k).name + " is outdated",
             k);
     }
     e.member(k).cold_copy.clear();

@@ -2,6 +2,7 @@
 
 #include "controller/model/version.h"
 #include "controller/rollout/checks/mounts.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/planning/planned_members.h"
@@ -79,7 +80,7 @@ std::string NewestVersion(const Plan& upgrade, const World& world) {
 }
 
 Rollout WithCurrentNodes(const Rollout& upgrade, const ClusterSpec& file, const World& world) {
-  Rollout now = WithEvidence(upgrade, world);
+  Rollout now = WithRestoredBackup(WithEvidence(upgrade, world));
   const std::vector<MemberState> states = std::exchange(now.members, {});
   Plan plan = *upgrade.plan;
   plan.members.clear();

@@ -5,6 +5,7 @@
 
 #include "controller/model/version.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/backup.h"
@@ -396,7 +397,7 @@ void NoteWayBack(Engine& e, const World& world) {
   // There is nothing to go back to, or no cluster to ask.
   if (!e.plan().ChangesVersion() || e.plan().undo || e.plan().OfService()) return;
   if (!world.cluster_error.empty()) return;
-  e.r().rollback = FindWayBack(e.r(), &world.cluster).ToString();
+  e.r().rollback = FindWayBack(WithRestoredBackup(e.r()), &world.cluster).ToString();
 }
 
 }  // namespace drover::rollout

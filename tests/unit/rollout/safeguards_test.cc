@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "common/base/capabilities.h"
+#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/trial/trial_verdict.h"
 #include "tests/unit/rollout/undo_runs.h"
 
@@ -181,6 +183,9 @@ TEST(ReturnTest, AnotherImageThatTheOwnerHasStartedIsNeitherStoppedNorSetBack) {
         << h.rollout().reason;
     EXPECT_EQ(h.Count("StopService os-1"), stops);
     EXPECT_THAT(h.members["os-1"].file_image, HasSubstr("other:"));
+    const WayBack way = FindWayBack(WithRestoredBackup(h.rollout()), nullptr);
+    EXPECT_EQ(way.tier, 2) << way.because;
+    EXPECT_TRUE(way.lossy);
   }
 }
 
