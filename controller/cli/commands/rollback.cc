@@ -5,6 +5,7 @@
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
+#include "controller/cli/watch/watch.h"
 
 namespace drover::cli {
 namespace {
@@ -15,12 +16,25 @@ bool HasEffect(const v1::Rollout& upgrade) {
          std::ranges::count(upgrade.actions(), v1::ACTION_KIND_ROLL_BACK, &v1::Action::kind) > 0;
 }
 
+// A paused one is replaced by a new plan instead.
+bool IsRunningRollback(const v1::Rollout& rollout) {
+  return !rollout.undoes().empty() && rollout.reverts().empty() && !HasEnded(rollout.state()) &&
+         rollout.state() != v1::ROLLOUT_STATE_PAUSED;
+}
+
+Exit AttachToRollback(Session& session, const std::string& id) {
+  session.Say("rollback " + id + " has already started; attaching to it");
+  const Exit exit = Watch(session, {.id = id});
+  return exit == Exit::kRolledBack ? Exit::kOk : exit;
+}
+
 Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   const std::string cluster = local::ClusterNamed(session.local(), given.id);
   if (const grpc::Status found = FindCluster(session, cluster); !found.ok())
     return session.Fail(found);
   v1::ListRolloutsRequest request;
   request.set_cluster(cluster);
+  const bool attaches = !given.plan_only && !given.detach && given.tier == 0;
   std::set<std::string> undone;
   do {
     v1::ListRolloutsResponse page;
@@ -28,6 +42,7 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
         session.connection().rollouts(), &v1::RolloutService::Stub::ListRollouts, request, page);
     if (!status.ok()) return session.Fail(status);
     for (const v1::Rollout& rollout : page.rollouts()) {
+      if (attaches && IsRunningRollback(rollout)) return AttachToRollback(session, rollout.id());
       undone.insert(rollout.undoes());
       if (rollout.kind() != v1::ROLLOUT_KIND_UPGRADE) continue;
       // The controller says so if it was rolled back already. An earlier one is not meant.
