@@ -78,11 +78,20 @@ ObserveOptions RollbackOptions(const rollout::PlanRequest& request,
           .returning = std::move(returning)};
 }
 
-std::string RolloutInTheWay(const std::vector<rollout::Rollout>& rollouts) {
+// The start of a rollback ends the upgrade, earlier attempts to undo it, and a repair.
+bool IsEndedByRollback(const rollout::Rollout& rollout, const std::string& undone) {
+  const rollout::Plan& plan = *rollout.plan;
+  return rollout.id.str() == undone || (plan.undo && plan.undo->rollout == undone) ||
+         plan.request.repair;
+}
+
+std::string RolloutInTheWay(const std::vector<rollout::Rollout>& rollouts,
+                            const RolloutId& undone) {
   for (const rollout::Rollout& rollout : rollouts) {
-    // The undone one and a rollback of it hand over.
     if (rollout::HasEnded(rollout.phase)) continue;
-    if (!rollout::CanAsk(rollout, rollout::Request::kHandOver).ok()) return rollout.id.str();
+    if (!IsEndedByRollback(rollout, undone.str()) ||
+        !rollout::CanAsk(rollout, rollout::Request::kHandOver).ok())
+      return rollout.id.str();
   }
   return "";
 }
@@ -134,7 +143,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   rollout::World world = observer_.Observe(spec, options);
   DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(undone, newest, world));
   DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> now, OpenRollouts(store_, cluster));
-  world.other_rollout = RolloutInTheWay(now);
+  world.other_rollout = RolloutInTheWay(now, undone.id);
   DROVER_ASSIGN_OR_RETURN(const rollout::History history, store_.TimingsOf(cluster));
   DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, rollout::MakeUndoPlan(PlanId(NewId()), request,
                                                                     undone, spec, world, history));
@@ -159,7 +168,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &plan.request));
   rollout::World world = observer_.Observe(spec, RollbackOptions(plan.request, plan.members));
   DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(upgrade, newest, world));
-  world.other_rollout = RolloutInTheWay(newest);
+  world.other_rollout = RolloutInTheWay(newest, upgrade.id);
   rollout::CompleteRevert(*rollback, world, &plan);
   plan.created_by = by;
   plan.undo->basis = rollout::BasisOf(upgrade, newest);
@@ -196,9 +205,8 @@ Status LiveCoordinator::HandOver(const rollout::Plan& plan, const std::string& b
   const std::string& undone = plan.undo->rollout;
   for (const RolloutId& id : driver_->Active()) {
     const rollout::Rollout* rollout = driver_->Find(id);
-    const bool of_it =
-        id.str() == undone || (rollout->plan->undo && rollout->plan->undo->rollout == undone);
-    if (!of_it) continue;
+    if (rollout->plan->spec.name != plan.spec.name || !IsEndedByRollback(*rollout, undone))
+      continue;
     DROVER_RETURN_IF_ERROR(rollout::CanAsk(*rollout, rollout::Request::kHandOver));
     DROVER_RETURN_IF_ERROR(Handle(id, rollout::Asked{rollout::Request::kHandOver, by,
                                                      "rolled back by rollout " + plan.id.str()}));

@@ -113,6 +113,20 @@ class LongVersionTest(RepairCase):
         self.expect(self.drover("rollback", ".", "--yes"), 0, f"Rolled back to {OLD}")
         self.assert_cluster(OLD)
 
+    def test_the_new_version_crashes_after_its_upgrade(self):
+        crashes = f"[ -e {HOME}/data/crash -a -e /sys/class/net/eth0 ] && exit 3; exec {HOME}/entry.sh"
+        registry.tag(NEW, "opensearch", "crashing", entrypoint=["/bin/bash", "-c", crashes])
+        self.start_one(OLD)
+        self.expect(self.drover(*UPGRADE, "--image", images.reference("crashing")), 0)
+        write_file(self.directory / "opensearch-data/crash", "")
+        self.shell(*self.compose, "stop")
+        self.break_by_up()
+        output = self.expect(self.drover(*REPAIR), PAUSED, "To undo the upgrade")
+        print(output, file=sys.stderr)
+        self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes", "--detach"), 0)
+        self.expect(self.drover("rollback", ".", "--yes"), 0, "attaching to it", f"Rolled back to {OLD}")
+        self.assert_cluster(OLD)
+
     def test_3_on_data_of_1(self):
         self.start_one("1.3.20")
         self.edit("1.3.20", "3.8.0")

@@ -111,6 +111,14 @@ class Offer {
     actions_.push_back(action);
   }
 
+  // When a repair cannot start the version that an upgrade has installed.
+  void RollBackLastUpgrade() {
+    const rollout::Plan& plan = *rollout_.plan;
+    if (plan.last_upgrade.empty() || plan.ChangesVersion()) return;
+    Add("Rolls back the last upgrade; shows what would be lost, and asks for confirmation.",
+        "drover rollout rollback " + plan.last_upgrade);
+  }
+
   std::vector<pb::Action> Take() { return std::move(actions_); }
 
  private:
@@ -213,6 +221,7 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   const bool between =
       MustGoOnOrBack(rollout) && (!rollout.plan->undo || !rollout.plan->snapshot.empty());
   if (between || CanRollBack(rollout)) offer->RollBack();
+  offer->RollBackLastUpgrade();
   for (const PlannedMember* member : failed) {
     offer->Add("Shows more of the log of " + member->name + ".",
                "drover logs " + member->host + "/" + member->project + "/" + member->service +
@@ -236,7 +245,8 @@ bool LeftOldNodes(const Rollout& rollout) {
 
 void AddFailed(const Rollout& rollout, Offer* offer) {
   if (rollout.plan->request.repair) {
-    return offer->Add("Diagnoses the nodes again.", "drover repair " + rollout.plan->spec.name);
+    offer->Add("Diagnoses the nodes again.", "drover repair " + rollout.plan->spec.name);
+    return offer->RollBackLastUpgrade();
   }
   const rollout::Plan& plan = *rollout.plan;
   const std::string& cluster = plan.spec.name;

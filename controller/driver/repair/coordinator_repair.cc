@@ -17,6 +17,11 @@ namespace {
 
 constexpr size_t kRolloutsWithBackups = 10;
 
+bool MayBeRolledBack(const rollout::Rollout& one, const std::vector<rollout::Rollout>& newest) {
+  return rollout::CheckUndoable(one).ok() && rollout::NewImageRan(one) &&
+         rollout::UndoneBy(one.id.str(), newest) == nullptr;
+}
+
 void AddVolumeBackups(fleet::Leftovers& leftovers, const rollout::MemberSpec& member,
                       RepairReport* report) {
   const auto found = AwaitAgent<std::vector<fleet::Leftover>>(
@@ -45,13 +50,23 @@ void AddKnownBackups(fleet::Leftovers& leftovers, const std::vector<rollout::Rol
   }
   if (report->advice.size() == before)
     return report->Advise({"Drover knows no backup and no snapshot of this cluster."});
-  const auto last = std::ranges::find_if(newest, [&newest](const rollout::Rollout& one) {
-    return rollout::CheckUndoable(one).ok() && rollout::NewImageRan(one) &&
-           rollout::UndoneBy(one.id.str(), newest) == nullptr;
-  });
+  const auto last = std::ranges::find_if(
+      newest, [&newest](const rollout::Rollout& one) { return MayBeRolledBack(one, newest); });
   if (last == newest.end()) return;
   report->Advise({"To restore the newest one, after seeing what that loses:",
                   "drover rollout rollback " + last->id.str()});
+}
+
+// The ID of the upgrade that has installed the version of the failed nodes' data; empty if none.
+std::string LastUpgrade(const std::vector<rollout::Rollout>& newest, const RepairReport& report) {
+  const auto last = std::ranges::find_if(newest, [&newest](const rollout::Rollout& one) {
+    return one.plan->ChangesVersion() && MayBeRolledBack(one, newest);
+  });
+  if (last == newest.end()) return "";
+  const auto has_its_data = [&last](const rollout::DiagnosedNode& node) {
+    return node.down && node.data_version == rollout::ParseVersion(last->plan->Target());
+  };
+  return std::ranges::any_of(report.nodes, has_its_data) ? last->id.str() : "";
 }
 
 void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& world,
@@ -137,6 +152,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     report.checks = HealthProblems(std::move(report.checks));
     return report;
   }
+  draft.last_upgrade = LastUpgrade(newest, report);
   AdviseFromLogs(draft.spec, world, diagnose_only, &report);
   if (!diagnose_only)
     DROVER_RETURN_IF_ERROR(
@@ -145,6 +161,10 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     DROVER_RETURN_IF_ERROR(store_.SavePlan(*report.plan));
   } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable)) {
     AddKnownBackups(leftovers_, newest, &report);
+  } else if (report.advice.empty() && !draft.last_upgrade.empty()) {
+    report.Advise(
+        {"Drover knows no fix. To roll back the last upgrade, after seeing what that loses:",
+         "drover rollout rollback " + draft.last_upgrade});
   }
   return report;
 }

@@ -323,6 +323,8 @@ struct Plan {
   bool returns_to_service = false;
   // Of a repair of all nodes: the indexes in their data directories.
   std::vector<std::string> stored_indexes = {};
+  // Of a repair: the upgrade that installed its version, if that has not been rolled back.
+  std::string last_upgrade = {};
 
   // What has to fit into a maintenance window.
   Millis ExpectedInWindow() const {

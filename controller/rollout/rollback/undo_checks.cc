@@ -103,8 +103,9 @@ Finding HostsAllow(const Plan& plan, const World& world) {
 
 Finding NoOtherRollout(const World& world) {
   if (world.other_rollout.empty()) return Pass("no other rollout of this cluster is under way");
-  return Block("rollout " + world.other_rollout + " has not ended",
-               "drover rollout pause " + world.other_rollout + ", or wait for its end");
+  return Block(
+      "rollout " + world.other_rollout + " has not ended",
+      "wait for its end, or see how to end it: drover rollout show " + world.other_rollout);
 }
 
 // Copies that are not on their hosts any more: somebody has removed them.

@@ -113,6 +113,7 @@ void AppendCause(Lines& out, const v1::Rollout& rollout, const View& view) {
 // Empty for a command that only shows what this screen has said.
 std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
   const bool failed = rollout.pause_cause() == v1::PAUSE_CAUSE_FAILURE;
+  const std::string go_back = rollout.repair() ? "To undo the upgrade" : "To go back";
   const std::vector<std::pair<std::string, std::string>> purposes = {
       {"drover rollout show ", ""},
       {"drover events ", ""},
@@ -123,7 +124,7 @@ std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
       {"drover rollout approve ", "To approve"},
       {"drover rollout abort ", "To end it here"},
       // After a return to service it does the same as an abort.
-      {"drover rollout rollback ", rollout.returned_to_service() ? "" : "To go back"},
+      {"drover rollout rollback ", rollout.returned_to_service() ? "" : go_back},
       {"drover rollout revert ", "To undo the rollback"},
       // That would be the log of the old container, which runs again.
       {"drover logs ", rollout.returned_to_service() ? "" : "To read the log"}};
