@@ -5,6 +5,7 @@ drover_room(drover_convert
     convert/common.cc
     convert/drain.cc
     convert/host.cc
+    convert/plan_promises.cc
     convert/rollout.cc
     convert/rollout_view.cc
     convert/snapshot.cc
