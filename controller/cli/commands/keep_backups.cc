@@ -1,6 +1,7 @@
 #include "controller/cli/commands/keep_backups.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -14,6 +15,7 @@ constexpr Millis kBackupRemovalTimeout{600'000};
 
 struct EndedRollout {
   std::string id;
+  std::string cluster_uuid;  // empty for a repair of nodes that were all down
   bool upgraded = false;
 };
 
@@ -31,21 +33,25 @@ grpc::Status ListEndedRollouts(Session& session, const std::string& cluster,
         ended.clear();  // it may need any of them
         return status;
       }
-      ended.push_back({rollout.id(), rollout.kind() == v1::ROLLOUT_KIND_UPGRADE &&
-                                         rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED});
+      ended.push_back({rollout.id(), rollout.cluster_uuid(),
+                       rollout.kind() == v1::ROLLOUT_KIND_UPGRADE &&
+                           rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED});
     }
     if (!status.ok() || page.next_page_token().empty()) return status;
     request.set_page_token(page.next_page_token());
   }
 }
 
-// Those before the newest `keep` successful upgrades.
+// Those before the newest `keep` successful upgrades of the same data. After a volume was removed,
+// the earlier cluster's backups may be all that is left of it.
 std::set<std::string> ExpiredRollouts(const std::vector<EndedRollout>& ended, uint32_t keep) {
   std::set<std::string> expired;
-  uint32_t upgrades = 0;
+  std::map<std::string, uint32_t> upgrades;  // by cluster UUID
+  std::string uuid;
   for (const EndedRollout& rollout : ended) {
-    if (upgrades >= keep) expired.insert(rollout.id);
-    if (rollout.upgraded) ++upgrades;
+    if (!rollout.cluster_uuid.empty()) uuid = rollout.cluster_uuid;
+    if (upgrades[uuid] >= keep) expired.insert(rollout.id);
+    if (rollout.upgraded) ++upgrades[uuid];
   }
   return expired;
 }

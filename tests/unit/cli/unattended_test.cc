@@ -93,6 +93,14 @@ TEST_F(UnattendedTest, FailedAttemptsDoNotPushOutTheBackupOfASuccessfulUpgrade) 
   EXPECT_EQ(Patch("1").exit, Exit::kError);
 }
 
+TEST_F(UnattendedTest, ANewClusterDoesNotPushOutTheLastBackupOfTheEarlierOne) {
+  for (const std::string id : {"c", "b", "a"}) {
+    AddRollout(id, v1::ROLLOUT_STATE_SUCCEEDED);
+    history_.mutable_rollouts()->rbegin()->set_cluster_uuid(id == "c" ? "new" : "earlier");
+  }
+  EXPECT_THAT(Patch("1").err, AllOf(HasSubstr("drover-a"), ::testing::Not(HasSubstr("drover-b"))));
+}
+
 TEST_F(UnattendedTest, AnUpgradeWithoutABackupDoesNotPushOutTheLastOne) {
   AddRollout("c", v1::ROLLOUT_STATE_SUCCEEDED);
   fleet_.leftovers.clear_leftovers();
