@@ -127,6 +127,18 @@ class LongVersionTest(RepairCase):
         self.expect(self.drover("rollback", ".", "--yes"), 0, "attaching to it", f"Rolled back to {OLD}")
         self.assert_cluster(OLD)
 
+    def test_the_volume_was_removed_after_an_upgrade(self):
+        self.start(node("opensearch", images.reference(OLD), SINGLE).replace("./opensearch-data", "data") + "volumes: {data: {}}\n")
+        self.seed()
+        self.expect(self.drover(*UPGRADE), 0)
+        self.shell(*self.compose, "down", "-v")
+        self.shell(*self.compose, "up", "-d")
+        self.await_cluster()
+        output = self.diagnose("a new cluster", "A backup of", "stop the nodes")
+        self.shell(*self.compose, "stop")
+        self.expect(self.type_hint(output, r"rollout rollback \w+", "--yes"), 0)
+        self.assert_cluster(OLD)
+
     def test_3_on_data_of_1(self):
         self.start_one("1.3.20")
         self.edit("1.3.20", "3.8.0")

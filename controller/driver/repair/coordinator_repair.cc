@@ -39,8 +39,9 @@ void AddVolumeBackups(fleet::Leftovers& leftovers, const rollout::MemberSpec& me
 void AddKnownBackups(fleet::Leftovers& leftovers, const std::vector<rollout::Rollout>& newest,
                      RepairReport* report) {
   const size_t before = report->advice.size();
+  const bool all_run = std::ranges::none_of(report->nodes, &rollout::DiagnosedNode::down);
   for (const rollout::DiagnosedNode& node : report->nodes) {
-    if (node.down) AddVolumeBackups(leftovers, node.member, report);
+    if (node.down || all_run) AddVolumeBackups(leftovers, node.member, report);
   }
   for (const rollout::Rollout& one : newest) {
     if (!one.snapshot_done || one.plan->undo || one.SnapshotName().empty()) continue;
@@ -53,7 +54,8 @@ void AddKnownBackups(fleet::Leftovers& leftovers, const std::vector<rollout::Rol
   const auto last = std::ranges::find_if(
       newest, [&newest](const rollout::Rollout& one) { return MayBeRolledBack(one, newest); });
   if (last == newest.end()) return;
-  report->Advise({"To restore the newest one, after seeing what that loses:",
+  report->Advise({all_run ? "To restore the newest one, stop the nodes with Compose, and then run:"
+                          : "To restore the newest one, after seeing what that loses:",
                   "drover rollout rollback " + last->id.str()});
 }
 
@@ -93,8 +95,8 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
 }
 
 // A node that has started on an empty volume is healthy, as a new cluster.
-void AdviseIfNewCluster(const std::vector<rollout::Rollout>& newest, const rollout::World& world,
-                        RepairReport* report) {
+void AdviseIfNewCluster(fleet::Leftovers& leftovers, const std::vector<rollout::Rollout>& newest,
+                        const rollout::World& world, RepairReport* report) {
   const auto last = std::ranges::find_if(
       newest, [](const rollout::Rollout& one) { return !one.plan->ClusterUuid().empty(); });
   if (last == newest.end() || rollout::CheckKnownCluster(*last, newest, world).ok()) return;
@@ -102,6 +104,7 @@ void AdviseIfNewCluster(const std::vector<rollout::Rollout>& newest, const rollo
                       ". If its data is missing, check whether the project, a volume or a "
                       "directory was renamed. This lists the volumes:",
                   "docker volume ls"});
+  AddKnownBackups(leftovers, newest, report);
 }
 
 std::vector<rollout::CheckResult> HealthProblems(std::vector<rollout::CheckResult> checks) {
@@ -147,7 +150,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   }
   DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, kRolloutsWithBackups));
   if (std::ranges::none_of(report.nodes, &rollout::DiagnosedNode::down)) {
-    AdviseIfNewCluster(newest, world, &report);
+    AdviseIfNewCluster(leftovers_, newest, world, &report);
     DROVER_ASSIGN_OR_RETURN(report.checks, Check(restart));
     report.checks = HealthProblems(std::move(report.checks));
     return report;
