@@ -14,6 +14,16 @@
 namespace drover::driver {
 namespace {
 
+StatusOr<fleet::ImageTags> AskForTags(fleet::Agents& agents, const std::string& host,
+                                      const std::string& image, bool host_only, TagCache* cache) {
+  if (host_only) cache = nullptr;
+  if (cache != nullptr && cache->contains(image)) return cache->at(image);
+  auto found = AwaitAgent<fleet::ImageTags>(
+      [&](const auto& done) { agents.ListTags(host, image, host_only, kListTagsTimeout, done); });
+  if (cache != nullptr && found.ok() && found->no_registry.empty()) cache->emplace(image, *found);
+  return found;
+}
+
 class TargetLookup {
  public:
   TargetLookup(fleet::Agents& agents, rollout::PlanRequest wanted, const rollout::ClusterSpec& spec,
@@ -106,6 +116,7 @@ class TargetLookup {
       return FailedPrecondition("--to " + range + " matches no tag of " + searched + " " + source +
                                 "; name a version such as 2.19.1, or an --image");
     }
+    running_.missing_images = FindMissingImages(agents_, spec_, available, cache_);
     const rollout::ReleaseChoice choice =
         rollout::ChooseRelease(candidates, running_, request_, spec_, world_);
     request_.target_notes.push_back("--to " + range + ": " +
@@ -125,8 +136,9 @@ class TargetLookup {
       return FromImage();
     }
     if (request_.follow_path && request_.via.empty()) {
-      std::erase_if(available,
-                    [this](const auto& one) { return running_.rolled_back.contains(one); });
+      std::erase_if(available, [this](const auto& one) {
+        return running_.rolled_back.contains(one) || running_.missing_images.contains(one);
+      });
       request_.via = rollout::NewestStopOvers(available, running_.opensearch, target,
                                               rollout::IsSecured(spec_));
     }
@@ -191,7 +203,7 @@ class TargetLookup {
   rollout::PlanRequest request_;
   const rollout::ClusterSpec& spec_;
   const rollout::World& world_;
-  const rollout::RunningRelease running_;
+  rollout::RunningRelease running_;
   TagCache* cache_ = nullptr;
   bool may_pull_ = true;
 };
@@ -201,23 +213,36 @@ class TargetLookup {
 StatusOr<fleet::ImageTags> FindTags(fleet::Agents& agents, const rollout::ClusterSpec& spec,
                                     const rollout::RunningRelease& running,
                                     const std::string& image, TagCache* cache) {
-  const auto ask = [&](const std::string& host, bool host_only) {
-    return AwaitAgent<fleet::ImageTags>(
-        [&](const auto& done) { agents.ListTags(host, image, host_only, kListTagsTimeout, done); });
-  };
-  if (running.built) cache = nullptr;
-  if (cache != nullptr && cache->contains(image)) return cache->at(image);
-  DROVER_ASSIGN_OR_RETURN(fleet::ImageTags found, ask(running.member->host, running.built));
-  if (cache != nullptr && found.no_registry.empty()) cache->emplace(image, found);
+  DROVER_ASSIGN_OR_RETURN(fleet::ImageTags found,
+                          AskForTags(agents, running.member->host, image, running.built, cache));
   std::set<std::string> asked = {running.member->host};
   for (const rollout::MemberSpec& member : spec.members) {
     if (found.no_registry.empty() || !asked.insert(member.host).second) continue;
-    DROVER_ASSIGN_OR_RETURN(const fleet::ImageTags other, ask(member.host, true));
+    DROVER_ASSIGN_OR_RETURN(const fleet::ImageTags other,
+                            AskForTags(agents, member.host, image, true, cache));
     std::erase_if(found.tags, [&other](const std::string& tag) {
       return std::ranges::count(other.tags, tag) == 0;
     });
   }
   return found;
+}
+
+std::map<rollout::Version, std::string> FindMissingImages(
+    fleet::Agents& agents, const rollout::ClusterSpec& spec,
+    const std::vector<rollout::Version>& available, TagCache* cache) {
+  std::map<rollout::Version, std::string> missing;
+  for (const rollout::CompanionSpec& companion : spec.companions) {
+    const rollout::ImageReference image = rollout::ParseImage(companion.image);
+    if (image.tag.find(rollout::kVersionMark) == std::string::npos) continue;
+    const auto tags = AskForTags(agents, companion.host, image.repository, false, cache);
+    if (!tags.ok() || !tags->no_registry.empty()) continue;
+    const auto listed = rollout::VersionsInTags(tags->tags, image.tag);
+    for (const rollout::Version& version : available) {
+      if (listed.empty() || std::ranges::count(listed, version) > 0) continue;
+      missing.emplace(version, FillVersion(companion.image, version.ToString()));
+    }
+  }
+  return missing;
 }
 
 std::set<rollout::Version> RolledBackIn(const std::vector<rollout::Rollout>& newest) {

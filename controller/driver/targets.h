@@ -21,6 +21,12 @@ StatusOr<fleet::ImageTags> FindTags(fleet::Agents& agents, const rollout::Cluste
                                     const rollout::RunningRelease& running,
                                     const std::string& image, TagCache* cache = nullptr);
 
+// The releases for which a companion's registry lists no image, with that image. If it lists no
+// version at all, the checks of the plan decide. Blocks.
+std::map<rollout::Version, std::string> FindMissingImages(
+    fleet::Agents& agents, const rollout::ClusterSpec& spec,
+    const std::vector<rollout::Version>& available, TagCache* cache);
+
 // The tags whose last upgrade was rolled back, by a cluster's rollouts, newest first.
 std::set<rollout::Version> RolledBackIn(const std::vector<rollout::Rollout>& newest);
 // The same, from the store. Cheap for a cluster without rollbacks.

@@ -64,6 +64,7 @@ Status NewerReleases::List(const pb::ListVersionsRequest& request,
     out->set_no_registry(tags.no_registry);
     const auto available = rollout::VersionsInTags(tags.tags, running.tag_pattern);
     if (available.empty()) return NotFound("no tag of " + repository + " is a version");
+    running.missing_images = driver::FindMissingImages(*parts_.agents, spec, available, &listed);
     DescribeReleases(available, running, spec, world, out);
     const std::lock_guard lock(mutex_);
     if (tags.no_registry.empty())

@@ -17,9 +17,10 @@ using ::testing::HasSubstr;
 
 class TagHosts final : public SilentHosts {
  public:
-  void ListTags(const std::string& host, const std::string&, bool, Millis,
+  void ListTags(const std::string& host, const std::string& image, bool, Millis,
                 const std::function<void(StatusOr<fleet::ImageTags>)>& done) override {
     asked.push_back(host);
+    if (image == "r/dashboards") return done(dashboards);
     done(on_host.contains(host) ? fleet::ImageTags{on_host[host], "it is down"} : registry);
   }
   void InspectProject(const std::string&, const std::string&,
@@ -42,6 +43,7 @@ class TagHosts final : public SilentHosts {
       fleet::ImageTags{{"1.3.20", "2", "2.17.1", "2.19.10", "2.19.4", "2.19.11-rc1", "2.19.4-s3",
                         "3.2.0", "3.3.0", "4.0.0", "latest"},
                        ""};
+  fleet::ImageTags dashboards{{"2.17.1", "2.19.4", "3.2.0"}, ""};
   std::map<std::string, std::vector<std::string>> on_host;
   std::map<std::string, std::string> contents;  // image → OpenSearch version
   std::vector<std::string> asked, paths;
@@ -93,6 +95,16 @@ TEST_F(TargetsTest, ARangeIsItsNewestRelease) {
   EXPECT_EQ(To("2", "r/opensearch:{version}-s3"), "2.19.4");
   EXPECT_THAT(To("2.1"), HasSubstr("matches no tag"));
   EXPECT_THAT(To("2", "r/opensearch:2.19.4"), HasSubstr("put {version} into the tag"));
+}
+
+TEST_F(TargetsTest, ARangeWaitsForTheImageOfDashboards) {
+  spec_.companions = {{"h1", "search", "dashboards", "r/dashboards:{version}"}};
+  EXPECT_EQ(To("2"), "2.19.4");
+  EXPECT_THAT(result_.target_notes, Contains(HasSubstr("has no r/dashboards:2.19.10")));
+  EXPECT_EQ(To("latest"), "3.2.0");
+  EXPECT_THAT(result_.via, ElementsAre("2.19.4"));
+  hosts_.dashboards.no_registry = "it is down";
+  EXPECT_EQ(To("2"), "2.19.10");
 }
 
 TEST_F(TargetsTest, AnExactVersionAsksNoRegistry) {

@@ -25,6 +25,8 @@ std::string WhyHeldBack(const Version& version, const RunningRelease& running,
     if (!IsKnownMajor(version))
       return "this version of Drover does not support " + std::to_string(version.major) + ".x";
     if (IsFaultyRelease(version)) return version.ToString() + " has a known serious fault";
+    if (running.missing_images.contains(version))
+      return "the registry has no " + running.missing_images.at(version);
   }
   if (request.Waives("P50")) return "";
   for (const Application& application : applications) {

@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_RELEASES_H_
 #define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_RELEASES_H_
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -36,6 +37,7 @@ struct RunningRelease {
   // The form of its tags, such as "v{version}-s3". The plain one if the nodes' images differ in it.
   std::string tag_pattern = kVersionMark;
   std::set<Version> rolled_back = {};  // tags that no range chooses; the caller fills it
+  std::map<Version, std::string> missing_images = {};  // of Dashboards; likewise
 
   [[nodiscard]] Version Tag() const { return vendor.value_or(opensearch); }
 };
