@@ -31,9 +31,9 @@ std::vector<std::string> ErrorLines(const std::vector<std::string>& log) {
         is_detail || follows_headline ||
         ContainsAny(line, {"Exception", "Error", "ERROR", "Unrecognized", "Invalid", "failed",
                            "denied", "not found", "No such file"});
-    const bool is_filler =
-        ContainsAny(line, {"uncaught exception in thread", "did not exit normally",
-                           "A fatal exception has", "auditlog will not work properly"});
+    const bool is_filler = ContainsAny(
+        line, {"uncaught exception in thread", "did not exit normally", "A fatal exception has",
+               "Suppressed: ", "auditlog will not work properly"});
     if (is_error && !is_filler && !in_warning) errors.push_back(line);
   }
   return errors;

@@ -92,6 +92,9 @@ TEST(TrialVerdictTest, TheCauseIsSaidOnceAndWithoutWarnings) {
            "org.opensearch.bootstrap.StartupException: SettingsException: unknown setting [a]",
            "Caused by: SettingsException: unknown setting [a]"}),
       "SettingsException: unknown setting [a]");
+  EXPECT_EQ(RootCause({"IllegalArgumentException: no codec",
+                       "Suppressed: CorruptIndexException: checksum passed"}),
+            "IllegalArgumentException: no codec");
   const std::string message(100, 'm');
   EXPECT_EQ(RootCause({"OuterException[" + message + " …", "InnerException: " + message + " end"}),
             "InnerException: " + message + " end");
