@@ -163,8 +163,7 @@ std::string DescribeReturn(Engine& e) {
   const ReturnState& state = e.r().returning;
   if (HasReturned(e.r())) {
     return ". Drover has put back the data and containers of " + e.plan().from_version +
-           ", and no write was lost. The data and log of the failed start are in " +
-           Joined(state.kept, "; ");
+           ", and no write was lost";
   }
   if (state.obstacle.empty()) return "";
   return ". Drover did not return to " + e.plan().from_version + " by itself: " + state.obstacle;

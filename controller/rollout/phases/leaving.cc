@@ -179,6 +179,11 @@ void OnRestoringObserved(Engine& e, const World& world) {
     ReportStack(e, world);
   }
   std::vector<std::string> lines = WhoRunsWhat(e, world);
+  if (HasReturned(e.r())) {
+    Routine(e, Versions(e, world));
+    for (const std::string& place : e.r().returning.kept)
+      lines.push_back(Routine(e, "the data and log of the failed start are in " + place));
+  }
   AddFilesAhead(e, world, &lines);
   const std::string foreign = ForeignSettings(e, world.cluster);
   if (!foreign.empty() && e.r().after_restore == Phase::kPaused) {

@@ -104,6 +104,7 @@ void AppendCause(Lines& out, const v1::Rollout& rollout, const View& view) {
                    std::back_inserter(shown), is_new);
     }
   }
+  shown.erase(std::ranges::unique(shown).begin(), shown.end());  // of a restart loop
   for (std::string& line : shown) {
     std::ranges::replace(line, '\n', ' ');
     out.push_back(Line("  │ ", Tone::kDim).Add(Sanitize(line)));
@@ -147,6 +148,8 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
     if (purpose.empty()) continue;
     steps.push_back({purpose, by_path ? "drover rollback " + ShellWord(path) : action.command()});
   }
+  if (rollout.returned_to_service())
+    steps.push_back({"To find the log", "drover rollout show " + rollout.id()});
   if (done && rollout.strategy() == v1::STRATEGY_FULL) {
     steps.push_back({"To free disk space", "drover leftovers"});
   }
