@@ -119,7 +119,7 @@ void AddUnlisted(const Cluster& cluster, const Sample& sample, Result* result) {
   const std::string& name = cluster.spec.name;
   const ItemText text{"cluster " + name + " members",
                       name + " has a node that its cluster file does not list",
-                      "no member matches " + NearestInWords(sample.unlisted, "") +
+                      "its file does not list " + NearestInWords(sample.unlisted, "") +
                           ", so Drover cannot upgrade, restart or drain the cluster; add the node "
                           "under members and apply the file",
                       "drover cluster show " + name};

@@ -121,7 +121,7 @@ void EndpointsReader::CheckServerName() {
   if (written.find("{node}") == std::string::npos) return;
   for (const rollout::MemberSpec& member : spec_.members) {
     if (!member.node.empty() && HasOnlyHostNameCharacters(member.node)) continue;
-    return problem("{node} requires a node: that is a valid host name for every member; " +
+    return problem("{node} requires a node: that is a valid host name in every entry of members; " +
                    member.host + "/" + member.project + "/" + member.service + " has none");
   }
 }

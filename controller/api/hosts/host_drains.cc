@@ -109,7 +109,7 @@ std::string DescribeUnplacedNodes(const std::string& cluster, const jobs::Look& 
     if (found != names.end()) names.erase(found);
   }
   if (names.empty()) return "";
-  return "no member of cluster " + cluster + " matches its node " + NearestInWords(names, "") +
+  return "the file of cluster " + cluster + " does not list its node " + NearestInWords(names, "") +
          " (see drover cluster show " + cluster +
          "). Add the node under members and apply the cluster file";
 }

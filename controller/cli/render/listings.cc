@@ -210,7 +210,7 @@ Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
   }
   for (const std::string& name : cluster.unlisted_nodes()) {
     table.Add({Line(Sanitize(name), Tone::kBold), Line(), Line(), Line(), Line(), Line(),
-               Line("matches no member of the cluster file", Tone::kWarn)});
+               Line("is not listed in the cluster file", Tone::kWarn)});
   }
   if (!table.empty()) out.emplace_back();
   Append(out, table.Fit(view, {"IMAGE", "ROLES"}));

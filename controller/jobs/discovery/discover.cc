@@ -161,8 +161,8 @@ class Draft {
       certificate = certificate || access == Access::kCertificate;
     }
     if (!silent.empty()) {
-      Note(std::string(scheme.empty() ? "no member answers, so scheme and port are guesses ("
-                                      : "some members did not answer (") +
+      Note(std::string(scheme.empty() ? "no node answers, so scheme and port are guesses ("
+                                      : "some nodes did not answer (") +
            Some(silent) + ")");
     }
     if (scheme.empty()) scheme = GuessScheme(*group_.members.front().container);

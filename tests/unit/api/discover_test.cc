@@ -69,7 +69,7 @@ TEST_F(DiscoverClosedPortsTest, FindsSchemeAndPortsThroughTheAgents) {
   EXPECT_FALSE(found.spec.tls.trust_agent);
   EXPECT_EQ(found.spec.snapshot.repository, "backups");
   EXPECT_TRUE(found.spec.snapshot.auto_folder);
-  EXPECT_THAT(Text(found.notes), HasSubstr("some members did not answer"));
+  EXPECT_THAT(Text(found.notes), HasSubstr("some nodes did not answer"));
 }
 
 TEST_F(DiscoverClosedPortsTest, ASecuredClusterTrustsTheAgents) {

@@ -115,7 +115,7 @@ TEST_F(AttentionTest, ANodeThatTheFileDoesNotListIsAnItemOfItsOwn) {
   EXPECT_TRUE(HealthCheckIsDue(logs_, seconds(30), state_.now + seconds(5)));
   check("health: 'green'");
   EXPECT_EQ(Kinds(), "cluster_node_unlisted");
-  EXPECT_THAT(First().reason(), HasSubstr("no member matches n4"));
+  EXPECT_THAT(First().reason(), HasSubstr("its file does not list n4"));
   for (int i = 0; i < 2; ++i) check("health: 'red'");
   EXPECT_EQ(Kinds(), "cluster_red! cluster_node_unlisted");
   for (int i = 0; i < 2; ++i) Check(seconds(5), "", 0, "");
