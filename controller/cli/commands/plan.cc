@@ -65,18 +65,10 @@ Exit MakePlan(Session& session, const PlanArgs& given) {
   return Exit::kOk;
 }
 
-// What the rollout is to be watched from; a started one is watched from its first event.
-Exit Follow(Session& session, const PlanArgs& args, const v1::Rollout& rollout) {
-  if (args.detach) {
-    const Exit exit =
-        session.Show(rollout, {Line("rollout " + Sanitize(rollout.id()) + " started")});
-    session.Say("follow it with: drover rollout watch " + rollout.id());
-    return exit;
-  }
-  WatchOptions options;
-  options.id = rollout.id();
-  options.started_here = true;
-  return Watch(session, options);
+Exit Detach(Session& session, const v1::Rollout& rollout) {
+  const Exit exit = session.Show(rollout, {Line("rollout " + Sanitize(rollout.id()) + " started")});
+  session.Say("follow it with: drover rollout watch " + rollout.id());
+  return exit;
 }
 
 // Shows the plan and asks for it. Nothing: it may start.
@@ -125,7 +117,8 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
                                            request, response, kObserveTimeout);
   if (status.ok()) {
     if (args.yes || session.options().verbose) session.Explain({Line()});
-    const Exit exit = Follow(session, args, response.rollout());
+    if (args.detach) return Detach(session, response.rollout());
+    const Exit exit = Watch(session, {.id = response.rollout().id(), .started_here = true});
     // That is what was asked for; to `rollout watch` it is 6.
     return exit == Exit::kRolledBack ? Exit::kOk : exit;
   }
@@ -247,10 +240,11 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
   const grpc::Status status =
       session.Call(session.connection().rollouts(), &Rollouts::AbortRollout, request, response);
   if (!status.ok()) return session.Fail(status);
-  PlanArgs follow;
-  follow.detach = args.detach;
-  const Exit exit = Follow(session, follow, response.rollout());
-  return returned && exit == Exit::kAborted ? Exit::kRolledBack : exit;
+  if (args.detach) return Detach(session, response.rollout());
+  // Scripts get every event.
+  const uint64_t since = session.is_table() ? rollout.sequence() : 0;
+  const Exit exit = Watch(session, {.id = rollout.id(), .since = since, .started_here = true});
+  return returned && exit == Exit::kAborted ? Exit::kOk : exit;
 }
 
 bool LooksLikePlanId(const std::string& text) {
