@@ -91,6 +91,7 @@ void AppendCause(Lines& out, const v1::Rollout& rollout, const View& view) {
     if (is_new(check.remedy()))
       AppendWrapped(out, "What to do: " + check.remedy(), 0, Tone::kPlain, view);
   }
+  if (rollout.returned_to_service() && HasEnded(rollout.state())) return;
   std::vector<std::string> shown;  // nodes often fail alike
   for (const auto* list : {&rollout.members(), &rollout.companions()}) {
     for (const v1::MemberProgress& member : *list) {
