@@ -71,6 +71,9 @@ CampaignWork::Answer CampaignWork::Do(const campaign::PlanCluster& action,
     if (draft.ok()) plan = std::make_shared<const rollout::Plan>(std::move(*draft));
   }
   view = ViewOf(plan, campaign.wanted, hosts_());
+  // The cluster has been removed. Similar names would only help after a typing error.
+  if (plan.status().code() == StatusCode::kNotFound)
+    view.reason = view.reason.substr(0, view.reason.find("; "));
   view.needs_downtime |= asks;
   if (plan.ok()) AwaitWindow(**plan, clock_.Now(), &view);
   // A job that started meanwhile may be the reason.
