@@ -141,6 +141,8 @@ template <typename T>
 bool Same(const T& a, const T& b) {
   if constexpr (requires { typename T::element_type; }) {
     return a == b || (a && b && Same(*a, *b));
+  } else if constexpr (requires { a.has_value(), *a; }) {
+    return a.has_value() == b.has_value() && (!a || Same(*a, *b));
   } else if constexpr (requires { a.begin(), a.end(), a.size(); }) {
     return SameItems(a, b);  // a vector has an operator== whether or not its items have one
   } else if constexpr (std::equality_comparable<T>) {
