@@ -278,5 +278,12 @@ TEST(Regression, ALateRequestIsUndoneAfterManyRefusals) {
     SettingsRefused at=8627 lasts=19462)");
 }
 
+TEST(Regression, LossIsCountedWhenTheOwnerHadStoppedTheNodesBeforeTheBackup) {
+  ExpectNoViolation(R"(
+    seed=5930087599 members=1 managers=1 full_stop owner
+    NodeEndsAtBoot
+    Pause at=2267)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -198,7 +198,7 @@ void AdvanceChecking(Engine& e) {
     e.WaitFor(kOwnSlot, "the preflight checks", std::nullopt, {WaitKind::kObservation});
   }
   ObserveWorld look{true, !e.plan().undo && !e.plan().request.repair};
-  look.with_operations = e.plan().undo && e.plan().undo->tier == 2;
+  look.with_operations = e.plan().undo ? e.plan().undo->tier == 2 : e.plan().StopsAll();
   look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
   look.with_inventory = true;
   look.with_images = e.plan().undo.has_value();
@@ -252,6 +252,7 @@ void BeginWithBackup(Engine& e, const World& world) {
   NoteUpgradedNodes(e, world.cluster);
   if (e.plan().adopted) return BeginAdopted(e, world);
   RecordSettings(e, world.cluster);
+  NoteOperationsBeforeStop(e, world);  // the owner may stop the nodes before the gate counts again
   SayBackup(e);
   const bool nothing_to_do = e.plan().snapshot.empty() && e.r().cleanup.policies().empty();
   EnterAtBoundary(e, nothing_to_do ? Phase::kPrefetching : Phase::kSnapshotting);
