@@ -100,7 +100,7 @@ std::string HeapAndLimit(const TrialRun& run) {
 
 std::string RootCause(const std::vector<std::string>& log) {
   std::vector<std::string> lines = ErrorLines(log);
-  if (lines.empty() && !log.empty()) lines = {log.back()};
+  if (lines.empty() && !log.empty() && !ContainsAny(log.back(), {"[INFO "})) lines = {log.back()};
   // Java repeats the message of an exception in those that wrap it.
   std::vector<std::string> chosen;
   for (auto it = lines.rbegin(); it != lines.rend() && chosen.size() < kMostCauseLines; ++it) {

@@ -95,6 +95,7 @@ TEST(TrialVerdictTest, TheCauseIsSaidOnceAndWithoutWarnings) {
   EXPECT_EQ(RootCause({"IllegalArgumentException: no codec",
                        "Suppressed: CorruptIndexException: checksum passed"}),
             "IllegalArgumentException: no codec");
+  EXPECT_EQ(RootCause({"[2026-01-01T00:00:00][INFO ][o.o.n.Node] closed"}), "");
   const std::string message(100, 'm');
   EXPECT_EQ(RootCause({"OuterException[" + message + " …", "InnerException: " + message + " end"}),
             "InnerException: " + message + " end");
