@@ -147,7 +147,7 @@ TEST_F(LongRollbackTest, TierZeroBeforeAMemberStops) {
   EXPECT_EQ(AwaitEnd(id_), 5);
   EXPECT_THAT(Show(), HasSubstr("tier 0, the old image starts again, no loss"));
   const Outcome back = Drover({"rollout", "rollback", id_, "--yes"});
-  EXPECT_THAT(back.Text(), AllOf(HasSubstr("tier 0"), HasSubstr("No data is lost")));
+  EXPECT_THAT(back.Text(), AllOf(HasSubstr("opened no volume"), HasSubstr("No data is lost")));
   EXPECT_EQ(back.exit_code, 7);
   ExpectBack("2.17.1", 0, true);
 }
