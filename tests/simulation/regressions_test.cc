@@ -285,5 +285,13 @@ TEST(Regression, LossIsCountedWhenTheOwnerHadStoppedTheNodesBeforeTheBackup) {
     Pause at=2267)");
 }
 
+TEST(Regression, OneErrorAfterASuspensionDoesNotFailTheSnapshot) {
+  ExpectNoViolation(R"(
+    seed=5931126046 members=5 max_unavailable=2 managers=2 allocation_was_set via_agents shared controllers=2
+    lease DatabaseDown at=35793 lasts=10155
+    lease DatabaseFlaky at=7954 lasts=10020
+    lease Suspended trigger=order count=9 at=37631 lasts=53956)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -81,8 +81,9 @@ void OnSnapshotError(Engine& e, const SnapshotSeen& seen) {
   SnapshotProgress& progress = e.r().snapshot;
   if (progress.state.empty()) progress.state = seen.snapshot.state;
   const Millis silence = e.now() - progress.progress_at;
-  const bool goes_on = progress.state.empty() ? ++e.r().attempts < kMaxAttempts
-                                              : silence <= e.rules().snapshot_stall;
+  // One error after a long silence proves nothing: the controller may have been suspended.
+  const bool goes_on = ++e.r().attempts < kMaxAttempts ||
+                       (!progress.state.empty() && silence <= e.rules().snapshot_stall);
   if (goes_on) return e.RetryLater(kOwnSlot, std::max(kRetryDelay, SnapshotInterval(silence)));
   BeginRestore(e, Phase::kFailed, "snapshot " + e.r().SnapshotName() + ": " + seen.error + kMend);
 }
