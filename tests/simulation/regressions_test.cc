@@ -293,5 +293,13 @@ TEST(Regression, OneErrorAfterASuspensionDoesNotFailTheSnapshot) {
     lease Suspended trigger=order count=9 at=37631 lasts=53956)");
 }
 
+TEST(Regression, APauseRestoresTheSettingsWhenOneIsArchivedAgainDuringAnOutage) {
+  ExpectNoViolation(R"(
+    seed=5932094478 members=5 max_unavailable=2 managers=2 allocation_was_set major via_agents shared homeless_replica search_replica
+    Pause at=35113
+    CallsFail at=23893 lasts=17810
+    NodeJoinsAndLeaves host=3 at=17006)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

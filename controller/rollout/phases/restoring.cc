@@ -16,6 +16,8 @@ namespace {
 
 constexpr Millis kRejoinWait{3'000};
 constexpr Millis kDownPatience{20'000};
+// An operator's pause has seconds for the cleanup, which may take several requests.
+constexpr Millis kRetryDelayBeforePause{500};
 
 // The rollout's own operations start other services, which no cleanup depends on.
 bool CanBeCanceled(const Outstanding& o) {
@@ -122,7 +124,7 @@ void OnRefused(Engine& e, const std::string& error) {
   std::optional<Time> until;
   if (pauses) until = *e.r().progress_at + patience;
   e.WaitFor(kOwnSlot, "the cluster: " + error + SoleManagerDown(e), until, {WaitKind::kCleanup});
-  e.RetryLater(kOwnSlot, kRetryDelay);
+  e.RetryLater(kOwnSlot, e.r().restoring.pause_by ? kRetryDelayBeforePause : kRetryDelay);
 }
 
 }  // namespace
