@@ -31,9 +31,9 @@ std::vector<std::string> ErrorLines(const std::vector<std::string>& log) {
         is_detail || follows_headline ||
         ContainsAny(line, {"Exception", "Error", "ERROR", "Unrecognized", "Invalid", "failed",
                            "denied", "not found", "No such file"});
-    const bool is_filler = ContainsAny(
-        line, {"uncaught exception in thread", "did not exit normally", "A fatal exception has",
-               "Suppressed: ", "auditlog will not work properly"});
+    const bool is_filler =
+        ContainsAny(line, {"uncaught exception in thread", "did not exit normally",
+                           "A fatal exception has", "auditlog will not work properly"});
     if (is_error && !is_filler && !in_warning) errors.push_back(line);
   }
   return errors;
@@ -100,6 +100,7 @@ std::string HeapAndLimit(const TrialRun& run) {
 
 std::string RootCause(const std::vector<std::string>& log) {
   std::vector<std::string> lines = ErrorLines(log);
+  std::erase_if(lines, [](const std::string& line) { return ContainsAny(line, {"Suppressed: "}); });
   if (lines.empty() && !log.empty() && !ContainsAny(log.back(), {"[INFO "})) lines = {log.back()};
   // Java repeats the message of an exception in those that wrap it.
   std::vector<std::string> chosen;

@@ -59,9 +59,12 @@ TEST(TrialVerdictTest, BlamesTheTrialOnlyIfTheCauseMayBeItsOwn) {
   EXPECT_EQ(verdict("curl: (7) failed to connect", TrialOutcome::kExited), Verdict::kNotChecked);
   EXPECT_EQ(verdict("java.net.UnknownHostException: artifacts", TrialOutcome::kStarted),
             Verdict::kNotChecked);
-  for (const char* line : {"CertificateExpiredException: NotAfter",
-                           "OpenSearchException[Unable to read the file key.pem. Please make sure "
-                           "this files exists"}) {
+  EXPECT_EQ(verdict("Suppressed: java.net.ConnectException", TrialOutcome::kStarted),
+            Verdict::kNotChecked);
+  for (const char* line :
+       {"CertificateExpiredException: NotAfter", "Suppressed: SettingsException: a",
+        "OpenSearchException[Unable to read the file key.pem. Please make sure "
+        "this files exists"}) {
     EXPECT_EQ(verdict(line, TrialOutcome::kExited), Verdict::kBlock);
   }
 }
