@@ -131,6 +131,10 @@ bool OwesWhatIsUnsure(Engine& e) {
 }
 
 void AddRestartResults(Engine& e, std::vector<std::string>* lines) {
+  if (HasReturned(e.r())) {
+    for (const std::string& place : e.r().returning.kept)
+      lines->push_back(Routine(e, "the data and log of the failed start are in " + place));
+  }
   for (int i = 0; i < e.slots(); ++i) {
     if (const std::string& fate = e.member(i).restoring.fate; !fate.empty()) lines->push_back(fate);
   }
@@ -179,11 +183,7 @@ void OnRestoringObserved(Engine& e, const World& world) {
     ReportStack(e, world);
   }
   std::vector<std::string> lines = WhoRunsWhat(e, world);
-  if (HasReturned(e.r())) {
-    Routine(e, Versions(e, world));
-    for (const std::string& place : e.r().returning.kept)
-      lines.push_back(Routine(e, "the data and log of the failed start are in " + place));
-  }
+  if (HasReturned(e.r())) Routine(e, Versions(e, world));
   AddFilesAhead(e, world, &lines);
   const std::string foreign = ForeignSettings(e, world.cluster);
   if (!foreign.empty() && e.r().after_restore == Phase::kPaused) {
