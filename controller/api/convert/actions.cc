@@ -246,7 +246,9 @@ bool LeftOldNodes(const Rollout& rollout) {
 void AddFailed(const Rollout& rollout, Offer* offer) {
   if (rollout.plan->request.repair) {
     offer->Add("Diagnoses the nodes again.", "drover repair " + rollout.plan->spec.name);
-    return offer->RollBackLastUpgrade();
+    // That rollback aborts a paused repair.
+    if (rollout.phase == Phase::kFailed) offer->RollBackLastUpgrade();
+    return;
   }
   const rollout::Plan& plan = *rollout.plan;
   const std::string& cluster = plan.spec.name;
