@@ -116,7 +116,8 @@ class TargetLookup {
       return FailedPrecondition("--to " + range + " matches no tag of " + searched + " " + source +
                                 "; name a version such as 2.19.1, or an --image");
     }
-    running_.missing_images = FindMissingImages(agents_, spec_, available, cache_);
+    if (!running_.vendor)
+      running_.missing_images = FindMissingImages(agents_, spec_, available, cache_);
     const rollout::ReleaseChoice choice =
         rollout::ChooseRelease(candidates, running_, request_, spec_, world_);
     request_.target_notes.push_back("--to " + range + ": " +
@@ -231,6 +232,8 @@ std::map<rollout::Version, std::string> FindMissingImages(
     fleet::Agents& agents, const rollout::ClusterSpec& spec,
     const std::vector<rollout::Version>& available, TagCache* cache) {
   std::map<rollout::Version, std::string> missing;
+  TagCache listed_now;
+  if (cache == nullptr) cache = &listed_now;
   for (const rollout::CompanionSpec& companion : spec.companions) {
     const rollout::ImageReference image = rollout::ParseImage(companion.image);
     if (image.tag.find(rollout::kVersionMark) == std::string::npos) continue;
