@@ -117,8 +117,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
 
 void AddUnlisted(const Cluster& cluster, const Sample& sample, Result* result) {
   const std::string& name = cluster.spec.name;
-  const ItemText text{"cluster " + name + " members",
-                      name + " has a node that its cluster file does not list",
+  const ItemText text{"cluster " + name + " members", name + " has an unknown node",
                       "its file does not list " + NearestInWords(sample.unlisted, "") +
                           ", so Drover cannot upgrade, restart or drain the cluster; add the node "
                           "under members and apply the file",

@@ -199,11 +199,10 @@ StatusOr<v1::OperationEnd> StartOperations::Up(const Job& job, const Prepared& p
     return end;
   }
   if (failure.ok()) {
-    failure =
-        VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
-                  now ? "The container " + now->name + " of " + verb.service() +
-                            " was started but is " + now->state + " (" + WhyNotRunning(*now) + ")"
-                      : "compose up for " + verb.service() + " created no container");
+    failure = VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
+                        now ? "The container " + now->name + " of " + verb.service() + " is " +
+                                  now->state + " (" + WhyNotRunning(*now) + ")"
+                            : "compose up for " + verb.service() + " created no container");
   }
   if (!verb.or_former() || !before || !now || now->id != before->id) return failure;
   StatusOr<v1::OperationEnd> end = StartAsItIs(job, prepared, *now);
