@@ -72,8 +72,9 @@ CampaignWork::Answer CampaignWork::Do(const campaign::PlanCluster& action,
   }
   view = ViewOf(plan, campaign.wanted, hosts_());
   // The cluster has been removed. Similar names would only help after a typing error.
-  if (plan.status().code() == StatusCode::kNotFound)
-    view.reason = view.reason.substr(0, view.reason.find("; "));
+  const std::string& cluster = action.request.cluster;
+  if (plan.status().code() == StatusCode::kNotFound && !coordinator_.AppliedFile(cluster))
+    view.reason = "there is no cluster " + cluster;
   view.needs_downtime |= asks;
   if (plan.ok()) AwaitWindow(**plan, clock_.Now(), &view);
   // A job that started meanwhile may be the reason.
