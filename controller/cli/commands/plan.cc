@@ -341,7 +341,7 @@ void AddPlans(ArgParser& app, Command& selected) {
   AddSeveral(sub, *several);
   sub->add_option("--keep-backups", several->keep_backups,
                   "Afterwards, remove the volume backups and snapshots of all rollouts before the "
-                  "last N successful upgrades")
+                  "last N successful upgrades of each cluster UUID")
       ->type_name("N")
       ->check([](const std::string& text) {
         return text.find_first_not_of('0') == std::string::npos ? "N must be at least 1"
