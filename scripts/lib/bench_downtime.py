@@ -37,20 +37,20 @@ class Client(threading.Thread):
 
     def __init__(self) -> None:
         super().__init__(daemon=True)
-        self.answered = [time.monotonic()]
+        self.answered = [time.time()]
         self.done = threading.Event()
 
     def run(self) -> None:
         while not self.done.wait(0.05):
             if answers():
-                self.answered.append(time.monotonic())
+                self.answered.append(time.time())
 
-    def longest_gap(self) -> float:
-        """Waits for one more answer."""
-        now = time.monotonic()
+    def longest_gap(self) -> tuple[float, float]:
+        """Its start and its end, by the clock of the Engine's events. Waits for one more answer."""
+        now = time.time()
         wait_until("the node", lambda: self.answered[-1] > now, 300, every=0.1)
         self.done.set()
-        return max(after - before for before, after in itertools.pairwise(self.answered))
+        return max(itertools.pairwise(self.answered), key=lambda gap: gap[1] - gap[0])
 
 
 def disk_bytes(*paths: str) -> int:
@@ -59,7 +59,15 @@ def disk_bytes(*paths: str) -> int:
     return int(done.stdout.split()[-2])
 
 
-def upgrade(way: str, log: TextIO) -> float:
+def profile(start: float, end: float) -> list[float]:
+    """The seconds of a gap until the old container has exited, until the new one has started, and until it answers."""
+    lines = hosts.docker(HOST, "events", f"--since={start:.3f}", f"--until={end:.3f}", "--format={{.Action}} {{.TimeNano}}",
+                         "--filter=label=com.docker.compose.service", "--filter=event=die", "--filter=event=start").splitlines()
+    at = {action: int(nanoseconds) / 1e9 for action, nanoseconds in map(str.split, lines)}
+    return [after - before for before, after in itertools.pairwise([start, at["die"], at["start"], end])]
+
+
+def upgrade(way: str, log: TextIO) -> list[float]:
     client = Client()
     client.start()
     if way == PLAIN:
@@ -67,7 +75,11 @@ def upgrade(way: str, log: TextIO) -> float:
     else:
         command = [BIN / "drover", "upgrade", specs.load(NAME).folder(HOST), "--to", TO, "--yes", "--accept-downtime"]
         run([LAB, "host", "exec", HOST, "--", *command], env=os.environ | local.variables(HOST), stdout=log, stderr=log, check=True)
-    return client.longest_gap()
+    return profile(*client.longest_gap())
+
+
+def in_parts(gap: list[float]) -> str:
+    return f"{sum(gap):.2f} = " + " + ".join(f"{part:.2f}" for part in gap)
 
 
 def measure(gigabytes: float, runs: int, log: TextIO) -> list[Row]:
@@ -87,7 +99,7 @@ def measure(gigabytes: float, runs: int, log: TextIO) -> list[Row]:
     files = {path: path.read_bytes() for path in spec.folder(HOST).iterdir() if path.is_file()}
     hosts.compose(HOST, NAME, "stop")
     run(["cp", "--archive", f"{volume}/nodes", HOME / "nodes"], check=True)
-    gaps: dict[str, list[float]] = {PLAIN: [], DROVER: []}
+    gaps: dict[str, list[list[float]]] = {PLAIN: [], DROVER: []}
     growth = []
     for number, way in itertools.product(range(1, runs + 1), gaps):
         hosts.compose(HOST, NAME, "down", "--timeout", "0")
@@ -103,11 +115,11 @@ def measure(gigabytes: float, runs: int, log: TextIO) -> list[Row]:
         gaps[way].append(upgrade(way, log))
         if way == DROVER:
             growth.append(disk_bytes(volume, str(local.directory(HOST))) / before)
-        say(f"{gigabytes:g} GB, run {number} of {runs}: {way} {gaps[way][-1]:.2f} s")
+        say(f"{gigabytes:g} GB, run {number} of {runs}: {way} {in_parts(gaps[way][-1])} s")
     local.remove(HOST)
-    medians = {way: statistics.median(seconds) for way, seconds in gaps.items()}
-    return [*((f"{gigabytes:g} GB: {way}, seconds", f"{median:.1f}", "", True) for way, median in medians.items()),
-            ratio_row(f"{gigabytes:g} GB: downtime, Drover / plain", medians[DROVER] / medians[PLAIN], DOWNTIME_LIMIT),
+    medians = {way: sorted(measured, key=sum)[runs // 2] for way, measured in gaps.items()}
+    return [*((f"{gigabytes:g} GB: {way}, seconds", in_parts(median), "", True) for way, median in medians.items()),
+            ratio_row(f"{gigabytes:g} GB: downtime, Drover / plain", sum(medians[DROVER]) / sum(medians[PLAIN]), DOWNTIME_LIMIT),
             ratio_row(f"{gigabytes:g} GB: disk space, after / before", statistics.median(growth), SPACE_LIMIT)]
 
 
