@@ -63,6 +63,16 @@ void AwaitMembers(Engine& e) {
   e.Do(kOwnSlot, "rejoin", AwaitHealth{condition, kRejoinWait, {}});
 }
 
+// Then a request would get no answer, and the pause would have to wait until it has expired.
+bool StartsWholeClusterAgain(const Engine& e) {
+  if (HasReturned(e.r())) return true;
+  for (int i = 0; i < e.members(); ++i) {
+    const MemberState& m = e.member(i);
+    if (!m.node.stopped() || m.step <= MemberStep::kLeft || e.Lost(e.planned(i).host)) return false;
+  }
+  return e.plan().StopsAll() && IsPausing(e.r());
+}
+
 // Settings are recorded before the first change of anything.
 bool WasTouched(const Rollout& rollout) {
   return !rollout.cleanup.settings().empty() || (rollout.plan->undo && rollout.snapshot_done);
@@ -199,9 +209,10 @@ void AdvanceRestoring(Engine& e) {
     e.SetAlarm("interrupt", by);
   }
   if (e.Busy(kOwnSlot)) return;
-  // Nobody can accept the cleanup before these nodes are back.
-  if (HasReturned(e.r()) && starting) return;
-  if (HasReturned(e.r()) && AnyAwaited(e)) return AwaitMembers(e);
+  if (StartsWholeClusterAgain(e)) {
+    if (starting) return;
+    if (AnyAwaited(e)) return AwaitMembers(e);
+  }
   if (AdvanceCleanup(e)) return;
   if (e.r().snapshot.started_at && !e.r().snapshot_done && !IsPausing(e.r())) {
     e.Do(kOwnSlot, "delete-snapshot", SnapshotRemoval(e.r()));

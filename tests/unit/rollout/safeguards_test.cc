@@ -208,6 +208,20 @@ TEST(ReturnTest, WhileTheClusterIsDownAnUnplannedImageIsJudgedByItsTag) {
   }
 }
 
+TEST(ReturnTest, NoSettingIsSentWhileEveryNodeIsKnownToBeDown) {
+  Harness h = CrashingUpgrade();
+  h.override = Ending<CopyVolume>(FailedWith("no space"));
+  int sent_to_nobody = 0;
+  h.after_step = [&](const Rollout& rollout) {
+    if (std::ranges::any_of(h.members, [](const auto& one) { return one.second.running; })) return;
+    for (const Outstanding& o : rollout.outstanding)
+      sent_to_nobody += std::holds_alternative<PutSettings>(o.action) ? 1 : 0;
+  };
+  RunToPause(h);
+  EXPECT_EQ(sent_to_nobody, 0);
+  EXPECT_TRUE(h.settings.empty());
+}
+
 TEST(ReturnTest, NothingIsRestoredIfAShardWasOpened) {
   Harness h = CrashingUpgrade();
   OperationEnd opened;
