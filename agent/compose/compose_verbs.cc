@@ -54,7 +54,9 @@ v1::OperationError ComposeVerbs::Check(const v1::StartOperation& order) {
 
 v1::OperationEnd ComposeVerbs::Run(const v1::StartOperation& order, const Progress& progress,
                                    const StopRequest& stop) {
-  return runner_.Run(order, progress, stop);
+  v1::OperationEnd end = runner_.Run(order, progress, stop);
+  if (order.verb().has_set_image() || order.verb().has_restore_file()) edited_ = true;
+  return end;
 }
 
 v1::OperationEnd ComposeVerbs::Examine(const v1::StartOperation& order, Time started_at) {
@@ -124,7 +126,8 @@ bool ComposeVerbs::WaitForChange(Millis timeout) {
   // Called all the time, connected or not.
   rehearsals_.Tend();
   trials_.RemoveLeftovers();
-  return watcher_.WaitForChange(timeout);
+  const bool changed = watcher_.WaitForChange(timeout);
+  return edited_.exchange(false) || changed;
 }
 
 }  // namespace drover::agent

@@ -2,6 +2,7 @@
 #ifndef DROVER_AGENT_COMPOSE_COMPOSE_VERBS_H_
 #define DROVER_AGENT_COMPOSE_COMPOSE_VERBS_H_
 
+#include <atomic>
 #include <functional>
 #include <string>
 
@@ -75,6 +76,7 @@ class ComposeVerbs final : public HostVerbs {
   HostReporter reporter_;
   LogReader logs_;
   ContainerWatcher watcher_;
+  std::atomic<bool> edited_ = false;  // a file, which the Engine has no event for
 
   Rehearsals rehearsals_;
 };

@@ -240,6 +240,12 @@ TEST_F(Reads, WaitsForChangesOfItsOwnProjects) {
   EXPECT_FALSE(verbs_->WaitForChange(Millis(10)));
 }
 
+TEST_F(Reads, ItsOwnEditOfAFileIsAChange) {
+  ASSERT_EQ(Run(SetImageOrder()).state(), v1::OPERATION_STATE_SUCCEEDED);
+  EXPECT_TRUE(verbs_->WaitForChange(Millis(10)));
+  EXPECT_FALSE(verbs_->WaitForChange(Millis(10)));
+}
+
 TEST_F(Reads, EachReportHasTheCurrentVersions) {
   EXPECT_EQ(verbs_->Report().engine_version(), "20.10.24");
   engine_.version = "28.5.2";
