@@ -59,8 +59,10 @@ void AppendClusters(Lines& out, const google::protobuf::RepeatedPtrField<v1::Clu
 
 void AppendDrift(Lines& out, const v1::ListClustersResponse& list, const View& view) {
   int drifted = 0;
+  std::string name;
   for (const v1::Cluster& cluster : list.clusters()) {
     if (cluster.drift().empty() || (++drifted > kMostRows && view.width > 0)) continue;
+    name = drifted == 1 ? cluster.name() : "CLUSTER";
     const std::string drift = Join({cluster.drift().begin(), cluster.drift().end()}, "; ");
     AppendWrapped(out, cluster.name() + ": " + drift, 0, Tone::kWarn, view);
   }
@@ -68,7 +70,8 @@ void AppendDrift(Lines& out, const v1::ListClustersResponse& list, const View& v
     out.emplace_back("and " + std::to_string(drifted - kMostRows) +
                      " more; full list: drover status -o json");
   }
-  if (drifted > 0) out.emplace_back("to roll out the files: drover upgrade CLUSTER --from-files");
+  if (drifted > 0)
+    out.emplace_back("to roll out the files: drover upgrade " + name + " --from-files");
 }
 
 Lines Controller(const StatusData& data, const View& view) {
