@@ -181,7 +181,7 @@ class LongVersionTest(RepairCase):
         for impossible in ("2.17.1", "2.19.99"):
             self.assertNotEqual(self.drover("upgrade", ".", "--to", impossible, "--yes").returncode, 0)
         self.assertEqual(self.shell(*self.compose, "ps", "-aq"), "")
-        output = self.expect(self.drover("upgrade", ".", "--to", NEW, "--yes"), 0, f"Upgraded to {NEW}")
+        output = self.expect(self.drover("upgrade", ".", "--to", NEW, "--yes"), 0, f"Upgraded to {NEW}", "Search was down for")
         print(output, file=sys.stderr)
         self.assert_cluster(NEW)
         self.paste(output, "docker compose")

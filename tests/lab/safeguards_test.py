@@ -91,6 +91,8 @@ class SafeguardCase(SingleHostCase):
     def fix_and_resume(self, output, nodes):
         registry.tag(NEW, "opensearch", "late")
         self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), 0)
+        replayed = self.expect(self.drover("--local", "rollout", "watch", self.rollout()["id"]), 0, "Upgraded to")
+        self.assertNotIn("was down for", replayed)
         self.assert_cluster(NEW, nodes)
 
 

@@ -53,6 +53,12 @@ class RolloutWatch {
   bool Take(v1::WatchRolloutResponse& message) {
     if (message.has_rollout()) rollout_.Swap(message.mutable_rollout());
     output_.Take(message.events());
+    for (const v1::Event& event : message.events()) {
+      const auto from = event.fields().find("from");
+      if (event.kind() != "rollout.state" || from == event.fields().end()) continue;
+      if (from->second == "CHECKING") without_pause_ = true;
+      if (from->second == "RESTORING") without_pause_ = false;
+    }
     if (HasEnded(rollout_.state())) return true;
     if (rollout_.state() != v1::ROLLOUT_STATE_PAUSED || options_.through_pauses) return false;
     return !options_.resumed_at || rollout_.sequence() > *options_.resumed_at;
@@ -67,8 +73,8 @@ class RolloutWatch {
     const View view = session_.ErrView();
     if (is_short_) {
       session_.SayLines({Line()});
-      session_.SayLines(
-          RenderShortEnding(rollout_, cluster, view.in_fleet ? "" : session_.local()->path, view));
+      session_.SayLines(RenderShortEnding(
+          rollout_, cluster, view.in_fleet ? "" : session_.local()->path, view, without_pause_));
       return ExitOf(rollout_);
     }
     if (!output_.has_screen()) {
@@ -97,6 +103,7 @@ class RolloutWatch {
   Session& session_;
   const WatchOptions options_;
   const bool is_short_;
+  bool without_pause_ = false;  // stays false if the first events were skipped
   v1::Rollout rollout_;
   StepLog steps_;
   WatchOutput output_;

@@ -46,7 +46,7 @@ std::optional<Millis> DowntimeOf(const v1::Rollout& rollout) {
   return first && last ? std::optional(Span(*first, *last)) : std::nullopt;
 }
 
-std::string SuccessInWords(const v1::Rollout& rollout) {
+std::string SuccessInWords(const v1::Rollout& rollout, bool without_pause) {
   const std::string& version = rollout.to_version();
   std::string text = rollout.repair()                              ? "Search is up, on " + version
                      : !rollout.reverts().empty()                  ? "Reverted the rollback"
@@ -54,7 +54,7 @@ std::string SuccessInWords(const v1::Rollout& rollout) {
                      : rollout.kind() == v1::ROLLOUT_KIND_UPGRADE  ? "Upgraded to " + version
                                                                    : "Restarted";
   text += rollout.problems().empty() ? "." : ", but not everything works.";
-  if (const std::optional<Millis> down = DowntimeOf(rollout)) {
+  if (const std::optional<Millis> down = DowntimeOf(rollout); down && without_pause) {
     text += " Search was down for " + Brief(std::chrono::ceil<std::chrono::seconds>(*down)) + ".";
   }
   const v1::OutcomeSummary& summary = rollout.summary();
@@ -193,12 +193,12 @@ Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, co
 }
 
 Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
-                        const std::string& path, const View& given) {
+                        const std::string& path, const View& given, bool without_pause) {
   const View view = WithServiceNames(given, rollout.members());
   Lines out;
   if (HasReachedTarget(rollout)) {
     const Tone tone = rollout.problems().empty() ? Tone::kGood : Tone::kWarn;
-    AppendWrapped(out, SuccessInWords(rollout), 0, tone, view);
+    AppendWrapped(out, SuccessInWords(rollout, without_pause), 0, tone, view);
   } else {
     out = RenderWhetherUp(view.in_fleet ? rollout.cluster() : "Search", cluster, view);
     AppendCause(out, rollout, view);

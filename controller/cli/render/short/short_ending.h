@@ -19,8 +19,10 @@ Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, co
 
 // `cluster` is not read after a success.
 // `path` is the project's as the user typed it, if this is its newest rollout; otherwise empty.
+// The times of the steps give the downtime only if the rollout is known to have run
+// `without_pause`.
 Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
-                        const std::string& path, const View& view);
+                        const std::string& path, const View& view, bool without_pause = false);
 
 }  // namespace drover::cli
 
