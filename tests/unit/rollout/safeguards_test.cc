@@ -209,7 +209,7 @@ TEST(ReturnTest, WhileTheClusterIsDownAnUnplannedImageIsJudgedByItsTag) {
 }
 
 TEST(ReturnTest, NoSettingIsSentWhileEveryNodeIsKnownToBeDown) {
-  Harness h = CrashingUpgrade();
+  Harness h = Safeguarded(testing::UpgradeRequest(), Strategy::kFull);
   h.override = Ending<CopyVolume>(FailedWith("no space"));
   int sent_to_nobody = 0;
   h.after_step = [&](const Rollout& rollout) {
