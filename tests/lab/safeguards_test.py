@@ -155,6 +155,21 @@ class LongReturnTest(SafeguardCase):
         self.assert_cluster(OLD)
         self.assertEqual(self.call("GET", "/large/_count")["count"], 3)
 
+    def test_a_removed_container_is_not_created_again_without_its_data(self):
+        self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node"))
+        self.seed()
+        self.write_large_index()
+        output = self.fail_and_return(1)
+        self.shell(*self.compose, "down")
+        self.edit("./opensearch-data:", "empty:")
+        self.edit("services:", "volumes: {empty: {}}\nservices:")
+        print(self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), PAUSED, "without its data"), file=sys.stderr)
+        self.assertEqual(self.shell(*self.compose, "ps", "-aq"), "")
+        self.edit("- empty:", "- ./opensearch-data:")
+        self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), PAUSED, f"was started again and runs {OLD}")
+        self.assert_cluster(OLD)
+        self.fix_and_resume(output, 1)
+
     def test_one_node_with_a_repository_rolls_back_from_its_volume_backup(self):
         images.ensure(["3.8.0"])
         run(["install", "-d", "-o", "1000", self.directory / "snapshot-data"])

@@ -6,6 +6,7 @@
 #include <system_error>
 #include <vector>
 
+#include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/project/discovery.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/policy/policy.h"
@@ -36,10 +37,23 @@ bool HasDataFiles(const std::string& directory) {
   return false;
 }
 
+bool HasDataAt(Engine* engine, const ContainerDetail& container, const std::string& path) {
+  const StatusOr<std::string> directory = FolderAt(engine, container, path, /*to_change=*/false);
+  return directory.ok() && HasDataFiles(*directory);
+}
+
+nlohmann::json ReadDataRecord(const std::string& state_dir, const ContainerDetail& container) {
+  const std::string text = ReadFile(DataRecordPath(state_dir, container)).value_or("");
+  const nlohmann::json record = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  return record.is_object() ? record : nlohmann::json::object();
+}
+
 }  // namespace
 
-Status RecordDataDirectories(const std::string& state_dir, const MountIdentity& mounts,
-                             const ContainerDetail& container, const v1::Kept& kept) {
+Status RecordDataDirectories(const std::string& state_dir, Engine* engine,
+                             const MountIdentity& mounts, const ContainerDetail& container,
+                             const v1::Kept& kept) {
+  if (kept.paths().empty()) return OkStatus();
   std::vector<std::string> directories;
   for (const ContainerMount& mount : container.mounts) {
     const bool holds_data = std::ranges::any_of(kept.paths(), [&mount](const std::string& path) {
@@ -48,16 +62,18 @@ Status RecordDataDirectories(const std::string& state_dir, const MountIdentity& 
     const std::string directory = holds_data ? mounts.HostPath(mount) : "";
     if (!directory.empty() && HasDataFiles(directory)) directories.push_back(directory);
   }
-  if (directories.empty()) return OkStatus();
-  const nlohmann::json record = {{"run", RunOfContainer(container)}, {"directories", directories}};
+  std::vector<std::string> paths;
+  for (const std::string& path : kept.paths()) {
+    if (HasDataAt(engine, container, path)) paths.push_back(path);
+  }
+  const nlohmann::json record = {
+      {"run", RunOfContainer(container)}, {"directories", directories}, {"paths", paths}};
   return WriteFileAtomically(DataRecordPath(state_dir, container), record.dump(), 0600);
 }
 
 Status CheckDataDirectories(const std::string& state_dir, const ContainerDetail& container) {
-  const std::string text = ReadFile(DataRecordPath(state_dir, container)).value_or("");
-  const nlohmann::json record = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (!record.is_object() || record.value("run", "") != RunOfContainer(container))
-    return OkStatus();
+  const nlohmann::json record = ReadDataRecord(state_dir, container);
+  if (record.value("run", "") != RunOfContainer(container)) return OkStatus();
   for (const std::string& directory : record.value("directories", std::vector<std::string>())) {
     if (HasDataFiles(directory)) continue;
     return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
@@ -65,6 +81,20 @@ Status CheckDataDirectories(const std::string& state_dir, const ContainerDetail&
                          directory +
                          " had files when it was stopped, and is empty or missing now; check that "
                          "its disk is mounted");
+  }
+  return OkStatus();
+}
+
+Status CheckDataIsMounted(const std::string& state_dir, Engine* engine,
+                          const ContainerDetail& container, const v1::Kept& kept) {
+  const auto recorded =
+      ReadDataRecord(state_dir, container).value("paths", std::vector<std::string>());
+  for (const std::string& path : kept.paths()) {
+    if (std::ranges::count(recorded, path) == 0 || HasDataAt(engine, container, path)) continue;
+    return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
+                     "The container " + container.name + " would start without its data: " + path +
+                         " is empty now. Make the Compose file mount the previous volume there; if "
+                         "that was removed, drover leftovers lists the backups");
   }
   return OkStatus();
 }

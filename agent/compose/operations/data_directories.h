@@ -12,13 +12,20 @@
 
 namespace drover::agent {
 
-// Call before stopping `container`. Records the bind mounts that hold one of the `kept` paths.
-Status RecordDataDirectories(const std::string& state_dir, const MountIdentity& mounts,
-                             const ContainerDetail& container, const v1::Kept& kept);
+// Call before stopping `container`. Records which `kept` paths have files, and their bind mounts.
+Status RecordDataDirectories(const std::string& state_dir, Engine* engine,
+                             const MountIdentity& mounts, const ContainerDetail& container,
+                             const v1::Kept& kept);
 
 // INVALID_PROJECT if a recorded directory is empty or missing. The record applies until someone
 // starts or replaces `container`.
 Status CheckDataDirectories(const std::string& state_dir, const ContainerDetail& container);
+
+// For a new container that has no predecessor to compare its mounts with, as after `compose down`.
+// INVALID_PROJECT if a `kept` path had files at the service's last stop, and has none in
+// `container`.
+Status CheckDataIsMounted(const std::string& state_dir, Engine* engine,
+                          const ContainerDetail& container, const v1::Kept& kept);
 
 }  // namespace drover::agent
 

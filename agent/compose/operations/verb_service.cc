@@ -59,7 +59,8 @@ Status StopOperations::ComesBack(const Job& job, const Prepared& prepared, const
                           parts_.catalog->Resolve(prepared.place, prepared.files, OptionsOf(job)));
   DROVER_RETURN_IF_ERROR(RefuseHostProgram(*config, verb.service()));
   parts_.mounts->Remember(now);
-  DROVER_RETURN_IF_ERROR(RecordDataDirectories(parts_.state_dir, *parts_.mounts, now, verb.kept()));
+  DROVER_RETURN_IF_ERROR(
+      RecordDataDirectories(parts_.state_dir, parts_.engine, *parts_.mounts, now, verb.kept()));
   const auto next = config->services.find(verb.service());
   if (next == config->services.end()) return OkStatus();
   DROVER_RETURN_IF_ERROR(KeepsPlaces(verb.service(), parts_.mounts->Of(now).mounts,

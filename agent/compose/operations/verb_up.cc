@@ -51,7 +51,7 @@ Status StartOperations::MayStart(const v1::UpService& verb,
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail next, parts_.engine->InspectContainer(id));
   if (!IsServiceContainer(next.labels)) return OkStatus();
   DROVER_RETURN_IF_ERROR(KeepsImage(verb.service(), verb.kept(), next.image_id));
-  if (!before) return OkStatus();
+  if (!before) return CheckDataIsMounted(parts_.state_dir, parts_.engine, next, verb.kept());
   return KeepsPlaces(verb.service(), parts_.mounts->Of(*before).mounts, next.mounts,
                      verb.kept().paths());
 }
@@ -203,6 +203,11 @@ StatusOr<v1::OperationEnd> StartOperations::Up(const Job& job, const Prepared& p
                         now ? "The container " + now->name + " of " + verb.service() + " is " +
                                   now->state + " (" + WhyNotRunning(*now) + ")"
                             : "compose up for " + verb.service() + " created no container");
+  }
+  // The next try would take the mounts of the refused container for the right ones.
+  if (!before && now && now->started_at == Time{} &&
+      !CheckDataIsMounted(parts_.state_dir, parts_.engine, *now, verb.kept()).ok()) {
+    DROVER_RETURN_IF_ERROR(parts_.engine->RemoveStopped(now->id));
   }
   if (!verb.or_former() || !before || !now || now->id != before->id) return failure;
   StatusOr<v1::OperationEnd> end = StartAsItIs(job, prepared, *now);
