@@ -21,7 +21,8 @@ std::string ReturnObstacle(const Engine& e) {
     if (has_joined || !m.node.stopped() || (m.failure && m.failure->other_data)) {
       return name + " has served, so clients may have written";
     }
-    if (m.NewImageRan() && m.cold_copy.empty()) return name + " has no volume backup";
+    if (m.NewImageRan() && m.cold_copy.empty())
+      return name + " has no volume backup of its latest data";
   }
   return "";
 }
