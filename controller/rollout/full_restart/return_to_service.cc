@@ -93,6 +93,15 @@ void OnReturnStepFailed(Engine& e, int i, const OperationEnd& end) {
   if (end.intact || untouched) m.return_step = ReturnStep::kCompare;
 }
 
+// The old version may have served since the backups, and the new one is not known to have.
+bool MayHaveNewerOldData(const Engine& e) {
+  const auto& members = e.r().members;
+  const OfflineBackupState& backups = e.r().offline_backups;
+  const bool lacks_backup = std::ranges::count(members, "", &MemberState::cold_copy) > 0;
+  return (backups.copies_outdated || (backups.restored && lacks_backup)) &&
+         std::ranges::count(members, e.plan().Target(), &MemberState::version) == 0;
+}
+
 }  // namespace
 
 bool HasReturned(const Rollout& rollout) {
@@ -167,7 +176,12 @@ std::string DescribeReturn(Engine& e) {
            ", and no write was lost";
   }
   if (state.obstacle.empty()) return "";
-  return ". Drover did not return to " + e.plan().from_version + " by itself: " + state.obstacle;
+  const std::string& old = e.plan().from_version;
+  std::string text = ". Drover did not return to " + old + " by itself: " + state.obstacle;
+  if (!MayHaveNewerOldData(e)) return text;
+  return text + ". If `drover repair " + e.plan().spec.name + " --plan` shows that " + old +
+         " wrote the data of every node last, start that version yourself and abort; a rollback "
+         "would lose what it has written since the backup";
 }
 
 bool ResumesReturn(Engine& e) {

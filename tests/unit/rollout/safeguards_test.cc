@@ -229,6 +229,7 @@ TEST(ReturnTest, NothingIsRestoredIfAShardWasOpened) {
   h.override = Ending<CompareVolume>(opened);
   RunToPause(h);
   EXPECT_THAT(h.rollout().reason, HasSubstr("clients may have written"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("start that version yourself and abort"));
   EXPECT_EQ(h.Count("RestoreContainer os-1"), 0);
 }
 
