@@ -56,9 +56,10 @@ void AddPolicies(const CheckInput& in, std::vector<Problem>* notes) {
     if (policy == "no") without.push_back(match.Name());
   }
   if (!without.empty()) {
-    notes->push_back(
-        {"no restart policy: " + Join(without) + " stays down when its host or Engine restarts",
-         "set restart: unless-stopped in the Compose file"});
+    notes->push_back({"no restart policy: " + Join(without) +
+                          (without.size() == 1 ? " stays down when its" : " stay down when their") +
+                          " host or Engine restarts",
+                      "set restart: unless-stopped in the Compose file"});
   }
   if (!unknown.empty()) {
     notes->push_back(

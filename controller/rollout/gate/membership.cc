@@ -122,7 +122,7 @@ std::vector<Problem> MembershipConflicts(const Plan& plan, const std::vector<Mem
         plan.Reverts()
             ? "it has no data from before the rollback: stop that node"
             : "stop it, or list it under members and apply the cluster file (in single-host "
-              "mode, cluster check does that)";
+              "mode, `drover cluster check .` does that)";
     problems.push_back({"node " + node->name + " is in the cluster, but not in the plan",
                         fix + "; then " + HowToPlanAgain(plan)});
   }
