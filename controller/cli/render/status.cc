@@ -185,7 +185,9 @@ Lines RenderStatus(const StatusData& data, const View& view) {
       named = WithServiceNames(named, rollout.members());
     Lines out = RenderAttention(*data.attention, named);
     // Planned downtime is no item, but no reason for a green line either.
-    const auto is_silent = [](const v1::Cluster& cluster) { return cluster.health().empty(); };
+    const auto is_silent = [](const v1::Cluster& cluster) {
+      return cluster.health().empty() && !cluster.problem().empty();
+    };
     if (data.attention->items().empty() && std::ranges::any_of(data.clusters.clusters(), is_silent))
       out = {Line("search does not answer at the moment", Tone::kWarn)};
     out.emplace_back();
