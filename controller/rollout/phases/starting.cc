@@ -344,8 +344,11 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
   if (again) {
     if (IsSureOfNewImage(m)) ++m.attempts;
     m.restoring.examined = false;  // its host is asked before the next try
-    e.WaitFor(i, e.planned(i).name + " could not be started: " + end.message, std::nullopt,
-              {WaitKind::kContainerStarts, order.host});
+    const std::string way_out = end.error == OperationErrorCode::kInvalidProject
+                                    ? ". To give up: drover rollout close " + e.r().id.str()
+                                    : "";
+    e.WaitFor(i, e.planned(i).name + " could not be started: " + end.message + way_out,
+              std::nullopt, {WaitKind::kContainerStarts, order.host});
   }
   e.RetryLater(i, again ? kStartRetry : kRetryDelay);
 }
