@@ -105,6 +105,7 @@ drover_room(drover_rollout
     gate/recheck.cc
     phases/recovering.cc
     phases/restoring.cc
+    full_restart/inspect_nodes.cc
     full_restart/return_to_service.cc
     repair/advice.cc
     repair/diagnosis.cc

@@ -301,5 +301,12 @@ TEST(Regression, APauseRestoresTheSettingsWhenOneIsArchivedAgainDuringAnOutage) 
     NodeJoinsAndLeaves host=3 at=17006)");
 }
 
+TEST(Regression, APauseStartsNoOldNodeAfterAnotherControllerHasStartedNewOnes) {
+  ExpectNoViolation(R"(
+    seed=5938037460 members=5 max_unavailable=2 companions=2 full_stop search_replica
+    SecondController at=6245
+    HostReboots host=3 at=14346 lasts=143929)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

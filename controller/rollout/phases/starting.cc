@@ -7,6 +7,7 @@
 
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/inspect_nodes.h"
 #include "controller/rollout/service/serving.h"
 
 namespace drover::rollout {
@@ -103,7 +104,10 @@ void OrderStart(Engine& e, int i) {
   if (m.NewImageRan() ? m.node.new_image() != NewImage::kYes || looks_again || may_return
                       : !m.restoring.examined) {
     e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
-  } else if (m.node.CanStartFormer()) {
+    return;
+  }
+  if (AwaitsInspectionOfAllNodes(e)) return;
+  if (m.node.CanStartFormer()) {
     GiveUpCopies(e, i);
     e.Order(i, "start-former", UpService{planned.service, false, kept, false, m.node.former()},
             kStartLimit);
@@ -387,6 +391,7 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
 void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   MemberState& m = e.member(i);
   if (!m.restoring.awaited) {  // the look before a start
+    if (OnOtherNodeInspected(e, i, seen)) return;
     if (seen.engine_down) return RetryWhileEngineIsDown(e, i, seen.error, OverdueAt(e));
     if (WaitsFor(m.wait, WaitKind::kEngine)) m.wait.reset();
     if (seen.connected) {
