@@ -93,12 +93,15 @@ void OnReturnStepFailed(Engine& e, int i, const OperationEnd& end) {
   if (end.intact || untouched) m.return_step = ReturnStep::kCompare;
 }
 
+bool AnyNodeLacksBackup(const Rollout& rollout) {
+  return std::ranges::count(rollout.members, "", &MemberState::cold_copy) > 0;
+}
+
 // The old version may have served since the backups, and the new one is not known to have.
 bool MayHaveNewerOldData(const Engine& e) {
   const auto& members = e.r().members;
   const OfflineBackupState& backups = e.r().offline_backups;
-  const bool lacks_backup = std::ranges::count(members, "", &MemberState::cold_copy) > 0;
-  return (backups.copies_outdated || (backups.restored && lacks_backup)) &&
+  return (backups.copies_outdated || (backups.restored && AnyNodeLacksBackup(e.r()))) &&
          std::ranges::count(members, e.plan().Target(), &MemberState::version) == 0;
 }
 
@@ -110,11 +113,7 @@ bool HasReturned(const Rollout& rollout) {
 
 Rollout WithRestoredBackup(Rollout rollout) {
   OfflineBackupState& backups = rollout.offline_backups;
-  const auto lacks_backup = [](const MemberState& m) { return m.cold_copy.empty(); };
-  if (!backups.restored || !NewImageRan(rollout) ||
-      std::ranges::none_of(rollout.members, lacks_backup)) {
-    return rollout;
-  }
+  if (!backups.restored || !NewImageRan(rollout) || !AnyNodeLacksBackup(rollout)) return rollout;
   const RestoredBackup& restored = *backups.restored;
   rollout.copies = restored.name;
   rollout.operations = restored.operations;
