@@ -4,6 +4,7 @@
 
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/inspect_nodes.h"
 #include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/majors.h"
 #include "controller/rollout/hooks/hooks.h"
@@ -275,7 +276,9 @@ struct Dispatch {
     const std::optional<Outstanding> o = e.Take(event.id);
     if (!o) return;
     LearnNewUuid(event.endpoints, &e.r());
-    if (e.r().phase == Phase::kRestoring) return OnRestoringNodes(e, event);
+    if (e.r().phase == Phase::kRestoring) {
+      return o->member == kOwnSlot ? OnRestoringNodes(e, event) : OnVersionsRead(e, event);
+    }
     if (o->member != kOwnSlot) OnMemberNodes(e, o->member, event);
   }
 

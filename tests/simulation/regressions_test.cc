@@ -306,6 +306,11 @@ TEST(Regression, APauseStartsNoOldNodeAfterAnotherControllerHasStartedNewOnes) {
     seed=5938037460 members=5 max_unavailable=2 companions=2 full_stop search_replica
     SecondController at=6245
     HostReboots host=3 at=14346 lasts=143929)");
+  // The agents of the new nodes are disconnected.
+  ExpectNoViolation(R"(
+    seed=107048296 members=5 full_stop
+    SecondController at=5732
+    HostReboots host=1 at=11230 lasts=143929)");
 }
 
 }  // namespace

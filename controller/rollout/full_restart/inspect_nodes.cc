@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "controller/rollout/planning/services.h"
+
 namespace drover::rollout {
 namespace {
 
@@ -37,6 +39,26 @@ bool OnOtherNodeInspected(Engine& e, int i, const ContainerSeen& seen) {
   e.member(i).restoring.examined = true;
   NoteNewImage(e, i, seen.container);
   return true;
+}
+
+void AskClusterAboutLostHosts(Engine& e, int i) {
+  const auto is_lost = [&e](const PlannedMember& node) { return e.Lost(node.host); };
+  if (UpgradesAllAtOnce(e.plan()) && std::ranges::any_of(e.plan().members, is_lost)) {
+    e.Do(i, "versions", ReadNodes{});
+  }
+}
+
+void OnVersionsRead(Engine& e, const NodesSeen& seen) {
+  for (int i = 0; i < e.members(); ++i) {
+    const PlannedMember& planned = e.planned(i);
+    const NodeView* node = NodeOf(e, i, seen.nodes);
+    if (node == nullptr || node->version != e.plan().Target() || !KeepsData(e.plan(), planned) ||
+        planned.from_image == planned.to_image || e.member(i).NewImageRan()) {
+      continue;
+    }
+    e.member(i).node.NewImageSeen();
+    e.Say("member.new_volume", planned.name + " runs " + node->version + ", whoever started it", i);
+  }
 }
 
 }  // namespace drover::rollout

@@ -14,6 +14,10 @@ bool AwaitsInspectionOfAllNodes(Engine& e);
 // False if the node is to be started: then the inspection is a step of that start.
 bool OnOtherNodeInspected(Engine& e, int i, const ContainerSeen& seen);
 
+// Before node `i` starts. A node whose agent is disconnected may still show in the cluster.
+void AskClusterAboutLostHosts(Engine& e, int i);
+void OnVersionsRead(Engine& e, const NodesSeen& seen);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_FULL_RESTART_INSPECT_NODES_H_

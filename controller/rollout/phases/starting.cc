@@ -399,6 +399,7 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
       if (ReturnsToOldImage(e, i, seen)) return;
       if (!IsSureOfNewImage(m)) {
         DecideWhetherItRan(e, i, seen.container);
+        AskClusterAboutLostHosts(e, i);
         return NoteFormer(e, i, seen.container);
       }
       // Compose could not start it: its container may run all the same.
