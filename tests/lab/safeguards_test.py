@@ -165,6 +165,9 @@ class LongReturnTest(SafeguardCase):
         self.edit("services:", "volumes: {empty: {}}\nservices:")
         print(self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), PAUSED, "without its data"), file=sys.stderr)
         self.assertEqual(self.shell(*self.compose, "ps", "-aq"), "")
+        self.shell(*self.compose, "create")  # as an agent leaves it that dies after the refusal
+        print(self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), PAUSED, "without its data"), file=sys.stderr)
+        self.assertEqual(self.shell(*self.compose, "ps", "-aq"), "")
         self.edit("- empty:", "- ./opensearch-data:")
         self.expect(self.type_hint(output, r"rollout resume \w+", "--watch"), PAUSED, f"was started again and runs {OLD}")
         self.assert_cluster(OLD)

@@ -15,8 +15,6 @@ constexpr size_t kShortId = 12;
 
 using Group = std::vector<ContainerDetail>;
 
-bool Ran(const ContainerDetail& container) { return container.started_at != Time{}; }
-
 // Running ones first, then those that ever ran, then the newest.
 bool Better(const ContainerDetail& a, const ContainerDetail& b) {
   const auto rank = [](const ContainerDetail& c) {

@@ -10,6 +10,8 @@
 
 namespace drover::agent {
 
+inline bool Ran(const ContainerDetail& container) { return container.started_at != Time{}; }
+
 // The name that a container from before has while another one takes its place.
 std::string NameAside(const std::string& name);
 

@@ -6,6 +6,7 @@
 #include <system_error>
 #include <vector>
 
+#include "agent/compose/containers/settle.h"
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/project/discovery.h"
 #include "agent/compose/project/outcome.h"
@@ -48,6 +49,13 @@ nlohmann::json ReadDataRecord(const std::string& state_dir, const ContainerDetai
   return record.is_object() ? record : nlohmann::json::object();
 }
 
+std::vector<std::string> PathsThatLackData(const std::string& state_dir, Engine* engine,
+                                           const ContainerDetail& container) {
+  auto paths = ReadDataRecord(state_dir, container).value("paths", std::vector<std::string>());
+  std::erase_if(paths, [&](const std::string& path) { return HasDataAt(engine, container, path); });
+  return paths;
+}
+
 }  // namespace
 
 Status RecordDataDirectories(const std::string& state_dir, Engine* engine,
@@ -87,16 +95,19 @@ Status CheckDataDirectories(const std::string& state_dir, const ContainerDetail&
 
 Status CheckDataIsMounted(const std::string& state_dir, Engine* engine,
                           const ContainerDetail& container, const v1::Kept& kept) {
-  const auto recorded =
-      ReadDataRecord(state_dir, container).value("paths", std::vector<std::string>());
-  for (const std::string& path : kept.paths()) {
-    if (std::ranges::count(recorded, path) == 0 || HasDataAt(engine, container, path)) continue;
+  for (const std::string& path : PathsThatLackData(state_dir, engine, container)) {
+    if (std::ranges::count(kept.paths(), path) == 0) continue;
     return VerbError(v1::OPERATION_ERROR_CODE_INVALID_PROJECT,
                      "The container " + container.name + " would start without its data: " + path +
-                         " is empty now. Make the Compose file mount the previous volume there; if "
-                         "that was removed, drover leftovers lists the backups");
+                         " is empty or unreadable now. Make the Compose file mount the previous "
+                         "volume there; if that was removed, drover leftovers lists the backups");
   }
   return OkStatus();
+}
+
+bool WasCreatedWithoutData(const std::string& state_dir, Engine* engine,
+                           const ContainerDetail& container) {
+  return !Ran(container) && !PathsThatLackData(state_dir, engine, container).empty();
 }
 
 }  // namespace drover::agent

@@ -13,6 +13,7 @@
 namespace drover::agent {
 
 // Call before stopping `container`. Records which `kept` paths have files, and their bind mounts.
+// A directory that the agent cannot read is not recorded, and so not checked.
 Status RecordDataDirectories(const std::string& state_dir, Engine* engine,
                              const MountIdentity& mounts, const ContainerDetail& container,
                              const v1::Kept& kept);
@@ -26,6 +27,11 @@ Status CheckDataDirectories(const std::string& state_dir, const ContainerDetail&
 // `container`.
 Status CheckDataIsMounted(const std::string& state_dir, Engine* engine,
                           const ContainerDetail& container, const v1::Kept& kept);
+
+// Whether `container` has never run, and lacks the files of the service's last stop. Its mounts
+// then say nothing about where the data is.
+bool WasCreatedWithoutData(const std::string& state_dir, Engine* engine,
+                           const ContainerDetail& container);
 
 }  // namespace drover::agent
 

@@ -42,6 +42,18 @@ Status KeepsDirectories(const ContainerDetail& container, const std::vector<Cont
   return OkStatus();
 }
 
+// Removes a container that was created without its data: its mounts would count as the right ones.
+StatusOr<std::optional<ContainerDetail>> SettleWithData(const std::string& state_dir,
+                                                        Engine* engine, const std::string& project,
+                                                        const std::string& service) {
+  DROVER_ASSIGN_OR_RETURN(auto container, SettleContainers(engine, project, service));
+  if (container && WasCreatedWithoutData(state_dir, engine, *container)) {
+    DROVER_RETURN_IF_ERROR(engine->RemoveStopped(container->id));
+    container.reset();
+  }
+  return container;
+}
+
 }  // namespace
 
 // The new container of a service is there and was not started yet.
@@ -172,8 +184,9 @@ StatusOr<v1::OperationEnd> StartOperations::StartAsItIs(const Job& job, const Pr
 
 StatusOr<v1::OperationEnd> StartOperations::StartFormer(const Job& job, const Prepared& prepared) {
   const v1::StartFormer& verb = job.order.verb().start_former();
-  DROVER_ASSIGN_OR_RETURN(const std::optional<ContainerDetail> there,
-                          SettleContainers(parts_.engine, job.order.project(), verb.service()));
+  DROVER_ASSIGN_OR_RETURN(
+      const std::optional<ContainerDetail> there,
+      SettleWithData(parts_.state_dir, parts_.engine, job.order.project(), verb.service()));
   if (there && there->id == verb.container_id()) return StartAsItIs(job, prepared, *there);
   return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,
                    "The previous container of " + verb.service() + " in " + job.order.project() +
@@ -184,11 +197,11 @@ StatusOr<v1::OperationEnd> StartOperations::Up(const Job& job, const Prepared& p
   const v1::UpService& verb = job.order.verb().up_service();
   const std::string& project = job.order.project();
   DROVER_ASSIGN_OR_RETURN(const std::optional<ContainerDetail> before,
-                          SettleContainers(parts_.engine, project, verb.service()));
+                          SettleWithData(parts_.state_dir, parts_.engine, project, verb.service()));
   if (before) DROVER_RETURN_IF_ERROR(CheckDataDirectories(parts_.state_dir, *before));
   Status failure = UpByCompose(job, prepared, before);
   const StatusOr<std::optional<ContainerDetail>> settled =
-      SettleContainers(parts_.engine, project, verb.service());
+      SettleWithData(parts_.state_dir, parts_.engine, project, verb.service());
   if (!settled.ok()) return failure.ok() ? settled.status() : failure;
   const std::optional<ContainerDetail>& now = *settled;
   if (failure.ok() && now && now->state == "running") {
@@ -203,11 +216,6 @@ StatusOr<v1::OperationEnd> StartOperations::Up(const Job& job, const Prepared& p
                         now ? "The container " + now->name + " of " + verb.service() + " is " +
                                   now->state + " (" + WhyNotRunning(*now) + ")"
                             : "compose up for " + verb.service() + " created no container");
-  }
-  // The next try would take the mounts of the refused container for the right ones.
-  if (!before && now && now->started_at == Time{} &&
-      !CheckDataIsMounted(parts_.state_dir, parts_.engine, *now, verb.kept()).ok()) {
-    DROVER_RETURN_IF_ERROR(parts_.engine->RemoveStopped(now->id));
   }
   if (!verb.or_former() || !before || !now || now->id != before->id) return failure;
   StatusOr<v1::OperationEnd> end = StartAsItIs(job, prepared, *now);
