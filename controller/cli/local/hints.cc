@@ -34,6 +34,9 @@ Hints::Hints(const Environment& env, const LocalState& state, std::set<std::stri
     prefix_ += std::string(kLocalDirectoryVariable) + "=" + ShellWord(state.directory) + " ";
   }
   prefix_ += ProgramWord(env) + " ";
+  // There are no units. Any command starts the programs again, or says why they do not start.
+  Replace("systemctl status drover-agent", prefix_ + "--local status");
+  Replace("systemctl status drover-controller", prefix_ + "--local status");
 }
 
 void Hints::KeepPathCommand(const std::string& words, const std::string& instead_of) {

@@ -62,6 +62,13 @@ TEST_F(LocalPartsTest, HintsRepeatTheWayThatTheProgramWasRun) {
   EXPECT_EQ(hints.Rewrite(prose), prose);
 }
 
+TEST_F(LocalPartsTest, HintsNameNoSystemdUnit) {
+  for (const std::string unit : {"drover-agent", "drover-controller"}) {
+    EXPECT_EQ(MakeHints().Rewrite("run `systemctl status " + unit + "`"),
+              "run `drover --local status`");
+  }
+}
+
 TEST_F(LocalPartsTest, AHintIsRewrittenBeforeItsSentenceIsWrapped) {
   View view;
   view.width = 20;
