@@ -113,7 +113,7 @@ int Run(const Options& options) {
   uint64_t runs = 0, failed = 0, touched = 0;
   const auto begin = std::chrono::steady_clock::now();
   for (uint64_t seed = options.from; seed < options.from + options.seeds; ++seed) {
-    const bool reports = options.keep_going <= 1;
+    const bool reports = failed == 0;
     const End end = options.hosts       ? RunHosts(seed, options, reports)
                     : options.campaigns ? RunCampaign(seed, options, reports)
                                         : RunRollout(seed, options, reports);
@@ -126,7 +126,10 @@ int Run(const Options& options) {
     if (end.violation.empty()) continue;
     ++failed;
     std::cout << seed << " " << end.violation << "\n" << end.report << std::flush;
-    if (failed > options.keep_going) break;
+    if (failed > options.keep_going) {
+      std::cout << "stopped after seed " << seed << "\n";
+      break;
+    }
   }
   const double seconds =
       std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
