@@ -22,6 +22,11 @@ logged() {
 show_log() {
   say "$1; the end of $log:"
   tail -n 25 "$log" | sed 's/^/    /' >&2
+  local errors
+  if errors=$(grep -aE -m 5 ':[0-9]+: (fatal )?error: ' "$log"); then
+    say "the first compiler errors:"
+    echo "$errors" >&2
+  fi
 }
 
 # hold_lab: waits until no other script uses the lab, then notes that this one does. A pid, not a lock: what the scripts leave
