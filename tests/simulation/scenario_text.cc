@@ -116,7 +116,9 @@ Status ReadFields(std::istream& words, const std::vector<Field>& fields) {
     if (field == fields.end()) return InvalidArgument("unknown field: " + word);
     std::visit(ValueReader{equals == std::string::npos ? "" : word.substr(equals + 1)},
                field->value);
-    if (WordOf(*field) != word) return InvalidArgument("invalid value: " + word);
+    if (WordOf(*field) != word || word.find("=-") != std::string::npos) {
+      return InvalidArgument("invalid value: " + word);
+    }
   }
   return OkStatus();
 }
@@ -151,6 +153,10 @@ StatusOr<Scenario> ParseScenario(const std::string& text) {
   if (!std::getline(lines >> std::ws, line)) return InvalidArgument("the scenario is empty");
   std::istringstream first(line);
   DROVER_RETURN_IF_ERROR(ReadFields(first, FieldsOf(scenario)));
+  if (scenario.managers < 1 || scenario.managers > scenario.members) {
+    return InvalidArgument("managers, which is 3 by default, must be between 1 and members");
+  }
+  if (scenario.undo > 3) return InvalidArgument("undo must be a rollback tier, at most 3");
   while (std::getline(lines >> std::ws, line)) {
     const bool of_lease = line.starts_with("lease ");
     std::istringstream words(of_lease ? line.substr(line.find(' ')) : line);

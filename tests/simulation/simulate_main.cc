@@ -160,7 +160,8 @@ int main(int argc, char** argv) {
       app.add_flag("--campaigns", options.campaigns, "Campaigns over several clusters");
   app.add_flag("--hooks", options.hooks, "Every rollout has hooks");
   auto* hosts =
-      app.add_flag("--hosts", options.hosts, "Drains and reboots of hosts that clusters share");
+      app.add_flag("--hosts", options.hosts, "Drains and reboots of hosts that clusters share")
+          ->excludes(campaigns);
   auto* standbys =
       app.add_flag("--standbys", options.standbys, "Two or three controllers share a database")
           ->excludes(hosts);

@@ -69,7 +69,8 @@ TEST(ScenarioText, KeepsEveryField) {
 
 TEST(ScenarioText, RejectsWhatItDoesNotUnderstand) {
   for (const char* text : {"", "sead=1", "seed=1x", "seed", "hooks=0", "seed=1\nLinkUp",
-                           "seed=1\nLinkDown host=3", "seed=1\nlease Frozen trigger=never"}) {
+                           "seed=1\nLinkDown host=3", "seed=1\nlease Frozen trigger=never",
+                           "members=0", "members=2 managers=5", "undo=9", "seed=1\nAbort at=-5"}) {
     EXPECT_FALSE(ParseScenario(text).ok()) << text;
   }
 }
