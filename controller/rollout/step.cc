@@ -316,6 +316,7 @@ struct Dispatch {
     // This state may come from a backup, and then it lacks the last requests that were sent.
     if (!e.r().cleanup.settings().empty()) NoteLostAnswer(e);
     SkipNumbers();
+    DropPendingComparisons(e);
     // Nobody is connected to a controller that has just started.
     for (int i = 0; i < e.slots(); ++i) {
       const std::string& host = e.planned(i).host;

@@ -313,5 +313,12 @@ TEST(Regression, APauseStartsNoOldNodeAfterAnotherControllerHasStartedNewOnes) {
     HostReboots host=1 at=11230 lasts=143929)");
 }
 
+TEST(Regression, ARestoredControllerComparesAgainBeforeItStopsANodeThatHasReturned) {
+  ExpectNoViolation(R"(
+    seed=5939116641 members=5 full_stop hooks
+    StartFails at=4113
+    RestoredBackup at=11092)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -168,6 +168,13 @@ bool OnReturnOperationEnded(Engine& e, int i, const Verb& verb, const OperationE
   return true;
 }
 
+void DropPendingComparisons(Engine& e) {
+  std::erase_if(e.r().outstanding, [](const Outstanding& o) {
+    const auto* start = std::get_if<StartOperation>(&o.action);
+    return start != nullptr && std::holds_alternative<CompareVolume>(start->order.verb);
+  });
+}
+
 std::string DescribeReturn(Engine& e) {
   const ReturnState& state = e.r().returning;
   if (HasReturned(e.r())) {

@@ -14,6 +14,9 @@ namespace drover::rollout {
 bool AdvanceReturn(Engine& e);
 // False if the operation is no part of a return.
 bool OnReturnOperationEnded(Engine& e, int i, const Verb& verb, const OperationEnd& end);
+// After a restart of the controller, so that AdvanceReturn requests them again. An agent would
+// answer with the earlier result, and the node may have served clients since.
+void DropPendingComparisons(Engine& e);
 // For the reason of the pause; empty if no return was tried.
 std::string DescribeReturn(Engine& e);
 
