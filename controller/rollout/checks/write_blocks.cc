@@ -25,6 +25,11 @@ Problem WriteBlocks(const ClusterObservation& cluster) {
   if (!indexes.empty()) blocks.push_back("the flood-stage block on " + Join(indexes));
   if (blocks.empty()) return {};
   std::string what = "writes are refused because of " + ListInWords(blocks);
+  if (indexes.empty() && std::ranges::count(blocks, "cluster.blocks.create_index") == 0) {
+    return {what,
+            "OpenSearch does not set this by itself; to accept writes again, set it to null with "
+            "PUT _cluster/settings"};
+  }
   const auto fullest = std::ranges::max_element(cluster.nodes, {}, [](const NodeView& node) {
     return node.HoldsData() ? node.disk_used_percent.value_or(0) : 0;
   });
