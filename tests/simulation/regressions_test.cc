@@ -320,5 +320,11 @@ TEST(Regression, ARestoredControllerComparesAgainBeforeItStopsANodeThatHasReturn
     RestoredBackup at=11092)");
 }
 
+TEST(Regression, ABackupWhoseResultWasLostIsNotReusedAfterTheNodeHasServed) {
+  ExpectNoViolation(R"(
+    seed=5940120624 members=1 managers=1 full_stop no_repository owner
+    HostReboots at=4668 lasts=121138)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

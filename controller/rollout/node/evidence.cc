@@ -13,6 +13,14 @@ bool MayHaveRunSinceStop(const MemberState& m, const std::optional<ContainerView
          container->started_at > m.operated_at.value_or(Time{});
 }
 
+// An agent may have finished a backup whose result the rollout never got, and would answer the next
+// request of that name with it.
+bool MayHaveBackup(const Engine& e, int i) {
+  const bool was_requested =
+      e.plan().StopsAll() && !e.r().copies.empty() && !e.planned(i).cold_copy.empty();
+  return was_requested || !e.member(i).cold_copy.empty();
+}
+
 // OpenSearch refuses data that a newer version has opened, so the new image has not opened it.
 void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
   MemberState& m = e.member(i);
@@ -22,7 +30,7 @@ void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
   m.version = e.plan().from_version;
   m.container = container.id;
   e.r().rollback.clear();
-  if (!m.cold_copy.empty()) e.r().offline_backups.copies_outdated = true;
+  if (MayHaveBackup(e, i)) e.r().offline_backups.copies_outdated = true;
   if (!NewImageRan(e.r())) e.r().snapshot.outdated = true;
   e.Say("member.old_volume",
         e.planned(i).name + " serves on " + m.version +
@@ -61,7 +69,7 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
   const PlannedMember& planned = e.planned(i);
   const std::optional<ContainerView>& container = service.container;
   const bool believed_down = !m.NewImageRan() || m.crashed;
-  if (!m.cold_copy.empty() && believed_down && MayHaveRunSinceStop(m, container)) {
+  if (MayHaveBackup(e, i) && believed_down && MayHaveRunSinceStop(m, container)) {
     e.r().offline_backups.copies_outdated = true;
   }
   NoteNewImage(e, i, container, &world.cluster);
