@@ -12,3 +12,6 @@ drover_test(common_rpc_test unit
 drover_test(common_yaml_test unit
   SOURCES yaml_files_test.cc
   DEPENDS drover_cli drover_cluster_file drover_config drover_policy drover_web_config)
+drover_test(common_node_log_test unit
+  SOURCES health/node_log_test.cc
+  DEPENDS drover_health)

@@ -1,0 +1,326 @@
+#include "common/health/node_log.h"
+
+#include <algorithm>
+#include <cctype>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "common/base/words.h"
+
+namespace drover::health {
+namespace {
+
+constexpr size_t kMostCauseLines = 3;
+constexpr size_t kLongestCauseLine = 400;
+// The agent cuts long lines, so a repetition may be incomplete.
+constexpr size_t kComparedCharacters = 60;
+// A level that comes later in a line belongs to its message.
+constexpr size_t kLevelColumns = 48;
+constexpr size_t kNowhere = std::string::npos;
+
+enum class LogLevel : uint8_t { kNone, kInfo, kWarning, kError };
+
+struct LogLine {
+  LogLevel level = LogLevel::kNone;  // none: a continuation, or not written by Log4j
+  std::string logger = {};
+  std::string text = {};  // without the time, the node's name and JSON syntax
+  size_t index = 0;       // in the original log
+  bool is_quoted = false;
+  bool is_error = false;
+  bool continues_warning = false;
+};
+using LogLines = std::vector<LogLine>;
+
+std::string_view WithoutBlanks(std::string_view text) {
+  const size_t first = text.find_first_not_of(" \t\r");
+  return first == kNowhere ? "" : text.substr(first, text.find_last_not_of(" \t\r") - first + 1);
+}
+
+bool StartsWithAny(std::string_view text, std::initializer_list<std::string_view> prefixes) {
+  return std::ranges::any_of(prefixes, [text](auto prefix) { return text.starts_with(prefix); });
+}
+
+// The first JSON string in `text`, whose end may be cut off.
+std::string FirstJsonString(std::string_view text) {
+  const size_t quote = text.find('"');
+  if (quote == kNowhere) return "";
+  std::string value;
+  for (size_t i = quote + 1; i < text.size() && text[i] != '"'; ++i) {
+    const bool is_escaped = text[i] == '\\' && i + 1 < text.size();
+    if (is_escaped) ++i;
+    value += is_escaped && (text[i] == 'n' || text[i] == 'r' || text[i] == 't') ? ' ' : text[i];
+  }
+  return std::string(WithoutBlanks(value));
+}
+
+std::string JsonField(std::string_view line, const std::string& name) {
+  const std::string key = '"' + name + "\":";
+  const size_t at = line.find(key);
+  return at == kNowhere ? "" : FirstJsonString(line.substr(at + key.size()));
+}
+
+LogLevel LevelNamed(std::string_view word) {
+  if (word == "INFO" || word == "DEBUG" || word == "TRACE") return LogLevel::kInfo;
+  if (word == "WARN" || word == "warning") return LogLevel::kWarning;
+  return word == "ERROR" || word == "FATAL" ? LogLevel::kError : LogLevel::kNone;
+}
+
+// Removes a leading "[word]" from `text`, and returns the word.
+std::string_view TakeBracketed(std::string_view& text) {
+  const size_t end = text.find(']');
+  if (!text.starts_with('[') || end == kNowhere) return "";
+  const std::string_view word = WithoutBlanks(text.substr(1, end - 1));
+  text = WithoutBlanks(text.substr(end + 1));
+  return word;
+}
+
+// "[TIME][LEVEL][LOGGER] [NODE] MESSAGE", or "TIME LEVEL MESSAGE".
+LogLine ParsePlainLine(std::string_view line) {
+  const bool has_prefix =
+      line.starts_with('[') || std::isdigit(static_cast<unsigned char>(line.front())) != 0;
+  for (size_t at = 0; has_prefix && at < kLevelColumns;) {
+    const size_t end = line.find_first_of("[] ", at);
+    if (end == kNowhere) break;
+    const LogLevel level = LevelNamed(line.substr(at, end - at));
+    at = end + 1;
+    if (level == LogLevel::kNone) continue;
+    std::string_view rest = line.substr(std::min(line.find_first_not_of("] ", end), line.size()));
+    const std::string_view logger = TakeBracketed(rest);
+    TakeBracketed(rest);
+    return {level, std::string(logger), std::string(rest)};
+  }
+  return {.text = std::string(line)};
+}
+
+// OpenSearchJsonLayout writes each line of a stack trace as a quoted string on its own line.
+LogLine ParseLogLine(std::string_view line) {
+  if (line.find_first_not_of("[]{}, ") == kNowhere) return {};
+  if (line.starts_with("\"stacktrace\":")) return {.text = JsonField(line, "stacktrace")};
+  if (line.starts_with('"')) return {.text = FirstJsonString(line), .is_quoted = true};
+  const auto level = line.starts_with('{') ? LevelNamed(JsonField(line, "level")) : LogLevel::kNone;
+  if (level == LogLevel::kNone) return ParsePlainLine(line);
+  return {level, JsonField(line, "component"), JsonField(line, "message")};
+}
+
+// Without stack frames and empty lines.
+LogLines ParseLog(const std::vector<std::string>& log) {
+  LogLines lines;
+  for (size_t i = 0; i < log.size(); ++i) {
+    LogLine line = ParseLogLine(WithoutBlanks(log[i]));
+    line.index = i;
+    const bool is_frame = line.text.empty() || StartsWithAny(line.text, {"at ", "... ", "<<<"});
+    if (line.level != LogLevel::kNone || !is_frame) lines.push_back(std::move(line));
+  }
+  return lines;
+}
+
+bool IsFromNode(const LogLine& line) {
+  return line.logger == "Node" || line.logger.ends_with(".Node");
+}
+
+bool IsStartedLine(const LogLine& line) { return IsFromNode(line) && line.text == "started"; }
+
+// The handler writes both to the log and to stderr.
+bool MayBeFromHandler(const LogLine& line) {
+  return (line.level == LogLevel::kNone && !line.is_quoted) ||
+         line.logger.ends_with("ExceptionHandler");
+}
+
+bool IsFatalMarker(const LogLine& line) {
+  return MayBeFromHandler(line) && line.text == "uncaught exception in thread [main]";
+}
+
+// What follows such a line is the reason for the node's end.
+bool AnnouncesEnd(const LogLine& line) {
+  return IsFatalMarker(line) ||
+         (MayBeFromHandler(line) && (line.text.starts_with("fatal error in thread [") ||
+                                     line.text.ends_with("] bootstrap checks failed")));
+}
+
+bool IsJvmOutOfMemory(const LogLine& line) {
+  return StartsWithAny(line.text, {"java.lang.OutOfMemoryError", "Terminating due to java.lang."});
+}
+
+bool IsJvmWarning(const std::string& text) {
+  return StartsWithAny(text, {"WARNING", "Picked up "}) || ContainsAny(text, {" VM warning: "});
+}
+
+bool IsFiller(const std::string& text) {
+  return text == "Exception" || IsJvmWarning(text) ||
+         ContainsAny(text, {"uncaught exception in thread", "fatal error in thread",
+                            "did not exit normally", "A fatal exception has",
+                            "For complete error details", "auditlog will not work properly"});
+}
+
+bool NamesError(const LogLine& line) {
+  if (line.level != LogLevel::kNone) return line.level == LogLevel::kError && !line.text.empty();
+  const bool is_bootstrap_check = line.text.starts_with('[') && line.text.find("]: ") < 4;
+  return is_bootstrap_check ||
+         ContainsAny(line.text,
+                     {"Exception", "Error", "ERROR", "Unrecognized", "Invalid", "failed", "denied",
+                      "not found", "No such file", "No space left", "insufficient memory",
+                      "A fatal error has", "Could not ", "Network is unreachable"});
+}
+
+// The position after the last line that matches; 0 if none does.
+size_t AfterLast(const LogLines& lines, bool (*matches)(const LogLine&)) {
+  return static_cast<size_t>(lines.rend() - std::find_if(lines.rbegin(), lines.rend(), matches));
+}
+
+LogLines ClassifyLog(const std::vector<std::string>& log) {
+  LogLines lines = ParseLog(log);
+  const size_t first = AfterLast(lines, IsStartedLine);
+  bool in_warning = false;
+  for (size_t i = first; i < lines.size(); ++i) {
+    LogLine& line = lines[i];
+    if (line.level != LogLevel::kNone) in_warning = line.level == LogLevel::kWarning;
+    if (AnnouncesEnd(line) ||
+        (line.level == LogLevel::kNone &&
+         (IsJvmOutOfMemory(line) ||
+          StartsWithAny(line.text, {"ERROR:", "Error", "WARNING", "Exception in thread",
+                                    "uncaught exception", "Unrecognized", "# "})))) {
+      in_warning = false;
+    }
+    line.continues_warning = in_warning && line.level == LogLevel::kNone;
+    const bool follows_headline = i > 0 && lines[i - 1].text.ends_with("initialization of VM");
+    line.is_error = !in_warning && !IsFiller(line.text) && (follows_headline || NamesError(line));
+  }
+  return lines;
+}
+
+// The positions of the errors that explain the end. Other threads may log errors before and after.
+std::vector<size_t> CausePositions(const LogLines& lines) {
+  const auto errors_from = [&lines](size_t first, bool one_record) {
+    std::vector<size_t> found;
+    for (size_t i = first; i < lines.size(); ++i) {
+      if (one_record && !found.empty() && lines[i].level == LogLevel::kError) break;
+      if (lines[i].is_error && !lines[i].text.starts_with("Suppressed: ")) found.push_back(i);
+    }
+    return found;
+  };
+  const size_t started = AfterLast(lines, IsStartedLine);
+  for (size_t i = lines.size(); i-- > started;) {
+    if (!AnnouncesEnd(lines[i]) && !(lines[i].is_error && IsJvmOutOfMemory(lines[i]))) continue;
+    if (std::vector<size_t> found = errors_from(i, true); !found.empty()) return found;
+  }
+  return errors_from(started, false);
+}
+
+std::string CutCauseLine(const std::string& line) {
+  if (line.size() <= kLongestCauseLine) return line;
+  size_t end = line.rfind(' ', kLongestCauseLine);
+  if (end == kNowhere || end < kLongestCauseLine / 2) end = kLongestCauseLine;
+  // Not within a UTF-8 sequence.
+  while (end > 0 && (static_cast<unsigned char>(line[end]) & 0xC0) == 0x80) --end;
+  return line.substr(0, end) + " …";
+}
+
+// At most `room` positions: the fatal marker, the cause, and then the last distinct errors.
+std::set<size_t> ChooseErrors(const LogLines& lines, size_t room) {
+  std::set<size_t> chosen;
+  std::set<std::string_view> seen;
+  const auto add = [&](size_t i) {
+    if (chosen.size() < room && seen.insert(lines[i].text).second) chosen.insert(i);
+  };
+  for (const size_t after : {AfterLast(lines, IsFatalMarker), AfterLast(lines, AnnouncesEnd)}) {
+    if (room > kMostCauseLines && after > AfterLast(lines, IsStartedLine)) add(after - 1);
+  }
+  const std::vector<size_t> cause = CausePositions(lines);
+  std::for_each(cause.rbegin(), cause.rend(), add);
+  for (size_t i = lines.size(); i-- > 0;) {
+    if (lines[i].is_error) add(i);
+  }
+  return chosen;
+}
+
+}  // namespace
+
+bool ContainsAny(const std::string& text, std::initializer_list<std::string_view> parts) {
+  return std::ranges::any_of(
+      parts, [&text](std::string_view part) { return text.find(part) != std::string::npos; });
+}
+
+std::vector<std::string> ErrorLines(const std::vector<std::string>& log) {
+  std::vector<std::string> errors;
+  for (LogLine& line : ClassifyLog(log)) {
+    if (line.is_error) errors.push_back(std::move(line.text));
+  }
+  return errors;
+}
+
+std::string RootCause(const std::vector<std::string>& log) {
+  const LogLines lines = ClassifyLog(log);
+  const std::vector<size_t> cause = CausePositions(lines);
+  if (cause.empty() && !lines.empty()) {
+    // An entrypoint script can fail with any words.
+    const LogLine& last = lines.back();
+    if (last.level == LogLevel::kNone && !last.continues_warning && !IsFiller(last.text))
+      return CutCauseLine(last.text);
+  }
+  // Java repeats the message of an exception in those that wrap it.
+  std::vector<std::string> chosen;
+  for (auto it = cause.rbegin(); it != cause.rend() && chosen.size() < kMostCauseLines; ++it) {
+    std::string line = lines[*it].text;
+    for (const std::string_view prefix : {"Caused by: ", "Likely root cause: "}) {
+      if (line.starts_with(prefix)) line.erase(0, prefix.size());
+    }
+    const auto repeats = [&line](const std::string& other) {
+      const size_t message = other.find(": ");
+      return line.find(other.substr(message == kNowhere ? 0 : message + 2, kComparedCharacters)) !=
+             kNowhere;
+    };
+    if (std::ranges::none_of(chosen, repeats)) chosen.insert(chosen.begin(), CutCauseLine(line));
+  }
+  return Joined(chosen, " | ");
+}
+
+bool HasFatalError(const std::vector<std::string>& log) {
+  const LogLines lines = ParseLog(log);
+  return AfterLast(lines, IsFatalMarker) > AfterLast(lines, IsStartedLine);
+}
+
+bool LogsStart(const std::vector<std::string>& log) {
+  return std::ranges::any_of(ParseLog(log), IsStartedLine);
+}
+
+bool LogsShutdown(const std::vector<std::string>& log) {
+  const LogLines lines = ParseLog(log);
+  const auto is_stopping = [](const LogLine& line) {
+    return IsFromNode(line) && line.text.starts_with("stopping");
+  };
+  return AfterLast(lines, is_stopping) > AfterLast(lines, IsStartedLine);
+}
+
+std::optional<std::vector<std::string>> LoadedPlugins(const std::vector<std::string>& log) {
+  constexpr std::string_view kLoaded = "loaded plugin ";
+  std::set<std::string> names;
+  bool has_none = false;
+  for (const LogLine& line : ParseLog(log)) {
+    if (!line.logger.ends_with("PluginsService")) continue;
+    has_none = has_none || line.text == "no plugins loaded";
+    if (!line.text.starts_with(kLoaded)) continue;
+    std::string_view rest = std::string_view(line.text).substr(kLoaded.size());
+    names.emplace(TakeBracketed(rest));
+  }
+  if (names.empty() && !has_none) return std::nullopt;
+  return std::vector<std::string>(names.begin(), names.end());
+}
+
+std::vector<std::string> ShortenLog(const std::vector<std::string>& log, size_t count) {
+  const LogLines lines = ClassifyLog(log);
+  const auto others = static_cast<size_t>(std::ranges::count(lines, false, &LogLine::is_error));
+  std::set<size_t> chosen = ChooseErrors(lines, count - std::min(others, count / 2));
+  for (size_t i = lines.size(); i-- > 0 && chosen.size() < count;) {
+    // Without the warning's first line, its exception would look like an error.
+    if (lines[i].continues_warning && chosen.size() + 1 == count) continue;
+    if (!lines[i].is_error) chosen.insert(i);
+  }
+  for (size_t i = lines.size(); i-- > 0 && chosen.size() < count;) chosen.insert(i);
+  std::vector<std::string> kept;
+  kept.reserve(chosen.size());
+  for (const size_t i : chosen) kept.push_back(log[lines[i].index]);
+  return kept;
+}
+
+}  // namespace drover::health
