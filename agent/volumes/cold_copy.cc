@@ -7,8 +7,10 @@
 #include <cctype>
 #include <filesystem>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "agent/volumes/descriptor.h"
+#include "agent/volumes/translog.h"
 #include "common/base/files.h"
 #include "common/crypto/crypto.h"
 
@@ -124,6 +126,20 @@ StatusOr<Manifest> ReadManifest(const ColdCopies::Copy& copy) {
   DROVER_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, size_t{1} << 30));
   if (crypto::Sha256Hex(text) != copy.manifest_sha256) return DataLoss(path + " is damaged");
   return ParseManifest(text);
+}
+
+// The first path in `source` that matches a pattern and `counts`; empty if there is none.
+StatusOr<std::string> FindMatch(const std::string& source, const std::vector<std::string>& patterns,
+                                const std::function<bool(const std::string&)>& counts) {
+  std::error_code error;
+  for (fs::recursive_directory_iterator it(source, error), end; !error && it != end;
+       it.increment(error)) {
+    const std::string path = it->path().lexically_relative(source);
+    if (path == kKeptFolder) it.disable_recursion_pending();
+    if (MatchesAny(patterns, path) && counts(path)) return path;
+  }
+  if (error) return Internal(source + " cannot be read: " + error.message());
+  return "";
 }
 
 }  // namespace
@@ -250,15 +266,22 @@ StatusOr<ManifestEntry> ColdCopies::TopOf(const Copy& copy) {
 
 StatusOr<std::string> ColdCopies::FindAdded(const Copy& copy, const std::string& source,
                                             const std::vector<std::string>& patterns) {
-  std::error_code error;
-  for (fs::recursive_directory_iterator it(source, error), end; !error && it != end;
-       it.increment(error)) {
-    const std::string path = it->path().lexically_relative(source);
-    if (path == kKeptFolder) it.disable_recursion_pending();
-    if (MatchesAny(patterns, path) && !IsFile(copy.data() + "/" + path)) return path;
-  }
-  if (error) return Internal(source + " cannot be read: " + error.message());
-  return "";
+  return FindMatch(source, patterns,
+                   [&copy](const std::string& path) { return !IsFile(copy.data() + "/" + path); });
+}
+
+StatusOr<std::string> ColdCopies::FindWritten(const Copy& copy, const std::string& source,
+                                              const std::vector<std::string>& patterns) {
+  std::set<std::string> compared;
+  const auto is_written = [&](const std::string& path) {
+    if (!path.ends_with(".tlog")) return !IsFile(copy.data() + "/" + path);
+    const std::string directory = "/" + fs::path(path).parent_path().string();
+    return compared.insert(directory).second &&
+           !IsTranslogUnwritten(copy.data() + directory, source + directory);
+  };
+  StatusOr<std::string> found = FindMatch(source, patterns, is_written);
+  if (!found.ok() || !found->empty()) return found;
+  return FindMatch(copy.data(), patterns, is_written);
 }
 
 std::vector<ColdCopies::Listed> ColdCopies::List() const {

@@ -66,6 +66,10 @@ class ColdCopies {
   // The first file in `source` that matches a pattern and is not in the copy; empty if none.
   static StatusOr<std::string> FindAdded(const Copy& copy, const std::string& source,
                                          const std::vector<std::string>& patterns);
+  // The same without the translog files of shards that have had no operation since the copy. A
+  // shard that has had one, or is gone, counts even if it has no new file.
+  static StatusOr<std::string> FindWritten(const Copy& copy, const std::string& source,
+                                           const std::vector<std::string>& patterns);
 
   // The whole copy; NOT_FOUND, which names its folder, where there is none. INTERNAL where it
   // cannot be read now, DATA_LOSS where its copy.json is damaged. Removes nothing.

@@ -17,19 +17,6 @@ constexpr size_t kLuceneFooterBytes = 16;
 constexpr size_t kMostIndexesRead = 5000;
 constexpr int kMetadataReads = 3;
 
-// What is between the name of a Lucene file's codec and its footer; empty unless the checksum fits.
-std::string_view LuceneBody(std::string_view file, std::string_view codec) {
-  const std::string header =
-      std::string("\x3F\xD7\x6C\x17") + static_cast<char>(codec.size()) + std::string(codec);
-  if (!file.starts_with(header) || file.size() < header.size() + kLuceneFooterBytes) return {};
-  const std::string_view footer = file.substr(file.size() - kLuceneFooterBytes);
-  uint64_t stored = 0;
-  for (const char byte : footer.substr(8)) stored = stored << 8 | static_cast<uint8_t>(byte);
-  const uint64_t actual = crc32_z(0, reinterpret_cast<const Bytef*>(file.data()), file.size() - 8);
-  if (!footer.starts_with("\xC0\x28\x93\xE8\0\0\0\0"sv) || stored != actual) return {};
-  return file.substr(header.size(), file.size() - header.size() - kLuceneFooterBytes);
-}
-
 // The string after a byte that is its length plus `bias`; empty if there is none.
 std::string_view ShortString(std::string_view bytes, size_t bias) {
   const size_t length = bytes.empty() ? 0 : static_cast<uint8_t>(bytes.front()) - bias;
@@ -96,6 +83,18 @@ std::string ReadNewestGeneration(const std::filesystem::path& directory, const s
 }
 
 }  // namespace
+
+std::string_view LuceneBody(std::string_view file, std::string_view codec) {
+  const std::string header =
+      std::string("\x3F\xD7\x6C\x17") + static_cast<char>(codec.size()) + std::string(codec);
+  if (!file.starts_with(header) || file.size() < header.size() + kLuceneFooterBytes) return {};
+  const std::string_view footer = file.substr(file.size() - kLuceneFooterBytes);
+  uint64_t stored = 0;
+  for (const char byte : footer.substr(8)) stored = stored << 8 | static_cast<uint8_t>(byte);
+  const uint64_t actual = crc32_z(0, reinterpret_cast<const Bytef*>(file.data()), file.size() - 8);
+  if (!footer.starts_with("\xC0\x28\x93\xE8\0\0\0\0"sv) || stored != actual) return {};
+  return file.substr(header.size(), file.size() - header.size() - kLuceneFooterBytes);
+}
 
 std::optional<NameAndVersion> ParseNodeCommit(std::string_view file) {
   const std::string_view body = LuceneBody(file, "segments");

@@ -28,6 +28,9 @@ struct NodeMetadata {
   uint32_t unknown_indexes = 0;
 };
 
+// What is between the name of a Lucene file's codec and its footer; empty unless the checksum fits.
+std::string_view LuceneBody(std::string_view file, std::string_view codec);
+
 bool HasNodeData(const std::string& directory);
 // The node may be running.
 NodeMetadata ReadNodeMetadata(const std::string& directory);

@@ -45,9 +45,10 @@ StatusOr<v1::OperationEnd> VolumeOperations::Compare(const Job& job) const {
       const ColdCopies::Copy backup,
       parts_.retained->copies().Find({job.order.project(), verb.service(), verb.name()}));
   v1::OperationEnd end = Succeeded();
-  DROVER_ASSIGN_OR_RETURN(const std::string added,
-                          ColdCopies::FindAdded(backup, backup.source,
-                                                {verb.patterns().begin(), verb.patterns().end()}));
+  const auto find = verb.ignore_empty_translogs() ? ColdCopies::FindWritten : ColdCopies::FindAdded;
+  DROVER_ASSIGN_OR_RETURN(
+      const std::string added,
+      find(backup, backup.source, {verb.patterns().begin(), verb.patterns().end()}));
   end.mutable_compare_volume()->set_added(ValidUtf8(added));
   return end;
 }
@@ -68,10 +69,14 @@ Status VolumeOperations::RestoreUnlessUsed(const Job& job, const ColdCopies::Cop
   if (folder != backup.source) {
     return FailedPrecondition(failed.name + " uses " + folder + " instead of " + backup.source);
   }
-  DROVER_ASSIGN_OR_RETURN(
-      const std::string added,
-      ColdCopies::FindAdded(backup, folder,
-                            {verb.unless_added().begin(), verb.unless_added().end()}));
+  const std::vector<std::string> patterns(verb.unless_added().begin(), verb.unless_added().end());
+  DROVER_ASSIGN_OR_RETURN(std::string added, ColdCopies::FindAdded(backup, folder, patterns));
+  // Shards are also gone if an interrupted restore has moved them.
+  if (verb.ignore_empty_translogs() && !(added.empty() && kept.MayBeHalfMoved(place))) {
+    DROVER_ASSIGN_OR_RETURN(added, ColdCopies::FindWritten(backup, folder, patterns));
+    if (!added.empty())
+      return FailedPrecondition("the shard of " + added + " may have changed since the backup");
+  }
   if (!added.empty()) return FailedPrecondition(added + " was created after the backup");
   DROVER_ASSIGN_OR_RETURN(
       const KeptVolumes::Kept replaced,
