@@ -27,6 +27,7 @@ drover_room(drover_compose
     inspection/log_reader.cc
     inspection/look.cc
     inspection/node_facts.cc
+    inspection/node_runs.cc
     inspection/report.cc
     inspection/watch.cc
     inspection/writable_layer.cc
@@ -50,6 +51,7 @@ drover_room(drover_compose
     rehearsal/rehearsals.cc
     trial/trial_memory.cc
     trial/trial_mounts.cc
+    trial/trial_watch.cc
     trial/trials.cc
     tunnel/container_addresses.cc
     tunnel/container_dialer.cc
@@ -68,4 +70,4 @@ drover_room(drover_compose
     project/shell_variables.cc
     project/variables.cc
     project/yaml_lookup.cc
-  DEPENDS drover_base drover_crypto drover_process drover_docker drover_registry drover_volumes drover_policy drover_agent_proto)
+  DEPENDS drover_base drover_crypto drover_health drover_process drover_docker drover_registry drover_volumes drover_policy drover_agent_proto)

@@ -33,10 +33,11 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
            [this](const std::string& image) { return images_.PullFor(image, {}, {}); }}),
       edits_({parts.engine, &catalog_, parts.policy, parts.may_replace}),
       comparer_({parts.engine, parts.compose, &catalog_, &guarded_, &mounts_, parts.proc}),
+      runs_({parts.engine, parts.clock, parts.proc}),
       projects_({parts.engine, &catalog_, parts.policy, &mounts_, &image_inspector_, &edits_,
-                 &comparer_, parts.proc, parts.compose}),
-      reporter_(
-          {parts.engine, parts.compose, &catalog_, parts.policy, parts.clock, parts.state_dir}),
+                 &comparer_, parts.proc, parts.compose, &runs_}),
+      reporter_({parts.engine, parts.compose, &catalog_, parts.policy, parts.clock, parts.state_dir,
+                 &runs_}),
       logs_({parts.engine, &catalog_, parts.clock}),
       watcher_({parts.engine, parts.policy}),
       rehearsals_(
@@ -127,7 +128,8 @@ bool ComposeVerbs::WaitForChange(Millis timeout) {
   rehearsals_.Tend();
   trials_.RemoveLeftovers();
   const bool changed = watcher_.WaitForChange(timeout);
-  return edited_.exchange(false) || changed;
+  const bool run_changed = runs_.Poll();
+  return edited_.exchange(false) || changed || run_changed;
 }
 
 }  // namespace drover::agent

@@ -72,6 +72,7 @@ class ComposeVerbs final : public HostVerbs {
   ImageInspector image_inspector_;
   EditPreview edits_;
   ContainerComparer comparer_;
+  NodeRuns runs_;
   ProjectInspector projects_;
   HostReporter reporter_;
   LogReader logs_;

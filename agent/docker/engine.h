@@ -187,6 +187,8 @@ struct RegistryEndpoint {
   bool operator==(const RegistryEndpoint&) const = default;
 };
 
+using SteadyTime = std::chrono::steady_clock::time_point;
+
 struct CallLimits {
   std::chrono::steady_clock::time_point deadline;
   // Ends the call with ABORTED once true; looked at five times a second. Not owned; may be null.

@@ -7,6 +7,7 @@
 #include "agent/compose/project/outcome.h"
 #include "common/base/log.h"
 #include "common/base/secret_names.h"
+#include "common/health/node_log.h"
 
 namespace drover::agent {
 namespace {
@@ -45,18 +46,43 @@ std::vector<std::string> ReadLastLines(Engine* engine, const ContainerDetail& co
   return lines;
 }
 
+StatusOr<std::vector<std::string>> ReadRawLog(Engine* engine, const ContainerDetail& container,
+                                              Time since, SteadyTime deadline) {
+  constexpr size_t kLongestLine = 4096;
+  if (std::chrono::steady_clock::now() >= deadline)
+    return DeadlineExceeded("no time is left to read the log of " + container.name);
+  std::vector<std::string> lines(1);
+  const auto add = [&lines](const std::string& piece) {
+    for (const char c : piece) {
+      if (c == '\n') {
+        lines.emplace_back();
+      } else if (c != '\r' && lines.back().size() < kLongestLine) {
+        lines.back() += c;
+      }
+    }
+    return lines.size() <= kRawLogLines;
+  };
+  DROVER_RETURN_IF_ERROR(
+      engine->ReadLog(container, kRawLogLines, /*follow=*/false, since, {deadline}, add));
+  if (lines.back().empty()) lines.pop_back();
+  return lines;
+}
+
+std::vector<std::string> ShowableMessages(const ContainerDetail& container,
+                                          const std::vector<std::string>& log, size_t count) {
+  std::vector<std::string> lines = health::ShortenLog(log, count);
+  for (std::string& line : lines)
+    line = ShowableLine(WithoutSecretValues(line, container.environment));
+  return lines;
+}
+
 std::vector<std::string> ReadMessages(Engine* engine, const ContainerDetail& container,
                                       size_t count) {
-  constexpr uint32_t kLinesRead = 1000;
-  std::vector<std::string> lines = ReadLastLines(engine, container, kLinesRead);
-  std::erase_if(lines, [](const std::string& line) {
-    return line.empty() || line.starts_with("at ") || line.starts_with("... ");
-  });
-  lines.erase(lines.begin(),
-              lines.end() - static_cast<std::ptrdiff_t>(std::min(lines.size(), count)));
-  for (std::string& line : lines)
-    line = ValidUtf8(WithoutSecretValues(line, container.environment));
-  return lines;
+  constexpr Millis kTimeout{15'000};
+  const auto log =
+      ReadRawLog(engine, container, Time{}, std::chrono::steady_clock::now() + kTimeout);
+  if (!log.ok()) return {ShowableLine("its log cannot be read: " + Message(log.status()))};
+  return ShowableMessages(container, *log, count);
 }
 
 Status RemoveLabelled(Engine* engine, const std::string& label, const std::string& except) {

@@ -15,7 +15,17 @@ namespace drover::agent {
 std::vector<std::string> ReadLastLines(Engine* engine, const ContainerDetail& container,
                                        uint32_t count);
 
-// The same without stack frames, and without the values of the container's secret variables.
+inline constexpr uint32_t kRawLogLines = 2000;
+
+// The last kRawLogLines lines since `since`, which is the epoch for all runs. May hold secrets.
+StatusOr<std::vector<std::string>> ReadRawLog(Engine* engine, const ContainerDetail& container,
+                                              Time since, SteadyTime deadline);
+
+// health::ShortenLog without secrets, such as the values of the container's secret variables.
+std::vector<std::string> ShowableMessages(const ContainerDetail& container,
+                                          const std::vector<std::string>& log, size_t count);
+
+// ShowableMessages of the container's log. If it cannot be read, a line says why.
 std::vector<std::string> ReadMessages(Engine* engine, const ContainerDetail& container,
                                       size_t count);
 

@@ -93,7 +93,8 @@ StatusOr<v1::Project> ProjectInspector::InspectProject(const v1::InspectProject&
                                 parts_.catalog->ResolveAfresh(way, files, options));
         return std::make_shared<const ResolvedConfig>(std::move(config));
       });
-  v1::Project project = DescribeProject(parts_.engine, scan, place, view);
+  v1::Project project =
+      DescribeProject(parts_.engine, scan, place, view, parts_.runs, /*fresh=*/true);
   for (const v1::Service& service : project.services()) {
     if (service.has_container() || !scan.ContainerOf(place.name, service.name())) continue;
     return VerbError(

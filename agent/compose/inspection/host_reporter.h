@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "agent/compose/inspection/node_runs.h"
 #include "agent/compose/project/project_catalog.h"
 #include "drover/agent/v1/gateway.pb.h"
 
@@ -22,6 +23,7 @@ class HostReporter {
     PolicyFile* policy = nullptr;
     Clock* clock = nullptr;
     std::string state_dir;
+    NodeRuns* runs = nullptr;
   };
 
   explicit HostReporter(Parts parts) : parts_(std::move(parts)) {}
@@ -46,9 +48,9 @@ class HostReporter {
 // In bytes; 0 if it is not known.
 uint64_t AvailableMemory();
 
-// The files, services and containers of a project.
+// The files, services and containers of a project. `fresh` is as in NodeRuns::Read.
 v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectPlace& place,
-                            const ProjectView& view);
+                            const ProjectView& view, NodeRuns* runs, bool fresh);
 
 }  // namespace drover::agent
 

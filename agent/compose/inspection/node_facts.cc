@@ -1,7 +1,6 @@
 #include "agent/compose/inspection/node_facts.h"
 
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -9,6 +8,7 @@
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/containers/temporary_container.h"
+#include "agent/compose/inspection/node_runs.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/project/service_settings.h"
 #include "agent/compose/trial/trial_memory.h"
@@ -22,8 +22,6 @@ namespace {
 constexpr char kNodeHome[] = "/usr/share/opensearch";
 // A restart loop has logged another boot since its last error.
 constexpr size_t kNodeLogLines = 200;
-// Docker waits for at most a minute before a restart.
-constexpr Millis kExitEventSpan{90'000};
 
 // The environment has its resolved values, and overrides a mounted opensearch.yml.
 WrittenSettings NodeSettings(const NodeService& node) {
@@ -67,10 +65,7 @@ void AddStoredData(const std::string& directory, v1::NodeFacts* facts) {
   facts->set_unknown_indexes(metadata.unknown_indexes);
   struct stat info {};
   if (::stat(directory.c_str(), &info) == 0) facts->set_owner(info.st_uid);
-  struct statvfs disk {};
-  if (::statvfs(directory.c_str(), &disk) != 0) return;
-  const bool lacks_inodes = disk.f_files > 0 && disk.f_favail == 0;
-  facts->set_free_bytes(lacks_inodes ? 0 : disk.f_bavail * disk.f_frsize);
+  if (const auto bytes = UsableBytes(directory)) facts->set_free_bytes(*bytes);
 }
 
 Status AddDataDirectory(Engine* engine, const NodeService& node, const std::string& setting,
@@ -91,24 +86,10 @@ Status AddDataDirectory(Engine* engine, const NodeService& node, const std::stri
   return KeepsPlaces(node.name, container.mounts, NextMounts(container, node.config), paths);
 }
 
-// The Engine resets the exit code and the out-of-memory flag at each restart.
 void AddLastExit(Engine* engine, const ContainerDetail& container, v1::NodeFacts* facts) {
-  if (container.state != "running") {
-    // After a start that failed, the Engine keeps the exit code of the stop before it.
-    constexpr int kTerminated = 143, kCouldNotStart = 128;
-    const bool is_outdated = !container.error.empty() && container.exit_code == kTerminated;
-    facts->set_exit_code(is_outdated ? kCouldNotStart : container.exit_code);
-    facts->set_oom_killed(container.oom_killed);
-  } else if (container.restart_count > 0) {
-    const auto events = engine->PastEvents(container.id, container.started_at - kExitEventSpan,
-                                           container.started_at);
-    for (EngineEvent& event : events.value_or(std::vector<EngineEvent>())) {
-      if (event.action == "oom") facts->set_oom_killed(true);
-      if (event.action != "die") continue;
-      facts->set_exit_code(
-          static_cast<int>(std::strtol(event.attributes["exitCode"].c_str(), nullptr, 10)));
-    }
-  }
+  const LastExit last = ReadLastExit(engine, container);
+  if (last.code) facts->set_exit_code(*last.code);
+  facts->set_oom_killed(last.oom_killed);
   if (!container.error.empty()) return facts->add_log(ShowableLine(container.error));
   for (const std::string& line : ReadMessages(engine, container, kNodeLogLines))
     facts->add_log(line);

@@ -9,6 +9,7 @@
 #include "agent/compose/inspection/container_comparer.h"
 #include "agent/compose/inspection/edit_preview.h"
 #include "agent/compose/inspection/image_inspector.h"
+#include "agent/compose/inspection/node_runs.h"
 #include "agent/compose/project/project_catalog.h"
 
 namespace drover::agent {
@@ -26,6 +27,7 @@ class ProjectInspector {
     ContainerComparer* comparer = nullptr;
     std::string proc;
     Compose* compose = nullptr;
+    NodeRuns* runs = nullptr;
   };
 
   explicit ProjectInspector(Parts parts) : parts_(std::move(parts)) {}

@@ -70,21 +70,37 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   }
 }
 
+void FillRun(const health::NodeRun& run, v1::NodeRun* to) {
+  to->set_started(run.started);
+  to->set_fatal_error(run.fatal_error);
+  to->set_ports_known(run.listening_ports.has_value());
+  for (const int port : run.listening_ports.value_or(std::set<int>()))
+    to->add_listening_ports(static_cast<uint32_t>(port));
+  if (run.last_exit_code) to->set_last_exit_code(*run.last_exit_code);
+  to->set_last_oom_killed(run.last_oom_killed);
+  to->set_started_before(run.started_before);
+  to->set_root_cause(run.root_cause);
+  to->set_disk_full(run.disk_full);
+}
+
 }  // namespace
 
 v1::Project HostReporter::ReportProject(const HostScan& scan, const ProjectPlace& place) {
-  if (!place.ours) return DescribeProject(parts_.engine, scan, place, ProjectView());
+  if (!place.ours)
+    return DescribeProject(parts_.engine, scan, place, ProjectView(), parts_.runs, /*fresh=*/false);
   RunOptions options;
   options.deadline = std::chrono::steady_clock::now() + kConfigTimeout;
   return DescribeProject(
       parts_.engine, scan, place,
-      parts_.catalog->View(scan, place, [&](const ProjectPlace& way, const ProjectFiles& files) {
-        return parts_.catalog->Resolve(way, files, options);
-      }));
+      parts_.catalog->View(scan, place,
+                           [&](const ProjectPlace& way, const ProjectFiles& files) {
+                             return parts_.catalog->Resolve(way, files, options);
+                           }),
+      parts_.runs, /*fresh=*/false);
 }
 
 v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectPlace& place,
-                            const ProjectView& view) {
+                            const ProjectView& view, NodeRuns* runs, bool fresh) {
   v1::Project project;
   project.set_name(place.name);
   project.set_working_dir(ValidUtf8(place.working_dir));
@@ -124,7 +140,10 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
     const ContainerSummary* container = scan.ContainerOf(place.name, name);
     if (container == nullptr) continue;
     const auto detail = engine->InspectContainer(container->id);
-    if (detail.ok()) FillContainer(*detail, service->mutable_container());
+    if (!detail.ok()) continue;
+    FillContainer(*detail, service->mutable_container());
+    if (LooksLikeNode(*detail))
+      FillRun(runs->Read(*detail, fresh), service->mutable_container()->mutable_run());
   }
   return project;
 }

@@ -13,9 +13,9 @@
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/trial/trial_memory.h"
+#include "agent/compose/trial/trial_watch.h"
 #include "agent/compose/wire_time.h"
 #include "agent/docker/create_request.h"
-#include "agent/docker/listening_ports.h"
 #include "common/base/log.h"
 #include "common/crypto/crypto.h"
 
@@ -23,7 +23,6 @@ namespace drover::agent {
 namespace {
 
 constexpr Millis kTrialPoll{250};
-constexpr size_t kTrialLinesKept = 60;
 
 std::string FieldOf(const ContainerFields& fields, const std::vector<std::string>& path) {
   const auto found = fields.find(path);
@@ -40,13 +39,6 @@ std::vector<std::string> OwnNames(const ContainerFields& fields, const std::stri
     if (path.size() == 4 && path[0] == "Networks" && path[2] == "Aliases") names.push_back(path[3]);
   }
   return names;
-}
-
-bool UsesDataPaths(Engine* engine, const v1::TrialStart& verb, const std::string& id) {
-  return std::ranges::none_of(verb.data_paths(), [&](const std::string& path) {
-    return engine->StatFile(id, path + "/" + verb.lock_file()).status().code() ==
-           StatusCode::kNotFound;
-  });
 }
 
 }  // namespace
@@ -95,42 +87,24 @@ StatusOr<ContainerPreview> Trials::NextDefinition(const Job& job, const Prepared
   return FailedPrecondition("Compose would recreate the network " + next->removed_network);
 }
 
-bool Trials::HasStarted(const v1::TrialStart& verb, const ContainerDetail& container) const {
-  const StatusOr<std::set<uint32_t>> ports = ListeningPorts(parts_.proc, container);
-  if (ports.ok() && ports->contains(verb.port())) return true;
-  return std::ranges::any_of(
-      ReadLastLines(parts_.engine, container, kTrialLinesKept),
-      [&verb](const std::string& line) { return line.ends_with(verb.ready_text()); });
-}
-
 StatusOr<v1::TrialRun> Trials::Watch(const Job& job, const std::string& id) {
   const v1::TrialStart& verb = job.order.verb().trial_start();
-  const SteadyTime until =
-      std::min(job.deadline, std::chrono::steady_clock::now() + SpanOnWire(verb.timeout()));
-  v1::TrialRun run;
-  run.set_outcome(v1::TRIAL_OUTCOME_EXITED);
+  SteadyTime until = std::chrono::steady_clock::now() + SpanOnWire(verb.timeout());
+  // A query has no deadline, and the default one may be shorter than the timeout.
+  if (job.order.has_deadline()) until = std::min(until, job.deadline);
   if (Status started = parts_.engine->StartContainer(id); !started.ok()) {
     if (started.code() == StatusCode::kUnavailable) return started;
+    v1::TrialRun run;
+    run.set_outcome(v1::TRIAL_OUTCOME_EXITED);
     run.set_exit_code(parts_.engine->InspectContainer(id).value_or(ContainerDetail()).exit_code);
     run.add_log(ShowableLine(Message(started)));
     return run;
   }
+  TrialWatch watch(parts_.engine, parts_.proc, verb, until);
   for (;; std::this_thread::sleep_for(kTrialPoll)) {
     if (job.stop.canceled) return Aborted("The trial start was canceled");
     DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, parts_.engine->InspectContainer(id));
-    const bool runs = container.state == "running";
-    if (runs && HasStarted(verb, container)) {
-      run.set_outcome(UsesDataPaths(parts_.engine, verb, id) ? v1::TRIAL_OUTCOME_STARTED
-                                                             : v1::TRIAL_OUTCOME_DATA_UNUSED);
-      return run;
-    }
-    if (runs && std::chrono::steady_clock::now() < until) continue;
-    if (runs) run.set_outcome(v1::TRIAL_OUTCOME_TIMED_OUT);
-    run.set_exit_code(container.exit_code);
-    run.set_oom_killed(container.oom_killed);
-    for (const auto& line : ReadMessages(parts_.engine, container, kTrialLinesKept))
-      run.add_log(line);
-    return run;
+    if (auto run = watch.Check(container, std::chrono::steady_clock::now())) return *std::move(run);
   }
 }
 
@@ -212,13 +186,19 @@ StatusOr<v1::OperationEnd> Trials::Run(const Job& job, const Prepared& prepared)
   v1::OperationEnd end = Succeeded();
   v1::TrialStartResult& result = *end.mutable_trial_start();
   DROVER_ASSIGN_OR_RETURN(*result.mutable_next(), Try(job, next, image.id, data));
-  if (result.next().outcome() != v1::TRIAL_OUTCOME_EXITED || verb.only_next()) return end;
+  const bool failed = result.next().outcome() == v1::TRIAL_OUTCOME_EXITED ||
+                      result.next().outcome() == v1::TRIAL_OUTCOME_TIMED_OUT;
+  if (!failed || verb.only_next()) return end;
   const StatusOr<std::string> request = parts_.engine->ReadDefinition(current.id);
   if (!request.ok()) return end;
   ContainerPreview running{.fields = current.fields, .mounts = current.mounts, .request = *request};
   running.fields[{"Name"}] = current.name;
   const StatusOr<v1::TrialRun> control = Try(job, running, current.image_id, real);
-  if (control.ok()) *result.mutable_current() = *control;
+  if (!control.ok()) return end;
+  // With less time than the first trial, a timeout says nothing about the running definition.
+  const bool was_cut = control->outcome() == v1::TRIAL_OUTCOME_TIMED_OUT &&
+                       job.order.has_deadline() && std::chrono::steady_clock::now() >= job.deadline;
+  if (!was_cut) *result.mutable_current() = *control;
   return end;
 }
 

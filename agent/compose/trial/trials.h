@@ -42,7 +42,6 @@ class Trials {
   StatusOr<v1::TrialRun> Try(const Job& job, const ContainerPreview& definition,
                              const std::string& image_id, const TrialData& data);
   StatusOr<v1::TrialRun> Watch(const Job& job, const std::string& id);
-  bool HasStarted(const v1::TrialStart& verb, const ContainerDetail& container) const;
   Status Clear();
 
   const Parts parts_;

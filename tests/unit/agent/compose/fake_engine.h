@@ -29,6 +29,9 @@ class FakeEngine final : public Engine {
   std::vector<EngineEvent> coming_events;
   std::map<std::string, std::vector<ContainerProcess>> processes;  // by container id
   std::string log;
+  std::string earlier_log;  // from before the container's last start
+  Status log_result;
+  int logs_read = 0;
   std::string version = "20.10.24";
   bool rootless = false;
   Status down;         // not OK: the Engine does not answer
@@ -272,14 +275,17 @@ class FakeEngine final : public Engine {
     return std::unique_ptr<EventStream>(std::make_unique<Stream>(this));
   }
 
-  Status ReadLog(const ContainerDetail&, uint32_t lines, bool, Time, const CallLimits&,
-                 const std::function<bool(const std::string&)>& sink) override {
-    size_t begin = log.size();
+  Status ReadLog(const ContainerDetail& container, uint32_t lines, bool, Time since,
+                 const CallLimits&, const std::function<bool(const std::string&)>& sink) override {
+    ++logs_read;
+    if (!log_result.ok()) return log_result;
+    const std::string text = since < container.started_at ? earlier_log + log : log;
+    size_t begin = text.size();
     for (uint32_t i = 0; i < lines && begin > 0; ++i) {
-      const size_t at = log.rfind('\n', begin - 2);
+      const size_t at = text.rfind('\n', begin - 2);
       begin = at == std::string::npos || begin < 2 ? 0 : at + 1;
     }
-    sink(log.substr(begin));
+    sink(text.substr(begin));
     return OkStatus();
   }
 
