@@ -31,7 +31,10 @@ v1::QueryResult Busy(const v1::Query& query) {
 }  // namespace
 
 Queries::Queries(HostVerbs* verbs)
-    : verbs_(verbs), reads_(kReadThreads, kMaxWaiting), follow_threads_(kFollowThreads, 1) {}
+    : verbs_(verbs),
+      reads_(kReadThreads, kMaxWaiting),
+      trials_(1, kMaxWaiting),
+      follow_threads_(kFollowThreads, 1) {}
 
 Queries::~Queries() {
   {
@@ -49,7 +52,8 @@ void Queries::Answer(const v1::Query& query, const std::shared_ptr<grpc::Channel
     taken = follow_threads_.PostKeyed(
         query.query_id(), [this, query, channel, reply] { RunFollow(query, channel, reply); });
   } else {
-    taken = reads_.PostKeyed(query.query_id(), [this, query, reply] {
+    Executor& threads = query.has_try_start() ? trials_ : reads_;
+    taken = threads.PostKeyed(query.query_id(), [this, query, reply] {
       v1::QueryResult result = verbs_->Answer(query);
       result.set_query_id(query.query_id());
       if (result.ByteSizeLong() > kMaxResultBytes) {

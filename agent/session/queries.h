@@ -51,6 +51,7 @@ class Queries {
   std::map<std::string, Follow> follows_;  // by query id
   // Last, so that their threads end first.
   Executor reads_;
+  Executor trials_;  // they take minutes, and must not hold up the reads
   Executor follow_threads_;
 };
 
