@@ -13,6 +13,7 @@
 
 #include "agent/compose/editing/traced_image.h"
 #include "agent/compose/inspection/find_processes.h"
+#include "agent/compose/inspection/node_runs.h"
 #include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/container_place.h"
 #include "agent/compose/project/discovery.h"
@@ -126,7 +127,7 @@ struct Survey {
   }
 
   void AddContainer(const ContainerSummary& container, const ContainerDetail& detail,
-                    bool runs_node, bool none_runs) {
+                    bool runs_node, bool none_runs, NodeRuns& runs) {
     const ProjectPlace place = PlaceOfContainer(container);
     const std::string service = Label(container.labels, kServiceLabel);
     projects.emplace(Label(container.labels, kProjectLabel),
@@ -136,7 +137,10 @@ struct Survey {
     const bool is_node = runs_node || cluster || (!files.ok() && HasOpenSearchImage(container));
     AddNeeds(place, service, detail, is_node, needs);
     const bool is_starting = IsStarting(detail, needs.ports);
-    const std::optional<DownNode> down = WhyDown(detail, is_starting);
+    health::NodeRun run = is_node ? runs.Read(detail, /*fresh=*/true) : health::NodeRun();
+    // On the host's network and without INFO logs, nothing else shows the end of a start.
+    run.started = run.started || !is_starting;
+    const std::optional<DownNode> down = WhyDown(detail, run, SystemClock().Now());
     // The entrypoint may not have reached OpenSearch yet.
     if ((runs_node || (none_runs && is_node)) && is_starting && !down)
       starting.insert(container.name);
@@ -195,11 +199,13 @@ StatusOr<std::string> InspectDirectory(const std::string& path) {
   for (const v1::FoundProcess& process : found->processes()) nodes.insert(process.container_name());
 
   const DirectoryReport report = ReportDirectory(real_path, all, nodes);
+  SystemClock clock;
+  NodeRuns runs({engine.get(), &clock, "/proc"});
   Survey survey;
   for (const ContainerSummary& container : report.containers) {
     survey.AddContainer(container,
                         engine->InspectContainer(container.id).value_or(ContainerDetail()),
-                        nodes.contains(container.name), !report.problem.empty());
+                        nodes.contains(container.name), !report.problem.empty(), runs);
   }
   if (!report.containers.empty()) {
     survey.AddRemovedNodes(PlaceOfContainer(report.containers.front()));

@@ -5,6 +5,7 @@
 #include "agent/compose/editing/traced_image.h"
 #include "agent/compose/project/service_settings.h"
 #include "agent/local/directory_report.h"
+#include "common/health/node_verdict.h"
 
 namespace drover::agent {
 
@@ -24,16 +25,19 @@ std::optional<std::string> ClusterOfService(const ProjectFiles& files, const std
              : "cluster " + settings["cluster.name"].value;
 }
 
-std::optional<DownNode> WhyDown(const ContainerDetail& container, bool is_starting) {
-  if (container.state == "restarting" || (is_starting && container.restart_count > 1)) {
-    return DownNode{"keeps exiting (restarts: " + std::to_string(container.restart_count) + ")",
-                    true};
-  }
-  if (container.state == "running" || container.state == "paused") return std::nullopt;
-  if (container.oom_killed) return DownNode{"was killed for lack of memory", true};
-  const int code = container.exit_code;
-  if (code == 0 || code == 137 || code == 143) return DownNode{"is stopped"};
-  return DownNode{"has exited with code " + std::to_string(code), true};
+std::optional<DownNode> WhyDown(const ContainerDetail& container, const health::NodeRun& run,
+                                Time now) {
+  const health::ContainerFacts facts{
+      .state = container.state,
+      .exit_code = container.exit_code,
+      .restarts = container.restart_count,
+      .oom_killed = container.oom_killed,
+      .health_check_fails = container.health == "unhealthy",
+      .age = std::chrono::duration_cast<Millis>(now - container.started_at),
+      .run = run};
+  const health::NodeHealth verdict = health::JudgeNode({.container = facts});
+  if (!verdict.needs_start) return std::nullopt;
+  return DownNode{verdict.Text(), verdict.state == health::State::kFailed};
 }
 
 }  // namespace drover::agent

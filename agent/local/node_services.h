@@ -7,6 +7,7 @@
 
 #include "agent/compose/project/project_files.h"
 #include "agent/docker/engine.h"
+#include "common/health/node_run.h"
 
 namespace drover::agent {
 
@@ -17,8 +18,9 @@ struct DownNode {
   std::string text;     // "has exited with code 1"
   bool failed = false;  // nobody stopped it
 };
-// Nothing if the node runs, or is starting. `is_starting`: it runs and does not listen yet.
-std::optional<DownNode> WhyDown(const ContainerDetail& container, bool is_starting);
+// Nothing unless the node's process has ended, keeps ending or hangs.
+std::optional<DownNode> WhyDown(const ContainerDetail& container, const health::NodeRun& run,
+                                Time now);
 
 }  // namespace drover::agent
 

@@ -144,6 +144,19 @@ services:
   EXPECT_EQ(settings["node.attr.rack"].location, variables + ":2");
 }
 
+TEST(WhyDownTest, ANodeThatHangsOrLoopsIsDown) {
+  ContainerDetail node;
+  node.state = "running";
+  EXPECT_FALSE(WhyDown(node, {}, Time{}));
+  EXPECT_THAT(WhyDown(node, {.fatal_error = true, .root_cause = "a typo"}, Time{}).value().text,
+              AllOf(HasSubstr("hangs"), HasSubstr("a typo")));
+  node.restart_count = 1;
+  EXPECT_TRUE(WhyDown(node, {.last_exit_code = 1}, Time{}).value().failed);
+  EXPECT_FALSE(WhyDown(node, {.started = true, .last_exit_code = 1}, Time{}));
+  node.state = "exited";
+  EXPECT_FALSE(WhyDown(node, {.last_exit_code = 143}, Time{}).value().failed);
+}
+
 TEST_F(LocalAgentTest, AWrongDirectoryNamesWhereOpenSearchRuns) {
   Write("other/notes.txt");
   AddNode("shop", Write("shop/compose.yaml"));
