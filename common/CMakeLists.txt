@@ -1,6 +1,7 @@
 add_subdirectory(base)
 add_subdirectory(args)
 add_subdirectory(crypto)
+add_subdirectory(health)
 add_subdirectory(rpc)
 add_subdirectory(metrics)
 add_subdirectory(yaml)

@@ -1,0 +1,167 @@
+#include "common/health/node_verdict.h"
+
+#include <algorithm>
+#include <array>
+#include "common/base/words.h"
+#include "common/health/node_log.h"
+
+namespace drover::health {
+namespace {
+
+constexpr int kInterrupted = 130, kKilled = 137, kTerminated = 143;
+
+std::string Times(int count) { return count == 1 ? "once" : std::to_string(count) + " times"; }
+
+bool Runs(const ContainerFacts& container) { return container.state == "running"; }
+
+// The Engine resets the exit code at each restart.
+std::optional<int> LastExitCode(const ContainerFacts& container) {
+  if (container.run.last_exit_code || Runs(container)) return container.run.last_exit_code;
+  return container.exit_code;
+}
+
+bool WasKilledForMemory(const ContainerFacts& container) {
+  return container.run.last_oom_killed || (container.oom_killed && !Runs(container));
+}
+
+// Unless somebody has asked the process to end, and the restart policy has started it again.
+bool HasCrashed(const ContainerFacts& container) {
+  if (container.state == "restarting" || Runs(container)) {
+    const bool is_recent = container.restarts > 0 && container.age < kRecentCrash;
+    return (is_recent || !Runs(container)) &&
+           (LastExitCode(container) != kTerminated || WasKilledForMemory(container));
+  }
+  const int code = LastExitCode(container).value_or(0);
+  return WasKilledForMemory(container) ||
+         (code != 0 && code != kInterrupted && code != kKilled && code != kTerminated);
+}
+
+bool HasBooted(const ContainerFacts& container) {
+  const NodeRun& run = container.run;
+  return Runs(container) &&
+         (run.started ||
+          (run.listening_ports && std::ranges::any_of(*run.listening_ports, IsHttpPort)));
+}
+
+// A lack of memory or disk space says more than the way in which the process has ended.
+NodeHealth WithRootCause(NodeHealth health, const ContainerFacts& container) {
+  health.root_cause = container.run.root_cause;
+  if (WasKilledForMemory(container) && health.cause != Cause::kHangs) {
+    health.cause = Cause::kOutOfMemory;
+    health.root_cause = "it was killed for lack of memory";
+  } else if (container.run.disk_full ||
+             ContainsAny(health.root_cause, {"No space left on device"})) {
+    health.cause = Cause::kDiskFull;
+    if (health.root_cause.empty()) health.root_cause = "the disk of its data is full";
+  } else if (LastExitCode(container) == kKilled && health.cause != Cause::kHangs) {
+    health.root_cause.clear();  // a process that is killed logs no reason
+  }
+  return health;
+}
+
+NodeHealth JudgeCrash(const Facts& facts, const ContainerFacts& container) {
+  const std::optional<int> code = LastExitCode(container);
+  const std::string with_code = code ? " with code " + std::to_string(*code) : "";
+  const bool is_restarted = Runs(container) || container.state == "restarting";
+  const bool serves = Runs(container) && facts.in_cluster.value_or(HasBooted(container));
+  const std::string times = Times(std::max(1, container.restarts));
+  NodeHealth health{serves ? State::kImpaired : State::kFailed, Cause::kExited,
+                    "has exited" + with_code};
+  health.needs_start = !serves && !HasBooted(container);
+  if (is_restarted && (serves || facts.had_joined || container.run.started_before)) {
+    health.cause = Cause::kCrashed;
+    health.what =
+        "has crashed " + times + (code ? " (exit code " + std::to_string(*code) + ")" : "");
+  } else if (is_restarted) {
+    health.cause = Cause::kRestartLoop;
+    health.what += ", and has restarted " + times;
+  }
+  return WithRootCause(health, container);
+}
+
+// No value: the container runs, and shows no fault.
+std::optional<NodeHealth> JudgeContainer(const Facts& facts, const ContainerFacts& container) {
+  if (container.state.empty())
+    return {{State::kStopped, Cause::kNone, "has no container", "", true}};
+  if (container.state == "paused") return {{State::kStopped, Cause::kNone, "is paused"}};
+  if (Runs(container) && container.run.fatal_error && facts.in_cluster != true) {
+    return WithRootCause({State::kFailed, Cause::kHangs, "hangs after a fatal error", "", true},
+                         container);
+  }
+  if (HasCrashed(container) || (facts.must_run && !Runs(container)))
+    return JudgeCrash(facts, container);
+  if (container.state == "restarting") return {{State::kStarting, Cause::kNone, "is restarting"}};
+  if (!Runs(container)) return {{State::kStopped, Cause::kNone, "is stopped", "", true}};
+  if (container.run.disk_full && (facts.in_cluster == true || HasBooted(container))) {
+    return {{facts.in_cluster == false ? State::kFailed : State::kImpaired, Cause::kDiskFull,
+             "cannot write", "the disk of its data is full"}};
+  }
+  return std::nullopt;
+}
+
+NodeHealth JudgeService(const Facts& facts) {
+  const bool is_overdue = facts.waited > facts.limit;
+  const NodeHealth starting{State::kStarting, Cause::kNone, "is starting"};
+  if (facts.port_closed) {
+    if (!is_overdue && !(facts.container && facts.container->run.started)) return starting;
+    if (facts.in_cluster == true || (facts.container && facts.container->run.started)) {
+      return {
+          State::kFailed, Cause::kUnreachable, "runs, but does not answer its clients",
+          "it does not listen on its HTTP port; check http.port, http.bind_host and network.host"};
+    }
+  }
+  if (facts.in_cluster == true) {
+    if (!facts.endpoint_error.empty()) {
+      if (!is_overdue)
+        return {State::kStarting, Cause::kNone, "does not answer yet", facts.endpoint_error};
+      return {State::kFailed, Cause::kUnreachable, "runs, but does not answer its clients",
+              facts.endpoint_error};
+    }
+    if (facts.changes.empty()) return {State::kServing, Cause::kNone, "serves"};
+    return {State::kImpaired, Cause::kChanged, ListInWords(facts.changes)};
+  }
+  if (!facts.container) {
+    return {State::kUnknown, Cause::kNone,
+            facts.in_cluster.has_value() ? "is not in the cluster, and its host could not be asked"
+                                         : "could not be checked"};
+  }
+  if (!facts.in_cluster.has_value() && (is_overdue || HasBooted(*facts.container))) {
+    return {State::kUnknown, Cause::kNone, "runs, but the cluster could not be asked"};
+  }
+  if (!is_overdue) {
+    return HasBooted(*facts.container)
+               ? NodeHealth{State::kStarting, Cause::kNone, "runs, but has not joined yet"}
+               : starting;
+  }
+  return {State::kFailed, Cause::kNotJoined,
+          facts.had_joined ? "runs, but has left the cluster" : "runs, but has not joined",
+          facts.container->health_check_fails ? "its health check fails" : ""};
+}
+
+}  // namespace
+
+std::string NodeHealth::Text() const {
+  return root_cause.empty() ? what : what + ": " + root_cause;
+}
+
+NodeHealth JudgeNode(const Facts& facts) {
+  NodeHealth service = JudgeService(facts);
+  const auto container = facts.container ? JudgeContainer(facts, *facts.container) : std::nullopt;
+  if (!container || (container->Serves() && service.state == State::kFailed)) return service;
+  return *container;
+}
+
+std::string Name(State state) {
+  constexpr std::array kNames = {"unknown", "starting", "serving", "impaired", "failed", "stopped"};
+  return kNames.at(static_cast<size_t>(state));
+}
+
+std::string Name(Cause cause) {
+  constexpr std::array kNames = {"",          "exited",        "hangs",      "restart_loop",
+                                 "crashed",   "out_of_memory", "not_joined", "unreachable",
+                                 "disk_full", "changed"};
+  const auto index = static_cast<size_t>(cause);
+  return index < kNames.size() ? kNames[index] : "";
+}
+
+}  // namespace drover::health

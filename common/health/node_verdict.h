@@ -1,0 +1,70 @@
+// The one place that decides whether a node works. See docs/reference/health.md.
+#ifndef DROVER_COMMON_HEALTH_NODE_VERDICT_H_
+#define DROVER_COMMON_HEALTH_NODE_VERDICT_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+#include "common/base/time.h"
+#include "common/health/node_run.h"
+
+namespace drover::health {
+
+enum class State : uint8_t { kUnknown, kStarting, kServing, kImpaired, kFailed, kStopped };
+
+// A crash impairs a node for this long.
+inline constexpr Millis kRecentCrash = std::chrono::hours(24);
+// How long a node that has joined may be silent.
+inline constexpr Millis kLongestSilence = std::chrono::seconds(30);
+
+struct ContainerFacts {
+  std::string state = {};  // the Engine's word; empty if the service has no container
+  int exit_code = 0;
+  int restarts = 0;  // by its restart policy; the Engine resets this at any other start
+  bool oom_killed = false;
+  bool health_check_fails = false;
+  Millis age{};      // of the present run
+  NodeRun run = {};  // an older agent reports none of this
+};
+
+// No value: that could not be read, or was not checked.
+struct Facts {
+  std::optional<ContainerFacts> container = std::nullopt;
+  std::optional<bool> in_cluster = std::nullopt;
+  bool port_closed = false;         // it does not listen where its clients connect
+  std::string endpoint_error = {};  // of an endpoint at which it answered before
+  // What it has lost since before its stop; each follows its name.
+  std::vector<std::string> changes = {};
+  bool had_joined = false;  // with this container
+  bool must_run = false;    // it was just started, so that any exit is a failure
+  // For how long it has been out of the cluster or silent, and how long that may last.
+  Millis waited{}, limit = Millis::max();
+};
+
+struct NodeHealth {
+  State state = State::kUnknown;
+  Cause cause = Cause::kNone;
+  std::string what = {};  // follows the node's name: "has exited with code 1"
+  std::string root_cause = {};
+  bool needs_start = false;  // its process has ended, keeps ending or hangs
+
+  [[nodiscard]] bool Serves() const {
+    return state == State::kServing || state == State::kImpaired;
+  }
+  [[nodiscard]] bool HasFault() const { return cause != Cause::kNone; }
+  // `what` with the root cause.
+  [[nodiscard]] std::string Text() const;
+};
+
+NodeHealth JudgeNode(const Facts& facts);
+
+// In OpenSearch's default range.
+inline bool IsHttpPort(int port) { return port >= 9200 && port < 9300; }
+
+std::string Name(State state);  // "serving"
+std::string Name(Cause cause);  // "restart_loop"; empty for kNone
+
+}  // namespace drover::health
+
+#endif  // DROVER_COMMON_HEALTH_NODE_VERDICT_H_
