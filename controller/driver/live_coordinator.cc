@@ -12,6 +12,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/hooks/hook_undo.h"
+#include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::driver {
 namespace {
@@ -338,6 +339,21 @@ void LiveCoordinator::OnAgentLost(const std::string& host, const std::string& re
       intake_.Take([this, id, host, reason] {
         return Handle(id, rollout::AgentLost{host, reason});
       });
+    }
+  });
+}
+
+// Not through the intake: a report that has waited there would be outdated, and another one
+// follows.
+void LiveCoordinator::OnFaultReported(const std::string& host) {
+  loop_.Post([this, host] {
+    for (const RolloutId& id : RolloutsOn(host)) {
+      const rollout::Rollout* open = driver_->Find(id);
+      const std::optional<rollout::HostView> view = agents_.Host(host);
+      if (open == nullptr || !view || intake_.waiting() > 0) continue;
+      rollout::ContainersReported event;
+      rollout::AddReports(open->plan->spec, *view, &event.reports);
+      Handle(id, std::move(event)).IgnoreError();
     }
   });
 }

@@ -10,6 +10,7 @@
 #include "controller/opensearch/snapshots/repositories.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/polling.h"
 
@@ -88,6 +89,7 @@ rollout::ContainerSeen SeenAfresh(const StatusOr<rollout::ProjectView>& project,
     seen.connected = project->error.empty() || found->container;
     seen.container = found->container;
     seen.file_image = found->image;
+    seen.outdated = rollout::IsContainerOutdated(*found);
   }
   if (seen.connected) return seen;
   seen.engine_down = fleet::IsEngineDown(project.status());
@@ -103,8 +105,6 @@ struct LiveEffects::Job {
   std::shared_ptr<const rollout::Plan> plan;
   rollout::SnapshotOrigin origin;  // of a snapshot that is to be taken
   rollout::ClusterIdentity identity;
-  rollout::Phase phase;
-  std::string snapshot;  // Rollout::SnapshotName
 };
 
 LiveEffects::LiveEffects(Clusters& clusters, fleet::Agents& agents, WorldObserver& observer,
@@ -255,6 +255,7 @@ void LiveEffects::ReadLog(const Job& job, const rollout::ReadLog& read) {
 struct LiveEffects::Performer {
   LiveEffects& self;
   Job job;
+  const rollout::Rollout& state;  // valid only until the action has been posted
 
   void Call(std::function<Status(opensearch::ClusterApi&)> call) {
     const rollout::ActionId id = job.id;
@@ -269,33 +270,8 @@ struct LiveEffects::Performer {
   }
 
   void operator()(const rollout::ObserveWorld& observe) {
-    self.calls_.Post([&self = self, job = job, observe] {
+    self.calls_.Post([&self = self, job = job, options = rollout::OptionsFor(observe, state)] {
       if (self.stopped_) return;
-      ObserveOptions options{.hosts = observe.with_hosts,
-                             .repository = observe.with_repository,
-                             .gate = observe.OfClusterAlone() && !observe.with_inventory,
-                             .settled = observe.with_repository,  // checks judge what is seen
-                             .explanation = observe.with_explanation,
-                             .images = observe.with_images,
-                             .operations = observe.with_operations,
-                             .request = job.plan->request,
-                             .register_repository = observe.with_repository};
-      // The checks at the start of a rollout need the same evidence as those of its plan.
-      options.preflight = job.phase == rollout::Phase::kChecking;
-      if (options.preflight && !job.plan->undo) options.inspection = options.images = true;
-      // A gate asks for images only to compare the containers again (rollout/recheck.h).
-      if (job.phase == rollout::Phase::kRolling) options.preflight = observe.with_images;
-      if (job.phase != rollout::Phase::kRolling && !job.plan->undo && options.images) {
-        options.version = rollout::ParseVersion(job.plan->from_version);
-      }
-      options.identity = job.identity;
-      options.inventory = options.count = observe.with_inventory;
-      if (job.plan->undo && observe.with_hosts) options.returning = job.plan->members;
-      if (observe.with_way_back) {
-        options.way_back = {
-            job.plan->undo ? job.plan->repository.name : job.plan->SnapshotRepository(),
-            job.snapshot, job.plan->repository};
-      }
       rollout::World world = self.observer_.Observe(job.plan->spec, options);
       if (const auto& drain = job.plan->request.drain; drain && world.hosts.empty()) {
         if (auto host = self.agents_.Host(drain->host)) world.hosts.push_back(*std::move(host));
@@ -407,15 +383,17 @@ struct LiveEffects::Performer {
           return rollout::HealthSeen{id, {}, error};
         });
   }
-  void operator()(const rollout::ReadNodes&) {
+  void operator()(const rollout::ReadNodes& read) {
     const rollout::ActionId id = job.id;
     self.OnCluster(
         self.waits_, job,
-        [id,
+        [&self = self, id, read, plan = job.plan,
          is_new = !job.identity.nodes.empty()](opensearch::ClusterApi& api) -> rollout::EventBody {
-          StatusOr<std::vector<rollout::NodeView>> nodes = api.Nodes();
+          StatusOr<std::vector<rollout::NodeView>> nodes =
+              read.with_health ? api.NodesWithPlugins() : api.Nodes();
           rollout::NodesSeen seen{id, {}, ErrorOf(nodes.status())};
-          if (!nodes.ok() || is_new) seen.endpoints = api.Identify();
+          if (!nodes.ok() || is_new || read.with_health) seen.endpoints = api.Identify();
+          if (read.with_health) seen.reports = self.observer_.LastReports(plan->spec);
           if (nodes.ok()) seen.nodes = std::move(*nodes);
           return seen;
         },
@@ -436,15 +414,9 @@ struct LiveEffects::Performer {
 
 void LiveEffects::Perform(const rollout::Rollout& rollout, const rollout::Outstanding& action) {
   if (stopped_) return;
-  Job job{rollout.id,
-          action.id,
-          rollout.plan,
-          {},
-          rollout::IdentityOf(rollout),
-          rollout.phase,
-          rollout.SnapshotName()};
+  Job job{rollout.id, action.id, rollout.plan, {}, rollout::IdentityOf(rollout)};
   if (std::holds_alternative<rollout::TakeSnapshot>(action.action)) job.origin = OriginOf(rollout);
-  std::visit(Performer{*this, std::move(job)}, action.action);
+  std::visit(Performer{*this, std::move(job), rollout}, action.action);
 }
 
 }  // namespace drover::driver

@@ -33,6 +33,7 @@ std::vector<rollout::Outstanding> Asking(const rollout::Rollout& rollout,
 bool IsPassing(const rollout::Event& event, const rollout::Transition& transition) {
   if (!transition.records.empty() || !transition.actions.empty()) return false;
   if (std::holds_alternative<rollout::OperationProgressed>(event.body)) return true;
+  if (std::holds_alternative<rollout::ContainersReported>(event.body)) return true;
   const auto* snapshot = std::get_if<rollout::SnapshotSeen>(&event.body);
   return snapshot != nullptr && snapshot->snapshot.state == "IN_PROGRESS";
 }

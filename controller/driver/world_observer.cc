@@ -18,6 +18,7 @@
 #include "controller/opensearch/snapshots/refill.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/repair/diagnosis.h"
@@ -102,7 +103,8 @@ bool UpdateReports(rollout::World* world) {
 bool MostNodesRun(const rollout::ClusterSpec& spec, const rollout::World& world) {
   const auto running = std::ranges::count_if(spec.members, [&world](const auto& member) {
     const auto* service = world.Service(member.host, member.project, member.service);
-    return service != nullptr && service->node != nullptr && rollout::NodeRuns(*service);
+    return service != nullptr && service->node != nullptr &&
+           !rollout::HealthOf(rollout::ContainerWithFacts(*service), world.at).needs_start;
   });
   return 2 * running > std::ssize(spec.members);
 }
@@ -341,6 +343,16 @@ std::shared_ptr<WorldObserver::ProjectAnswers> WorldObserver::Ask(const rollout:
   return answers;
 }
 
+rollout::ContainerReports WorldObserver::LastReports(const rollout::ClusterSpec& spec) {
+  rollout::ContainerReports reports;
+  std::set<std::string> names;
+  for (const rollout::MemberSpec& member : spec.members) names.insert(member.host);
+  for (const std::string& name : names) {
+    if (const auto host = agents_.Host(name)) rollout::AddReports(spec, *host, &reports);
+  }
+  return reports;
+}
+
 rollout::World WorldObserver::ObserveNodes(const rollout::ClusterSpec& spec) {
   rollout::World world;
   world.hosts = HostsOnceConnected(spec);
@@ -388,6 +400,7 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
     ObserveMore(spec, options, *api, &world);
     if (inspection.valid()) world.inspection = inspection.get();
   }
+  world.reports = LastReports(spec);
   if (answers == nullptr) return world;
   world.projects = answers->Wait();
   if (options.request.from_files && options.images && UpdateReports(&world)) {

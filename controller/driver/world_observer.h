@@ -10,43 +10,13 @@
 #include "controller/fleet/agents.h"
 #include "controller/fleet/leftovers.h"
 #include "controller/model/version.h"
+#include "controller/rollout/observe_options.h"
 #include "controller/rollout/planning/plan.h"
 
 namespace drover::driver {
 
-struct SnapshotName {
-  std::string repository, snapshot;     // empty: none
-  rollout::RepositoryView stored = {};  // of a rollback: the registration for the new cluster
-};
-
-struct ObserveOptions {
-  bool hosts = true;         // resolve the members' projects afresh
-  bool repository = true;    // look at the repository and have the nodes verify it
-  bool gate = false;         // of the cluster only what gates read
-  bool settled = false;      // give shards that begin or move a few seconds to come to rest
-  bool reconnected = false;  // right after the controller's start, give agents a moment to connect
-  bool explanation = false;  // ask for ClusterObservation::explanation and security_upgrade
-  bool images = false;       // look into the new image, where a host has it, and at processes
-  bool inspection = false;   // World::inspection
-  bool preflight = false;    // compare each container with the one that Compose would create
-  bool operations = false;   // ask for IndexView::operations
-  // Where it has a target, the hosts are asked whether their policy allows it.
-  rollout::PlanRequest request = {};
-  // Register the repository where it is missing and the spec says how; taken away again where the
-  // verification fails.
-  bool register_repository = false;
-  SnapshotName way_back = {};  // of World::way_back
-  rollout::ClusterIdentity identity = {};
-  bool inventory = false;  // World::contents, and World::hosts as last reported
-  bool count = false;      // with it: refresh the indexes and count their documents
-  // Of a rollback: the hosts are asked about the `to_image` of each of these.
-  std::vector<rollout::PlannedMember> returning = {};
-  bool snapshot_base = false;  // with `repository`: World::snapshot_base
-  // The oldest version in the cluster, if the caller knows it: then the hosts are asked while the
-  // cluster is, and not after it.
-  std::optional<rollout::Version> version = std::nullopt;
-  std::string home = {};  // with `version`: the nodes' path.home
-};
+using rollout::ObserveOptions;
+using rollout::SnapshotName;
 
 // Thread safe; blocks for as long as the slowest answer takes, bounded. Made at the controller's
 // start.
@@ -60,6 +30,8 @@ class WorldObserver {
   rollout::World Observe(const rollout::ClusterSpec& spec, const ObserveOptions& options);
   // A world with the cluster's nodes, from one request, and the hosts' last reports.
   rollout::World ObserveNodes(const rollout::ClusterSpec& spec);
+
+  rollout::ContainerReports LastReports(const rollout::ClusterSpec& spec);
 
  private:
   class ProjectAnswers;

@@ -41,6 +41,8 @@ class AgentListener {
   virtual ~AgentListener() = default;
   virtual void OnAgentConnected(const std::string& host) = 0;
   virtual void OnAgentLost(const std::string& host, const std::string& reason) = 0;
+  // The host has reported a container with a fault.
+  virtual void OnFaultReported(const std::string& /*host*/) {}
   // The listener calls Agents::Acknowledge once the event is durable.
   virtual void OnOperationEvent(const std::string& host, const OperationEvent& event) = 0;
   // An agent has obeyed another controller: this one must not act any more, from this call on. It

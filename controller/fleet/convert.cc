@@ -220,6 +220,7 @@ rollout::ContainerView ToView(const pb::Container& container, Millis clock_offse
                           static_cast<int>(port.container_port()), port.ephemeral()});
   }
   view.host_network = container.host_network();
+  if (container.has_run()) view.run = ToNodeRun(container.run());
   view.restart_policy = container.restart_policy();
   view.image_bytes = container.image_bytes();
   for (const pb::Process& process : container.processes()) {

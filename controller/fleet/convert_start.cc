@@ -19,7 +19,11 @@ rollout::TrialRun ToTrialRun(const agent::v1::TrialRun& run) {
           run.memory_limit_bytes(),
           run.heap_bytes(),
           run.small_heap(),
-          run.lower_limit()};
+          run.lower_limit(),
+          run.hung(),
+          run.plugins_known()
+              ? std::optional(std::set<std::string>(run.plugins().begin(), run.plugins().end()))
+              : std::nullopt};
 }
 
 }  // namespace
@@ -45,6 +49,7 @@ void Fill(const rollout::CompareVolume& verb, agent::v1::Verb* out) {
   compare.set_service(verb.service);
   compare.set_name(verb.name);
   compare.add_patterns(rollout::kTranslogFiles);
+  compare.set_ignore_empty_translogs(true);
 }
 
 void Fill(const rollout::RestoreContainer& verb, agent::v1::Verb* out) {
@@ -55,6 +60,7 @@ void Fill(const rollout::RestoreContainer& verb, agent::v1::Verb* out) {
   restore.mutable_volume()->set_aside(verb.volume.aside);
   restore.set_image_id(verb.image_id);
   restore.add_unless_added(rollout::kTranslogFiles);
+  restore.set_ignore_empty_translogs(true);
 }
 
 void Fill(const rollout::AwaitAnswer& verb, agent::v1::Verb* out) {
@@ -74,6 +80,19 @@ void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd*
   out->path = end.restore_container().log();
   out->intact = end.restore_container().intact();
   out->status_code = static_cast<int>(end.await_answer().status_code());
+}
+
+health::NodeRun ToNodeRun(const agent::v1::NodeRun& run) {
+  health::NodeRun out{.started = run.started(),
+                      .fatal_error = run.fatal_error(),
+                      .last_oom_killed = run.last_oom_killed(),
+                      .started_before = run.started_before(),
+                      .root_cause = run.root_cause(),
+                      .disk_full = run.disk_full()};
+  if (run.ports_known())
+    out.listening_ports.emplace(run.listening_ports().begin(), run.listening_ports().end());
+  if (run.has_last_exit_code()) out.last_exit_code = run.last_exit_code();
+  return out;
 }
 
 std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts& facts) {

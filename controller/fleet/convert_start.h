@@ -14,6 +14,7 @@ void Fill(const rollout::RestoreContainer& verb, agent::v1::Verb* out);
 void Fill(const rollout::AwaitAnswer& verb, agent::v1::Verb* out);
 
 void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd* out);
+health::NodeRun ToNodeRun(const agent::v1::NodeRun& run);
 std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts& facts);
 
 }  // namespace drover::fleet

@@ -86,6 +86,8 @@ struct Rules {
   // Of one REST request to one endpoint. Requests that are slow by nature get more.
   Millis request_timeout{20'000};
   Millis connect_timeout{3'000};
+  // How long the first data node of a rolling upgrade serves before the next node stops.
+  Millis min_healthy_time{60'000};
   bool operator==(const Rules&) const = default;
 };
 

@@ -24,6 +24,7 @@ struct EndpointView {
   // Of the certificate that it shows; nothing where it speaks plain HTTP or it could not be read.
   std::optional<Time> certificate_ends = std::nullopt;
   AccessFault fault = AccessFault::kOther;  // of `error`
+  std::string certificate_issuer = {};
 };
 
 // Which cluster a client may talk to. Empty: any.

@@ -13,6 +13,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/time.h"
+#include "common/health/node_run.h"
 #include "controller/model/node_facts.h"
 
 namespace drover::rollout {
@@ -107,7 +108,7 @@ struct TrialStart {
   Millis timeout{};
   bool operator==(const TrialStart&) const = default;
 };
-// Whether a shard was opened since the backup `name`.
+// Whether a shard may have been written to since the backup `name`.
 struct CompareVolume {
   std::string service, name;
   bool operator==(const CompareVolume&) const = default;
@@ -179,6 +180,8 @@ struct TrialRun {
   std::vector<std::string> log = {};
   uint64_t memory_limit_bytes = 0, heap_bytes = 0;
   bool small_heap = false, lower_limit = false;
+  bool hung = false;
+  std::optional<std::set<std::string>> plugins = std::nullopt;
   bool operator==(const TrialRun&) const = default;
 };
 
@@ -250,7 +253,12 @@ struct ContainerView {
   std::vector<Process> processes;
   std::vector<std::string> addresses = {};  // in its networks
   bool host_network = false;
+  std::optional<health::NodeRun> run = std::nullopt;  // older agents do not report it
 };
+
+// "HOST/PROJECT/SERVICE" → its container as last reported, or no value if it has none. A service is
+// absent if its agent or its Engine does not answer.
+using ContainerReports = std::map<std::string, std::optional<ContainerView>>;
 
 // An image that was asked for, as one host has it.
 struct ImageView {

@@ -39,6 +39,8 @@ drover_room(drover_planning
     planning/from_files.cc
     planning/gates.cc
     planning/grouping.cc
+    planning/health/cluster_health.cc
+    planning/health/node_health.cc
     planning/inventory.cc
     planning/match.cc
     planning/versions/old_indexes.cc
@@ -79,6 +81,9 @@ drover_room(drover_rollout
     phases/finishing.cc
     full_restart/full_stop.cc
     gate/gate_step.cc
+    health/retrying.cc
+    health/started_node.cc
+    health/watching.cc
     holds.cc
     hooks/hook_orders.cc
     hooks/hook_undo.cc
@@ -98,6 +103,7 @@ drover_room(drover_rollout
     node/node_state.cc
     gate/opening.cc
     phases/pausing.cc
+    observe_options.cc
     pending_cleanup.cc
     polling.cc
     phases/preparing.cc

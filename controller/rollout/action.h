@@ -41,6 +41,25 @@ struct ObserveWorld {  // → Observed
   bool with_way_back = false;
   // Read World::contents, and what the hosts last reported.
   bool with_inventory = false;
+
+  // What a stop gate reads: the cluster state, and the last reports of the nodes' containers.
+  static ObserveWorld ForGate() { return {.with_hosts = false, .with_repository = false}; }
+  static ObserveWorld ForUnassignedShards() {
+    return {.with_hosts = false, .with_repository = false, .with_explanation = true};
+  }
+  static ObserveWorld ForInventory() {
+    return {.with_hosts = false, .with_repository = false, .with_inventory = true};
+  }
+  static ObserveWorld ForHosts() { return {.with_repository = false}; }
+  static ObserveWorld ForNewImages() { return {.with_repository = false, .with_images = true}; }
+  static ObserveWorld ForPreflight() { return {.with_inventory = true}; }
+  static ObserveWorld ForOutcome() {
+    return {.with_hosts = false,
+            .with_repository = false,
+            .with_explanation = true,
+            .with_inventory = true};
+  }
+
   // What a gate, or a recovery, asks while members are rolled.
   bool OfClusterAlone() const { return !with_hosts && !with_repository && !with_explanation; }
   bool operator==(const ObserveWorld&) const = default;
@@ -123,7 +142,8 @@ struct AwaitHealth {  // → HealthSeen
   std::vector<std::string> avoid_nodes;
   bool operator==(const AwaitHealth&) const = default;
 };
-struct ReadNodes {  // → NodesSeen
+struct ReadNodes {           // → NodesSeen
+  bool with_health = false;  // also their plugins, every endpoint, and the reports of their hosts
   bool operator==(const ReadNodes&) const = default;
 };
 // The container as its agent last reported it; `fresh`: as the agent sees it when it is asked,

@@ -8,6 +8,7 @@
 #include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
+#include "controller/rollout/health/retrying.h"
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/closing.h"
@@ -38,6 +39,7 @@ void PrepareResume(Engine& e) {
   }
   if (failed) PullAgain(e);
   if (HoldsNodes(e.r())) return ReleaseDrain(e);
+  RetryUnhealthyNodes(e);
   for (int i : e.Batch()) {
     e.member(i).failure.reset();
     e.member(i).late_stops = 0;
@@ -48,6 +50,7 @@ void PrepareResume(Engine& e) {
     e.member(i).failure.reset();
     e.EnterStep(i, MemberStep::kPending);
   }
+  TakeRetriesFirst(e);
   e.r().rolling.rerouted = false;
   e.r().rolling.observed_at.reset();
   e.r().rolling.window_opens.reset();
@@ -80,7 +83,7 @@ Status CanSkip(const Rollout& rollout, const std::string& name) {
   }
   const MemberState& m = rollout.members[static_cast<size_t>(i)];
   if (rollout.resume_phase == Phase::kRolling && !m.skipped && m.step != MemberStep::kDone &&
-      rollout.plan->members[static_cast<size_t>(i)].batch == rollout.batch) {
+      (m.failure || rollout.plan->members[static_cast<size_t>(i)].batch == rollout.batch)) {
     return OkStatus();
   }
   return FailedPrecondition(name + " cannot be skipped: it is not in the current batch");

@@ -257,7 +257,9 @@ bool Engine::Expired(int i, Millis limit) const {
 
 void Engine::RestartClocks(int i) {
   for (int k = 0; k < slots(); ++k) {
-    if (i == -1 || i == k) member(k).progress_at = now_;
+    if (i != -1 && i != k) continue;
+    member(k).progress_at = now_;
+    if (member(k).watch.silent_since) member(k).watch.silent_since = now_;
   }
   if (r().restoring.restore_since) {
     r().restoring.restore_since = now_;

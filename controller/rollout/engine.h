@@ -272,7 +272,7 @@ void DecideWhetherItRan(Engine& e, int i, const std::optional<ContainerView>& co
 bool HasOldImage(const PlannedMember& planned, const ContainerView& container);
 // Whether the container has ended.
 bool IsDown(const ContainerView& container);
-// Whether it ended, or keeps ending.
+// Whether a container that is no node has ended, or keeps ending.
 bool Crashes(const ContainerView& container);
 // The member was started in its previous container, and `container` shows a run from before that.
 bool IsEarlierRun(const Engine& e, int i, const ContainerView& container);

@@ -88,6 +88,7 @@ struct NodesSeen {
   std::string error;
   // Who answers at each endpoint: after an error, and while the UUID of the cluster is unknown.
   std::vector<EndpointView> endpoints = {};
+  ContainerReports reports = {};  // for ReadNodes::with_health
 };
 struct ContainerSeen {
   ActionId id;
@@ -97,6 +98,11 @@ struct ContainerSeen {
   std::string file_image = {};  // what its Compose files name; only if it was read fresh
   std::string error = {};       // why a fresh read failed
   bool engine_down = false;     // the agent answered, and cannot reach its Docker Engine
+  bool outdated = false;        // Compose would create another container; only if it was read fresh
+};
+// An agent has reported by itself. The event may get lost, so every gate reads the reports too.
+struct ContainersReported {
+  ContainerReports reports;
 };
 struct LogSeen {
   ActionId id;
@@ -108,9 +114,10 @@ struct TimerFired {
 // The first event after a start of the controller: what was outstanding is performed again.
 struct Recovered {};
 
-using EventBody = std::variant<Asked, AgentConnected, AgentLost, OperationProgressed,
-                               OperationEnded, Observed, SnapshotSeen, CallEnded, HealthSeen,
-                               NodesSeen, ContainerSeen, LogSeen, TimerFired, Recovered>;
+using EventBody =
+    std::variant<Asked, AgentConnected, AgentLost, OperationProgressed, OperationEnded, Observed,
+                 SnapshotSeen, CallEnded, HealthSeen, NodesSeen, ContainerSeen, LogSeen, TimerFired,
+                 Recovered, ContainersReported>;
 
 struct Event {
   Time at{};

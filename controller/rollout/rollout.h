@@ -80,6 +80,8 @@ struct MemberFailure {
   Aftermath aftermath = Aftermath::kLog;
   // The node started on data that is not its own. It is stopped, and only a resume starts it again.
   bool other_data = false;
+  health::Cause cause = health::Cause::kNone;  // none if an operation has failed, and not the node
+  std::string root_cause = {};
   bool operator==(const MemberFailure&) const = default;
 };
 
@@ -101,6 +103,16 @@ struct StartCheck {
 // How far a node is in a return to service. From kRestore on, its data may have been changed. The
 // numbers are stored.
 enum class ReturnStep { kNone, kCompare, kStop, kCompareAgain, kCompared, kRestore, kRestored };
+
+// What the rollout has seen of a node since it joined. See health/watching.h.
+struct NodeWatch {
+  std::optional<Time> serving_since;
+  std::optional<Time> silent_since;  // out of the cluster, or without an answer at its endpoint
+  std::optional<Time> retried_at;  // the last resume after a failure; earlier crashes do not count
+  bool needs_restart = false;      // although it is in the cluster on the target version
+  bool endpoint_was_down = false;  // already before its stop
+  bool operator==(const NodeWatch&) const = default;
+};
 
 struct MemberState {
   MemberStep step = MemberStep::kPending;
@@ -134,6 +146,7 @@ struct MemberState {
   std::string join_error;  // why the cluster cannot be asked whether the node has joined
   std::optional<StartCheck> start_check;
   ReturnStep return_step = ReturnStep::kNone;
+  NodeWatch watch;
   bool operator==(const MemberState&) const = default;
 
   bool NewImageRan() const { return node.NewImageRan(); }
@@ -290,6 +303,9 @@ struct Rollout {
   MembershipChanges membership;
   ReturnState returning;
   StackState stack;
+  // Changes of certificate, name or plugins for which the rollout has paused. A resume accepts
+  // them.
+  std::vector<std::string> reported_changes;
   // Of the cluster that a tier 3 rollback has created; empty until it has formed.
   std::string new_uuid;
   // Tasks that were running when a node stopped: ID → description.

@@ -7,6 +7,7 @@
 #include "controller/rollout/full_restart/inspect_nodes.h"
 #include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/majors.h"
+#include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/node/evidence.h"
@@ -279,7 +280,7 @@ struct Dispatch {
     if (e.r().phase == Phase::kRestoring) {
       return o->member == kOwnSlot ? OnRestoringNodes(e, event) : OnVersionsRead(e, event);
     }
-    if (o->member != kOwnSlot) OnMemberNodes(e, o->member, event);
+    o->member == kOwnSlot ? OnHealthRead(e, event) : OnMemberNodes(e, o->member, event);
   }
 
   void operator()(const ContainerSeen& event) {
@@ -292,6 +293,8 @@ struct Dispatch {
     }
     OnMemberContainer(e, o->member, event);
   }
+
+  void operator()(const ContainersReported& event) { OnContainersReported(e, event.reports); }
 
   void operator()(const LogSeen& event) {
     const std::optional<Outstanding> o = e.Take(event.id);

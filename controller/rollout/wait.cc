@@ -42,6 +42,8 @@ std::string EndsWhen(const Wait& wait) {
       {WaitKind::kDrained, "every node on {} is down"},
       {WaitKind::kUndrain, "drover host undrain {}"},
       {WaitKind::kWindow, "the maintenance window opens"},
+      {WaitKind::kNodeAnswers, "it answers where it did before its stop"},
+      {WaitKind::kStaysHealthy, "it has served for that long"},
       {WaitKind::kHook, "{} succeeds"},
   };
   const auto found = kTexts.find(wait.ends_when.kind);

@@ -50,6 +50,8 @@ enum class WaitKind {
   kHook,
   kDrained,
   kUndrain,
+  kNodeAnswers,
+  kStaysHealthy,
 };
 
 // The subject of kServing while a container serves, and only has to keep that up.

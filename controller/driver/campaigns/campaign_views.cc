@@ -11,6 +11,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
+#include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::driver {
@@ -283,6 +284,16 @@ campaign::RolloutView ViewOf(const Status& refused, const Refusal& refusal) {
 
 std::string WrongWith(const StatusOr<rollout::World>& world, int nodes, Millis soaked) {
   if (!world.ok()) return Message(world.status());
+  if (const auto& spec = world->applied_file; spec && !spec->service) {
+    for (const rollout::Match& match : rollout::MatchMembers(*spec, *world)) {
+      const health::NodeHealth health = rollout::HealthOf(match, *spec, *world);
+      // A node that the campaign has not restarted may have crashed before it.
+      const bool is_earlier = health.Serves() && health.cause != health::Cause::kDiskFull &&
+                              match.service != nullptr &&
+                              rollout::FactsOf(match.service->container, world->at).age > soaked;
+      if (health.HasFault() && !is_earlier) return match.Name() + " " + health.Text();
+    }
+  }
   if (!world->cluster_error.empty()) return world->cluster_error;
   if (world->cluster.health.status == "red") return "its health is red";
   const size_t left = world->cluster.nodes.size();

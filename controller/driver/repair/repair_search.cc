@@ -14,7 +14,6 @@ namespace {
 using rollout::DiagnosedNode;
 using rollout::RepairTarget;
 
-constexpr Millis kRepairTrialLimit{120'000};
 constexpr size_t kMostImagesRead = 10;
 
 class RepairSearch {
@@ -110,14 +109,12 @@ class RepairSearch {
                                     .image = image == node.service.image ? "" : image,
                                     .data_paths = {node.facts().data_path},
                                     .empty_data = target.rebuilds,
-                                    .timeout = kRepairTrialLimit};
+                                    .timeout = draft_.spec.rules.join_timeout};
     auto end = AwaitAgent<rollout::OperationEnd>([&](const auto& done) {
       agents_.TryStart(node.member.host, node.member.project, trial, done);
     });
-    // There is no working container whose failure in a trial could excuse this one.
-    if (end.ok()) end->current_trial.outcome = rollout::TrialOutcome::kStarted;
     const rollout::StartCheck result = end.ok()
-                                           ? rollout::JudgeTrial(*end)
+                                           ? rollout::JudgeTrial(*end, {.is_running = false})
                                            : rollout::StartCheck{.evidence = Message(end.status())};
     report_.trials.push_back({node.name, target.version.ToString(), result});
     if (result.verdict == rollout::Verdict::kBlock) {

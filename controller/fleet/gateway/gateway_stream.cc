@@ -6,6 +6,7 @@
 #include "common/rpc/limits.h"
 #include "controller/fleet/convert.h"
 #include "controller/fleet/gateway/gateway.h"
+#include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::fleet {
 namespace {
@@ -207,7 +208,16 @@ void Gateway::OnHello(const SessionPtr& session, const agent::v1::Hello& hello) 
 
 void Gateway::OnReport(const SessionPtr& session, const agent::v1::HostReport& report) {
   const Time now = clock_.Now();
-  hosts_.Update(*session, [&](rollout::HostView& view) { ApplyReport(report, now, &view); });
+  std::string faulty_host;
+  hosts_.Update(*session, [&](rollout::HostView& view) {
+    ApplyReport(report, now, &view);
+    if (rollout::HasFaultyContainer(view, now)) faulty_host = view.name;
+  });
+  if (!faulty_host.empty()) {
+    callbacks_.Post([this, faulty_host] {
+      if (listener_ != nullptr) listener_->OnFaultReported(faulty_host);
+    });
+  }
   SyncClock(session, report.host_time());
   NotifyChanged(session->host());
   session->Read();

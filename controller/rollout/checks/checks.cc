@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/rollout/checks/calls.h"
+#include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/windows.h"
 
@@ -166,17 +167,9 @@ Problem StoppedNodes(const CheckInput& in) {
   std::vector<std::string> stopped;
   for (const Match& match : in.matches) {
     if (match.service == nullptr || match.node != nullptr) continue;
-    const std::optional<ContainerView>& container = match.service->container;
-    if (!container) {
-      stopped.push_back(match.Name() + " has no container");
-    } else if (container->state != "running") {
-      stopped.push_back(match.Name() + " is " + container->state + " (exit code " +
-                        std::to_string(container->exit_code) + ")");
-    } else if (container->restart_count > 1 &&
-               in.world.at - container->started_at < std::chrono::minutes(1)) {
-      stopped.push_back(match.Name() + " has restarted " +
-                        std::to_string(container->restart_count) + " times");
-    }
+    const health::NodeHealth health = HealthOf(match, in.spec, in.world);
+    if (health.needs_start || health.state == health::State::kStopped)
+      stopped.push_back(match.Name() + " " + health.Text());
   }
   return {Join(stopped), "to see why, and to start it: drover repair " + in.spec.name};
 }

@@ -262,7 +262,7 @@ bool AdvanceDrain(Engine& e, const std::vector<int>& batch) {
     return true;
   }
   if (!all_at(MemberStep::kHeld)) return false;
-  if (!e.Busy(kOwnSlot)) e.Do(kOwnSlot, "held", ObserveWorld{false, false});
+  if (!e.Busy(kOwnSlot)) e.Do(kOwnSlot, "held", ObserveWorld::ForGate());
   return true;
 }
 

@@ -8,6 +8,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/running_tasks.h"
+#include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/repair/repair_steps.h"
@@ -103,6 +104,7 @@ void SeeHowFar(Engine& e, const std::vector<int>& batch, const World& world) {
 void GoOn(Engine& e, const std::vector<int>& batch, const World& world) {
   e.r().progress_at.reset();
   for (int i : batch) {
+    if (AdoptRecoveredNode(e, i, world)) continue;
     const NodeView* node = NodeOf(e, i, world.cluster.nodes);
     if (node != nullptr && IsDone(e, i, *node)) {
       PassUpgraded(e, {i});
@@ -164,10 +166,7 @@ void OnStoppedContainer(Engine& e, int i, const ContainerSeen& seen) {
   }
 }
 
-void AskWhetherStopped(Engine& e, int i) {
-  const PlannedMember& planned = e.planned(i);
-  e.Do(i, "stopped", ReadContainer{planned.host, planned.project, planned.service});
-}
+void AskWhetherStopped(Engine& e, int i) { ReadLastReport(e, i, "stopped"); }
 
 // By the last report of its host.
 bool IsStillTheRunThatWasOrdered(const Engine& e, int i, const World& world) {

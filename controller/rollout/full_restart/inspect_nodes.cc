@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {
@@ -25,7 +26,7 @@ bool AwaitsInspectionOfAllNodes(Engine& e) {
     const PlannedMember& planned = e.planned(i);
     if (HadItsInspection(e.member(i)) || e.Lost(planned.host)) continue;
     if (!e.Busy(i)) {
-      e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
+      InspectNode(e, i);
     }
     pending = pending || std::ranges::any_of(e.r().outstanding, [i](const Outstanding& o) {
                 return o.member == i && std::holds_alternative<ReadContainer>(o.action);

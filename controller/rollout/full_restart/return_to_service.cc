@@ -10,6 +10,13 @@ namespace {
 constexpr Millis kCompareLimit{10 * 60'000};
 constexpr Millis kRestoreLimit{4 * 3'600'000};
 
+// It failed before it was done, in its first run on this backup. Its translogs show any write.
+bool FailedWhileOpeningShards(const Engine& e, const MemberState& m) {
+  return m.failure && m.failure->cause != health::Cause::kNone &&
+         m.failure->step > MemberStep::kJoined && m.failure->step < MemberStep::kDone &&
+         m.watch.retried_at <= e.r().offline_backups.copies_taken_at;
+}
+
 // Why a write cannot be ruled out, or there is nothing to return to. Empty if a return may begin.
 std::string ReturnObstacle(const Engine& e) {
   if (e.r().offline_backups.copies_outdated) return "a node may have run since the backups";
@@ -18,7 +25,8 @@ std::string ReturnObstacle(const Engine& e) {
     const std::string& name = e.planned(i).name;
     if (m.skipped) return name + " was skipped";
     const bool has_joined = !m.version.empty() && m.version != e.plan().from_version;
-    if (has_joined || !m.node.stopped() || (m.failure && m.failure->other_data)) {
+    if (((has_joined || !m.node.stopped()) && !FailedWhileOpeningShards(e, m)) ||
+        (m.failure && m.failure->other_data)) {
       return name + " has served, so clients may have written";
     }
     if (m.NewImageRan() && m.cold_copy.empty())
@@ -54,7 +62,10 @@ bool BeginReturn(Engine& e) {
 void OrderReturnStep(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
   const std::string& backup = e.r().copies;
-  if (e.member(i).return_step == ReturnStep::kStop) return OrderStop(e, i, "stop-failed", {});
+  if (e.member(i).return_step == ReturnStep::kStop) {
+    e.member(i).node.FoundDown();
+    return OrderStop(e, i, "stop-failed", {});
+  }
   if (e.member(i).return_step != ReturnStep::kRestore) {
     e.Order(i, "compare", CompareVolume{planned.service, backup}, kCompareLimit);
     return;
@@ -74,6 +85,10 @@ void OnBackupRestored(Engine& e, int i, const OperationEnd& end) {
   MemberState& m = e.member(i);
   const PlannedMember& planned = e.planned(i);
   m.node.BackupRestored(end.container_id);
+  if (m.version == e.plan().Target()) {
+    m.version.clear();
+    e.r().cleanup.MayHaveChanged(kAllocation);  // the backup has the setting from the stop
+  }
   m.crashed = false;
   m.return_step = ReturnStep::kRestored;
   e.r().snapshot.outdated = true;
@@ -158,7 +173,7 @@ bool OnReturnOperationEnded(Engine& e, int i, const Verb& verb, const OperationE
     m.crashed = true;
     m.return_step = ReturnStep::kCompareAgain;
   } else if (!end.added.empty()) {
-    e.r().offline_backups.copies_outdated = true;
+    if (m.version != e.plan().Target()) e.r().offline_backups.copies_outdated = true;
     e.r().returning.obstacle =
         e.planned(i).name + " has opened its shards, so clients may have written";
   } else {

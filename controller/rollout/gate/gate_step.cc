@@ -6,8 +6,11 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/running_tasks.h"
+#include "controller/rollout/health/retrying.h"
 #include "controller/rollout/hooks/hooks.h"
+#include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/planning/gates.h"
+#include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::rollout {
 namespace {
@@ -104,6 +107,7 @@ std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster
 // none of ours: it goes the whole way, unless its volume was to start empty. Whether a container
 // was made again is not to be seen in the cluster: of a restart and a rollback it is remembered.
 bool IsDone(const Engine& e, int i, const NodeView& node) {
+  if (e.member(i).watch.needs_restart) return false;
   const bool shows = e.plan().ChangesVersion() && !e.plan().undo;
   if (!shows && !e.r().members[static_cast<size_t>(i)].node.renewed()) return false;
   if (node.version != e.plan().TargetOf(e.planned(i))) return false;
@@ -164,15 +168,22 @@ void LookAtSoleManager(Engine& e, const std::vector<int>& batch) {
   if (e.plan().StopsAll()) return;
   for (int i : batch) {
     // A node that the rollout stopped may be the one behind the only endpoint.
-    if ((!TakesClusterDown(e.plan(), i) && !e.member(i).node.stopped()) || e.Busy(i)) continue;
-    const PlannedMember& planned = e.planned(i);
-    e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
+    const bool may_be_down = e.member(i).node.stopped() || AwaitsRetry(e.member(i));
+    if ((!TakesClusterDown(e.plan(), i) && !may_be_down) || e.Busy(i)) continue;
+    InspectNode(e, i);
   }
 }
 
 void OnGateContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!seen.connected || !AgentsAreThere(e, e.Batch()).holds) return;
-  if (seen.container && !IsDown(*seen.container) && seen.container->state != "created") return;
+  const bool has_ended =
+      !seen.container || IsDown(*seen.container) || seen.container->state == "created";
+  // A failed node may be the reason why the cluster cannot be asked.
+  const bool restarts = !has_ended && AwaitsRetry(e.member(i)) &&
+                        (seen.outdated || TakesClusterDown(e.plan(), i) ||
+                         HealthOf(seen.container, e.now()).cause == health::Cause::kHangs);
+  if (!has_ended && !restarts) return;
+  if (restarts) e.member(i).node.FoundRunning();
   e.Drop(kOwnSlot);
   WorkOnlyOn(e, e.Batch(), {i});
   e.r().progress_at.reset();

@@ -74,7 +74,7 @@ bool AwaitsWindow(Engine& e) {
   if ((e.r().cleanup.policies_stopped() && AwaitsLostAnswer(e)) || RequestCleanup(e)) return true;
   e.WaitFor(kOwnSlot, "the maintenance window at " + FormatTime(*opens), std::nullopt,
             {WaitKind::kWindow});
-  e.Do(kOwnSlot, "schedule", ObserveWorld{false, false});
+  e.Do(kOwnSlot, "schedule", ObserveWorld::ForGate());
   return true;
 }
 

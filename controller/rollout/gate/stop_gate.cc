@@ -8,6 +8,8 @@
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/running_tasks.h"
+#include "controller/rollout/health/retrying.h"
+#include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/recovering.h"
@@ -65,6 +67,13 @@ struct VerdictEffect {
     ReturnToPending();
     e.r().progress_at.reset();
     e.WaitFor(kOwnSlot, wait.reason, std::nullopt, {wait.kind});
+    e.RetryLater(kOwnSlot, wait.retry);
+  }
+
+  void operator()(const verdict::WaitUntil& wait) const {
+    ReturnToPending();
+    e.r().progress_at.reset();
+    e.WaitFor(kOwnSlot, wait.reason, wait.until, {wait.kind});
     e.RetryLater(kOwnSlot, wait.retry);
   }
 
@@ -149,7 +158,9 @@ constexpr GateRule kFirstRules[] = {
     {"images", ImagesArePulled},
     {"Compose files", NobodyElseDeploys, RecordRecreatedContainers},
     {"Compose edits", FilesCanBeEdited},
-    {"evidence", nullptr, [](Engine& e, const StopGate& gate) { ApplyEvidence(e, gate.world); }}};
+    {"evidence", nullptr, [](Engine& e, const StopGate& gate) { ApplyEvidence(e, gate.world); }},
+    {"endpoints", nullptr, RecordEndpoints},
+    {"failed nodes", nullptr, RecordNeededRestarts}};
 
 constexpr GateRule kLastRules[] = {{"other clusters", OtherGatesAreOpen, RecordDrainGate},
                                    {"hooks", HooksAllowStop}};

@@ -42,6 +42,13 @@ struct WaitForRollout {
   WaitKind kind = WaitKind::kGate;
   Millis retry{};
 };
+// For a time, or for a node that has its own timeout.
+struct WaitUntil {
+  std::string reason;
+  WaitKind kind = WaitKind::kGate;
+  Millis retry{};
+  Time until{};
+};
 // The observation no longer fits the batch, which starts over.
 struct Retry {};
 struct Reorder {
@@ -67,9 +74,9 @@ struct End {
 
 }  // namespace verdict
 
-using RuleVerdict =
-    std::variant<verdict::Pass, verdict::Wait, verdict::WaitForAnswer, verdict::WaitForRollout,
-                 verdict::Retry, verdict::Reorder, verdict::DoFirst, verdict::Pause, verdict::End>;
+using RuleVerdict = std::variant<verdict::Pass, verdict::Wait, verdict::WaitForAnswer,
+                                 verdict::WaitForRollout, verdict::WaitUntil, verdict::Retry,
+                                 verdict::Reorder, verdict::DoFirst, verdict::Pause, verdict::End>;
 
 // Pass, or wait for its reasons.
 RuleVerdict Require(const GateVerdict& condition);

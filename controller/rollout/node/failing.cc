@@ -1,11 +1,14 @@
 // A member has failed (opensearch.md M1 steps 13 and 14, M4 tier 0). Its log is read, its container
 // looked at: where no container of the new image ever started, the old image may start again on its
-// volume; where one did, never. A container that keeps ending is stopped; a member that merely
-// hangs, or that is in the cluster, is left as it is. Volumes are never touched.
+// volume; where one did, never. A container that keeps ending or hangs is stopped; a node that has
+// not joined, or that is in the cluster, is left as it is. Volumes are never touched.
 #include <algorithm>
 #include <iterator>
 
+#include "common/health/node_log.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {
@@ -31,45 +34,6 @@ bool NeverStarted(const Engine& e, int i, const std::optional<ContainerView>& co
   if (planned.from_image == planned.to_image || container->image == planned.to_image) return false;
   const std::string& former = e.member(i).node.former();
   return !former.empty() && container->id == former;
-}
-
-bool IsStackFrame(const std::string& line) {
-  const size_t text = line.find_first_not_of(" \t");
-  if (text == std::string::npos || text == 0) return false;
-  return line.compare(text, 3, "at ") == 0 || line.compare(text, 4, "... ") == 0;
-}
-
-bool NamesAnError(const std::string& line) {
-  for (const char* word : {"Exception", "[ERROR]", "[FATAL]", "Error:", "ERROR:"}) {
-    if (line.find(word) != std::string::npos) return true;
-  }
-  return false;
-}
-
-// The last lines that say something, half of them kept for those that name an error: a node that
-// ends at boot prints its reason above the frames of a stack, and a container that its Engine
-// starts again begins to speak of other things.
-std::vector<std::string> LastWords(const std::vector<std::string>& lines) {
-  std::vector<size_t> errors, others;
-  for (size_t i = 0; i < lines.size(); ++i) {
-    if (IsStackFrame(lines[i])) continue;
-    (NamesAnError(lines[i]) ? errors : others).push_back(i);
-  }
-  if (errors.empty() && others.empty()) {
-    for (size_t i = 0; i < lines.size(); ++i) others.push_back(i);
-  }
-  const auto last = [](const std::vector<size_t>& from, size_t count) {
-    return std::vector<size_t>(
-        from.end() - static_cast<std::ptrdiff_t>(std::min(count, from.size())), from.end());
-  };
-  const size_t room = kLogLinesKept - std::min(others.size(), kLogLinesKept / 2);
-  std::vector<size_t> chosen = last(errors, room);
-  const std::vector<size_t> rest = last(others, kLogLinesKept - chosen.size());
-  chosen.insert(chosen.end(), rest.begin(), rest.end());
-  std::sort(chosen.begin(), chosen.end());
-  std::vector<std::string> kept;
-  for (const size_t i : chosen) kept.push_back(lines[i]);
-  return kept;
 }
 
 }  // namespace
@@ -108,7 +72,7 @@ void AdvanceFailed(Engine& e, int i) {
       // One that is in the cluster serves: it is left running whatever is wrong with it.
       if (!m.node.stopped()) return Settle(e, i, "");
       e.WaitFor(i, "its container to be inspected", std::nullopt, {WaitKind::kAgentAnswers});
-      e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
+      InspectNode(e, i);
       return;
     case Aftermath::kStop:
       // It serves nobody: nothing has to be kept for it to be stopped.
@@ -121,7 +85,7 @@ void AdvanceFailed(Engine& e, int i) {
 void OnFailedLog(Engine& e, int i, const LogSeen& seen) {
   MemberState& m = e.member(i);
   if (!m.failure) return;
-  m.failure->log_lines = LastWords(seen.lines);
+  m.failure->log_lines = health::ShortenLog(seen.lines, kLogLinesKept);
   if (m.failure->aftermath == Aftermath::kLog) m.failure->aftermath = Aftermath::kLook;
 }
 
@@ -144,7 +108,8 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
   // only do the same once more: it waits for the operator's fix.
   const bool restarted = !e.plan().ChangesImages() && m.node.renewed();
   if (!m.NewImageRan() && !restarted && !e.IsCompanion(i)) return Settle(e, i, "");
-  if (seen.container && Crashes(*seen.container)) {
+  if (seen.container && seen.container->state != "created" &&
+      HealthOf(seen.container, e.now()).needs_start) {
     m.failure->aftermath = Aftermath::kStop;
     m.attempts = 0;
     return;
@@ -161,11 +126,7 @@ void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end) {
       return Settle(e, i, "its container was stopped, so that clients do not write to it");
     }
     e.member(i).crashed = true;
-    const bool was_started = e.member(i).failure->step >= MemberStep::kUp;
-    return Settle(e, i,
-                  std::string("its container ") +
-                      (was_started ? "kept exiting and was stopped" : "stays stopped") +
-                      "; its volume is kept");
+    return Settle(e, i, "its container stays stopped; its volume is kept");
   }
   if (++e.member(i).attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
   Settle(e, i, "its container could not be stopped: " + end.message);

@@ -1,7 +1,9 @@
 // ROLLING: a member whose container was made comes back into the cluster (opensearch.md M1 steps 13
 // and 14).
 #include "controller/rollout/engine.h"
+#include "controller/rollout/health/started_node.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/node/container_requests.h"
 
 namespace drover::rollout {
 namespace {
@@ -9,18 +11,8 @@ namespace {
 // Until then it is no news that the endpoint of a starting node does not answer.
 constexpr Millis kUsualBoot{60'000};
 
-// A report may still show the container from before. By its id where it is known: the clocks of
-// hosts do not agree with the controller's.
-bool IsFromBefore(const Engine& e, int i, const ContainerView& container) {
-  const MemberState& m = e.member(i);
-  if (IsEarlierRun(e, i, container)) return true;
-  if (m.container.empty()) {
-    return container.started_at < m.cells[static_cast<size_t>(Cell::kUp)].started_at;
-  }
-  if (container.id == m.container) return false;
-  // Any other one was made since, by somebody who mended its file.
-  return m.node.former().empty() || container.id == m.node.former();
-}
+// `docker restart` leaves a container stopped for a moment.
+constexpr Millis kRestartGap{3'000};
 
 void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
   if (!seen.connected || !seen.container) return;
@@ -29,20 +21,10 @@ void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
   // Nothing that differs from look to look: its times are corrected by a clock offset.
   e.NoteProgress(
       i, container.id + ", restarted " + std::to_string(container.restart_count) + " times");
-  if (IsDown(container) || container.restart_count > 0) {
-    // The Engine resets the exit code at each restart.
-    const std::string code =
-        container.state == "running" ? "" : ", exit code " + std::to_string(container.exit_code);
-    FailMember(e, i,
-               (container.oom_killed ? "its container was killed for lack of memory at startup"
-                                     : "its container exited at startup") +
-                   code +
-                   (container.restart_count > 0
-                        ? ", restarted " + std::to_string(container.restart_count) + " times"
-                        : ""),
-               "container " + container.name + " of image " + container.image + " is " +
-                   (container.state == "running" ? "restarting" : container.state));
-  }
+  health::Facts facts = FactsOfStarted(e, i, seen.container);
+  facts.must_run = IsDown(container) && e.now() - container.finished_at > kRestartGap;
+  const health::NodeHealth health = health::JudgeNode(facts);
+  if (health.HasFault()) FailNode(e, i, health);
 }
 
 // Clients must not write to it.
@@ -91,14 +73,16 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
     }
     if (e.Expired(i, e.rules().join_timeout)) {
       const std::string& mark = e.member(i).progress_mark;
-      return FailMember(e, i, "did not join within " + FormatDuration(e.rules().join_timeout),
-                        "GET _nodes does not list " + planned.name + "; its container " +
-                            (mark.empty() ? "was not seen" : "is still running: " + mark) +
-                            (seen.error.empty() ? "" : "; " + seen.error));
+      return FailNode(e, i,
+                      {health::State::kFailed, health::Cause::kNotJoined,
+                       "did not join within " + FormatDuration(e.rules().join_timeout)},
+                      "GET _nodes does not list " + planned.name + "; its container " +
+                          (mark.empty() ? "was not seen" : "is still running: " + mark) +
+                          (seen.error.empty() ? "" : "; " + seen.error));
     }
 
     if (!error.empty() && IsNews(e, i, error)) e.Say("cluster.error", error, i);
-    e.Do(i, "container", ReadContainer{planned.host, planned.project, planned.service});
+    ReadLastReport(e, i, "container");
     return;
   }
   e.member(i).node.FoundRunning();

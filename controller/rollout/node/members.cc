@@ -4,6 +4,7 @@
 
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/polling.h"
 
@@ -90,8 +91,7 @@ void OnLeftNodes(Engine& e, int i, const NodesSeen& seen) {
     return AwaitNodes(e, i, e.NodesWithout(e.Batch()), "left");
   }
   if (gone) return e.EnterStep(i, StepAfterStop(e, i));
-  const PlannedMember& planned = e.planned(i);
-  e.Do(i, "lingers", ReadContainer{planned.host, planned.project, planned.service});
+  ReadLastReport(e, i, "lingers");
 }
 
 void OrderUp(Engine& e, int i) {
@@ -99,7 +99,7 @@ void OrderUp(Engine& e, int i) {
   const bool or_former = MayServeAgain(e, i);
   e.StartCell(i, Cell::kUp);
   m.node.StartOrdered(e.plan().ChangesImages() && KeepsData(e.plan(), e.planned(i)));
-  m.crashed = false;
+  m.crashed = m.watch.needs_restart = false;
   e.r().rollback.clear();        // what was seen before no longer holds
   if (e.plan().request.drain) {  // the same container, so that no edit of its file comes in
     e.Order(i, "up",
@@ -331,7 +331,7 @@ void FailMember(Engine& e, int i, const std::string& reason, const std::string& 
   m.failure = MemberFailure{m.step, reason, evidence, {}, Aftermath::kLog};
   for (int cell = 0; cell < kCells; ++cell) e.EndCell(i, static_cast<Cell>(cell), true);
   e.Drop(i);
-  e.Say("member.failed", planned.name + " failed in " + Name(m.step) + ": " + reason, i,
+  e.Say("member.failed", planned.name + " failed: " + reason, i,
         {{"step", Name(m.step)}, {"evidence", evidence}});
   e.EnterStep(i, MemberStep::kFailed);
 }
@@ -340,6 +340,7 @@ void MarkUpgraded(Engine& e, int i) {
   MemberState& m = e.member(i);
   m.version = e.plan().TargetOf(e.planned(i));
   m.node.Joined(e.plan().ChangesImages());
+  m.watch.serving_since = m.watch.silent_since = std::nullopt;
   m.copied_at.reset();  // or the other nodes of a full-cluster restart would wait for its check
 }
 

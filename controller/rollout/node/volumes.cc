@@ -2,6 +2,7 @@
 // or the change that a rollback makes (opensearch.md M2 d, M3 step 5, M4).
 #include "common/base/time_name.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_plan.h"
@@ -55,7 +56,7 @@ void AdvanceVolume(Engine& e, int i) {
   const bool others_serve = e.planned(i).volume != VolumeChange::kNone &&
                             (!e.plan().StopsAll() || e.plan().request.repair);
   if (!others_serve) return OrderVolume(e, i);
-  e.Do(i, "copies", ObserveWorld{false, false});
+  e.Do(i, "copies", ObserveWorld::ForGate());
 }
 
 void OnMemberObserved(Engine& e, int i, const World& world) {
@@ -128,10 +129,7 @@ void OnCopied(Engine& e, int i, const OperationEnd& end) {
         i, {{"copy", end.copy}, {"bytes", std::to_string(end.bytes)}});
 }
 
-void LookSinceCopy(Engine& e, int i) {
-  const PlannedMember& planned = e.planned(i);
-  e.Do(i, "since-copy", ReadContainer{planned.host, planned.project, planned.service});
-}
+void LookSinceCopy(Engine& e, int i) { ReadLastReport(e, i, "since-copy"); }
 
 // Its host may have started it after a reboot, or another controller may have put it back in
 // service before this one took over: an agent answers a copy of before with its end of then. What

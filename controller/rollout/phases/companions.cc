@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/node/container_requests.h"
 
 namespace drover::rollout {
 namespace {
@@ -69,7 +70,7 @@ void AdvanceCompanion(Engine& e, const std::vector<int>& open, int i) {
                     ? std::nullopt
                     : std::optional<Time>(e.ProgressSince(i) + e.rules().join_timeout),
                 {WaitKind::kContainerHealthy});
-      e.Do(i, "container", ReadContainer{planned.host, planned.project, planned.service});
+      ReadLastReport(e, i, "container");
       return;
     default:
       return;

@@ -9,6 +9,7 @@
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/membership.h"
+#include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/comparing.h"
@@ -217,14 +218,16 @@ void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_wh
 }  // namespace
 
 void AdvanceFinishing(Engine& e) {
-  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e)) return;
+  if (PauseIfDoneNodeFailed(e)) return;
+  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e) || AwaitHealthyEnd(e)) return;
   e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
   // With the hosts where a member was left out: the outcome says how it stands there.
   const bool repository = OwesRepositoryLook(e);
-  ObserveWorld look{AnySkipped(e) || repository, repository, true};
+  ObserveWorld look = ObserveWorld::ForOutcome();
+  look.with_hosts = AnySkipped(e) || repository;
+  look.with_repository = repository;
   look.with_operations = e.plan().StopsAll();
   look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
-  look.with_inventory = true;
   e.Do(kOwnSlot, "verify", look);
 }
 
@@ -238,12 +241,14 @@ void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& er
 
 void OnFinishingObserved(Engine& e, const Observed& seen) {
   const ClusterObservation& cluster = seen.world.cluster;
+  if (WatchNodes(e, NodeObservation(seen.world))) return;
   if (!seen.world.cluster_error.empty()) {
     return OnSilence(e, seen.world.cluster_error, {WaitKind::kCluster});
   }
   e.r().progress_at.reset();
   NoteRepository(e, seen.world);
   NoteMembership(e, seen.world);
+  if (AwaitHealthyEnd(e)) return;
   NoteOperations(e, seen.world);
   NoteWayBack(e, seen.world);
   if (MarkLate(e, cluster) || MarkLateExclusions(e, cluster)) return;
@@ -255,6 +260,7 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   if (RevivesServices(e, seen.world)) return;
   SayOutcome(e, seen.world, versions);
   ReportStack(e, seen.world);
+  ReportHealth(e, seen.world);
   if (e.plan().request.repair) SayRepairOutcome(e, seen.world);
   const std::string left = CompanionsLeft(e);
   if (!left.empty()) e.r().outcome.push_back("companions left as they were (skipped): " + left);

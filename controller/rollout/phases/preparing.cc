@@ -197,10 +197,10 @@ void AdvanceChecking(Engine& e) {
   if (!e.r().wait) {
     e.WaitFor(kOwnSlot, "the preflight checks", std::nullopt, {WaitKind::kObservation});
   }
-  ObserveWorld look{true, !e.plan().undo && !e.plan().request.repair};
+  ObserveWorld look = ObserveWorld::ForPreflight();
+  look.with_repository = !e.plan().undo && !e.plan().request.repair;
   look.with_operations = e.plan().undo ? e.plan().undo->tier == 2 : e.plan().StopsAll();
   look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
-  look.with_inventory = true;
   look.with_images = e.plan().undo.has_value();
   e.Do(kOwnSlot, "check", look);
 }
@@ -283,7 +283,7 @@ void AdvancePrefetching(Engine& e) {
   if ((e.plan().undo && digest_of.empty()) || e.plan().OfService()) return BeginRolling(e);
   e.WaitFor(kOwnSlot, "the new image to be inspected on every host", std::nullopt,
             {WaitKind::kObservation});
-  e.Do(kOwnSlot, "images", ObserveWorld{true, false, false, true});
+  e.Do(kOwnSlot, "images", ObserveWorld::ForNewImages());
 }
 
 void OnPrefetchingObserved(Engine& e, const World& world) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "controller/rollout/health/retrying.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/polling.h"
 #include "controller/rollout/repair/repair_steps.h"
@@ -47,7 +48,7 @@ Millis PatienceWithCopies(const Engine& e, const ClusterObservation& cluster) {
 void OnRecoveryStalled(Engine& e, const ObserveWorld& asked, const ClusterObservation& cluster,
                        const std::string& why) {
   if (!asked.with_explanation) {
-    e.Do(kOwnSlot, "explain", ObserveWorld{false, false, true});
+    e.Do(kOwnSlot, "explain", ObserveWorld::ForUnassignedShards());
   } else {
     std::string reason =
         "no recovery progress for " + FormatDuration(e.rules().recover_stall) + ": " + why;
@@ -91,7 +92,7 @@ void ObserveRecoveryIfDue(Engine& e, const std::vector<int>& batch, const Health
                       e.now() - since >= interval;
   if (is_due) {
     observed_at = e.now();
-    e.Do(kOwnSlot, "recovering", ObserveWorld{false, false});
+    e.Do(kOwnSlot, "recovering", ObserveWorld::ForGate());
   } else if (!seen.error.empty() || !health.timed_out) {
     e.RetryLater(kOwnSlot, kRecoveryRetry);
   }
@@ -107,7 +108,8 @@ void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& 
     return e.RetryLater(kOwnSlot, kRecoveryRetry);
   }
   GateVerdict verdict = HasRecovered(world.cluster, e.plan().homeless, Missing(e, world.cluster));
-  verdict.holds = verdict.holds || RepairHasSettled(e, world.cluster, RecoveryMark(world.cluster));
+  verdict.holds = verdict.holds || IsRetriedNodeDown(e, world.cluster) ||
+                  RepairHasSettled(e, world.cluster, RecoveryMark(world.cluster));
   for (int i : batch) {
     if (NodeOf(e, i, world.cluster.nodes) != nullptr) continue;
     verdict.holds = false;

@@ -226,7 +226,7 @@ void AdvanceRestoring(Engine& e) {
   } else if (!e.r().restoring.looked && WasTouched(e.r())) {
     e.WaitFor(kOwnSlot, "the final check of versions and settings", std::nullopt,
               {WaitKind::kObservation});
-    ObserveWorld look{true, false};
+    ObserveWorld look = ObserveWorld::ForHosts();
     look.with_inventory = e.r().after_restore != Phase::kPaused;
     look.with_way_back = e.r().snapshot_done && !e.plan().snapshot.empty() && !e.plan().undo;
     e.Do(kOwnSlot, "look", look);

@@ -7,6 +7,8 @@
 #include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
+#include "controller/rollout/health/retrying.h"
+#include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/recovering.h"
@@ -102,6 +104,7 @@ void FinishBatch(Engine& e, const std::vector<int>& batch) {
   const bool complete = Complete(e);
   const bool pause = ShouldPauseAfter(e, batch, complete);
   if (complete) ++e.r().batch;
+  TakeRetriesFirst(e);
   if (!EnsureGroup(e)) return;
   if (!pause) return RequireRecheckIfLate(e);
   Pause(e,
@@ -114,32 +117,32 @@ namespace {
 
 // The line stops: the others of the batch come to a step where they can rest, then it pauses.
 void OnBatchFailed(Engine& e, const std::vector<int>& batch) {
-  std::string reason;
   bool settled = true;
   for (int i : batch) {
     const MemberState& m = e.member(i);
     if (m.step == MemberStep::kFailed) {
       AdvanceFailed(e, i);
       settled = settled && !e.Busy(i) && m.failure->aftermath == Aftermath::kSettled;
-      reason += (reason.empty() ? "" : "; ") + e.planned(i).name + ": " + m.failure->reason;
     } else if (e.plan().StopsAll()) {
       // The others would wait for it: what each does now comes to its end.
       settled = settled && !e.Busy(i);
-    } else if (m.step != MemberStep::kThaw) {
+    } else if (m.step < MemberStep::kThaw) {
       AdvanceMember(e, i);
       settled = false;
     }
   }
   if (!settled || AdvanceReturn(e)) return;
   e.r().resume_phase = Phase::kRolling;
-  reason += e.steps().on_failure(e);
-  Pause(e, reason);
+  const std::string reason = DescribeFailures(e);
+  Pause(e, reason + e.steps().on_failure(e));
 }
 
 // A gate that holds at once has no progress to count from yet.
 void AwaitGate(Engine& e, const std::string& what) {
   const Time since = e.r().progress_at.value_or(e.now());
-  if (WaitsFor(e.r().wait, WaitKind::kGate)) return;
+  for (const WaitKind kind : {WaitKind::kGate, WaitKind::kNodeAnswers, WaitKind::kStaysHealthy}) {
+    if (WaitsFor(e.r().wait, kind)) return;
+  }
   if (WaitsFor(e.r().wait, WaitKind::kHosts)) return;  // it keeps its turn
   e.WaitFor(kOwnSlot, "the gate: " + what, since + e.rules().recover_stall, {WaitKind::kGate});
 }
@@ -156,6 +159,7 @@ bool SkipsFlush(const Plan& plan) {
 
 bool GateNeedsHosts(const Engine& e, const std::vector<int>& batch) {
   if (e.plan().request.repair) return true;
+  if (std::ranges::any_of(batch, [&e](int i) { return AwaitsRetry(e.member(i)); })) return true;
   // They know more than a cluster that is not ready, silent, or about to be replaced.
   if (e.plan().StopsAll() && (e.r().progress_at || e.plan().undo)) return true;
   // The batch was interrupted, and anybody may have started its nodes since.
@@ -186,7 +190,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     if (frozen && !e.plan().StopsAll()) return Thaw(e);
     if (OweExclusionsOfOthers(e, batch)) return ClearExclusions(e);
     AwaitGate(e, "whether " + NamesOf(e, batch) + " may stop now");
-    ObserveWorld look{false, false};
+    ObserveWorld look = ObserveWorld::ForGate();
     look.with_operations = CountsOperations(e.plan());
     look.with_hosts = GateNeedsHosts(e, batch);
     AskForRecheck(e, &look);
@@ -199,7 +203,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
   } else if (AllAt(e, batch, MemberStep::kFlush)) {
     if (e.r().rolling.flushed || SkipsFlush(e.plan())) {
       AwaitGate(e, "whether " + NamesOf(e, batch) + " may still stop");
-      ObserveWorld look{false, false};
+      ObserveWorld look = ObserveWorld::ForGate();
       look.with_operations = CountsOperations(e.plan());
       e.Do(kOwnSlot, "gate", look);
     } else {
@@ -216,6 +220,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     }
     Thaw(e);
   } else if (AllAt(e, batch, MemberStep::kRecovered)) {
+    if (AwaitFirstAnswers(e, batch)) return;
     for (int i : batch) {
       e.StartCell(i, Cell::kRecover);
       if (e.member(i).wait) continue;
@@ -233,6 +238,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
 }  // namespace
 
 void AdvanceRolling(Engine& e) {
+  if (PauseIfDoneNodeFailed(e)) return;
   if (!EnsureGroup(e)) {
     if (e.r().phase == Phase::kRolling) AdvanceCompanions(e);
     return;
@@ -249,6 +255,7 @@ void AdvanceRolling(Engine& e) {
 void OnRollingObserved(Engine& e, const ObserveWorld& asked, const Observed& seen) {
   const std::vector<int> batch = e.Batch();
   NoteWayBack(e, seen.world);
+  if (WatchNodes(e, NodeObservation(seen.world))) return;
   if (e.r().rolling.window_opens) return OnWindowObserved(e, seen.world);
   if (AllAt(e, batch, MemberStep::kPending)) {
     if (asked.with_images ? RecheckHolds(e, seen.world) : NeedsRecheckAfterAll(e, seen.world))

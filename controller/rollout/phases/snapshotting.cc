@@ -95,8 +95,7 @@ void PrepareRefresh(Engine& e) {
     return PutRecorded(e, "restore", settings);
   }
   if (AwaitsLostAnswer(e)) return;
-  ObserveWorld observe{false, false};
-  observe.with_inventory = true;
+  const ObserveWorld observe = ObserveWorld::ForInventory();
   e.Do(kOwnSlot, "inventory", observe);
 }
 

@@ -8,6 +8,8 @@
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/inspect_nodes.h"
+#include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/service/serving.h"
 
 namespace drover::rollout {
@@ -103,7 +105,7 @@ void OrderStart(Engine& e, int i) {
   const bool may_return = MayReturnToOldImage(e, i) && !m.restoring.examined;
   if (m.NewImageRan() ? m.node.new_image() != NewImage::kYes || looks_again || may_return
                       : !m.restoring.examined) {
-    e.Do(i, "look", ReadContainer{planned.host, planned.project, planned.service, true});
+    InspectNode(e, i);
     return;
   }
   if (AwaitsInspectionOfAllNodes(e)) return;
@@ -382,7 +384,7 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
           e, i,
           "was started again and did not join within " + FormatDuration(e.rules().join_timeout));
     } else if (!e.Busy(i)) {
-      e.Do(i, "container", ReadContainer{planned.host, planned.project, planned.service});
+      ReadLastReport(e, i, "container");
     }
   }
   if (AnyAwaited(e) && !e.Busy(kOwnSlot)) e.RetryLater(kOwnSlot, kLookRetry);
@@ -420,13 +422,9 @@ void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen) {
   }
   if (e.plan().OfService()) return OnServingAgain(e, i, seen);
   if (!seen.connected || !seen.container || seen.container->id != m.container) return;
-  if (m.container.empty() || !Crashes(*seen.container)) return;
-  // The Engine resets the exit code at each restart.
-  GiveUpOn(e, i,
-           "was started again and its container " +
-               (seen.container->state == "running"
-                    ? "keeps restarting"
-                    : "exited, exit code " + std::to_string(seen.container->exit_code)));
+  const health::NodeHealth health = HealthOf(seen.container, e.now());
+  if (m.container.empty() || !health.needs_start || seen.container->state == "created") return;
+  GiveUpOn(e, i, "was started again and " + health.Text());
 }
 
 }  // namespace drover::rollout

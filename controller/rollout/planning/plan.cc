@@ -230,7 +230,7 @@ void Expect(const World& world, const History& history, Plan* plan) {
                                                  : kGuessPrefetch;
   const Millis member = known ? history.member : kGuessMember;
   plan->preparation = std::max(snapshot, prefetch);
-  plan->expected = plan->preparation + member * plan->batches;
+  plan->expected = plan->preparation + member * plan->batches + plan->min_healthy_time;
   plan->expected_from = known ? "earlier rollouts of this cluster"
                               : "rough estimate: this cluster has no earlier rollout";
   if (takes_snapshot && !by_size) plan->expected_from += "; the snapshot's time is unknown";

@@ -58,6 +58,15 @@ struct KeptOut {
   bool operator==(const KeptOut&) const = default;
 };
 
+// What a node offered its clients when the plan was made. Empty fields are not compared.
+struct NodeBaseline {
+  std::string endpoint = {};  // at which it answered
+  bool port_open = false;
+  std::string cluster_name = {}, certificate_issuer = {};
+  std::vector<std::string> plugins = {};
+  bool operator==(const NodeBaseline&) const = default;
+};
+
 struct PlannedMember {
   std::string name;  // of the node
   std::string host, project, service;
@@ -90,6 +99,7 @@ struct PlannedMember {
   // A node gets a trial start, and Dashboards is asked for its status. Older agents do neither.
   bool checks_start = false;
   std::string home = {};  // the node's path.home; empty if it is unknown
+  NodeBaseline baseline = {};
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -152,6 +162,7 @@ struct PlanRequest {
   bool resolved = false;
   std::vector<std::string> target_notes = {};
   bool repair = false;  // its nodes are down before it begins (repair/)
+  std::optional<Millis> min_healthy_time = std::nullopt;  // instead of the rule
 
   bool Waives(const std::string& check) const;
   // An upgrade, or a restart with another image: its `to_version` is the one that runs.
@@ -249,6 +260,7 @@ struct World {
   std::optional<SnapshotBase> snapshot_base = std::nullopt;  // if the observation is for a plan
   // The cluster file as it is applied now, which may differ from a plan's. `open` follows it.
   std::optional<ClusterSpec> applied_file = std::nullopt;
+  ContainerReports reports = {};  // of the nodes, in every observation
 
   const HostView* Host(const std::string& name) const;
   const ProjectView* Project(const std::string& host, const std::string& project) const;
@@ -325,6 +337,8 @@ struct Plan {
   std::vector<std::string> stored_indexes = {};
   // Of a repair: the upgrade that installed its version, if that has not been rolled back.
   std::string last_upgrade = {};
+  // How long the first data node serves before the next stop, or else before the end.
+  Millis min_healthy_time{};
 
   // What has to fit into a maintenance window.
   Millis ExpectedInWindow() const {

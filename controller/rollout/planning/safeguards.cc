@@ -4,6 +4,7 @@
 
 #include "common/base/capabilities.h"
 #include "controller/model/version.h"
+#include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::rollout {
 namespace {
@@ -20,7 +21,13 @@ void AddSafeguards(const World& world, Plan* plan) {
   if (plan->OfService() || plan->request.drain) return;
   for (PlannedMember& node : plan->members) {
     node.checks_start = AgentHas(world, node, capability::kStartChecks);
+    node.baseline = plan->undo && plan->StopsAll() ? NodeBaseline() : BaselineOf(node, world);
+    // A rollback may well bring back other plugins and certificates.
+    if (plan->undo) node.baseline = {node.baseline.endpoint, node.baseline.port_open};
   }
+  const bool is_rolling_upgrade = plan->ChangesImages() && !plan->undo && plan->batches > 1;
+  plan->min_healthy_time = plan->request.min_healthy_time.value_or(
+      is_rolling_upgrade ? plan->spec.rules.min_healthy_time : Millis(0));
   for (PlannedMember& companion : plan->companions) {
     companion.checks_start =
         AgentHas(world, companion, capability::kStartChecks) &&

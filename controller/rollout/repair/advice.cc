@@ -4,11 +4,15 @@
 #include <set>
 
 #include "common/base/words.h"
+#include "common/health/node_log.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/trial/trial_verdict.h"
 
 namespace drover::rollout {
+
+using health::ContainsAny;
+
 namespace {
 
 // A node rewrites its metadata at each start.
@@ -115,7 +119,7 @@ TrialRun LastRun(const DiagnosedNode& node) {
 // Java and OpenSearch have no error codes, so this reads their messages.
 std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& run) {
   if (IsOutOfMemory(run)) return TooLittleMemory(node, run);
-  const std::string cause = RootCause(run.log);
+  const std::string cause = health::RootCause(run.log);
   // DataObstacle explains a data directory that the agent could not examine.
   const bool has_directory = !node.facts().directory.empty();
   if (has_directory && ContainsAny(cause, {"AccessDeniedException: " + node.facts().data_path,

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "common/health/node_log.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -24,11 +26,15 @@ bool CannotJoin(const DiagnosedNode& node, const ClusterObservation& cluster) {
 
 }  // namespace
 
-bool NodeRuns(const ServiceView& service) {
-  if (!service.container) return false;
-  const ContainerView& container = *service.container;
-  const bool keeps_exiting = container.restart_count > 0 && service.node->listens == false;
-  return container.state == "paused" || (container.state == "running" && !keeps_exiting);
+std::optional<ContainerView> ContainerWithFacts(const ServiceView& service) {
+  std::optional<ContainerView> container = service.container;
+  if (!container || container->run) return container;
+  const NodeFacts& facts = *service.node;
+  container->run = {.started = facts.listens != false,
+                    .last_exit_code = facts.exit_code,
+                    .last_oom_killed = facts.oom_killed,
+                    .root_cause = health::RootCause(facts.log)};
+  return container;
 }
 
 std::string DiagnosedNode::LocationOf(const std::string& setting) const {
@@ -36,12 +42,7 @@ std::string DiagnosedNode::LocationOf(const std::string& setting) const {
   return found == facts().locations.end() ? "" : found->second;
 }
 
-bool DiagnosedNode::HasFailed() const {
-  if (!service.container || NodeRuns(service)) return false;
-  const int code = facts().exit_code.value_or(0);
-  return service.container->state == "running" || service.container->state == "restarting" ||
-         facts().oom_killed || (code != 0 && code != 137 && code != 143);
-}
+bool DiagnosedNode::HasFailed() const { return health.needs_start && health.HasFault(); }
 
 bool DiagnosedNode::ExitedOnAnotherImage() const {
   return HasFailed() && service.container->image != service.image;
@@ -56,21 +57,15 @@ std::vector<std::string> DiagnosedNode::IndexesTooOldFor(const Version& version)
 }
 
 std::string DiagnosedNode::Summary() const {
-  if (!service.container) return name + " has no container";
-  if (NodeRuns(service)) return name + " runs, but its version cannot join the other nodes";
-  if (!HasFailed()) return name + " is stopped";
-  std::string text = name + (facts().oom_killed ? " was killed for lack of memory" : " has exited");
-  if (facts().exit_code) text += " with code " + std::to_string(*facts().exit_code);
-  if (ExitedOnAnotherImage()) text += " on its earlier image " + service.container->image;
-  const int restarts = service.container->restart_count;
-  if (restarts == 0) return text;
-  return text + ", and has restarted " +
-         (restarts == 1 ? "once" : std::to_string(restarts) + " times");
+  if (down && !health.needs_start)
+    return name + " runs, but its version cannot join the other nodes";
+  return name + " " + health.what +
+         (ExitedOnAnotherImage() ? " on its earlier image " + service.container->image : "");
 }
 
 StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const World& world) {
   std::vector<DiagnosedNode> nodes;
-  for (const Match& match : MatchMembers(spec, world)) {
+  for (Match match : MatchMembers(spec, world)) {
     if (match.service == nullptr) return FailedPrecondition(match.problem);
     if (!match.service->error.empty()) return FailedPrecondition(match.service->error);
     if (match.service->node == nullptr) {
@@ -81,12 +76,15 @@ StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const Wor
     node.member = *match.spec;
     node.name = NameInRepair(node.member, spec);
     node.service = *match.service;
+    node.service.container = ContainerWithFacts(node.service);
+    match.service = &node.service;
+    node.health = HealthOf(match, spec, world);
     node.data_version = ParseVersion(node.facts().version);
     for (const ImageView& image : match.project->images) {
       if (image.reference == node.service.image) node.image_version = VersionInImage(image);
     }
     const bool serves = world.cluster.NodeWithId(node.facts().node_id) != nullptr;
-    node.down = !serves && (!NodeRuns(node.service) || CannotJoin(node, world.cluster));
+    node.down = !serves && (node.health.needs_start || CannotJoin(node, world.cluster));
   }
   return nodes;
 }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/health/node_verdict.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/plan.h"
 
@@ -15,6 +16,7 @@ struct DiagnosedNode {
   MemberSpec member;
   std::string name;  // its service, with its place if that is not unique
   ServiceView service;
+  health::NodeHealth health;
   bool down = false;  // also if it runs a version that cannot join the others
   std::optional<Version> data_version, image_version;
 
@@ -33,8 +35,9 @@ struct DiagnosedNode {
 // One for each member. Fails if a host has not described one.
 StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const World& world);
 
-// Whether a service with NodeFacts has a node that serves, or is starting for the first time.
-bool NodeRuns(const ServiceView& service);
+// The container of a service with NodeFacts. These stand in for what an older agent does not
+// report.
+std::optional<ContainerView> ContainerWithFacts(const ServiceView& service);
 
 }  // namespace drover::rollout
 

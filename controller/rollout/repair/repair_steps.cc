@@ -13,6 +13,25 @@ namespace {
 
 constexpr Millis kShardsSettle{15'000};
 
+// Its restart policy or its owner has started it. The repair must still fit.
+bool RunsWithoutRepair(const Engine& e, int i, const World& world) {
+  const PlannedMember& planned = e.planned(i);
+  const NodeFacts& facts = *world.Service(planned.host, planned.project, planned.service)->node;
+  const bool listens = planned.volume == VolumeChange::kNone && facts.listens == true;
+  return !e.member(i).node.renewed() && (listens || NodeOf(e, i, world.cluster.nodes) != nullptr);
+}
+
+// Null unless it has the planned image and data.
+const ContainerView* ContainerAsPlanned(const Engine& e, int i, const World& world) {
+  const PlannedMember& planned = e.planned(i);
+  const ServiceView& service = *world.Service(planned.host, planned.project, planned.service);
+  const bool fits = planned.volume == VolumeChange::kNone && service.image == planned.to_image &&
+                    service.node->version == e.plan().Target();
+  return fits && service.container && service.container->image == planned.to_image
+             ? &*service.container
+             : nullptr;
+}
+
 void BeginRepair(Engine& e, const World& world) {
   NoteWhoIsDown(e, world);
   EnterAtBoundary(e, Phase::kPrefetching);
@@ -32,18 +51,25 @@ RuleVerdict RepairStillFits(const StopGate& gate) {
   for (const int i : gate.batch) {
     const PlannedMember& planned = e.planned(i);
     std::string why = WhyRepairDoesNotFit(e.plan(), planned, gate.world);
-    if (why.empty() && !e.member(i).node.renewed()) {
-      const NodeFacts& facts =
-          *gate.world.Service(planned.host, planned.project, planned.service)->node;
-      const bool listens = planned.volume == VolumeChange::kNone && facts.listens == true;
-      if (listens || NodeOf(e, i, gate.world.cluster.nodes) != nullptr)
-        why = planned.name + " runs again without the repair";
-    }
+    if (why.empty() && RunsWithoutRepair(e, i, gate.world) &&
+        ContainerAsPlanned(e, i, gate.world) == nullptr)
+      why = planned.name + " runs again without the repair";
     if (!why.empty())
       return verdict::End{Phase::kFailed,
                           why + "; to see what is left to do: drover repair " + e.plan().spec.name};
   }
   return verdict::Pass{};
+}
+
+bool AdoptRecoveredNode(Engine& e, int i, const World& world) {
+  if (!e.plan().request.repair || !RunsWithoutRepair(e, i, world)) return false;
+  MemberState& m = e.member(i);
+  m.container = ContainerAsPlanned(e, i, world)->id;
+  m.node.Recreated();
+  m.watch.retried_at = e.now();
+  e.Say("member.upgraded", e.planned(i).name + " runs again by itself, on " + e.plan().Target(), i);
+  e.EnterStep(i, MemberStep::kJoined);
+  return true;
 }
 
 bool RepairHasSettled(Engine& e, const ClusterObservation& cluster, const std::string& mark) {
@@ -88,6 +114,7 @@ void SayRepairOutcome(Engine& e, const World& world) {
   e.r().outcome.push_back(Routine(e, "documents: " + std::to_string(documents)));
   for (int i = 0; i < e.members(); ++i) {
     const MemberState& m = e.member(i);
+    if (m.cold_copy.empty() && m.aside.empty()) continue;
     e.r().outcome.push_back(Routine(e, "the data of " + e.planned(i).name + " from before is in " +
                                            m.cold_copy + m.aside + " on " + e.planned(i).host));
   }

@@ -11,6 +11,8 @@ Steps RepairSteps(Steps steps);
 
 // Passes in any other rollout.
 RuleVerdict RepairStillFits(const StopGate& gate);
+// After that rule: a node that has come back as planned is only verified. False for any other.
+bool AdoptRecoveredNode(Engine& e, int i, const World& world);
 
 // Whether the shards have come as far as they can. They may have been unassigned before the repair.
 bool RepairHasSettled(Engine& e, const ClusterObservation& cluster, const std::string& mark);

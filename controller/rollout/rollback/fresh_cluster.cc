@@ -130,7 +130,7 @@ void OnFreshClusterHealth(Engine& e, const HealthSeen& seen) {
   }
   if (!seen.error.empty() || seen.health.status != "red") return AwaitPrimaries(e);
   // One that is given up would be waited for in vain.
-  e.Do(kOwnSlot, "restoring", ObserveWorld{false, false, true});
+  e.Do(kOwnSlot, "restoring", ObserveWorld::ForUnassignedShards());
 }
 
 bool OnFreshClusterObserved(Engine& e, const World& world) {

@@ -3,6 +3,8 @@
 #include <set>
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/majors.h"
+#include "controller/rollout/health/retrying.h"
+#include "controller/rollout/health/watching.h"
 #include "controller/rollout/planning/grouping.h"
 
 namespace drover::rollout {
@@ -72,7 +74,7 @@ RuleVerdict ElectedGoesLast(const StopGate& gate) {
     const NodeView* node = NodeOf(e, i, cluster.nodes);
     return node != nullptr && node->id == cluster.manager_node_id;
   });
-  if (elected == stopping.end()) return verdict::Pass{};
+  if (elected == stopping.end() || AwaitsRetry(e.member(*elected))) return verdict::Pass{};
   const std::vector<int> left = BatchesLeft(e);
   std::vector<int> others = MembersLeft(e, e.r().batch);
   std::erase(others, *elected);
@@ -115,8 +117,10 @@ RuleVerdict KeepsCopiesAndQuorum(const StopGate& gate) {
 constexpr GateRule kRollingGate[] = {{"cluster", ClusterAnswers},
                                      {"agents", AgentsAreConnected},
                                      {"node state", NodesNeedAStop},
+                                     {"started nodes", StartedNodesAreHealthy},
                                      {"elected cluster manager last", ElectedGoesLast},
                                      {"shard copies and quorum", KeepsCopiesAndQuorum},
+                                     {"last endpoint", AnotherEndpointAnswers},
                                      {"running tasks", NoTaskIsInterrupted},
                                      {"point of no return", NoReturnIsAccepted, AnnounceNoReturn}};
 

@@ -12,9 +12,12 @@
 namespace drover::rollout {
 namespace {
 
-constexpr Millis kLongestTrial{120'000};
-// A host runs one trial at a time.
-constexpr Millis kTrialOrderLimit{30 * 60'000};
+// A host runs one trial at a time, also for other clusters, and a second one after each failure.
+Millis TrialOrderLimit(const Engine& e, int i) {
+  const auto neighbors =
+      std::ranges::count(e.plan().members, e.planned(i).host, &PlannedMember::host);
+  return std::chrono::minutes(30) + (2 * neighbors * e.rules().join_timeout);
+}
 
 // A node that is down has nothing to lose by a real start. A revert is the last way out.
 bool NeedsTrial(const Engine& e, int i) {
@@ -32,9 +35,9 @@ bool AdvanceTrial(Engine& e, int i) {
                    .image = e.plan().ChangesImages() ? planned.to_image : "",
                    .data_paths = KeptOf(e, i, true).paths,
                    .empty_data = planned.volume != VolumeChange::kNone,
-                   .timeout = std::min(kLongestTrial, e.rules().join_timeout)};
+                   .timeout = e.rules().join_timeout};
   if (planned.volume == VolumeChange::kRestore) trial.backup = CopiesOf(e.plan());
-  e.Order(i, "trial", std::move(trial), kTrialOrderLimit);
+  e.Order(i, "trial", std::move(trial), TrialOrderLimit(e, i));
   return true;
 }
 
@@ -108,7 +111,9 @@ void OnTrialEnded(Engine& e, int i, const OperationEnd& end) {
   MemberState& m = e.member(i);
   if (RetriesOperation(e, i, end)) return;
   m.attempts = 0;
-  const StartCheck check = JudgeTrial(end);
+  TrialContext context;
+  if (!e.plan().request.Waives("P12")) context.plugins = e.planned(i).baseline.plugins;
+  const StartCheck check = JudgeTrial(end, context);
   const std::string result = check.verdict == Verdict::kPass    ? "started"
                              : check.verdict == Verdict::kBlock ? "failed"
                                                                 : "inconclusive";

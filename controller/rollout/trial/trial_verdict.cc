@@ -4,40 +4,15 @@
 #include <initializer_list>
 #include <string_view>
 
+#include <cctype>
 #include "common/base/words.h"
+#include "common/health/node_log.h"
 
 namespace drover::rollout {
+
+using health::ContainsAny;
+
 namespace {
-
-constexpr size_t kMostCauseLines = 3;
-constexpr size_t kLongestCauseLine = 400;
-// The agent cuts long lines, so a repetition may be incomplete.
-constexpr size_t kComparedCharacters = 60;
-
-// Without the exceptions that belong to a warning, and the lines that follow every failure.
-std::vector<std::string> ErrorLines(const std::vector<std::string>& log) {
-  std::vector<std::string> errors;
-  bool in_warning = false;
-  for (const std::string& line : log) {
-    const bool is_detail = line.starts_with('[') && line.find("]: ") < 4;  // a bootstrap check
-    if (ContainsAny(line, {"[WARN ", "[INFO ", "[DEBUG"}) || line.starts_with("WARNING")) {
-      in_warning = ContainsAny(line, {"[WARN "}) && !ContainsAny(line, {"UncaughtException"});
-      continue;
-    }
-    if (ContainsAny(line, {"[ERROR", "ERROR:", "uncaught exception"})) in_warning = false;
-    const bool follows_headline =
-        !errors.empty() && errors.back().ends_with("initialization of VM");
-    const bool is_error =
-        is_detail || follows_headline ||
-        ContainsAny(line, {"Exception", "Error", "ERROR", "Unrecognized", "Invalid", "failed",
-                           "denied", "not found", "No such file"});
-    const bool is_filler =
-        ContainsAny(line, {"uncaught exception in thread", "did not exit normally",
-                           "A fatal exception has", "auditlog will not work properly"});
-    if (is_error && !is_filler && !in_warning) errors.push_back(line);
-  }
-  return errors;
-}
 
 // The trial has no network.
 bool IsCausedByIsolation(const std::string& errors) {
@@ -57,8 +32,36 @@ bool IsFaultOfConfiguration(const std::string& errors) {
 
 std::string Mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20) + " MiB"; }
 
-StartCheck JudgeExit(const TrialRun& run, const TrialRun& current) {
-  const std::string errors = Joined(ErrorLines(run.log), "\n");
+std::string ErrorsOf(const TrialRun& run) { return Joined(health::ErrorLines(run.log), "\n"); }
+
+// An older agent lets a trial that hangs time out.
+bool Hangs(const TrialRun& run) {
+  return run.hung || (run.outcome == TrialOutcome::kTimedOut && health::HasFatalError(run.log));
+}
+
+bool HasFailed(const TrialRun& run) { return run.outcome == TrialOutcome::kExited || Hangs(run); }
+
+// Words with a digit are times, versions and IDs.
+std::string WithoutNumbers(const std::string& text) {
+  std::string kept, word;
+  for (const char c : text + " ") {
+    word += c;
+    if (std::isalnum(static_cast<unsigned char>(c)) != 0) continue;
+    if (word.find_first_of("0123456789") == std::string::npos) kept += word;
+    word.clear();
+  }
+  return kept;
+}
+
+bool FailAlike(const TrialRun& run, const TrialRun& current) {
+  return HasFailed(current) &&
+         (Hangs(run) || Hangs(current) || run.exit_code == current.exit_code) &&
+         WithoutNumbers(health::RootCause(run.log)) ==
+             WithoutNumbers(health::RootCause(current.log));
+}
+
+StartCheck JudgeFailure(const TrialRun& run, const TrialRun& current, bool is_running) {
+  const std::string errors = ErrorsOf(run);
   const bool out_of_memory = IsOutOfMemory(run);
   if ((out_of_memory && run.lower_limit) ||
       (run.small_heap && ContainsAny(errors, {"OutOfMemoryError"}))) {
@@ -66,26 +69,33 @@ StartCheck JudgeExit(const TrialRun& run, const TrialRun& current) {
   }
   if (out_of_memory)
     return {Verdict::kBlock, "it was killed for lack of memory: " + HeapAndLimit(run)};
-  const std::string cause = RootCause(run.log);
-  const std::string exit =
-      "it exited with code " + std::to_string(run.exit_code) + (cause.empty() ? "" : ": " + cause);
-  if (IsCausedByIsolation(errors)) return {Verdict::kNotChecked, "without a network, " + exit};
-  if (current.outcome == TrialOutcome::kStarted) return {Verdict::kBlock, exit};
-  if (IsFaultOfConfiguration(errors)) {
-    const bool fails_too = current.outcome == TrialOutcome::kExited;
-    return {Verdict::kBlock, exit + (fails_too ? ". The running container would not start again "
-                                                 "either, so do not restart it"
-                                               : "")};
+  std::string failure = "it " + HealthOf(run).Text();
+  if (IsCausedByIsolation(errors)) {
+    failure = "without a network, " + failure;
+    const bool is_excused = !is_running || IsCausedByIsolation(ErrorsOf(current));
+    return {is_excused ? Verdict::kNotChecked : Verdict::kBlock, failure};
   }
-  return {Verdict::kNotChecked, "the running definition does not start in a trial either; " + exit};
+  if (HasFailed(current) && IsFaultOfConfiguration(errors) &&
+      IsFaultOfConfiguration(ErrorsOf(current))) {
+    return {Verdict::kBlock,
+            failure + ". The running container would not start again either, so do not restart it"};
+  }
+  if (!FailAlike(run, current)) return {Verdict::kBlock, failure};
+  return {Verdict::kNotChecked,
+          "the running definition fails in the same way in a trial; " + failure};
+}
+
+// Without a network, a command cannot install a plugin.
+StartCheck JudgePlugins(const TrialRun& run, std::vector<std::string> plugins) {
+  std::erase_if(plugins, [&run](const std::string& name) {
+    return !run.plugins || run.plugins->contains(name);
+  });
+  if (plugins.empty()) return {Verdict::kPass, ""};
+  return {Verdict::kNotChecked,
+          "it started without " + ListInWords(plugins) + ", which the running node has"};
 }
 
 }  // namespace
-
-bool ContainsAny(const std::string& text, std::initializer_list<std::string_view> parts) {
-  return std::ranges::any_of(
-      parts, [&text](std::string_view part) { return text.find(part) != std::string::npos; });
-}
 
 bool IsOutOfMemory(const TrialRun& run) {
   constexpr int kKilled = 137;
@@ -98,32 +108,6 @@ std::string HeapAndLimit(const TrialRun& run) {
          "; the heap should be at most half of the limit";
 }
 
-std::string RootCause(const std::vector<std::string>& log) {
-  std::vector<std::string> lines = ErrorLines(log);
-  std::erase_if(lines, [](const std::string& line) { return ContainsAny(line, {"Suppressed: "}); });
-  if (lines.empty() && !log.empty() && !ContainsAny(log.back(), {"[INFO "})) lines = {log.back()};
-  // Java repeats the message of an exception in those that wrap it.
-  std::vector<std::string> chosen;
-  for (auto it = lines.rbegin(); it != lines.rend() && chosen.size() < kMostCauseLines; ++it) {
-    std::string line = *it;
-    for (const std::string_view prefix : {"Caused by: ", "Likely root cause: "}) {
-      if (line.starts_with(prefix)) line.erase(0, prefix.size());
-    }
-    const auto repeats = [&line](const std::string& other) {
-      const size_t message = other.find(": ");
-      return line.find(other.substr(message == std::string::npos ? 0 : message + 2,
-                                    kComparedCharacters)) != std::string::npos;
-    };
-    if (std::ranges::none_of(chosen, repeats)) chosen.insert(chosen.begin(), line);
-  }
-  for (std::string& line : chosen) {
-    if (line.size() <= kLongestCauseLine) continue;
-    // At a space, so that no UTF-8 sequence is cut.
-    line = line.substr(0, line.rfind(' ', kLongestCauseLine)) + " …";
-  }
-  return Joined(chosen, " | ");
-}
-
 std::string AdviceOnJvmOptions(const std::string& cause) {
   if (!ContainsAny(cause, {"org/opensearch/javaagent", "org.opensearch.javaagent",
                            "opensearch-agent.jar", "enable the Security Manager"}))
@@ -132,23 +116,35 @@ std::string AdviceOnJvmOptions(const std::string& cause) {
          "your lines in config/jvm.options.d";
 }
 
-StartCheck JudgeTrial(const OperationEnd& end) {
+health::NodeHealth HealthOf(const TrialRun& run) {
+  const health::ContainerFacts container{
+      .state = Hangs(run) ? "running" : "exited",
+      .exit_code = run.exit_code,
+      .oom_killed = IsOutOfMemory(run),
+      .run = {.fatal_error = Hangs(run), .root_cause = health::RootCause(run.log)}};
+  return health::JudgeNode({.container = container, .must_run = true});
+}
+
+StartCheck JudgeTrial(const OperationEnd& end, const TrialContext& context) {
   if (end.state != OperationState::kSucceeded) return {Verdict::kNotChecked, end.message};
   const TrialRun& run = end.trial;
   // With its own heap, the kernel would have killed it.
   if (run.small_heap && run.memory_limit_bytes > 0 && run.heap_bytes >= run.memory_limit_bytes) {
     return {Verdict::kBlock, HeapAndLimit(run)};
   }
-  switch (run.outcome) {
+  switch (Hangs(run) ? TrialOutcome::kExited : run.outcome) {
     case TrialOutcome::kStarted:
-      return {Verdict::kPass, ""};
+      return JudgePlugins(run, context.plugins);
     case TrialOutcome::kExited:
-      return JudgeExit(run, end.current_trial);
+      return JudgeFailure(run, end.current_trial, context.is_running);
     case TrialOutcome::kDataUnused:
       return {Verdict::kBlock,
               "it started without opening the node's data directory, so it would be empty; set "
               "path.data to that directory in the service's environment"};
     case TrialOutcome::kTimedOut:
+      if (end.current_trial.outcome == TrialOutcome::kStarted)
+        return {Verdict::kBlock,
+                "it did not start within rules.join_timeout, and the running definition does"};
       return {Verdict::kNotChecked, "it neither started nor exited in time"};
     case TrialOutcome::kNone:
       break;

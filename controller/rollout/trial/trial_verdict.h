@@ -2,25 +2,28 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_VERDICT_H_
 #define DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_VERDICT_H_
 
-#include <initializer_list>
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include "common/health/node_verdict.h"
 #include "controller/rollout/rollout.h"
 
 namespace drover::rollout {
 
-// The lines of a log that say why a node did not start, in one line; empty if the log is.
-std::string RootCause(const std::vector<std::string>& log);
+struct TrialContext {
+  bool is_running = true;  // in a repair, there is no running definition to compare with
+  std::vector<std::string> plugins = {};  // that the node has to keep
+};
+
+// Of a trial that has exited or hangs.
+health::NodeHealth HealthOf(const TrialRun& run);
 
 // kPass, kBlock, or kNotChecked if the trial was inconclusive.
-StartCheck JudgeTrial(const OperationEnd& end);
+StartCheck JudgeTrial(const OperationEnd& end, const TrialContext& context = {});
 
 // What to do if `cause` shows a jvm.options of another major version; otherwise empty.
 std::string AdviceOnJvmOptions(const std::string& cause);
 
-bool ContainsAny(const std::string& text, std::initializer_list<std::string_view> parts);
 bool IsOutOfMemory(const TrialRun& run);
 // "its memory limit is 256 MiB and its heap is 512 MiB; …"
 std::string HeapAndLimit(const TrialRun& run);

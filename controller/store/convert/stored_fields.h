@@ -51,7 +51,8 @@ DROVER_STORED(rollout::TlsSpec, ca, client_certificate, client_key, server_name,
 DROVER_STORED(rollout::AuthSpec, username, password_file)
 DROVER_STORED(rollout::Rules, max_unavailable, join_timeout, recover_stall, snapshot_stall,
               stop_timeout, pull_timeout, pause_after, recovery_concurrency,
-              max_unavailable_percent, whole_zones, min_copies, request_timeout, connect_timeout)
+              max_unavailable_percent, whole_zones, min_copies, request_timeout, connect_timeout,
+              min_healthy_time)
 DROVER_STORED(rollout::ServiceSpec, image, url, steady, no_data)
 DROVER_STORED(rollout::Window, days, from, to, zone)
 DROVER_STORED(rollout::HooksSpec, around, verify)
@@ -62,7 +63,7 @@ DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, a
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
-              leave_failed, resolved, target_notes, repair)
+              leave_failed, resolved, target_notes, repair, min_healthy_time)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
@@ -75,7 +76,8 @@ DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_v
 DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, roles, from_image,
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
-              restores_image, added, checks_start, home)
+              restores_image, added, checks_start, home, baseline)
+DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins)
 DROVER_STORED(rollout::KeptOut, rule, other, reason)
 DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
               verify_error)
@@ -84,7 +86,7 @@ DROVER_STORED(rollout::Plan, id, request, spec, from_version, members, companion
               observed_nodes, documents, expected, expected_from, created_at, created_by,
               fingerprint, adopted, downtime_of, downtime, homeless, hops, undo, managers_answer,
               slowed_by, mixed_versions, snapshot_cost, preparation, observed_shards,
-              returns_to_service, stored_indexes, last_upgrade)
+              returns_to_service, stored_indexes, last_upgrade, min_healthy_time)
 DROVER_STORED(rollout::SnapshotCost, total_bytes, copy_bytes, expected, basis)
 DROVER_STORED(rollout::HomelessReplicas, index, shard, replicas)
 
@@ -92,14 +94,17 @@ DROVER_STORED(rollout::Hold, cause, campaign, by, denied_by, reason)
 DROVER_STORED(rollout::WaitCondition, kind, subject)
 DROVER_STORED(rollout::Wait, reason, since, until, ends_when, before, before_since, told)
 DROVER_STORED(rollout::CellTimes, started_at, ended_at, failed, text, bytes_done, bytes_total)
-DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, aftermath, other_data)
+DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, aftermath, other_data,
+              cause, root_cause)
 DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
 DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, volume_changed_,
               new_image_)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
               node, unclean_stop, crashed, cold_copy, copied_at, aside, container, skipped, held,
               restoring, progress_mark, progress_at, wait, failure, attempts, late_stops,
-              step_since, operated_at, join_error, start_check, return_step)
+              step_since, operated_at, join_error, start_check, return_step, watch)
+DROVER_STORED(rollout::NodeWatch, serving_since, silent_since, retried_at, needs_restart,
+              endpoint_was_down)
 DROVER_STORED(rollout::StartCheck, verdict, evidence)
 DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
@@ -137,6 +142,7 @@ DROVER_STORED(rollout::StopPolicies, names)
 DROVER_STORED(rollout::StartPolicies, names)
 DROVER_STORED(rollout::HealthCondition, nodes, status, no_initializing_shards, no_relocating_shards)
 DROVER_STORED(rollout::AwaitHealth, condition, timeout, avoid_nodes)
+DROVER_STORED(rollout::ReadNodes, with_health)
 DROVER_STORED(rollout::ReadContainer, host, project, service, fresh, url)
 DROVER_STORED(rollout::ReadLog, host, project, service, lines)
 DROVER_STORED(rollout::SetTimer, at)
@@ -169,7 +175,7 @@ DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, re
               lost_hosts, rollback, operations, finishing, refill, copies, new_uuid,
               interrupted_tasks, next_action, sequence, created_at, started_at, ended_at,
               started_by, outcome, checks, inventory, offline_backups, membership, returning, stack,
-              summary)
+              summary, reported_changes)
 
 DROVER_STORED(campaign::Amount, number, percent)
 DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)

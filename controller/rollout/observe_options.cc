@@ -1,0 +1,36 @@
+#include "controller/rollout/observe_options.h"
+
+#include "controller/rollout/identity.h"
+
+namespace drover::rollout {
+
+ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout) {
+  const Plan& plan = *rollout.plan;
+  ObserveOptions options{.hosts = observe.with_hosts,
+                         .repository = observe.with_repository,
+                         .gate = observe.OfClusterAlone() && !observe.with_inventory,
+                         .settled = observe.with_repository,  // checks judge what is seen
+                         .explanation = observe.with_explanation,
+                         .images = observe.with_images,
+                         .operations = observe.with_operations,
+                         .request = plan.request,
+                         .register_repository = observe.with_repository};
+  // The checks at the start of a rollout need the same evidence as those of its plan.
+  options.preflight = rollout.phase == Phase::kChecking;
+  if (options.preflight && !plan.undo) options.inspection = options.images = true;
+  // A gate asks for images only to compare the containers again (gate/recheck.h).
+  if (rollout.phase == Phase::kRolling) options.preflight = observe.with_images;
+  if (rollout.phase != Phase::kRolling && !plan.undo && options.images) {
+    options.version = ParseVersion(plan.from_version);
+  }
+  options.identity = IdentityOf(rollout);
+  options.inventory = options.count = observe.with_inventory;
+  if (plan.undo && observe.with_hosts) options.returning = plan.members;
+  if (observe.with_way_back) {
+    options.way_back = {plan.undo ? plan.repository.name : plan.SnapshotRepository(),
+                        rollout.SnapshotName(), plan.repository};
+  }
+  return options;
+}
+
+}  // namespace drover::rollout

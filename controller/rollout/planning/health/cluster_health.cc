@@ -1,0 +1,121 @@
+#include "controller/rollout/planning/health/cluster_health.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+namespace drover::rollout {
+namespace {
+
+int CountSingleCopies(const ClusterObservation& cluster) {
+  struct Copies {
+    int wanted = 0, started = 0;
+  };
+  std::map<std::pair<std::string, int>, Copies> shards;
+  for (const ShardView& copy : cluster.shards) {
+    if (copy.search_only) continue;
+    Copies& copies = shards[{copy.index, copy.shard}];
+    ++copies.wanted;
+    if (copy.state == ShardState::kStarted || copy.state == ShardState::kRelocating)
+      ++copies.started;
+  }
+  return static_cast<int>(std::ranges::count_if(shards, [](const auto& shard) {
+    return shard.second.wanted > 1 && shard.second.started == 1;
+  }));
+}
+
+int CountSpareVoters(const ClusterObservation& cluster) {
+  const auto& voters = cluster.last_committed_config;
+  const auto present = std::ranges::count_if(
+      voters, [&cluster](const std::string& id) { return cluster.NodeWithId(id) != nullptr; });
+  return std::max(0, static_cast<int>(present - (std::ssize(voters) / 2) - 1));
+}
+
+// The cluster is down only if its hosts show that no node serves.
+void JudgeSilentCluster(const std::vector<Match>& matches, const World& world, ClusterHealth* out) {
+  if (!world.cluster.health.status.empty()) {
+    out->text = "is up, but has not listed its nodes in time";
+    return;
+  }
+  std::vector<health::State> states;
+  for (size_t i = 0; i < matches.size(); ++i) {
+    const auto& container = JudgedContainer(matches[i], world);
+    // An older agent cannot tell whether a running container serves.
+    if (!container || container->state != "running" || container->run)
+      states.push_back(out->nodes[i].state);
+  }
+  const auto count = [&states](health::State state) { return std::ranges::count(states, state); };
+  const auto down = count(health::State::kFailed) + count(health::State::kStopped);
+  const auto all = std::ssize(out->nodes);
+  if (down == all) {
+    out->state = ClusterState::kDown;
+    out->text = "is DOWN";
+  } else if (down + count(health::State::kStarting) == all) {
+    out->state = ClusterState::kStarting;
+    out->text = "is starting, and does not answer yet";
+  } else {
+    out->text = "does not answer Drover";
+    if (down > 0)
+      out->text += "; " + std::to_string(down) + " of " + std::to_string(all) + " nodes " +
+                   (down == 1 ? "is" : "are") + " down";
+  }
+}
+
+std::string DescribeExposure(const ClusterHealth& health) {
+  const auto all = std::ssize(health.nodes);
+  if (all == 1) return "";
+  std::string text =
+      " on " + std::to_string(health.nodes_up) + " of " + std::to_string(all) + " nodes";
+  if (const int single = health.single_copy_shards.value_or(0); single > 0)
+    text +=
+        "; " + std::to_string(single) + (single == 1 ? " shard has" : " shards have") + " one copy";
+  if (health.nodes_up < all && health.spare_voters == 0)
+    text += "; it cannot lose another cluster manager";
+  return text;
+}
+
+}  // namespace
+
+ClusterHealth JudgeCluster(const ClusterSpec& spec, const World& world, bool writes_blocked) {
+  ClusterHealth out;
+  const std::vector<Match> matches = MatchMembers(spec, world);
+  for (const Match& match : matches) out.nodes.push_back(HealthOf(match, spec, world));
+  if (!world.cluster_error.empty()) {
+    JudgeSilentCluster(matches, world, &out);
+    return out;
+  }
+  const ClusterObservation& cluster = world.cluster;
+  // The cluster also counts the nodes that could not be matched with their hosts.
+  const auto may_serve = std::ranges::count_if(out.nodes, [](const health::NodeHealth& node) {
+    return node.Serves() || node.state == health::State::kUnknown;
+  });
+  out.nodes_up = static_cast<int>(std::min(may_serve, std::ssize(cluster.nodes)));
+  if (!cluster.last_committed_config.empty()) {
+    if (!cluster.shards.empty() || cluster.health.status == "green")
+      out.single_copy_shards = CountSingleCopies(cluster);
+    out.spare_voters = CountSpareVoters(cluster);
+  }
+  const bool is_red = cluster.health.status == "red";
+  const bool all_serve = std::ranges::count(out.nodes, health::State::kServing,
+                                            &health::NodeHealth::state) == std::ssize(out.nodes);
+  out.state =
+      all_serve && !is_red && !writes_blocked ? ClusterState::kServing : ClusterState::kImpaired;
+  out.text = "is up" + DescribeExposure(out);
+  if (is_red) out.text += "; some indexes are unavailable";
+  if (writes_blocked) out.text += "; it refuses writes";
+  return out;
+}
+
+const std::optional<ContainerView>& JudgedContainer(const Match& match, const World& world) {
+  static const std::optional<ContainerView> none;
+  if (match.service != nullptr) return match.service->container;
+  const auto reported = world.reports.find(Place(*match.spec));
+  return reported == world.reports.end() ? none : reported->second;
+}
+
+std::string Name(ClusterState state) {
+  constexpr std::array kNames = {"unknown", "starting", "serving", "impaired", "down"};
+  return kNames.at(static_cast<size_t>(state));
+}
+
+}  // namespace drover::rollout

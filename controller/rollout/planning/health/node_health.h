@@ -1,0 +1,38 @@
+// Collects the facts for health::JudgeNode from what was observed.
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_HEALTH_NODE_HEALTH_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_HEALTH_NODE_HEALTH_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+#include "common/health/node_verdict.h"
+#include "controller/rollout/planning/match.h"
+#include "controller/rollout/planning/plan.h"
+
+namespace drover::rollout {
+
+// Adds the containers of the cluster's nodes on `host`.
+void AddReports(const ClusterSpec& spec, const HostView& host, ContainerReports* reports);
+
+health::ContainerFacts FactsOf(const std::optional<ContainerView>& container, Time now);
+// Whether it listens where clients connect. No value if its agent cannot see that.
+std::optional<bool> IsPortOpen(const ContainerView& container);
+// Whether Compose would now create another container than the one that runs.
+bool IsContainerOutdated(const ServiceView& service);
+
+// The verdict that a container gives without the cluster.
+health::NodeHealth HealthOf(const std::optional<ContainerView>& container, Time now);
+// Whether that verdict has a fault for any container of the host.
+bool HasFaultyContainer(const HostView& host, Time now);
+// The verdict outside of a rollout. It reads `world.at`, the cluster's nodes or `cluster_error`,
+// and the container in `match.service` or else in `world.reports`.
+health::NodeHealth HealthOf(const Match& match, const ClusterSpec& spec, const World& world);
+
+NodeBaseline BaselineOf(const PlannedMember& member, const World& world);
+// What a node has lost of its baseline; each follows its name. `endpoint` may be null.
+std::vector<std::string> ChangesSince(const NodeBaseline& baseline, const NodeView& node,
+                                      const EndpointView* endpoint);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_HEALTH_NODE_HEALTH_H_
