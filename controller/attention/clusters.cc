@@ -15,21 +15,12 @@ constexpr Millis kConfirmInRollout = std::chrono::minutes(2);
 // A check that is this much overdue is a problem in itself.
 constexpr Millis kCheckOverdue = std::chrono::minutes(5);
 
-bool IsRestartingNodes(const Cluster& cluster) {
-  return std::ranges::any_of(cluster.rollouts, [](const pb::Rollout& rollout) {
-    const pb::RolloutState state = rollout.state();
-    return state == pb::ROLLOUT_STATE_ROLLING || state == pb::ROLLOUT_STATE_ROLLING_BACK ||
-           state == pb::ROLLOUT_STATE_FINISHING || state == pb::ROLLOUT_STATE_RESTORING;
-  });
-}
-
 bool IsMixed(const Sample& sample) { return sample.version.find(',') != std::string::npos; }
 
 pb::AttentionKind FaultOf(const Cluster& cluster, const Sample& sample) {
   if (sample.health.empty()) return pb::ATTENTION_KIND_CLUSTER_UNREACHABLE;
   if (sample.health == "red") return pb::ATTENTION_KIND_CLUSTER_RED;
-  if (sample.nodes.size() < cluster.spec.members.size())
-    return pb::ATTENTION_KIND_CLUSTER_NODE_MISSING;
+  if (CountMissingNodes(cluster, sample) > 0) return pb::ATTENTION_KIND_CLUSTER_NODE_MISSING;
   return IsMixed(sample) ? pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS
                          : pb::ATTENTION_KIND_UNSPECIFIED;
 }
@@ -66,6 +57,7 @@ bool IsExplainedByRollout(const Cluster& cluster, const Sample& sample) {
 }
 
 std::string DescribeNodes(const Cluster& cluster, const Sample& sample) {
+  if (sample.verdict) return DescribeVerdicts(cluster, sample);
   std::set<std::string> missing;
   if (sample.nodes.size() < cluster.spec.members.size()) {
     for (const auto& member : cluster.spec.members) missing.insert(member.node);
@@ -87,11 +79,15 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
   text.reason = DescribeNodes(cluster, sample);
   if (sample.fault == pb::ATTENTION_KIND_CLUSTER_UNREACHABLE) {
     text.summary += " is unreachable";
-    text.reason = sample.error;
+    if (!sample.verdict) {
+      text.reason = sample.error;
+    } else if (sample.verdict->state() != "down") {
+      text.reason += "\n" + sample.error;
+    }
   } else if (sample.fault == pb::ATTENTION_KIND_CLUSTER_RED) {
     text.summary += " is red";
   } else if (sample.fault == pb::ATTENTION_KIND_CLUSTER_NODE_MISSING) {
-    const size_t missing = cluster.spec.members.size() - sample.nodes.size();
+    const size_t missing = CountMissingNodes(cluster, sample);
     text.summary +=
         missing == 1 ? " is missing a node" : " is missing " + std::to_string(missing) + " nodes";
     severity = pb::SEVERITY_WARNING;
@@ -161,11 +157,20 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
   if (sample.fault != pb::ATTENTION_KIND_UNSPECIFIED && !IsExplainedByRollout(cluster, sample)) {
     AddFault(state, cluster, sample, text, result);
   }
+  AddUnhealthyNodes(state, cluster, sample, result);
   if (!sample.unlisted.empty()) AddUnlisted(cluster, sample, result);
   if (!sample.write_blocks.empty()) AddWriteBlocks(name, sample, result);
 }
 
 }  // namespace
+
+bool IsRestartingNodes(const Cluster& cluster) {
+  return std::ranges::any_of(cluster.rollouts, [](const pb::Rollout& rollout) {
+    const pb::RolloutState state = rollout.state();
+    return state == pb::ROLLOUT_STATE_ROLLING || state == pb::ROLLOUT_STATE_ROLLING_BACK ||
+           state == pb::ROLLOUT_STATE_FINISHING || state == pb::ROLLOUT_STATE_RESTORING;
+  });
+}
 
 Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
   Sample next;
@@ -174,6 +179,8 @@ Sample NextSample(const Cluster& cluster, const pb::Cluster& seen, Time now) {
   next.version = seen.version();
   next.error = seen.problem();
   next.nodes = {seen.nodes().begin(), seen.nodes().end()};
+  if (seen.has_verdict()) next.verdict = seen.verdict();
+  next.ailing = AilingNodesOf(cluster, seen, now);
   next.fault = FaultOf(cluster, next);
   next.during_rollout = IsRestartingNodes(cluster);
   next.unlisted.assign(seen.unlisted_nodes().begin(), seen.unlisted_nodes().end());

@@ -43,6 +43,27 @@ void AddVersionMetrics(const State& state, metrics::Registry* registry) {
   }
 }
 
+void AddVerdictMetrics(const State& state, metrics::Registry* registry) {
+  auto& nodes =
+      registry->Gauge("drover_cluster_nodes", "Nodes by their verdict.", {"cluster", "verdict"});
+  auto& single =
+      registry->Gauge("drover_cluster_single_copy_shards",
+                      "Shards that should have a replica, and have one started copy.", {"cluster"});
+  auto& voters =
+      registry->Gauge("drover_cluster_spare_voters",
+                      "Cluster managers that can fail before the quorum is lost.", {"cluster"});
+  for (const auto& [name, cluster] : state.clusters) {
+    if (!cluster.sample || !cluster.sample->verdict) continue;
+    const Sample& sample = *cluster.sample;
+    nodes.Add({name, "serving"},
+              static_cast<double>(cluster.spec.members.size() - sample.ailing.size()));
+    for (const AilingNode& node : sample.ailing) nodes.Add({name, node.health.verdict()});
+    if (sample.verdict->has_single_copy_shards())
+      single.Add({name}, sample.verdict->single_copy_shards());
+    if (sample.verdict->has_spare_voters()) voters.Add({name}, sample.verdict->spare_voters());
+  }
+}
+
 }  // namespace
 
 std::string MetricsText(const State& state, const pb::GetAttentionResponse& list) {
@@ -69,6 +90,7 @@ std::string MetricsText(const State& state, const pb::GetAttentionResponse& list
   AddCampaignMetrics(state, &registry);
   AddDrainMetrics(state, &registry);
   AddVersionMetrics(state, &registry);
+  AddVerdictMetrics(state, &registry);
   return registry.Text();
 }
 

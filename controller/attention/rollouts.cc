@@ -95,6 +95,7 @@ void AddLateWait(const pb::Rollout& rollout, Time now, Result* result) {
   for (const auto& node : rollout.members()) waits.push_back(&node.wait());
   for (const auto& node : rollout.companions()) waits.push_back(&node.wait());
   for (const pb::Wait* wait : waits) {
+    if (wait->fixed_length()) continue;
     const Time since = ToTime(wait->since());
     const Millis timeout = ToTime(wait->until()) - since;
     if (!wait->has_until() || timeout < kShortestReportedWait || now - since < timeout * 4 / 5)

@@ -18,6 +18,14 @@ void AddDrainItems(const State& state, Result* result);
 // Hosts, certificates, notifiers and the controller.
 void AddInfrastructureItems(const State& state, Result* result);
 
+void AddUnhealthyNodes(const State& state, const Cluster& cluster, const Sample& sample,
+                       Result* result);
+std::vector<AilingNode> AilingNodesOf(const Cluster& cluster, const pb::Cluster& seen, Time now);
+// A line for the cluster's verdict, and one for each of the first nodes that do not serve.
+std::string DescribeVerdicts(const Cluster& cluster, const Sample& sample);
+size_t CountMissingNodes(const Cluster& cluster, const Sample& sample);
+bool IsRestartingNodes(const Cluster& cluster);
+
 struct ItemText {
   std::string subject, summary, reason, command;
 };

@@ -21,11 +21,20 @@ namespace drover::attention {
 
 namespace pb = drover::control::v1;
 
+// A node whose verdict is not "serving".
+struct AilingNode {
+  pb::MemberRef member;
+  pb::NodeHealth health;
+  Time since{};
+};
+
 // The result of a cluster's latest health check.
 struct Sample {
   Time at{};
   std::string health, version, error;
   std::multiset<std::string> nodes;
+  std::optional<pb::ClusterVerdict> verdict;  // a service has none
+  std::vector<AilingNode> ailing;
   pb::AttentionKind fault = pb::ATTENTION_KIND_UNSPECIFIED;
   Time since{};                 // of the first check in a row with this result
   bool during_rollout = false;  // the fault began while a rollout was restarting nodes

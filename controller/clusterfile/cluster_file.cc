@@ -295,9 +295,17 @@ class Reader {
       fields.push_back(Duration("snapshot_stall", rules.snapshot_stall));
       fields.push_back(Duration("request_timeout", rules.request_timeout));
       fields.push_back(Duration("connect_timeout", rules.connect_timeout));
+      fields.push_back({"min_healthy_time", false,
+                        [this](const YAML::Node& value) { ReadMinHealthyTime(value); }});
       fields.push_back(Number("recovery_concurrency", 0, rules.recovery_concurrency));
     }
     ReadFields(node, "rules", fields, problems_);
+  }
+
+  void ReadMinHealthyTime(const YAML::Node& node) {
+    Millis& time = spec_.rules.min_healthy_time;
+    const bool is_zero = node.IsScalar() && ParseDuration(node.Scalar()) == Millis(0);
+    time = is_zero ? Millis(0) : ReadDuration(node, "rules.min_healthy_time", time, problems_);
   }
 
   void ReadMaxUnavailable(const YAML::Node& node) {

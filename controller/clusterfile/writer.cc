@@ -19,6 +19,7 @@ using rollout::ClusterSpec;
 
 // "90s", "10m", "1h": the largest unit that leaves no rest; ParseDuration's own forms.
 std::string Spell(Millis duration) {
+  if (duration == Millis(0)) return "0s";
   static constexpr std::array<std::pair<long long, const char*>, 3> kUnits = {
       {{3'600'000, "h"}, {60'000, "m"}, {1'000, "s"}}};
   for (const auto& [millis, unit] : kUnits) {
@@ -210,6 +211,9 @@ void WriteRules(const rollout::Rules& rules, bool of_service, YAML::Emitter& out
   }
   if (rules.connect_timeout != rollout::Rules().connect_timeout) {
     Rule(out, "connect_timeout", Spell(rules.connect_timeout), "connecting to an endpoint");
+  }
+  if (!of_service && rules.min_healthy_time != rollout::Rules().min_healthy_time) {
+    Rule(out, "min_healthy_time", Spell(rules.min_healthy_time), "of the first upgraded data node");
   }
   Key(out, "pause_after") << YAML::Flow << rules.pause_after
                           << YAML::Comment("first, each, or node names");

@@ -17,6 +17,7 @@ drover_room(drover_index_calls
 drover_room(drover_jobs
   SOURCES
     cluster_looks.cc
+    cluster_status.cc
     discovery/cluster_survey.cc
     discovery/discover.cc
     discovery/discovery.cc

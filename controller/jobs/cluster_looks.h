@@ -19,7 +19,7 @@ namespace drover::jobs {
 
 namespace pb = drover::control::v1;
 
-// kHealth asks for health and versions; kMembers also matches each member with its node.
+// kHealth asks for health, versions and verdicts; kMembers also matches each member with its node.
 enum class Depth { kHealth, kMembers };
 
 struct ClusterToLookAt {
@@ -39,8 +39,9 @@ class ClusterLooks {
   explicit ClusterLooks(const Parts& parts);
 
   // Looks at all of them at once, one Look each in the same order. One that does not answer within
-  // `timeout` has only a problem; its look goes on in the background and the next call waits for
-  // the same one, so that a dead cluster costs one thread, not one a call. Blocks up to `timeout`.
+  // `timeout` has what is known by then; its look goes on in the background and the next call waits
+  // for the same one, so that a dead cluster costs one thread, not one a call. Blocks up to
+  // `timeout`.
   std::vector<Look> At(const std::vector<ClusterToLookAt>& clusters, Depth depth, Millis timeout);
 
   // Looks at one of them and hands over what is seen, from another thread or at once. One that does
@@ -48,8 +49,7 @@ class ClusterLooks {
   void Then(const ClusterToLookAt& cluster, Depth depth, std::function<void(const Look&)> done);
 
   using HealthObserver = std::function<void(const ClusterToLookAt&, const Look&)>;
-  // `observer` gets each result of depth kHealth before the caller does. Set it before any other
-  // call.
+  // `observer` gets each complete result before the caller does. Set it before any other call.
   void ObserveHealth(const HealthObserver& observer) { observer_ = observer; }
 
   void Shutdown();

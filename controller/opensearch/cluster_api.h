@@ -71,8 +71,20 @@ class ClusterApi {
     return Unimplemented("only the members of a service have an address of their own");
   }
 
-  // The nodes alone.
+  // The nodes alone. UNAVAILABLE if the only nodes that answer have no cluster manager, except in a
+  // cluster of one node.
   virtual StatusOr<std::vector<rollout::NodeView>> Nodes() = 0;
+  // The same with NodeView::plugins, which stay unset if only they cannot be read.
+  virtual StatusOr<std::vector<rollout::NodeView>> NodesWithPlugins() { return Nodes(); }
+
+  // From the first endpoint that has a cluster manager; later calls prefer that endpoint. Does not
+  // retry.
+  virtual StatusOr<rollout::HealthView> Health() { return AwaitHealth({}, Millis(1'000), {}); }
+  // Only the elected manager, the voting configuration and, if wanted, the state of each shard
+  // copy.
+  virtual StatusOr<rollout::ClusterObservation> ObserveState(bool /*shards*/) {
+    return ObserveForGate();
+  }
 
   // The blocks that a full disk causes, in words; empty if there is none.
   virtual StatusOr<std::string> WriteBlocks() { return std::string(); }

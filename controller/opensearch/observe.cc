@@ -47,6 +47,11 @@ const RestRequest& NodesRequest() {
   return request;
 }
 
+// A node that has no cluster manager answers 503 after `seconds`.
+RestRequest ManagerProbe(int seconds) {
+  return {.path = "/_cluster/health?timeout=" + std::to_string(seconds) + "s"};
+}
+
 // Plugins, and of the nodes' own settings those groups that checks read: others can hold anything.
 const RestRequest& NodeDetailsRequest() {
   static const RestRequest request = [] {
@@ -218,6 +223,7 @@ std::vector<rollout::EndpointView> ReadIdentities(
     }
     view.url = client.endpoints().url(i);
     view.certificate_ends = client.CertificateEnds(i);
+    view.certificate_issuer = client.CertificateIssuer(i);
     if (view.error.empty()) client.endpoints().SetNodeName(i, view.node_name);
     views.push_back(std::move(view));
   }
@@ -240,6 +246,11 @@ StatusOr<nlohmann::json> SuccessJson(const RestRequest& request, const RestAnswe
 StatusOr<rollout::ClusterObservation> ObserveCluster(RestClient& client, bool gates) {
   static const std::vector<RestRequest> of_gates(Questions().begin(),
                                                  Questions().begin() + kIndexStats);
+  // A node without a cluster manager would hold the request for the state for 30 s.
+  if (client.endpoints().size() > 1) {
+    const Status found = client.CallFastest(ManagerProbe(5)).status();
+    if (found.code() == StatusCode::kUnavailable) return found;
+  }
   DROVER_ASSIGN_OR_RETURN(RestClient::Survey survey, client.AskAll(gates ? of_gates : Questions()));
   rollout::ClusterObservation cluster;
   cluster.at = SystemClock().Now();
@@ -287,9 +298,46 @@ StatusOr<std::vector<rollout::EndpointView>> IdentifyEndpoints(RestClient& clien
 }
 
 StatusOr<std::vector<rollout::NodeView>> ObserveNodes(RestClient& client) {
+  DROVER_ASSIGN_OR_RETURN(const nlohmann::json first, AskJson(client, NodesRequest()));
+  std::vector<rollout::NodeView> nodes = ParseNodes(first);
+  // A node without a cluster manager lists only itself, or the minority that it still reaches.
+  if (2 * nodes.size() > client.spec().members.size()) return nodes;
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer joined, client.CallFastest(ManagerProbe(1)));
   DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.Call(NodesRequest()));
+  if (answer.endpoint != joined.endpoint)
+    return Unavailable(answer.endpoint + ": its node may have no cluster manager");
   DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(NodesRequest(), answer));
   return ParseNodes(json);
+}
+
+StatusOr<std::vector<rollout::NodeView>> ObserveNodesWithPlugins(RestClient& client) {
+  DROVER_ASSIGN_OR_RETURN(std::vector<rollout::NodeView> nodes, ObserveNodes(client));
+  if (const auto details = AskJson(client, NodeDetailsRequest()); details.ok())
+    AddNodeDetails(*details, nodes);
+  return nodes;
+}
+
+StatusOr<rollout::HealthView> ObserveHealth(RestClient& client) {
+  const RestRequest request = ManagerProbe(1);
+  DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client.CallFastest(request));
+  DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(request, answer, /*also=*/408));
+  rollout::HealthView health = ParseHealth(json);
+  if (health.status.empty()) return Unavailable(Message(FailureStatus(request, answer)));
+  return health;
+}
+
+StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bool shards) {
+  // With local=true, the cluster manager does not have to send the whole state to that node.
+  std::string path = std::string("/_cluster/state/metadata,") + (shards ? "routing_table," : "") +
+                     "nodes,master_node?local=true&filter_path=master_node,cluster_manager_node,"
+                     "metadata.cluster_coordination";
+  if (shards)
+    path += ",routing_table.indices.*.shards.*.state,routing_table.indices.*.shards.*.searchOnly";
+  DROVER_ASSIGN_OR_RETURN(const nlohmann::json state, AskJson(client, {.path = path}));
+  rollout::ClusterObservation cluster;
+  AddCoordination(state, cluster);
+  cluster.shards = ParseShards(state);
+  return cluster;
 }
 
 // The IDs are those of OpenSearch's Metadata and IndexMetadata classes.

@@ -20,6 +20,11 @@ StatusOr<std::vector<rollout::EndpointView>> IdentifyEndpoints(RestClient& clien
 
 // GET /_nodes, without disk and heap.
 StatusOr<std::vector<rollout::NodeView>> ObserveNodes(RestClient& client);
+StatusOr<std::vector<rollout::NodeView>> ObserveNodesWithPlugins(RestClient& client);
+
+// See ClusterApi::Health and ObserveState.
+StatusOr<rollout::HealthView> ObserveHealth(RestClient& client);
+StatusOr<rollout::ClusterObservation> ObserveClusterState(RestClient& client, bool shards);
 
 // See ClusterApi::WriteBlocks.
 StatusOr<std::string> ObserveWriteBlocks(RestClient& client);

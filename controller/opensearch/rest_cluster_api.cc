@@ -82,6 +82,13 @@ class RestClusterApi final : public ClusterApi {
   }
 
   StatusOr<std::vector<rollout::NodeView>> Nodes() override { return ObserveNodes(client_); }
+  StatusOr<std::vector<rollout::NodeView>> NodesWithPlugins() override {
+    return ObserveNodesWithPlugins(client_);
+  }
+  StatusOr<rollout::HealthView> Health() override { return ObserveHealth(client_); }
+  StatusOr<rollout::ClusterObservation> ObserveState(bool shards) override {
+    return ObserveClusterState(client_, shards);
+  }
   StatusOr<std::string> WriteBlocks() override { return ObserveWriteBlocks(client_); }
 
   StatusOr<rollout::HealthView> AwaitHealth(const rollout::HealthCondition& condition,
@@ -100,7 +107,11 @@ class RestClusterApi final : public ClusterApi {
         continue;
       }
       if (health.status().code() != StatusCode::kUnavailable) return health.status();
-      if (steady_clock::now() + kPauseBetweenRounds >= deadline) return health.status();
+      if (steady_clock::now() + kPauseBetweenRounds >= deadline) {
+        // One endpoint without a cluster manager can use up all of the time.
+        if (failures >= client_.endpoints().size() || !Health().ok()) return health.status();
+        return PollHealth(condition, kPauseBetweenRounds, avoid_nodes);
+      }
       if (failures % client_.endpoints().size() == 0) {
         std::this_thread::sleep_for(kPauseBetweenRounds);
       }

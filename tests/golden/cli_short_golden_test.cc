@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 
 #include "controller/cli/exit_code.h"
+#include "controller/cli/render/repair.h"
+#include "controller/cli/render/rollout.h"
 #include "controller/cli/render/short/short_ending.h"
 #include "controller/cli/render/short/short_plan.h"
 #include "controller/cli/render/short/step_log.h"
@@ -91,6 +93,46 @@ TEST(ShortScreens, APullShowsBytesAndTheTimeLeft) {
   cell.mutable_started_at()->set_seconds(kNow - 10);
   EXPECT_THAT(cli::Print(cli::RenderRunningStep(rollout, At(80)), At(80)),
               HasSubstr("opensearch: 200 MB of 800 MB, about 30 s left"));
+}
+
+TEST(ShortScreens, ARootCauseIsSaidOnceAndReplacesTheLog) {
+  v1::Rollout rollout = With(PausedAtCrash(), R"pb(
+    reason: "os-2 has exited with code 1: Failed to bind"
+    pause_cause: PAUSE_CAUSE_FAILURE
+    actions { command: "drover rollout resume 7f3c9a1e" }
+    actions { command: "drover rollout waive-undo 7f3c9a1e --reason TEXT" })pb");
+  for (v1::MemberProgress& node : *rollout.mutable_members()) {
+    if (!node.has_failure()) continue;
+    *node.mutable_failure() = Parse<v1::MemberFailure>(R"pb(
+      step: MEMBER_STATE_JOINED
+      reason: "has exited with code 1"
+      cause: "exited"
+      root_cause: "Failed to bind"
+      log_lines: "closed")pb");
+  }
+  const auto cluster = Parse<v1::Cluster>(R"pb(
+    version: "2.17.1"
+    verdict { state: "impaired" text: "is up on 2 of 3 nodes; 3 shards have one copy" })pb");
+  Expect("cli/short_root_cause.txt", ShortEnding(rollout, &cluster));
+  Expect("cli/rollout_root_cause.txt", cli::Print(cli::RenderRollout(rollout, At(100)), At(100)));
+}
+
+TEST(ShortScreens, TheHealthyTimeIsPlannedAndCountedDown) {
+  const v1::Plan plan = With(PlanWithCompanions(), "min_healthy_time { seconds: 60 }");
+  EXPECT_THAT(cli::Print(cli::RenderShortPlan(plan, {}, At(80)), At(80)),
+              HasSubstr("must stay healthy for 1 min"));
+  v1::Rollout rollout = OneNode(
+      "state: ROLLOUT_STATE_ROLLING wait { reason: 'os-2 to stay healthy' fixed_length: true }");
+  rollout.mutable_wait()->mutable_until()->set_seconds(ToUnixMillis(At(80).now) / 1000 + 40);
+  EXPECT_THAT(cli::Print(cli::RenderRunningStep(rollout, At(80)), At(80)),
+              HasSubstr("waits for os-2 to stay healthy; 40 s left"));
+}
+
+TEST(ShortScreens, ARepairShowsANodeThatRunsButIsUnhealthy) {
+  const auto found = Parse<v1::PlanRepairResponse>(
+      "unhealthy_nodes { summary: 'os has crashed once' cause: 'heap' }");
+  EXPECT_THAT(cli::Print(cli::RenderDiagnosis(found, At(80)), At(80)),
+              ::testing::MatchesRegex("os has crashed once.\n  Cause +heap\n"));
 }
 
 }  // namespace

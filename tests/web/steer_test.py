@@ -25,6 +25,22 @@ class SteerTest(PageTest):
         self.browser.see("os-2 failed while joining")
         self.assertEqual("#/rollout/7f3c9a1e", self.browser.run("return location.hash"))
 
+    def test_a_failure_leads_with_health_and_gives_its_cause_once(self):
+        rollout = next(one for one in self.world.data["rollouts"] if one["id"] == "7f3c9a1e")
+        cluster = next(one for one in self.world.data["clusters"] if one["name"] == rollout["cluster"])
+        cluster["verdict"] = {"state": "impaired", "text": "is up on 2 of 3 nodes"}
+        cluster["members"][1]["health"] = {"verdict": "failed", "text": "has exited with code 1: Failed to bind"}
+        rollout["reason"] = "os-2 has exited with code 1: Failed to bind"
+        failure = next(one["failure"] for one in rollout["members"] if "failure" in one)
+        failure.update(reason="has exited with code 1", cause="exited", root_cause="Failed to bind")
+        for screen in ("rollout/7f3c9a1e", f"cluster/{cluster['name']}"):
+            self.go(screen)
+            self.browser.see("is up on 2 of 3 nodes")
+            text = self.browser.run("return document.body.innerText")
+            self.assertEqual(1, text.count("Failed to bind"), text)
+            self.assertLess(text.index("is up on"), text.index("Failed to bind"))
+            self.assertLess(self.browser.run("return document.querySelector('tbody').getBoundingClientRect().top"), 700)
+
     def test_signing_out(self):
         self.browser.click("Sign out")
         self.browser.see("You are not signed in")

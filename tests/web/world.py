@@ -183,6 +183,9 @@ class World:
         return {"clusters": [dict(one, attention=items(one["name"])) for one in self.data["clusters"]]}
 
     def on_GetCluster(self, request):
+        only_in_rollouts = {r["cluster"] for r in self.data["rollouts"]} - {c["name"] for c in self.data["clusters"]}
+        if request["name"] in only_in_rollouts:
+            return {"cluster": {"name": request["name"]}}
         return {"cluster": self._one("cluster", self.data["clusters"], "name", request["name"])}
 
     def on_CheckCluster(self, _request):

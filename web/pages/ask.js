@@ -130,6 +130,9 @@ export function rowButtons(id, actions) {
   );
 }
 
+/** The first action is the recommended one. @param {Api.Action[]} actions */
+export const recommendsRollback = (actions) => actions[0]?.kind === 'ACTION_KIND_ROLL_BACK';
+
 /**
  * @param {string} id
  * @param {string} name what is steered, for the question
@@ -138,7 +141,8 @@ export function rowButtons(id, actions) {
  */
 export function buttons(id, name, actions, awaited) {
   const possible = actions.filter((action) => action.call && may(action.call));
-  const primary = possible.find(isApproval) ?? (awaited && possible[0]);
+  const primary =
+    possible.find(isApproval) ?? (awaited && !recommendsRollback(actions) && possible[0]);
   return (
     possible.length > 0 &&
     h(

@@ -82,7 +82,10 @@ export const attentionList = (items, rollouts) =>
         h(
           'div',
           h('b', summaryLink(item)),
-          item.reason && h('p', itemReason(item, rollouts)),
+          item.reason &&
+            itemReason(item, rollouts)
+              .split('\n')
+              .map((line) => h('p', line)),
           item.clusters.some((name) => !item.summary.includes(name)) && clusterLinks(item.clusters),
           item.command && !SHOW_COMMAND.test(item.command) && h('code.dim', item.command),
         ),

@@ -12,7 +12,18 @@ import { byName, limited } from './lists.js';
 import { logLink } from './log.js';
 import { rolloutCard } from './now.js';
 import { call, may, now, page, Refusal } from './page.js';
-import { ago, command, facts, filterLine, fits, link, section, table } from './parts.js';
+import {
+  ago,
+  command,
+  facts,
+  filterLine,
+  fits,
+  link,
+  section,
+  table,
+  verdictLine,
+  verdictText,
+} from './parts.js';
 import { makePlan } from './plan.js';
 import { badge, rank } from './signs.js';
 import { memberName, roleWords, tag } from './words.js';
@@ -30,8 +41,11 @@ const groupsOf = ({ health, problem, version }) => ({
   version: /[ ,]/.test(version) ? 'mixed' : version || 'unknown',
 });
 
-/** @param {Api.Cluster} cluster */
-const healthOf = (cluster) => groupsOf(cluster).health ?? '';
+/** The verdict, unless OpenSearch's color says more. @param {Api.Cluster} cluster */
+const healthOf = (cluster) =>
+  cluster.verdict && cluster.verdict.state !== 'serving' && cluster.health !== 'red'
+    ? cluster.verdict.state
+    : (groupsOf(cluster).health ?? '');
 
 /** @param {Api.Cluster} cluster */
 const order = (cluster) =>
@@ -117,6 +131,26 @@ export function clustersScreen(by = '', group = '') {
             )),
     ],
   };
+}
+
+/** @param {Api.AttentionItem[]} items @param {string} said */
+const withoutLine = (items, said) =>
+  items.map((item) => ({
+    ...item,
+    reason: item.reason
+      .split('\n')
+      .filter((line) => line !== said)
+      .join('\n'),
+  }));
+
+/** @param {Api.NodeHealth | undefined} health @param {string} problem @param {Api.AttentionItem[]} items whose causes are not repeated */
+function nodeNote(health, problem, items) {
+  if (!health) return problem && badge('FAILED', problem);
+  const { verdict, text, root_cause } = health;
+  if (verdict === 'serving') return problem && badge('WARN', problem);
+  if (verdict === 'unknown' && problem) return badge(verdict, `${text}: ${problem}`);
+  const said = root_cause && items.some((item) => item.reason.includes(root_cause));
+  return badge(verdict, said ? text.replace(`: ${root_cause}`, '') : text);
 }
 
 /** @param {string} name @returns {import('./page.js').Screen} */
@@ -212,10 +246,31 @@ export function clusterScreen(name) {
           h('p.state', badge(healthOf(cluster))),
           h('p.what', [cluster.version, labelWords(cluster.labels)].filter(Boolean).join(' · ')),
         ),
-        problems.length > 0 && attentionList(problems, rollouts),
+        verdictLine(cluster),
+        problems.length > 0 && attentionList(withoutLine(problems, verdictText(cluster)), rollouts),
         cluster.problem &&
-          !problems.some((item) => item.reason === cluster?.problem) &&
+          !problems.some((item) => item.reason.endsWith(cluster?.problem ?? '')) &&
           h('p', badge('FAILED', cluster.problem)),
+        section(
+          'Nodes',
+          table(
+            ['NODE', 'ROLES', 'HOST', 'SERVICE', 'VERSION', ''],
+            cluster.members.map(
+              ({ member, roles, version, image, problem, health, elected_manager }) => ({
+                key: `${member?.host}/${member?.project}/${member?.service}`,
+                cells: [
+                  memberName(member),
+                  roleWords(roles),
+                  h('a', { href: link('host', member?.host ?? '') }, member?.host),
+                  logLink(member, `${member?.project}/${member?.service}`),
+                  version || tag(image),
+                  elected_manager && 'elected manager',
+                ],
+                note: nodeNote(health, problem, problems),
+              }),
+            ),
+          ),
+        ),
         cluster.drift.map((line) => h('p', badge('WARN', line))),
         cluster.windows.length > 0 &&
           section(
@@ -239,24 +294,6 @@ export function clusterScreen(name) {
                 h('a', { href: link('rollouts', '', name) }, 'Older rollouts of this cluster'),
               ),
           ),
-        section(
-          'Nodes',
-          table(
-            ['NODE', 'ROLES', 'HOST', 'SERVICE', 'VERSION', ''],
-            cluster.members.map(({ member, roles, version, image, problem, elected_manager }) => ({
-              key: `${member?.host}/${member?.project}/${member?.service}`,
-              cells: [
-                memberName(member),
-                roleWords(roles),
-                h('a', { href: link('host', member?.host ?? '') }, member?.host),
-                logLink(member, `${member?.project}/${member?.service}`),
-                version || tag(image),
-                elected_manager && 'elected manager',
-              ],
-              note: problem && badge('FAILED', problem),
-            })),
-          ),
-        ),
         facts([
           ['endpoints', cluster.endpoints.join(', ')],
           ['repository', cluster.repository],

@@ -42,7 +42,8 @@ function versionsOf(member, rollout) {
 /** Where it stands, in words. @param {Api.MemberProgress} member @param {Api.Rollout} rollout */
 function present(member, rollout) {
   if (member.skipped) return 'skipped';
-  if (member.failure && !rollout.returned_to_service) return badge('FAILED', member.failure.reason);
+  if (member.failure && !rollout.returned_to_service)
+    return badge('FAILED', member.failure.cause?.replaceAll('_', ' ') || member.failure.reason);
   if (rollout.ended_at) return '';
   if (member.wait?.reason) return waitReason(member.wait);
   return member.note;

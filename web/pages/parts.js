@@ -79,11 +79,21 @@ export function waiting(wait, who) {
           ? `${roughly(since)}, no timeout`
           : since < limit
             ? `${brief(since)} of ${brief(limit)}`
-            : 'timed out',
+            : wait.fixed_length
+              ? brief(limit)
+              : 'timed out',
       ),
     wait.ends_when && h('span.dim', `until ${wait.ends_when}`),
   );
 }
+
+/** Health and exposure; empty for a service, and from an older controller. @param {Api.Cluster | undefined} cluster */
+export const verdictText = (cluster) =>
+  cluster?.verdict ? `${cluster.name} ${cluster.verdict.text}` : '';
+
+/** @param {Api.Cluster | undefined} cluster */
+export const verdictLine = (cluster) =>
+  cluster?.verdict && h('p.reason', badge(cluster.verdict.state, verdictText(cluster)));
 
 /** @typedef {{key: string, href?: string, cells: Content[], note?: Content}} Row */
 /**

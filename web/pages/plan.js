@@ -5,7 +5,17 @@ import { h } from './dom.js';
 import { call, may, page, Refusal } from './page.js';
 import { ago, command, facts, link, section } from './parts.js';
 import { badge } from './signs.js';
-import { bytes, capitalized, clock, count, memberName, span, versions, word } from './words.js';
+import {
+  brief,
+  bytes,
+  capitalized,
+  clock,
+  count,
+  memberName,
+  span,
+  versions,
+  word,
+} from './words.js';
 
 /** By tier. @type {Record<number, string>} */
 const ROLLBACK_METHODS = {
@@ -251,6 +261,11 @@ export function planScreen(id) {
               clock(span(made.expected)),
               made.expected_from && ` (${made.expected_from})`,
             ],
+          ],
+          [
+            'watch',
+            made.min_healthy_time &&
+              `the first data node must stay healthy for ${brief(span(made.min_healthy_time))}`,
           ],
           ['snapshot', snapshotWords(made)],
           ['to copy', made.snapshot_cost && costWords(made.snapshot_cost)],

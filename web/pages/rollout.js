@@ -1,12 +1,12 @@
 // One rollout, live: what is broken, what it waits for, what can be done now, what the way back costs; then its members.
-import { buttons, commands } from './ask.js';
+import { buttons, commands, recommendsRollback } from './ask.js';
 import { checkList } from './checks.js';
 import { h } from './dom.js';
 import { eventList } from './events.js';
 import { logLink } from './log.js';
 import { members } from './members.js';
-import { call, may, now } from './page.js';
-import { ago, facts, link, section, waiting } from './parts.js';
+import { call, may, now, page, Refusal } from './page.js';
+import { ago, facts, link, section, verdictLine, waiting } from './parts.js';
 import { badge, signOf, stands } from './signs.js';
 import {
   at,
@@ -76,9 +76,9 @@ const STEPS = {
 };
 
 /** @param {Api.MemberFailure} failure */
-export function failureText({ step, reason }) {
+export function failureText({ step, reason, root_cause }) {
   const during = STEPS[word('MemberState', step)];
-  return `failed${during ? ` while ${during}` : ''}: ${reason}`;
+  return `failed${during ? ` while ${during}` : ''}: ${reason}${root_cause ? `: ${root_cause}` : ''}`;
 }
 
 /** The controller's reason, except for pause_after, where that names a command. @param {Api.Rollout} rollout */
@@ -109,9 +109,17 @@ function holdText({ cause, campaign, by, denied_by }) {
     : badge('ASKING', `Awaiting the approval ${gate}.`);
 }
 
-/** @param {Api.MemberProgress} member @param {Api.Rollout} rollout */
-function failure({ member, failure, unclean_stop }, { returned_to_service: returned, to_version }) {
-  if (!failure) return '';
+/** @param {Api.MemberProgress} one @param {Api.MemberProgress} other */
+const failedAlike = (one, other) =>
+  one === other ||
+  Boolean(one.failure?.root_cause && one.failure.root_cause === other.failure?.root_cause);
+
+/** Nodes with the same root cause share the first one's article.
+ * @param {Api.MemberProgress} node @param {Api.MemberProgress[]} failed @param {Api.Rollout} rollout */
+function failure(node, failed, { returned_to_service: returned, to_version }) {
+  const { member, failure, unclean_stop } = node;
+  const alike = failed.filter((other) => failedAlike(node, other));
+  if (!failure || alike[0] !== node) return '';
   const place = [member?.host, member?.project, member?.service].join('/');
   return h(
     'article',
@@ -119,7 +127,7 @@ function failure({ member, failure, unclean_stop }, { returned_to_service: retur
     h(
       'p.head',
       badge('FAILED', [
-        h('b', memberName(member)),
+        h('b', alike.map((one) => memberName(one.member)).join(', ')),
         `${returned ? ` on ${to_version}` : ''} ${failureText(failure)}`,
       ]),
     ),
@@ -129,7 +137,7 @@ function failure({ member, failure, unclean_stop }, { returned_to_service: retur
       h(
         'details',
         // On a phone they would push away what can be done.
-        { open: matchMedia('(min-width: 40rem)').matches },
+        { open: !failure.root_cause && matchMedia('(min-width: 40rem)').matches },
         h('summary', `Last log lines (${place})`),
         h('pre', failure.log_lines.join('\n')),
         // After a return, the service's log is that of the previous container.
@@ -171,10 +179,8 @@ export function availability(rollout) {
 /** The part of the reason that follows the failures, which are shown by themselves. @param {Api.Rollout} rollout @param {Api.MemberProgress[]} failed */
 const afterFailures = (rollout, failed) =>
   failed
-    .reduce(
-      (rest, { failure }) => (failure?.reason ? (rest.split(failure.reason).at(-1) ?? '') : rest),
-      rollout.reason,
-    )
+    .flatMap(({ failure }) => [failure?.reason ?? '', failure?.root_cause ?? ''])
+    .reduce((rest, part) => (part ? (rest.split(part).at(-1) ?? '') : rest), rollout.reason)
     .replace(/^[.;] /, '');
 
 /** @param {Api.StackProblem} problem */
@@ -185,11 +191,12 @@ const stackProblem = ({ text, service }) =>
     service && may('FleetService/TailLog') && [' · ', logLink(service, 'Show its log')],
   );
 
-/** What is wrong, or waited for, and what can be done. @param {Api.Rollout} rollout */
-function standing(rollout) {
+/** What is wrong, or waited for, and what can be done. @param {Api.Rollout} rollout @param {Api.Cluster | undefined} cluster as it is now */
+function standing(rollout, cluster) {
+  const recommended = recommendsRollback(rollout.actions) ? 1 : 0;
   const failed = [...rollout.members, ...rollout.companions].filter((member) => member.failure);
   const said = failed.some((member) => rollout.reason.includes(member.failure?.reason ?? ''));
-  const headline = availability(rollout);
+  const headline = (!cluster?.verdict || trialFailed(rollout)) && availability(rollout);
   const rest = said && afterFailures(rollout, failed);
   // The wait of a paused rollout only repeats its reason and holds.
   const pause = stands(stateOf(rollout)) && rollout.holds.length > 0 && rollout.wait;
@@ -200,9 +207,10 @@ function standing(rollout) {
   return h(
     'section',
     { class: `standing ${signOf(stateOf(rollout)).tone}`, 'aria-label': 'Status' },
+    verdictLine(cluster),
     headline && h('p.reason', headline),
     rollout.reason && !said && !trialFailed(rollout) && h('p.reason', reasonOf(rollout)),
-    failed.map((member) => failure(member, rollout)),
+    failed.map((member) => failure(member, failed, rollout)),
     rest && h('p', rest),
     rollout.problems.map(stackProblem),
     rollout.holds.length > 0 &&
@@ -232,9 +240,10 @@ function standing(rollout) {
         'ul',
         rollout.outcome.map((line) => h('li', line)),
       ),
+    commands(rollout.actions.slice(0, recommended)),
     buttons(rollout.id, rollout.cluster, rollout.actions, stands(stateOf(rollout))),
     rollout.rollback && !rollout.returned_to_service && h('p.back', rollout.rollback),
-    commands(rollout.actions),
+    commands(rollout.actions.slice(recommended)),
   );
 }
 
@@ -263,9 +272,23 @@ export function rolloutScreen(id) {
   /** @type {Api.Event[]} */
   let events = [];
   let seen = 0;
+  /** Only while the rollout is paused or failed. @type {Api.Cluster | undefined} */
+  let present;
+  const hasStopped = () => rollout && ['PAUSED', 'FAILED'].includes(stateOf(rollout));
+  const loadCluster = async () => {
+    if (!rollout || !hasStopped()) return;
+    try {
+      present = (await call('ClusterService/GetCluster', { name: rollout.cluster })).cluster;
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      present = undefined;
+    }
+    page.draw();
+  };
   /** @param {Api.Rollout | undefined} newest */
   const show = (newest) => {
     if (!newest) return;
+    if (newest.state !== rollout?.state) present = undefined;
     rollout = newest;
     seen = now();
   };
@@ -275,17 +298,21 @@ export function rolloutScreen(id) {
       rollout
         ? `${signOf(stateOf(rollout)).text} ${rollout.cluster} ${rollout.batch}/${rollout.batches}`
         : id,
+    again: 30,
     load: async () => {
       const before = rollout;
       const loaded = (await call('RolloutService/GetRollout', { id })).rollout;
       // The stream may have been faster. Otherwise a lower sequence means that the controller was restored.
       if (rollout === before || Number(loaded?.sequence) >= Number(rollout?.sequence)) show(loaded);
+      loadCluster();
     },
     follow: () => ({
       call: 'RolloutService/WatchRollout',
       request: { id, since_sequence: Math.max(0, Number(rollout?.sequence) - MOST_EVENTS) },
       take: (/** @type {Api.WatchRolloutResponse} */ message) => {
+        const before = rollout?.state;
         show(message.rollout);
+        if (rollout?.state !== before) loadCluster();
         const last = Number(events.at(-1)?.sequence ?? 0);
         events.push(...message.events.filter((event) => Number(event.sequence) > last));
         events = events.slice(-MOST_EVENTS);
@@ -306,7 +333,7 @@ export function rolloutScreen(id) {
               .join(' · '),
           ),
         ),
-        standing(rollout),
+        standing(rollout, hasStopped() ? present : undefined),
         members(rollout),
         facts([
           ['snapshot', snapshotWords(rollout.snapshot)],

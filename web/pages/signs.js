@@ -25,12 +25,12 @@ const SIGNS = {};
 const look = (shape, text, tone, words) => {
   for (const word of words.split(',')) SIGNS[word] = { shape, text, tone };
 };
-look('check', '✔', 'good', 'SUCCEEDED,SUCCESS,DONE,PASS,connected,running,green');
+look('check', '✔', 'good', 'SUCCEEDED,SUCCESS,DONE,PASS,connected,running,green,serving');
 look(
   'cross',
   '✖',
   'bad',
-  'FAILED,PARTIAL,BLOCK,BLOCKED,UNREACHABLE,CRITICAL,DENIED,Docker unreachable,unreachable,disconnected,revoked,drain overdue,red',
+  'FAILED,PARTIAL,BLOCK,BLOCKED,UNREACHABLE,CRITICAL,DENIED,Docker unreachable,unreachable,disconnected,revoked,drain overdue,red,down,failed',
 );
 look('stop', '■', 'bad', 'ABORTED');
 look('back', '↩', 'warn', 'ROLLED BACK');
@@ -39,7 +39,7 @@ look(
   'mark',
   '!',
   'warn',
-  'WARN,WAIVED,NOT CHECKED,WARNING,INCOMPLETE,SUCCEEDED WITH PROBLEMS,BUSY,cordoned,drained,yellow',
+  'WARN,WAIVED,NOT CHECKED,WARNING,INCOMPLETE,SUCCEEDED WITH PROBLEMS,BUSY,cordoned,drained,yellow,impaired,stopped',
 );
 look('skip', '»', 'dim', 'LEFT');
 look('question', '?', 'dim', 'UNKNOWN,unknown');

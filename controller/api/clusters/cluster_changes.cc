@@ -30,6 +30,7 @@ void FlattenRules(const rollout::Rules& rules, Flat* flat) {
   (*flat)["rules.pull_timeout"] = FormatDuration(rules.pull_timeout);
   (*flat)["rules.request_timeout"] = FormatDuration(rules.request_timeout);
   (*flat)["rules.connect_timeout"] = FormatDuration(rules.connect_timeout);
+  (*flat)["rules.min_healthy_time"] = FormatDuration(rules.min_healthy_time);
   (*flat)["rules.recovery_concurrency"] = std::to_string(rules.recovery_concurrency);
   (*flat)["rules.pause_after"] = Joined(rules.pause_after, ", ");
 }

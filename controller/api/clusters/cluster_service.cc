@@ -51,6 +51,7 @@ void Merge(const jobs::Look& look, pb::Cluster* out) {
   if (look.members_size() > 0) *out->mutable_members() = look.members();
   out->set_version(look.version());
   out->set_health(look.health());
+  if (look.has_verdict()) *out->mutable_verdict() = look.verdict();
   *out->mutable_nodes() = look.nodes();
   *out->mutable_unlisted_nodes() = look.unlisted_nodes();
   if (look.has_write_blocks()) out->set_write_blocks(look.write_blocks());

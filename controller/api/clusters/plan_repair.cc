@@ -4,7 +4,7 @@
 #include "controller/api/server/authorize.h"
 #include "controller/api/server/unary.h"
 #include "controller/driver/coordinator.h"
-#include "controller/rollout/trial/trial_verdict.h"
+#include "controller/jobs/cluster_status.h"
 
 namespace drover::api {
 namespace {
@@ -22,9 +22,8 @@ void DiagnosisToProto(const rollout::DiagnosedNode& node, pb::NodeDiagnosis* out
   if (facts.exit_code) out->set_exit_code(*facts.exit_code);
   out->set_oom_killed(facts.oom_killed);
   out->set_summary(node.Summary());
-  // A process that is killed logs no reason.
-  if (node.HasFailed() && !rollout::IsOutOfMemory(rollout::LastRun(node)))
-    out->set_cause(rollout::RootCause(facts.log));
+  out->set_cause(node.health.root_cause);
+  jobs::HealthToProto(node.health, node.service.container, out->mutable_health());
   out->set_data_directory(facts.directory);
   out->set_data_version(facts.version);
   if (facts.free_bytes) out->set_free_bytes(*facts.free_bytes);
@@ -47,6 +46,7 @@ void AdviceToProto(const rollout::Advice& advice, pb::Advice* out) {
 void RepairToProto(const driver::RepairReport& report, pb::PlanRepairResponse* out) {
   for (const rollout::DiagnosedNode& node : report.nodes) {
     if (node.down) DiagnosisToProto(node, out->add_nodes());
+    if (!node.down && node.health.HasFault()) DiagnosisToProto(node, out->add_unhealthy_nodes());
   }
   for (const rollout::Advice& one : report.advice) AdviceToProto(one, out->add_advice());
   for (const rollout::Advice& one : report.afterwards) AdviceToProto(one, out->add_afterwards());

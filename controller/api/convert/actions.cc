@@ -166,6 +166,22 @@ bool CanRollBack(const Rollout& rollout) {
                      [](const MemberState& member) { return !member.NewImageRan(); });
 }
 
+bool QuorumNeeds(const Rollout& rollout, const PlannedMember& node) {
+  const auto votes = [](const PlannedMember& one) {
+    return std::ranges::count(one.roles, "cluster_manager") +
+               std::ranges::count(one.roles, "master") >
+           0;
+  };
+  const rollout::Plan& plan = *rollout.plan;
+  const auto all =
+      std::ranges::count_if(plan.members, votes) + std::ranges::count_if(plan.others, votes);
+  auto left = all - 1;
+  for (size_t i = 0; i < std::min(rollout.members.size(), plan.members.size()); ++i) {
+    if (rollout.members[i].skipped && votes(plan.members[i])) --left;
+  }
+  return votes(node) && 2 * left <= all;
+}
+
 void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& failed, Offer* offer) {
   const rollout::Asked resume{Request::kResume, "", ""};
   if (HoldsNodes(rollout)) {
@@ -202,15 +218,23 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
              names.size() == 1 ? names.front() : "");
   // Without its only node, a rollout has nothing to continue with.
   if (rollout.members.size() == 1 && failed.front() == rollout.plan->members.data()) return;
-  for (const std::string& name : names) {
+  for (const PlannedMember* member : failed) {
+    if (QuorumNeeds(rollout, *member)) continue;
+    const std::string& name = member->name;
     offer->Ask({Request::kResume, "", "", name},
                "Continues without " + name + "; the rollout can then only end as FAILED.");
   }
 }
 
-// Retry, skip, give up, go back, look.
+// The recommended action comes first.
 void AddPaused(const Rollout& rollout, Offer* offer) {
   const std::vector<const PlannedMember*> failed = FailedOf(rollout);
+  // Another try rarely helps a release that starts and then crashes.
+  const bool back_first = CanRollBack(rollout) && !HasReturned(rollout) &&
+                          std::ranges::any_of(rollout.members, [](const MemberState& node) {
+                            return node.failure && node.failure->cause == health::Cause::kCrashed;
+                          });
+  if (back_first) offer->RollBack();
   GoOn(rollout, failed, offer);
   const bool none_down = (failed.empty() || HasReturned(rollout) || rollout.plan->request.repair) &&
                          !HoldsNodes(rollout);
@@ -220,7 +244,7 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   // Of a full stop between two versions; a rollback that rests on cold copies has no other way.
   const bool between =
       MustGoOnOrBack(rollout) && (!rollout.plan->undo || !rollout.plan->snapshot.empty());
-  if (between || CanRollBack(rollout)) offer->RollBack();
+  if (!back_first && (between || CanRollBack(rollout))) offer->RollBack();
   offer->RollBackLastUpgrade();
   for (const PlannedMember* member : failed) {
     offer->Add("Shows more of the log of " + member->name + ".",
@@ -380,7 +404,8 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
 
 // A look needs no words; of the others the first clause is enough beside the command.
 std::string CommandLine(const pb::Action& action) {
-  if (action.kind() == pb::ACTION_KIND_OTHER) return action.command();
+  const bool has_condition = action.command().starts_with("drover rollout waive-undo ");
+  if (action.kind() == pb::ACTION_KIND_OTHER && !has_condition) return action.command();
   const std::string& text = action.text();
   std::string brief = text.substr(0, std::min({text.find(". "), text.find("; "), text.find(": ")}));
   if (brief.ends_with('.')) brief.pop_back();

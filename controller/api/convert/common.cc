@@ -17,6 +17,7 @@ void ToProto(const rollout::Wait& wait, pb::Wait* out) {
   ToProto(wait.since, out->mutable_since());
   if (wait.until) ToProto(*wait.until, out->mutable_until());
   out->set_ends_when(EndsWhen(wait));
+  if (wait.ends_when.kind == rollout::WaitKind::kStaysHealthy) out->set_fixed_length(true);
 }
 
 void ToProto(const rollout::PlannedMember& member, pb::MemberRef* out) {

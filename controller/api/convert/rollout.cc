@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "common/health/node_verdict.h"
 #include "controller/api/convert/actions.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/drain.h"
@@ -125,6 +126,8 @@ void ToProto(const rollout::MemberFailure& failure, pb::MemberFailure* out) {
   out->set_step(ToProto(failure.step));
   out->set_reason(failure.reason);
   out->set_evidence(failure.evidence);
+  out->set_cause(health::Name(failure.cause));
+  out->set_root_cause(failure.root_cause);
   for (const auto& line : failure.log_lines) out->add_log_lines(line);
 }
 
@@ -310,6 +313,8 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
     CostToProto(plan.snapshot_cost, out->mutable_snapshot_cost());
   out->set_own_repository(plan.own_repository);
   ToProto(plan.expected, out->mutable_expected());
+  if (plan.min_healthy_time > Millis(0))
+    ToProto(plan.min_healthy_time, out->mutable_min_healthy_time());
   out->set_expected_from(plan.expected_from);
   ToProto(plan.created_at, out->mutable_created_at());
   out->set_created_by(plan.created_by);

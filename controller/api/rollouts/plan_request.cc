@@ -1,5 +1,6 @@
 #include "controller/api/rollouts/plan_request.h"
 #include "common/base/version_range.h"
+#include "controller/api/convert/convert.h"
 
 namespace drover::api {
 
@@ -31,6 +32,13 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
   if (request.strategy() == pb::STRATEGY_FULL) plan.strategy = rollout::Strategy::kFull;
   plan.any_strategy = request.strategy() == pb::STRATEGY_UNSPECIFIED;
   plan.leave_failed = request.leave_failed();
+  if (request.has_min_healthy_time()) {
+    const auto& time = request.min_healthy_time();
+    if (time.seconds() < 0 || time.nanos() < 0 ||
+        std::chrono::seconds(time.seconds()) > std::chrono::hours(168))
+      return InvalidArgument("the minimum healthy time must be between 0s and 168h");
+    plan.min_healthy_time = FromProto(time);
+  }
   plan.waivers = WaiversOf(request, caller.name);
   if (!request.own_backup().empty()) {
     plan.own_backup =
@@ -84,6 +92,7 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
   request->set_accept_no_return(asked.accept_no_return);
   request->set_wait_for_window(asked.wait_for_window);
   request->set_leave_failed(asked.leave_failed);
+  if (asked.min_healthy_time) ToProto(*asked.min_healthy_time, request->mutable_min_healthy_time());
   add_waivers(request);
   if (asked.own_backup) {
     request->set_own_backup(asked.own_backup->name);

@@ -5,6 +5,7 @@
 #include "common/base/files.h"
 #include "common/base/version_range.h"
 #include "controller/cli/commands/campaign.h"
+#include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/keep_backups.h"
 #include "controller/cli/commands/plan_args.h"
@@ -105,9 +106,11 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
 Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   if (ChangesNothing(plan)) {
     const Lines lines = RenderPlan(plan, session.ErrView());
-    if (session.options().format != Format::kNdjson) return session.Show(plan, lines);
-    session.SayLines(lines);  // there are no events
-    return Exit::kOk;
+    const bool only_events = session.options().format == Format::kNdjson;
+    if (only_events) session.SayLines(lines);
+    const Exit exit = only_events ? Exit::kOk : session.Show(plan, lines);
+    WarnOfUnhealthyNodes(session, plan.cluster());
+    return exit;
   }
   if (const std::optional<Exit> refusal = Refusal(session, args, plan)) return *refusal;
   v1::StartRolloutRequest request;
@@ -362,6 +365,7 @@ void AddPlans(ArgParser& app, Command& selected) {
       ->type_name("REF");
   // Taken as before, and not offered: there is only one.
   AddStrategy(sub, *several)->Hide();
+  AddMinHealthyTime(sub, *several);
   AddExceptions(sub, *several);
   AddOutsideWindow(sub, *several);
   AddDowntime(sub, *several);

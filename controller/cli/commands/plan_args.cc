@@ -47,6 +47,11 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
     request.set_strategy(args.strategy == "full" ? v1::STRATEGY_FULL : v1::STRATEGY_ROLLING);
   }
   request.set_leave_failed(args.leave_failed);
+  if (const std::optional<Millis> time = ParseDuration(args.min_healthy_time)) {
+    request.mutable_min_healthy_time()->set_seconds(time->count() / 1000);
+    request.mutable_min_healthy_time()->set_nanos(
+        static_cast<int32_t>(time->count() % 1000 * 1'000'000));
+  }
   request.set_to_version(args.to);
   request.set_image(args.image);
   request.set_adopt(args.adopt);
@@ -114,6 +119,7 @@ std::string UpgradeCommand(const PlanArgs& args) {
   if (args.accept_no_return) command += " --accept-no-return";
   if (!args.strategy.empty()) command += " --strategy " + args.strategy;
   if (args.leave_failed) command += " --leave-failed";
+  if (!args.min_healthy_time.empty()) command += " --min-healthy-time " + args.min_healthy_time;
   if (args.accept_downtime) command += " --accept-downtime";
   const WaiveArgs& waive = args.waive;
   for (const std::string& check : waive.checks) command += " --waive " + check;
@@ -127,6 +133,16 @@ std::string UpgradeCommand(const PlanArgs& args) {
 void AddDowntime(ArgParser* sub, PlanArgs& args) {
   sub->add_flag("--accept-downtime", args.accept_downtime,
                 "Allow downtime while the only cluster manager restarts");
+}
+
+void AddMinHealthyTime(ArgParser* sub, PlanArgs& args) {
+  sub->add_option("--min-healthy-time", args.min_healthy_time,
+                  "How long the first data node must serve before the rollout continues (default: "
+                  "rules.min_healthy_time in a rolling upgrade, otherwise 0s)")
+      ->type_name("DURATION")
+      ->check([](const std::string& text) {
+        return ParseDuration(text) ? std::string() : "expected a duration such as 0s, 90s or 5m";
+      });
 }
 
 ArgOption* AddStrategy(ArgParser* sub, PlanArgs& args) {
@@ -211,6 +227,7 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
   AddStrategy(sub, args);
   sub->add_flag("--leave-failed", args.leave_failed,
                 "If the new version does not start, do not return to the old one");
+  AddMinHealthyTime(sub, args);
   AddExceptions(sub, args);
   AddDowntime(sub, args);
 }

@@ -37,7 +37,8 @@ struct PlanArgs {
   bool one_hop = false;
   bool accept_no_return = false;
   bool leave_failed = false;
-  WaiveArgs waive;  // its reason serves the two below as well
+  std::string min_healthy_time;  // as typed; empty: the cluster's rule
+  WaiveArgs waive;               // its reason serves the two below as well
   std::string own_backup;
   bool outside_window = false;
   bool wait_for_window = false;
@@ -79,6 +80,7 @@ void AddExceptions(ArgParser* sub, PlanArgs& args);
 // After AddExceptions.
 void AddOutsideWindow(ArgParser* sub, PlanArgs& args);
 void AddDowntime(ArgParser* sub, PlanArgs& args);
+void AddMinHealthyTime(ArgParser* sub, PlanArgs& args);
 void AddStart(ArgParser* sub, PlanArgs& args);
 
 }  // namespace drover::cli

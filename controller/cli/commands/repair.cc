@@ -1,12 +1,14 @@
 #include "controller/cli/commands/repair.h"
 
 #include "common/base/version_range.h"
+#include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/stopped_project.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/render/repair.h"
+#include "controller/cli/render/verdict.h"
 #include "controller/cli/watch/watch.h"
 
 namespace drover::cli {
@@ -46,8 +48,43 @@ grpc::Status AskForRepair(Session& session, const PlanArgs& args, bool diagnose_
   return status;
 }
 
-Exit ShowDiagnosis(Session& session, const v1::PlanRepairResponse& response) {
-  Lines lines = RenderDiagnosis(response, session.OutView());
+// Only the attention items know whether the crashes follow an upgrade. Returns what they advise.
+AdviceList ApplyItems(const std::vector<v1::AttentionItem>& items,
+                      v1::PlanRepairResponse& response) {
+  AdviceList advice;
+  for (v1::NodeDiagnosis& node : *response.mutable_unhealthy_nodes()) {
+    const v1::MemberRef& ref = node.member();
+    for (const v1::AttentionItem& item : items) {
+      if (!item.subject().ends_with(" " + ref.host() + "/" + ref.project() + "/" + ref.service()))
+        continue;
+      node.set_summary(item.summary());
+      if (!advice.empty() || item.command().starts_with("drover repair ")) continue;
+      v1::Advice& one = *advice.Add();
+      one.set_text(item.command().starts_with("drover logs ") ? "To read the log:" : "To go back:");
+      one.set_command(item.command());
+    }
+  }
+  return advice;
+}
+
+Lines HealthAndDiagnosis(Session& session, const PlanArgs& args, v1::PlanRepairResponse response) {
+  const View view = ExplanationView(session);
+  const bool is_well =
+      response.nodes().empty() && response.unhealthy_nodes().empty() && response.checks().empty();
+  const auto cluster =
+      is_well ? std::nullopt
+              : FetchClusterNow(session, local::ClusterNamed(session.local(), args.cluster));
+  if (!cluster || !cluster->has_verdict()) return RenderDiagnosis(response, view);
+  const AdviceList advice = ApplyItems(FetchUnhealthyNodes(session, *cluster), response);
+  Lines lines = RenderWhetherUp(view.in_fleet ? cluster->name() : "Search", &*cluster, view);
+  Append(lines, RenderDiagnosis(response, view));
+  if (response.nodes().empty() && response.advice().empty())
+    Append(lines, RenderAdvice(advice, view));
+  return lines;
+}
+
+Exit ShowDiagnosis(Session& session, const PlanArgs& args, const v1::PlanRepairResponse& response) {
+  Lines lines = HealthAndDiagnosis(session, args, response);
   Append(lines, RenderAdvice(response.advice(), session.OutView()));
   return session.Show(response, lines);
 }
@@ -103,7 +140,7 @@ Exit Repair(Session& session, const RepairArgs& args) {
   if (!args.plan_only) return RepairAndThen(session, args, [] { return Exit::kOk; });
   v1::PlanRepairResponse diagnosis;
   const grpc::Status status = AskForRepair(session, args, true, diagnosis);
-  return status.ok() ? ShowDiagnosis(session, diagnosis) : session.Fail(status);
+  return status.ok() ? ShowDiagnosis(session, args, diagnosis) : session.Fail(status);
 }
 
 }  // namespace
@@ -117,14 +154,14 @@ Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<E
   grpc::Status status = AskForRepair(session, args, true, response);
   if (!status.ok()) return session.Fail(status);
   if (response.nodes().empty()) {
-    if (const Exit shown = ShowDiagnosis(session, response); shown != Exit::kOk) return shown;
+    if (const Exit shown = ShowDiagnosis(session, args, response); shown != Exit::kOk) return shown;
     return response.checks().empty() && response.advice().empty() ? next() : Exit::kRefused;
   }
-  session.Explain(RenderDiagnosis(response, ExplanationView(session)));
+  session.Explain(HealthAndDiagnosis(session, args, response));
   session.Say("Trying which version starts, on a copy of the metadata…", Tone::kDim);
   status = AskForRepair(session, args, false, response);
   if (!status.ok()) return session.Fail(status);
-  if (response.nodes().empty()) return ShowDiagnosis(session, response);
+  if (response.nodes().empty()) return ShowDiagnosis(session, args, response);
   if (!response.has_plan() || IsBlocked(response.plan())) {
     session.Show(response, RenderRepair(response, session.OutView()));
     session.Say("Nothing was changed. After a fix, run the same command again.");

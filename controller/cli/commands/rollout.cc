@@ -1,11 +1,13 @@
 #include "controller/cli/render/rollout.h"
 #include "controller/cli/commands/campaign.h"
+#include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/rollout_list.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/render/verdict.h"
 #include "controller/cli/watch/watch.h"
 
 namespace drover::cli {
@@ -72,7 +74,14 @@ Exit ShowOne(Session& session, const RolloutArgs& args) {
     if (const auto exit = ShowCampaign(session, args.id)) return *exit;
   }
   if (!status.ok()) return session.Fail(status);
-  return session.Show(rollout, RenderRollout(rollout, session.OutView()));
+  Lines lines;
+  if (session.is_table() && (rollout.state() == v1::ROLLOUT_STATE_PAUSED ||
+                             rollout.state() == v1::ROLLOUT_STATE_FAILED)) {
+    const std::optional<v1::Cluster> now = FetchClusterNow(session, rollout.cluster());
+    lines = RenderWhetherUp(rollout.cluster(), now ? &*now : nullptr, session.OutView());
+  }
+  Append(lines, RenderRollout(rollout, session.OutView()));
+  return session.Show(rollout, lines);
 }
 
 Exit WatchOne(Session& session, const RolloutArgs& args) {

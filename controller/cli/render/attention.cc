@@ -6,6 +6,7 @@
 #include "common/base/words.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/render/verdict.h"
 
 namespace drover::cli {
 namespace {
@@ -51,6 +52,30 @@ Lines RenderAttention(const v1::GetAttentionResponse& list, const View& view) {
     out.emplace_back((shown < count ? std::to_string(count - shown) + " more; " : "") +
                      "for all items with details: drover status | less");
   }
+  return out;
+}
+
+Lines RenderHealthAndAttention(const v1::ListClustersResponse& clusters,
+                               v1::GetAttentionResponse list, const View& view) {
+  Lines out;
+  int count = 0;
+  bool all_answer = true;
+  for (const v1::Cluster& cluster : clusters.clusters()) {
+    if (!HasBadVerdict(cluster) && cluster.verdict().single_copy_shards() == 0) continue;
+    all_answer = all_answer && cluster.problem().empty();
+    if (++count > kItemsWithDetails) continue;
+    const std::string line = cluster.name() + " " + cluster.verdict().text();
+    AppendWrapped(out, line, 0, ToneOfVerdict(cluster.verdict().state()), view);
+    for (v1::AttentionItem& item : *list.mutable_items()) {
+      if ((item.reason() + "\n").starts_with(line + "\n"))
+        item.mutable_reason()->erase(0, line.size() + 1);
+    }
+  }
+  if (count > kItemsWithDetails)
+    out.emplace_back("and " + std::to_string(count - kItemsWithDetails) +
+                     " more: drover cluster ls");
+  // Planned downtime is no item, but no reason for a green line either.
+  if (all_answer || !list.items().empty()) Append(out, RenderAttention(list, view));
   return out;
 }
 

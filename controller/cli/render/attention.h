@@ -12,6 +12,9 @@ namespace drover::cli {
 
 // On a terminal, only the first items have details and a long list is cut.
 Lines RenderAttention(const v1::GetAttentionResponse& list, const View& view);
+// The same after a line for each cluster that is not well; the items do not repeat those lines.
+Lines RenderHealthAndAttention(const v1::ListClustersResponse& clusters,
+                               v1::GetAttentionResponse list, const View& view);
 
 // The PROBLEM column of a cluster.
 std::string ClusterProblems(const v1::Cluster& cluster);

@@ -10,6 +10,7 @@
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/table.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/render/verdict.h"
 
 namespace drover::cli {
 namespace {
@@ -69,6 +70,10 @@ std::string NodeCount(const v1::Cluster& cluster) {
 }
 
 Line MemberStateLine(const v1::ClusterMember& member) {
+  if (const v1::NodeHealth& health = member.health();
+      member.has_health() && health.verdict() != "serving" &&
+      (health.verdict() != "unknown" || member.problem().empty()))
+    return Line(Sanitize(health.text()), ToneOfVerdict(health.verdict()));
   if (!member.problem().empty()) return Line(Sanitize(member.problem()), Tone::kBad);
   return member.elected_manager() ? Line("elected manager") : Line();
 }
@@ -186,6 +191,8 @@ Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
   Line head("cluster " + Sanitize(cluster.name()), Tone::kBold);
   head.Add("  ").Add(HealthWord(cluster.health()));
   Lines out{head};
+  if (cluster.has_verdict())
+    AppendField(out, "health", cluster.name() + " " + cluster.verdict().text());
   AppendField(out, "version", cluster.version());
   if (!cluster.nodes().empty()) AppendField(out, "nodes", NodeCount(cluster));
   AppendField(out, "endpoints",

@@ -81,7 +81,11 @@ void FillSpan(Row& row, const v1::MemberProgress& member, bool ended, Time now) 
   if (member.state() == v1::MEMBER_STATE_FAILED && member.has_failure()) {
     row.span_from = std::min(phase, kPhases - 1);
     const std::string cell = row.cells[row.span_from].Print(0, false);
-    row.span.Add((cell.empty() ? "✖" : cell) + ": " + Sanitize(member.failure().reason()),
+    // The whole reason follows below the grid.
+    std::string cause = member.failure().cause();
+    std::ranges::replace(cause, '_', ' ');
+    row.span.Add((cell.empty() ? "✖" : cell) + ": " +
+                     Sanitize(cause.empty() ? member.failure().reason() : cause),
                  Tone::kBad);
   } else if (member.state() == v1::MEMBER_STATE_DONE || ended) {
     return;

@@ -152,6 +152,7 @@ void AppendEnd(Lines& out, const v1::Plan& plan, const View& view) {
                         : "at most " + Count(plan.max_unavailable(), "node") + " down at a time");
   }
   parts.insert(parts.end(), plan.promises().begin(), plan.promises().end());
+  if (plan.has_min_healthy_time()) parts.push_back(WatchInWords(plan));
   if (!parts.empty()) AppendWrapped(out, Join(parts, " · "), 0, Tone::kPlain, view);
   Line last("plan ");
   last.Add(Sanitize(plan.id()), Tone::kBold);
@@ -164,6 +165,11 @@ void AppendEnd(Lines& out, const v1::Plan& plan, const View& view) {
 }
 
 }  // namespace
+
+std::string WatchInWords(const v1::Plan& plan) {
+  return std::string(plan.members_size() == 1 ? "the node" : "the first data node") +
+         " must stay healthy for " + Brief(ToMillis(plan.min_healthy_time()));
+}
 
 size_t HostCount(const v1::Plan& plan) {
   std::set<std::string> hosts;

@@ -23,6 +23,9 @@ bool IsBlocked(const v1::Plan& plan);
 // The containers match their Compose files, so there is nothing to start.
 bool ChangesNothing(const v1::Plan& plan);
 
+// Of a plan with a min_healthy_time.
+std::string WatchInWords(const v1::Plan& plan);
+
 }  // namespace drover::cli
 
 #endif  // DROVER_CONTROLLER_CLI_RENDER_PLAN_H_

@@ -51,10 +51,15 @@ Lines RenderDiagnosis(const v1::PlanRepairResponse& response, const View& view) 
     AppendPlanRow(out, "Disk", DiskInWords(node), Tone::kPlain, view);
     out.emplace_back();
   }
-  if (!out.empty()) return out;
+  for (const v1::NodeDiagnosis& node : response.unhealthy_nodes()) {
+    AppendWrapped(out, node.summary() + ".", 0, Tone::kBold, view);
+    AppendPlanRow(out, "Cause", node.cause(), Tone::kBad, view);
+  }
+  if (!response.nodes().empty()) return out;
   const bool is_well = response.checks().empty() && response.advice().empty();
-  out.emplace_back(is_well ? "Every node runs, and there is nothing to repair."
-                           : "Every node runs.");
+  if (out.empty())
+    out.emplace_back(is_well ? "Every node runs, and there is nothing to repair."
+                             : "Every node runs.");
   Append(out, RenderFindings(response.checks(), view));
   return out;
 }

@@ -10,6 +10,7 @@
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/member_grid.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/render/verdict.h"
 
 namespace drover::cli {
 namespace {
@@ -114,7 +115,11 @@ void AppendWait(Lines& out, const std::string& who, const v1::Wait& wait, const 
   if (wait.has_since()) {
     text += " · since " + Brief(Millis(Span(ToTime(wait.since()), view.now).count() / 1000 * 1000));
   }
-  if (wait.has_until()) {
+  if (wait.fixed_length()) {
+    text += " · " +
+            Brief(std::chrono::ceil<std::chrono::seconds>(Span(view.now, ToTime(wait.until())))) +
+            " left";
+  } else if (wait.has_until()) {
     const Millis left = ToTime(wait.until()) - view.now;
     text += left > Millis(0) ? " · times out in " + Brief(Millis(left.count() / 1000 * 1000))
                              : " · timed out";
@@ -180,20 +185,25 @@ void AppendPendingPause(Lines& out, const v1::Rollout& rollout, const View& view
   }
 }
 
-void AppendFailure(Lines& out, const v1::MemberProgress& member, const View& view) {
+// Leaves out what `said` has, and adds to it.
+void AppendFailure(Lines& out, const v1::MemberProgress& member, std::string& said,
+                   const View& view) {
   const v1::MemberFailure& failure = member.failure();
   const v1::MemberRef& ref = member.member();
-  AppendWrapped(out,
-                "✖ " + MemberName(ref) + " failed while " + StepWord(failure.step()) + ": " +
-                    failure.reason(),
+  const std::string why = UnsaidFailure(failure, said);
+  const std::string when = failure.step() == v1::MEMBER_STATE_DONE
+                               ? "after it was done"
+                               : "while " + StepWord(failure.step());
+  AppendWrapped(out, "✖ " + MemberName(ref) + " failed " + when + (why.empty() ? "" : ": " + why),
                 0, Tone::kBad, view);
-  if (!failure.evidence().empty()) {
+  if (said.find(failure.evidence()) == std::string::npos) {
     AppendWrapped(out, "evidence: " + failure.evidence(), 2, Tone::kPlain, view);
+    said += "\n" + failure.evidence();
   }
   if (member.unclean_stop()) {
     AppendWrapped(out, "its previous shutdown was not clean", 2, Tone::kWarn, view);
   }
-  if (failure.log_lines().empty()) return;
+  if (failure.log_lines().empty() || !failure.root_cause().empty()) return;
   AppendWrapped(
       out,
       "its last log lines (" + ref.host() + "/" + ref.project() + "/" + ref.service() + "):", 2,
@@ -250,8 +260,16 @@ Lines NextCommands(const v1::Rollout& rollout, const View& view) {
   Lines out;
   if (rollout.next_commands().empty()) return out;
   out.emplace_back("what you can do now");
-  for (const std::string& command : rollout.next_commands()) {
-    AppendWrapped(out, command, 2, Tone::kBold, view);
+  std::vector<std::string> commands(rollout.next_commands().begin(), rollout.next_commands().end());
+  const bool recommends =
+      rollout.state() == v1::ROLLOUT_STATE_PAUSED || rollout.state() == v1::ROLLOUT_STATE_FAILED;
+  std::ranges::stable_partition(commands, [recommends](const std::string& command) {
+    return !recommends ||
+           !(command.starts_with("drover rollout show ") || command.starts_with("drover events "));
+  });
+  for (size_t i = 0; i < commands.size(); ++i) {
+    if (recommends && i == 1) out.emplace_back("other options", Tone::kDim);
+    AppendWrapped(out, commands[i], 2, recommends && i > 0 ? Tone::kDim : Tone::kBold, view);
   }
   return out;
 }
@@ -259,7 +277,10 @@ Lines NextCommands(const v1::Rollout& rollout, const View& view) {
 Lines Below(const v1::Rollout& rollout, const View& view) {
   Lines out;
   Lines waits;
-  if (!HasEnded(rollout.state())) AppendWaits(waits, rollout, view);
+  // The wait of a rollout that a failure has paused only repeats its reason.
+  const bool has_failed = rollout.state() == v1::ROLLOUT_STATE_PAUSED &&
+                          rollout.pause_cause() == v1::PAUSE_CAUSE_FAILURE;
+  if (!HasEnded(rollout.state()) && !has_failed) AppendWaits(waits, rollout, view);
   AppendPendingPause(waits, rollout, view);
   AppendBlock(out, waits);
   if (rollout.state() == v1::ROLLOUT_STATE_FAILED && AnyBlocks(rollout.checks())) {
@@ -286,12 +307,12 @@ Lines Below(const v1::Rollout& rollout, const View& view) {
 Lines RenderEnding(const v1::Rollout& rollout, const View& view) {
   Lines out;
   AppendBlock(out, Reason(rollout, view));
+  std::string said = rollout.reason();
+  Lines failures;
   for (const v1::MemberProgress* member : MembersAndCompanions(rollout)) {
-    if (!member->has_failure()) continue;
-    Lines failure;
-    AppendFailure(failure, *member, view);
-    AppendBlock(out, failure);
+    if (member->has_failure()) AppendFailure(failures, *member, said, view);
   }
+  AppendBlock(out, failures);
   AppendBlock(out, Outcome(rollout, view));
   AppendBlock(out, PendingUndo(rollout, view));
   const bool running = !HasEnded(rollout.state()) && rollout.state() != v1::ROLLOUT_STATE_PAUSED;

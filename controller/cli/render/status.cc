@@ -9,6 +9,7 @@
 #include "controller/cli/render/listings.h"
 #include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/render/verdict.h"
 
 namespace drover::cli {
 namespace {
@@ -25,7 +26,8 @@ bool IsFine(const v1::Host& host) {
 // One that rolls is shown with its rollout.
 bool IsFine(const v1::Cluster& cluster) {
   return cluster.problem().empty() && cluster.attention().empty() &&
-         (cluster.health() == "green" || !cluster.active_rollout().empty());
+         ((cluster.health() == "green" && !HasBadVerdict(cluster)) ||
+          !cluster.active_rollout().empty());
 }
 
 // All of a few; of many just those that need a look, where a terminal is to show them.
@@ -183,10 +185,9 @@ Lines RenderStatus(const StatusData& data, const View& view) {
     View named = view;
     for (const v1::Rollout& rollout : data.rollouts.rollouts())
       named = WithServiceNames(named, rollout.members());
-    Lines out = RenderAttention(*data.attention, named);
-    // Planned downtime is no item, but no reason for a green line either.
-    const auto is_silent = [](const v1::Cluster& cluster) {
-      return cluster.health().empty() && !cluster.problem().empty();
+    Lines out = RenderHealthAndAttention(data.clusters, *data.attention, named);
+    const auto is_silent = [](const v1::Cluster& cluster) {  // from an older controller
+      return !cluster.has_verdict() && cluster.health().empty() && !cluster.problem().empty();
     };
     if (data.attention->items().empty() && std::ranges::any_of(data.clusters.clusters(), is_silent))
       out = {Line("search does not answer at the moment", Tone::kWarn)};
@@ -204,7 +205,7 @@ Lines RenderStatus(const StatusData& data, const View& view) {
   }
   if (data.attention) {
     out.emplace_back();
-    Append(out, RenderAttention(*data.attention, view));
+    Append(out, RenderHealthAndAttention(data.clusters, *data.attention, view));
   } else if (!data.controller.problem().empty()) {
     AppendWrapped(out, data.controller.problem(), 0, Tone::kBad, view);
   }

@@ -2,18 +2,18 @@
 
 #include <optional>
 
+#include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/rollout.h"
 #include "controller/cli/render/short/short_ending.h"
 #include "controller/cli/render/short/step_log.h"
+#include "controller/cli/render/verdict.h"
 #include "controller/cli/watch/following.h"
 #include "controller/cli/watch/watch_output.h"
 
 namespace drover::cli {
 namespace {
-
-constexpr Millis kClusterPatience{10'000};
 
 class RolloutWatch {
  public:
@@ -21,12 +21,7 @@ class RolloutWatch {
       : session_(session),
         options_(options),
         is_short_(session.is_short() || (options.started_here && !session.options().verbose)),
-        output_(session, options.since,
-                [this](const View& view) {
-                  if (rollout_.id().empty()) return Lines();
-                  return is_short_ ? RenderRunningStep(rollout_, view)
-                                   : RenderRollout(rollout_, view);
-                }),
+        output_(session, options.since, [this](const View& view) { return Render(view); }),
         stream_(session, [this](grpc::ClientContext* context) { return Open(context); }) {
     if (!is_short_) return;
     output_.DescribeEvents([this](const v1::Event& event) {
@@ -35,13 +30,30 @@ class RolloutWatch {
   }
 
   Exit Run() {
-    const FollowEnd end = output_.Follow(
-        stream_, [this](v1::WatchRolloutResponse& message) { return Take(message); });
+    const FollowEnd end = output_.Follow(stream_, [this](v1::WatchRolloutResponse& message) {
+      const bool is_over = Take(message);
+      has_stopped_ = is_over && !HasReachedTarget(rollout_);
+      if (has_stopped_) cluster_ = FetchClusterNow(session_, rollout_.cluster());
+      return is_over;
+    });
     if (end == FollowEnd::kOver) return Finish();
     return output_.Leave(end, stream_.status(), "rollout", options_.id);
   }
 
  private:
+  Lines RenderHealth(const View& view) const {
+    if (!has_stopped_) return {};
+    return RenderWhetherUp(rollout_.cluster(), cluster_ ? &*cluster_ : nullptr, view);
+  }
+
+  Lines Render(const View& view) const {
+    if (rollout_.id().empty()) return {};
+    if (is_short_) return RenderRunningStep(rollout_, view);
+    Lines out = RenderHealth(view);
+    Append(out, RenderRollout(rollout_, view));
+    return out;
+  }
+
   std::unique_ptr<grpc::ClientReaderInterface<v1::WatchRolloutResponse>> Open(
       grpc::ClientContext* context) {
     v1::WatchRolloutRequest request;
@@ -68,8 +80,7 @@ class RolloutWatch {
     if (session_.options().format == Format::kJson || session_.options().format == Format::kYaml) {
       session_.Show(rollout_, {});
     }
-    const std::optional<v1::Cluster> now = ObserveAfterFailure();
-    const v1::Cluster* cluster = now ? &*now : nullptr;
+    const v1::Cluster* cluster = cluster_ ? &*cluster_ : nullptr;
     const View view = session_.ErrView();
     if (is_short_) {
       session_.SayLines({Line()});
@@ -82,22 +93,10 @@ class RolloutWatch {
       head.Add(" " + (rollout_.repair() ? "repair" : KindWord(rollout_.kind())) + " " +
                rollout_.id() + " · " + rollout_.cluster());
       session_.SayLines({head});
+      session_.SayLines(RenderHealth(view));
+      session_.SayLines(RenderEnding(rollout_, view));
     }
-    if (!HasReachedTarget(rollout_))
-      session_.SayLines(RenderWhetherUp(rollout_.cluster(), cluster, view));
-    if (!output_.has_screen()) session_.SayLines(RenderEnding(rollout_, view));
     return ExitOf(rollout_);
-  }
-
-  std::optional<v1::Cluster> ObserveAfterFailure() {
-    if (HasReachedTarget(rollout_)) return std::nullopt;
-    v1::GetClusterRequest request;
-    request.set_name(rollout_.cluster());
-    v1::GetClusterResponse now;
-    const grpc::Status status =
-        session_.Call(session_.connection().clusters(), &v1::ClusterService::Stub::GetCluster,
-                      request, now, kClusterPatience);
-    return status.ok() ? std::optional(now.cluster()) : std::nullopt;
   }
 
   Session& session_;
@@ -105,6 +104,8 @@ class RolloutWatch {
   const bool is_short_;
   bool without_pause_ = false;  // stays false if the first events were skipped
   v1::Rollout rollout_;
+  bool has_stopped_ = false;            // before its target
+  std::optional<v1::Cluster> cluster_;  // as it was then
   StepLog steps_;
   WatchOutput output_;
   Following<v1::WatchRolloutResponse> stream_;

@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "controller/opensearch/http/cancel_scope.h"
 #include "controller/opensearch/http/change_guard.h"
@@ -18,6 +20,8 @@ constexpr long kKeptConnections = 64;
 constexpr long kTcpProbeSeconds = 5;
 constexpr int kPollMillis = 1000;
 constexpr int kGuardedPollMillis = 200;
+constexpr int kSparePollMillis = 50;
+constexpr Millis kSpareDelay{500};
 
 struct Sink {
   Transfer* transfer;
@@ -123,6 +127,7 @@ class Handle {
     transfer_.os_errno = static_cast<int>(os_errno);
     transfer_.sent = request_bytes > 0;
     transfer_.certificate_ends = CertificateEnds(easy_);
+    transfer_.certificate_issuer = CertificateField(easy_, "Issuer:");
     transfer_.certificate_names = CertificateField(easy_, "X509v3 Subject Alternative Name:");
     if (transfer_.certificate_names.empty()) {
       transfer_.certificate_names = CertificateField(easy_, "Subject:");
@@ -252,11 +257,18 @@ void CurlLane::Run(const ConnectionSettings& settings, size_t answer_limit,
   // An outage of the database delays a change instead of failing it.
   if (guarded) AwaitMayChange();
   std::vector<std::unique_ptr<Handle>> handles;
-  for (Transfer& transfer : transfers) {
-    transfer.curl_code = static_cast<int>(CURLE_FAILED_INIT);
-    handles.push_back(std::make_unique<Handle>(settings, answer_limit, transfer));
-    if (handles.back()->easy() != nullptr) curl_multi_add_handle(multi, handles.back()->easy());
-  }
+  const auto start = [&](bool spares) {
+    for (Transfer& transfer : transfers) {
+      if (transfer.spare != spares) continue;
+      handles.push_back(std::make_unique<Handle>(settings, answer_limit, transfer));
+      if (handles.back()->easy() != nullptr) curl_multi_add_handle(multi, handles.back()->easy());
+    }
+  };
+  for (Transfer& transfer : transfers) transfer.curl_code = static_cast<int>(CURLE_FAILED_INIT);
+  start(false);
+  bool has_spares = std::ranges::any_of(transfers, &Transfer::spare);
+  const auto spares_at = std::chrono::steady_clock::now() + kSpareDelay;
+  const int poll = guarded ? kGuardedPollMillis : kPollMillis;
   int running = 1;
   while (running > 0 && !CancelScope::IsCanceled()) {
     if (guarded && !MayChange()) {
@@ -265,11 +277,15 @@ void CurlLane::Run(const ConnectionSettings& settings, size_t answer_limit,
     }
     if (curl_multi_perform(multi, &running) != CURLM_OK) break;
     TakeEnded(multi);
-    if (running > 0)
-      curl_multi_poll(multi, nullptr, 0, guarded ? kGuardedPollMillis : kPollMillis, nullptr);
+    if (std::ranges::any_of(transfers, EndsRun)) break;
+    if (has_spares && (running == 0 || std::chrono::steady_clock::now() >= spares_at)) {
+      start(std::exchange(has_spares, false));
+      running = 1;
+    } else if (running > 0) {
+      curl_multi_poll(multi, nullptr, 0, has_spares ? kSparePollMillis : poll, nullptr);
+    }
   }
-  // Only after a cancellation or an error of the handle is anything left in it; removing twice is
-  // harmless.
+  // Abandons what has not ended; removing twice is harmless.
   for (const auto& handle : handles) curl_multi_remove_handle(multi, handle->easy());
 }
 

@@ -29,6 +29,10 @@ struct Transfer {
   bool fresh_connection = false;
   std::string unix_socket = {};  // if set, connects there instead of to the URL's host
   bool trust_peer = false;       // with unix_socket only: the certificate is not verified
+  // A spare starts only once the other transfers have failed, or have taken a while.
+  bool spare = false;
+  // If it returns true for the HTTP status, the transfers that have not ended are abandoned.
+  bool (*ends_run)(long status) = nullptr;
 
   int curl_code = 0;              // CURLcode; 0 where an answer came
   std::string curl_detail;        // libcurl's own words
@@ -43,8 +47,14 @@ struct Transfer {
   std::optional<Time> certificate_ends = std::nullopt;
   size_t endpoint = 0;                 // the caller's own note
   std::string certificate_names = {};  // "DNS:localhost, IP Address:127.0.0.1"
+  std::string certificate_issuer = {};
   rollout::AccessFault tunnel_fault = rollout::AccessFault::kOther;
 };
+
+inline bool EndsRun(const Transfer& transfer) {
+  return transfer.curl_code == 0 && transfer.ends_run != nullptr &&
+         transfer.ends_run(transfer.status);
+}
 
 // Runs transfers side by side and keeps their connections open for the next Run. One thread at a
 // time.
@@ -55,7 +65,8 @@ class CurlLane {
   CurlLane(const CurlLane&) = delete;
   CurlLane& operator=(const CurlLane&) = delete;
 
-  // Returns when every transfer has ended or timed out. `answer_limit` is in bytes for each.
+  // Returns when every transfer has ended or timed out, or by `ends_run`. `answer_limit` is in
+  // bytes for each.
   void Run(const ConnectionSettings& settings, size_t answer_limit,
            std::vector<Transfer>& transfers);
 

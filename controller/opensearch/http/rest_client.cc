@@ -174,6 +174,28 @@ StatusOr<RestAnswer> RestClient::CallSome(const RestRequest& request,
   return NoneAnswered(Name(request), reasons);
 }
 
+StatusOr<RestAnswer> RestClient::CallFastest(const RestRequest& request) {
+  DROVER_ASSIGN_OR_RETURN(const ConnectionSettings settings, LoadConnectionSettings(spec_));
+  std::vector<Transfer> transfers;
+  for (const size_t endpoint : endpoints_.Order({})) {
+    Transfer& transfer = transfers.emplace_back(MakeTransfer(request, endpoint));
+    transfer.spare = transfers.size() > 1;
+    transfer.ends_run = [](long status) { return !MeansAskAnother(status); };
+    if (transfer.spare) transfer.ends_run = [](long status) { return status == 200; };
+  }
+  Run(settings, transfers);
+  std::ranges::stable_partition(transfers, EndsRun);
+  std::vector<Status> reasons;
+  for (Transfer& transfer : transfers) {
+    Judgement judgement = Judge(request, transfer.endpoint, transfer);
+    Note(transfer.endpoint, judgement);
+    if (judgement.verdict == Verdict::kAnswered) endpoints_.Prefer(transfer.endpoint);
+    if (judgement.verdict != Verdict::kAskNext) return std::move(judgement.result);
+    reasons.push_back(judgement.result.status());
+  }
+  return NoneAnswered(Name(request), reasons);
+}
+
 StatusOr<RestClient::Survey> RestClient::AskAll(const std::vector<RestRequest>& requests) {
   DROVER_ASSIGN_OR_RETURN(const ConnectionSettings settings, LoadConnectionSettings(spec_));
   Survey survey;
@@ -296,7 +318,7 @@ void RestClient::Run(const ConnectionSettings& settings, std::vector<Transfer>& 
   const std::vector<Transfer> unsent = transfers;
   RunOn(*lane, settings, transfers);
   // One broken connection does not mean that the node is down, and it may be the only endpoint.
-  for (size_t i = 0; i < transfers.size(); ++i) {
+  for (size_t i = 0; i < transfers.size() && std::ranges::none_of(transfers, EndsRun); ++i) {
     if (unsent[i].method != "GET" || unsent[i].fresh_connection || !WasCutOff(transfers[i]))
       continue;
     std::vector<Transfer> again = {unsent[i]};
@@ -309,6 +331,7 @@ void RestClient::Run(const ConnectionSettings& settings, std::vector<Transfer>& 
   for (const Transfer& transfer : transfers) {
     if (transfer.certificate_ends) {
       certificate_ends_[transfer.endpoint] = *transfer.certificate_ends;
+      certificate_issuers_[transfer.endpoint] = transfer.certificate_issuer;
     }
   }
   if (idle_lanes_.size() < kMaxIdleLanes) idle_lanes_.push_back(std::move(lane));
@@ -319,6 +342,11 @@ std::optional<Time> RestClient::CertificateEnds(size_t endpoint) {
   const auto found = certificate_ends_.find(endpoint);
   if (found == certificate_ends_.end()) return std::nullopt;
   return found->second;
+}
+
+std::string RestClient::CertificateIssuer(size_t endpoint) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  return certificate_issuers_[endpoint];
 }
 
 RestClient::Judgement RestClient::Judge(const RestRequest& request, size_t endpoint,

@@ -74,6 +74,10 @@ class RestClient {
   // The same with the endpoint of this number alone.
   StatusOr<RestAnswer> CallAt(size_t endpoint, const RestRequest& request);
 
+  // Asks the best endpoint, and all others at once if that fails or is slow. Later calls prefer the
+  // one that answers first. Only for reads, because it does not check which cluster answers.
+  StatusOr<RestAnswer> CallFastest(const RestRequest& request);
+
   struct Survey {
     std::vector<StatusOr<RestAnswer>> answers;     // as the requests, all from one endpoint
     std::vector<StatusOr<RestAnswer>> identities;  // GET / of every endpoint
@@ -87,6 +91,7 @@ class RestClient {
 
   // When the certificate ends that the endpoint showed last; nothing where it has shown none.
   std::optional<Time> CertificateEnds(size_t endpoint);
+  std::string CertificateIssuer(size_t endpoint);
 
   EndpointPool& endpoints() { return endpoints_; }
   const rollout::ClusterSpec& spec() const { return spec_; }
@@ -128,6 +133,7 @@ class RestClient {
   std::mutex mutex_;
   std::vector<std::unique_ptr<CurlLane>> idle_lanes_;  // guarded by mutex_
   std::map<size_t, Time> certificate_ends_;            // guarded by mutex_; by endpoint
+  std::map<size_t, std::string> certificate_issuers_;  // likewise
   std::optional<rollout::ClusterIdentity> identity_;   // guarded by mutex_
 };
 

@@ -179,5 +179,23 @@ TEST(LogLinesTest, AreForThoseWhoMayTailLogs) {
   }
 }
 
+TEST(ActionsTest, ANodeThatTheQuorumNeedsIsNotOfferedForSkipping) {
+  Rollout rollout = Failed();
+  auto plan = std::make_shared<rollout::Plan>(*rollout.plan);
+  for (auto& node : plan->members) node.roles = {"data"};
+  plan->members[0].roles = plan->members[1].roles = {"cluster_manager"};
+  rollout.plan = plan;
+  EXPECT_EQ(ActionsOf(rollout)[1].kind(), pb::ACTION_KIND_ABORT);
+  plan->others.emplace_back().roles = {"master"};
+  EXPECT_EQ(ActionsOf(rollout)[1].kind(), pb::ACTION_KIND_SKIP);
+}
+
+TEST(ActionsTest, TheRollbackIsRecommendedForACrashingRelease) {
+  Rollout rollout = Failed();
+  rollout.members[1].failure->cause = health::Cause::kCrashed;
+  EXPECT_EQ(ActionsOf(rollout).front().kind(), pb::ACTION_KIND_ROLL_BACK);
+  EXPECT_EQ(ActionsOf(rollout).size(), ActionsOf(Failed()).size());
+}
+
 }  // namespace
 }  // namespace drover::api

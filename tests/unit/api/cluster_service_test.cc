@@ -229,5 +229,56 @@ TEST_F(ClusterServiceTest, DiscoversWhatTheAgentsReport) {
   EXPECT_THAT(answer.left_out(0), HasSubstr("its agent is too old"));
 }
 
+// Three nodes, of which the third has exited. Only the hosts' reports say so.
+class ClusterVerdictTest : public ClusterServiceTest {
+ protected:
+  ClusterVerdictTest() {
+    rollout::ClusterObservation& seen = served.cluster_api->observation;
+    for (const std::string n : {"1", "2", "3"}) {
+      served.agents.hosts.push_back(TestHost("h" + n));
+      auto& container = served.agents.hosts.back().projects[0].services[0].container.emplace();
+      container.hostname = "os-" + n;
+      container.state = n == "3" ? "exited" : "running";
+      container.exit_code = n == "3" ? 1 : 0;
+      container.run = health::NodeRun{.started = true, .root_cause = "Failed to bind"};
+      seen.last_committed_config.push_back("id-os-" + n);
+    }
+    seen.nodes = {TestNode("os-1"), TestNode("os-2")};
+    seen.health.status = "yellow";
+    seen.shards.resize(2);
+    seen.shards[0].state = rollout::ShardState::kStarted;
+    seen.shards[1].state = rollout::ShardState::kUnassigned;
+    EXPECT_TRUE(
+        served.clusters
+            .PutCluster({"search",
+                         "search h1/search/opensearch h2/search/opensearch h3/search/opensearch",
+                         {}})
+            .ok());
+  }
+
+  pb::Cluster Listed() {
+    pb::ListClustersResponse list;
+    EXPECT_TRUE(clusters->ListClusters(&context, {}, &list).ok());
+    EXPECT_EQ(list.clusters().at(0).members(2).health().text(),
+              "has exited with code 1: Failed to bind");
+    return list.clusters(0);
+  }
+};
+
+TEST_F(ClusterVerdictTest, GivesTheExposure) {
+  EXPECT_EQ(Listed().verdict().text(),
+            "is up on 2 of 3 nodes; 1 shard has one copy; it cannot lose another cluster manager");
+}
+
+TEST_F(ClusterVerdictTest, ASlowClusterKeepsTheVerdictsOfItsHosts) {
+  served.cluster_api->hangs = true;
+  EXPECT_THAT(Listed().verdict().text(), HasSubstr("is up"));
+}
+
+TEST_F(ClusterVerdictTest, ASilentClusterIsNotDownWhileNodesRun) {
+  served.cluster_api->error = Unavailable("no connection");
+  EXPECT_EQ(Listed().verdict().state(), "unknown");
+}
+
 }  // namespace
 }  // namespace drover::api

@@ -14,7 +14,8 @@ TEST(PlanRequestTest, EveryFieldSurvivesPlanningTheFirstHop) {
       R"(cluster: "logs" kind: ROLLOUT_KIND_UPGRADE strategy: STRATEGY_FULL to_version: "3.1.0"
          image: "opensearch:{version}-plugins" members: "os-1" accept_downtime: true follow_path: true
          via: "2.19.1" accept_no_return: true waive: "P16" waive: "P40" waive_reason: "incident"
-         own_backup: "tape" own_backup_reason: "verified" wait_for_window: true leave_failed: true)",
+         own_backup: "tape" own_backup_reason: "verified" wait_for_window: true leave_failed: true
+         min_healthy_time {})",
       &request));
   std::vector<const google::protobuf::FieldDescriptor*> set;
   pb::CreatePlanRequest::GetReflection()->ListFields(request, &set);
@@ -46,6 +47,15 @@ TEST(PlanRequestTest, ARollbackKeepsItsTierAndARevertItsRollback) {
   response.Clear();
   WritePlanRequest(plan, &response);
   EXPECT_EQ(response.ShortDebugString(), R"(rollback { id: "5e11ab90" revert: true })");
+}
+
+TEST(MinHealthyTimeTest, ANegativeOrHugeOneIsRefused) {
+  pb::CreatePlanRequest request;
+  request.set_kind(pb::ROLLOUT_KIND_RESTART);
+  for (const int64_t seconds : {int64_t{-1}, int64_t{5}, INT64_MAX}) {
+    request.mutable_min_healthy_time()->set_seconds(seconds);
+    EXPECT_EQ(ReadPlanRequest({}, request).ok(), seconds == 5);
+  }
 }
 
 }  // namespace

@@ -388,5 +388,44 @@ TEST_F(AttentionTest, Notifiers) {
   EXPECT_EQ(Kinds(), "notifier_silent!");
 }
 
+constexpr char kThirdNode[] = "member {name: 'n3' host: 'h3' project: 'p' service: 's'} ";
+
+TEST_F(AttentionTest, ACrashIsListedWithItsCauseUntilItIsDismissed) {
+  auto seen = Proto<pb::Cluster>(std::string("health: 'green' nodes: ['n1', 'n2', 'n3'] verdict "
+                                             "{nodes_up: 3 text: 'is up'} members {") +
+                                 kThirdNode +
+                                 "health {verdict: 'impaired' cause: 'crashed' restarts: 2 text: "
+                                 "'has crashed 2 times: heap' root_cause: 'heap'}}");
+  logs_.sample = NextSample(logs_, seen, state_.now);
+  ASSERT_EQ(Kinds(), "cluster_node_unhealthy");
+  EXPECT_EQ(First().summary(), "logs: n3 has crashed 2 times");
+  EXPECT_EQ(First().reason(), "logs is up\nheap");
+  EXPECT_THAT(MetricsText(state_, result_.list),
+              HasSubstr(R"(drover_cluster_nodes{cluster="logs",verdict="impaired"} 1)"));
+  const std::string done = std::string("members {state: MEMBER_STATE_DONE ") + kThirdNode + "} ";
+  SetRollout("ROLLING", done);
+  EXPECT_EQ(Kinds(), "");
+  SetRollout("SUCCEEDED", done + "ended_at {} actions {kind: ACTION_KIND_ROLL_BACK command: 'c'}");
+  ASSERT_EQ(Kinds(), "cluster_node_unhealthy");
+  EXPECT_EQ(First().summary(), "logs: n3 has crashed 2 times since the upgrade to 2.19.4");
+  EXPECT_EQ(First().command(), "c");
+  DismissFirst();
+  EXPECT_EQ(Kinds(), "");
+  seen.mutable_members(0)->mutable_health()->mutable_started_at()->set_seconds(999);
+  logs_.sample = NextSample(logs_, seen, state_.now);
+  EXPECT_EQ(Kinds(), "cluster_node_unhealthy");
+}
+
+TEST_F(AttentionTest, TheItemOfAMissingNodeGivesItsVerdict) {
+  const auto seen = Proto<pb::Cluster>(
+      std::string(
+          "health: 'green' nodes: ['n1', 'n2'] verdict {nodes_up: 2 text: 'is up'} members {") +
+      kThirdNode +
+      "health {verdict: 'failed' cause: 'exited' text: 'has exited: x' root_cause: 'x'}}");
+  logs_.sample = NextSample(logs_, seen, state_.now);
+  ASSERT_EQ(Kinds(), "cluster_node_missing?");
+  EXPECT_EQ(First().reason(), "logs is up\nn3 has exited: x");
+}
+
 }  // namespace
 }  // namespace drover::attention

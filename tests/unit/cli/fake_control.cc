@@ -32,8 +32,9 @@ CliTest::~CliTest() {
   std::filesystem::remove_all(folder_);
 }
 
-void CliTest::StartServer() {
+void CliTest::StartServer(grpc::Service* extra) {
   grpc::ServerBuilder builder;
+  if (extra != nullptr) builder.RegisterService(extra);
   builder.AddListeningPort("unix:" + Path("control.sock"), grpc::InsecureServerCredentials());
   for (grpc::Service* service :
        std::initializer_list<grpc::Service*>{&rollouts_, &campaigns_, &fleet_, &clusters_,

@@ -415,7 +415,7 @@ class CliTest : public testing::Test {
   CliTest();
   ~CliTest() override;
 
-  void StartServer();
+  void StartServer(grpc::Service* extra = nullptr);
   void StopServer();
   // The socket is chosen by DROVER_ADDRESS.
   Result Run(const std::vector<std::string>& arguments);

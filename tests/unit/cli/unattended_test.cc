@@ -3,6 +3,7 @@
 
 #include <fstream>
 
+#include "drover/control/v1/attention.grpc.pb.h"
 #include "tests/unit/cli/fake_control.h"
 
 namespace drover::cli {
@@ -68,6 +69,42 @@ TEST_F(UnattendedTest, NothingToDoIsASuccess) {
   EXPECT_THAT(result.out, AllOf(HasSubstr("logs already runs 2.19.4; nothing was changed"),
                                 HasSubstr("3.8.0 is held back")));
   EXPECT_EQ(planned_.to_version(), "latest");
+}
+
+TEST_F(UnattendedTest, TheMinimumHealthyTimeIsPassedOn) {
+  EXPECT_EQ(Run({"restart", "logs", "--min-healthy-time", "0s"}).exit, Exit::kOk);
+  EXPECT_TRUE(planned_.has_min_healthy_time());
+  EXPECT_EQ(Run({"plan", "logs", "--to", "patch", "--min-healthy-time", "2m"}).exit, Exit::kOk);
+  EXPECT_EQ(planned_.min_healthy_time().seconds(), 120);
+  for (const char* wrong : {"--min-healthy-time=-1s", "--min-healthy-time=soon"})
+    EXPECT_THAT(Run({"restart", "logs", wrong}).err, HasSubstr("expected a duration"));
+}
+
+TEST_F(UnattendedTest, NothingToDoStillReportsACrashingNode) {
+  struct OneCrash final : v1::AttentionService::Service {
+    grpc::Status GetAttention(grpc::ServerContext*, const v1::GetAttentionRequest*,
+                              v1::GetAttentionResponse* list) override {
+      v1::AttentionItem& item = *list->add_items();
+      item.set_kind(v1::ATTENTION_KIND_CLUSTER_NODE_UNHEALTHY);
+      item.add_clusters("logs");
+      item.set_summary("os has crashed once");
+      item.set_reason("logs is up\nJava heap space");
+      item.set_command("drover rollout rollback 1");
+      return grpc::Status::OK;
+    }
+  } attention;
+  v1::Cluster& cluster = *clusters_.clusters.add_clusters();
+  cluster.set_name("logs");
+  cluster.mutable_verdict()->set_state("impaired");
+  cluster.mutable_verdict()->set_text("is up");
+  StopServer();
+  StartServer(&attention);
+  const Result result = Run({"upgrade", "logs", "--to", "patch"});
+  StopServer();
+  EXPECT_EQ(result.exit, Exit::kOk);
+  EXPECT_THAT(result.err,
+              AllOf(HasSubstr("logs is up\nneeds attention"),
+                    HasSubstr("once\n    Java heap space\n    drover rollout rollback 1")));
 }
 
 TEST_F(UnattendedTest, AnImageIsEnough) {

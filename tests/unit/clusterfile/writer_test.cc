@@ -39,6 +39,7 @@ rollout::ClusterSpec Large() {
   spec.stay = "2.10";
   spec.snapshot.auto_folder = true;
   spec.rules.request_timeout = Millis(90'000);
+  spec.rules.min_healthy_time = Millis(0);
   spec.rules.connect_timeout = Millis(10'000);
   return spec;
 }

@@ -329,5 +329,57 @@ TEST(Nodes, AreReadAlone) {
   EXPECT_THAT(server.requests(), SizeIs(1));
 }
 
+Reply WithoutManager(const SeenRequest& seen) {
+  if (seen.target == "/") return Replay("2.19.1", "identity");
+  if (seen.target.starts_with("/_nodes")) return {200, R"({"nodes":{"id-3":{"name":"os-3"}}})"};
+  return {503, R"({"error":{"type":"cluster_manager_not_discovered_exception"}})"};
+}
+
+std::shared_ptr<ClusterApi> ApiOfThreeNodes(const std::vector<std::string>& endpoints) {
+  rollout::ClusterSpec spec = SpecOf(endpoints);
+  spec.members.resize(3);
+  return ApiOf(spec);
+}
+
+TEST(ObserveEndpoints, BelievesOnlyANodeThatHasAClusterManager) {
+  HttpServer lonely(WithoutManager), good(ReplayAll("2.19.1"));
+  const auto api = [&] { return ApiOfThreeNodes({lonely.url(), RefusingUrl(), good.url()}); };
+  EXPECT_THAT(api()->Nodes().value(), SizeIs(3));
+  EXPECT_THAT(api()->Observe().value().nodes, SizeIs(3));
+  EXPECT_EQ(api()->Health().value().nodes, 3);
+  EXPECT_EQ(api()->AwaitHealth({}, Millis(1), {}).value().nodes, 3);
+  EXPECT_THAT(Lines(lonely.requests(), 0), Not(Contains(HasSubstr("/_cluster/state"))));
+  EXPECT_EQ(ApiOfThreeNodes({lonely.url()})->Nodes().status().code(), StatusCode::kUnavailable);
+}
+
+TEST(ObserveEndpoints, DoesNotWaitForASilentEndpoint) {
+  std::atomic<bool> released = false;
+  HttpServer silent([&](const SeenRequest&) {
+    released.wait(false);
+    return Reply();
+  });
+  HttpServer good(ReplayAll("2.19.1"));
+  const auto api = ApiOfThreeNodes({silent.url(), good.url()});
+  const auto begun = std::chrono::steady_clock::now();
+  EXPECT_TRUE(api->Health().ok());
+  EXPECT_TRUE(api->Nodes().ok());
+  EXPECT_LT(std::chrono::steady_clock::now() - begun, rollout::Rules().request_timeout / 2);
+  EXPECT_THAT(good.requests(), SizeIs(2));
+  released = true;
+  released.notify_all();
+}
+
+TEST(Nodes, HavePluginsOnlyIfThoseCanBeRead) {
+  std::atomic<unsigned> status = 403;
+  HttpServer server([&](const SeenRequest& seen) {
+    return Reply{seen.Line().ends_with("plugins") ? status.load() : 200,
+                 R"({"nodes":{"a":{"name":"os-1","plugins":[{"name":"knn","version":"1"}]}}})"};
+  });
+  const auto api = ApiOf(SpecOf({server.url()}));
+  EXPECT_FALSE(api->NodesWithPlugins().value().at(0).plugins.has_value());
+  status = 200;
+  EXPECT_THAT(api->NodesWithPlugins().value().at(0).plugins.value(), ElementsAre(Pair("knn", "1")));
+}
+
 }  // namespace
 }  // namespace drover::opensearch

@@ -11,6 +11,7 @@
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/render/verdict.h"
 
 namespace drover::cli {
 namespace {
@@ -76,7 +77,7 @@ std::string StopInWords(const v1::Rollout& rollout) {
 
 // The reason, and of the evidence for it whatever the reason does not quote.
 void AppendCause(Lines& out, const v1::Rollout& rollout, const View& view) {
-  const std::string said = StopInWords(rollout);
+  std::string said = StopInWords(rollout);
   const auto is_new = [&said](const std::string& text) {
     return said.find(text) == std::string::npos;
   };
@@ -96,10 +97,14 @@ void AppendCause(Lines& out, const v1::Rollout& rollout, const View& view) {
   for (const auto* list : {&rollout.members(), &rollout.companions()}) {
     for (const v1::MemberProgress& member : *list) {
       const v1::MemberFailure& failure = member.failure();
+      if (is_new(failure.root_cause()))
+        AppendWrapped(out, MemberName(member.member()) + ": " + UnsaidFailure(failure, said), 2,
+                      Tone::kPlain, view);
       for (const std::string& line : Wrap(failure.evidence(), 0)) {
         if (is_new(line)) AppendWrapped(out, line, 2, Tone::kPlain, view);
+        said += "\n" + line;
       }
-      if (!shown.empty()) continue;
+      if (!shown.empty() || !failure.root_cause().empty()) continue;
       const auto& log = failure.log_lines();
       std::copy_if(log.end() - std::min(kLastLogLines, log.size()), log.end(),
                    std::back_inserter(shown), is_new);
@@ -127,6 +132,8 @@ std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
       {"drover rollout abort ", "To end it here"},
       // After a return to service it does the same as an abort.
       {"drover rollout rollback ", rollout.returned_to_service() ? "" : go_back},
+      {"drover rollout waive-undo ", "If you undid the hooks by hand"},
+      {"drover repair ", "To diagnose it"},
       {"drover rollout revert ", "To undo the rollback"},
       // That would be the log of the old container, which runs again.
       {"drover logs ", rollout.returned_to_service() ? "" : "To read the log"}};
@@ -140,14 +147,16 @@ std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
 std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& path) {
   std::vector<NextStep> steps;
   const bool done = HasReachedTarget(rollout);
-  for (const v1::StackProblem& problem : rollout.problems()) {
-    if (!problem.command().empty()) steps.push_back({"To read the log", problem.command()});
-  }
   for (const v1::Action& action : rollout.actions()) {
     const std::string purpose = PurposeOf(action, rollout);
     const bool by_path = done && action.kind() == v1::ACTION_KIND_ROLL_BACK && !path.empty();
     if (purpose.empty()) continue;
     steps.push_back({purpose, by_path ? "drover rollback " + ShellWord(path) : action.command()});
+  }
+  auto at = done ? steps.begin() : steps.end();
+  for (const v1::StackProblem& problem : rollout.problems()) {
+    if (!problem.command().empty())
+      at = steps.insert(at, {"To read the log", problem.command()}) + 1;
   }
   if (rollout.returned_to_service())
     steps.push_back({"To find the log", "drover rollout show " + rollout.id()});
@@ -158,13 +167,18 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
 }
 
 // Commands are not wrapped, so that they can be pasted.
-void AppendNextSteps(Lines& out, const std::vector<NextStep>& steps, const View& view) {
+void AppendNextSteps(Lines& out, const std::vector<NextStep>& steps, bool recommends_first,
+                     const View& view) {
   int column = 0;
   for (const NextStep& step : steps) column = std::max(column, DisplayWidth(step.purpose) + 5);
   for (const NextStep& step : steps) {
-    Line line("  " + step.purpose + ":");
+    const bool is_other = recommends_first && &step != steps.data();
+    if (is_other && &step == &steps[1]) out.emplace_back("Other options:", Tone::kDim);
+    Line line("  " + step.purpose + ":", is_other ? Tone::kDim : Tone::kPlain);
     out.push_back(
-        line.To(column).Add(Sanitize(view.rewrite(step.command)), Tone::kBold).KeepWhole());
+        line.To(column)
+            .Add(Sanitize(view.rewrite(step.command)), is_other ? Tone::kDim : Tone::kBold)
+            .KeepWhole());
   }
 }
 
@@ -173,23 +187,6 @@ void AppendNextSteps(Lines& out, const std::vector<NextStep>& steps, const View&
 bool HasReachedTarget(const v1::Rollout& rollout) {
   return rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
          rollout.state() == v1::ROLLOUT_STATE_ROLLED_BACK;
-}
-
-Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, const View& view) {
-  Lines out;
-  const auto say = [&](const std::string& text, Tone tone) {
-    AppendWrapped(out, subject + text, 0, tone, view);
-  };
-  if (cluster == nullptr) {
-    say(" could not be checked, and may be down.", Tone::kWarn);
-  } else if (cluster->health().empty()) {
-    say(" is DOWN, or does not answer Drover.", Tone::kBad);
-  } else if (cluster->health() == "red") {
-    say(" runs " + cluster->version() + ", but some indexes are unavailable.", Tone::kBad);
-  } else {
-    say(" is up, on " + cluster->version() + ".", Tone::kGood);
-  }
-  return out;
 }
 
 Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
@@ -214,7 +211,7 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
   for (const v1::PendingUndo& undo : rollout.pending_undo()) {
     AppendWrapped(out, undo.text(), 2, Tone::kWarn, view);
   }
-  AppendNextSteps(out, NextSteps(rollout, path), view);
+  AppendNextSteps(out, NextSteps(rollout, path), !HasReachedTarget(rollout), view);
   return out;
 }
 

@@ -13,10 +13,6 @@ namespace drover::cli {
 // Whether the rollout has done what was asked.
 bool HasReachedTarget(const v1::Rollout& rollout);
 
-// One sentence that begins with `subject`. `cluster` is as it was just observed, or null if that
-// failed.
-Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, const View& view);
-
 // `cluster` is not read after a success.
 // `path` is the project's as the user typed it, if this is its newest rollout; otherwise empty.
 // The times of the steps give the downtime only if the rollout is known to have run

@@ -153,7 +153,10 @@ Lines RenderRunningStep(const v1::Rollout& rollout, const View& given) {
     for (const v1::MemberProgress& member : *list) steps.push_back(RunningStepOf(member, view));
   }
   std::erase(steps, "");
-  if (steps.empty()) {
+  if (const v1::Wait& wait = rollout.wait(); wait.fixed_length()) {
+    steps = {"Drover " + WaitReason(wait) + "; " +
+             WholeSeconds(Span(view.now, ToTime(wait.until()))) + " left"};
+  } else if (steps.empty()) {
     steps.push_back(rollout.has_wait() ? "Drover " + WaitReason(rollout.wait()) : "Working");
   }
   if (const size_t count = steps.size(); count > kMostRunningSteps) {

@@ -1,0 +1,160 @@
+// Turns the verdicts on nodes into items.
+#include <algorithm>
+#include <vector>
+
+#include "common/health/node_verdict.h"
+#include "controller/attention/rules.h"
+
+namespace drover::attention {
+namespace {
+
+constexpr size_t kMostNodesInReason = 3;
+
+bool Is(const AilingNode& node, health::State state) {
+  return node.health.verdict() == Name(state);
+}
+bool Is(const AilingNode& node, health::Cause cause) { return node.health.cause() == Name(cause); }
+
+std::string PlaceOf(const pb::MemberRef& node) {
+  return node.host() + "/" + node.project() + "/" + node.service();
+}
+
+// In the cluster's newest rollout; may be null.
+const pb::MemberProgress* ProgressOf(const Cluster& cluster, const AilingNode& node) {
+  if (cluster.rollouts.empty()) return nullptr;
+  for (const pb::MemberProgress& one : cluster.rollouts.front().members()) {
+    if (PlaceOf(one.member()) == PlaceOf(node.member)) return &one;
+  }
+  return nullptr;
+}
+
+std::string NodeLabel(const Cluster& cluster, const AilingNode& node) {
+  const pb::MemberProgress* progress = ProgressOf(cluster, node);
+  std::string name = node.member.name();
+  if (name.empty() && progress != nullptr) name = progress->member().name();
+  const bool is_container_id =
+      name.size() == 12 && name.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (!name.empty() && !is_container_id) return name;
+  const std::string& service = node.member.service();
+  const bool is_unique =
+      std::ranges::count(cluster.spec.members, service, &rollout::MemberSpec::service) == 1;
+  return is_unique ? service : node.member.host() + "/" + service;
+}
+
+std::string WithoutRootCause(const pb::NodeHealth& health) {
+  const std::string& text = health.text();
+  const std::string end = ": " + health.root_cause();
+  return text.ends_with(end) ? text.substr(0, text.size() - end.size()) : text;
+}
+
+bool WasRestartedAfterCrash(const AilingNode& node) {
+  return Is(node, health::Cause::kCrashed) ||
+         (Is(node, health::Cause::kOutOfMemory) && node.health.restarts() > 0);
+}
+
+// A crashing node keeps its item while it restarts, so that the item does not come and go.
+bool HasOwnItem(const Cluster& cluster, const AilingNode& node) {
+  const pb::MemberProgress* progress = ProgressOf(cluster, node);
+  // An open rollout reports on the nodes that it has touched.
+  if (progress != nullptr && progress->state() != pb::MEMBER_STATE_PENDING &&
+      !cluster.rollouts.front().has_ended_at() &&
+      (IsRestartingNodes(cluster) || progress->has_failure()))
+    return false;
+  return Is(node, health::State::kImpaired) || Is(node, health::Cause::kUnreachable) ||
+         WasRestartedAfterCrash(node);
+}
+
+std::string VerdictLine(const Cluster& cluster, const Sample& sample) {
+  return sample.verdict ? cluster.spec.name + " " + sample.verdict->text() : "";
+}
+
+ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const AilingNode& node) {
+  const std::string& name = cluster.spec.name;
+  const std::string who = name + ": " + NodeLabel(cluster, node) + " ";
+  ItemText text{"cluster " + name + " node " + PlaceOf(node.member),
+                who + WithoutRootCause(node.health), VerdictLine(cluster, sample),
+                "drover logs " + PlaceOf(node.member) + " --tail 200"};
+  if (!node.health.root_cause().empty()) text.reason += "\n" + node.health.root_cause();
+  if (Is(node, health::Cause::kDiskFull)) text.command = "drover repair " + name + " --plan";
+  if (!WasRestartedAfterCrash(node) || ProgressOf(cluster, node) == nullptr) return text;
+  const pb::Rollout& last = cluster.rollouts.front();
+  if (last.kind() != pb::ROLLOUT_KIND_UPGRADE || last.state() != pb::ROLLOUT_STATE_SUCCEEDED)
+    return text;
+  const uint32_t crashes = node.health.restarts();
+  text.summary = who + "has crashed " +
+                 (crashes > 1 ? std::to_string(crashes) + " times" : "once") +
+                 " since the upgrade to " + last.to_version();
+  for (const pb::Action& action : last.actions()) {
+    if (action.kind() == pb::ACTION_KIND_ROLL_BACK) text.command = action.command();
+  }
+  return text;
+}
+
+}  // namespace
+
+std::vector<AilingNode> AilingNodesOf(const Cluster& cluster, const pb::Cluster& seen, Time now) {
+  std::vector<AilingNode> nodes;
+  for (const pb::ClusterMember& member : seen.members()) {
+    if (!member.has_health() || member.health().verdict() == Name(health::State::kServing))
+      continue;
+    nodes.push_back({member.member(), member.health(), now});
+    if (!cluster.sample) continue;
+    for (const AilingNode& before : cluster.sample->ailing) {
+      if (before.health.cause() == member.health().cause() &&
+          PlaceOf(before.member) == PlaceOf(member.member()))
+        nodes.back().since = std::min(before.since, now);
+    }
+  }
+  return nodes;
+}
+
+size_t CountMissingNodes(const Cluster& cluster, const Sample& sample) {
+  size_t present = sample.nodes.size();
+  if (sample.verdict) {
+    const auto unreachable = std::ranges::count_if(sample.ailing, [](const AilingNode& node) {
+      return Is(node, health::Cause::kUnreachable);
+    });
+    present = std::min(present, sample.verdict->nodes_up() + static_cast<size_t>(unreachable));
+  }
+  return cluster.spec.members.size() - std::min(present, cluster.spec.members.size());
+}
+
+std::string DescribeVerdicts(const Cluster& cluster, const Sample& sample) {
+  std::string text = VerdictLine(cluster, sample);
+  std::set<std::string> causes;  // that an item gives already
+  size_t count = 0;
+  for (const AilingNode& node : sample.ailing) {
+    if (Is(node, health::State::kImpaired) ||
+        (Is(node, health::State::kUnknown) && sample.nodes.empty()))
+      continue;
+    if (++count > kMostNodesInReason) continue;
+    const pb::MemberProgress* progress = ProgressOf(cluster, node);
+    if (progress != nullptr && cluster.rollouts.front().state() == pb::ROLLOUT_STATE_PAUSED)
+      causes.insert(progress->failure().root_cause());
+    const bool is_new =
+        causes.insert(node.health.root_cause()).second && !HasOwnItem(cluster, node);
+    text += "\n" + NodeLabel(cluster, node) + " " +
+            (is_new ? node.health.text() : WithoutRootCause(node.health));
+  }
+  if (count > kMostNodesInReason)
+    text += "\nand " + std::to_string(count - kMostNodesInReason) + " more";
+  return text;
+}
+
+void AddUnhealthyNodes(const State& state, const Cluster& cluster, const Sample& sample,
+                       Result* result) {
+  for (const AilingNode& node : sample.ailing) {
+    if (!HasOwnItem(cluster, node)) continue;
+    const ItemText text = UnhealthyText(cluster, sample, node);
+    // Each crash changes the start time.
+    const std::string key = text.subject + " " + node.health.cause() + " " +
+                            std::to_string(node.health.started_at().seconds());
+    if (state.closed.contains(key)) continue;
+    auto& item = AddItem(pb::ATTENTION_KIND_CLUSTER_NODE_UNHEALTHY, pb::SEVERITY_WARNING, text,
+                         node.since, result);
+    item.add_clusters(cluster.spec.name);
+    AllowDismissal(key, &item, result);
+  }
+}
+
+}  // namespace drover::attention

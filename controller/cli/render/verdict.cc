@@ -1,0 +1,45 @@
+#include "controller/cli/render/verdict.h"
+
+namespace drover::cli {
+
+bool HasBadVerdict(const v1::Cluster& cluster) {
+  return cluster.has_verdict() && cluster.verdict().state() != "serving";
+}
+
+Tone ToneOfVerdict(const std::string& verdict) {
+  if (verdict == "serving") return Tone::kGood;
+  return verdict == "down" || verdict == "failed" ? Tone::kBad : Tone::kWarn;
+}
+
+Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, const View& view) {
+  Lines out;
+  const auto say = [&](const std::string& text, Tone tone) {
+    AppendWrapped(out, subject + text, 0, tone, view);
+  };
+  if (cluster == nullptr) {
+    say(" could not be checked.", Tone::kWarn);
+  } else if (cluster->has_verdict()) {
+    const bool is_plain = !HasBadVerdict(*cluster) && cluster->members_size() == 1;
+    const std::string version =
+        cluster->version().empty() ? "" : (is_plain ? ", on " : ". It runs ") + cluster->version();
+    say(" " + cluster->verdict().text() + version + ".", ToneOfVerdict(cluster->verdict().state()));
+  } else if (cluster->health().empty()) {  // a service, or an older controller
+    say(" is DOWN, or does not answer Drover.", Tone::kBad);
+  } else if (cluster->health() == "red") {
+    say(" runs " + cluster->version() + ", but some indexes are unavailable.", Tone::kBad);
+  } else {
+    say(" is up, on " + cluster->version() + ".", Tone::kGood);
+  }
+  return out;
+}
+
+std::string UnsaidFailure(const v1::MemberFailure& failure, std::string& said) {
+  std::string text;
+  for (const std::string& part : {failure.reason(), failure.root_cause()}) {
+    if (said.find(part) == std::string::npos) text += (text.empty() ? "" : ": ") + part;
+  }
+  said += "\n" + text;
+  return text;
+}
+
+}  // namespace drover::cli
