@@ -51,7 +51,7 @@ TEST_F(LongFullStopTest, ComesBackFromAnImageThatDoesNotBoot) {
   feed().Await("COPY", Step("COPY"));
   HoldClients();
   EXPECT_EQ(AwaitEnd(id_), 5);
-  EXPECT_THAT(Show(), AllOf(HasSubstr("exited at startup"), HasSubstr("rollout rollback")));
+  EXPECT_THAT(Show(), AllOf(HasSubstr("no.such.setting"), HasSubstr("rollout rollback")));
   const Outcome abort = Drover({"rollout", "abort", id_});
   EXPECT_NE(abort.exit_code, 0);
   EXPECT_THAT(abort.Text(), HasSubstr("between two versions"));

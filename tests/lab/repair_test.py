@@ -7,7 +7,7 @@ import sys
 import time
 import unittest
 
-from drover_lab import check, companion, distribution, hosts, images, registry, settings, terminal
+from drover_lab import check, companion, distribution, faults, hosts, images, registry, settings, terminal
 from drover_lab.rest import Access, Cluster
 from drover_lab.shell import exclusive, run, wait_until, write_file
 from safeguards_test import HOME, PORT, REFUSED, SafeguardCase, node
@@ -25,7 +25,9 @@ class RepairCase(SafeguardCase):
 
     def break_by_up(self, service="opensearch"):
         self.shell(*self.compose, "up", "-d")
-        wait_until("a restart loop", lambda: self.containers()[service]["RestartCount"] > 1, 300)
+        container = self.containers()[service]["Id"]
+        wait_until("a restart loop or a hang",
+                   lambda: faults.inspect(HOST, container)["RestartCount"] > 1 or faults.hangs(HOST, container), 300, every=0.5)
 
     def data(self):
         return {path: path.read_bytes() for path in self.directory.glob("*-data/**/*") if path.is_file()}
@@ -71,7 +73,7 @@ class SetBackTest(RepairCase):
         self.edit(NEW, OLD)
         self.break_by_up()
         for command in (UPGRADE, ("cluster", "check", "."), ("status", ".")):
-            self.expect(self.drover(*command), 1, "opensearch keeps exiting", "repair .")
+            self.expect(self.drover(*command), 1, "opensearch hangs", "repair .")
         before = self.file.read_text(), self.data()
         self.diagnose("cannot downgrade a node", f"last written by {NEW}", "compose.yaml:3")
         self.assertEqual((self.file.read_text(), self.data()), before)
@@ -157,7 +159,7 @@ class LongVersionTest(RepairCase):
         before = self.snapshot()[1]
         self.edit(old, new)
         self.break_by_up("three")
-        self.diagnose("three has exited", "last written by 2.17.1")
+        self.diagnose("three hangs", "last written by 2.17.1")
         self.repair("2.17.1", 3)
 
         # Now 3.8.0 starts and writes its metadata, but cannot join 2.17.
@@ -218,7 +220,7 @@ class LongCauseTest(RepairCase):
         self.break_by_up()
         self.diagnose("belongs to user 0, the node runs as 1000", "chown")
         self.paste(self.refuse("may not write to its data directory"), "docker run")
-        self.assert_cluster(OLD)
+        self.repair(OLD)  # Docker does not restart a node that hangs
 
         self.edit("    ports:", "    mem_limit: 100m\n    memswap_limit: 100m\n    ports:")
         self.break_by_up()
@@ -254,7 +256,7 @@ class LongCauseTest(RepairCase):
         run(["chown", "-R", "0:0", self.directory / "opensearch-data/nodes"])
         self.break_by_up()
         self.paste(self.refuse("may not write to its data directory"), "docker run")
-        self.assert_cluster(OLD)
+        self.repair(OLD)
 
     def test_a_full_disk(self):
         disk = self.directory / "opensearch-data"

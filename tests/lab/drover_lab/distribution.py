@@ -97,6 +97,7 @@ def _assemble(version: str, context: Path) -> None:
     (security / "config").rename(home / "config/opensearch-security")
     descriptor = security / "plugin-descriptor.properties"
     descriptor.write_text(descriptor.read_text().replace(f"opensearch.version={built_for}", f"opensearch.version={version}"))
+    node_home.add_live_thread(version, home)
     shutil.copy(home / "config/jvm.options", home / "jvm.options.stock")
     for file in (base_image.RECIPE / "opensearch.yml", base_image.RECIPE / "log4j2.properties"):
         shutil.copy(file, home / "config")

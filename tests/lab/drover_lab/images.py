@@ -22,7 +22,7 @@ from .shell import LabError, retry, run, say, write_file
 BELOW_A_SHELL = ["/bin/bash", "-c", "/usr/share/opensearch/entry.sh; exit $?"]
 MARKS = settings.CACHE / "images"
 RECIPE_FILES = ("Dockerfile", "entry.sh", "make-class-archive.sh", "opensearch.yml", "log4j2.properties",
-                "plugin-security.policy")
+                "plugin-security.policy", "LiveThreadPlugin.java")
 
 
 def reference(version: str, repository: str = "opensearch") -> str:

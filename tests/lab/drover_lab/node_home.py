@@ -40,11 +40,22 @@ def make(version: str, home: Path) -> None:
     _add_module(version, home, "reindex", "index.reindex." + ("ReindexPlugin" if old else "ReindexModulePlugin"))
     if not old:
         _add_agent(version, home / "agent")
+    add_live_thread(version, home)
     (home / "config").mkdir()
     for name in ("opensearch.yml", "log4j2.properties"):
         shutil.copy(RECIPE / name, home / "config" / name)
     for name in ("entry.sh", "make-class-archive.sh"):
         shutil.copy(RECIPE / name, home / name)
+
+
+def add_live_thread(version: str, home: Path) -> None:
+    """Installs recipe/LiveThreadPlugin.java. Every image needs it, because check P12 refuses an image that lacks a node's plugin."""
+    plugin = home / "plugins/live-thread"
+    plugin.mkdir(parents=True)
+    with tempfile.TemporaryDirectory() as classes:
+        run(["javac", "--release", "11", "-d", classes, RECIPE / "LiveThreadPlugin.java", RECIPE / "rule-framework/Plugin.java"])
+        run(["jar", "--create", "--file", plugin / "live-thread.jar", "-C", classes, "org/opensearch/lab"])
+    describe_module(version, plugin, "lab.LiveThreadPlugin")
 
 
 def _maven(*arguments) -> None:

@@ -4,7 +4,7 @@ import re
 import time
 from dataclasses import replace
 
-from .. import contents, hosts, projects
+from .. import contents, faults, hosts, projects
 from ..rest import Cluster
 from ..shell import LabError, say, wait_until
 from ..specs import Member
@@ -96,7 +96,7 @@ class Owner:
         self._edit(rf"(/{self.site.spec.repository}:|{projects.VARIABLE}=)\d[\d.]*", rf"\g<1>{tag}")
 
     def _start(self) -> None:
-        """Compose may collide with Drover, and the old version exits on data that the new one has opened."""
+        """Compose may collide with Drover, and the old version fails on data that the new one has opened."""
         for project in self.site.projects:
             hosts.compose(project.host, NAME, "up", "-d", "--timeout", "10", "opensearch", check=False)
         wait_until("the nodes that the owner started", lambda: self.serves() or not all(map(_runs, self.site.projects)), BOOT_TIMEOUT, 1)
@@ -144,5 +144,4 @@ def _ask(member: Member, path: str) -> dict:
 
 
 def _runs(project: Project) -> bool:
-    state = hosts.docker(project.host, "inspect", "--format", "{{.State.Status}} {{.RestartCount}}", project.container, check=False)
-    return state.split() == ["running", "0"]
+    return not faults.has_failed(project.host, project.container)

@@ -15,6 +15,7 @@ from .. import (
     contents,
     distribution,
     drover,
+    faults,
     hosts,
     images,
     load,
@@ -109,8 +110,7 @@ class Site:
             with exclusive():
                 images.ensure([too_old])
             hosts.compose(project.host, NAME, "up", "-d", "opensearch")
-            state = [project.host, "inspect", "--format", "{{.State.Running}} {{.RestartCount}}", project.container]
-            wait_until("the node to exit", lambda state=state: hosts.docker(*state).strip() != "true 0", 300)
+            wait_until("the node to fail", partial(faults.has_failed, project.host, project.container), 300, every=0.5)
 
     def write_policies(self) -> None:
         """Adds to the lab's host policy what the mode needs, and takes away what it must not need."""

@@ -9,7 +9,7 @@ import subprocess
 from dataclasses import dataclass
 from typing import Any
 
-from .. import distribution, hosts, images, terminal
+from .. import distribution, faults, hosts, images, terminal
 from ..shell import LabError, wait_until
 from . import stand_ins
 from .project import DOCKER_BRIDGE, NEW, NEWEST, OLD, Project
@@ -131,9 +131,10 @@ class Running:
             containers, sizes = self.containers(), {}
             for service in self.project.nodes:
                 state = containers[service]["State"]
-                if state["Status"] == "exited" or containers[service]["RestartCount"] > 1:
+                hangs = faults.hangs(self.host, containers[service]["Id"])
+                if hangs or state["Status"] == "exited" or containers[service]["RestartCount"] > 1:
                     self.type(["docker", "logs", "--tail", "40", containers[service]["Id"]])
-                    raise LabError(f"{service} exited with {state['ExitCode']}")
+                    raise LabError(f"{service} hangs after a fatal error" if hangs else f"{service} exited with {state['ExitCode']}")
                 node = _find_node(service, containers[service])
                 path = "/_cluster/health?wait_for_status=yellow&wait_for_no_initializing_shards=true&timeout=2s"
                 if not node or not (health := node.call("GET", path)) or not (root := node.call("GET", "/")):
