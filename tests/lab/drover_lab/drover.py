@@ -9,7 +9,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from . import base_image, hosts, network, processes, settings
+from . import agent_unit, base_image, hosts, network, processes, settings
 from .engine import entered
 from .settings import BRIDGE_ADDRESS, HOSTS, LAB, REGISTRY
 from .shell import LabError, run, say, wait_until, write_file
@@ -118,7 +118,7 @@ def start_agent(host: str) -> None:
         return
     argv = [program("drover-agent"), "--state-dir", state_folder(host), "--policy", policy_path(host), "run"]
     environment = hosts.environment(host) | {"DROVER_AGENT_BOOT_ID_FILE": str(hosts.boot_id_file(host))}
-    child = spawn(hosts.as_packaged(host, argv), agent_log(host), environment)
+    child = spawn(hosts.as_packaged(host, agent_unit.sandboxed(state_folder(host), argv)), agent_log(host), environment)
     wait_until(f"the agent of {host}", lambda: child.poll() is not None or _agent_pids(host), 30, every=0.01)
 
 

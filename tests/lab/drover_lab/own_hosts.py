@@ -15,7 +15,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import drover, hosts, processes, specs
+from . import agent_unit, drover, hosts, processes, specs
 from .shell import LabError, say
 
 BLOCK = re.compile(r"<!-- own-hosts: (controller|host) -->\n```[a-z]*\n(.*?)```", re.DOTALL)
@@ -102,10 +102,13 @@ def _on_host(host: str, line: str, agents: list) -> None:
         "DROVER_AGENT_STATE_DIR": str(drover.state_folder(host)), "DROVER_AGENT_POLICY": str(drover.policy_path(host))}
     words = shlex.split(_fill(line))
     words[0] = str(drover.program(words[0]))
+    serves = words[1:2] == ["run"]
+    if serves:
+        words = agent_unit.sandboxed(drover.state_folder(host), words)
     named = ["/usr/bin/unshare", "--uts", "--", "/bin/sh", "-c", 'hostname "$0" && exec "$@"', host, *words]
     argv = hosts.as_packaged(host, named)
     environment["PATH"] += ":/usr/bin:/bin"
-    if words[1:2] == ["run"]:
+    if serves:
         log = open(drover.agent_log(host), "ab")
         agents.append(subprocess.Popen(argv, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
         log.close()
