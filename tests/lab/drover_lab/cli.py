@@ -4,7 +4,7 @@ import argparse
 import json
 
 from . import (ansible, baseline, check, clusters, companion, contents, distribution, drover, drover_cli, foreign, hosts,
-               images, load, network, registry, secured, settings, specs)
+               images, knn, load, network, registry, secured, settings, specs)
 from .scenarios import cli as scenario_cli
 from .shell import LabError, exclusive, run, say
 from .walk import cli as walk_cli
@@ -45,6 +45,7 @@ def _parser() -> argparse.ArgumentParser:
     kind = image.add_mutually_exclusive_group()
     kind.add_argument("--security", action="store_true", help="those with the security plugin, as opensearch-security")
     kind.add_argument("--distribution", action="store_true", help="the near-official ones, as opensearch-distribution")
+    kind.add_argument("--knn", action="store_true", help="the near-official ones with the k-NN plugin, as opensearch-knn")
     kind.add_argument("--companion", action="store_true", help="those of the stand-in for Dashboards")
     tag = _add(commands, "tag", _tag, "one more tag in the registry for the image of a version, or for a variant of it")
     tag.add_argument("tag", metavar="TAG")
@@ -186,7 +187,7 @@ def _down(arguments) -> None:
 def _images(arguments) -> None:
     with exclusive():
         kind = secured if arguments.security else companion if arguments.companion else images
-        (distribution if arguments.distribution else kind).ensure(arguments.versions)
+        (distribution if arguments.distribution else knn if arguments.knn else kind).ensure(arguments.versions)
 
 
 def _tag(arguments) -> None:

@@ -44,10 +44,10 @@ def ensure(versions: Iterable[str]) -> None:
         if version not in VERSIONS:
             raise LabError(f"there is no {REPOSITORY} image for {version}; use {' or '.join(VERSIONS)}")
         mark = images.MARKS / f"{REPOSITORY}-{version}"
-        if mark.exists() and mark.read_text() == _recipe_hash() and registry.has(REPOSITORY, version):
+        if mark.exists() and mark.read_text() == recipe_hash() and registry.has(REPOSITORY, version):
             continue
         _build(version)
-        write_file(mark, _recipe_hash())
+        write_file(mark, recipe_hash())
 
 
 def access(cluster: str) -> Access:
@@ -73,7 +73,7 @@ def make_user(client: Cluster) -> None:
     client.call("PUT", f"{api}/rolesmapping/drover", {"users": [secured.USER]})
 
 
-def _recipe_hash() -> str:
+def recipe_hash() -> str:
     files = [path.read_text() for path in sorted(RECIPE.iterdir())]
     return hashlib.sha256(json.dumps([images.recipe_hash(), MODULES, PAINLESS_POLICY, SECURITY_VERSIONS, files]).encode()).hexdigest()
 
@@ -90,10 +90,10 @@ def _build(version: str) -> None:
 
 
 def _assemble(version: str, context: Path) -> None:
-    _unpack(f"org.opensearch.distribution.integ-test-zip:opensearch:{version}:zip", context)
+    unpack(f"org.opensearch.distribution.integ-test-zip:opensearch:{version}:zip", context)
     home = (context / f"opensearch-{version}").rename(context / "home")
     security, built_for = home / "plugins/opensearch-security", SECURITY_VERSIONS.get(version, version)
-    _unpack(f"{secured.PLUGIN}:{built_for}.0:zip", security)
+    unpack(f"{secured.PLUGIN}:{built_for}.0:zip", security)
     (security / "config").rename(home / "config/opensearch-security")
     descriptor = security / "plugin-descriptor.properties"
     descriptor.write_text(descriptor.read_text().replace(f"opensearch.version={built_for}", f"opensearch.version={version}"))
@@ -122,7 +122,7 @@ def _add_modules(version: str, home: Path) -> None:
     write_file(home / "modules/lang-painless/plugin-security.policy", PAINLESS_POLICY)
 
 
-def _unpack(coordinates: str, target: Path) -> None:
+def unpack(coordinates: str, target: Path) -> None:
     target.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as work:
         node_home._copy_artifact(coordinates, Path(work))
