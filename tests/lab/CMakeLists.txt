@@ -50,6 +50,7 @@ drover_lab_script(lab_safeguards lab safeguards_test.py ${PROJECT_BINARY_DIR}/bi
 drover_lab_script(lab_safeguards_return lab-all safeguards_test.py ${PROJECT_BINARY_DIR}/bin LongReturnTest)
 drover_lab_script(lab_safeguards_trial lab-all safeguards_test.py ${PROJECT_BINARY_DIR}/bin LongTrialTest)
 drover_lab_script(lab_knn lab-all knn_test.py ${PROJECT_BINARY_DIR}/bin)
+drover_lab_script(lab_compose_5 lab-all compose_5_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_new_host lab-all new_host_test.py ${PROJECT_BINARY_DIR}/bin LongNewHostTest)
 drover_lab_script(lab_refusals lab-all refusals_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_versions_unattended lab-all versions_test.py ${PROJECT_BINARY_DIR}/bin LongUnattendedTest)

@@ -38,6 +38,7 @@ def _parser() -> argparse.ArgumentParser:
     up.add_argument("--hosts", type=int, required=True, metavar="N")
     up.add_argument("--compose-v1", choices=("h2", "none"), default="h2",
                     help="the host that has docker-compose 1.29 in place of the plugin (default h2)")
+    up.add_argument("--compose-5", metavar="hI", help="the host that has Compose 5 and buildx; needs micromamba")
     down = _add(commands, "down", _down, "remove everything but the cache, or one cluster")
     down.add_argument("--cluster", metavar="NAME")
     image = _add(commands, "images", _images, "build and push the images that the cache does not hold")
@@ -168,6 +169,8 @@ def _check(_) -> int:
 def _up(arguments) -> None:
     with exclusive():
         hosts.bring_up(arguments.hosts, arguments.compose_v1)
+        if arguments.compose_5:
+            hosts.use_compose_5(arguments.compose_5)
 
 
 def _down(arguments) -> None:

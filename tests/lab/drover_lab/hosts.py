@@ -11,7 +11,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from . import docker_releases, network, processes, registry, settings
+from . import compose_5, docker_releases, network, processes, registry, settings
 from .docker_releases import COMPOSE_V1
 from .engine import DOCKER, Engine, closed_environment, entered, is_part, remove_cgroups, unmount_below
 from .settings import BUILDER, HOSTS, LAB, SNAPSHOTS
@@ -61,6 +61,13 @@ def bring_up(count: int, compose_v1: str) -> None:
         release = docker_releases.MIDDLE if host == "h2" else docker_releases.of_host(host)
         _write_environment(host, None if host == compose_v1 else release.compose_plugin)
     start(wanted)
+
+
+def use_compose_5(host: str) -> None:
+    """Gives the host Compose 5, buildx and their client, until the next bring_up."""
+    require(host)
+    compose_5.install()
+    _write_environment(host, compose_5.COMPOSE, compose_5.CLIENT, compose_5.BUILDX)
 
 
 def bring_up_builder() -> None:
@@ -189,13 +196,14 @@ def execute(host: str, argv) -> None:
     os.execve(command[0], command, environment(host))
 
 
-def _write_environment(host: str, plugin) -> None:
+def _write_environment(host: str, plugin, client=None, buildx=None) -> None:
     """Lays out bin/ and docker-config/ so that exactly one spelling of Compose is found: the plugin, or else v1."""
     base = folder(host)
     plugins = base / "docker-config/cli-plugins"
     for path in (base / "bin", plugins, base / "projects"):
         path.mkdir(parents=True, exist_ok=True)
-    _link(base / "bin/docker", docker_releases.of_host(host).client)
+    _link(base / "bin/docker", client or docker_releases.of_host(host).client)
+    _link(plugins / "docker-buildx", buildx)
     _link(plugins / "docker-compose", plugin)
     _link(base / "bin/docker-compose", None if plugin else COMPOSE_V1)
     write_file(base / "env", f"DOCKER_HOST=unix://{engine(host).socket}\nDOCKER_CONFIG={base}/docker-config\n"
