@@ -12,8 +12,11 @@ from .specs import Spec
 BULK_SIZE = 1000
 
 
-def bring_up(name, version, host_list, per_host, heap, style, offset, repository="opensearch", layout="same") -> None:
-    """Writes the cluster's projects, starts its nodes, and returns when all have joined and the cluster is green."""
+def bring_up(name, version, host_list, per_host, heap, style, offset, repository="opensearch", layout="same", prepare=None) -> None:
+    """Writes the cluster's projects, starts its nodes, and returns when all have joined and the cluster is green.
+
+    prepare(spec) may change the projects before they start.
+    """
     for host in host_list:
         hosts.require(host)
     if not registry.has(repository, version):
@@ -30,6 +33,8 @@ def bring_up(name, version, host_list, per_host, heap, style, offset, repository
         if spec.secured and not spec.demo_security:
             secured.make_certificates(name, [settings.host_address(h) for h in spec.hosts])
     projects.write(spec)
+    if prepare:
+        prepare(spec)
     with ThreadPoolExecutor(max_workers=4) as pool:
         list(pool.map(lambda host: hosts.compose(host, name, "up", "-d"), spec.hosts))
     finish_start(spec)

@@ -1,14 +1,35 @@
-"""Nodes that fail, as Docker shows them. Never asks Drover."""
+"""Images whose nodes fail, and how Docker shows a failure. Never asks Drover."""
 
 import json
 from datetime import datetime
 from typing import Any
 
-from . import hosts
+from . import hosts, images, registry
+from .base_image import RECIPE
 from .engine import DOCKER
-from .shell import run
+from .shell import run, wait_until
 
 FATAL = "uncaught exception in thread [main]"
+CRASH = "OutOfMemoryError"
+
+
+def image(fault: str, version: str, repository: str = "opensearch") -> str:
+    """Pushes a variant with a fault of recipe/faulty-entry.sh, and returns its name."""
+    script = (RECIPE / "faulty-entry.sh").read_text(encoding="utf-8")
+    registry.tag(version, repository, f"{version}-{fault}", f"FAULT={fault}", ["/bin/bash", "-c", script], source=repository)
+    return images.reference(f"{version}-{fault}", repository)
+
+
+def crash(host: str, container: str, *, hold: bool = False) -> None:
+    """Crashes a node with the fault crash-on-request, and waits for Docker to restart it. With `hold`, it boots only after release."""
+    restarts = inspect(host, container)["RestartCount"]
+    hosts.docker(host, "exec", "--detach", container, "touch", *(["/tmp/hold"] if hold else []), "/tmp/crash")
+    wait_until(f"the crash of {container}", lambda: inspect(host, container)["RestartCount"] > restarts, 60, every=0.5)
+
+
+def release(host: str, container: str) -> None:
+    wait_until(f"the restart of {container}", lambda: inspect(host, container)["State"]["Status"] == "running", 60)
+    hosts.docker(host, "exec", container, "rm", "/tmp/hold")
 
 
 def inspect(host: str, container: str) -> dict[str, Any]:
