@@ -39,7 +39,7 @@ class Members:
 def cluster_file(port: int) -> str:
     members = "".join(f"  - {{host: docker-{host:05}, project: {NAME}, service: opensearch}}\n" for host in range(NODES))
     return (f"name: {NAME}\nendpoints: [http://127.0.0.1:{port}]\nsnapshot: {{repository: backups, upgrade_folder: auto}}\n"
-            f"members:\n{members}")
+            f"rules: {{min_healthy_time: 0s}}\nmembers:\n{members}")
 
 
 async def drover(stage: Any, log: TextIO, *words: str) -> str:

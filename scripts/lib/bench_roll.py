@@ -15,6 +15,7 @@ from pathlib import Path
 from bench_data import LargeData
 from bench_options import option_parser
 from bench_report import report
+from drover_lab import specs
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 LAB = ROOT / "tests/lab/lab"
@@ -71,7 +72,10 @@ def by_drover(log, programs: Path = BIN) -> dict:
     """`drover upgrade --yes`, plan and checks included."""
     lab("drover", "up", "--bin", str(programs), "--hosts", HOSTS, log=log)
     drover = [programs / "drover", "--address", f"unix://{HOME}/drover/control.sock"]
-    subprocess.run([*drover, "cluster", "apply", HOME / "clusters" / f"{NAME}.yaml"], stdout=log, stderr=log, check=True)
+    file = HOME / "clusters" / f"{NAME}.yaml"
+    if "--min-healthy-time" not in subprocess.check_output([*drover, "upgrade", "--help"], text=True):  # an older build rejects the rule
+        file.write_text(file.read_text(encoding="utf-8").replace(specs.RULES, ""), encoding="utf-8")
+    subprocess.run([*drover, "cluster", "apply", file], stdout=log, stderr=log, check=True)
     began = time.monotonic()
     done = subprocess.run([*drover, "upgrade", NAME, "--to", TO, "--yes"], stdout=log, stderr=log, check=False)
     seconds = round(time.monotonic() - began, 2)

@@ -19,7 +19,7 @@ class BatchesTest : public RollTest {
     ASSERT_NO_FATAL_FAILURE(
         Bring(name, kVersion, {kNext}, {"--layout", layout, "--style", "plain"}));
     const std::string file = LabHome() + "/clusters/" + name + ".yaml";
-    WriteText(file, ReadText(file) + "rules: {max_unavailable: zone}\n");
+    WriteText(file, WithRules(ReadText(file), "max_unavailable: zone"));
     const Outcome apply = Drover({"cluster", "apply", file});
     ASSERT_EQ(apply.exit_code, 0) << apply.out << apply.err;
   }

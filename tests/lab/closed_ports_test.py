@@ -13,7 +13,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from drover_lab import check, drover, foreign, hosts, images, network, secured, settings
+from drover_lab import check, drover, foreign, hosts, images, network, secured, settings, specs
 from drover_lab.engine import entered
 from drover_lab.shell import exclusive, run, wait_until, write_file
 
@@ -121,7 +121,7 @@ class ClosedPortsCase(unittest.TestCase):
         return self.file.read_text(encoding="utf-8")
 
     def apply(self, text):
-        write_file(self.file, text)
+        write_file(self.file, specs.without_watch(text))
         cli("cluster", "apply", self.file)
 
     def newest_rollout(self):

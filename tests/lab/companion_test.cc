@@ -128,7 +128,7 @@ TEST_F(LongCompanionTest, OneThatNeverServesPausesTheRolloutAtItsEnd) {
   for (size_t at = 0; (at = text.find("{version}\"", at)) != std::string::npos; at += 10) {
     text.replace(at, 10, "{version}-broken\"");
   }
-  Apply(text + "rules: {join_timeout: 60s}\n");
+  Apply(WithRules(text, "join_timeout: 60s"));
   Watch();
 
   const Outcome upgrade = Drover({"upgrade", name(), "--to", kTo, "--yes"});

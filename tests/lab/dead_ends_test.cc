@@ -153,7 +153,7 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
 
 TEST_F(LongDeadEndTest, ATierOneRollbackIsRevertedAndTheUpgradeFinished) {
   ASSERT_NO_FATAL_FAILURE(Bring("ends", "2.17.1", {"2.19.1"}, {"--style", "plain"}));
-  Apply("members:", "rules: {pause_after: [first]}\nmembers:");
+  Apply("rules: {", "rules: {pause_after: [first], ");
   Watch();
   Upgrade(5);
   const std::string versions = "/_cat/nodes?h=name,id,version&s=name&format=json";
@@ -170,7 +170,7 @@ TEST_F(LongDeadEndTest, ATierOneRollbackIsRevertedAndTheUpgradeFinished) {
 
 TEST_F(LongDeadEndTest, AFileAddedDuringAPauseIsKeptAndAnEndpointCorrected) {
   ASSERT_NO_FATAL_FAILURE(BringOneNode());
-  Apply("members:", "rules: {pause_after: [start]}\nmembers:");
+  Apply("rules: {", "rules: {pause_after: [start], ");
   Upgrade(5);
   const std::string file = "/usr/share/opensearch/config/stop.txt";
   Compose({"exec", "-T", "-u", "0", "opensearch", "touch", file});
@@ -185,7 +185,7 @@ TEST_F(LongDeadEndTest, AFileAddedDuringAPauseIsKeptAndAnEndpointCorrected) {
 
 TEST_F(LongDeadEndTest, TheGateWaitsForAReindex) {
   ASSERT_NO_FATAL_FAILURE(BringOneNode());
-  Apply("members:", "rules: {pause_after: [start]}\nmembers:");
+  Apply("rules: {", "rules: {pause_after: [start], ");
   Upgrade(5);
   const std::string task =
       Call("POST", "/_reindex?wait_for_completion=false&requests_per_second=0.5",

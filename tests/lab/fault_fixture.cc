@@ -271,7 +271,7 @@ void FaultTest::TearDown() {
 
 void FaultTest::Apply() {
   std::string text = ReadText(LabHome() + "/clusters/" + kName + ".yaml");
-  if (!rules_.empty()) text += "rules: {" + rules_ + "}\n";
+  if (!rules_.empty()) text = WithRules(text, rules_);
   const std::string path = LabHome() + "/" + kName + "-applied.yaml";
   WriteText(path, text);
   const Outcome apply = Drover({"cluster", "apply", path});

@@ -188,6 +188,17 @@ void EnsureCluster(const std::string& name, const std::string& version, const Ar
   MustLab({"cluster", "seed", name, "--docs", "4000"});
 }
 
+std::string WithRules(std::string text, const std::string& rules) {
+  const std::string start = "rules: {";
+  const size_t at = text.find(start);
+  if (at == std::string::npos) {
+    ADD_FAILURE() << "the cluster file has no rules:\n" << text;
+  } else {
+    text.insert(at + start.size(), rules + ", ");
+  }
+  return text;
+}
+
 std::string ClusterFile(const std::string& cluster, const std::string& name,
                         const std::string& from, const std::string& to) {
   std::string text = ReadText(LabHome() + "/clusters/" + cluster + ".yaml");

@@ -93,6 +93,8 @@ void EnsureCluster(const std::string& name, const std::string& version, const Ar
 // replaced by `to`; returns its path.
 std::string ClusterFile(const std::string& cluster, const std::string& name,
                         const std::string& from, const std::string& to);
+// The text of one of the lab's cluster files with more rules, such as "join_timeout: 60s".
+std::string WithRules(std::string text, const std::string& rules);
 
 // Keeps for whoever looks what controller, agents, containers and clusters say after a case that
 // has failed.

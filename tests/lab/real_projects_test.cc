@@ -120,7 +120,7 @@ class RealProjectsTest : public LabTest, public testing::WithParamInterface<Proj
     const Project& project = GetParam();
     MustLab({"load", "start", project.folder});
     Arguments upgrade = Upgrade("upgrade", cluster);
-    upgrade.emplace_back("--yes");
+    upgrade.insert(upgrade.end(), {"--yes", "--min-healthy-time", "0s"});
     const Outcome upgraded = Drover(upgrade);
     EXPECT_EQ(upgraded.exit_code, 0) << upgraded.out << upgraded.err;
     const Outcome restarted = Drover({"restart", cluster, "--accept-downtime", "--yes"});

@@ -18,9 +18,9 @@ class RollbackTest : public WayBackTest {
   // A cluster whose upgrade pauses after its first member.
   void BringPausing() {
     ASSERT_NO_FATAL_FAILURE(Bring("back", "2.17.1", {"2.19.1"}, {"--style", "mixed"}));
-    const Outcome apply = Drover(
-        {"cluster", "apply",
-         ClusterFile("back", "back", "members:", "rules: {pause_after: [first]}\nmembers:")});
+    const Outcome apply =
+        Drover({"cluster", "apply",
+                ClusterFile("back", "back", "rules: {", "rules: {pause_after: [first], ")});
     ASSERT_EQ(apply.exit_code, 0) << apply.out << apply.err;
   }
 

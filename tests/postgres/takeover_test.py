@@ -47,10 +47,12 @@ class TakeoverTest(unittest.TestCase):
         self.addCleanup(lambda: run(stage.end_hosts).result())
         stage.fleet.enrol()
         run(stage.open_clusters).result()
-        for number, line in ((HELD, "rules: {pause_after: [start]}"), (DRAINED, "hooks: {around: [lb]}"), (LATER, "labels: {is: later}"),
+        for number, line in ((HELD, "rules: {pause_after: [start], min_healthy_time: 0s}"),
+                             (DRAINED, "hooks: {around: [lb]}"), (LATER, "labels: {is: later}"),
                              (SOAKING, "labels: {is: soaked}"), (NEXT_WAVE, "labels: {is: soaked}")):
             file = self.home / f"clusters/{self.name(number)}.yaml"
-            file.write_text(re.sub(r"(?m)^(labels|rules):.*\n", "", file.read_text()) + line + "\n")
+            rules = "" if line.startswith("rules:") else "rules: {min_healthy_time: 0s}\n"
+            file.write_text(re.sub(r"(?m)^(labels|rules):.*\n", "", file.read_text()) + rules + line + "\n")
         stage.fleet.start()
         run(stage.play_hosts).result()
         self.addCleanup(run(stage.follow).cancel)

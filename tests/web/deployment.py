@@ -83,7 +83,7 @@ class Deployment(contextlib.ExitStack):
         run(stage.open_clusters).result()
         for name, text in rules.items():
             file = self.directory / "clusters" / f"{name}.yaml"
-            file.write_text(file.read_text().replace("rules: {join_timeout: 1m}", text))
+            file.write_text(file.read_text().replace("rules: {join_timeout: 1m, min_healthy_time: 0s}", text))
         stage.fleet.start()
         run(stage.play_hosts).result()
         self.callback(run(stage.follow).cancel)

@@ -32,8 +32,8 @@ class EndToEndTest(unittest.TestCase):
             self.skipTest(absent)
         self.site = self.enterContext(Deployment())
         day = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")[(time.gmtime().tm_wday + 3) % 7]
-        gate = "rules: {pause_after: [start]}"
-        window = f'windows: [{{days: [{day}], from: "02:00", to: "06:00", zone: UTC}}]'
+        gate = "rules: {pause_after: [start], min_healthy_time: 0s}"
+        window = f'windows: [{{days: [{day}], from: "02:00", to: "06:00", zone: UTC}}]\nrules: {{min_healthy_time: 0s}}'
         self.site.start_fleet({ASKING: gate, REFUSED: gate, DELAYED: window})
         self.site.start_monitoring(REFUSED)
         self.mocks, self.controller = self.site.stage.played, self.site.stage.fleet

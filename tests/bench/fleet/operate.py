@@ -80,7 +80,7 @@ class Planned:
         )
         return (
             f"name: {self.name}\nlabels: {self.labels}\nendpoints: [http://127.0.0.1:{port}]\n"
-            f"snapshot: {{repository: backups}}\nrules: {{join_timeout: 1m}}\nmembers:\n{members}"
+            f"snapshot: {{repository: backups}}\nrules: {{join_timeout: 1m, min_healthy_time: 0s}}\nmembers:\n{members}"
         )
 
     def lines(self) -> str:

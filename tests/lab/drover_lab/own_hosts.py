@@ -86,7 +86,7 @@ def _on_controller(line: str, spec) -> str:
 
 def _name_repository(path: Path) -> None:
     """What the README leaves to an editor."""
-    text = path.read_text(encoding="utf-8")
+    text = specs.without_watch(path.read_text(encoding="utf-8"))
     snapshot = f"snapshot: {{repository: {specs.REPOSITORY}, type: fs, location: /snap}}\n"
     text = re.sub(r"^snapshot:[^\n]*\n(?:[ \t]+[^\n]*\n)*", "", text, flags=re.MULTILINE)
     path.write_text(text.rstrip("\n") + "\n" + snapshot, encoding="utf-8")

@@ -20,6 +20,8 @@ COORDINATING = "ingest"
 PORT_STEP = 10
 MAX_PORT_OFFSET = 90
 REPOSITORY = "backups"
+# Saves a minute in each rolling upgrade. A case adds its own rules after "rules: {".
+RULES = "rules: {min_healthy_time: 0s}"
 
 
 @dataclass(frozen=True)
@@ -164,9 +166,15 @@ def save(spec: Spec) -> None:
         lines += [f"tls: {{ca: {tls}/ca.pem{server_name}}}",
                   f"auth: {{username: {secured.USER}, password_file: {tls}/password}}"]
     lines += [
-             f"snapshot: {{repository: {REPOSITORY}, type: fs, location: /snap}}", "members:"]
+             f"snapshot: {{repository: {REPOSITORY}, type: fs, location: /snap}}", RULES, "members:"]
     lines += [f"  - {{host: {m.host}, project: {spec.name}, service: {m.service}}}" for m in spec.members]
     write_file(CLUSTERS / f"{spec.name}.yaml", "\n".join(lines) + "\n")
+
+
+def without_watch(discovered: str) -> str:
+    """A cluster file from `drover cluster discover`, with the min_healthy_time of RULES."""
+    text = re.sub(r"(?m)^ +min_healthy_time:.*\n", "", discovered)
+    return re.sub(r"(?m)^rules:\n( +)", r"rules:\n\1min_healthy_time: 0s\n\1", text)
 
 
 def load(name: str) -> Spec:

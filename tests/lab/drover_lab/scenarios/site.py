@@ -139,7 +139,7 @@ class Site:
         if admin:
             tls = secured.folder(NAME)
             text = text.replace("tls: {", f"tls: {{client_certificate: {tls}/admin.pem, client_key: {tls}/admin-key.pem, ")
-        text += f"rules: {{{rules}}}\n"
+        text = text.replace("rules: {", f"rules: {{{rules}, ")
         path = drover.HOME / f"{NAME}.yaml"
         path.write_text(text)
         return path
