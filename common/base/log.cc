@@ -1,32 +1,44 @@
 #include "common/base/log.h"
 
-#include <array>
-#include <atomic>
-#include <chrono>
-#include <cstdio>
+#include <spdlog/logger.h>
+#include <spdlog/sinks/stdout_sinks.h>
 
-#include "absl/time/time.h"
+#include <memory>
 
 namespace drover {
 namespace {
 
-// In the order of LogLevel.
-constexpr std::array<const char*, 4> kLevelNames = {"debug", "info", "warning", "error"};
+spdlog::level::level_enum ToSpdlog(LogLevel level) {
+  switch (level) {
+    case LogLevel::kDebug:
+      return spdlog::level::debug;
+    case LogLevel::kInfo:
+      return spdlog::level::info;
+    case LogLevel::kWarning:
+      return spdlog::level::warn;
+    case LogLevel::kError:
+      return spdlog::level::err;
+  }
+  return spdlog::level::info;
+}
 
-std::atomic<LogLevel> lowest_level = LogLevel::kInfo;
+// Never destroyed, because other threads may log while the program exits.
+spdlog::logger& Logger() {
+  static spdlog::logger* const logger = [] {
+    auto* made = new spdlog::logger("drover", std::make_shared<spdlog::sinks::stderr_sink_mt>());
+    made->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l %v", spdlog::pattern_time_type::utc);
+    made->flush_on(spdlog::level::debug);
+    return made;
+  }();
+  return *logger;
+}
 
 }  // namespace
 
-void SetLogLevel(LogLevel level) { lowest_level = level; }
+void SetLogLevel(LogLevel level) { Logger().set_level(ToSpdlog(level)); }
 
 void Log(LogLevel level, const std::string& room, const std::string& text) {
-  if (level < lowest_level) return;
-  const absl::Time now = absl::FromChrono(std::chrono::system_clock::now());
-  const std::string line = absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ ", now, absl::UTCTimeZone()) +
-                           kLevelNames.at(static_cast<size_t>(level)) + " " + room + ": " + text +
-                           "\n";
-  // One call, which locks the stream, so that the lines of two threads do not mix.
-  std::fwrite(line.data(), 1, line.size(), stderr);
+  Logger().log(ToSpdlog(level), spdlog::string_view_t(room + ": " + text));
 }
 
 }  // namespace drover

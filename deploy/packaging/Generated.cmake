@@ -16,7 +16,7 @@ add_custom_command(OUTPUT drover.bash drover.fish _drover
   COMMAND echo _drover >> _drover
   DEPENDS drover VERBATIM)
 
-set(linked CLI/CLI.hpp boost/beast.hpp nlohmann/json.hpp)
+set(linked CLI/CLI.hpp boost/beast.hpp fmt/format.h nlohmann/json.hpp spdlog/spdlog.h)
 list(TRANSFORM linked PREPEND /usr/include/)
 list(APPEND linked ${static_paths} ${absl_archives} ${tls_archives} ${DROVER_TCMALLOC})
 foreach(archive libc.a libstdc++.a)

@@ -25,7 +25,7 @@ struct Room {
 };
 
 const std::vector<Room> kRooms = {
-    {"common/base", {"absl/"}},
+    {"common/base", {"spdlog/", "absl/"}},
     {"common/args", {"CLI/"}},
     {"common/crypto", {"common/base/", "openssl/"}},
     {"common/rpc",
@@ -164,6 +164,7 @@ const std::vector<Library> kLibraries = {
     {"zlib.h",
      {"web/server/pages.cc", "agent/volumes/linked_tree.cc", "agent/volumes/node_metadata.cc"}},
     {"openssl/", {"agent/registry/registry_http.cc", "common/crypto/", "controller/opensearch/"}},
+    {"spdlog/", {"common/base/log.cc"}},
     {"CLI/", {"common/args/arg_parser.cc"}},
     {"agent/", {"agent/"}},
     {"controller/", {"controller/"}},
