@@ -15,11 +15,11 @@
 #include <system_error>
 
 #include "common/base/files.h"
+#include "common/base/log_file.h"
 
 namespace drover::cli::local {
 namespace {
 
-constexpr uintmax_t kLargestLog = uintmax_t{4} * 1024 * 1024;
 constexpr size_t kLargestOutput = size_t{1024} * 1024;
 constexpr int kTailLines = 3;
 
@@ -89,10 +89,13 @@ StatusOr<ProcessOutput> RunProcess(const Arguments& arguments, const ProcessVari
 StatusOr<pid_t> StartDaemon(const Arguments& arguments, const ProcessVariables& variables,
                             const std::string& log, int lock) {
   std::error_code error;
-  if (std::filesystem::file_size(log, error) > kLargestLog && !error) {
-    std::filesystem::rename(log, log + ".1", error);
+  // A program that keeps failing before its first log entry never rotates the file itself.
+  if (std::filesystem::file_size(log, error) > kMaxLogFileBytes && !error) {
+    std::filesystem::rename(log, std::filesystem::path(log).replace_extension(".1.log"), error);
   }
-  return SpawnProcess(arguments, variables, POSIX_SPAWN_SETSID, [&](auto* actions) {
+  ProcessVariables with_log = variables;
+  with_log[kLogFileVariable] = log;
+  return SpawnProcess(arguments, with_log, POSIX_SPAWN_SETSID, [&](auto* actions) {
     posix_spawn_file_actions_adddup2(actions, lock, kInheritedLock);
     posix_spawn_file_actions_addopen(actions, STDOUT_FILENO, log.c_str(),
                                      O_WRONLY | O_CREAT | O_APPEND, 0600);
