@@ -277,6 +277,8 @@ struct Inspection {
   std::optional<std::set<std::string>> nmslib_indices;
   std::map<std::string, uint64_t> stored_bytes;  // node id → its shards on disk
   std::map<std::string, StartView> starts;       // node id → how it was started
+  // Templates that name the nmslib engine, by their REST path: "_index_template/NAME".
+  std::optional<std::set<std::string>> nmslib_templates = std::nullopt;
   // Node name → its open scroll and point-in-time contexts.
   std::optional<std::map<std::string, SearchContexts>> search_contexts = std::nullopt;
 };

@@ -1,5 +1,6 @@
 #include "controller/opensearch/inspect.h"
 
+#include <strings.h>
 #include <ctime>
 #include <set>
 #include <string>
@@ -85,6 +86,35 @@ std::optional<std::set<std::string>> FindNmslib(RestClient& client,
   return found;
 }
 
+// The field's type can come from another template. k-NN ignores the case of an engine's name.
+bool NamesNmslib(const nlohmann::json& mapping) {
+  if (!mapping.is_structured()) return false;
+  if (::strcasecmp(Text(At(mapping, {"method", "engine"})).c_str(), "nmslib") == 0) return true;
+  for (const auto& [name, below] : mapping.items()) {
+    if (name != "_meta" && NamesNmslib(below)) return true;
+  }
+  return false;
+}
+
+// The cluster state has all three kinds, and needs no further permission.
+std::optional<std::set<std::string>> FindNmslibTemplates(RestClient& client) {
+  const nlohmann::json state =
+      AskOrNull(client,
+                "/_cluster/state/metadata?filter_path=metadata.templates.**.engine,"
+                "metadata.index_template.**.engine,metadata.component_template.**.engine");
+  if (!state.is_object()) return std::nullopt;
+  std::set<std::string> found;
+  const auto add = [&found](const std::string& api, const nlohmann::json& by_name) {
+    for (const auto& [name, definition] : by_name.items()) {
+      if (NamesNmslib(definition)) found.insert(api + Escape(name));
+    }
+  };
+  add("_template/", At(state, {"metadata", "templates"}));
+  add("_index_template/", At(state, {"metadata", "index_template", "index_template"}));
+  add("_component_template/", At(state, {"metadata", "component_template", "component_template"}));
+  return found;
+}
+
 std::map<std::string, uint64_t> ReadStored(const nlohmann::json& answer) {
   std::map<std::string, uint64_t> bytes;
   const nlohmann::json& nodes = At(answer, {"nodes"});
@@ -153,6 +183,7 @@ Inspection InspectCluster(RestClient& client, const rollout::ClusterObservation&
   inspection.starts = ReadStarts(AskOrNull(client, StartsPath()));
   inspection.search_contexts = ReadSearchContexts(client);
   inspection.nmslib_indices = FindNmslib(client, seen);
+  inspection.nmslib_templates = FindNmslibTemplates(client);
   if (client.spec().tls.client_certificate.empty()) return inspection;
   inspection.admin = IsAdmin(client);
   inspection.certificates =

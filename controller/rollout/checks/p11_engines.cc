@@ -88,6 +88,13 @@ Problem ConcernOf(const CheckInput& in, const IndexView& index, const Upgrade& u
   return {};
 }
 
+Problem NmslibTemplateProblem(const std::string& path) {
+  return {"the template " + path +
+              " names the nmslib engine: 3.x cannot create indexes from it, so rollovers and "
+              "writes to new indexes would fail",
+          "read it with GET " + path + ", change the engine to faiss or lucene, and put it back"};
+}
+
 Finding RunP11(const CheckInput& in) {
   const std::optional<Version> from = LowestVersion(in.world.cluster);
   const std::optional<Version> to = ParseVersion(in.request.to_version);
@@ -110,7 +117,18 @@ Finding RunP11(const CheckInput& in) {
       concerns.push_back(std::move(concern));
     }
   }
+  const auto& templates = in.world.inspection.nmslib_templates;
+  const bool rejects_nmslib = upgrade.Crosses({3, 0, 0});
+  if (rejects_nmslib && templates) {
+    for (const std::string& path : *templates) problems.push_back(NmslibTemplateProblem(path));
+  }
   if (!problems.empty()) return BlockOf(problems);
+  if (rejects_nmslib && !templates) {
+    concerns.insert(concerns.begin(),
+                    {"the templates could not be read (GET _cluster/state/metadata)",
+                     "look for nmslib in GET _index_template, _component_template and _template"});
+    return NotCheckedOf(concerns);
+  }
   if (!concerns.empty()) return WarnOf(concerns);
   return Pass(
       "the codecs, engines, stores and replication types of all indexes are compatible with " +
@@ -124,7 +142,7 @@ Check P11() {
           .title = "Codec, engine and store compatibility",
           .asks =
               "GET _cluster/state/metadata: codec, store, replication, remote_store and knn of "
-              "every index; GET INDEX/_mapping of k-NN indexes",
+              "every index, and the k-NN engines of templates; GET INDEX/_mapping of k-NN indexes",
           .needs_target = true,
           .run = &RunP11};
 }

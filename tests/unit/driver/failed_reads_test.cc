@@ -24,6 +24,8 @@ std::set<std::string> HarmlessFailures() {
   return {
       // Without progress figures a rollout waits longer before it retries a recovery.
       "GET /_recovery",
+      // Only for the templates before 3.x, which is not this target. Else P11 is not checked.
+      "GET /_cluster/state/metadata",
       // P2 still blocks for a red index, without the reason.
       "POST /_cluster/allocation/explain",
       // The counts have no value: the plan's estimate and the outcome's comparison say so.

@@ -67,6 +67,23 @@ TEST(Inspect, AMappingThatIsNotReadIsNotKnown) {
   EXPECT_FALSE(Nmslib("no json", "2.17.1").has_value());
 }
 
+TEST(Inspect, FindsNmslibInTemplatesOfEveryKind) {
+  HttpServer server([](const SeenRequest&) {
+    return Reply{200, R"({"metadata":{
+      "templates":{"old":{"mappings":{"_doc":{"properties":{"v":{"method":{"engine":"NMSLIB"}}}}}}},
+      "index_template":{"index_template":{
+        "emb":{"template":{"mappings":{"properties":{"v":{"method":{"engine":"nmslib"}}}}}},
+        "new":{"template":{"mappings":{"properties":{"v":{"method":{"engine":"faiss"}}}}},
+               "_meta":{"method":{"engine":"nmslib"}}}}},
+      "component_template":{"component_template":{"part":{"template":{"mappings":{
+        "dynamic_templates":[{"v":{"mapping":{"method":{"engine":"nmslib"}}}}]}}}}}}})"};
+  });
+  EXPECT_THAT(ApiOf(SpecOf({server.url()}))->Inspect({}).nmslib_templates.value(),
+              ElementsAre("_component_template/part", "_index_template/emb", "_template/old"));
+  HttpServer denying([](const SeenRequest&) { return Reply{403, "{}"}; });
+  EXPECT_FALSE(ApiOf(SpecOf({denying.url()}))->Inspect({}).nmslib_templates);
+}
+
 TEST(Inspect, ReadsHowNodesWereStarted) {
   std::string asked;
   HttpServer server([&](const SeenRequest& seen) {

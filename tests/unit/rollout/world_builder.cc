@@ -81,6 +81,7 @@ ClusterSpec HealthySpec() {
 
 World HealthyWorld() {
   World world;
+  world.inspection.nmslib_templates.emplace();
   world.at = kStart;
   ClusterObservation& c = world.cluster;
   c.cluster_name = "search";

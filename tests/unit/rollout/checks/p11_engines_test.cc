@@ -87,5 +87,14 @@ TEST(P11Test, WhatCannotBeSeenIsAWarning) {
       "codec zstd");
 }
 
+TEST(P11Test, ATemplateThatNamesNmslibBlocks3) {
+  World world = At("2.19.1");
+  world.inspection.nmslib_templates->insert("_index_template/emb");
+  ExpectBlocks(RunOne("P11", world, HealthySpec(), To("3.5.0")), "_index_template/emb names");
+  ExpectPasses(RunOne("P11", world, HealthySpec(), To("2.19.4")), "2.19.4");
+  world.inspection.nmslib_templates.reset();
+  testing::ExpectNotChecked(RunOne("P11", world, HealthySpec(), To("3.5.0")), "templates");
+}
+
 }  // namespace
 }  // namespace drover::rollout
