@@ -21,6 +21,7 @@ drover_room(drover_planning
     checks/calls.cc
     checks/checks.cc
     checks/companion_hosts.cc
+    checks/config_mounts.cc
     checks/containers.cc
     checks/file_targets.cc
     checks/image_edits.cc

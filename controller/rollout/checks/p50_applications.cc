@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/config_mounts.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/wanted_image.h"
@@ -68,6 +69,10 @@ Finding RunP50(const CheckInput& in) {
                std::ranges::count(unchecked, application.service) == 0) {
       unchecked.push_back(application.service);
     }
+  }
+  for (const Match& match : in.matches) {
+    if (Problem mounts = IgnoredConfigMounts(in, match); !mounts.empty())
+      limits.push_back(std::move(mounts));
   }
   // An upgrade that has begun must be able to finish.
   if (!limits.empty()) return in.request.adopt ? WarnOf(limits) : BlockOf(limits);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include "common/base/capabilities.h"
 #include "common/base/words.h"
+#include "controller/rollout/checks/config_mounts.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/wanted_image.h"
 
@@ -99,9 +100,9 @@ class DifferenceJudge {
       return Add(&found_.harms, "its data at " + at + " would be elsewhere" + BothSides(difference),
                  remedy);
     }
-    // P31 itself asks to remove the former, and P17 to replace the latter.
+    // P31, P50 and P17 ask for these changes themselves.
     const bool advised =
-        HidesProgram(at) || at == PluginFolder() ||
+        HidesProgram(at) || at == PluginFolder() || ConfigMountHasMoved(in_, match_, at) ||
         (HoldsSnapshots(at) && !in_.world.repository.verified && !difference.next.empty());
     if (difference.loss && !advised) return Add(&found_.losses, at + BothSides(difference), remedy);
     Setting({difference.kind, at, difference.now, difference.next}, false);

@@ -87,5 +87,28 @@ TEST_F(P50Test, AnUnknownMajorGetsOneBlockAndNoAdviceAboutIndexes) {
   EXPECT_THAT(blocking, ::testing::ElementsAre(::testing::HasSubstr("does not support 4.x")));
 }
 
+TEST_F(P50Test, WazuhMountsAtTheOldPathsBlockUntilTheyAreMoved) {
+  const std::string home = "/usr/share/wazuh-indexer";
+  ServiceView& node = testing::Project(world_, "h1").services[0];
+  node.image = node.container->image = "wazuh/wazuh-indexer:4.13.0";
+  for (const char* path : {"/certs/root-ca.pem", "/opensearch.yml", "/logs"})
+    node.container->mounts.push_back({"bind", "", "/srv/file", home + path});
+  request_.image = "wazuh/wazuh-indexer:4.13.1";
+  testing::ExpectPasses(Check("2.19.1", "2.19.4"), "no known limit");
+  request_.image = "wazuh/wazuh-indexer:4.14.3";
+  for (const std::string path : {"/certs/root-ca.pem", "/opensearch.yml"}) {
+    const CheckResult result = Check("2.19.1", "2.19.4");
+    testing::ExpectBlocks(result, home + path);
+    EXPECT_THAT(result.remedy, ::testing::HasSubstr(home + "/config" + path));
+    EXPECT_THAT(result.remedy, ::testing::HasSubstr("--to 2.19.4 --from-files"));
+    node.differences.push_back({DifferenceKind::kMount, home + path, "/srv/file", "", true});
+    node.differences.push_back({DifferenceKind::kMount, home + "/config" + path, "", "/srv/file"});
+  }
+  node.image = std::exchange(request_.image, "");
+  request_.from_files = true;
+  testing::ExpectPasses(Check("2.19.1", "2.19.4"), "no known limit");
+  EXPECT_EQ(testing::RunOne("P31", world_, spec_, request_).verdict, Verdict::kWarn);
+}
+
 }  // namespace
 }  // namespace drover::rollout
