@@ -99,6 +99,15 @@ bool UpdateReports(rollout::World* world) {
   return outdated;
 }
 
+// A plugin that the pulled image lacks may be installed during startup. Only the comparison of the
+// containers shows that, and it is too slow to repeat after every pull.
+bool NeedsComparison(const rollout::ClusterSpec& spec, const ObserveOptions& options,
+                     const rollout::World& world) {
+  return options.images && !options.preflight && options.request.HasTarget() &&
+         std::ranges::count(rollout::RunImageChecks(options.request, spec, world),
+                            rollout::Verdict::kBlock, &rollout::CheckResult::verdict) > 0;
+}
+
 // Without a cluster manager, each request would wait for its timeout.
 bool MostNodesRun(const rollout::ClusterSpec& spec, const rollout::World& world) {
   const auto running = std::ranges::count_if(spec.members, [&world](const auto& member) {
@@ -405,6 +414,14 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
   world.projects = answers->Wait();
   if (options.request.from_files && options.images && UpdateReports(&world)) {
     world.projects = Ask(spec, options, world)->Wait();
+  }
+  if (NeedsComparison(spec, options, world)) {
+    ObserveOptions comparing = options;
+    comparing.preflight = true;
+    for (auto& [key, project] : Ask(spec, comparing, world)->Wait()) {
+      // A failed query must not turn the block into "not checked".
+      if (project.error.empty()) world.projects[key].services = std::move(project.services);
+    }
   }
   // Dashboards that go along by a member's edit are asked about as companions are.
   const rollout::ClusterSpec more =

@@ -325,6 +325,7 @@ struct ContainerComparison {
   std::vector<int64_t> foreground_pids = {};
   std::string foreground_error = {};
   ManualRecreate manual_recreate = {};
+  std::vector<std::string> added_at_startup = {};
 };
 
 struct ServiceView {

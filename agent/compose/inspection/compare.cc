@@ -196,7 +196,9 @@ Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const Rea
                         options.deadline.value_or(SteadyTime::max())},
                        parts_.engine);
   if (!files.ok()) return Annotate(files.status(), "the writable layer could not be read");
-  AddDifferences(*std::move(files), service);
+  AddDifferences(std::move(files->differences), service);
+  for (const std::string& path : files->added_at_startup)
+    service->mutable_comparison()->add_added_at_startup(ValidUtf8(path));
   return OkStatus();
 }
 

@@ -13,6 +13,7 @@ namespace {
 // A marker that is younger than this was not written by the first startup.
 constexpr Millis kLongestFirstStartup{600'000};
 constexpr size_t kMostFilesReported = 50;
+constexpr size_t kMostStartupPaths = 500;
 // Each costs a request. Essential files are limited only by the deadline.
 constexpr int kMostOtherFilesExamined = 100;
 
@@ -44,9 +45,10 @@ class WritableLayer {
         engine_(engine),
         changes_(std::move(changes)) {}
 
-  StatusOr<std::vector<v1::Difference>> Differences() {
+  StatusOr<LayerChanges> Differences() {
     FindFirstStartup();
     std::map<std::string, bool> discarded;  // path → whether it is essential
+    std::set<std::string> added;
     int others = 0;
     for (const auto& [path, change] : changes_) {
       if (IsExempt(path, change)) continue;
@@ -55,11 +57,14 @@ class WritableLayer {
       if (discarded.contains(top) && (discarded.at(top) || !essential)) continue;
       if (essential || ++others <= kMostOtherFilesExamined) {
         DROVER_ASSIGN_OR_RETURN(const bool kept, ComesBack(path, change));
+        if (kept && essential && change == FileChange::kAdded && added.size() < kMostStartupPaths)
+          added.insert(top);
         if (kept) continue;
       }
       discarded[top] = essential;
     }
-    return Report(discarded);
+    for (const auto& [path, essential] : discarded) added.erase(path);
+    return LayerChanges{Report(discarded), std::move(added)};
   }
 
  private:
@@ -162,8 +167,7 @@ class WritableLayer {
 
 }  // namespace
 
-StatusOr<std::vector<v1::Difference>> LayerDifferences(const LayerQuestion& question,
-                                                       Engine* engine) {
+StatusOr<LayerChanges> LayerDifferences(const LayerQuestion& question, Engine* engine) {
   DROVER_ASSIGN_OR_RETURN(auto changes, engine->ListChanges(question.container.id));
   return WritableLayer(question, engine, std::move(changes)).Differences();
 }

@@ -20,9 +20,14 @@ struct LayerQuestion {
   std::chrono::steady_clock::time_point deadline = {};
 };
 
-// Leaves out what the entrypoint wrote, since it writes that again. Reads no file's contents.
-StatusOr<std::vector<v1::Difference>> LayerDifferences(const LayerQuestion& question,
-                                                       Engine* engine);
+struct LayerChanges {
+  std::vector<v1::Difference> differences;
+  std::set<std::string> added_at_startup;  // see v1::Comparison
+};
+
+// The differences leave out what the entrypoint wrote, since it writes that again. Reads no file's
+// contents.
+StatusOr<LayerChanges> LayerDifferences(const LayerQuestion& question, Engine* engine);
 
 }  // namespace drover::agent
 

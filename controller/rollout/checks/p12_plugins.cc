@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -20,8 +21,16 @@ const ImageView* NewImage(const CheckInput& in, const Match& match, std::string*
 }
 
 struct Findings {
-  std::vector<std::string> missing, unknown, unreadable;
+  std::vector<std::string> missing, unknown, unreadable, installed_at_startup;
 };
+
+bool IsInstalledAtStartup(const Match& match, const std::string& plugin) {
+  if (match.service == nullptr || !match.service->comparison) return false;
+  const std::string home = HomeOf(*match.node);
+  const std::string path = (home.empty() ? PluginFolder() : home + "/plugins") + "/" + plugin;
+  return std::ranges::any_of(match.service->comparison->added_at_startup,
+                             [&path](const std::string& added) { return Covers(added, path); });
+}
 
 void LookAtPlugins(const CheckInput& in, const Match& match, Findings* out) {
   if (match.node == nullptr) return;
@@ -41,10 +50,13 @@ void LookAtPlugins(const CheckInput& in, const Match& match, Findings* out) {
         .push_back(host + ": " + reference + ": " + image->error);
   } else if (!image->present) {
     out->unknown.push_back(reference + " is not on " + host + " yet");
-  } else {
-    for (const auto& [plugin, version] : *match.node->plugins) {
-      const auto& names = *image->entries;
-      if (std::find(names.begin(), names.end(), plugin) != names.end()) continue;
+  }
+  const bool listed = image != nullptr && image->present && image->error.empty() && image->entries;
+  for (const auto& [plugin, version] : *match.node->plugins) {
+    if (listed && std::ranges::count(*image->entries, plugin) > 0) continue;
+    if (IsInstalledAtStartup(match, plugin)) {
+      out->installed_at_startup.push_back(match.Name() + " installs " + plugin + " during startup");
+    } else if (listed) {
       out->missing.push_back(match.Name() + " runs " + plugin + ", and " + reference +
                              " does not have it");
     }
@@ -62,11 +74,20 @@ Finding RunP12(const CheckInput& in) {
                  "build an image of the target version with the same plugins (plugin versions must "
                  "match exactly) and " +
                      std::string(built || in.request.from_files ? "use --from-files"
-                                                                : "pass it with --image"));
+                                                                : "pass it with --image") +
+                     "; if the container gets them in another way: --waive P12 --reason TEXT");
   }
   if (!seen.unreadable.empty()) {
     return NotChecked(Join(seen.unreadable) + "; its plugins will not be checked",
                       "make sure that it has the plugins in GET _cat/plugins");
+  }
+  if (!seen.installed_at_startup.empty()) {
+    return Warn(
+        Join(seen.installed_at_startup) +
+            (seen.unknown.empty() ? ""
+                                  : "; other plugins are not checked yet: " + Join(seen.unknown)),
+        "make sure that the container's command or entrypoint installs the release for " +
+            in.request.to_version);
   }
   if (!seen.unknown.empty()) {
     return NotChecked(

@@ -116,6 +116,16 @@ TEST_F(CompareTest, WhatTheEntrypointWroteIsNoDifference) {
   EXPECT_THAT(Names(), IsEmpty());
 }
 
+TEST_F(CompareTest, ReportsPluginsThatWereAddedDuringStartup) {
+  query_.mutable_inspect_project()->mutable_layer_rules()->add_essential_paths("*/plugins");
+  File("/os/plugins/by-command", 3541).directory = true;
+  File("/os/plugins/by-command/a.jar", 3541);
+  File("/os/plugins/by-hand", 100).directory = true;
+  File("/os/plugins/by-hand/a.cache", 3541);
+  File("/os/plugins/by-hand/b.jar", 100);
+  EXPECT_THAT(Service().comparison().added_at_startup(), ElementsAre("/os/plugins/by-command"));
+}
+
 TEST_F(CompareTest, FilesChangedByHandAreNamedUntilTheirCopyIsMounted) {
   File("/os/config/keystore", 5).bytes = 240;
   File("/os/config/stop.txt", 3541).whole_second = true;

@@ -62,5 +62,17 @@ TEST(P12Test, RunsAgainAfterThePrefetch) {
   EXPECT_EQ(results[1].id, "P32");
 }
 
+TEST(P12Test, APluginInstalledDuringStartupWarns) {
+  World world = HealthyWorld();
+  ProjectView& project = Project(world, "h2");
+  project.services[0].comparison->added_at_startup = {PluginFolder() + "/sample"};
+  Node(world, "os-2").plugins->emplace("sample", kOld);
+  testing::ExpectWarns(RunOne("P12", world), "os-2 installs sample during startup");
+  Node(world, "os-2").plugins->emplace("sample-2", kOld);
+  ExpectBlocks(RunOne("P12", world), "os-2 runs sample-2");
+  project.images[0].present = false;
+  testing::ExpectWarns(RunOne("P12", world), "other plugins are not checked yet");
+}
+
 }  // namespace
 }  // namespace drover::rollout
