@@ -70,4 +70,5 @@ drover_room(drover_compose
     project/shell_variables.cc
     project/variables.cc
     project/yaml_lookup.cc
+    containers/dashboards_probe.cc
   DEPENDS drover_base drover_crypto drover_health drover_process drover_docker drover_registry drover_volumes drover_policy drover_agent_proto)

@@ -80,6 +80,7 @@ void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd*
   out->path = end.restore_container().log();
   out->intact = end.restore_container().intact();
   out->status_code = static_cast<int>(end.await_answer().status_code());
+  if (end.has_await_answer()) out->path = end.await_answer().path();
 }
 
 health::NodeRun ToNodeRun(const agent::v1::NodeRun& run) {

@@ -214,7 +214,7 @@ struct OperationEnd {
   std::string added = {};                   // CompareVolume
   // RestoreContainer, which also sets `container_id` and `aside`, and `path` to the saved log.
   bool intact = false;
-  int status_code = 0;  // AwaitAnswer
+  int status_code = 0;  // AwaitAnswer, which also sets `path`
   bool operator==(const OperationEnd&) const = default;
 };
 

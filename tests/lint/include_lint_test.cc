@@ -50,8 +50,8 @@ const std::vector<Room> kRooms = {
       "drover/agent/", "nlohmann/", "yaml-cpp/"}},
     // These two do not depend on the operations.
     {"agent/compose/containers",
-     {"common/", "agent/compose/project/", "agent/docker/", "agent/volumes/", "agent/policy/",
-      "drover/agent/"}},
+     {"agent/registry/registry_http.h", "common/", "agent/compose/project/", "agent/docker/",
+      "agent/volumes/", "agent/policy/", "drover/agent/"}},
     {"agent/compose/inspection",
      {"common/", "agent/compose/containers/", "agent/compose/editing/", "agent/compose/project/",
       "agent/compose/verbs.h", "agent/compose/wire_time.h", "agent/docker/", "agent/policy/",

@@ -3,18 +3,16 @@
 #include <algorithm>
 #include <thread>
 
+#include "agent/compose/containers/dashboards_probe.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/wire_time.h"
-#include "agent/docker/container_http.h"
 #include "agent/docker/listening_ports.h"
 
 namespace drover::agent {
 namespace {
 
 constexpr Millis kAnswerPoll{500};
-constexpr Millis kRequestTimeout{5'000};
-constexpr size_t kLongestAnswer = size_t{1} << 20;
-// A port that is open and gives no HTTP answer so often probably uses TLS.
+// A port that is open and gives no answer so often may require a client certificate.
 constexpr int kMostFailedRequests = 4;
 
 }  // namespace
@@ -45,15 +43,15 @@ StatusOr<v1::OperationEnd> AwaitAnswer(const Job& job, Engine* engine, ProjectCa
     DROVER_ASSIGN_OR_RETURN(const std::set<uint32_t> ports, ListeningPorts(proc, container));
     if (ports.empty()) continue;
     const uint32_t port = ports.contains(verb.port()) ? verb.port() : *ports.begin();
-    const StatusOr<HttpAnswer> answer =
-        CallContainer({address, static_cast<uint16_t>(port), "GET", verb.path()},
-                      {std::chrono::steady_clock::now() + kRequestTimeout}, kLongestAnswer);
+    const StatusOr<ProbeResult> answer = ProbeDashboards(
+        address, static_cast<uint16_t>(port), verb.path(), FindBasePaths(proc, container));
     if (answer.ok()) {
+      result.set_path(answer->path);
       result.set_status_code(static_cast<uint32_t>(answer->status_code));
       if (answer->status_code < 500) break;
     } else if (result.status_code() == 0 && ++failures >= kMostFailedRequests) {
       return FailedPrecondition("it listens on port " + std::to_string(port) +
-                                ", but does not answer plain HTTP there");
+                                ", but answers neither HTTP nor HTTPS there");
     }
   }
   return end;

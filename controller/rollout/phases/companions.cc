@@ -171,7 +171,7 @@ void OnCompanionAnswered(Engine& e, int i, const OperationEnd& end) {
   MemberState& m = e.member(i);
   if (IsPassing(end) && ++m.attempts < kMaxAttempts) return;
   const int status = end.status_code;
-  const std::string answer = std::string("GET ") + kDashboardsStatus + ": " +
+  const std::string answer = "GET " + (end.path.empty() ? kDashboardsStatus : end.path) + ": " +
                              (status == 0 ? "no answer" : "HTTP " + std::to_string(status));
   if (end.state != OperationState::kSucceeded) {
     m.start_check = {Verdict::kNotChecked, end.message};

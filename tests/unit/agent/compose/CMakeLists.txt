@@ -6,3 +6,6 @@ drover_test(compose_test unit
     project_files_test.cc public_projects_test.cc reads_test.cc rehearsals_test.cc shared_version_test.cc shell_variables_test.cc
     node_runs_test.cc signal_relay_test.cc trial_test.cc variables_test.cc verbs_test.cc volume_verbs_test.cc way_back_test.cc
   DEPENDS drover_compose)
+drover_test(dashboards_probe_test unit
+  SOURCES dashboards_probe_test.cc ${PROJECT_SOURCE_DIR}/tests/unit/opensearch/http_server.cc
+  DEPENDS drover_compose)

@@ -1,0 +1,111 @@
+#include "agent/compose/containers/dashboards_probe.h"
+
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "agent/compose/project/service_settings.h"
+#include "agent/docker/container_http.h"
+#include "agent/docker/process_tree.h"
+#include "agent/registry/registry_http.h"
+#include "common/base/files.h"
+
+namespace drover::agent {
+namespace {
+
+constexpr Millis kProbeTimeout{5'000};
+constexpr size_t kLongestProbeAnswer = size_t{1} << 20;
+constexpr size_t kMostBasePaths = 4;
+constexpr char kBasePathSetting[] = "server.basePath";
+
+std::string ContainerVariable(const ContainerDetail& container, const std::string& name) {
+  for (const std::string& entry : container.environment) {
+    if (entry.starts_with(name + "=")) return entry.substr(name.size() + 1);
+  }
+  return "";
+}
+
+// Dashboards replaces ${NAME} in its configuration file.
+std::string ExpandConfigValue(const std::string& value, const ContainerDetail& container) {
+  re2::StringPiece rest(value);
+  std::string expanded;
+  for (std::string before, name; RE2::Consume(&rest, R"((.*?)\$\{(\w+)\})", &before, &name);)
+    expanded += before + ContainerVariable(container, name);
+  return expanded.append(rest.data(), rest.size());
+}
+
+// `option` is a regular expression. Also finds the option within the script of `sh -c`.
+std::vector<std::string> CommandLineValues(const std::string& process, const std::string& option) {
+  std::string command = ReadFile(process + "/cmdline").value_or("");
+  std::ranges::replace(command, '\0', ' ');
+  const RE2 pattern(R"(\s)" + option + R"([= ]["']?([^\s"';]+))");
+  re2::StringPiece rest(command);
+  std::vector<std::string> values;
+  for (std::string value; RE2::FindAndConsume(&rest, pattern, &value);) values.push_back(value);
+  return values;
+}
+
+std::vector<std::string> DashboardsConfigFiles(const std::string& process,
+                                               const ContainerDetail& container) {
+  std::vector<std::string> files = CommandLineValues(process, "(?:-c|--config)");
+  for (const std::string& directory :
+       std::vector<std::string>{ContainerVariable(container, "OSD_PATH_CONF"), "config",
+                                "/usr/share/opensearch-dashboards/config"}) {
+    if (!directory.empty()) files.push_back(directory + "/opensearch_dashboards.yml");
+  }
+  for (std::string& file : files)
+    file.insert(0, process + (file.starts_with('/') ? "/root" : "/cwd/"));
+  return files;
+}
+
+StatusOr<int> ProbeStatusCode(const std::string& address, uint16_t port, const std::string& path) {
+  const auto deadline = [] { return std::chrono::steady_clock::now() + kProbeTimeout; };
+  const auto plain = CallContainer({address, port, "GET", path}, {deadline()}, kLongestProbeAnswer);
+  // Some TLS servers answer plain HTTP with 400.
+  if (plain.ok() && plain->status_code != 400) return plain->status_code;
+  const RegistryUrl url{.tls = true, .host = address + ":" + std::to_string(port), .target = path};
+  const auto secure = SendToRegistry({.url = url, .verify = false}, deadline());
+  if (secure.ok()) return secure->status;
+  if (plain.ok()) return plain->status_code;
+  return secure.status();
+}
+
+}  // namespace
+
+std::vector<std::string> FindBasePaths(const std::string& proc, const ContainerDetail& container) {
+  std::vector<std::string> paths, processes;
+  const auto add = [&paths](std::string path) {
+    RE2::GlobalReplace(&path, R"(^["']|/*["']?$)", "");
+    if (paths.size() < kMostBasePaths && RE2::FullMatch(path, "/[!-~]{1,200}") &&
+        std::ranges::count(paths, path) == 0)
+      paths.push_back(std::move(path));
+  };
+  for (const auto& process :
+       ReadProcessTree(proc, container).value_or(std::vector<ContainerProcess>()))
+    processes.push_back(proc + "/" + std::to_string(process.pid));
+  for (const std::string& process : processes)
+    std::ranges::for_each(CommandLineValues(process, R"(--server\.basePath)"), add);
+  for (const char* name : {"SERVER_BASEPATH", kBasePathSetting})
+    add(ContainerVariable(container, name));
+  for (const std::string& process : processes) {
+    for (const std::string& file : DashboardsConfigFiles(process, container))
+      add(ExpandConfigValue(SettingsOfYamlFile(file)[kBasePathSetting].value, container));
+  }
+  return paths;
+}
+
+StatusOr<ProbeResult> ProbeDashboards(const std::string& address, uint16_t port,
+                                      const std::string& path,
+                                      const std::vector<std::string>& base_paths) {
+  ProbeResult result{0, path};
+  DROVER_ASSIGN_OR_RETURN(result.status_code, ProbeStatusCode(address, port, path));
+  for (const std::string& base : base_paths) {
+    if (result.status_code != 404) break;
+    result.path = base + path;
+    DROVER_ASSIGN_OR_RETURN(result.status_code, ProbeStatusCode(address, port, result.path));
+  }
+  return result;
+}
+
+}  // namespace drover::agent
