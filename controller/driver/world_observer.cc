@@ -412,7 +412,7 @@ rollout::World WorldObserver::Observe(const rollout::ClusterSpec& spec,
   world.reports = LastReports(spec);
   if (answers == nullptr) return world;
   world.projects = answers->Wait();
-  if (options.request.from_files && options.images && UpdateReports(&world)) {
+  if (options.images && UpdateReports(&world)) {
     world.projects = Ask(spec, options, world)->Wait();
   }
   if (NeedsComparison(spec, options, world)) {

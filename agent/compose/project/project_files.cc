@@ -110,7 +110,8 @@ class Loader {
       if (root.IsMap()) return root;
       return InvalidArgument(source.path + ":1:1: a Compose file must be a map with `services`");
     } catch (const YAML::Exception& error) {
-      return InvalidArgument(Position(source.path, error.mark) + ": " + error.msg);
+      return InvalidArgument(Position(source.path, error.mark) + ": the file is not valid YAML: " +
+                             error.msg + "; correct it and try again");
     }
   }
 

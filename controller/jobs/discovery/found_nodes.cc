@@ -183,11 +183,13 @@ class Finder {
 
   // Why a project cannot be looked after; empty where it can.
   std::string WhyNot(const HostView& host, const std::string& name) const {
+    // The host's last report can be older than the files.
+    if (const ProjectView* fresh = search_.Project({host.name, name})) return fresh->error;
     const ProjectView* const reported = host.Project(name);
     if (reported != nullptr && !reported->error.empty()) return reported->error;
     const auto asked = search_.projects.find({host.name, name});
     if (asked == search_.projects.end()) return "its host does not describe it";
-    return asked->second.ok() ? asked->second->error : Message(asked->second.status());
+    return Message(asked->second.status());
   }
 
   void Add(const std::string& host, const ProjectView& project, const ServiceView& service,

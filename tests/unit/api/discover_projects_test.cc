@@ -282,5 +282,13 @@ TEST_F(ProjectsTest, OnlyWhatCanConcernTheNamedClusterIsLeftOut) {
               ElementsAre(AllOf(HasSubstr("spare"), Not(HasSubstr("billing")))));
 }
 
+TEST_F(ProjectsTest, ACorrectedFileDoesNotGetTheErrorOfTheLastReport) {
+  world_.AddProject("h1", "one", {{.name = "os", .port = 9200}});
+  world_.Host("h1").projects.at(0).error = "compose.yaml:4:12: the file is not valid YAML";
+  Single("one", "n1", 9200);
+  EXPECT_THAT(world_.Discover().left_out, IsEmpty());
+  EXPECT_EQ(world_.Discover().clusters.size(), 1U);
+}
+
 }  // namespace
 }  // namespace drover::api
