@@ -263,6 +263,8 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   if (service.has_node()) view.node = ToNodeFacts(service.node());
   if (service.has_container()) view.container = ToView(service.container(), clock_offset);
   view.environment.insert(service.environment().begin(), service.environment().end());
+  view.running_environment.insert(service.running_environment().begin(),
+                                  service.running_environment().end());
   view.hostname = service.hostname();
   view.stop_grace_period = FromProto(service.stop_grace_period());
   ReadComparison(service, &view);

@@ -346,6 +346,8 @@ struct ServiceView {
       {};              // of `image` on the host; empty if it is not there, or from an older agent
   bool built = false;  // it has `build:`
   std::shared_ptr<const NodeFacts> node = {};  // only if a repair asks
+  // The values in the container, where they differ from `environment`. Not from older agents.
+  std::map<std::string, std::string> running_environment = {};
 };
 
 struct ProjectView {

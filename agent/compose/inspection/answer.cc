@@ -64,6 +64,10 @@ void ProjectInspector::AddEnvironment(const v1::InspectProject& query, const Res
     // Each container has a variable of that name, and the server puts it in.
     if (container.ok()) value = WithHostname(value, container->hostname);
     if (!value.empty()) (*service->mutable_environment())[key] = ValidUtf8(value);
+    if (!container.ok()) continue;
+    const std::string running =
+        WithHostname(EnvironmentValue(*container, key), container->hostname);
+    if (running != value) (*service->mutable_running_environment())[key] = ValidUtf8(running);
   }
   for (const std::string& name : query.variable_names()) {
     std::string value;

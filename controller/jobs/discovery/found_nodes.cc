@@ -250,6 +250,11 @@ std::string NodeContainer::Variable(const std::string& name) const {
   return found == service.environment.end() ? "" : found->second;
 }
 
+std::string NodeContainer::RunningVariable(const std::string& name) const {
+  const auto found = service.running_environment.find(name);
+  return found == service.running_environment.end() ? Variable(name) : found->second;
+}
+
 std::set<ProjectKey> ProjectsToInspect(const FleetSearch& search) {
   std::set<ProjectKey> wanted;
   for (const HostView& host : search.hosts) {

@@ -40,6 +40,8 @@ struct NodeContainer {
   std::string Place() const;  // host/project/service
   // Of its environment; empty where it is not set.
   std::string Variable(const std::string& name) const;
+  // The same of the running container, whose Compose file may have been edited since.
+  std::string RunningVariable(const std::string& name) const;
 };
 
 struct LeftOut {

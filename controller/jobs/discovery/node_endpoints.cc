@@ -33,7 +33,7 @@ std::string At(const std::string& address, int port) {
 
 // http.port may be a range; its first port is the one that is taken.
 int HttpPort(const NodeContainer& node) {
-  const std::string text = node.Variable("http.port");
+  const std::string text = node.RunningVariable("http.port");
   int port = 0;
   std::from_chars(text.data(), text.data() + text.size(), port);
   return port > 0 ? port : kUsualPort;
@@ -43,8 +43,8 @@ std::vector<Port> HttpPorts(const NodeContainer& node) {
   std::vector<Port> ports;
   if (!node.service.container) return ports;
   if (node.service.container->host_network) {
-    std::string bound = node.Variable("http.host");
-    if (bound.empty()) bound = node.Variable("network.host");
+    std::string bound = node.RunningVariable("http.host");
+    if (bound.empty()) bound = node.RunningVariable("network.host");
     return {
         {NamesAddress(bound) || IsLoopback(bound) ? bound : "", HttpPort(node), HttpPort(node)}};
   }
@@ -58,8 +58,8 @@ std::vector<Port> HttpPorts(const NodeContainer& node) {
 }
 
 bool SecurityIsOff(const NodeContainer& node) {
-  return node.Variable("DISABLE_SECURITY_PLUGIN") == "true" ||
-         node.Variable("plugins.security.disabled") == "true";
+  return node.RunningVariable("DISABLE_SECURITY_PLUGIN") == "true" ||
+         node.RunningVariable("plugins.security.disabled") == "true";
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ std::vector<std::string> PublishedAt(const NodeContainer& node, const std::strin
 std::vector<rollout::AgentEndpoint> ThroughAgent(const NodeContainer& node) {
   std::vector<int> ports = {HttpPort(node)};
   // http.port may be set in opensearch.yml. Its default range is 9200-9300.
-  if (node.Variable("http.port").empty() && node.service.container) {
+  if (node.RunningVariable("http.port").empty() && node.service.container) {
     for (const Port& port : node.service.container->ports) {
       const int own = port.container_port;
       if (own > kUsualPort && own < kUsualPort + 100 && std::ranges::count(ports, own) == 0) {
@@ -121,7 +121,7 @@ std::string GuessEndpoint(const NodeContainer& node, const std::string& host_add
     return scheme + At(ports.front().host_ip, port);
   }
   for (const char* name : {"network.publish_host", "network.host"}) {
-    const std::string address = node.Variable(name);
+    const std::string address = node.RunningVariable(name);
     if (NamesAddress(address)) return scheme + At(address, port);
   }
   return scheme + At(host_address.empty() ? node.host : host_address, port);
@@ -135,7 +135,7 @@ Access AccessOf(const NodeContainer& node, const rollout::EndpointView& answer) 
   if (!answer.error.empty() || answer.cluster_uuid.empty() || answer.cluster_uuid == kNoUuid) {
     return Access::kSilent;
   }
-  const std::string name = node.Variable("node.name");
+  const std::string name = node.RunningVariable("node.name");
   const bool other =
       !name.empty() && name.find('$') == std::string::npos && name != answer.node_name;
   return other ? Access::kSilent : Access::kOpen;

@@ -290,5 +290,17 @@ TEST_F(ProjectsTest, ACorrectedFileDoesNotGetTheErrorOfTheLastReport) {
   EXPECT_EQ(world_.Discover().clusters.size(), 1U);
 }
 
+TEST_F(ProjectsTest, ANodeIsReachedAtThePortThatItHasNow) {
+  world_.AddProject("h1", "one", {{.name = "os", .environment = {{"http.port", "9277"}}}});
+  rollout::ServiceView& service = world_.agents.projects[{"h1", "one"}].services[0];
+  service.container->host_network = true;
+  for (const std::string port : {"", "9250"}) {
+    service.running_environment["http.port"] = port;
+    world_.Discover();
+    EXPECT_TRUE(world_.tried.contains("http://10.0.0.1:" + (port.empty() ? "9200" : port)));
+  }
+  EXPECT_FALSE(world_.tried.contains("http://10.0.0.1:9277"));
+}
+
 }  // namespace
 }  // namespace drover::api
