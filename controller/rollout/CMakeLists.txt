@@ -120,6 +120,7 @@ drover_room(drover_rollout
     repair/repair_steps.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
+    rollback/lost_writes.cc
     rollback/revert_plan.cc
     rollback/rollback.cc
     rollback/undo_basis.cc

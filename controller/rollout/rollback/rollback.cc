@@ -117,6 +117,11 @@ void CountLoss(const Rollout& rollout, const ClusterObservation* cluster, WayBac
     way->loss = "no loss of documents in open indexes: no client has written since " +
                 Stopped(rollout) +
                 "; any later change to mappings, settings or closed indexes is lost";
+  } else if (const std::string named = DescribeSystemWrites(*rollout.operations, *cluster);
+             !named.empty()) {
+    way->loss = "loses " + std::to_string(*written) +
+                (*written == 1 ? " operation" : " operations") + " since " + Stopped(rollout) +
+                ", and any that follow; that includes " + named;
   } else {
     way->loss = "loses " + std::to_string(*written) +
                 (*written == 1 ? " operation that a client has" : " operations that clients have") +
@@ -201,14 +206,6 @@ WayBack OfTier(const Rollout& rollout, const ClusterObservation* cluster, int ti
   return none;
 }
 
-// Earlier releases stored no UUID, and an observation may lack it. Then the name decides.
-auto FindIndex(const std::map<std::string, uint64_t>& at_stop, const IndexView& index) {
-  if (const auto named = at_stop.find(index.name); named != at_stop.end()) return named;
-  if (!index.uuid.empty()) return at_stop.find(OperationsKey(index));
-  const auto next = at_stop.lower_bound(index.name + "/");
-  return next != at_stop.end() && next->first.starts_with(index.name + "/") ? next : at_stop.end();
-}
-
 }  // namespace
 
 std::string WayBack::ToString() const {
@@ -256,39 +253,6 @@ std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObserva
   return upgraded;
 }
 
-// Saved objects and accounts are not documents to their owner, but a rollback loses them too.
-bool CountsAsWritten(const IndexView& index) {
-  return index.operations &&
-         (IsUserIndex(index.name) || index.name.starts_with(".kibana") || NeedsAdmin(index.name));
-}
-
-std::string OperationsKey(const IndexView& index) {
-  return index.uuid.empty() ? index.name : index.name + "/" + index.uuid;
-}
-
-std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_stop,
-                                     const ClusterObservation& cluster) {
-  uint64_t written = 0;
-  size_t known = 0;
-  bool asked = cluster.indices.empty();
-  for (const IndexView& index : cluster.indices) {
-    asked = asked || index.operations.has_value();
-    if (!CountsAsWritten(index)) continue;
-    const auto before = FindIndex(at_stop, index);
-    if (before == at_stop.end()) {
-      written += std::max<uint64_t>(1, *index.operations);
-    } else {
-      ++known;
-      if (*index.operations != before->second) {
-        written +=
-            std::max<uint64_t>(1, *index.operations - std::min(*index.operations, before->second));
-      }
-    }
-  }
-  if (!asked) return std::nullopt;
-  return written + (at_stop.size() - known);
-}
-
 bool AwaitsReplacement(const PlannedMember& node, const MemberState& state) {
   return node.volume != VolumeChange::kNone && state.aside.empty();
 }
@@ -305,8 +269,9 @@ std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& sta
     const auto written = operations ? WrittenSince(*operations, world.cluster) : std::nullopt;
     if (!written) return "the cluster serves, and its writes since the backup cannot be counted";
     if (*written == 0) return "";
+    const std::string named = DescribeSystemWrites(*operations, world.cluster);
     return "clients have written since the plan was made: " + std::to_string(*written) +
-           " operations would be lost";
+           " operations would be lost" + (named.empty() ? "" : "; that includes " + named);
   }
   for (size_t i = 0; i < plan.members.size(); ++i) {
     const PlannedMember& member = plan.members[i];

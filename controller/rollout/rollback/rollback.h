@@ -70,7 +70,7 @@ const Rollout* UndoneBy(const std::string& id, const std::vector<Rollout>& rollo
 // in the plan's members.
 std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObservation* cluster);
 
-// Whether operations on the index are its clients': the nodes write to indexes of their own.
+// Whether a rollback counts operations on the index as lost: all but known logs and locks count.
 bool CountsAsWritten(const IndexView& index);
 
 // "NAME/UUID", so that an index that was deleted and created again counts as a new one.
@@ -80,6 +80,11 @@ std::string OperationsKey(const IndexView& index);
 // cluster did not tell. An index that is new or gone counts as one more at least.
 std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_stop,
                                      const ClusterObservation& cluster);
+
+// Those of them in indexes that may belong to a plugin: "3 writes in .plugins-ml-model, by a client
+// or a plugin". Empty if there are none.
+std::string DescribeSystemWrites(const std::map<std::string, uint64_t>& at_stop,
+                                 const ClusterObservation& cluster);
 
 }  // namespace drover::rollout
 

@@ -63,6 +63,27 @@ TEST(LossTest, AWriteWhileItWaitsIsSeenAtTheGate) {
   EXPECT_EQ(h.most_down, 0U);
 }
 
+TEST(LossTest, WritesToAnyIndexWithADotAreNamedExceptForHousekeeping) {
+  Harness undone = FullStop();
+  undone.Run();
+  for (const std::string name :
+       {".app-state", ".opendistro-alerting-config", ".plugins-ml-config"}) {
+    Rollout rollout = undone.rollout();
+    ClusterObservation cluster;
+    IndexView& index = cluster.indices.emplace_back();
+    index.name = name;
+    index.operations = 1;
+    rollout.operations.emplace();
+    if (CountsAsWritten(index)) rollout.operations->emplace(OperationsKey(index), 1);
+    EXPECT_FALSE(FindWayBack(rollout, &cluster, 2).lossy);
+    index.operations = 4;
+    const WayBack way = FindWayBack(rollout, &cluster, 2);
+    EXPECT_EQ(way.lossy, name != ".plugins-ml-config");
+    EXPECT_THAT(way.loss, HasSubstr(way.lossy ? "3 writes in " + name + ", by a client or a plugin"
+                                              : "no client has written"));
+  }
+}
+
 TEST(LossTest, WritesToDataStreamsCount) {
   ClusterObservation cluster;
   for (const char* name : {".ds-logs-000001", ".opendistro-job-scheduler-lock", ".kibana_1"}) {

@@ -1,0 +1,78 @@
+// Counts the writes that the restore of a volume backup discards. Declared in rollback.h.
+#include <algorithm>
+
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/rollback/rollback.h"
+
+namespace drover::rollout {
+namespace {
+
+using OperationCounts = std::map<std::string, uint64_t>;
+
+constexpr size_t kMostNamedIndexes = 20;
+
+// Plugins write to these by themselves, and they hold nothing that a user has created.
+bool IsHousekeepingIndex(const std::string& name) {
+  return IsPluginLog(name) || name.starts_with(".opendistro-ism-managed-index-history-") ||
+         name == ".opendistro-job-scheduler-lock" || name == ".opensearch-alerting-config-lock" ||
+         name == ".plugins-ml-config";
+}
+
+// Earlier releases stored no UUID, and an observation may lack it. Then the name decides.
+auto FindIndex(const std::map<std::string, uint64_t>& at_stop, const IndexView& index) {
+  if (const auto named = at_stop.find(index.name); named != at_stop.end()) return named;
+  if (!index.uuid.empty()) return at_stop.find(OperationsKey(index));
+  const auto next = at_stop.lower_bound(index.name + "/");
+  return next != at_stop.end() && next->first.starts_with(index.name + "/") ? next : at_stop.end();
+}
+
+// By index name, for those that have changed.
+OperationCounts WritesByIndex(OperationCounts at_stop, const ClusterObservation& cluster) {
+  OperationCounts writes;
+  for (const IndexView& index : cluster.indices) {
+    if (!CountsAsWritten(index)) continue;
+    const uint64_t now = *index.operations;
+    const auto before = FindIndex(at_stop, index);
+    if (before == at_stop.end()) {
+      writes[index.name] = std::max<uint64_t>(1, now);
+      continue;
+    }
+    if (now != before->second) writes[index.name] = now > before->second ? now - before->second : 1;
+    at_stop.erase(before);
+  }
+  for (const auto& [gone, operations] : at_stop) ++writes[gone.substr(0, gone.find('/'))];
+  return writes;
+}
+
+}  // namespace
+
+bool CountsAsWritten(const IndexView& index) {
+  return index.operations && !IsHousekeepingIndex(index.name);
+}
+
+std::string OperationsKey(const IndexView& index) {
+  return index.uuid.empty() ? index.name : index.name + "/" + index.uuid;
+}
+
+std::optional<uint64_t> WrittenSince(const OperationCounts& at_stop,
+                                     const ClusterObservation& cluster) {
+  const auto is_counted = [](const IndexView& index) { return index.operations.has_value(); };
+  if (!cluster.indices.empty() && std::ranges::none_of(cluster.indices, is_counted))
+    return std::nullopt;
+  uint64_t written = 0;
+  for (const auto& [index, writes] : WritesByIndex(at_stop, cluster)) written += writes;
+  return written;
+}
+
+std::string DescribeSystemWrites(const OperationCounts& at_stop,
+                                 const ClusterObservation& cluster) {
+  std::vector<std::string> parts;
+  for (const auto& [index, writes] : WritesByIndex(at_stop, cluster)) {
+    if (IsUserIndex(index)) continue;
+    parts.push_back(std::to_string(writes) + (writes == 1 ? " write in " : " writes in ") + index);
+  }
+  return parts.empty() ? "" : Join(parts, kMostNamedIndexes) + ", by a client or a plugin";
+}
+
+}  // namespace drover::rollout
