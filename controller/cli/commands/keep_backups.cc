@@ -16,7 +16,7 @@ constexpr Millis kBackupRemovalTimeout{600'000};
 struct EndedRollout {
   std::string id;
   std::string cluster_uuid;  // empty for a repair of nodes that were all down
-  bool upgraded = false;
+  bool upgraded = false;     // it changed the version, and has not been rolled back
 };
 
 // Newest first, by the controller's order and not by the hosts' clocks. None while one is open.
@@ -24,6 +24,7 @@ grpc::Status ListEndedRollouts(Session& session, const std::string& cluster,
                                std::vector<EndedRollout>& ended) {
   v1::ListRolloutsRequest request;
   request.set_cluster(cluster);
+  std::map<std::string, bool> undone;  // by upgrade; its newest rollback or revert decides
   while (true) {
     v1::ListRolloutsResponse page;
     grpc::Status status = session.Call(session.connection().rollouts(),
@@ -33,9 +34,13 @@ grpc::Status ListEndedRollouts(Session& session, const std::string& cluster,
         ended.clear();  // it may need any of them
         return status;
       }
+      if (rollout.state() == v1::ROLLOUT_STATE_ROLLED_BACK)
+        undone.emplace(rollout.undoes(), rollout.reverts().empty());
+      const bool only_repaired = rollout.repair() && rollout.from_version() == rollout.to_version();
       ended.push_back({rollout.id(), rollout.cluster_uuid(),
                        rollout.kind() == v1::ROLLOUT_KIND_UPGRADE &&
-                           rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED});
+                           rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED && !only_repaired &&
+                           !undone[rollout.id()]});
     }
     if (!status.ok() || page.next_page_token().empty()) return status;
     request.set_page_token(page.next_page_token());

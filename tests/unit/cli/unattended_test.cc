@@ -130,6 +130,22 @@ TEST_F(UnattendedTest, FailedAttemptsDoNotPushOutTheBackupOfASuccessfulUpgrade) 
   EXPECT_EQ(Patch("1").exit, Exit::kError);
 }
 
+TEST_F(UnattendedTest, ARolledBackUpgradeDoesNotPushOutTheBackupOfTheRunningVersion) {
+  AddRollout("revert", v1::ROLLOUT_STATE_ABORTED);
+  AddRollout("rollback", v1::ROLLOUT_STATE_ROLLED_BACK);
+  for (v1::Rollout& rollout : *history_.mutable_rollouts()) {
+    rollout.set_kind(v1::ROLLOUT_KIND_ROLLBACK);
+    rollout.set_undoes("b");
+  }
+  history_.mutable_rollouts(0)->set_reverts("rollback");
+  AddRollout("b", v1::ROLLOUT_STATE_SUCCEEDED);
+  AddRollout("a", v1::ROLLOUT_STATE_SUCCEEDED);
+  EXPECT_EQ(Patch("1").err, "");
+  history_.mutable_rollouts(0)->set_state(v1::ROLLOUT_STATE_ROLLED_BACK);
+  EXPECT_EQ(Patch("1").exit, Exit::kOk);
+  EXPECT_THAT(snapshots_.deleted.names(), ElementsAre("drover-a"));
+}
+
 TEST_F(UnattendedTest, ANewClusterDoesNotPushOutTheLastBackupOfTheEarlierOne) {
   for (const std::string id : {"c", "b", "a"}) {
     AddRollout(id, v1::ROLLOUT_STATE_SUCCEEDED);
