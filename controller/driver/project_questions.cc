@@ -101,7 +101,7 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
       if (request.from_files) AskAboutReturn(one, service, question);
     }
   }
-  if (service != nullptr) AskAboutImage(request, *service, question);
+  if (service != nullptr && !request.companions_only) AskAboutImage(request, *service, question);
   if (!options.images) return;
   question->image_folder = home.empty() ? rollout::PluginFolder() : home + "/plugins";
   if (options.request.to_version.empty()) return;

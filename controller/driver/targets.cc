@@ -8,6 +8,7 @@
 #include "controller/driver/await_agent.h"
 #include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/planning/versions/applications.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -81,9 +82,25 @@ class TargetLookup {
     return {request_};
   }
 
+  // A range must not fail at every run because a patch release has no Dashboards image.
+  bool DashboardsCanFollow() {
+    auto behind = rollout::FindDashboardsMismatches(spec_, world_);
+    std::erase_if(behind, [this](const auto& one) {
+      return !one.upgradable || (one.only_patch && IsVersionRange(request_.to_version));
+    });
+    if (behind.empty()) return false;
+    const auto missing = FindMissingImages(agents_, spec_, {running_.opensearch}, cache_);
+    for (const auto& [version, image] : missing)
+      request_.target_notes.push_back(behind.front().text + "; the registry has no " + image);
+    return missing.empty();
+  }
+
+  // The nodes run the target.
   ExactTarget Reached() {
+    const bool dashboards_follows = DashboardsCanFollow();
     request_.resolved = true;
     request_.to_version = running_.opensearch.ToString();
+    if (dashboards_follows) return {rollout::ForCompanionsOnly(request_)};
     return {.request = request_, .reached = true};
   }
 
@@ -304,6 +321,7 @@ rollout::World ReportedWorld(fleet::Agents& agents, const rollout::ClusterSpec& 
   while (!nodes.empty() && nodes.size() < spec.members.size()) nodes.push_back(nodes.front());
   std::set<std::string> names;
   for (const rollout::MemberSpec& member : spec.members) names.insert(member.host);
+  for (const rollout::CompanionSpec& companion : spec.companions) names.insert(companion.host);
   for (const std::string& name : names) {
     if (auto host = agents.Host(name)) world.hosts.push_back(*std::move(host));
   }

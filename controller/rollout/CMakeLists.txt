@@ -35,6 +35,7 @@ drover_room(drover_planning
     planning/versions/applications.cc
     planning/snapshots/backup.cc
     planning/batches.cc
+    planning/versions/dashboards.cc
     planning/drain_plan.cc
     planning/fingerprint.cc
     planning/from_files.cc

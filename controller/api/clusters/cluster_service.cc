@@ -7,12 +7,14 @@
 #include "controller/api/clusters/cluster_changes.h"
 #include "controller/api/rollouts/plan_request.h"
 #include "controller/api/server/unary.h"
+#include "controller/driver/targets.h"
 #include "controller/jobs/messages.h"
 #include "controller/jobs/selection.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/same_members.h"
 #include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::api {
@@ -165,6 +167,10 @@ Status ClusterService::Get(const std::string& name, pb::Cluster* out) {
   out->set_active_rollout(ActiveRollout(name));
   AddDrift(spec, parts_.agents->Hosts(), out);
   Merge(looks_.At({{record.file, spec}}, jobs::Depth::kMembers, look_timeout_).front(), out);
+  const rollout::World world = driver::ReportedWorld(*parts_.agents, spec, out->version());
+  for (const auto& mismatch : rollout::FindDashboardsMismatches(spec, world)) {
+    if (mismatch.upgradable) out->add_outdated_dashboards(mismatch.text);
+  }
   return OkStatus();
 }
 

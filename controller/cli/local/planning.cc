@@ -84,7 +84,9 @@ std::optional<Exit> ReportFinishedUpgrade(Session& session, const PlanArgs& args
   request.set_name(args.cluster);
   const auto now =
       Ask(session.connection().clusters(), &v1::ClusterService::Stub::GetCluster, request);
-  if (!now.ok() || now->cluster().version() != args.to) return std::nullopt;
+  if (!now.ok() || now->cluster().version() != args.to ||
+      !now->cluster().outdated_dashboards().empty())
+    return std::nullopt;
   return session.Show(last, {Line("cluster " + Sanitize(args.cluster) + " already runs " + args.to +
                                   "; for details: drover rollout show " + Sanitize(last.id()))});
 }

@@ -320,8 +320,8 @@ class Draft {
          ", whose tag is not the cluster's version: an upgrade does not include it (companions)");
   }
 
-  // 2.17.1 beside nodes of 2.17, and "latest" or "2" of Dashboards' own image; not 26.01.0 of a
-  // product that has OpenSearch in it.
+  // 2.17.1 beside nodes of 2.17, and "latest", "2" or an older version of Dashboards' own image;
+  // not 26.01.0 of a product that has OpenSearch in it.
   bool FollowsCluster(const rollout::ImageReference& image) const {
     const bool own = image.repository.ends_with("opensearch-dashboards");
     const auto tag = rollout::ParseVersion(image.tag);
@@ -335,7 +335,7 @@ class Draft {
     const auto& nodes = group_.cluster->nodes;
     return std::any_of(nodes.begin(), nodes.end(), [&](const auto& node) {
       const auto version = rollout::ParseVersion(node.version);
-      return floats(node.version) ||
+      return floats(node.version) || (own && tag && tag < version) ||
              (tag && version && version->major == tag->major && version->minor == tag->minor);
     });
   }

@@ -55,6 +55,8 @@ std::vector<CheckResult> RunThose(const PlanRequest& request, const ClusterSpec&
   for (const Check& check : AllChecks()) {
     if (only_of_image && !check.of_image) continue;
     if (spec.service && !check.of_services) continue;
+    // No node stops, so only the checks of containers and of the cluster's identity apply.
+    if (request.companions_only && !check.of_services && !check.without_work) continue;
     if (check.needs_target && request.to_version.empty()) continue;
     if (check.of_files && !request.from_files) continue;
     const bool of_version = check.needs_target && !check.of_image && !check.of_pull;

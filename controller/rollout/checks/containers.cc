@@ -73,6 +73,7 @@ Problem ContainerProblem(const CheckInput& in, const Match& match) {
   const bool stopped = in.request.adopt && match.node == nullptr;
   if (stopped) return DenialProblem(*match.project, where);
   if (!service.container || service.container->state != "running") return NotRunning(in, match);
+  if (in.request.companions_only) return {};
   Problem other = OtherImage(in, match);
   if (TargetsImages(in.request)) {
     if (Problem target = FileTargetProblem(in, match); !target.empty()) return target;

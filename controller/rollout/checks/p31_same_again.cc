@@ -142,6 +142,7 @@ Finding RunP31(const CheckInput& in) {
   RecreateFindings found;
   const std::vector<std::string>& asked = in.request.members;
   for (const Match& match : in.matches) {
+    if (in.request.companions_only) break;
     if (!asked.empty() && std::ranges::count(asked, match.Name()) == 0) continue;
     const bool is_node = !in.spec.service && match.service != nullptr;
     LookAtContainer(in, match,

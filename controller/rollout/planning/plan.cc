@@ -38,7 +38,7 @@ constexpr char kByHand[] =
 // In an image reference: the version of the hop.
 
 Status CheckRestart(const PlanRequest& request) {
-  if (!request.to_version.empty() && request.image.empty() && !request.from_files) {
+  if (!request.to_version.empty() && request.image.empty() && !request.MovesCompanions()) {
     return InvalidArgument("a restart does not change the version; to change it: drover upgrade " +
                            request.cluster + " --to VERSION");
   }

@@ -163,11 +163,15 @@ struct PlanRequest {
   std::vector<std::string> target_notes = {};
   bool repair = false;  // its nodes are down before it begins (repair/)
   std::optional<Millis> min_healthy_time = std::nullopt;  // instead of the rule
+  // A restart of no node, which brings the companions to the version that the nodes run.
+  bool companions_only = false;
 
   bool Waives(const std::string& check) const;
   // An upgrade, or a restart with another image: its `to_version` is the one that runs.
   bool HasTarget() const { return kind != Kind::kRollback && !to_version.empty(); }
-  bool MovesCompanions() const { return HasTarget() && (kind == Kind::kUpgrade || from_files); }
+  bool MovesCompanions() const {
+    return HasTarget() && (kind == Kind::kUpgrade || from_files || companions_only);
+  }
   bool operator==(const PlanRequest&) const = default;
 };
 

@@ -9,6 +9,7 @@
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/from_files.h"
 #include "controller/rollout/planning/sharing.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -29,7 +30,7 @@ void NoteTag(const std::string& version, PlannedMember* member) {
 // Whether a member beside the companion runs the old image while its file names the new one: then
 // that says nothing of what the companion runs either.
 bool IsFileAhead(const World& world, const Plan& plan, const CompanionSpec& companion) {
-  return plan.request.adopt ||
+  return plan.request.adopt || plan.request.companions_only ||
          std::any_of(plan.members.begin(), plan.members.end(), [&](const PlannedMember& member) {
            const ServiceView* service = world.Service(member.host, member.project, member.service);
            return member.host == companion.host && member.project == companion.project &&
@@ -111,7 +112,7 @@ void AddNote(const std::string& text, PlannedMember* member) {
 Status SelectMembers(const std::vector<std::string>& names, Plan* plan) {
   // A restart from files lists every node that differs.
   const bool listed = plan->request.from_files && !plan->ChangesVersion() && !plan->request.adopt;
-  if (names.empty() && !listed) return OkStatus();
+  if (names.empty() && !listed && !plan->request.companions_only) return OkStatus();
   std::string known;
   for (const PlannedMember& member : plan->members) {
     const bool absent = member.node_id.empty() && !plan->OfService();
@@ -141,6 +142,9 @@ void AddCompanions(const World& world, Plan* plan) {
     PlannedMember companion = ToPlanned(spec, plan->Target());
     const ServiceView* service = world.Service(spec.host, spec.project, spec.service);
     if (from_files && (service == nullptr || !ImageDiffers(*service))) continue;
+    if (plan->request.companions_only && service != nullptr &&
+        RunsNewerThan(*service, plan->Target()))
+      continue;
     if (from_files) {
       companion.to_image = service->image;
       PlanLocalImage(*service, &companion);

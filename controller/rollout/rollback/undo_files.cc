@@ -74,7 +74,7 @@ std::string HowToReturnToImage(const Plan& plan) {
            RetainedImage(first.project, first.service, name) + " " + first.from_image +
            "), then run " + from_files;
   }
-  if (plan.request.from_files) {
+  if (plan.request.from_files || plan.request.companions_only) {
     return "make the files name " + first.from_image + " again, then run " + from_files;
   }
   if (first.from_image == first.to_image) {

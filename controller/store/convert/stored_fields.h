@@ -63,7 +63,7 @@ DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, a
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
-              leave_failed, resolved, target_notes, repair, min_healthy_time)
+              leave_failed, resolved, target_notes, repair, min_healthy_time, companions_only)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)

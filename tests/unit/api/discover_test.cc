@@ -244,6 +244,7 @@ TEST_F(DiscoverTest, DashboardsOfTheClustersVersionFollowIt) {
   for (const char* floating : {"x/opensearch-dashboards:latest", "x/opensearch-dashboards:2"}) {
     ASSERT_EQ(with(floating).spec.companions.size(), 1U) << floating;
   }
+  EXPECT_EQ(with("x/opensearch-dashboards:1.3.20").spec.companions.size(), 1U);
   for (const char* image : {"x/opensearch-dashboards:1", "malcolm/dashboards:26.01.0"}) {
     const jobs::Proposal other = with(image);
     EXPECT_TRUE(other.spec.companions.empty()) << image;

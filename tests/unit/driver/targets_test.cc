@@ -107,6 +107,18 @@ TEST_F(TargetsTest, ARangeWaitsForTheImageOfDashboards) {
   EXPECT_EQ(To("2"), "2.19.10");
 }
 
+TEST_F(TargetsTest, TheRunningVersionUpgradesADashboardsThatIsBehind) {
+  spec_.companions = {{"h1", "search", "app", "r/dashboards:{version}"}};
+  Run("3.2.0", "r/opensearch:latest", "r/dashboards:2.19.4");
+  for (const char* to : {"3.2.0", "latest"}) {
+    EXPECT_EQ(To(to), "3.2.0");
+    EXPECT_TRUE(result_.companions_only);
+  }
+  Run("2.19.10", "r/opensearch:latest", "r/dashboards:2.19.4");
+  EXPECT_EQ(To("2.19.10"), "nothing");
+  EXPECT_THAT(result_.target_notes, Contains(HasSubstr("has no r/dashboards:2.19.10")));
+}
+
 TEST_F(TargetsTest, AnExactVersionAsksNoRegistry) {
   EXPECT_EQ(To("2.19.4"), "2.19.4");
   EXPECT_EQ(To("2.17.1"), "nothing");

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/matchers.h"
@@ -280,6 +281,45 @@ TEST(Companions, OneThatCannotBeReachedBlocks) {
   world = WorldWithCompanions();
   world.projects[{"h1", "ui"}].denials = {"/etc/drover/agent.yaml does not allow the image x"};
   EXPECT_THAT(RunOne("P23", world, Spec()).evidence, HasSubstr("does not allow"));
+}
+
+World WorldWithDashboards(const std::string& tag) {
+  World world = WorldWithCompanions();
+  ServiceView& service = world.projects.at({"h1", "ui"}).services[0];
+  service.image = service.container->image = WithTag(service.image, tag);
+  return world;
+}
+
+TEST(DashboardsVersionTest, AnotherVersionIsReported) {
+  const auto find = [](const std::string& tag) {
+    return FindDashboardsMismatches(Spec(), WorldWithDashboards(tag));
+  };
+  for (const char* tag : {kOld, "2", "latest", "26.1.0"}) EXPECT_TRUE(find(tag).empty()) << tag;
+  EXPECT_EQ(find("1.3.20").at(0).text, "dash@h1 runs Dashboards 1.3.20, but the nodes run 2.17.1");
+  EXPECT_THAT(find("1").at(0).command, HasSubstr("--to 2.17.1"));
+  EXPECT_TRUE(find("2.17.0").at(0).only_patch);
+  EXPECT_FALSE(find("3.5.0").at(0).upgradable);
+  World mixed = WorldWithDashboards("1.3.20");
+  mixed.cluster.nodes[0].version = kNew;
+  EXPECT_TRUE(FindDashboardsMismatches(Spec(), mixed).empty());
+}
+
+TEST(DashboardsVersionTest, ItIsUpgradedWithoutStoppingANode) {
+  const World world = WorldWithDashboards("1.3.20");
+  PlanRequest request = UpgradeRequest();
+  request.to_version = kOld;
+  const auto plan = MakePlan(PlanId("7f3c9a1e"), ForCompanionsOnly(request), Spec(), world, {});
+  ASSERT_TRUE(plan.ok()) << plan.status().ToString();
+  ASSERT_TRUE(plan->Startable());
+  EXPECT_TRUE(plan->members.empty());
+  ASSERT_EQ(plan->companions.size(), 1U);
+  EXPECT_EQ(plan->companions[0].to_image, WithTag(kDashboards, kOld));
+  Harness h(*plan, world);
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_EQ(OfCompanions(h), h.verbs());
+  EXPECT_THAT(h.verbs(), Contains(HasSubstr("SetImage")));
 }
 
 }  // namespace

@@ -21,6 +21,8 @@ constexpr int kMostNamedNodes = 6;
 constexpr Millis kLongRollout{120'000};
 
 std::string PlanTitle(const v1::Plan& plan) {
+  if (plan.members().empty() && !plan.companions().empty() && plan.undoes().empty())
+    return "Upgrade the companions of " + Sanitize(plan.cluster());
   const std::string verb = plan.repair()                              ? "Repair "
                            : !plan.reverts().empty()                  ? "Revert the rollback of "
                            : plan.kind() == v1::ROLLOUT_KIND_ROLLBACK ? "Roll back "
@@ -37,6 +39,7 @@ std::string ServicesInWords(const PlannedServices& planned) {
 }
 
 std::string OrderOfServices(const v1::Plan& plan) {
+  if (plan.members().empty()) return ServicesInWords(plan.companions());
   std::string text = ServicesInWords(plan.members());
   if (plan.members_size() > 1) {
     text += plan.strategy() == v1::STRATEGY_FULL ? " together" : " in turn";
@@ -52,6 +55,7 @@ std::string NodesInWords(const PlannedServices& planned, const std::string& noun
 }
 
 std::string OrderOfNodes(const v1::Plan& plan) {
+  if (plan.members().empty()) return "none; only " + NodesInWords(plan.companions(), "companion");
   std::set<uint32_t> batches;
   for (const v1::PlannedMember& one : plan.members()) batches.insert(one.batch());
   std::string text = NodesInWords(plan.members(), "node") + " on " + Count(HostCount(plan), "host");
@@ -76,7 +80,7 @@ std::string ImpactInWords(const v1::Plan& plan) {
 
 std::string NewImages(const v1::Plan& plan) {
   std::set<std::string> images;
-  for (const v1::PlannedMember& one : plan.members()) {
+  for (const v1::PlannedMember& one : plan.members().empty() ? plan.companions() : plan.members()) {
     if (!one.to_image().empty() && one.to_image() != one.from_image())
       images.insert(one.to_image());
   }

@@ -1,0 +1,33 @@
+// Dashboards services that run another version than the nodes.
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_DASHBOARDS_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_DASHBOARDS_H_
+
+#include <string>
+#include <vector>
+
+#include "controller/rollout/planning/plan.h"
+
+namespace drover::rollout {
+
+struct DashboardsMismatch {
+  std::string text;  // what differs, and what to do before `command`
+  std::string command;
+  bool upgradable = false;  // by an upgrade to the nodes' version
+  // Dashboards works with such nodes, and some patch releases have no Dashboards image.
+  bool only_patch = false;
+};
+
+// Of the companions and the nodes' projects, by the tags of their containers in `world` or else in
+// the hosts' last reports. Empty unless all nodes run one version.
+std::vector<DashboardsMismatch> FindDashboardsMismatches(const ClusterSpec& spec,
+                                                         const World& world);
+
+// Whether the service's container has a tag of a later version than `version`.
+bool RunsNewerThan(const ServiceView& service, const std::string& version);
+
+// Turns a request for the version that the nodes run into one that upgrades only the companions.
+PlanRequest ForCompanionsOnly(PlanRequest request);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_DASHBOARDS_H_
