@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "controller/api/campaigns/campaign_view.h"
 #include "controller/api/convert/convert.h"
+#include "controller/driver/targets.h"
 #include "controller/jobs/controllers.h"
 
 namespace drover::api {
@@ -323,6 +324,7 @@ Status AttentionMonitor::Report(const std::string& notifier,
 }
 
 void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const jobs::Look& seen) {
+  const rollout::World world = driver::ReportedWorld(*parts_.agents, cluster.spec, seen.version());
   const std::lock_guard lock(mutex_);
   const auto is_current = [&] {
     const auto known = state_.clusters.find(cluster.spec.name);
@@ -337,6 +339,8 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   attention::Cluster& known = state_.clusters.at(cluster.spec.name);
   if (changed && !ReadRollouts(cluster.spec.name, &known).ok()) return;
   known.sample = attention::NextSample(known, seen, parts_.clock->Now());
+  if (!seen.version().empty())
+    known.dashboards = rollout::FindDashboardsMismatches(cluster.spec, world);
 }
 
 void AttentionMonitor::StartHealthChecks(jobs::ClusterLooks& looks, Millis interval) {

@@ -52,6 +52,7 @@ Result Evaluate(const State& state) {
   Result result;
   AddRolloutItems(state, &result);
   AddClusterItems(state, &result);
+  AddDashboardsItems(state, &result);
   AddCampaignItems(state, &result);
   AddDrainItems(state, &result);
   AddInfrastructureItems(state, &result);

@@ -15,6 +15,7 @@ void AddRolloutItems(const State& state, Result* result);
 void AddClusterItems(const State& state, Result* result);
 void AddCampaignItems(const State& state, Result* result);
 void AddDrainItems(const State& state, Result* result);
+void AddDashboardsItems(const State& state, Result* result);
 // Hosts, certificates, notifiers and the controller.
 void AddInfrastructureItems(const State& state, Result* result);
 

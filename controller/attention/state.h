@@ -11,6 +11,7 @@
 
 #include "common/base/time.h"
 #include "controller/model/cluster_spec.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "drover/control/v1/attention.pb.h"
 #include "drover/control/v1/campaign.pb.h"
 #include "drover/control/v1/cluster.pb.h"
@@ -57,6 +58,8 @@ struct Cluster {
   bool downtime_planned = false;            // by the newest rollout
   Millis expected_downtime{};               // by its plan
   std::optional<std::string> newest_patch;  // as in pb::Cluster
+  // At the last health check that saw a version.
+  std::vector<rollout::DashboardsMismatch> dashboards;
 };
 
 struct Campaign {

@@ -6,6 +6,7 @@
 #include "common/base/log.h"
 #include "controller/driver/targets.h"
 #include "controller/jobs/selection.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 
 namespace drover::api {
 namespace {
@@ -54,6 +55,8 @@ Status NewerReleases::List(const pb::ListVersionsRequest& request,
     out->set_version(look.version());
     if (look.version().empty()) return Unavailable(look.problem());
     const rollout::World world = driver::ReportedWorld(*parts_.agents, spec, look.version());
+    for (const auto& mismatch : rollout::FindDashboardsMismatches(spec, world))
+      out->add_dashboards(mismatch.text + "; to fix it: " + mismatch.command);
     DROVER_ASSIGN_OR_RETURN(auto running, rollout::FindRunningRelease(spec, world));
     DROVER_ASSIGN_OR_RETURN(running.rolled_back,
                             driver::FindRolledBack(*parts_.rollouts, spec.name));

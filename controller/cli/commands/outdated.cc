@@ -35,6 +35,8 @@ Lines RenderVersions(const v1::ListVersionsResponse& response, const View& view)
                     cluster.name() + ": a newer release is held back: " + release->held_back(), 0,
                     Tone::kPlain, view);
     }
+    for (const std::string& mismatch : cluster.dashboards())
+      AppendWrapped(notes, cluster.name() + ": " + mismatch, 0, Tone::kWarn, view);
     if (!cluster.no_registry().empty()) {
       AppendWrapped(
           notes, cluster.name() + ": only the images on its hosts count: " + cluster.no_registry(),

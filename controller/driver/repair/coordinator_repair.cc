@@ -8,6 +8,7 @@
 #include "controller/driver/repair/repair_search.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_refusal.h"
@@ -66,8 +67,7 @@ std::string LastUpgrade(const std::vector<rollout::Rollout>& newest, const Repai
   });
   if (last == newest.end()) return "";
   const auto has_its_data = [&last](const rollout::DiagnosedNode& node) {
-    return (node.down || node.health.HasFault()) &&
-           node.data_version == rollout::ParseVersion(last->plan->Target());
+    return node.down && node.data_version == rollout::ParseVersion(last->plan->Target());
   };
   return std::ranges::any_of(report.nodes, has_its_data) ? last->id.str() : "";
 }
@@ -93,19 +93,6 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
   report->Advise(
       {"To try " + targets.front().version.ToString() + ", and start it after a confirmation:",
        "drover repair " + spec.name});
-}
-
-// A repair starts nodes, which does not help one that runs.
-void AdviseOnRunningNodes(const std::vector<rollout::Rollout>& newest, RepairReport* report) {
-  const auto has_crashed = [](const rollout::DiagnosedNode& node) {
-    return node.health.cause == health::Cause::kCrashed ||
-           node.health.cause == health::Cause::kOutOfMemory;
-  };
-  const std::string upgrade = LastUpgrade(newest, *report);
-  if (upgrade.empty() || std::ranges::none_of(report->nodes, has_crashed)) return;
-  report->Advise(
-      {"That has happened since the last upgrade. To roll it back, after seeing what that loses:",
-       "drover rollout rollback " + upgrade});
 }
 
 // A node that has started on an empty volume is healthy, as a new cluster.
@@ -165,7 +152,9 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, kRolloutsWithBackups));
   if (std::ranges::none_of(report.nodes, &rollout::DiagnosedNode::down)) {
     AdviseIfNewCluster(leftovers_, newest, world, &report);
-    AdviseOnRunningNodes(newest, &report);
+    for (const auto& mismatch : rollout::FindDashboardsMismatches(draft.spec, world)) {
+      if (!mismatch.only_patch) report.Advise({mismatch.text + ". To fix it:", mismatch.command});
+    }
     DROVER_ASSIGN_OR_RETURN(report.checks, Check(restart));
     report.checks = HealthProblems(std::move(report.checks));
     return report;

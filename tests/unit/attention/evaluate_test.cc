@@ -103,6 +103,16 @@ TEST_F(AttentionTest, AWriteBlockIsListedUntilTheClusterSaysThatItIsGone) {
   EXPECT_EQ(check("write_blocks: ''"), "");
 }
 
+TEST_F(AttentionTest, ADashboardsOfAnotherMinorVersionIsListedUnlessARolloutIsOpen) {
+  Check(seconds(1));
+  logs_.dashboards.emplace_back().only_patch = true;
+  EXPECT_EQ(Kinds(), "");
+  logs_.dashboards.emplace_back();
+  EXPECT_EQ(Kinds(), "cluster_dashboards_version");
+  logs_.rollouts.emplace_back();
+  EXPECT_EQ(Kinds(), "");
+}
+
 TEST_F(AttentionTest, ANodeThatTheFileDoesNotListIsAnItemOfItsOwn) {
   const auto check = [this](const std::string& more) {
     state_.now += seconds(5);
