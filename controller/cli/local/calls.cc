@@ -60,7 +60,8 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
     if (one.state() == v1::ROLLOUT_STATE_PAUSED) work.back().paused_at = one.sequence();
     work.back().paused_by_failure =
         one.pause_cause() == v1::PAUSE_CAUSE_FAILURE && one.holds_size() <= 1;
-    for (const v1::MemberProgress& member : one.members()) {
+    for (const v1::MemberProgress& member :
+         one.members().empty() ? one.companions() : one.members()) {
       work.back().nodes.insert(member.member().name());
       work.back().images.insert(member.to_image());
       if (member.from_image() != member.to_image())
