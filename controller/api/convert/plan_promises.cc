@@ -33,6 +33,7 @@ bool KeepsCopies(const rollout::Plan& plan) {
 std::vector<std::string> Promises(const rollout::Plan& plan) {
   if (plan.undo) return UndoPromises(plan);
   if (plan.request.drain) return DrainPromises(plan);
+  if (plan.request.companions_only) return {"no node stops"};
   if (plan.StopsAll()) {
     return {"all nodes are down at the same time",
             "an offline backup of each volume: a rollback loses nothing until clients write again"};
