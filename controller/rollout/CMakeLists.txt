@@ -21,7 +21,6 @@ drover_room(drover_planning
     checks/calls.cc
     checks/checks.cc
     checks/companion_hosts.cc
-    checks/config_mounts.cc
     checks/containers.cc
     checks/file_targets.cc
     checks/image_edits.cc
@@ -35,7 +34,6 @@ drover_room(drover_planning
     planning/versions/applications.cc
     planning/snapshots/backup.cc
     planning/batches.cc
-    planning/versions/dashboards.cc
     planning/drain_plan.cc
     planning/fingerprint.cc
     planning/from_files.cc
@@ -64,6 +62,8 @@ drover_room(drover_planning
     planning/wanted_image.cc
     planning/windows.cc
     planning/zones.cc
+    checks/config_mounts.cc
+    planning/versions/dashboards.cc
   DEPENDS drover_model drover_base)
 
 # The engine: Step.
@@ -121,7 +121,6 @@ drover_room(drover_rollout
     repair/repair_steps.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
-    rollback/lost_writes.cc
     rollback/revert_plan.cc
     rollback/rollback.cc
     rollback/undo_basis.cc
@@ -149,6 +148,7 @@ drover_room(drover_rollout
     node/volumes.cc
     wait.cc
     waits.cc
+    rollback/lost_writes.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
 # Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.
