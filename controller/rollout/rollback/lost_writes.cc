@@ -12,11 +12,11 @@ using OperationCounts = std::map<std::string, uint64_t>;
 
 constexpr size_t kMostNamedIndexes = 20;
 
-// Plugins write to these by themselves, and they hold nothing that a user has created.
+// The nodes write to these by themselves, and they hold nothing that a user has created.
 bool IsHousekeepingIndex(const std::string& name) {
   return IsPluginLog(name) || name.starts_with(".opendistro-ism-managed-index-history-") ||
          name == ".opendistro-job-scheduler-lock" || name == ".opensearch-alerting-config-lock" ||
-         name == ".plugins-ml-config";
+         name == ".plugins-ml-config" || name == ".tasks";
 }
 
 // Earlier releases stored no UUID, and an observation may lack it. Then the name decides.
