@@ -13,7 +13,7 @@ drover_unity_group(drover_simulation campaigns/coordinator campaigns/gates campa
   campaigns/scenario
   campaigns/site promises run_checks run_faults run_undo sim_agent sim_cluster sim_cluster_view sim_companion)
 drover_unity_group(drover_simulation scenario sim_controller sim_file sim_hooks sim_network sim_reach sim_rest sim_snapshots
-  sim_volumes sim_images sim_world simulation world_faults)
+  sim_boot sim_volumes sim_images sim_world simulation world_faults)
 drover_unity_group(drover_simulation standbys/database standbys/group standbys/machine standbys/machine_lease standbys/setup
   run_standbys campaigns/controller_terms run_owner)
 drover_unity_group(drover_simulation_test campaigns_test crash_points_test external_files_test found_test hooks_test late_stop_test

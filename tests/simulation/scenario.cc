@@ -67,6 +67,11 @@ constexpr std::array<KindInfo, kFaultKinds> kKinds = {{
     {"FileChanges", Shape::kSpan, true, 120},
     {"HooksFail", Shape::kSpan, true, 120},
     {"NodeRejectsOptions", Shape::kMoment, true, 0},
+    {"NodeHangs", Shape::kMoment, true, 0},
+    {"NodeCrashesLater", Shape::kMoment, true, 0},
+    {"NodeOutOfMemory", Shape::kMoment, true, 0},
+    {"NodeUnreachable", Shape::kMoment, true, 0},
+    {"NodeFillsDisk", Shape::kMoment, true, 0},
 }};
 
 const KindInfo& Info(FaultKind kind) { return kKinds[static_cast<size_t>(kind)]; }
@@ -151,6 +156,19 @@ void ChooseCopiesAndElections(uint64_t seed, Scenario* scenario) {
   scenario->search_replica = random.Chance(40) && plain && scenario->members == 5;
   if (!random.Chance(15)) return;
   scenario->faults.push_back(MakeFault(FaultKind::kElectionMoves, scenario->members, random));
+}
+
+// A bad release fails on every host.
+void ChooseUnhealthyNodes(uint64_t seed, Scenario* scenario) {
+  Random random(seed * 0xd1342543de82ef95ULL + 47);
+  scenario->watches = random.Chance(25);
+  if (scenario->faults.empty() || !random.Chance(15)) return;
+  constexpr int kFirst = static_cast<int>(FaultKind::kNodeHangs);
+  const auto kind = static_cast<FaultKind>(kFirst + random.Below(kFaultKinds - kFirst));
+  if (random.Chance(50))
+    return scenario->faults.push_back(MakeFault(kind, scenario->members, random));
+  for (int host = 0; host < scenario->members; ++host)
+    scenario->faults.push_back({kind, {}, 0, host});
 }
 
 // From a stream of its own too.
@@ -288,6 +306,7 @@ Scenario MakeScenario(uint64_t seed) {
   ChooseRepository(seed, &scenario);
   ChooseCopiesAndElections(seed, &scenario);
   ChooseBackup(seed, &scenario);
+  ChooseUnhealthyNodes(seed, &scenario);
   scenario.major =
       random.Chance(25) && !scenario.restart && (scenario.undo == 0 || scenario.full_stop);
   if (seed % 16 == 3 || seed % 16 == 6) ChooseImageMode(&scenario);

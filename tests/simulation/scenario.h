@@ -76,8 +76,14 @@ enum class FaultKind {
   kHooksFail,
   // Of a member, with an owner: its new container exits before it has opened the data.
   kNodeRejectsOptions,
+  // Of a node's new container, also drawn apart.
+  kNodeHangs,  // after a fatal error
+  kNodeCrashesLater,
+  kNodeOutOfMemory,
+  kNodeUnreachable,
+  kNodeFillsDisk,
 };
-inline constexpr int kFaultKinds = static_cast<int>(FaultKind::kNodeRejectsOptions) + 1;
+inline constexpr int kFaultKinds = static_cast<int>(FaultKind::kNodeFillsDisk) + 1;
 inline constexpr int kDrawnKinds = static_cast<int>(FaultKind::kApprove) + 1;
 
 struct Fault {
@@ -126,7 +132,8 @@ struct Scenario {
   bool same_version = false;  // of a restart: to another image of the running version
   // The first stop comes kLongWait after the start: in a maintenance window, or after an approval.
   bool waits_for_window = false, waits_for_approval = false;
-  bool hooks = false;  // kSimHooks
+  bool watches = false;  // rules.min_healthy_time is set
+  bool hooks = false;    // kSimHooks
   // Clients write, and during pauses the owner starts and stops containers by hand (run_owner.cc).
   bool owner = false;
   // Instead, the owner adds the last node during the pause after the first batch, or removes it.

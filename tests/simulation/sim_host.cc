@@ -92,60 +92,14 @@ void SimHost::StartContainer() {
   Boot(life);
 }
 
-void SimHost::Join() {
-  ++joins_;
-  cluster_.Join(index_, content_);
-  promises_.OnJoined(node_, content_);
-}
-
-void SimHost::Boot(uint64_t life) {
-  const Millis boot = random_.Between(3'000, 7'000) * slowness();
-  schedule_.After(boot, [this, life] {
-    if (life == life_ && running_ && !hung_) Join();
-  });
-}
-
-void SimHost::BootBroken(FaultKind how, uint64_t life) {
-  switch (how) {
-    case FaultKind::kNodeNeverJoins:
-      hung_ = true;
-      return;
-    case FaultKind::kNodeBootsSlowly:
-      schedule_.After(random_.Between(20'000, 50'000), [this, life] {
-        if (life == life_ && running_) Join();
-      });
-      return;
-    case FaultKind::kNodeEndsAtBoot:
-      restarts_ = false;
-      schedule_.After(random_.Between(500, 3'000), [this, life] {
-        if (life == life_ && running_) EndContainer(1, false);
-      });
-      return;
-    case FaultKind::kNodeCrashLoops:
-      schedule_.After(random_.Between(500, 3'000), [this, life] {
-        if (life != life_ || !running_) return;
-        ++restart_count_;
-        EndContainer(1, false);
-      });
-      return;
-    default:  // joins, and leaves again
-      schedule_.After(random_.Between(3'000, 6'000), [this, life] {
-        if (life != life_ || !running_) return;
-        Join();
-        schedule_.After(random_.Between(500, 8'000), [this, life] {
-          if (life != life_ || !running_) return;
-          ++restart_count_;
-          EndContainer(1, false);
-        });
-      });
-  }
-}
-
 void SimHost::EndContainer(int exit_code, bool by_verb) {
   if (!running_) return;
   running_ = false;
   hung_ = false;
   exit_code_ = exit_code;
+  finished_at_ = schedule_.now();
+  booted_ = fatal_error_ = unreachable_ = data_disk_full_ = oom_killed_ = false;
+  if (!by_verb) on_fault();
   stopped_by_verb_ = by_verb;
   const uint64_t life = ++life_;
   if (!by_verb) promises_.OnDisturbance();
@@ -342,6 +296,7 @@ void SimHost::Break(FaultKind kind) {
       return;
     case FaultKind::kEngineDown:
       engine_up_ = false;
+      restart_count_ = 0;
       if (running_) {
         EndContainer(137, false);
       }
@@ -393,6 +348,7 @@ void SimHost::Mend(FaultKind kind) {
 void SimHost::Reboot(Millis away) {
   if (!up_) return;
   up_ = false;
+  restart_count_ = 0;
   if (companion_) companion_->Lose();
   if (running_) EndContainer(137, false);
   schedule_.After(away, [this] {
@@ -415,6 +371,7 @@ void SimHost::Heal() {
     for (auto& [reference, content] : images_) content = ContentOf(reference);
   }
   const std::optional<FaultKind> was = std::exchange(next_start_, std::nullopt);
+  data_disk_full_ = false;
   if (hung_) {
     hung_ = false;
     Boot(life_);
@@ -431,10 +388,12 @@ void SimHost::Heal() {
 }
 
 void SimHost::StartByHand() {
+  if (fatal_error_) StopByHand();
   if (owner_downgraded_) return UpByHand(opened_by_);
   if (!up_ || !engine_up_ || running_ || started_at_ == Time{}) return;
   stopped_by_verb_ = false;
   restarts_ = true;
+  restart_count_ = 0;
   StartContainer();
 }
 

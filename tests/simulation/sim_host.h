@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include <functional>
 #include "controller/model/operation.h"
 #include "controller/rollout/planning/plan.h"
 #include "tests/simulation/promises.h"
@@ -109,6 +110,10 @@ class SimHost {
   Time stopped_at() const { return stopped_at_; }
   Time failed_at() const { return failed_at_; }
 
+  bool answers_clients() const { return !unreachable_; }
+  // Its agent would report now.
+  std::function<void()> on_fault = [] {};
+
  private:
   struct Verbs;
   // One that was stopped and is there still, while another was made and has not started.
@@ -123,6 +128,7 @@ class SimHost {
     int joins = 0;
   };
   // sim_safeguards.cc
+  bool WasWrittenSince(const std::string& backup) const;
   static bool IsSafeguard(const rollout::Verb& verb);
   rollout::OperationEnd Try();
   rollout::OperationEnd Compare(const std::string& backup) const;
@@ -142,6 +148,8 @@ class SimHost {
   void Join();
   void Boot(uint64_t life);
   void BootBroken(FaultKind how, uint64_t life);
+  void CrashAfter(Millis delay, uint64_t life, bool out_of_memory = false);
+  health::NodeRun Run() const;
   bool NewContainer() const;
   std::string ContentOf(const std::string& image) const;
   // Services that would get an image which they do not run by this edit, and do not go along.
@@ -185,6 +193,10 @@ class SimHost {
   Time created_at_{}, started_at_{};  // of the container
   Time stopped_at_{}, failed_at_{};
   int exit_code_ = 0, restart_count_ = 0;
+  // Of the present run, and of the last exit.
+  bool booted_ = true, fatal_error_ = false, unreachable_ = false, data_disk_full_ = false;
+  bool oom_killed_ = false;
+  Time finished_at_{};
   bool made_again_ = false;
   uint64_t life_ = 1;
   HostChanges changes_;
@@ -194,7 +206,7 @@ class SimHost {
   std::map<std::string, std::string> copies_;  // cold copies of the volume → opened_by_ then
   std::map<std::string, uint64_t> copied_operations_;
   std::map<std::string, Saved> saved_;
-  int joins_ = 0;  // each opens its shards
+  int joins_ = 0;  // of the old version
   bool retired_ = false;
   bool owner_downgraded_ = false;    // the owner has started a version that is too old for the data
   std::set<std::string> set_aside_;  // what the volume held before

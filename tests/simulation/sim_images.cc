@@ -68,6 +68,8 @@ rollout::ContainerView SimHost::Container() const {
   view.exit_code = exit_code_;
   view.restart_count = restart_count_;
   view.started_at = started_at_;
+  view.finished_at = finished_at_;
+  view.run = Run();
   view.mounts = {{"volume", "search_data", "/var/lib/docker/volumes/search_data",
                   "/usr/share/opensearch/data", false},
                  {"bind", "", "/srv/snap", "/snap", false}};

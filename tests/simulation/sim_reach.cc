@@ -89,6 +89,11 @@ void SimReach::OnLost(int host) {
   Give(rollout::AgentLost{around_.hosts[static_cast<size_t>(host)]->name(), "connection lost"});
 }
 
+void SimReach::OnReport(int host) {
+  if (answers() && around_.network.IsConnected(this, host))
+    Give(rollout::ContainersReported{Reports()});
+}
+
 void SimReach::OnEnd(int host, const OperationId& id, const rollout::OperationEnd& end) {
   if (end.error == rollout::OperationErrorCode::kStaleEpoch) {
     // It may be the answer to an order of the other one that was late.
@@ -154,19 +159,14 @@ struct SimReach::Performer {
   }
 
   void operator()(const rollout::ObserveWorld& observe) {
+    const rollout::ObserveOptions options = OptionsFor(observe, self.rollout());
     Send(
-        [&self = self, id = id, observe]() -> EventBody {
+        [&self = self, id = id, options]() -> EventBody {
           if (!self.Replaced()) self.around_.promises.OnObserved();
-          rollout::World world = self.Observe(observe.with_hosts);
-          if (observe.with_operations) self.around_.cluster.AddOperations(&world.cluster);
-          if (observe.with_inventory && !observe.with_hosts) world.hosts = self.Observe(true).hosts;
-          if (observe.with_way_back) {
-            world.way_back = self.around_.cluster.Snapshot(self.rollout().SnapshotName());
-          }
-          return rollout::Observed{id, std::move(world)};
+          return rollout::Observed{id, self.Fetch(options)};
         },
-        [&self = self, id = id, observe](const std::string& error) -> EventBody {
-          return rollout::Observed{id, self.ObserveDown(observe.with_hosts, error)};
+        [&self = self, id = id, options](const std::string& error) -> EventBody {
+          return rollout::Observed{id, self.Fetch(options, error)};
         });
   }
   void operator()(const rollout::StartOperation& start) {
@@ -274,13 +274,17 @@ struct SimReach::Performer {
     self.SendRest(std::move(call),
                   [&self = self, life = life](const EventBody& body) { self.Answer(life, body); });
   }
-  void operator()(const rollout::ReadNodes&) {
+  void operator()(const rollout::ReadNodes& read) {
     Send(
-        [&self = self, id = id]() -> EventBody {
-          return rollout::NodesSeen{id, self.around_.cluster.Nodes(), ""};
+        [&self = self, id = id, read]() -> EventBody {
+          if (!read.with_health) return rollout::NodesSeen{id, self.around_.cluster.Nodes(), ""};
+          const rollout::World world = self.Observe(false);
+          return rollout::NodesSeen{id, world.cluster.nodes, "", world.cluster.endpoints,
+                                    world.reports};
         },
-        [id = id](const std::string& error) -> EventBody {
-          return rollout::NodesSeen{id, {}, error};
+        [&self = self, id = id, read](const std::string& error) -> EventBody {
+          return rollout::NodesSeen{
+              id, {}, error, {}, read.with_health ? self.Reports() : rollout::ContainerReports()};
         });
   }
   void operator()(const rollout::ReadContainer& read) {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/rollout/observe_options.h"
 #include "tests/simulation/sim_network.h"
 #include "tests/simulation/sim_rest.h"
 #include "tests/simulation/standbys/machine.h"
@@ -42,6 +43,7 @@ class SimReach : public ControllerPort {
   bool answers() const override { return alive() && !Frozen(); }
   void OnConnected(int host) override;
   void OnLost(int host) override;
+  void OnReport(int host);
   void OnEnd(int host, const OperationId& id, const rollout::OperationEnd& end) override;
 
  protected:
@@ -67,6 +69,9 @@ class SimReach : public ControllerPort {
 
  private:
   struct Performer;
+  // Only what `options` fetch in production. With an `error`, the cluster has not answered.
+  rollout::World Fetch(const rollout::ObserveOptions& options, const std::string& error = "");
+  rollout::ContainerReports Reports() const;
   void SendRest(SimRest::Call call, SimRest::Reply reply);
   // Through the agents, a call needs a running node whose agent stays connected.
   void Transmit(SimRest::Call call, SimRest::Reply reply);

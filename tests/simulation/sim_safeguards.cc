@@ -30,11 +30,16 @@ rollout::OperationEnd SimHost::Try() {
   return end;
 }
 
+// Clients are taken to write whenever the old version serves.
+bool SimHost::WasWrittenSince(const std::string& backup) const {
+  return saved_.at(backup).joins != joins_ || OperationsIn(backup) != cluster_.operations();
+}
+
 rollout::OperationEnd SimHost::Compare(const std::string& backup) const {
   const auto saved = saved_.find(backup);
   if (saved == saved_.end()) return Refusal("no such backup");
   rollout::OperationEnd end;
-  if (saved->second.joins != joins_) end.added = "translog-2.tlog";
+  if (WasWrittenSince(backup)) end.added = "translog-2.tlog";
   return end;
 }
 
@@ -53,10 +58,11 @@ rollout::OperationEnd SimHost::Return(const rollout::RestoreContainer& restore) 
     return end;
   }
   if (running_) return Refusal("the container is running");
-  if (saved->second.joins != joins_) return Refusal("a shard was opened");
+  if (WasWrittenSince(backup)) return Refusal("a shard was opened");
   if (disk_full_) return Refusal("no room for the volume");
   set_aside_.insert(restore.volume.aside);
   opened_by_ = copies_.at(backup);
+  cluster_.BringBack(index_);
   container_ = ++containers_;
   image_ = saved->second.image;
   content_ = saved->second.content;

@@ -2,6 +2,7 @@
 #include "common/base/capabilities.h"
 #include "controller/driver/open_times.h"
 #include "controller/model/version.h"
+#include "controller/rollout/planning/match.h"
 #include "tests/simulation/sim_reach.h"
 
 namespace drover::simulation {
@@ -48,6 +49,13 @@ rollout::World SimReach::Observe(bool with_hosts, bool assume_connected) {
   for (const rollout::NodeView& node : world.cluster.nodes) {
     world.repository.verified_node_ids.push_back(node.id);
   }
+  world.reports = Reports();
+  for (rollout::EndpointView& endpoint : world.cluster.endpoints) {
+    for (const auto& host : around_.hosts) {
+      if (host->node() == endpoint.node_name && !host->answers_clients())
+        endpoint.error = "connection refused";
+    }
+  }
   if (!with_hosts) return world;
   for (const auto& host : around_.hosts) {
     AddProject(*host, &world);
@@ -76,6 +84,41 @@ rollout::World SimReach::Observe(bool with_hosts, bool assume_connected) {
     project.name = key.second;
     project.error = "the agent of " + key.first + " is not connected";
   }
+  return world;
+}
+
+rollout::ContainerReports SimReach::Reports() const {
+  rollout::ContainerReports reports;
+  for (const auto& host : around_.hosts) {
+    if (!host->engine_up() || !AllConnected(host->name())) continue;
+    reports[rollout::Place({host->name(), host->project(), host->service(), ""})] =
+        host->Container();
+  }
+  return reports;
+}
+
+rollout::World SimReach::Fetch(const rollout::ObserveOptions& options, const std::string& error) {
+  const bool with_hosts = options.hosts || options.inventory;
+  rollout::World world = error.empty() ? Observe(with_hosts) : ObserveDown(with_hosts, error);
+  if (!options.hosts) world.projects.clear();
+  for (auto& [key, project] : world.projects) {
+    for (rollout::ServiceView& service : project.services) {
+      if (!options.preflight) service.comparison.reset();
+    }
+    for (rollout::ImageView& image : project.images) {
+      if (!options.images) image.paths.clear();
+    }
+  }
+  if (!error.empty()) return world;
+  if (!options.repository) world.repository = {};
+  if (options.gate) {
+    world.cluster.snapshot_policies = Unavailable("the snapshot policies were not requested");
+    world.cluster.snapshot_running = false;
+    for (rollout::IndexView& index : world.cluster.indices) index.docs.reset();
+  }
+  if (options.operations) around_.cluster.AddOperations(&world.cluster);
+  if (!options.way_back.snapshot.empty())
+    world.way_back = around_.cluster.Snapshot(options.way_back.snapshot);
   return world;
 }
 

@@ -48,6 +48,7 @@ rollout::ClusterSpec SpecOf(const Scenario& scenario) {
   spec.rules.recover_stall = Millis(60'000);
   spec.rules.snapshot_stall = Millis(60'000);
   spec.rules.pull_timeout = Millis(120'000);
+  spec.rules.min_healthy_time = Millis(scenario.watches ? 40'000 : 0);
   spec.rules.stop_timeout = Millis(10'000);
   if (scenario.pause_after_first) spec.rules.pause_after = {"first"};
   if (scenario.waits_for_approval) spec.rules.pause_after.emplace_back("start");
@@ -106,6 +107,12 @@ void Simulation::AddHost(int i) {
         Tell("the agent of h" + std::to_string(i + 1) + " dies");
         network_.OnAgentDied(i);
       }));
+  // Reports can get lost.
+  if (scenario_.seed % 5 != 4) {
+    hosts_.back()->on_fault = [this, i] {
+      schedule_.After(Millis(100), [this, i] { Active().OnReport(i); });
+    };
+  }
   if (i < scenario_.companions) hosts_.back()->AddCompanion();
   network_.Add(*hosts_.back(), *agents_.back());
   network_.Point(i, &first_);
@@ -171,6 +178,7 @@ void Simulation::Plan() {
 void Simulation::Calm() {
   Tell("calm: every fault is over");
   calm_ = true;
+  for (const auto& each : hosts_) outcome_.stopped_before_calm += each->changes().stops > 0 ? 1 : 0;
   for (const Fault& fault : scenario_.faults) {
     if (fault.lasts.count() > 0) Finish(fault);
   }

@@ -32,6 +32,7 @@ struct Outcome {
   std::vector<int> agent_writes;        // a host
   Millis took{};                        // virtual
   std::vector<std::string> members_at;  // version that each node ended at
+  int stopped_before_calm = 0;          // nodes
   std::vector<HostChanges> changes;     // by verbs, a host
   std::vector<std::string> history;     // where it was asked for
   LeaseCounts lease;                    // with standbys

@@ -30,6 +30,26 @@ TEST_P(Seeds, KeepThePromisesAndComeToAnEnd) {
 INSTANTIATE_TEST_SUITE_P(Thousand, Seeds, testing::Range<uint64_t>(0, 10));
 
 // Whatever else the seed has: the members are of one project and one version.
+TEST(BadReleaseTest, NeverReachesTheSecondNodeAndCompletesAfterTheFix) {
+  using enum FaultKind;
+  for (const FaultKind kind :
+       {kNodeEndsAtBoot, kNodeHangs, kNodeCrashLoops, kNodeCrashesLater, kNodeOutOfMemory,
+        kNodeNeverJoins, kNodeUnreachable, kNodeFillsDisk}) {
+    for (const uint64_t seed : {2U, 3U, 4U, 14U}) {
+      Scenario scenario;
+      scenario.seed = seed;
+      scenario.watches = true;
+      for (int host = 0; host < scenario.members; ++host)
+        scenario.faults.push_back({kind, {}, 0, host});
+      const Outcome outcome = Simulate(scenario);
+      SCOPED_TRACE(Name(kind) + ", seed " + std::to_string(seed));
+      EXPECT_EQ(outcome.violation, "");
+      EXPECT_EQ(outcome.stopped_before_calm, 1);
+      EXPECT_EQ(outcome.phase, rollout::Phase::kSucceeded);
+    }
+  }
+}
+
 TEST(Simulation, MembersThatShareAFileKeepThePromises) {
   for (uint64_t seed = 1; seed <= 500; ++seed) {
     Scenario scenario = MakeScenario(seed);

@@ -36,6 +36,7 @@ Site::Site(Schedule& schedule, Random& random, const CampaignScenario& scenario,
   spec_ = SpecOf(alone);
   spec_.name = name_;
   const SiteSetup& setup = scenario.sites[static_cast<size_t>(number)];
+  spec_.rules.min_healthy_time = Millis(0);
   if (!setup.pause_after.empty()) spec_.rules.pause_after = {setup.pause_after};
   if (setup.closed_for > 0) {
     spec_.windows = {
