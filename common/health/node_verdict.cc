@@ -9,6 +9,7 @@ namespace drover::health {
 namespace {
 
 constexpr int kInterrupted = 130, kKilled = 137, kTerminated = 143;
+constexpr Millis kLongestBoot = std::chrono::minutes(2);
 
 std::string Times(int count) { return count == 1 ? "once" : std::to_string(count) + " times"; }
 
@@ -43,6 +44,11 @@ bool HasBooted(const ContainerFacts& container) {
           (run.listening_ports && std::ranges::any_of(*run.listening_ports, IsHttpPort)));
 }
 
+// In spite of several tries.
+bool NeverStartedIn(const ContainerFacts& container) {
+  return container.restarts > 0 && !container.run.started_before;
+}
+
 // A lack of memory or disk space says more than the way in which the process has ended.
 NodeHealth WithRootCause(NodeHealth health, const ContainerFacts& container) {
   health.root_cause = container.run.root_cause;
@@ -68,15 +74,35 @@ NodeHealth JudgeCrash(const Facts& facts, const ContainerFacts& container) {
   NodeHealth health{serves ? State::kImpaired : State::kFailed, Cause::kExited,
                     "has exited" + with_code};
   health.needs_start = !serves && !HasBooted(container);
-  if (is_restarted && (serves || facts.had_joined || container.run.started_before)) {
+  // Its agent cannot see whether it has started, and it has run for longer than a restart loop
+  // does.
+  if (health.needs_start && Runs(container) && !facts.in_cluster.has_value() &&
+      !container.run.listening_ports && container.age > kLongestBoot) {
+    health.state = State::kUnknown;
+    health.needs_start = false;
+  }
+  if (is_restarted &&
+      (health.state != State::kFailed || facts.had_joined || container.run.started_before)) {
     health.cause = Cause::kCrashed;
     health.what =
         "has crashed " + times + (code ? " (exit code " + std::to_string(*code) + ")" : "");
-  } else if (is_restarted) {
+  } else if (is_restarted || NeverStartedIn(container)) {
     health.cause = Cause::kRestartLoop;
     health.what += ", and has restarted " + times;
   }
   return WithRootCause(health, container);
+}
+
+// A stop does not cure a node that had failed.
+NodeHealth JudgeStopped(const ContainerFacts& container) {
+  if (container.run.fatal_error)
+    return WithRootCause(
+        {State::kFailed, Cause::kHangs, "was stopped after a fatal error", "", true}, container);
+  if (NeverStartedIn(container) && !container.run.root_cause.empty())
+    return WithRootCause(
+        {State::kFailed, Cause::kRestartLoop, "was stopped in a restart loop", "", true},
+        container);
+  return {State::kStopped, Cause::kNone, "is stopped", "", true};
 }
 
 // No value: the container runs, and shows no fault.
@@ -91,7 +117,7 @@ std::optional<NodeHealth> JudgeContainer(const Facts& facts, const ContainerFact
   if (HasCrashed(container) || (facts.must_run && !Runs(container)))
     return JudgeCrash(facts, container);
   if (container.state == "restarting") return {{State::kStarting, Cause::kNone, "is restarting"}};
-  if (!Runs(container)) return {{State::kStopped, Cause::kNone, "is stopped", "", true}};
+  if (!Runs(container)) return JudgeStopped(container);
   if (container.run.disk_full && (facts.in_cluster == true || HasBooted(container))) {
     return {{facts.in_cluster == false ? State::kFailed : State::kImpaired, Cause::kDiskFull,
              "cannot write", "the disk of its data is full"}};

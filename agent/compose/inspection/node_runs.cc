@@ -178,6 +178,8 @@ NodeRuns::Entry NodeRuns::NewEntry(const ContainerDetail& container, const Entry
   } else if (!entry.has_process && !entry.error.empty()) {
     entry.exit_cause = ShowableLine(entry.error);
     entry.exit_is_read = true;
+  } else if (container.restart_count > 0 && !entry.run.started_before) {
+    entry.exit_cause = before.exit_cause;  // a restart loop may be stopped before its next error
   }
   return entry;
 }
@@ -202,6 +204,7 @@ Status NodeRuns::ReadExit(const ContainerDetail& container, SteadyTime deadline,
   }
   if (entry->run.last_exit_code != kExitTerminated || health::HasFatalError(log))
     entry->exit_cause = ShowableCause(container, log);
+  if (!entry->has_process) entry->run.fatal_error = health::HasFatalError(log);
   if (entry->run.started_before) return OkStatus();
   if (!health::LogsStart(log) && since != Time{}) {
     DROVER_ASSIGN_OR_RETURN(log, until_exit(Time{}));
@@ -242,7 +245,7 @@ void NodeRuns::Refresh(const ContainerDetail& container, bool fresh, Entry* entr
     entry->exit_is_read = !MaySucceedLater(read);
   }
   if (run.started) run.fatal_error = false;
-  if (!run.fatal_error) run.root_cause = entry->exit_cause;
+  if (!run.fatal_error || !entry->has_process) run.root_cause = entry->exit_cause;
   if (reads_log && read.code() == StatusCode::kDeadlineExceeded)
     logs_paused_until_ = std::chrono::steady_clock::now() + kRunLogPause;
 }
