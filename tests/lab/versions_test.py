@@ -36,6 +36,7 @@ class VersionsCase(SafeguardCase):
 class LongUnattendedTest(VersionsCase):
     def unit_command(self):
         [line] = [line for line in UNIT.read_text().splitlines() if line.startswith("ExecStart=")]
+        line = line.replace("--min-healthy-time 5m", "--min-healthy-time 2s")
         return [word.replace("%f", str(self.directory)) for word in shlex.split(line)[1:]]
 
     def backups(self):
