@@ -223,9 +223,8 @@ rollout::ContainerView ToView(const pb::Container& container, Millis clock_offse
   if (container.has_run()) view.run = ToNodeRun(container.run());
   view.restart_policy = container.restart_policy();
   view.image_bytes = container.image_bytes();
-  for (const pb::Process& process : container.processes()) {
+  for (const pb::Process& process : container.processes())
     view.processes.push_back({process.pid(), process.parent(), process.program()});
-  }
   view.addresses.assign(container.addresses().begin(), container.addresses().end());
   return view;
 }

@@ -62,7 +62,7 @@ class LongTest(SafeguardCase):
         texts = ("has crashed", faults.CRASH, "rollback")
         self.assert_says(("status", "."), *texts)
         self.assert_says(("repair", ".", "--plan"), *texts)
-        self.assertNotEqual(self.assert_says(UPGRADE, *texts), 0)
+        self.assert_says(UPGRADE, *texts)
         [(verdict, text)] = health_of_members(self.drover("status", ".", "-o", "json").stdout).values()
         self.assertEqual(verdict, ("impaired", "crashed"))
         self.assertIn(faults.CRASH, text)

@@ -174,7 +174,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
     const std::string line = !e.plan().ChangesVersion() ? "restarted: " + nodes + ", still at "
                              : count == 1               ? "version: "
                                                         : "versions: all " + nodes + " at ";
-    e.r().outcome.push_back(Routine(e, line + e.plan().Target()));
+    if (count > 0) e.r().outcome.push_back(Routine(e, line + e.plan().Target()));
   } else {
     e.r().outcome = WhoRunsWhat(e, world);
   }

@@ -137,6 +137,7 @@ World Harness::Now() const {
     const Member& member = members.at(planned.name);
     ServiceView& service = service_of(planned);
     service.image = member.file_image;
+    now.reports[planned.host + "/" + planned.project + "/" + planned.service] = member.container;
     if (!member.container) {
       service.container.reset();
     } else if (service.container) {
@@ -272,7 +273,11 @@ struct Model {
     health.timed_out = await.condition.nodes && *await.condition.nodes != health.nodes;
     return HealthSeen{action.id, health, Silence()};
   }
-  EventBody operator()(const ReadNodes&) {
+  EventBody operator()(const ReadNodes& read) {
+    if (read.with_health) {
+      const World now = h.Now();
+      return NodesSeen{action.id, now.cluster.nodes, Silence(), now.cluster.endpoints, now.reports};
+    }
     return NodesSeen{action.id, h.Now().cluster.nodes, Silence()};
   }
   EventBody operator()(const ReadContainer&) {

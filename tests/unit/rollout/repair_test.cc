@@ -159,6 +159,18 @@ TEST_F(RepairTest, StopsNoNodeThatItsOwnerHasStartedMeanwhile) {
   EXPECT_EQ(h.Count("StopService os-3"), 0);
 }
 
+TEST_F(RepairTest, SucceedsIfTheNodeComesBackAsPlanned) {
+  Break({"h3"}, kOld);
+  Harness h = Begin();
+  h.members["os-3"].running = true;
+  h.members["os-3"].container->state = "running";
+  h.members["os-3"].container->restart_count = 7;
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_TRUE(h.rollout().summary.documents.has_value());
+  EXPECT_EQ(h.Count("StopService os-3"), 0);
+}
+
 TEST_F(RepairTest, BlamesTheOwnerForALockOnlyIfItIsAnotherUser) {
   facts_["h1"]->user = "1000:1000";
   facts_["h1"]->mount = "/srv/data:/data";

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/capabilities.h"
+#include "common/health/node_log.h"
 #include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/rollback/rollback.h"
@@ -12,6 +13,7 @@
 namespace drover::rollout {
 namespace {
 
+using health::RootCause;
 using ::testing::Contains;
 using testing::Harness;
 using ::testing::HasSubstr;
@@ -47,6 +49,7 @@ OperationEnd FailedWith(std::string message) {
 OperationEnd ExitedTrial(std::vector<std::string> log, TrialOutcome current) {
   OperationEnd end;
   end.trial = {.outcome = TrialOutcome::kExited, .exit_code = 1, .log = std::move(log)};
+  if (current == TrialOutcome::kExited) end.current_trial = end.trial;
   end.current_trial.outcome = current;
   return end;
 }
@@ -57,16 +60,41 @@ TEST(TrialVerdictTest, BlamesTheTrialOnlyIfTheCauseMayBeItsOwn) {
   };
   EXPECT_EQ(verdict("Password *** failed validation", TrialOutcome::kStarted), Verdict::kBlock);
   EXPECT_EQ(verdict("curl: (7) failed to connect", TrialOutcome::kExited), Verdict::kNotChecked);
-  EXPECT_EQ(verdict("java.net.UnknownHostException: artifacts", TrialOutcome::kStarted),
-            Verdict::kNotChecked);
-  EXPECT_EQ(verdict("Suppressed: java.net.ConnectException", TrialOutcome::kStarted),
-            Verdict::kNotChecked);
+  for (const char* line :
+       {"java.net.UnknownHostException: artifacts", "IllegalStateException: a"}) {
+    EXPECT_EQ(verdict(line, TrialOutcome::kExited), Verdict::kNotChecked);
+    for (const auto current :
+         {TrialOutcome::kStarted, TrialOutcome::kTimedOut, TrialOutcome::kNone})
+      EXPECT_EQ(verdict(line, current), Verdict::kBlock);
+  }
+  OperationEnd unlike = ExitedTrial({"IllegalStateException: broken image"}, TrialOutcome::kExited);
+  unlike.current_trial.log = {"curl: (7) failed to connect"};
+  EXPECT_EQ(JudgeTrial(unlike).verdict, Verdict::kBlock);
   for (const char* line :
        {"CertificateExpiredException: NotAfter", "Suppressed: SettingsException: a",
         "OpenSearchException[Unable to read the file key.pem. Please make sure "
         "this files exists"}) {
     EXPECT_EQ(verdict(line, TrialOutcome::kExited), Verdict::kBlock);
   }
+}
+
+TEST(TrialVerdictTest, ATimeoutIsJudgedByItsLogAndByTheRunningDefinition) {
+  OperationEnd end;
+  end.trial.outcome = TrialOutcome::kTimedOut;
+  EXPECT_EQ(JudgeTrial(end).verdict, Verdict::kNotChecked);
+  end.current_trial.outcome = TrialOutcome::kStarted;
+  EXPECT_EQ(JudgeTrial(end).verdict, Verdict::kBlock);
+  end.current_trial = {};
+  end.trial.log = {"uncaught exception in thread [main]", "SettingsException: unknown setting [a]"};
+  EXPECT_EQ(JudgeTrial(end).verdict, Verdict::kBlock);
+  EXPECT_THAT(JudgeTrial(end).evidence, HasSubstr("unknown setting [a]"));
+}
+
+TEST(TrialVerdictTest, AStartWithoutAPluginOfTheNodeIsInconclusive) {
+  OperationEnd end;
+  end.trial = {.outcome = TrialOutcome::kStarted, .plugins = std::set<std::string>{"a"}};
+  EXPECT_EQ(JudgeTrial(end, {.plugins = {"a"}}).verdict, Verdict::kPass);
+  EXPECT_EQ(JudgeTrial(end, {.plugins = {"a", "b"}}).verdict, Verdict::kNotChecked);
 }
 
 TEST(TrialVerdictTest, AnUnusedDataDirectoryOrAHeapAboveTheLimitBlocks) {

@@ -70,6 +70,7 @@ void AddShard(World& world, int shard, int primary_node, int replica_node) {
 
 ClusterSpec HealthySpec() {
   ClusterSpec spec;
+  spec.rules.min_healthy_time = Millis(0);
   spec.name = "search-prod";
   spec.snapshot = {"backups", "fs", {{"location", "/snap"}}};
   for (int i = 1; i <= 3; ++i) {
