@@ -353,7 +353,9 @@ void Promises::CheckOrder(const rollout::Rollout& rollout) {
     const std::string& name = rollout.plan->members[i].name;
     const bool goes =
         member.step == rollout::MemberStep::kFreeze || member.step == rollout::MemberStep::kStop;
-    if (goes && name == elected_) elected = name;
+    // The order is that of the first stops. A node that has failed is tried again before the
+    // others.
+    if (goes && name == elected_ && !member.watch.retried_at) elected = name;
     if (member.step == rollout::MemberStep::kPending && !member.skipped) left = name;
   }
   if (elected.empty() || left.empty()) return;

@@ -173,6 +173,7 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   if (!can.ok()) return session.Fail(can);
   if (const std::optional<Exit> attached = local::Attach(session, args)) {
     if (*attached == Exit::kPartlyUpgraded) ExplainHalfway(session, args, args.to);
+    if (*attached == Exit::kOk) WarnOfUnhealthyNodes(session, args.cluster);
     return *attached;
   }
   v1::Plan plan;

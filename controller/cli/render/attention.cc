@@ -94,7 +94,9 @@ std::string ClusterProblems(const v1::Cluster& cluster) {
     }
     parts.push_back(text);
   }
-  if (!cluster.problem().empty()) parts.push_back(cluster.problem());
+  // The error of a request would suggest other causes than the one that the hosts show.
+  if (!cluster.problem().empty())
+    parts.push_back(cluster.verdict().state() == "down" ? "no node works" : cluster.problem());
   return Joined(parts, "; ");
 }
 

@@ -46,10 +46,11 @@ void RecordNeededRestarts(Engine& e, const StopGate& gate) {
     if (!gate.first_pass || !AwaitsRetry(e.member(i))) continue;
     const PlannedMember& planned = e.planned(i);
     const ServiceView* service = gate.world.Service(planned.host, planned.project, planned.service);
-    const health::NodeHealth health =
-        health::JudgeNode(FactsOfStarted(e, i, NodeObservation(gate.world)));
-    e.member(i).watch.needs_restart = health.state != health::State::kServing ||
-                                      (service != nullptr && IsContainerOutdated(*service));
+    const health::Facts facts = FactsOfStarted(e, i, NodeObservation(gate.world));
+    const bool fault_lasts =
+        facts.port_closed || !facts.endpoint_error.empty() || !facts.changes.empty();
+    e.member(i).watch.needs_restart =
+        fault_lasts || (service != nullptr && IsContainerOutdated(*service));
   }
 }
 

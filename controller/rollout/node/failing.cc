@@ -126,7 +126,7 @@ void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end) {
       return Settle(e, i, "its container was stopped, so that clients do not write to it");
     }
     e.member(i).crashed = true;
-    return Settle(e, i, "its container stays stopped; its volume is kept");
+    return Settle(e, i, "its container was stopped; its volume is kept");
   }
   if (++e.member(i).attempts < kMaxAttempts) return e.RetryLater(i, kRetryDelay);
   Settle(e, i, "its container could not be stopped: " + end.message);

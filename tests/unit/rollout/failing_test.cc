@@ -153,7 +153,7 @@ TEST_F(FailingTest, ACrashAtBootIsStoppedWithItsVolumeKept) {
   h.members["os-2"].boot = Boot::kCrashes;
   Start();
   ExpectPausedAndPutBack();
-  EXPECT_THAT(h.rollout().reason, HasSubstr("exited at startup, exit code 3"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("has exited with code 3"));
   EXPECT_EQ(h.Count("StopService os-2"), 2);
   EXPECT_THAT(h.state("os-2").failure->evidence, HasSubstr("its volume is kept"));
 }
@@ -323,8 +323,8 @@ TEST_F(FailingTest, AbortNamesTheMemberThatDoesNotComeBack) {
   h.Ask(Request::kAbort);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kAborted);
-  EXPECT_THAT(h.rollout().outcome,
-              Contains(AllOf(HasSubstr("os-2 on h2 was started again"), HasSubstr("exit code 3"))));
+  EXPECT_THAT(h.rollout().outcome, Contains(AllOf(HasSubstr("os-2 on h2 was started again"),
+                                                  HasSubstr("exited with code 3"))));
 }
 
 TEST_F(FailingTest, AnEngineThatIsDownForAWhileFailsNobody) {

@@ -58,13 +58,15 @@ TEST(InventoryTest, Issue32EveryEndingNamesWhatIsMissing) {
     h.world.contents.repositories.erase(h.world.contents.repositories.begin());
     h.world.cluster.indices.pop_back();
     h.world.hosts.front().projects.clear();
-    Node(h.world, "os-2").plugins.emplace();
+    // An upgrade would pause for that.
+    if (aborted) Node(h.world, "os-2").plugins.emplace();
     if (aborted) h.Ask(Request::kAbort);
     EXPECT_THAT(OutcomeOf(h),
                 AllOf(HasSubstr("settings: missing: setting search.max_buckets"),
                       HasSubstr("missing: index archive, ingest pipeline geo, repository backups "
                                 "and running service h1/search/app"),
-                      HasSubstr("changed: alias orders and plugin repository-s3"),
+                      HasSubstr(aborted ? "changed: alias orders and plugin repository-s3"
+                                        : "changed: alias orders"),
                       HasSubstr("documents: "), HasSubstr(R"(PUT _snapshot/backups {"type": "fs")"),
                       Not(HasSubstr("as before: indexes"))));
     EXPECT_THAT(h.KindsSaid(), Contains("inventory.missing"));

@@ -385,6 +385,14 @@ const std::vector<NamedEvent>& NamedEvents() {
        [](const Sample& s) {
          return LogSeen{IdOf<ReadLog>(s), {"last line"}};
        }},
+      {"os-2 reported exited",
+       [](const Sample& s) {
+         ContainerView container;
+         container.id = s.rollout.members.front().container;
+         container.state = "exited";
+         container.exit_code = 1;
+         return ContainersReported{{{"h2/search/opensearch", container}}};
+       }},
       {"timer fired", [](const Sample& s) { return TimerFired{IdOf<SetTimer>(s)}; }},
       {"recovered", [](const Sample&) { return Recovered{}; }},
   };

@@ -193,7 +193,7 @@ TEST(StepTest, AMemberThatDoesNotJoinPausesWithItsLogAndSettingsBack) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("os-3: did not join within 10 min"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("os-3 did not join within 10 min"));
   const MemberState& failed = h.state("os-3");
   ASSERT_TRUE(failed.failure.has_value());
   EXPECT_EQ(failed.failure->step, MemberStep::kJoined);
@@ -237,7 +237,7 @@ TEST(StepTest, AContainerThatEndsAtBootFailsBeforeTheTimeout) {
   h.Ask(Request::kStart);
   h.Run();
   EXPECT_EQ(h.rollout().phase, Phase::kPaused);
-  EXPECT_THAT(h.rollout().reason, HasSubstr("exited at startup, exit code 3"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("has exited with code 3"));
 }
 
 TEST(StepTest, TheWrongVersionIsAFailure) {
