@@ -127,7 +127,7 @@ std::optional<NodeHealth> JudgeContainer(const Facts& facts, const ContainerFact
 
 NodeHealth JudgeService(const Facts& facts) {
   const bool is_overdue = facts.waited > facts.limit;
-  const NodeHealth starting{State::kStarting, Cause::kNone, "is starting"};
+  NodeHealth starting{State::kStarting, Cause::kNone, "is starting"};
   if (facts.port_closed) {
     if (!is_overdue && !(facts.container && facts.container->run.started)) return starting;
     if (facts.in_cluster == true || (facts.container && facts.container->run.started)) {

@@ -7,10 +7,10 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/running_tasks.h"
 #include "controller/rollout/health/retrying.h"
+#include "controller/rollout/health/started_node.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/planning/gates.h"
-#include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::rollout {
 namespace {
@@ -179,9 +179,10 @@ void OnGateContainer(Engine& e, int i, const ContainerSeen& seen) {
   const bool has_ended =
       !seen.container || IsDown(*seen.container) || seen.container->state == "created";
   // A failed node may be the reason why the cluster cannot be asked.
-  const bool restarts = !has_ended && AwaitsRetry(e.member(i)) &&
-                        (seen.outdated || TakesClusterDown(e.plan(), i) ||
-                         HealthOf(seen.container, e.now()).cause == health::Cause::kHangs);
+  const health::Cause cause = health::JudgeNode(FactsOfStarted(e, i, seen.container)).cause;
+  const bool serves_nobody = cause == health::Cause::kHangs ||
+                             (cause == health::Cause::kUnreachable && e.r().NodeCount() == 1);
+  const bool restarts = !has_ended && AwaitsRetry(e.member(i)) && (seen.outdated || serves_nobody);
   if (!has_ended && !restarts) return;
   if (restarts) e.member(i).node.FoundRunning();
   e.Drop(kOwnSlot);
