@@ -203,8 +203,9 @@ StatusOr<std::string> InspectDirectory(const std::string& path) {
   NodeRuns runs({engine.get(), &clock, "/proc"});
   Survey survey;
   for (const ContainerSummary& container : report.containers) {
-    survey.AddContainer(container,
-                        engine->InspectContainer(container.id).value_or(ContainerDetail()),
+    ContainerDetail listed;
+    listed.state = container.state;
+    survey.AddContainer(container, engine->InspectContainer(container.id).value_or(listed),
                         nodes.contains(container.name), !report.problem.empty(), runs);
   }
   if (!report.containers.empty()) {

@@ -1,9 +1,11 @@
 #include "controller/opensearch/inspect.h"
 
-#include <strings.h>
+#include <algorithm>
+#include <cctype>
 #include <ctime>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "controller/model/version.h"
@@ -89,7 +91,10 @@ std::optional<std::set<std::string>> FindNmslib(RestClient& client,
 // The field's type can come from another template. k-NN ignores the case of an engine's name.
 bool NamesNmslib(const nlohmann::json& mapping) {
   if (!mapping.is_structured()) return false;
-  if (::strcasecmp(Text(At(mapping, {"method", "engine"})).c_str(), "nmslib") == 0) return true;
+  const auto lower = [](unsigned char c) { return static_cast<char>(std::tolower(c)); };
+  if (std::ranges::equal(Text(At(mapping, {"method", "engine"})), std::string_view("nmslib"), {},
+                         lower))
+    return true;
   for (const auto& [name, below] : mapping.items()) {
     if (name != "_meta" && NamesNmslib(below)) return true;
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "agent/compose/containers/container_variable.h"
 #include "agent/compose/project/service_settings.h"
 #include "agent/docker/container_http.h"
 #include "agent/docker/process_tree.h"
@@ -18,13 +19,6 @@ constexpr Millis kProbeTimeout{5'000};
 constexpr size_t kLongestProbeAnswer = size_t{1} << 20;
 constexpr size_t kMostBasePaths = 4;
 constexpr char kBasePathSetting[] = "server.basePath";
-
-std::string ContainerVariable(const ContainerDetail& container, const std::string& name) {
-  for (const std::string& entry : container.environment) {
-    if (entry.starts_with(name + "=")) return entry.substr(name.size() + 1);
-  }
-  return "";
-}
 
 // Dashboards replaces ${NAME} in its configuration file.
 std::string ExpandConfigValue(const std::string& value, const ContainerDetail& container) {

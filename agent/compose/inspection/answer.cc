@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 
+#include "agent/compose/containers/container_variable.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/inspection/find_processes.h"
 #include "agent/compose/inspection/host_reporter.h"
@@ -18,13 +19,6 @@ constexpr Millis kSearchTimeout{20'000};
 // Whoever asks waits for the whole answer.
 constexpr Millis kToldAlong{3'000};
 constexpr int kMaxProcesses = 20;
-
-std::string EnvironmentValue(const ContainerDetail& container, const std::string& key) {
-  for (const std::string& entry : container.environment) {
-    if (entry.rfind(key + "=", 0) == 0) return entry.substr(key.size() + 1);
-  }
-  return "";
-}
 
 std::string WithHostname(std::string value, const std::string& hostname) {
   static const std::string kReference = "${HOSTNAME}";
@@ -59,20 +53,20 @@ void ProjectInspector::AddEnvironment(const v1::InspectProject& query, const Res
     if (next != nullptr && next->environment.count(key) > 0) {
       value = next->environment.at(key);
     } else if (container.ok()) {
-      value = EnvironmentValue(*container, key);
+      value = ContainerVariable(*container, key);
     }
     // Each container has a variable of that name, and the server puts it in.
     if (container.ok()) value = WithHostname(value, container->hostname);
     if (!value.empty()) (*service->mutable_environment())[key] = ValidUtf8(value);
     if (!container.ok()) continue;
     const std::string running =
-        WithHostname(EnvironmentValue(*container, key), container->hostname);
+        WithHostname(ContainerVariable(*container, key), container->hostname);
     if (running != value) (*service->mutable_running_environment())[key] = ValidUtf8(running);
   }
   for (const std::string& name : query.variable_names()) {
     std::string value;
     if (next == nullptr) {
-      if (container.ok()) value = EnvironmentValue(*container, name);
+      if (container.ok()) value = ContainerVariable(*container, name);
     } else if (const auto it = next->environment.find(name); it != next->environment.end()) {
       value = it->second;
     }

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "agent/compose/containers/container_variable.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/project/outcome.h"
@@ -34,13 +35,6 @@ constexpr int kExitTerminated = 143, kExitCouldNotStart = 128;
 
 bool HasProcess(const ContainerDetail& container) {
   return container.state == "running" || container.state == "paused";
-}
-
-std::string ContainerVariable(const ContainerDetail& container, const std::string& name) {
-  for (const std::string& entry : container.environment) {
-    if (entry.starts_with(name + "=")) return entry.substr(name.size() + 1);
-  }
-  return "";
 }
 
 // By name only, because any other mount may be on a file server that does not answer.
