@@ -99,9 +99,15 @@ TEST(Standbys, WithoutTheGuardAWokenLeaderChangesTheSettingsOfAFinishedRollout) 
                                  .trigger = LeaseTrigger::kChange,
                                  .count = 3,
                                  .lasts = Millis(200'000)}});
-  EXPECT_EQ(Simulate(scenario).violation, "");
-  scenario.standbys.guard = scenario.standbys.checks_terms = false;
-  EXPECT_THAT(Simulate(scenario).violation, HasSubstr("the settings are not as before"));
+  // The seed decides whether the request or the end of the term comes first.
+  std::string violations;
+  for (scenario.seed = 1; scenario.seed <= 10; ++scenario.seed) {
+    EXPECT_EQ(Simulate(scenario).violation, "");
+    Scenario unguarded = scenario;
+    unguarded.standbys.guard = unguarded.standbys.checks_terms = false;
+    violations += Simulate(unguarded).violation;
+  }
+  EXPECT_THAT(violations, HasSubstr("the settings are not as before"));
 }
 
 // With standbys, the leader would restart.

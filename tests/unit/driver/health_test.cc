@@ -28,6 +28,8 @@ struct WayToFail {
   health::ContainerFacts container;
 };
 
+void PrintTo(const WayToFail& way, std::ostream* out) { *out << Name(way.cause); }
+
 std::vector<WayToFail> WaysToFail() {
   return {{Cause::kExited,
            State::kFailed,
