@@ -214,7 +214,7 @@ class ScreensTest(SingleHostCase):
         self.seed()
         self.call("PUT", "/books/_settings", {"number_of_replicas": 1})
         self.expect(self.drover("rollback", ".", "--yes"), 1, "nothing to roll back")
-        hosts.docker(HOST, "pull", f"{OFFICIAL}:{NEW}")  # or the plan would depend on the earlier cases
+        hosts.docker(HOST, "pull", images.reference(NEW))  # or the plan would depend on the earlier cases
         upgrade = self.converse("upgrade", ".", "--to", NEW)
         self.call("PUT", "/books/_doc/later?refresh", {})
         self.expect(self.drover("status", "."), 0, "nothing needs attention", NEW)

@@ -137,13 +137,13 @@ void PlayedDocker::MakeContainer(Member& member, const std::string& id, const st
   container.set_id(id);
   container.set_image(image);
   container.set_image_id(DigestOf(image));
-  container.set_restart_count(0);
   member.containers[id] = image;
 }
 
 void PlayedDocker::Start(const std::string& project, Member& member) {
   pb::Container& container = *ServiceOf(member).mutable_container();
   *container.mutable_started_at() = agent::ToProto(clock_.Now());
+  container.set_restart_count(0);  // as the Engine does at a start by hand
   if (member.breaks && member.containers.size() > 1) {
     member.breaks = false;
     container.set_state("restarting");
