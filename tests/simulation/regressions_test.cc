@@ -191,6 +191,14 @@ TEST(Regression, TheImageCheckWaitsForAgentsInTheNextPhaseToo) {
     lease DatabaseDown at=1511 lasts=50989)");
 }
 
+TEST(Regression, ANodeThatAnotherControllerHasReturnedIsNotDone) {
+  ExpectNoViolation(R"(
+    seed=6400039559 companions=1 allocation_was_set full_stop shared homeless_replica
+    SecondController at=9422
+    AgentDiesAfterWrite count=12
+    NodeUnreachable host=1)");
+}
+
 TEST(Regression, AStoppedNodeStartsAgainAfterADockerEngineOutage) {
   ExpectNoViolation(R"(
     seed=561607 members=1 managers=1 controllers=3

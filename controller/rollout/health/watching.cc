@@ -93,6 +93,16 @@ void FailChangedNode(Engine& e, int i, health::NodeHealth health, const NodeObse
   FailNode(e, i, health);
 }
 
+// Somebody else has replaced it since it joined. The final check covers the nodes that are done.
+bool FailIfOnOtherVersion(Engine& e, int i, const NodeObservation& seen) {
+  const NodeView* node = seen.nodes == nullptr ? nullptr : NodeOf(e, i, *seen.nodes);
+  const std::string& target = e.plan().TargetOf(e.planned(i));
+  if (node == nullptr || node->version == target || e.member(i).step == MemberStep::kDone)
+    return false;
+  FailMember(e, i, "runs " + node->version + " now, instead of " + target, "GET _nodes");
+  return true;
+}
+
 bool HasAnswered(const Engine& e, const std::vector<int>& batch) {
   return std::ranges::all_of(
       batch, [&e](int i) { return !IsWatched(e, i) || e.member(i).watch.serving_since; });
@@ -105,6 +115,10 @@ bool WatchNodes(Engine& e, const NodeObservation& seen) {
   std::vector<std::string> reported = e.r().reported_changes;
   for (int i = 0; i < e.members(); ++i) {
     if (!IsWatched(e, i)) continue;
+    if (FailIfOnOtherVersion(e, i, seen)) {
+      failed = true;
+      continue;
+    }
     const health::Facts facts = FactsOfStarted(e, i, seen);
     health::NodeHealth health = health::JudgeNode(facts);
     // It is stopped, or its host is away.
