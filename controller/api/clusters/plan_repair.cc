@@ -46,7 +46,8 @@ void AdviceToProto(const rollout::Advice& advice, pb::Advice* out) {
 void RepairToProto(const driver::RepairReport& report, pb::PlanRepairResponse* out) {
   for (const rollout::DiagnosedNode& node : report.nodes) {
     if (node.down) DiagnosisToProto(node, out->add_nodes());
-    if (!node.down && node.health.HasFault()) DiagnosisToProto(node, out->add_unhealthy_nodes());
+    if (!node.down && (node.health.HasFault() || node.health.state == health::State::kStopped))
+      DiagnosisToProto(node, out->add_unhealthy_nodes());
   }
   for (const rollout::Advice& one : report.advice) AdviceToProto(one, out->add_advice());
   for (const rollout::Advice& one : report.afterwards) AdviceToProto(one, out->add_afterwards());

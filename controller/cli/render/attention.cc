@@ -59,13 +59,21 @@ Lines RenderHealthAndAttention(const v1::ListClustersResponse& clusters,
                                v1::GetAttentionResponse list, const View& view) {
   Lines out;
   int count = 0;
-  bool all_answer = true;
+  bool all_serve = true;
   for (const v1::Cluster& cluster : clusters.clusters()) {
     if (!HasBadVerdict(cluster) && cluster.verdict().single_copy_shards() == 0) continue;
-    all_answer = all_answer && cluster.problem().empty();
+    all_serve = all_serve && cluster.problem().empty();
     if (++count > kItemsWithDetails) continue;
     const std::string line = cluster.name() + " " + cluster.verdict().text();
     AppendWrapped(out, line, 0, ToneOfVerdict(cluster.verdict().state()), view);
+    // A rollout may explain these, and then there is no item.
+    for (const v1::ClusterMember& node : cluster.members()) {
+      const std::string& verdict = node.health().verdict();
+      if (!list.items().empty() || (verdict != "stopped" && verdict != "failed")) continue;
+      all_serve = false;
+      AppendWrapped(out, MemberName(node.member()) + " " + node.health().text(), 2, Tone::kPlain,
+                    view);
+    }
     for (v1::AttentionItem& item : *list.mutable_items()) {
       if ((item.reason() + "\n").starts_with(line + "\n"))
         item.mutable_reason()->erase(0, line.size() + 1);
@@ -75,7 +83,7 @@ Lines RenderHealthAndAttention(const v1::ListClustersResponse& clusters,
     out.emplace_back("and " + std::to_string(count - kItemsWithDetails) +
                      " more: drover cluster ls");
   // Planned downtime is no item, but no reason for a green line either.
-  if (all_answer || !list.items().empty()) Append(out, RenderAttention(list, view));
+  if (all_serve || !list.items().empty()) Append(out, RenderAttention(list, view));
   return out;
 }
 

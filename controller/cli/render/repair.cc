@@ -59,7 +59,7 @@ Lines RenderDiagnosis(const v1::PlanRepairResponse& response, const View& view) 
   const bool is_well = response.checks().empty() && response.advice().empty();
   if (out.empty())
     out.emplace_back(is_well ? "Every node runs, and there is nothing to repair."
-                             : "Every node runs.");
+                             : "The repair has found no node to start.");
   Append(out, RenderFindings(response.checks(), view));
   return out;
 }

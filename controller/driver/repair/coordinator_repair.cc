@@ -1,6 +1,7 @@
 // The diagnosis and the plan of a repair.
 #include <algorithm>
 
+#include "common/base/words.h"
 #include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/live_coordinator.h"
@@ -95,6 +96,15 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
        "drover repair " + spec.name});
 }
 
+void AdviseOnPausedNodes(RepairReport* report) {
+  for (const rollout::DiagnosedNode& node : report->nodes) {
+    const std::optional<rollout::ContainerView>& container = node.service.container;
+    if (!container || container->state != "paused") continue;
+    report->Advise({"To let " + node.name + " continue, run on " + node.member.host + ":",
+                    "docker unpause " + ShellWord(container->name)});
+  }
+}
+
 // A node that has started on an empty volume is healthy, as a new cluster.
 void AdviseIfNewCluster(fleet::Leftovers& leftovers, const std::vector<rollout::Rollout>& newest,
                         const rollout::World& world, RepairReport* report) {
@@ -142,6 +152,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
                                                               .request = draft.request});
   RepairReport report;
   DROVER_ASSIGN_OR_RETURN(report.nodes, rollout::Diagnose(draft.spec, world));
+  AdviseOnPausedNodes(&report);
   DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(store_, request.cluster));
   if (!open.empty()) {
     report.Advise(

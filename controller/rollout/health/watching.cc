@@ -54,6 +54,16 @@ std::optional<HealthyTime> PendingHealthyTime(const Engine& e) {
   return last && last->until > e.now() ? last : std::nullopt;
 }
 
+// The rollout does not undo what the owner has done to a container.
+std::string HowToStart(const PlannedMember& node, const NodeObservation& seen) {
+  const auto found = seen.reports->find(Place({node.host, node.project, node.service, ""}));
+  if (found == seen.reports->end()) return "";
+  const std::optional<ContainerView>& container = found->second;
+  if (!container || (!IsDown(*container) && container->state != "paused")) return "";
+  return " (run on " + node.host + ": docker " + (IsDown(*container) ? "start " : "unpause ") +
+         ShellWord(container->name) + ")";
+}
+
 // No value: the started nodes serve, and have for long enough.
 std::optional<verdict::WaitUntil> HealthWait(const Engine& e, const NodeObservation& seen) {
   const Millis interval = std::max(kWatchInterval, StateInterval(e.plan()));
@@ -62,8 +72,9 @@ std::optional<verdict::WaitUntil> HealthWait(const Engine& e, const NodeObservat
     const health::NodeHealth health = health::JudgeNode(facts);
     const Millis limit =
         health.state == health::State::kStarting ? facts.limit : e.rules().join_timeout;
-    return {{e.planned(i).name + ", which " + health.Text(), WaitKind::kNodeAnswers,
-             facts.waited < kWatchInterval ? kAskRetry : interval, e.now() - facts.waited + limit}};
+    return {{e.planned(i).name + ", which " + health.Text() + HowToStart(e.planned(i), seen),
+             WaitKind::kNodeAnswers, facts.waited < kWatchInterval ? kAskRetry : interval,
+             e.now() - facts.waited + limit}};
   }
   const std::optional<HealthyTime> pending = PendingHealthyTime(e);
   if (!pending) return std::nullopt;

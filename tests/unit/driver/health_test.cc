@@ -224,6 +224,8 @@ TEST(WatchingTest, ALostProbeAndARestartByTheOwnerAreNoFailures) {
   h.world.cluster.endpoints[1].error.clear();
   Strike(h, "os-2", {Cause::kNone, State::kStopped, false, {.state = "exited", .exit_code = 143}});
   RunFor(h, Millis(35'000));
+  EXPECT_THAT(h.rollout().wait.value_or(Wait()).reason,
+              HasSubstr("is stopped (run on h2: docker start "));
   Strike(h, "os-2", {Cause::kNone, State::kServing, true, {.state = "running"}});
   const Time back = h.now();
   RunTo(h, "os-3", MemberStep::kFreeze);
