@@ -19,7 +19,7 @@ constexpr Millis kRemovalGap{5};
 // which upgrades are undone, and can be reverted.
 bool IsNeededForRollback(const rollout::Rollout& rollout) {
   const auto changed = [](const rollout::MemberState& node) {
-    return node.NewImageRan() || !node.cold_copy.empty();
+    return node.NewImageRan() || node.backup.taken();
   };
   return rollout.plan->undo ||
          (rollout.plan->ChangesVersion() && (std::ranges::any_of(rollout.members, changed) ||

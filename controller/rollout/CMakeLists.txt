@@ -149,6 +149,7 @@ drover_room(drover_rollout
     wait.cc
     waits.cc
     rollback/lost_writes.cc
+    backups/volume_backups.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
 # Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.

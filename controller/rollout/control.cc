@@ -222,7 +222,7 @@ void Resume(Engine& e) {
   e.r().stack = {};
   if (!e.r().snapshot_done && e.r().snapshot.started_at) e.r().snapshot.progress_at = e.now();
   // The new version may have run more than once by the end.
-  if (MixesVersions(e)) e.r().offline_backups.operations_provisional = false;
+  if (MixesVersions(e)) e.r().backups.CountClosed();
   RequireRecheck(e);
   e.Enter(e.r().resume_phase);
 }

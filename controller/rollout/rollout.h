@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "controller/rollout/action.h"
+#include "controller/rollout/backups/volume_backups.h"
 #include "controller/rollout/drain/drain_state.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/hooks/hook_state.h"
@@ -124,10 +125,8 @@ struct MemberState {
   OperationId set_image;  // the SetImage that changed the file; empty before, and once put back
   NodeState node;
   bool unclean_stop = false;
-  bool crashed = false;   // its new container kept ending and was stopped; none was started since
-  std::string cold_copy;  // where on its host its volume was copied to; empty: it was not
-  // Of a full stop: when that copy was begun, until its host says that nothing has run since.
-  std::optional<Time> copied_at;
+  bool crashed = false;  // its new container kept ending and was stopped; none was started since
+  NodeBackup backup;
   std::string aside;      // where on its host its volume from before is, once it was changed
   std::string container;  // id of the one that the last UpService made; empty where unknown
   bool skipped = false;   // an operator asked to leave it as it is
@@ -202,25 +201,6 @@ struct RestoringState {
   std::optional<Time> pause_by = std::nullopt;
 };
 
-// The volume backups that the last return to service has restored. They stay on the hosts.
-struct RestoredBackup {
-  std::string name;
-  std::vector<std::string> paths;  // by node
-  std::optional<Time> taken_at;
-  std::optional<std::map<std::string, uint64_t>> operations;
-};
-
-// What is known about the offline backups that `Rollout::copies` names.
-struct OfflineBackupState {
-  std::optional<Time> copies_taken_at;
-  bool copies_outdated = false;  // a node may have served without the rollout having started it
-  // `Rollout::operations` is from shortly before the stop, and may be replaced by the exact count.
-  bool operations_provisional = false;
-  // In a rollback: the operations that the backups lack, counted right before the nodes stopped.
-  std::optional<uint64_t> operations_lost;
-  std::optional<RestoredBackup> restored;
-};
-
 // How the cluster's nodes differed from the plan's when they were last compared.
 struct MembershipChanges {
   std::vector<std::string> added_nodes;
@@ -293,13 +273,7 @@ struct Rollout {
   std::vector<std::string> lost_hosts;
   // Which way back there is, as of the last look at the cluster (opensearch.md M4); empty before.
   std::string rollback;
-  // Of a full-cluster restart: index → operations that the backups of its primaries have at least.
-  // Any more were made by clients since.
-  std::optional<std::map<std::string, uint64_t>> operations;
-  // The name of the cold copies that the members' volumes get now; empty where none was begun since
-  // a member served last.
-  std::string copies;
-  OfflineBackupState offline_backups;
+  VolumeBackups backups;
   MembershipChanges membership;
   ReturnState returning;
   StackState stack;

@@ -290,7 +290,7 @@ void Promises::CheckCopies(const rollout::Rollout& rollout) {
   for (size_t i = 0; i < rollout.members.size() && !late_copies_.empty(); ++i) {
     const std::string& name = rollout.plan->members[i].name;
     const auto late = late_copies_.find(name);
-    if (late == late_copies_.end() || !late->second.contains(rollout.members[i].cold_copy))
+    if (late == late_copies_.end() || !late->second.contains(rollout.members[i].backup.path()))
       continue;
     Violated("5: the rollout counts on a copy of " + name + " that was made while members served");
   }

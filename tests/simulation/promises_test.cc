@@ -127,7 +127,7 @@ TEST_F(FullStopPromisesTest, ALateCopyIsCountedOn) {
   rollout.members.resize(1);
   promises_.OnCommitted(rollout);
   EXPECT_EQ(promises_.violation(), "");
-  rollout.members.front().cold_copy = "/copies/of-one-stop";
+  rollout.members.front().backup.Taken("/copies/of-one-stop");
   promises_.OnCommitted(rollout);
   EXPECT_TRUE(Broken("5")) << promises_.violation();
 }

@@ -161,7 +161,7 @@ bool CanRollBack(const Rollout& rollout) {
   if (rollout.plan->request.kind != Kind::kUpgrade || !rollout::NewImageRan(rollout)) return false;
   return (!rollout.plan->snapshot.empty() && !rollout.plan->mixed_versions) ||
          (rollout.plan->StopsAll() && !HasEnded(rollout.phase)) ||
-         FindWayBack(WithRestoredBackup(rollout), nullptr, 2).tier == 2 ||
+         FindWayBack(rollout, nullptr, 2).tier == 2 ||
          std::any_of(rollout.members.begin(), rollout.members.end(),
                      [](const MemberState& member) { return !member.NewImageRan(); });
 }

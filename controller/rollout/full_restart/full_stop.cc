@@ -33,9 +33,9 @@ std::vector<int> Managers(const Engine& e, bool wanted) {
 
 bool MayStart(const Engine& e, int i) {
   if (!AllPast(e, e.Batch(), MemberStep::kSetImage)) return false;
-  if (e.member(i).copied_at) return true;  // first it is looked at
+  if (e.member(i).backup.unchecked_since()) return true;  // first it is looked at
   for (int other : e.Batch()) {
-    if (e.member(other).copied_at) return false;
+    if (e.member(other).backup.unchecked_since()) return false;
   }
   if (MayBeManager(e.planned(i))) return true;
   // A pause may interrupt the wait for the cluster managers, and must not leave the others down.
@@ -49,7 +49,7 @@ bool MayStart(const Engine& e, int i) {
 bool GoesOnRegardless(const Engine& e) {
   if (e.plan().undo || e.plan().request.repair) return true;
   return std::any_of(e.r().members.begin(), e.r().members.end(), [](const MemberState& m) {
-    return m.node.stopped() || m.NewImageRan() || !m.cold_copy.empty();
+    return m.node.stopped() || m.NewImageRan() || m.backup.taken();
   });
 }
 
@@ -80,7 +80,7 @@ void RecordLoss(Engine& e, const StopGate& gate) {
   const std::optional<Undo>& undo = e.plan().undo;
   if (!undo || !undo->operations || !gate.world.cluster_error.empty()) return;
   if (!ShowsDataToReplace(e, gate.world)) return;
-  e.r().offline_backups.operations_lost = WrittenSince(*undo->operations, gate.world.cluster);
+  e.r().backups.LossCounted(WrittenSince(*undo->operations, gate.world.cluster));
 }
 
 // Another controller may have gone further than this one knows. Where it has stopped every member
@@ -182,8 +182,7 @@ bool IsStillTheRunThatWasOrdered(const Engine& e, int i, const World& world) {
 }
 
 void RecordProgress(Engine& e, const StopGate& gate) {
-  if (e.r().offline_backups.copies_outdated && !MixesVersions(e))
-    GiveUpCopies(e, gate.batch.front());
+  if (e.r().backups.outdated() && !MixesVersions(e)) GiveUpCopies(e, gate.batch.front());
   if (!GoesOnRegardless(e)) SeeHowFar(e, gate.batch, gate.world);
 }
 
@@ -269,33 +268,35 @@ std::string StandsBetween(const Rollout& rollout) {
 }
 
 void NoteOperationsBeforeStop(Engine& e, const World& world) {
-  if (!e.plan().StopsAll() || e.plan().undo || !e.r().copies.empty() || MixesVersions(e)) return;
-  e.r().offline_backups.operations_provisional = true;
-  // An earlier count stays a lower bound.
-  if (!world.cluster_error.empty() || !WrittenSince({}, world.cluster)) return;
-  std::map<std::string, uint64_t>& operations = e.r().operations.emplace();
+  if (!e.plan().StopsAll() || e.plan().undo || !e.r().backups.name().empty() || MixesVersions(e))
+    return;
+  if (!world.cluster_error.empty() || !WrittenSince({}, world.cluster))
+    return e.r().backups.CountedBeforeStop(std::nullopt);
+  OperationCounts operations;
   for (const IndexView& index : world.cluster.indices) {
     if (CountsAsWritten(index)) operations[OperationsKey(index)] = *index.operations;
   }
+  e.r().backups.CountedBeforeStop(std::move(operations));
 }
 
 // The operations at the stop are the current ones minus those since the restart. A restart resets a
 // node's counters but not the sequence numbers, so this holds only for the first run after the
 // backups. After a restore from the snapshot, the same difference gives the snapshot's operations.
 void NoteOperations(Engine& e, const World& world) {
-  const bool has_restored = e.plan().undo && e.plan().undo->tier == 3 && !e.r().operations;
-  if (!std::exchange(e.r().offline_backups.operations_provisional, false) && !has_restored) return;
+  const bool has_restored =
+      e.plan().undo && e.plan().undo->tier == 3 && !e.r().backups.operations();
+  if (!e.r().backups.CountClosed() && !has_restored) return;
   for (int i = 0; i < e.members(); ++i) {
     if (!IsStillTheRunThatWasOrdered(e, i, world)) return;
   }
-  if (e.r().offline_backups.copies_outdated || !WrittenSince({}, world.cluster)) return;
+  if (e.r().backups.outdated() || !WrittenSince({}, world.cluster)) return;
   std::map<std::string, uint64_t> at_stop;
   for (const IndexView& index : world.cluster.indices) {
     if (!CountsAsWritten(index)) continue;
     at_stop[OperationsKey(index)] =
         *index.operations - std::min(*index.operations, index.new_operations);
   }
-  e.r().operations = std::move(at_stop);
+  e.r().backups.Counted(std::move(at_stop));
 }
 
 }  // namespace drover::rollout

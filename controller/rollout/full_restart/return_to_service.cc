@@ -14,12 +14,12 @@ constexpr Millis kRestoreLimit{4 * 3'600'000};
 bool FailedWhileOpeningShards(const Engine& e, const MemberState& m) {
   return m.failure && m.failure->cause != health::Cause::kNone &&
          m.failure->step > MemberStep::kJoined && m.failure->step < MemberStep::kDone &&
-         m.watch.retried_at <= e.r().offline_backups.copies_taken_at;
+         m.watch.retried_at <= e.r().backups.taken_at();
 }
 
 // Why a write cannot be ruled out, or there is nothing to return to. Empty if a return may begin.
 std::string ReturnObstacle(const Engine& e) {
-  if (e.r().offline_backups.copies_outdated) return "a node may have run since the backups";
+  if (e.r().backups.outdated()) return "a node may have run since the backups";
   for (int i = 0; i < e.members(); ++i) {
     const MemberState& m = e.member(i);
     const std::string& name = e.planned(i).name;
@@ -29,7 +29,7 @@ std::string ReturnObstacle(const Engine& e) {
         (m.failure && m.failure->other_data)) {
       return name + " has served, so clients may have written";
     }
-    if (m.NewImageRan() && m.cold_copy.empty())
+    if (m.NewImageRan() && !m.backup.taken())
       return name + " has no volume backup of its latest data";
   }
   return "";
@@ -61,7 +61,7 @@ bool BeginReturn(Engine& e) {
 
 void OrderReturnStep(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
-  const std::string& backup = e.r().copies;
+  const std::string& backup = e.r().backups.name();
   if (e.member(i).return_step == ReturnStep::kStop) {
     e.member(i).node.FoundDown();
     return OrderStop(e, i, "stop-failed", {});
@@ -72,13 +72,6 @@ void OrderReturnStep(Engine& e, int i) {
   }
   const RestoreVolume volume{planned.service, planned.cold_copy, backup, backup + "-failed"};
   e.Order(i, "return", RestoreContainer{volume, planned.image_id}, kRestoreLimit);
-}
-
-RestoredBackup CurrentBackup(const Rollout& rollout) {
-  RestoredBackup backup{
-      rollout.copies, {}, rollout.offline_backups.copies_taken_at, rollout.operations};
-  for (const MemberState& m : rollout.members) backup.paths.push_back(m.cold_copy);
-  return backup;
 }
 
 void OnBackupRestored(Engine& e, int i, const OperationEnd& end) {
@@ -92,7 +85,7 @@ void OnBackupRestored(Engine& e, int i, const OperationEnd& end) {
   m.crashed = false;
   m.return_step = ReturnStep::kRestored;
   e.r().snapshot.outdated = true;
-  e.r().offline_backups.restored = CurrentBackup(e.r());
+  e.r().backups.Restored(e.r().members);
   e.r().returning.kept.push_back(end.aside + (end.path.empty() ? "" : " and " + end.path) + " on " +
                                  planned.host);
   e.Say("member.returned", planned.name + ": its backup and its previous container are restored", i,
@@ -108,15 +101,10 @@ void OnReturnStepFailed(Engine& e, int i, const OperationEnd& end) {
   if (end.intact || untouched) m.return_step = ReturnStep::kCompare;
 }
 
-bool AnyNodeLacksBackup(const Rollout& rollout) {
-  return std::ranges::count(rollout.members, "", &MemberState::cold_copy) > 0;
-}
-
 // The old version may have served since the backups, and the new one is not known to have.
 bool MayHaveNewerOldData(const Engine& e) {
   const auto& members = e.r().members;
-  const OfflineBackupState& backups = e.r().offline_backups;
-  return (backups.copies_outdated || (backups.restored && AnyNodeLacksBackup(e.r()))) &&
+  return e.r().backups.ForRollback(members).outdated &&
          std::ranges::count(members, e.plan().Target(), &MemberState::version) == 0;
 }
 
@@ -124,20 +112,6 @@ bool MayHaveNewerOldData(const Engine& e) {
 
 bool HasReturned(const Rollout& rollout) {
   return EarliestReturnStep(rollout) == ReturnStep::kRestored && !NewImageRan(rollout);
-}
-
-Rollout WithRestoredBackup(Rollout rollout) {
-  OfflineBackupState& backups = rollout.offline_backups;
-  if (!backups.restored || !NewImageRan(rollout) || !AnyNodeLacksBackup(rollout)) return rollout;
-  const RestoredBackup& restored = *backups.restored;
-  rollout.copies = restored.name;
-  rollout.operations = restored.operations;
-  backups.copies_taken_at = restored.taken_at;
-  backups.copies_outdated = true;
-  for (size_t i = 0; i < std::min(rollout.members.size(), restored.paths.size()); ++i) {
-    rollout.members[i].cold_copy = restored.paths[i];
-  }
-  return rollout;
 }
 
 // All nodes take each step together. A running node is compared before it is stopped, because it
@@ -173,7 +147,7 @@ bool OnReturnOperationEnded(Engine& e, int i, const Verb& verb, const OperationE
     m.crashed = true;
     m.return_step = ReturnStep::kCompareAgain;
   } else if (!end.added.empty()) {
-    if (m.version != e.plan().Target()) e.r().offline_backups.copies_outdated = true;
+    if (m.version != e.plan().Target()) e.r().backups.NodeMayHaveRun();
     e.r().returning.obstacle =
         e.planned(i).name + " has opened its shards, so clients may have written";
   } else {

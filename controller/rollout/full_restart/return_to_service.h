@@ -20,10 +20,6 @@ void DropPendingComparisons(Engine& e);
 // For the reason of the pause; empty if no return was tried.
 std::string DescribeReturn(Engine& e);
 
-// The rollout as a rollback sees it. If the owner has started the new version after a return, the
-// backup of that return is the newest one.
-Rollout WithRestoredBackup(Rollout rollout);
-
 // On a resume. True if a data directory may be half restored: then the return is finished first.
 bool ResumesReturn(Engine& e);
 

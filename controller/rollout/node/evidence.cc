@@ -17,8 +17,8 @@ bool MayHaveRunSinceStop(const MemberState& m, const std::optional<ContainerView
 // request of that name with it.
 bool MayHaveBackup(const Engine& e, int i) {
   const bool was_requested =
-      e.plan().StopsAll() && !e.r().copies.empty() && !e.planned(i).cold_copy.empty();
-  return was_requested || !e.member(i).cold_copy.empty();
+      e.plan().StopsAll() && !e.r().backups.name().empty() && !e.planned(i).cold_copy.empty();
+  return was_requested || e.member(i).backup.taken();
 }
 
 // OpenSearch refuses data that a newer version has opened, so the new image has not opened it.
@@ -30,7 +30,7 @@ void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
   m.version = e.plan().from_version;
   m.container = container.id;
   e.r().rollback.clear();
-  if (MayHaveBackup(e, i)) e.r().offline_backups.copies_outdated = true;
+  if (MayHaveBackup(e, i)) e.r().backups.NodeMayHaveRun();
   if (!NewImageRan(e.r())) e.r().snapshot.outdated = true;
   e.Say("member.old_volume",
         e.planned(i).name + " serves on " + m.version +
@@ -70,7 +70,7 @@ void ApplyEvidenceOfNode(Engine& e, int i, const ServiceView& service, const Wor
   const std::optional<ContainerView>& container = service.container;
   const bool believed_down = !m.NewImageRan() || m.crashed;
   if (MayHaveBackup(e, i) && believed_down && MayHaveRunSinceStop(m, container)) {
-    e.r().offline_backups.copies_outdated = true;
+    e.r().backups.NodeMayHaveRun();
   }
   NoteNewImage(e, i, container, &world.cluster);
 
@@ -150,8 +150,8 @@ Rollout WithEvidence(const Rollout& rollout, const World& world) {
   ApplyEvidence(e, world);
   // A node that cannot be inspected may have been started since its backup.
   for (int i = 0; i < e.members(); ++i) {
-    if (e.member(i).cold_copy.empty() || InspectedService(e.planned(i), world) != nullptr) continue;
-    e.r().offline_backups.copies_outdated = true;
+    if (!e.member(i).backup.taken() || InspectedService(e.planned(i), world) != nullptr) continue;
+    e.r().backups.NodeMayHaveRun();
   }
   return std::move(e).Finish().next;
 }

@@ -251,7 +251,7 @@ void AdvanceMember(Engine& e, int i) {
               kEditLimit);
       return;
     case MemberStep::kUp:
-      return m.copied_at ? LookSinceCopy(e, i) : OrderUp(e, i);
+      return m.backup.unchecked_since() ? LookSinceCopy(e, i) : OrderUp(e, i);
     case MemberStep::kJoined:
       e.StartCell(i, Cell::kJoin);
       return e.steps().joined.ask(e, i);
@@ -341,7 +341,7 @@ void MarkUpgraded(Engine& e, int i) {
   m.version = e.plan().TargetOf(e.planned(i));
   m.node.Joined(e.plan().ChangesImages());
   m.watch.serving_since = m.watch.silent_since = std::nullopt;
-  m.copied_at.reset();  // or the other nodes of a full-cluster restart would wait for its check
+  m.backup.Checked();  // or the other nodes of a full-cluster restart would wait for its check
 }
 
 bool TakesClusterDown(const Plan& plan, int i) {

@@ -1,6 +1,5 @@
 // What is done with the volume of a member that is down: a cold copy before a new image opens it,
 // or the change that a rollback makes (opensearch.md M2 d, M3 step 5, M4).
-#include "common/base/time_name.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/rollback/revert_plan.h"
@@ -20,22 +19,13 @@ std::string SizeOf(uint64_t bytes) {
                                : std::to_string(bytes / kKilo / kKilo) + " MiB";
 }
 
-// Of one stop: an agent answers with a copy of that name where it has one, and none of an earlier
-// stop may be taken for it, be it one that this controller knows nothing of.
-std::string CopiesName(const RolloutId& rollout, Time begun) {
-  return "drover-" + rollout.str() + "-" + NameByTime(begun);
-}
-
 void OrderVolume(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
   const std::string aside = RetainedName(e.r().id);
   if (planned.volume == VolumeChange::kNone) {
-    if (e.r().copies.empty()) {
-      e.r().copies = CopiesName(e.r().id, e.now());
-      e.r().offline_backups.copies_taken_at = e.now();
-    }
+    const std::string& name = e.r().backups.Requested(e.r().id, e.now());
     e.Order(i, "copy",
-            CopyVolume{planned.service, planned.cold_copy, e.r().copies, e.plan().request.repair},
+            CopyVolume{planned.service, planned.cold_copy, name, e.plan().request.repair},
             kCopyLimit);
     return;
   }
@@ -78,7 +68,7 @@ void OnMemberObserved(Engine& e, int i, const World& world) {
 
 bool OwesCopy(const Engine& e, int i) {
   const MemberState& m = e.r().members[static_cast<size_t>(i)];
-  if (e.planned(i).cold_copy.empty() || !m.cold_copy.empty()) return false;
+  if (e.planned(i).cold_copy.empty() || m.backup.taken()) return false;
   return !m.NewImageRan() && !MixesVersions(e);
 }
 
@@ -89,21 +79,18 @@ void PassCopies(Engine& e, const std::vector<int>& batch) {
 }
 
 void GiveUpCopies(Engine& e, int i) {
-  if (e.plan().undo || e.r().copies.empty()) return;
+  if (e.plan().undo || e.r().backups.name().empty()) return;
   const bool all = e.plan().StopsAll();
   for (int k = 0; k < e.members(); ++k) {
     if (!all && k != i) continue;
-    if (!e.member(k).cold_copy.empty()) {
+    if (e.member(k).backup.taken()) {
       e.Say("member.copy_given_up",
-            e.planned(i).name + " has run again: the offline backup " + e.member(k).cold_copy +
+            e.planned(i).name + " has run again: the offline backup " + e.member(k).backup.path() +
                 " of " + e.planned(k).name + " is outdated",
             k);
     }
-    e.member(k).cold_copy.clear();
-    e.member(k).copied_at.reset();
   }
-  e.r().copies.clear();
-  e.r().offline_backups.copies_outdated = false;
+  e.r().backups.Discarded(all ? std::span(e.r().members) : std::span(&e.member(i), 1));
 }
 
 void OnVolumeChanged(Engine& e, int i, const OperationEnd& end) {
@@ -120,8 +107,8 @@ void OnVolumeChanged(Engine& e, int i, const OperationEnd& end) {
 }
 
 void OnCopied(Engine& e, int i, const OperationEnd& end) {
-  e.member(i).cold_copy = end.copy;
-  if (e.plan().StopsAll()) e.member(i).copied_at = end.started_at;
+  e.member(i).backup.Taken(end.copy,
+                           e.plan().StopsAll() ? std::optional(end.started_at) : std::nullopt);
   e.Say("member.copied",
         e.planned(i).name + ": offline backup of its volume, " + SizeOf(end.bytes) +
             (end.shared_bytes > 0 ? " (" + SizeOf(end.shared_bytes) + " linked)" : "") + ", in " +
@@ -139,8 +126,8 @@ void OnSeenSinceCopy(Engine& e, int i, const ContainerSeen& seen) {
   if (!seen.connected)
     return AwaitAgent(e, i, "to see whether " + name + " has run since its backup");
   MemberState& m = e.member(i);
-  const bool has_run = seen.container && seen.container->started_at > m.copied_at;
-  m.copied_at.reset();
+  const bool has_run = seen.container && seen.container->started_at > m.backup.unchecked_since();
+  m.backup.Checked();
   NoteNewImage(e, i, seen.container);
   if (!has_run || MixesVersions(e)) return;
   if (++m.late_stops >= kMostCopies) {

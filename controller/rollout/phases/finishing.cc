@@ -118,9 +118,9 @@ void AddUndone(Engine& e) {
       e.plan().Reverts() ? "reverted rollback " + undo.reverts
                          : "rollback of " + undo.rollout + ": tier " + std::to_string(undo.tier);
   const std::string line = what + ", " + undo.loss;
-  const bool is_uncounted = undo.lossy && undo.tier == 2 && !e.r().offline_backups.operations_lost;
+  const bool is_uncounted = undo.lossy && undo.tier == 2 && !e.r().backups.operations_lost();
   e.r().outcome.push_back(is_uncounted ? line : Routine(e, line));
-  if (const uint64_t lost = e.r().offline_backups.operations_lost.value_or(0); lost > 0) {
+  if (const uint64_t lost = e.r().backups.operations_lost().value_or(0); lost > 0) {
     e.r().outcome.push_back("operations that were not restored, as counted at the stop: " +
                             std::to_string(lost));
   }

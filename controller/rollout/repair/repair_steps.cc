@@ -114,9 +114,9 @@ void SayRepairOutcome(Engine& e, const World& world) {
   e.r().outcome.push_back(Routine(e, "documents: " + std::to_string(documents)));
   for (int i = 0; i < e.members(); ++i) {
     const MemberState& m = e.member(i);
-    if (m.cold_copy.empty() && m.aside.empty()) continue;
+    if (!m.backup.taken() && m.aside.empty()) continue;
     e.r().outcome.push_back(Routine(e, "the data of " + e.planned(i).name + " from before is in " +
-                                           m.cold_copy + m.aside + " on " + e.planned(i).host));
+                                           m.backup.path() + m.aside + " on " + e.planned(i).host));
   }
 }
 

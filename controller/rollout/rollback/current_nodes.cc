@@ -2,7 +2,7 @@
 
 #include "controller/model/version.h"
 #include "controller/rollout/checks/mounts.h"
-#include "controller/rollout/full_restart/return_to_service.h"
+#include "controller/rollout/engine.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/planning/planned_members.h"
@@ -80,7 +80,8 @@ std::string NewestVersion(const Plan& upgrade, const World& world) {
 }
 
 Rollout WithCurrentNodes(const Rollout& upgrade, const ClusterSpec& file, const World& world) {
-  Rollout now = WithRestoredBackup(WithEvidence(upgrade, world));
+  Rollout now = WithEvidence(upgrade, world);
+  now.backups.ChosenForRollback(now.members);
   const std::vector<MemberState> states = std::exchange(now.members, {});
   Plan plan = *upgrade.plan;
   plan.members.clear();

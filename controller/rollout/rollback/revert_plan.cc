@@ -59,7 +59,7 @@ Undo ReversedUndo(const Rollout& rollback) {
       undo.lossy ? "loses what was written since the rollback replaced the data" : "no loss";
   // The rollback has left the data as the backups or the snapshot had it.
   if (rollback.phase == Phase::kRolledBack)
-    undo.operations = before.tier == 3 ? rollback.operations : before.operations;
+    undo.operations = before.tier == 3 ? rollback.backups.operations() : before.operations;
   undo.settings = rollback.cleanup.SettingsToRestore();
   undo.settings.insert(before.settings.begin(), before.settings.end());
   undo.policies = rollback.cleanup.policies();

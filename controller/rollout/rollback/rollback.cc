@@ -5,7 +5,6 @@
 
 #include "controller/model/version.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/backup.h"
@@ -50,9 +49,9 @@ std::string Names(const Plan& plan, const std::vector<size_t>& members) {
   return names;
 }
 
-std::string Stopped(const Rollout& rollout) {
+std::string Stopped(const Rollout& rollout, const BackupSet& backups) {
   // The nodes may have been stopped again since, without another backup.
-  if (const auto& at = rollout.offline_backups.copies_taken_at) {
+  if (const auto& at = backups.taken_at) {
     return "the stop at " + FormatTime(*at);
   }
   std::optional<Time> last;
@@ -88,7 +87,7 @@ WayBack Rebuild(const Rollout& rollout, const ClusterObservation* cluster) {
 // No node of the new version was seen in the cluster, and too few of its cluster managers can run
 // to elect one without being seen.
 bool NeverServed(const Rollout& rollout, const ClusterObservation* cluster) {
-  if (cluster != nullptr || rollout.offline_backups.copies_outdated) return false;
+  if (cluster != nullptr) return false;
   size_t managers = 0, may_run = 0;
   for (size_t i = 0; i < rollout.members.size(); ++i) {
     const MemberState& m = rollout.members[i];
@@ -100,39 +99,40 @@ bool NeverServed(const Rollout& rollout, const ClusterObservation* cluster) {
   return may_run < managers / 2 + 1;
 }
 
-void CountLoss(const Rollout& rollout, const ClusterObservation* cluster, WayBack* way) {
-  const bool never_served = NeverServed(rollout, cluster);
+void CountLoss(const Rollout& rollout, const UsableBackups& backups,
+               const ClusterObservation* cluster, WayBack* way) {
+  const bool never_served = !backups.outdated && NeverServed(rollout, cluster);
   std::optional<uint64_t> written;
   if (never_served) written = 0;
   if (cluster != nullptr && !never_served) {
     const std::map<std::string, uint64_t> none;
-    if (rollout.operations) written = WrittenSince(*rollout.operations, *cluster);
+    if (backups.operations) written = WrittenSince(*backups.operations, *cluster);
   }
   way->lossy = written != uint64_t{0};
   if (!written) {
-    way->loss = "loses every write since " + Stopped(rollout) + "; " +
-                (rollout.offline_backups.copies_outdated ? "a node may have run since, and " : "") +
+    way->loss = "loses every write since " + Stopped(rollout, backups) + "; " +
+                (backups.outdated ? "a node may have run since, and " : "") +
                 "Drover could not count them";
   } else if (*written == 0) {
     way->loss = "no loss of documents in open indexes: no client has written since " +
-                Stopped(rollout) +
+                Stopped(rollout, backups) +
                 "; any later change to mappings, settings or closed indexes is lost";
-  } else if (const std::string named = DescribeSystemWrites(*rollout.operations, *cluster);
+  } else if (const std::string named = DescribeSystemWrites(*backups.operations, *cluster);
              !named.empty()) {
     way->loss = "loses " + std::to_string(*written) +
-                (*written == 1 ? " operation" : " operations") + " since " + Stopped(rollout) +
-                ", and any that follow; that includes " + named;
+                (*written == 1 ? " operation" : " operations") + " since " +
+                Stopped(rollout, backups) + ", and any that follow; that includes " + named;
   } else {
     way->loss = "loses " + std::to_string(*written) +
                 (*written == 1 ? " operation that a client has" : " operations that clients have") +
-                " made since " + Stopped(rollout) + ", and any that follow";
+                " made since " + Stopped(rollout, backups) + ", and any that follow";
   }
 }
 
 // A rolling major upgrade backs up each cluster manager, which may be the only node.
 bool BacksUpAllAtOnce(const Rollout& rollout) {
   return rollout.plan->StopsAll() || (rollout.members.size() == 1 && rollout.plan->others.empty() &&
-                                      !rollout.members.front().cold_copy.empty());
+                                      rollout.members.front().backup.taken());
 }
 
 WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
@@ -146,14 +146,15 @@ WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
                   Join(removed);
     return way;
   }
+  const UsableBackups backups = rollout.backups.ForRollback(rollout.members);
   for (size_t i = 0; i < rollout.members.size(); ++i) {
-    if (!rollout.members[i].cold_copy.empty() || rollout.plan->members[i].added) continue;
+    if (!backups.paths[i].empty() || rollout.plan->members[i].added) continue;
     way.because = "there is no offline backup of " + rollout.plan->members[i].name;
     return way;
   }
   way.tier = 2;
   way.does = "restore the offline backup of every node";
-  CountLoss(rollout, cluster, &way);
+  CountLoss(rollout, backups, cluster, &way);
   return way;
 }
 
@@ -362,7 +363,7 @@ void NoteWayBack(Engine& e, const World& world) {
   // There is nothing to go back to, or no cluster to ask.
   if (!e.plan().ChangesVersion() || e.plan().undo || e.plan().OfService()) return;
   if (!world.cluster_error.empty()) return;
-  e.r().rollback = FindWayBack(WithRestoredBackup(e.r()), &world.cluster).ToString();
+  e.r().rollback = FindWayBack(e.r(), &world.cluster).ToString();
 }
 
 }  // namespace drover::rollout

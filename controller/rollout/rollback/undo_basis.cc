@@ -18,7 +18,7 @@ std::string StateOf(const MemberState& member, bool stops_all) {
                                                                   : "the new image may have run";
   // Then clients can have written. Where not all stop, a pause itself starts members again.
   if (stops_all && !member.version.empty()) state += ", it has joined";
-  if (!member.cold_copy.empty()) state += ", its copy is at " + member.cold_copy;
+  if (member.backup.taken()) state += ", its copy is at " + member.backup.path();
   if (member.skipped) state += ", skipped";
   return state;
 }
@@ -66,7 +66,7 @@ std::map<std::string, std::string> BasisOf(const Rollout& undone,
                                                           : "is finished";
   }
   // Written once.
-  basis["operations at the stop"] = undone.operations ? "known" : "not known";
+  basis["operations at the stop"] = undone.backups.operations() ? "known" : "not known";
   for (const Rollout& rollback : rollbacks) {
     if (!rollback.plan->undo || rollback.plan->undo->rollout != undone.id.str()) continue;
     const std::string changed = Changed(rollback);

@@ -60,8 +60,7 @@ std::vector<std::vector<std::string>> RestoreGroups(const Rollout& undone, const
 
 VolumeChange ChangeOf(int tier, const Rollout& undone, size_t i) {
   if (tier != 2 || undone.plan->members[i].added) return VolumeChange::kSetAside;
-  const bool is_as_backed_up =
-      !undone.members[i].NewImageRan() && !undone.offline_backups.copies_outdated;
+  const bool is_as_backed_up = !undone.members[i].NewImageRan() && !undone.backups.outdated();
   return is_as_backed_up ? VolumeChange::kNone : VolumeChange::kRestore;
 }
 
@@ -412,8 +411,8 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   undo.start_uuid = UuidIfRunBy(undone.plan->members, world);
   AddDebts(undone, &undo);
   if (request.tier == 2) {
-    undo.operations = undone.operations;
-    undo.copies = undone.copies;
+    undo.operations = undone.backups.operations();
+    undo.copies = undone.backups.name();
   }
   const bool is_admin = !spec.tls.client_certificate.empty();
   if (request.tier == 3) undo.restore = RestoreGroups(undone, world, is_admin);

@@ -99,10 +99,11 @@ DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, afterma
 DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
 DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, volume_changed_,
               new_image_)
+DROVER_STORED(rollout::NodeBackup, cold_copy_, copied_at_)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
-              node, unclean_stop, crashed, cold_copy, copied_at, aside, container, skipped, held,
-              restoring, progress_mark, progress_at, wait, failure, attempts, late_stops,
-              step_since, operated_at, join_error, start_check, return_step, watch)
+              node, unclean_stop, crashed, backup, aside, container, skipped, held, restoring,
+              progress_mark, progress_at, wait, failure, attempts, late_stops, step_since,
+              operated_at, join_error, start_check, return_step, watch)
 DROVER_STORED(rollout::NodeWatch, serving_since, silent_since, retried_at, needs_restart,
               endpoint_was_down)
 DROVER_STORED(rollout::StartCheck, verdict, evidence)
@@ -151,9 +152,10 @@ DROVER_STORED(rollout::Record, kind, member, host, text, fields)
 DROVER_STORED(rollout::RollingState, flushed, rerouted, observed_at, window_opens)
 DROVER_STORED(rollout::FinishingState, repository_looked, metadata_restored)
 DROVER_STORED(rollout::RestoringState, looked, restore_since, pause_by)
-DROVER_STORED(rollout::RestoredBackup, name, paths, taken_at, operations)
+DROVER_STORED(rollout::BackupSet, name, paths, taken_at, operations)
 DROVER_STORED(rollout::OfflineBackupState, copies_taken_at, copies_outdated, operations_provisional,
               operations_lost, restored)
+DROVER_STORED(rollout::VolumeBackups, copies_, operations_, offline_backups_)
 DROVER_STORED(rollout::MembershipChanges, added_nodes, removed_nodes)
 DROVER_STORED(rollout::ReturnState, obstacle, kept)
 DROVER_STORED(rollout::StackProblem, text, command, host, project, service)
@@ -172,10 +174,9 @@ DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, re
               refused, changes, batch, members, companions, cleanup, hooks, clear_archived,
               lost_settings, no_return_announced, snapshot, snapshot_done, rolling, restoring,
               drain, attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
-              lost_hosts, rollback, operations, finishing, refill, copies, new_uuid,
-              interrupted_tasks, next_action, sequence, created_at, started_at, ended_at,
-              started_by, outcome, checks, inventory, offline_backups, membership, returning, stack,
-              summary, reported_changes)
+              lost_hosts, rollback, finishing, refill, new_uuid, interrupted_tasks, next_action,
+              sequence, created_at, started_at, ended_at, started_by, outcome, checks, inventory,
+              backups, membership, returning, stack, summary, reported_changes)
 
 DROVER_STORED(campaign::Amount, number, percent)
 DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)

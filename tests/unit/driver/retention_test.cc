@@ -79,7 +79,7 @@ TEST_F(RetentionTest, KeepsWhatIsStillNeeded) {
     r.members[0].node.NewImageSeen();
   });
   AddRollout("upgrade", [](auto&, auto& r) { r.members[0].node.StartOrdered(true); });
-  AddRollout("backup", [](auto&, auto& r) { r.members[0].cold_copy = "/backups/1"; });
+  AddRollout("backup", [](auto&, auto& r) { r.members[0].backup.Taken("/backups/1"); });
   AddRollout("rollback", [](auto& plan, auto&) { plan.undo.emplace(); });
   AddRollout("closed", [](auto&, auto& r) { r.cleanup.Excludes("os-1"); });
   AddRollout("paused", [](auto&, auto& r) { r.phase = rollout::Phase::kPaused; });

@@ -79,7 +79,7 @@ TEST(RevertTest, CountsWhatWasWrittenSinceARollbackFromVolumeBackups) {
   operations = operations.value_or(0) + 3;
   const Harness h = Finished(RevertOf(rollback, upgrade));
   EXPECT_THAT(h.rollout().plan->undo.value_or(Undo()).loss, HasSubstr("so far: 3"));
-  EXPECT_EQ(h.rollout().offline_backups.operations_lost, 3U);
+  EXPECT_EQ(h.rollout().backups.operations_lost(), 3U);
 }
 
 TEST(RevertTest, CountsWhatWasWrittenSinceARollbackFromTheSnapshot) {
@@ -88,7 +88,7 @@ TEST(RevertTest, CountsWhatWasWrittenSinceARollbackFromTheSnapshot) {
   const Harness rollback = Finished(Back(upgrade, *UndoOf(upgrade, 3)));
   auto& operations = upgrade.world.cluster.indices.front().operations;
   operations = operations.value_or(0) + 3;
-  EXPECT_EQ(Finished(RevertOf(rollback, upgrade)).rollout().offline_backups.operations_lost, 3U);
+  EXPECT_EQ(Finished(RevertOf(rollback, upgrade)).rollout().backups.operations_lost(), 3U);
 }
 
 TEST(RevertTest, ReturnsToAPatchThatTheOwnerInstalledByHand) {

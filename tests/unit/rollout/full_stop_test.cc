@@ -156,7 +156,7 @@ TEST(FullStopTest, CopiesOfAnEarlierStopAreNotUsed) {
   h.Ask(Request::kStart);
   h.Run();
   ASSERT_EQ(h.rollout().phase, Phase::kPaused);
-  for (const MemberState& m : h.rollout().members) EXPECT_EQ(m.cold_copy, "");
+  for (const MemberState& m : h.rollout().members) EXPECT_EQ(m.backup.path(), "");
   no_room = false;
   const std::string of_before = copied_as["os-1"];
   ASSERT_NE(of_before, "");
@@ -180,7 +180,8 @@ TEST(FullStopTest, WhatHasRunSinceItsCopyIsCopiedAgain) {
   h.Ask(Request::kStart);
   h.Run([&] {
     const std::vector<MemberState>& all = h.rollout().members;
-    return std::all_of(all.begin(), all.end(), [](const auto& m) { return m.copied_at; });
+    return std::all_of(all.begin(), all.end(),
+                       [](const auto& m) { return m.backup.unchecked_since(); });
   });
   for (auto& [name, member] : h.members) {
     member.running = true;
@@ -373,8 +374,8 @@ TEST(FullStopTest, RemembersWhatTheCopiesHold) {
     index.new_operations = 20;
   }
   h.Run();
-  ASSERT_TRUE(h.rollout().operations);
-  EXPECT_EQ(h.rollout().operations->at("logs"), 100U);
+  ASSERT_TRUE(h.rollout().backups.operations());
+  EXPECT_EQ(h.rollout().backups.operations()->at("logs"), 100U);
   EXPECT_THAT(h.rollout().rollback, HasSubstr("tier 2"));
   EXPECT_THAT(h.rollout().rollback, HasSubstr("loses 20 operations"));
 }

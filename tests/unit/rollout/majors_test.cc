@@ -97,7 +97,7 @@ TEST(ColdCopyTest, EachClusterManagersVolumeIsCopiedBeforeTheNewImage) {
   }
   EXPECT_THAT(Said(h, "member.copied")[0],
               HasSubstr("os-2: offline backup of its volume, 3 MiB, in /"));
-  EXPECT_THAT(h.rollout().members[0].cold_copy, HasSubstr(h.rollout().plan->snapshot));
+  EXPECT_THAT(h.rollout().members[0].backup.path(), HasSubstr(h.rollout().plan->snapshot));
 }
 
 TEST(ColdCopyTest, AMinorUpgradeAndAMemberThatCannotBeElectedNeedNone) {

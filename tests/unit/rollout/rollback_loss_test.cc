@@ -73,8 +73,9 @@ TEST(LossTest, WritesToAnyIndexWithADotAreNamedExceptForHousekeeping) {
     IndexView& index = cluster.indices.emplace_back();
     index.name = name;
     index.operations = 1;
-    rollout.operations.emplace();
-    if (CountsAsWritten(index)) rollout.operations->emplace(OperationsKey(index), 1);
+    OperationCounts counts;
+    if (CountsAsWritten(index)) counts[OperationsKey(index)] = 1;
+    rollout.backups.Counted(counts);
     EXPECT_FALSE(FindWayBack(rollout, &cluster, 2).lossy);
     index.operations = 4;
     const WayBack way = FindWayBack(rollout, &cluster, 2);

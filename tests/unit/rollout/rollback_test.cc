@@ -283,7 +283,8 @@ TEST(RollbackTest, TierTwoBlocksWhereACopyIsGone) {
   for (const char* host : {"h1", "h2", "h3"}) {
     world.hosts_with_copies_told.insert(host);
     if (host != std::string("h2")) {
-      world.cold_copies.insert(std::string(host) + "/search/opensearch " + undone.rollout().copies);
+      world.cold_copies.insert(std::string(host) + "/search/opensearch " +
+                               undone.rollout().backups.name());
     }
   }
   const auto request = UndoRequest(undone.rollout(), 2, world);

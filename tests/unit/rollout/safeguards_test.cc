@@ -218,7 +218,7 @@ TEST(ReturnTest, AnotherImageThatTheOwnerHasStartedIsNeitherStoppedNorSetBack) {
         << h.rollout().reason;
     EXPECT_EQ(h.Count("StopService os-1"), stops);
     EXPECT_THAT(h.members["os-1"].file_image, HasSubstr("other:"));
-    const WayBack way = FindWayBack(WithRestoredBackup(h.rollout()), nullptr);
+    const WayBack way = FindWayBack(h.rollout(), nullptr);
     EXPECT_EQ(way.tier, 2) << way.because;
     EXPECT_TRUE(way.lossy);
   }
