@@ -21,10 +21,12 @@ inline constexpr char kHooks[] = "hooks";
 inline constexpr char kStartChecks[] = "start-checks";
 // Links write-once files in CopyVolume, and supports CompareVolume and RestoreContainer.
 inline constexpr char kLinkedBackups[] = "linked-backups";
+// Supports temporary backups, ReleaseBackup, `keep_data` and `same_commit`.
+inline constexpr char kNodeReturn[] = "node-return";
 
 inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison, kRetainedRestore,
                                        kTunnels,         kLocalImages,         kHooks,
-                                       kStartChecks,     kLinkedBackups};
+                                       kStartChecks,     kLinkedBackups,       kNodeReturn};
 
 }  // namespace drover::capability
 

@@ -51,6 +51,7 @@ void Fill(const rollout::RestoreFile& verb, pb::Verb* out) {
 void Fill(const rollout::StopService& verb, pb::Verb* out) {
   out->mutable_stop_service()->set_service(verb.service);
   *out->mutable_stop_service()->mutable_timeout() = ToProto(verb.timeout);
+  out->mutable_stop_service()->set_by_engine(verb.by_engine);
   out->mutable_stop_service()->set_process(verb.process);
   if (verb.kept != rollout::Kept{}) Fill(verb.kept, out->mutable_stop_service()->mutable_kept());
 }
@@ -70,10 +71,15 @@ void Fill(const rollout::CopyVolume& verb, pb::Verb* out) {
   out->mutable_copy_volume()->set_service(verb.service);
   out->mutable_copy_volume()->set_path(verb.path);
   out->mutable_copy_volume()->set_name(verb.name);
+  out->mutable_copy_volume()->set_purpose(static_cast<pb::CopyPurpose>(verb.purpose));
   out->mutable_copy_volume()->set_or_configured(verb.or_configured);
   for (const char* files : rollout::kWriteOnceFiles)
     out->mutable_copy_volume()->add_write_once(files);
   out->mutable_copy_volume()->set_checksum_marker(std::string(rollout::kLuceneFooter));
+}
+void Fill(const rollout::ReleaseBackup& verb, pb::Verb* out) {
+  out->mutable_release_backup()->set_service(verb.service);
+  out->mutable_release_backup()->set_name(verb.name);
 }
 void Fill(const rollout::RestoreVolume& verb, pb::Verb* out) {
   out->mutable_restore_volume()->set_service(verb.service);

@@ -26,6 +26,13 @@ rollout::TrialRun ToTrialRun(const agent::v1::TrialRun& run) {
               : std::nullopt};
 }
 
+template <typename Request>
+void SetForbiddenUse(rollout::NodeUse use, Request* request) {
+  request->set_ignore_empty_translogs(use == rollout::NodeUse::kWrite);
+  if (use >= rollout::NodeUse::kJoin) request->add_same_commit(rollout::kAcceptedVersionKey);
+  if (use >= rollout::NodeUse::kVote) request->add_same_commit(rollout::kCurrentTermKey);
+}
+
 }  // namespace
 
 void Fill(const rollout::TrialStart& verb, agent::v1::Verb* out) {
@@ -49,7 +56,7 @@ void Fill(const rollout::CompareVolume& verb, agent::v1::Verb* out) {
   compare.set_service(verb.service);
   compare.set_name(verb.name);
   compare.add_patterns(rollout::kTranslogFiles);
-  compare.set_ignore_empty_translogs(true);
+  SetForbiddenUse(verb.use, &compare);
 }
 
 void Fill(const rollout::RestoreContainer& verb, agent::v1::Verb* out) {
@@ -60,7 +67,8 @@ void Fill(const rollout::RestoreContainer& verb, agent::v1::Verb* out) {
   restore.mutable_volume()->set_aside(verb.volume.aside);
   restore.set_image_id(verb.image_id);
   restore.add_unless_added(rollout::kTranslogFiles);
-  restore.set_ignore_empty_translogs(true);
+  restore.set_keep_data(verb.keep_data);
+  SetForbiddenUse(verb.unless, &restore);
 }
 
 void Fill(const rollout::AwaitAnswer& verb, agent::v1::Verb* out) {
@@ -79,6 +87,8 @@ void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd*
   out->aside = end.restore_container().aside();
   out->path = end.restore_container().log();
   out->intact = end.restore_container().intact();
+  const auto& edited = end.restore_container().edited_files();
+  out->edited_files.assign(edited.begin(), edited.end());
   out->status_code = static_cast<int>(end.await_answer().status_code());
   if (end.has_await_answer()) out->path = end.await_answer().path();
 }

@@ -15,6 +15,10 @@ inline constexpr std::array kWriteOnceFiles = {"nodes/*/indices/*/*/index/_*",
                                                "nodes/*/indices/*/*/index/segments_*"};
 // A shard gets a new one whenever it is opened, before it accepts a write.
 inline constexpr char kTranslogFiles[] = "nodes/*/indices/*/*/translog/*.tlog";
+// In the commit of kNodeMetadata. A node stores the first when it accepts a cluster state, and the
+// second before it votes.
+inline constexpr char kAcceptedVersionKey[] = "last_accepted_version";
+inline constexpr char kCurrentTermKey[] = "current_term";
 // Lucene's CodecUtil.FOOTER_MAGIC, and algorithm 0, which is CRC-32.
 inline constexpr std::string_view kLuceneFooter{"\xC0\x28\x93\xE8\0\0\0\0", 8};
 

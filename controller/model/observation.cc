@@ -27,6 +27,7 @@ struct NameOfVerb {
   std::string operator()(const TrialStart&) const { return "TrialStart"; }
   std::string operator()(const CompareVolume&) const { return "CompareVolume"; }
   std::string operator()(const RestoreContainer&) const { return "RestoreContainer"; }
+  std::string operator()(const ReleaseBackup&) const { return "ReleaseBackup"; }
   std::string operator()(const AwaitAnswer&) const { return "AwaitAnswer"; }
 };
 

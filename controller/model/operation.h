@@ -51,6 +51,7 @@ struct StopService {
   // Gets SIGTERM as well where it is not the container's main process; empty: none.
   std::string process = {};
   Kept kept = {};
+  bool by_engine = false;  // without Compose and its hooks
   bool operator==(const StopService&) const = default;
 };
 // A new container that does not have what is `kept` is not started.
@@ -70,11 +71,19 @@ struct DownProject {
   Millis timeout{};
   bool operator==(const DownProject&) const = default;
 };
+// In the order of drover.agent.v1.CopyPurpose. The numbers are stored.
+enum class CopyPurpose { kBackup, kReturn, kContainer };
 // A cold copy of what a stopped service keeps at `path`; a whole one of that name stays as it is.
 struct CopyVolume {
   std::string service, path, name;
   bool or_configured = false;  // without a container, copy what Compose would mount
+  CopyPurpose purpose = CopyPurpose::kBackup;
   bool operator==(const CopyVolume&) const = default;
+};
+// Removes a backup of the other two purposes.
+struct ReleaseBackup {
+  std::string service, name;
+  bool operator==(const ReleaseBackup&) const = default;
 };
 // Puts the cold copy `name` in the place of what a stopped service keeps at `path`; that is set
 // aside as `aside`, unless it was already.
@@ -108,14 +117,20 @@ struct TrialStart {
   Millis timeout{};
   bool operator==(const TrialStart&) const = default;
 };
-// Whether a shard may have been written to since the backup `name`.
+// What a node must not have done since its backup. Each includes those before it. The numbers are
+// stored.
+enum class NodeUse { kWrite, kJoin, kVote };
+// Whether the node may have done that since the backup `name`.
 struct CompareVolume {
   std::string service, name;
+  NodeUse use = NodeUse::kWrite;
   bool operator==(const CompareVolume&) const = default;
 };
 struct RestoreContainer {
   RestoreVolume volume;
   std::string image_id;
+  bool keep_data = false;
+  NodeUse unless = NodeUse::kWrite;
   bool operator==(const RestoreContainer&) const = default;
 };
 struct AwaitAnswer {
@@ -127,7 +142,7 @@ struct AwaitAnswer {
 };
 using Verb = std::variant<PullImage, SetImage, RestoreFile, StopService, UpService, DownProject,
                           CopyVolume, RestoreVolume, SetAsideVolume, RunHook, TrialStart,
-                          CompareVolume, RestoreContainer, AwaitAnswer>;
+                          CompareVolume, RestoreContainer, AwaitAnswer, ReleaseBackup>;
 
 // Whether it leaves nothing half done if it is canceled.
 bool IsCancelable(const Verb& verb);
@@ -214,6 +229,7 @@ struct OperationEnd {
   std::string added = {};                   // CompareVolume
   // RestoreContainer, which also sets `container_id` and `aside`, and `path` to the saved log.
   bool intact = false;
+  std::vector<std::string> edited_files = {};
   int status_code = 0;  // AwaitAnswer, which also sets `path`
   bool operator==(const OperationEnd&) const = default;
 };
@@ -328,6 +344,12 @@ struct ContainerComparison {
   std::vector<std::string> added_at_startup = {};
 };
 
+// What a backup of a node's data would cost.
+struct BackupEstimate {
+  bool links = false;  // hard links are possible
+  uint64_t copied_bytes = 0;
+};
+
 struct ServiceView {
   std::string name;
   std::string image;  // as the configuration resolves now
@@ -348,6 +370,9 @@ struct ServiceView {
   std::shared_ptr<const NodeFacts> node = {};  // only if a repair asks
   // The values in the container, where they differ from `environment`. Not from older agents.
   std::map<std::string, std::string> running_environment = {};
+  // These two are only for a plan, and not from older agents.
+  std::string return_obstacle = {};  // why its container could not be created again
+  std::optional<BackupEstimate> backup = std::nullopt;
 };
 
 struct ProjectView {

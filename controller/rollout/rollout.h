@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "controller/rollout/action.h"
+#include "controller/rollout/backups/return_backup.h"
 #include "controller/rollout/backups/volume_backups.h"
 #include "controller/rollout/drain/drain_state.h"
 #include "controller/rollout/holds.h"
@@ -145,6 +146,8 @@ struct MemberState {
   std::string join_error;  // why the cluster cannot be asked whether the node has joined
   std::optional<StartCheck> start_check;
   ReturnStep return_step = ReturnStep::kNone;
+  bool half_restored = false;  // a restore of that return has ended without saying otherwise
+  ReturnBackup return_backup;
   NodeWatch watch;
   bool operator==(const MemberState&) const = default;
 
@@ -209,8 +212,10 @@ struct MembershipChanges {
 
 // The return to service after the latest failure.
 struct ReturnState {
-  std::string obstacle;           // why it was given up; empty if it was not
-  std::vector<std::string> kept;  // where the failed nodes' data and logs are
+  std::string obstacle;                        // why it was given up; empty if it was not
+  std::vector<std::string> kept;               // where the failed nodes' data and logs are
+  std::vector<std::string> edited_files = {};  // which the previous containers mount too
+  int repetitions = 0;                         // how often it has begun again
 };
 
 // Something around the nodes that does not work, although the rollout has done its part.

@@ -19,6 +19,7 @@ struct ServiceOf {
   std::string operator()(const rollout::TrialStart& verb) const { return verb.service; }
   std::string operator()(const rollout::CompareVolume& verb) const { return verb.service; }
   std::string operator()(const rollout::RestoreContainer&) const { return ""; }
+  std::string operator()(const rollout::ReleaseBackup& verb) const { return verb.service; }
   std::string operator()(const rollout::AwaitAnswer& verb) const { return verb.service; }
   std::string operator()(const rollout::RunHook&) const { return ""; }
   std::string operator()(const rollout::RestoreFile&) const { return ""; }
@@ -95,6 +96,7 @@ struct SimCompanion::Verbs {
   OperationEnd operator()(const rollout::TrialStart&) { return {}; }
   OperationEnd operator()(const rollout::CompareVolume&) { return {}; }
   OperationEnd operator()(const rollout::RestoreContainer&) { return {}; }
+  OperationEnd operator()(const rollout::ReleaseBackup&) { return {}; }
   OperationEnd operator()(const rollout::AwaitAnswer&) {
     OperationEnd end;
     end.status_code = c.running_ ? 200 : 0;

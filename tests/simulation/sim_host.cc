@@ -207,6 +207,7 @@ struct SimHost::Verbs {
   OperationEnd operator()(const rollout::TrialStart&) { return h.Try(); }
   OperationEnd operator()(const rollout::CompareVolume& compare) { return h.Compare(compare.name); }
   OperationEnd operator()(const rollout::RestoreContainer& restore) { return h.Return(restore); }
+  OperationEnd operator()(const rollout::ReleaseBackup&) { return {}; }
   OperationEnd operator()(const rollout::AwaitAnswer&) { return {}; }
   OperationEnd operator()(const rollout::RunHook&) {
     return Failed(OperationErrorCode::kPolicyDenied, "the simulated policy has no such hook");

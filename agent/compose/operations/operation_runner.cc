@@ -62,6 +62,7 @@ StatusOr<v1::OperationEnd> OperationRunner::Dispatch(const Job& job, const Prepa
       return parts_.volumes->RestoreContainer(job, prepared);
     case v1::Verb::kAwaitAnswer:
       return AwaitAnswer(job, parts_.engine, parts_.catalog, parts_.proc);
+    case v1::Verb::kReleaseBackup:
     case v1::Verb::kRunHook:  // see HookRunner
     case v1::Verb::VERB_NOT_SET:
       break;

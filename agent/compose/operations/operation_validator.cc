@@ -69,6 +69,7 @@ std::optional<Named> NamedBy(const v1::Verb& verb) {
       return Named{"RestoreVolume", verb.restore_container().volume().service(), {}, {}};
     case v1::Verb::kAwaitAnswer:
       return Named{"UpService", verb.await_answer().service(), {}, {}};
+    case v1::Verb::kReleaseBackup:
     case v1::Verb::kRunHook:  // see HookRunner
     case v1::Verb::VERB_NOT_SET:
       break;

@@ -100,6 +100,7 @@ struct PlannedMember {
   bool checks_start = false;
   std::string home = {};  // the node's path.home; empty if it is unknown
   NodeBaseline baseline = {};
+  std::string no_return = {};  // why it would not get its previous container back after a failure
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -336,6 +337,7 @@ struct Plan {
   Millis preparation{};     // the part of `expected` before the first stop
   int observed_shards = 0;  // copies
   // If the new version does not start, the previous containers get their data back and start again.
+  // In a rolling upgrade or restart, that holds for the nodes without `no_return`.
   bool returns_to_service = false;
   // Of a repair of all nodes: the indexes in their data directories.
   std::vector<std::string> stored_indexes = {};

@@ -38,9 +38,10 @@ inline constexpr auto kCases<rollout::Action> = [] {
 template <>
 inline constexpr auto kCases<rollout::Verb> = [] {
   using enum v1::StartOperation::VerbCase;
-  return std::array{kPullImage,   kSetImage,      kRestoreFile,      kStopService,    kUpService,
-                    kDownProject, kCopyVolume,    kRestoreVolume,    kSetAsideVolume, kRunHook,
-                    kTrialStart,  kCompareVolume, kRestoreContainer, kAwaitAnswer};
+  return std::array{kPullImage,        kSetImage,    kRestoreFile,  kStopService,
+                    kUpService,        kDownProject, kCopyVolume,   kRestoreVolume,
+                    kSetAsideVolume,   kRunHook,     kTrialStart,   kCompareVolume,
+                    kRestoreContainer, kAwaitAnswer, kReleaseBackup};
 }();
 
 template <>

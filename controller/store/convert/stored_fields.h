@@ -76,7 +76,7 @@ DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_v
 DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, roles, from_image,
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
-              restores_image, added, checks_start, home, baseline)
+              restores_image, added, checks_start, home, baseline, no_return)
 DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins)
 DROVER_STORED(rollout::KeptOut, rule, other, reason)
 DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
@@ -100,10 +100,12 @@ DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
 DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, volume_changed_,
               new_image_)
 DROVER_STORED(rollout::NodeBackup, cold_copy_, copied_at_)
+DROVER_STORED(rollout::ReturnBackup, state_, name_, error_)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
               node, unclean_stop, crashed, backup, aside, container, skipped, held, restoring,
               progress_mark, progress_at, wait, failure, attempts, late_stops, step_since,
-              operated_at, join_error, start_check, return_step, watch)
+              operated_at, join_error, start_check, return_step, half_restored, return_backup,
+              watch)
 DROVER_STORED(rollout::NodeWatch, serving_since, silent_since, retried_at, needs_restart,
               endpoint_was_down)
 DROVER_STORED(rollout::StartCheck, verdict, evidence)
@@ -115,16 +117,17 @@ DROVER_STORED(rollout::PullImage, service, image, local, retain_as, restore)
 DROVER_STORED(rollout::SetImage, service, image, expect, along, or_leave)
 DROVER_STORED(rollout::RestoreFile, operation_id)
 DROVER_STORED(rollout::Kept, paths, image, image_id, in_file)
-DROVER_STORED(rollout::StopService, service, timeout, process, kept)
+DROVER_STORED(rollout::StopService, service, timeout, process, kept, by_engine)
 DROVER_STORED(rollout::UpService, service, recreate, kept, or_former, former)
 DROVER_STORED(rollout::DownProject, timeout)
-DROVER_STORED(rollout::CopyVolume, service, path, name, or_configured)
+DROVER_STORED(rollout::CopyVolume, service, path, name, or_configured, purpose)
+DROVER_STORED(rollout::ReleaseBackup, service, name)
 DROVER_STORED(rollout::RestoreVolume, service, path, name, aside)
 DROVER_STORED(rollout::SetAsideVolume, service, path, name)
 DROVER_STORED(rollout::RunHook, name, part, cluster, node, service, key, serving)
 DROVER_STORED(rollout::TrialStart, service, image, data_paths, empty_data, backup, timeout)
-DROVER_STORED(rollout::CompareVolume, service, name)
-DROVER_STORED(rollout::RestoreContainer, volume, image_id)
+DROVER_STORED(rollout::CompareVolume, service, name, use)
+DROVER_STORED(rollout::RestoreContainer, volume, image_id, keep_data, unless)
 DROVER_STORED(rollout::AwaitAnswer, service, port, path, timeout)
 DROVER_STORED(rollout::OperationOrder, id, host, project, verb, deadline, begin_by)
 DROVER_STORED(rollout::ObserveWorld, with_hosts, with_repository, with_explanation, with_images,
@@ -157,7 +160,7 @@ DROVER_STORED(rollout::OfflineBackupState, copies_taken_at, copies_outdated, ope
               operations_lost, restored)
 DROVER_STORED(rollout::VolumeBackups, copies_, operations_, offline_backups_)
 DROVER_STORED(rollout::MembershipChanges, added_nodes, removed_nodes)
-DROVER_STORED(rollout::ReturnState, obstacle, kept)
+DROVER_STORED(rollout::ReturnState, obstacle, kept, edited_files, repetitions)
 DROVER_STORED(rollout::StackProblem, text, command, host, project, service)
 DROVER_STORED(rollout::StackState, started, waiting_since, problems)
 DROVER_STORED(rollout::OutcomeSummary, routine, documents, indexes)

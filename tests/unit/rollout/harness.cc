@@ -398,6 +398,7 @@ struct Model {
       member.container->state = "created";
       member.boot = Harness::Member::Boot::kJoins;
     }
+    void operator()(const ReleaseBackup&) {}
     void operator()(const AwaitAnswer&) { end->status_code = 200; }
   };
 };
