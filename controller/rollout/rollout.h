@@ -230,6 +230,14 @@ struct StackState {
   std::vector<StackProblem> problems;
 };
 
+// What the last observation of the cluster means for the commands that an operator is offered.
+struct Prospects {
+  // The tier that `Rollout::rollback` describes, unless that is empty. Older releases stored none.
+  std::optional<int> rollback_tier;
+  // Of a pause: node → why the remaining nodes could not stop if it were left as it is.
+  std::map<std::string, std::string> skip_obstacles;
+};
+
 struct OutcomeSummary {
   std::vector<std::string> routine;   // lines of the outcome that only confirm the plan
   std::optional<uint64_t> documents;  // set if every open index has as many as expected
@@ -282,6 +290,7 @@ struct Rollout {
   MembershipChanges membership;
   ReturnState returning;
   StackState stack;
+  Prospects prospects;
   // Changes of certificate, name or plugins for which the rollout has paused. A resume accepts
   // them.
   std::vector<std::string> reported_changes;

@@ -163,6 +163,7 @@ DROVER_STORED(rollout::MembershipChanges, added_nodes, removed_nodes)
 DROVER_STORED(rollout::ReturnState, obstacle, kept, edited_files, repetitions)
 DROVER_STORED(rollout::StackProblem, text, command, host, project, service)
 DROVER_STORED(rollout::StackState, started, waiting_since, problems)
+DROVER_STORED(rollout::Prospects, rollback_tier, skip_obstacles)
 DROVER_STORED(rollout::OutcomeSummary, routine, documents, indexes)
 DROVER_STORED(rollout::DrainState, stage, gate_passed_at, confirmed_at, drained_at, until,
               had_map_count, host_problem, action, action_result, boot_id)
@@ -179,7 +180,7 @@ DROVER_STORED(rollout::Rollout, id, plan, phase, resume_phase, after_restore, re
               drain, attempts, progress_at, progress_mark, settle_until, health, wait, outstanding,
               lost_hosts, rollback, finishing, refill, new_uuid, interrupted_tasks, next_action,
               sequence, created_at, started_at, ended_at, started_by, outcome, checks, inventory,
-              backups, membership, returning, stack, summary, reported_changes)
+              backups, membership, returning, stack, summary, reported_changes, prospects)
 
 DROVER_STORED(campaign::Amount, number, percent)
 DROVER_STORED(campaign::Wave, name, soak, ask, soaked, soak_passed)
