@@ -158,6 +158,7 @@ void ApplyResult(const pb::OperationEnd& end, rollout::OperationEnd* out) {
       out->exit_code = end.stop_service().exit_code();
       out->killed = end.stop_service().killed();
       out->passed_on = end.stop_service().passed_on();
+      out->skipped_hooks = end.stop_service().skipped_hooks();
       out->took = FromProto(end.stop_service().took());
       return;
     case pb::OperationEnd::kUpService:

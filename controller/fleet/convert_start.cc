@@ -23,7 +23,8 @@ rollout::TrialRun ToTrialRun(const agent::v1::TrialRun& run) {
           run.hung(),
           run.plugins_known()
               ? std::optional(std::set<std::string>(run.plugins().begin(), run.plugins().end()))
-              : std::nullopt};
+              : std::nullopt,
+          {run.omitted().begin(), run.omitted().end()}};
 }
 
 template <typename Request>
@@ -89,6 +90,8 @@ void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd*
   out->intact = end.restore_container().intact();
   const auto& edited = end.restore_container().edited_files();
   out->edited_files.assign(edited.begin(), edited.end());
+  const auto& differences = end.restore_container().differences();
+  out->differences.assign(differences.begin(), differences.end());
   out->status_code = static_cast<int>(end.await_answer().status_code());
   if (end.has_await_answer()) out->path = end.await_answer().path();
 }

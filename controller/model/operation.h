@@ -197,6 +197,7 @@ struct TrialRun {
   bool small_heap = false, lower_limit = false;
   bool hung = false;
   std::optional<std::set<std::string>> plugins = std::nullopt;
+  std::vector<std::string> omitted = {};
   bool operator==(const TrialRun&) const = default;
 };
 
@@ -231,6 +232,9 @@ struct OperationEnd {
   bool intact = false;
   std::vector<std::string> edited_files = {};
   int status_code = 0;  // AwaitAnswer, which also sets `path`
+  // See StopServiceResult and RestoreContainerResult in drover.agent.v1.
+  bool skipped_hooks = false;
+  std::vector<std::string> differences = {};
   bool operator==(const OperationEnd&) const = default;
 };
 
