@@ -70,6 +70,9 @@ struct ProjectQuestion {
   std::vector<std::string> compared_services = {};   // whose whole container is compared
   bool pull_images = false;                          // those of `images` that the host lacks
   std::vector<std::string> diagnosed_services = {};  // ServiceView::node
+  std::vector<std::string> backed_up_services = {};  // ServiceView::backup
+  // ServiceView::restore_obstacle. Without a `name`, the data would only be set aside.
+  std::vector<rollout::RestoreVolume> restores = {};
 };
 
 struct ImageTags {

@@ -21,6 +21,8 @@ struct Leftover {
   std::string restored = {};  // of a kept volume: the cold copy that took its place
   uint64_t bytes = 0;
   Time created_at{};
+  bool missing = false;    // only its record is left
+  bool temporary = false;  // for the return of one node
 };
 
 // Thread safe; no call blocks. `done` is called once, from another thread, DEADLINE_EXCEEDED after

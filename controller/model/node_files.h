@@ -13,6 +13,10 @@ inline constexpr char kNodeLockFile[] = "nodes/0/node.lock";
 // Lucene never modifies these.
 inline constexpr std::array kWriteOnceFiles = {"nodes/*/indices/*/*/index/_*",
                                                "nodes/*/indices/*/*/index/segments_*"};
+// The cache of searchable snapshots, which a node fills again from their repository.
+inline constexpr char kSnapshotCache[] = "nodes/*/cache/*";
+// In a data directory: what agents retain there.
+inline constexpr char kRetainedDirectory[] = "/.drover-kept/";
 // A shard gets a new one whenever it is opened, before it accepts a write.
 inline constexpr char kTranslogFiles[] = "nodes/*/indices/*/*/translog/*.tlog";
 // In the commit of kNodeMetadata. A node stores the first when it accepts a cluster state, and the

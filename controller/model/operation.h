@@ -235,6 +235,7 @@ struct OperationEnd {
   // See StopServiceResult and RestoreContainerResult in drover.agent.v1.
   bool skipped_hooks = false;
   std::vector<std::string> differences = {};
+  bool nothing_moved = false;  // a RestoreVolume or SetAsideVolume that failed
   bool operator==(const OperationEnd&) const = default;
 };
 
@@ -352,6 +353,10 @@ struct ContainerComparison {
 struct BackupEstimate {
   bool links = false;  // hard links are possible
   uint64_t copied_bytes = 0;
+  // Where it would be written, and the ID and free space of that file system.
+  std::string directory = {};
+  uint64_t device = 0, free_bytes = 0;
+  bool on_data_disk = false;
 };
 
 struct ServiceView {
@@ -377,6 +382,8 @@ struct ServiceView {
   // These two are only for a plan, and not from older agents.
   std::string return_obstacle = {};  // why its container could not be created again
   std::optional<BackupEstimate> backup = std::nullopt;
+  // Why its data could not be restored or set aside; empty if it could. No value: not checked.
+  std::optional<std::string> restore_obstacle = std::nullopt;
 };
 
 struct ProjectView {

@@ -63,4 +63,9 @@ void NodeState::VolumeChangeOrdered() {
   new_image_ = NewImage::kYes;
 }
 
+void NodeState::VolumeChangeDisproved() {
+  volume_changed_ = false;
+  DataFitsOldImage();
+}
+
 }  // namespace drover::rollout

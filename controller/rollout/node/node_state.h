@@ -29,11 +29,14 @@ class NodeState {
   bool file_uncertain() const { return file_uncertain_; }
   // A rollback has ordered its data to be replaced.
   bool volume_changed() const { return volume_changed_; }
+  // It was running when a full-cluster rollback, a revert or a repair came to stop it.
+  bool ran_before_stop() const { return ran_before_stop_; }
   NewImage new_image() const { return new_image_; }
   bool NewImageRan() const { return new_image_ != NewImage::kNever; }
   // Whether the container that was stopped may be started as it is.
   bool CanStartFormer() const { return !former_.empty() && !NewImageRan() && !renewed_; }
 
+  void SeenBeforeStop(bool runs) { ran_before_stop_ = runs; }
   void StopOrdered();
   void StopRefused() { stopped_ = false; }
   void FoundDown() { stopped_ = true; }
@@ -67,6 +70,8 @@ class NodeState {
   void BackupRestored(std::string container);
   // The volume may be half replaced from now on, so the previous image never starts on it again.
   void VolumeChangeOrdered();
+  // Its agent reports that no such order has moved anything.
+  void VolumeChangeDisproved();
 
   void FileMayHaveChanged() { file_uncertain_ = true; }
   void FileWritten() { file_uncertain_ = false; }
@@ -82,6 +87,7 @@ class NodeState {
   bool file_uncertain_ = false;
   bool volume_changed_ = false;
   NewImage new_image_ = NewImage::kNever;
+  bool ran_before_stop_ = false;
 };
 
 }  // namespace drover::rollout

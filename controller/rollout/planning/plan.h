@@ -101,6 +101,7 @@ struct PlannedMember {
   std::string home = {};  // the node's path.home; empty if it is unknown
   NodeBaseline baseline = {};
   std::string no_return = {};  // why it would not get its previous container back after a failure
+  std::vector<std::string> needed_plugins = {};  // in a rollback: those it ran before the upgrade
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -204,6 +205,8 @@ struct Undo {
   // Of a revert: the rollback of `rollout` whose retained data returns. It works as tier 2, with
   // that data as `copies`.
   std::string reverts = {};
+  // No rollout has left `settings` or `policies` changed, so only restored data can need them.
+  bool nothing_pending = false;
   bool operator==(const Undo&) const = default;
 };
 

@@ -68,7 +68,7 @@ DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
 DROVER_STORED(rollout::Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations,
-              copies, restore, basis, start_uuid, expected, reverts)
+              copies, restore, basis, start_uuid, expected, reverts, nothing_pending)
 DROVER_STORED(rollout::HopNeed, kind, text, names)
 DROVER_STORED(rollout::Hop, from, to, needs)
 DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings,
@@ -76,7 +76,7 @@ DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_v
 DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, roles, from_image,
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
-              restores_image, added, checks_start, home, baseline, no_return)
+              restores_image, added, checks_start, home, baseline, no_return, needed_plugins)
 DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins)
 DROVER_STORED(rollout::KeptOut, rule, other, reason)
 DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
@@ -98,7 +98,7 @@ DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, afterma
               cause, root_cause)
 DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
 DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, volume_changed_,
-              new_image_)
+              new_image_, ran_before_stop_)
 DROVER_STORED(rollout::NodeBackup, cold_copy_, copied_at_)
 DROVER_STORED(rollout::ReturnBackup, state_, name_, error_)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
