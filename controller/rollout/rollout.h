@@ -232,9 +232,9 @@ struct StackState {
 
 // What the last observation of the cluster means for the commands that an operator is offered.
 struct Prospects {
-  // The tier that `Rollout::rollback` describes, unless that is empty. Older releases stored none.
+  // What FindWayBack chose. No value if nothing was observed since the last change.
   std::optional<int> rollback_tier;
-  // Of a pause: node → why the remaining nodes could not stop if it were left as it is.
+  // Of a pause: failed node → why the remaining nodes could not stop without it, or an empty text.
   std::map<std::string, std::string> skip_obstacles;
 };
 
