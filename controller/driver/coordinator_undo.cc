@@ -14,6 +14,7 @@
 #include "controller/rollout/rollback/undo_basis.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_validation.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::driver {
 namespace {

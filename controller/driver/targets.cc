@@ -11,6 +11,7 @@
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::driver {
 namespace {

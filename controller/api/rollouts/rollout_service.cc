@@ -16,6 +16,7 @@
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/open_times.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::api {
 namespace {

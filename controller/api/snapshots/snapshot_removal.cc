@@ -11,6 +11,7 @@
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::api {
 namespace {

@@ -13,6 +13,7 @@
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_refusal.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::driver {
 namespace {

@@ -12,6 +12,7 @@
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_validation.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::rollout {
 namespace {

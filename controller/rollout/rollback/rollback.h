@@ -62,10 +62,6 @@ bool NewImageRan(const Rollout& rollout);
 // Whether a rollback has started nodes on empty volumes, and not yet asked for all of the snapshot.
 bool LacksSnapshotData(const Rollout& rollout);
 
-// The one of `rollouts` that has undone the rollout `id`; null where none has, or if that was
-// reverted. `rollouts` are the newest first.
-const Rollout* UndoneBy(const std::string& id, const std::vector<Rollout>& rollouts);
-
 // Members whose volume the new image has opened and that do not run the old version again; indexes
 // in the plan's members.
 std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObservation* cluster);
