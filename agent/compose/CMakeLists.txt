@@ -48,6 +48,7 @@ drover_room(drover_compose
     operations/verb_set_image.cc
     operations/verb_up.cc
     operations/verb_volume.cc
+    operations/volume_preview.cc
     rehearsal/rehearsals.cc
     trial/trial_memory.cc
     trial/trial_mounts.cc

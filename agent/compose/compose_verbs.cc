@@ -16,7 +16,8 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
       mounts_(parts.engine, parts.proc),
       guarded_({parts.engine, parts.compose, &catalog_, parts.state_dir}),
       folders_({parts.engine, &catalog_, &mounts_}),
-      retained_({parts.engine, parts.policy, parts.clock, parts.state_dir}),
+      retained_({parts.engine, parts.policy, parts.clock, parts.state_dir,
+                 std::bind_front(&StoppedFolders::Locate, &folders_)}),
       images_({parts.engine, parts.compose, parts.policy}),
       files_({parts.engine, &catalog_, parts.policy, parts.state_dir, parts.may_replace}),
       stops_({parts.engine, parts.compose, &catalog_, parts.policy, parts.clock, &guarded_,
@@ -35,7 +36,8 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
       comparer_({parts.engine, parts.compose, &catalog_, &guarded_, &mounts_, parts.proc}),
       runs_({parts.engine, parts.clock, parts.proc}),
       projects_({parts.engine, &catalog_, parts.policy, &mounts_, &image_inspector_, &edits_,
-                 &comparer_, parts.proc, parts.compose, &runs_}),
+                 &comparer_, parts.proc, parts.compose, &runs_,
+                 std::bind_front(&VolumeOperations::Preview, &volumes_)}),
       reporter_({parts.engine, parts.compose, &catalog_, parts.policy, parts.clock, parts.state_dir,
                  &runs_}),
       logs_({parts.engine, &catalog_, parts.clock}),
@@ -50,7 +52,10 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
                           const auto& stop) { return images_.PullFor(image, progress, stop); }}) {}
 
 v1::OperationError ComposeVerbs::Check(const v1::StartOperation& order) {
-  return validator_.Check(order);
+  v1::OperationError error = validator_.Check(order);
+  if (error.code() != v1::OPERATION_ERROR_CODE_UNSPECIFIED)
+    error.set_nothing_moved(volumes_.HasMovedNothing(order));
+  return error;
 }
 
 v1::OperationEnd ComposeVerbs::Run(const v1::StartOperation& order, const Progress& progress,

@@ -22,6 +22,8 @@ using nlohmann::json;
 
 // Left free beside a copy.
 constexpr uint64_t kSpare = 64 * 1024 * 1024;
+// A temporary copy is not worth a longer stop.
+constexpr uint64_t kMostTemporaryBytes = uint64_t{1} << 30;
 // Before the name of a copy that is being removed; no copy's name begins with a dot.
 constexpr char kRemoving[] = ".removing-";
 
@@ -55,8 +57,10 @@ std::string LocationIn(const std::string& source, const std::string& path) {
 
 // With its data, wherever that is. The container's user can write to the source, so no symbolic
 // link in it is followed.
-void RemoveCopyAt(const std::string& path, std::error_code& error) {
-  if (const StatusOr<std::string> source = ReadFile(path + "/location"); source.ok()) {
+void RemoveCopyAt(const std::string& path, std::error_code& error,
+                  const std::string& present_source = "") {
+  if (StatusOr<std::string> source = ReadFile(path + "/location"); source.ok()) {
+    if (!present_source.empty()) source = present_source;
     StatusOr<Descriptor> kept = OpenFolder(*source);
     if (kept.ok()) kept = OpenFolderIn(*kept, kKeptFolder, *source);
     if (kept.ok()) fs::remove_all(kept->ProcPath() + "/" + NameInSource(path), error);
@@ -96,26 +100,31 @@ StatusOr<ColdCopies::Copy> FillByLinks(ColdCopies::Copy copy, const WriteOnceFil
   return copy;
 }
 
-StatusOr<ColdCopies::Copy> FillCopy(ColdCopies::Copy copy, const WriteOnceFiles& write_once,
-                                    const CopyOptions& options) {
+StatusOr<ColdCopies::Copy> FillCopy(ColdCopies::Copy copy, const BackupCost& cost,
+                                    const WriteOnceFiles& write_once, const CopyOptions& options) {
   const std::string& source = copy.source;
-  DROVER_ASSIGN_OR_RETURN(const TreeLook look, LookAtTree(source));
   // A node's data is never without a file: this is a mount point without its mount.
-  if (look.files == 0) {
+  if (cost.total_bytes == 0) {
     return FailedPrecondition(source +
                               " is empty and was not backed up: an OpenSearch data directory is "
                               "never empty, so check that its disk is mounted");
   }
-  if (!write_once.patterns.empty()) {
-    StatusOr<ColdCopies::Copy> linked = FillByLinks(copy, write_once, options);
-    if (linked.status().code() != StatusCode::kUnimplemented) return linked;
-    linked =
-        FillByLinks({source, copy.path, {}, LocationIn(source, copy.path)}, write_once, options);
-    if (linked.ok() || !options.go_on().ok()) return linked;
+  if (copy.temporary && cost.copied_bytes > kMostTemporaryBytes) {
+    return FailedPrecondition(source +
+                              " was not backed up: " + std::to_string(cost.copied_bytes >> 20) +
+                              " MiB of it cannot be linked, and a copy would keep the node down");
+  }
+  if (cost.links && !write_once.patterns.empty()) {
+    ColdCopies::Copy wanted = copy;
+    if (cost.directory == source) wanted.location = LocationIn(source, copy.path);
+    StatusOr<ColdCopies::Copy> linked = FillByLinks(wanted, write_once, options);
+    const bool copy_may_work =
+        !wanted.location.empty() || linked.status().code() == StatusCode::kUnimplemented;
+    if (linked.ok() || !copy_may_work || copy.temporary || !options.go_on().ok()) return linked;
   }
   DROVER_ASSIGN_OR_RETURN(const Descriptor folder, MakeDataFolder(copy));
-  DROVER_RETURN_IF_ERROR(CheckRoom(copy.path, look.bytes, "The volume backup of " + source));
-  options.total(look.bytes);
+  DROVER_RETURN_IF_ERROR(CheckRoom(copy.path, cost.total_bytes, "The volume backup of " + source));
+  options.total(cost.total_bytes);
   DROVER_ASSIGN_OR_RETURN(copy.sum, CopyTree(source, copy.data(), options));
   DROVER_RETURN_IF_ERROR(SyncDisk(folder, copy.path));
   return copy;
@@ -126,6 +135,36 @@ StatusOr<Manifest> ReadManifest(const ColdCopies::Copy& copy) {
   DROVER_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, size_t{1} << 30));
   if (crypto::Sha256Hex(text) != copy.manifest_sha256) return DataLoss(path + " is damaged");
   return ParseManifest(text);
+}
+
+bool LacksData(const ColdCopies::Copy& copy) {
+  std::error_code error;
+  return !copy.source.empty() &&
+         (fs::is_empty(copy.data(), error) || error == std::errc::no_such_file_or_directory);
+}
+
+// The bytes of shared files that a restore into `target` has to copy. DATA_LOSS if an entry is not
+// as in the manifest.
+StatusOr<uint64_t> CompareWithManifest(const ColdCopies::Copy& copy, const std::string& target) {
+  if (copy.manifest_sha256.empty()) return uint64_t{0};
+  DROVER_ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(copy));
+  struct stat top {};
+  if (::stat(target.c_str(), &top) != 0) return FileFailure(target, "inspected");
+  uint64_t bytes = 0;
+  for (const auto& [name, recorded] : manifest) {
+    const std::string path = copy.data() + "/" + name;
+    struct stat now {};
+    if (::lstat(path.c_str(), &now) != 0)
+      return errno == ENOENT ? DataLoss(path + " is missing") : FileFailure(path, "inspected");
+    if (S_ISREG(recorded.mode) && now.st_size != recorded.size)
+      return DataLoss(path + " is damaged");
+    // The backup was made by links, so they work between these two unless the data has moved.
+    const bool links = (now.st_dev == top.st_dev || target == copy.source) &&
+                       now.st_uid == recorded.uid && now.st_gid == recorded.gid &&
+                       now.st_mode == recorded.mode;
+    if (recorded.shared && !links) bytes += static_cast<uint64_t>(recorded.size);
+  }
+  return bytes;
 }
 
 // The first path in `source` that matches a pattern and `counts`; empty if there is none.
@@ -167,7 +206,8 @@ std::string ColdCopies::PathOf(const VolumePlace& place) const {
   return folder_ + "/" + place.project + "/" + place.service + "/" + place.name;
 }
 
-StatusOr<ColdCopies::Copy> ColdCopies::Read(const std::string& path) const {
+StatusOr<ColdCopies::Copy> ColdCopies::Read(const VolumePlace& place) const {
+  const std::string path = PathOf(place);
   const StatusOr<std::string> text = ReadFile(path + "/copy.json");
   if (text.status().code() == StatusCode::kNotFound) {
     return NotFound("There is no complete volume backup " + path);
@@ -180,8 +220,12 @@ StatusOr<ColdCopies::Copy> ColdCopies::Read(const std::string& path) const {
   try {
     const json about = json::parse(*text);
     Copy copy{about.at("source"), path, {about.at("bytes"), about.at("files"), about.at("sha256")}};
+    copy.temporary = about.value("temporary", false);
     if (!about.contains("manifest_sha256")) return copy;
-    if (about.at("in_source")) copy.location = LocationIn(copy.source, path);
+    if (about.at("in_source")) {
+      if (locate_) copy.source = locate_(place, copy.source, NameInSource(path));
+      copy.location = LocationIn(copy.source, path);
+    }
     copy.manifest_sha256 = about.at("manifest_sha256");
     const std::vector<unsigned char> marker = about.at("checksum_marker");
     copy.checksum_marker.assign(marker.begin(), marker.end());
@@ -192,13 +236,11 @@ StatusOr<ColdCopies::Copy> ColdCopies::Read(const std::string& path) const {
   }
 }
 
-StatusOr<ColdCopies::Copy> ColdCopies::Find(const VolumePlace& place) const {
-  return Read(PathOf(place));
-}
+StatusOr<ColdCopies::Copy> ColdCopies::Find(const VolumePlace& place) const { return Read(place); }
 
 StatusOr<ColdCopies::Copy> ColdCopies::FindOrClear(const VolumePlace& place) const {
   const std::string path = PathOf(place);
-  StatusOr<Copy> copy = Read(path);
+  StatusOr<Copy> copy = Read(place);
   if (copy.status().code() != StatusCode::kNotFound) return copy;
   std::error_code error;
   RemoveCopyAt(path, error);
@@ -211,18 +253,63 @@ StatusOr<ColdCopies::Copy> ColdCopies::Make(const VolumePlace& place, const std:
                                             const CopyOptions& options,
                                             const WriteOnceFiles& write_once) {
   StatusOr<Copy> copy = FindOrClear(place);
+  if (copy.ok() && copy->temporary)
+    return FailedPrecondition(copy->path + " is a temporary backup; use another name");
   if (copy.status().code() != StatusCode::kNotFound) return copy;
-  const std::string path = PathOf(place);
+  return Create({source, PathOf(place), {}}, options, write_once);
+}
+
+StatusOr<ColdCopies::Copy> ColdCopies::MakeTemporary(const VolumePlace& place,
+                                                     const std::string& source,
+                                                     const CopyOptions& options,
+                                                     const WriteOnceFiles& write_once) {
+  StatusOr<Copy> copy = FindOrClear(place);
+  if (copy.status().code() != StatusCode::kNotFound) return copy;
+  for (const std::string& name : FoldersIn(PathOf({place.project, place.service, ""}))) {
+    // One that stays is listed, and is no reason to do without the new one.
+    if (IsVolumeName(name)) Release({place.project, place.service, name}).IgnoreError();
+  }
+  return Create({.source = source, .path = PathOf(place), .sum = {}, .temporary = true}, options,
+                write_once);
+}
+
+Status ColdCopies::Release(const VolumePlace& place) {
+  if (const StatusOr<Copy> copy = Read(place); copy.ok() && !copy->temporary) {
+    return FailedPrecondition(copy->path +
+                              " is not a temporary backup, and was kept; see drover leftovers");
+  }
+  const Status removed = Remove(place);
+  return removed.code() == StatusCode::kNotFound ? OkStatus() : removed;
+}
+
+StatusOr<BackupCost> ColdCopies::Measure(const std::string& source,
+                                         const WriteOnceFiles& write_once,
+                                         const std::vector<std::string>& omitted) const {
+  std::error_code error;
+  fs::create_directories(folder_, error);
+  if (error) return Internal(folder_ + " cannot be created: " + error.message());
+  return MeasureBackup(source, folder_, write_once, omitted);
+}
+
+StatusOr<ColdCopies::Copy> ColdCopies::Create(const Copy& wanted, const CopyOptions& options,
+                                              const WriteOnceFiles& write_once) const {
+  const std::string &path = wanted.path, &source = wanted.source;
   std::error_code error;
   fs::create_directories(path, error);
   if (error) return Internal(path + " cannot be created: " + error.message());
   fs::permissions(folder_, fs::perms::owner_all, error);
-  copy = FillCopy({source, path, {}}, write_once, options);
+  const auto fill = [&]() -> StatusOr<Copy> {
+    if (wanted.temporary && source.empty()) return wanted;
+    DROVER_ASSIGN_OR_RETURN(const BackupCost cost, Measure(source, write_once, options.omitted));
+    return FillCopy(wanted, cost, write_once, options);
+  };
+  StatusOr<Copy> copy = fill();
   Status filled = copy.status();
   if (filled.ok()) {
     const TreeSum& sum = copy->sum;
     json about = {
         {"source", source}, {"bytes", sum.bytes}, {"files", sum.files}, {"sha256", sum.sha256}};
+    if (copy->temporary) about["temporary"] = true;
     if (const std::string& marker = copy->checksum_marker; !copy->manifest_sha256.empty()) {
       about.update({{"manifest_sha256", copy->manifest_sha256},
                     {"in_source", !copy->location.empty()},
@@ -235,6 +322,15 @@ StatusOr<ColdCopies::Copy> ColdCopies::Make(const VolumePlace& place, const std:
   error.clear();
   RemoveCopyAt(path, error);
   return filled;
+}
+
+Status ColdCopies::CheckExtract(const Copy& copy, const std::string& target) {
+  if (LacksData(copy)) return DataLoss("the files of the backup are missing from " + copy.data());
+  DROVER_ASSIGN_OR_RETURN(const uint64_t unshared, CompareWithManifest(copy, target));
+  DROVER_ASSIGN_OR_RETURN(const TreeLook look, LookAtTree(copy.data()));
+  if (look.files != copy.sum.files || (copy.manifest_sha256.empty() && look.bytes < copy.sum.bytes))
+    return DataLoss(copy.data() + " has changed since it was created");
+  return CheckRoom(target, copy.sum.bytes - copy.shared_bytes + unshared, "the restore");
 }
 
 Status ColdCopies::Extract(const Copy& copy, const std::string& target,
@@ -290,10 +386,10 @@ std::vector<ColdCopies::Listed> ColdCopies::List() const {
     for (const std::string& service : FoldersIn(folder_ + "/" + project)) {
       for (const std::string& name : FoldersIn(folder_ + "/" + project + "/" + service)) {
         const VolumePlace place{project, service, name};
-        StatusOr<Copy> copy = Read(PathOf(place));
+        StatusOr<Copy> copy = Read(place);
         if (!IsVolumeName(name) || !copy.ok()) continue;
         const Time made_at = ChangedAt(copy->path + "/copy.json");
-        listed.push_back({place, *std::move(copy), made_at});
+        listed.push_back({place, *copy, made_at, LacksData(*copy)});
       }
     }
   }
@@ -307,12 +403,13 @@ Status ColdCopies::Remove(const VolumePlace& place) {
   std::error_code error;
   const bool begun = fs::exists(removing, error);
   if (begun) RemoveCopyAt(removing, error);
-  const Status whole = Read(path).status();
+  const StatusOr<Copy> copy = Read(place);
+  const Status& whole = copy.status();
   if (begun && !error && whole.code() == StatusCode::kNotFound) return OkStatus();
   DROVER_RETURN_IF_ERROR(whole);
   // By another name first: half of it is no copy any more.
   if (!error) fs::rename(path, removing, error);
-  if (!error) RemoveCopyAt(removing, error);
+  if (!error) RemoveCopyAt(removing, error, copy->source);
   return error ? Internal(path + " cannot be removed: " + error.message()) : OkStatus();
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/volumes/backup_cost.h"
 #include "agent/volumes/linked_tree.h"
 #include "agent/volumes/tree.h"
 #include "common/base/status.h"
@@ -16,6 +17,11 @@ namespace drover::agent {
 struct VolumePlace {
   std::string project, service, name;
 };
+
+// The service's present data directory, if that has `entry` in its kKeptFolder; otherwise
+// `recorded`. The owner may have moved the directory since it was recorded.
+using LocateVolume = std::function<std::string(
+    const VolumePlace& place, const std::string& recorded, const std::string& entry)>;
 
 // Of a copy or of what is set aside: letters, digits, dots and dashes, not beginning with a dot or
 // a dash, at most 100.
@@ -42,15 +48,21 @@ class ColdCopies {
     std::string manifest_sha256 = {};
     std::string checksum_marker = {};
     uint64_t shared_bytes = 0;
+    bool temporary = false;  // for the return of one node; without a `source` it has no data
     std::string data() const { return location.empty() ? path + "/data" : location; }
   };
   struct Listed {
     VolumePlace place;
     Copy copy;
     Time made_at;
+    bool missing = false;  // its data
   };
 
-  explicit ColdCopies(std::string folder) : folder_(std::move(folder)) {}
+  explicit ColdCopies(std::string folder, LocateVolume locate = nullptr)
+      : folder_(std::move(folder)), locate_(std::move(locate)) {}
+
+  StatusOr<BackupCost> Measure(const std::string& source, const WriteOnceFiles& write_once,
+                               const std::vector<std::string>& omitted) const;
 
   // CopyTree of `source`, synced. A whole copy that is there already is given back untouched.
   // RESOURCE_EXHAUSTED where the disk has not the room, FAILED_PRECONDITION where `source` holds no
@@ -59,6 +71,16 @@ class ColdCopies {
   StatusOr<Copy> Make(const VolumePlace& place, const std::string& source,
                       const CopyOptions& options, const WriteOnceFiles& write_once = {});
 
+  // The same for a temporary copy, which replaces the service's others. FAILED_PRECONDITION if it
+  // would copy more than 1 GiB. `source` may be empty.
+  StatusOr<Copy> MakeTemporary(const VolumePlace& place, const std::string& source,
+                               const CopyOptions& options, const WriteOnceFiles& write_once);
+  // Removes a temporary copy, if it is there. FAILED_PRECONDITION for any other.
+  Status Release(const VolumePlace& place);
+
+  // Whether the copy has all its files in their sizes, and the disk of `target` the space for
+  // Extract. Reads no contents.
+  static Status CheckExtract(const Copy& copy, const std::string& target);
   // Fills the empty directory `target`. DATA_LOSS if the copy is not what it was.
   static Status Extract(const Copy& copy, const std::string& target, const CopyOptions& options);
   // The owner and mode that the copied directory itself had.
@@ -88,9 +110,12 @@ class ColdCopies {
   std::string PathOf(const VolumePlace& place) const;
 
  private:
-  StatusOr<Copy> Read(const std::string& path) const;
+  StatusOr<Copy> Read(const VolumePlace& place) const;
+  StatusOr<Copy> Create(const Copy& wanted, const CopyOptions& options,
+                        const WriteOnceFiles& write_once) const;
 
   const std::string folder_;
+  const LocateVolume locate_;
 };
 
 }  // namespace drover::agent

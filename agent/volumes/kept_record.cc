@@ -54,7 +54,9 @@ StatusOr<std::optional<KeptRecord>> KeptRecords::Load(const VolumePlace& place) 
   if (text.status().code() == StatusCode::kNotFound) return std::optional<KeptRecord>();
   if (!text.ok()) return text.status();
   try {
-    return std::optional<KeptRecord>(Parse(*text));
+    std::optional<KeptRecord> record = Parse(*text);
+    if (locate_) record->source = locate_(place, record->source, place.name);
+    return record;
   } catch (const std::exception&) {
     return DataLoss(path + " is damaged; inspect " + kKeptFolder +
                     " in the volume, and move the damaged file elsewhere");

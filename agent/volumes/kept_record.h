@@ -32,7 +32,8 @@ struct KeptRecord {
 // place.
 class KeptRecords {
  public:
-  explicit KeptRecords(std::string folder) : folder_(std::move(folder)) {}
+  explicit KeptRecords(std::string folder, LocateVolume locate = nullptr)
+      : folder_(std::move(folder)), locate_(std::move(locate)) {}
 
   // Durable once it returns OK.
   Status Save(const VolumePlace& place, const KeptRecord& record) const;
@@ -46,6 +47,7 @@ class KeptRecords {
   std::string PathOf(const VolumePlace& place) const;
 
   const std::string folder_;
+  const LocateVolume locate_;
 };
 
 }  // namespace drover::agent

@@ -77,6 +77,13 @@ Status PassOnOwner(const Descriptor& from, const Descriptor& to, const std::stri
   return errno == EPERM ? OkStatus() : FileFailure(to_path, "given its owner and mode");
 }
 
+Status MoveContents(const Opened& opened, const std::string& name) {
+  const std::string path = opened.KeptPath() + "/" + name;
+  DROVER_ASSIGN_OR_RETURN(const Descriptor aside, MakeFolderIn(opened.kept, name, path));
+  DROVER_RETURN_IF_ERROR(PassOnOwner(opened.volume, aside, path));
+  return MoveAll(opened.volume, opened.path, aside, path);
+}
+
 // A mount inside the volume cannot be renamed with the rest.
 Status CheckMovable(const Opened& opened) {
   DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> names,
@@ -170,10 +177,17 @@ Status KeptVolumes::MoveAside(const VolumePlace& place, KeptRecord* record,
   }
   DROVER_RETURN_IF_ERROR(still_stopped());
   DROVER_RETURN_IF_ERROR(records_.Save(place, *record));
-  DROVER_ASSIGN_OR_RETURN(const Descriptor aside,
-                          MakeFolderIn(opened.kept, place.name, aside_path));
-  DROVER_RETURN_IF_ERROR(PassOnOwner(opened.volume, aside, aside_path));
-  DROVER_RETURN_IF_ERROR(MoveAll(opened.volume, opened.path, aside, aside_path));
+  if (const Status moved = MoveContents(opened, place.name); !moved.ok()) {
+    // Only an empty directory is removed. Then nothing has moved, and no record may say otherwise.
+    if (::unlinkat(opened.kept.get(), place.name.c_str(), AT_REMOVEDIR) == 0 || errno == ENOENT) {
+      DROVER_RETURN_IF_ERROR(records_.Remove(place));
+      RemoveIn(opened.kept, kStaging + place.name, aside_path).IgnoreError();
+    }
+    return moved;
+  }
+  // The node may have run between two attempts.
+  if (const StatusOr<TreeLook> look = LookAtTree(aside_path); look.ok())
+    record->bytes = look->bytes;
   record->state = record->restored.empty() ? KeptState::kKept : KeptState::kPlacing;
   return records_.Save(place, *record);
 }
@@ -298,6 +312,29 @@ StatusOr<KeptVolumes::Kept> KeptVolumes::Restore(
   return Told(*record, place);
 }
 
+Status KeptVolumes::CheckRestore(const VolumePlace& backup, const std::string& source,
+                                 const ColdCopies& copies) const {
+  Opened opened;
+  opened.path = source;
+  DROVER_ASSIGN_OR_RETURN(opened.volume, OpenFolder(source));
+  DROVER_RETURN_IF_ERROR(CheckMovable(opened));
+  if (::faccessat(opened.volume.get(), ".", W_OK, AT_EACCESS) != 0)
+    return FileFailure(source, "written");
+  if (backup.name.empty()) return CheckRoom(source, 0, "the node");
+  DROVER_ASSIGN_OR_RETURN(const std::optional<KeptRecord> retained, LoadMoved(backup));
+  if (!retained) {
+    DROVER_ASSIGN_OR_RETURN(const ColdCopies::Copy copy, copies.Find(backup));
+    return ColdCopies::CheckExtract(copy, source);
+  }
+  DROVER_RETURN_IF_ERROR(CheckBefore(*retained, backup, source, retained->restored));
+  if (retained->state == KeptState::kKept) {
+    const std::string path = Told(*retained, backup).path;
+    DROVER_ASSIGN_OR_RETURN(const TreeLook look, LookAtTree(path));
+    if (look.bytes < retained->bytes) return DataLoss("files are missing from " + path);
+  }
+  return CheckRoom(source, 0, "the node");
+}
+
 StatusOr<KeptVolumes::Kept> KeptVolumes::Find(const VolumePlace& place) const {
   DROVER_ASSIGN_OR_RETURN(const std::optional<KeptRecord> record, records_.Load(place));
   if (record && record->state == KeptState::kKept) return Told(*record, place);
@@ -308,6 +345,11 @@ StatusOr<KeptVolumes::Kept> KeptVolumes::Find(const VolumePlace& place) const {
 bool KeptVolumes::MayBeHalfMoved(const VolumePlace& place) const {
   const StatusOr<std::optional<KeptRecord>> record = LoadMoved(place);
   return !record.ok() || (*record && (*record)->state != KeptState::kKept);
+}
+
+bool KeptVolumes::MayHaveMoved(const VolumePlace& place) const {
+  const StatusOr<std::optional<KeptRecord>> record = LoadMoved(place);
+  return !record.ok() || record->has_value();
 }
 
 std::vector<KeptVolumes::Listed> KeptVolumes::List() const {

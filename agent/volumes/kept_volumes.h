@@ -41,7 +41,8 @@ class KeptVolumes {
   };
 
   // `clock` is not owned.
-  KeptVolumes(std::string folder, Clock* clock) : records_(std::move(folder)), clock_(clock) {}
+  KeptVolumes(std::string folder, Clock* clock, LocateVolume locate = nullptr)
+      : records_(std::move(folder), std::move(locate)), clock_(clock) {}
 
   // Leaves `source` empty but for kKeptFolder, with its owner and mode. Done before under that name
   // nothing moves, whatever is in `source` now.
@@ -58,10 +59,17 @@ class KeptVolumes {
                          const std::string& copy_name, const ColdCopies& copies,
                          const CopyOptions& options, const StillStopped& still_stopped);
 
+  // Whether Restore of `backup` would find its files and the space; SetAside if that has no name.
+  // Changes nothing, and the node may be running.
+  Status CheckRestore(const VolumePlace& backup, const std::string& source,
+                      const ColdCopies& copies) const;
+
   // What is done; NOT_FOUND where nothing of that name is, or is half done.
   StatusOr<Kept> Find(const VolumePlace& place) const;
 
   bool MayBeHalfMoved(const VolumePlace& place) const;
+  // False only if it is certain that nothing was set aside under that name.
+  bool MayHaveMoved(const VolumePlace& place) const;
 
   // What is still there.
   std::vector<Listed> List() const;

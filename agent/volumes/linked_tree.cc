@@ -19,10 +19,7 @@
 namespace drover::agent {
 namespace {
 
-// Small files are copied until this much is used. They include the commit points, and a copy
-// survives a program that overwrites the original.
 constexpr int64_t kSmallFileBytes = int64_t{1} << 20;
-constexpr int64_t kSmallFileBudget = int64_t{8} << 20;
 constexpr int64_t kChunkBytes = int64_t{1} << 20;
 constexpr int64_t kChecksumBytes = 8;
 
@@ -59,7 +56,7 @@ class FileSharer {
     }
     const char* name = entry.name.c_str();
     if (::linkat(entry.from.get(), name, entry.to.get(), name, 0) == 0) return true;
-    if (errno == EXDEV || errno == EPERM || errno == EMLINK || errno == ENOTSUP) return false;
+    if (RulesOutLinks(errno)) return false;
     return FileFailure(entry.path, "linked");
   }
 
@@ -128,11 +125,22 @@ bool MatchesAny(const std::vector<std::string>& patterns, const std::string& pat
   });
 }
 
+bool SmallFileBudget::Takes(const struct stat& info) {
+  const int64_t used = info.st_blocks * 512;
+  if (used > std::min(kSmallFileBytes, left_)) return false;
+  left_ -= used;
+  return true;
+}
+
+bool RulesOutLinks(int error) {
+  return error == EXDEV || error == EPERM || error == EMLINK || error == ENOTSUP;
+}
+
 StatusOr<LinkedTree> LinkTree(const std::string& source, const std::string& target,
                               const WriteOnceFiles& files, CopyOptions options) {
   LinkedTree tree;
   FileSharer sharer;
-  int64_t budget = kSmallFileBudget;
+  SmallFileBudget budget;
   uint64_t shared_files = 0;
   options.handler = [&](const Entry& entry, const std::string& path,
                         struct stat* info) -> StatusOr<bool> {
@@ -142,10 +150,7 @@ StatusOr<LinkedTree> LinkTree(const std::string& source, const std::string& targ
       DROVER_RETURN_IF_ERROR(CheckRoomFor(entry, *info, target));
       return false;
     }
-    if (const int64_t used = info->st_blocks * 512; used <= std::min(kSmallFileBytes, budget)) {
-      budget -= used;
-      return false;
-    }
+    if (budget.Takes(*info)) return false;
     DROVER_ASSIGN_OR_RETURN(const bool shared, sharer.Share(entry, *info));
     if (!shared) return MakeStatus(StatusCode::kUnimplemented, entry.path + " cannot be linked");
     struct stat linked {};

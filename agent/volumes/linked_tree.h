@@ -27,6 +27,19 @@ struct LinkedTree {
 
 bool MatchesAny(const std::vector<std::string>& patterns, const std::string& path);
 
+// Chooses the write-once files that are copied instead of linked, until 8 MiB are used. They
+// include the commit points, and a copy survives a program that overwrites the original.
+class SmallFileBudget {
+ public:
+  bool Takes(const struct stat& info);
+
+ private:
+  int64_t left_ = int64_t{8} << 20;
+};
+
+// Whether this errno of link(2) means that no link can be made there.
+bool RulesOutLinks(int error);
+
 // As CopyTree, but write-once files become reflinks or hard links, and are not read.
 // UNIMPLEMENTED if neither is possible between `source` and `target`.
 StatusOr<LinkedTree> LinkTree(const std::string& source, const std::string& target,

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "common/base/status.h"
 
@@ -53,6 +54,7 @@ struct CopyOptions {
   EntryHandler handler = nullptr;
   // The source is in use, and the copy need not be of one moment.
   bool may_change = false;
+  std::vector<std::string> omitted = {};  // patterns as for MatchesAny
 };
 
 // Copies all in `source` but kKeptFolder into `target`, which is an empty folder: contents, links,

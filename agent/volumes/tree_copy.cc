@@ -11,6 +11,7 @@
 
 #include "agent/volumes/descriptor.h"
 #include "agent/volumes/entry_copy.h"
+#include "agent/volumes/linked_tree.h"
 #include "agent/volumes/piece_line.h"
 #include "agent/volumes/tree.h"
 
@@ -47,7 +48,7 @@ class Copier {
     DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                             NamesIn(folder->from, folder->path));
     for (const std::string& name : names) {
-      if (name == without) continue;
+      if (name == without || MatchesAny(options_.omitted, folder->inside + name)) continue;
       DROVER_RETURN_IF_ERROR(options_.go_on());
       const Entry entry{folder->from, folder->to, name, folder->path + "/" + name};
       DROVER_RETURN_IF_ERROR(line_.Add({.text = folder->inside + name + '\0'}));

@@ -83,8 +83,14 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   question->verbs = VerbsFor(options.request, lowest, service);
 
   if (options.preflight) question->compared_services.push_back(member.service);
+  const bool backs_up =
+      options.request.kind == rollout::Kind::kUpgrade || options.request.repair ||
+      (options.request.kind == rollout::Kind::kRestart &&
+       (options.request.HasTarget() || options.request.strategy == rollout::Strategy::kFull));
+  if (options.preflight && backs_up) question->backed_up_services.push_back(member.service);
   if (options.request.repair) {
     question->diagnosed_services.push_back(member.service);
+    question->restores.push_back({member.service, "", "", ""});
     if (service == nullptr || options.request.HasTarget()) return;
     question->images.push_back(service->image);
     question->image_paths = rollout::VersionPatterns("");
@@ -96,6 +102,10 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
   for (const rollout::PlannedMember& one : options.returning) {
     if (one.host == member.host && one.project == member.project && one.service == member.service) {
       request.image = one.to_image;
+      const bool restores =
+          one.volume == rollout::VolumeChange::kRestore || (request.tier == 2 && !one.added);
+      question->restores.push_back(
+          {one.service, one.data_path, restores ? options.backup : "", ""});
       if (!one.home.empty()) home = one.home;
       if (one.added && request.tier == 2) question->verbs.emplace_back("SetAsideVolume");
       if (request.from_files) AskAboutReturn(one, service, question);

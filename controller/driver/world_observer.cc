@@ -176,6 +176,7 @@ void WorldObserver::ObserveCopies(const rollout::ClusterSpec& spec, rollout::Wor
     if (!answer.ok()) continue;
     world->hosts_with_copies_told.insert(host);
     for (const fleet::Leftover& one : *answer) {
+      if (one.temporary) continue;
       world->cold_copies.insert(host + "/" + one.project + "/" + one.service + " " + one.name);
     }
   }

@@ -75,6 +75,7 @@ void Fill(const rollout::CopyVolume& verb, pb::Verb* out) {
   out->mutable_copy_volume()->set_or_configured(verb.or_configured);
   for (const char* files : rollout::kWriteOnceFiles)
     out->mutable_copy_volume()->add_write_once(files);
+  out->mutable_copy_volume()->add_omitted(rollout::kSnapshotCache);
   out->mutable_copy_volume()->set_checksum_marker(std::string(rollout::kLuceneFooter));
 }
 void Fill(const rollout::ReleaseBackup& verb, pb::Verb* out) {
@@ -266,6 +267,11 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   view.image = service.image();
   view.image_id = service.image_id();
   view.built = service.built();
+  if (const pb::BackupEstimate& backup = service.backup(); service.has_backup()) {
+    view.backup = {backup.links(),  backup.copied_bytes(), backup.directory(),
+                   backup.device(), backup.free_bytes(),   backup.on_data_disk()};
+  }
+  if (service.has_restore_obstacle()) view.restore_obstacle = service.restore_obstacle();
   if (service.has_node()) view.node = ToNodeFacts(service.node());
   if (service.has_container()) view.container = ToView(service.container(), clock_offset);
   view.environment.insert(service.environment().begin(), service.environment().end());
@@ -360,6 +366,7 @@ rollout::OperationEnd FromProto(const pb::OperationEnd& end) {
   out.state = ToState(end.state(), OperationState::kFailed);
   out.error = ToCode(end.error().code());
   out.message = end.error().message();
+  out.nothing_moved = end.error().nothing_moved();
   out.output.assign(end.error().output().begin(), end.error().output().end());
   out.started_at = FromProto(end.started_at());
   out.ended_at = FromProto(end.ended_at());

@@ -104,6 +104,8 @@ void Fill(const Parts& parts, const Places& places, const std::string& host,
   out->set_rollout(RolloutOf(parts, leftover.name));
   out->set_path(leftover.path);
   out->set_restored(leftover.restored);
+  if (leftover.missing) out->set_missing(true);
+  if (leftover.temporary) out->set_temporary(true);
 }
 
 void AddUnseen(const std::string& what, const std::string& reason,
@@ -250,7 +252,8 @@ grpc::Status RemoveLeftover(const Parts& parts, const std::string& by, const std
   record.kind = "leftover.removed";
   record.host = request.host();
   record.text = by + " removed " + removed->name + " of " + removed->project + "/" +
-                removed->service + ": " + removed->path;
+                removed->service + (removed->missing ? "; its files were not found in " : ": ") +
+                removed->path;
   record.fields = {{"by", by}, {"role", role}, {"path", removed->path}};
   parts.coordinator->Append(record);
   return grpc::Status::OK;

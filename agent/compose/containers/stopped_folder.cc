@@ -115,6 +115,28 @@ StatusOr<std::string> StoppedFolders::StoppedFolder(const std::string& project,
   return FolderAt(parts_.engine, container, path, to_change);
 }
 
+std::string StoppedFolders::Locate(const VolumePlace& place, const std::string& recorded,
+                                   const std::string& entry) const {
+  StatusOr<ContainerDetail> container = parts_.catalog->FindContainer(place.project, place.service);
+  if (!container.ok()) return recorded;
+  container->mounts = parts_.mounts->Of(*container).mounts;
+  std::string found = recorded;
+  for (const ContainerMount& mount : container->mounts) {
+    const auto top = FolderAt(parts_.engine, *container, mount.destination, /*to_change=*/true);
+    if (!top.ok()) continue;
+    // If path.data is below the mount, the recorded path ends with that part.
+    for (size_t at = 0; at <= recorded.size(); ++at) {
+      if (at < recorded.size() && recorded[at] != '/') continue;
+      const std::string directory = *top + recorded.substr(at);
+      if (directory == recorded) return recorded;
+      const std::string path = directory + "/" + kKeptFolder + "/" + entry;
+      std::error_code error;
+      if (std::filesystem::canonical(path, error) == path) found = directory;
+    }
+  }
+  return found;
+}
+
 StillStopped StoppedFolders::StillStoppedAt(const std::string& folder, const VolumePlace& place,
                                             const std::string& path) {
   return [this, folder, place, path]() -> Status {

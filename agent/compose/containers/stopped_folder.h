@@ -37,6 +37,9 @@ class StoppedFolders {
   // the directory, or if the mount is a subpath of a volume.
   StatusOr<std::string> StoppedFolder(const std::string& project, const std::string& service,
                                       const std::string& path, bool to_change);
+  // See LocateVolume. The container may be running.
+  [[nodiscard]] std::string Locate(const VolumePlace& place, const std::string& recorded,
+                                   const std::string& entry) const;
   // Whether StoppedFolder still gives `folder`, to change it.
   StillStopped StillStoppedAt(const std::string& folder, const VolumePlace& place,
                               const std::string& path);

@@ -3,6 +3,7 @@
 
 #include "agent/compose/containers/container_variable.h"
 #include "agent/compose/containers/next_container.h"
+#include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/inspection/find_processes.h"
 #include "agent/compose/inspection/host_reporter.h"
 #include "agent/compose/inspection/node_facts.h"
@@ -40,6 +41,12 @@ std::vector<std::string> DenialsOf(const Policy& policy, const v1::InspectProjec
   for (const v1::WantedImage& wanted : query.wanted_images()) images.insert(wanted.image());
   for (const std::string& image : images) add(MayInspectImage(policy, query.project(), image));
   return denials;
+}
+
+bool AsksAboutVolume(const v1::InspectProject& query, const std::string& service) {
+  const auto names_it = [&service](const auto& planned) { return planned.service() == service; };
+  return std::ranges::any_of(query.planned_backups(), names_it) ||
+         std::ranges::any_of(query.planned_restores(), names_it);
 }
 
 }  // namespace
@@ -162,8 +169,16 @@ void ProjectInspector::AddServiceFacts(const v1::InspectProject& query, const Ho
     const auto verb = std::find(up.rbegin(), up.rend(), "up");
     if (verb != up.rend()) facts.mutable_compose()->Add(up.begin(), verb.base() - 1);
   }
-  if (!container.ok() || !resolved) return;
-  container->mounts = parts_.mounts->Of(*container).mounts;
+  if (!resolved) return;
+  if (container.ok()) container->mounts = parts_.mounts->Of(*container).mounts;
+  if (way != nullptr && AsksAboutVolume(query, service->name())) {
+    const ResolvedService& next = config->second->services.at(service->name());
+    const ContainerDetail mounted = container.value_or(ConfiguredContainer(service->name(), next));
+    parts_.preview_volumes(query, mounted,
+                           DataPathOf(parts_.engine, {service->name(), next, *way->files, mounted}),
+                           service);
+  }
+  if (!container.ok()) return;
   for (v1::Difference& difference :
        DifferencesOf(*container, service->name(), *config->second, parts_.engine)) {
     *service->add_differences() = std::move(difference);

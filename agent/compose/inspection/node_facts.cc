@@ -97,6 +97,10 @@ void AddLastExit(Engine* engine, const ContainerDetail& container, v1::NodeFacts
 
 }  // namespace
 
+std::string DataPathOf(Engine* engine, const NodeService& node) {
+  return FindDataPath(engine, *node.container, NodeSettings(node)["path.data"].value);
+}
+
 v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeService& node) {
   v1::NodeFacts facts;
   WrittenSettings settings = NodeSettings(node);

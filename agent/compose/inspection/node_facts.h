@@ -17,6 +17,9 @@ struct NodeService {
   std::optional<ContainerDetail> container;
 };
 
+// In `node.container`, which must be set.
+std::string DataPathOf(Engine* engine, const NodeService& node);
+
 v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeService& node);
 
 }  // namespace drover::agent

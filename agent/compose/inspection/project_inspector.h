@@ -2,6 +2,7 @@
 #ifndef DROVER_AGENT_COMPOSE_INSPECTION_PROJECT_INSPECTOR_H_
 #define DROVER_AGENT_COMPOSE_INSPECTION_PROJECT_INSPECTOR_H_
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -28,6 +29,10 @@ class ProjectInspector {
     std::string proc;
     Compose* compose = nullptr;
     NodeRuns* runs = nullptr;
+    // Answers `planned_backups` and `planned_restores` for one service.
+    std::function<void(const v1::InspectProject&, const ContainerDetail&,
+                       const std::string& data_path, v1::Service*)>
+        preview_volumes;
   };
 
   explicit ProjectInspector(Parts parts) : parts_(std::move(parts)) {}

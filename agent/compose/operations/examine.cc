@@ -63,7 +63,7 @@ StatusOr<v1::OperationEnd> OperationRunner::DispatchExamine(const v1::StartOpera
   if (verb.has_start_former() || verb.has_use_local_image()) return Interrupted();
   if (verb.has_trial_start()) parts_.trials->RemoveLeftovers();
   if (verb.has_trial_start() || verb.has_compare_volume() || verb.has_restore_container() ||
-      verb.has_await_answer()) {
+      verb.has_await_answer() || verb.has_release_backup()) {
     return Interrupted();
   }
   Prepared prepared;

@@ -22,7 +22,10 @@ v1::Leftover Told(v1::LeftoverKind kind, const VolumePlace& place) {
 v1::Leftover Told(const ColdCopies::Listed& listed) {
   v1::Leftover leftover = Told(v1::LEFTOVER_KIND_COLD_COPY, listed.place);
   leftover.set_source(ValidUtf8(listed.copy.source));
-  leftover.set_path(ValidUtf8(listed.copy.path));
+  leftover.set_path(
+      ValidUtf8(listed.copy.location.empty() ? listed.copy.path : listed.copy.location));
+  leftover.set_missing(listed.missing);
+  leftover.set_temporary(listed.copy.temporary);
   leftover.set_bytes(listed.copy.sum.bytes);
   *leftover.mutable_created_at() = WireTime(listed.made_at);
   return leftover;

@@ -63,6 +63,7 @@ StatusOr<v1::OperationEnd> OperationRunner::Dispatch(const Job& job, const Prepa
     case v1::Verb::kAwaitAnswer:
       return AwaitAnswer(job, parts_.engine, parts_.catalog, parts_.proc);
     case v1::Verb::kReleaseBackup:
+      return parts_.volumes->Release(job);
     case v1::Verb::kRunHook:  // see HookRunner
     case v1::Verb::VERB_NOT_SET:
       break;
@@ -89,6 +90,7 @@ v1::OperationEnd OperationRunner::Run(const v1::StartOperation& order,
   } else {
     end.set_state(v1::OPERATION_STATE_FAILED);
     *end.mutable_error() = ToOperationError(result.status());
+    end.mutable_error()->set_nothing_moved(parts_.volumes->HasMovedNothing(order));
     LogWarning("compose", order.operation_id() + " failed: " + end.error().message());
   }
   *end.mutable_started_at() = WireTime(started);

@@ -70,6 +70,7 @@ std::optional<Named> NamedBy(const v1::Verb& verb) {
     case v1::Verb::kAwaitAnswer:
       return Named{"UpService", verb.await_answer().service(), {}, {}};
     case v1::Verb::kReleaseBackup:
+      return Named{"CopyVolume", verb.release_backup().service(), {}, {}};
     case v1::Verb::kRunHook:  // see HookRunner
     case v1::Verb::VERB_NOT_SET:
       break;

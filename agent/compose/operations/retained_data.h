@@ -22,6 +22,7 @@ class RetainedData {
     PolicyFile* policy = nullptr;
     Clock* clock = nullptr;
     std::string state_dir;
+    LocateVolume locate = nullptr;
   };
 
   explicit RetainedData(Parts parts) : parts_(std::move(parts)) {}
@@ -38,8 +39,8 @@ class RetainedData {
 
  private:
   const Parts parts_;
-  ColdCopies copies_{parts_.state_dir + "/copies"};
-  KeptVolumes kept_volumes_{parts_.state_dir + "/kept", parts_.clock};
+  ColdCopies copies_{parts_.state_dir + "/copies", parts_.locate};
+  KeptVolumes kept_volumes_{parts_.state_dir + "/kept", parts_.clock, parts_.locate};
   std::shared_mutex leftovers_mutex_;
 };
 

@@ -14,7 +14,7 @@ v1::OperationEnd Told(const ColdCopies::Copy& copy) {
   v1::OperationEnd end = Succeeded();
   v1::CopyVolumeResult* result = end.mutable_copy_volume();
   result->set_source(copy.source);
-  result->set_copy(copy.path);
+  result->set_copy(copy.location.empty() ? copy.path : copy.location);
   result->set_bytes(copy.sum.bytes);
   result->set_shared_bytes(copy.shared_bytes);
   result->set_files(copy.sum.files);
@@ -49,6 +49,7 @@ CopyOptions VolumeOperations::CopyOptionsOf(const Job& job) const {
 StatusOr<std::string> VolumeOperations::FolderToCopy(const Job& job, const Prepared& prepared) {
   const v1::CopyVolume& verb = job.order.verb().copy_volume();
   const std::string& project = job.order.project();
+  if (verb.purpose() == v1::COPY_PURPOSE_CONTAINER) return "";
   if (verb.or_configured() && prepared.scan.ContainerOf(project, verb.service()) == nullptr) {
     DROVER_ASSIGN_OR_RETURN(
         const auto config, parts_.catalog->Resolve(prepared.place, prepared.files, OptionsOf(job)));
@@ -64,16 +65,35 @@ StatusOr<v1::OperationEnd> VolumeOperations::Copy(const Job& job, const Prepared
   const v1::CopyVolume& verb = job.order.verb().copy_volume();
   DROVER_ASSIGN_OR_RETURN(const std::string source, FolderToCopy(job, prepared));
   const auto lock = parts_.retained->BlockRemoval();
-  const StatusOr<ColdCopies::Copy> copy = parts_.retained->copies().Make(
-      PlaceOf(job.order), source, CopyOptionsOf(job),
-      {{verb.write_once().begin(), verb.write_once().end()}, verb.checksum_marker()});
+  ColdCopies& copies = parts_.retained->copies();
+  const VolumePlace place = PlaceOf(job.order);
+  CopyOptions options = CopyOptionsOf(job);
+  options.omitted.assign(verb.omitted().begin(), verb.omitted().end());
+  const WriteOnceFiles write_once{{verb.write_once().begin(), verb.write_once().end()},
+                                  verb.checksum_marker()};
+  const StatusOr<ColdCopies::Copy> copy =
+      verb.purpose() == v1::COPY_PURPOSE_UNSPECIFIED
+          ? copies.Make(place, source, options, write_once)
+          : copies.MakeTemporary(place, source, options, write_once);
   if (!copy.ok()) return copy.status();
   // Only RestoreContainer needs it.
   const auto container = parts_.catalog->FindContainer(job.order.project(), verb.service());
   const Status saved =
       container.ok() ? SaveContainer(parts_.engine, *container, copy->path) : container.status();
+  if (!saved.ok() && copy->temporary && !IsFile(copy->path + "/container.json")) {
+    copies.Release(place).IgnoreError();
+    return saved;
+  }
   if (!saved.ok()) LogWarning("compose", "the container was not saved: " + Message(saved));
   return Told(*copy);
+}
+
+StatusOr<v1::OperationEnd> VolumeOperations::Release(const Job& job) {
+  const v1::ReleaseBackup& verb = job.order.verb().release_backup();
+  const auto lock = parts_.retained->BlockRemoval();
+  DROVER_RETURN_IF_ERROR(
+      parts_.retained->copies().Release({job.order.project(), verb.service(), verb.name()}));
+  return Succeeded();
 }
 
 // At the agent's start, when nothing is being copied: what is half there was cut off.

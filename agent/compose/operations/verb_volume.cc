@@ -16,7 +16,11 @@ struct VolumeArguments {
 VolumeArguments ArgumentsOf(const v1::Verb& verb) {
   switch (verb.verb_case()) {
     case v1::Verb::kCopyVolume:
+      if (verb.copy_volume().purpose() == v1::COPY_PURPOSE_CONTAINER)
+        return {"/", {verb.copy_volume().name()}};
       return {verb.copy_volume().path(), {verb.copy_volume().name()}};
+    case v1::Verb::kReleaseBackup:
+      return {"/", {verb.release_backup().name()}};
     case v1::Verb::kRestoreVolume:
       return {verb.restore_volume().path(),
               {verb.restore_volume().name(), verb.restore_volume().aside()}};
@@ -85,6 +89,11 @@ VolumePlace PlaceOf(const v1::StartOperation& order) {
 StatusOr<v1::OperationEnd> VolumeOperations::RestoreVolume(const Job& job) {
   const v1::RestoreVolume& verb = job.order.verb().restore_volume();
   const VolumePlace place = PlaceOf(job.order);
+  const auto backup = parts_.retained->copies().Find({place.project, place.service, verb.name()});
+  if (backup.ok() && backup->temporary) {
+    return FailedPrecondition(backup->path +
+                              " is only for the return of this node; nothing was moved");
+  }
   DROVER_ASSIGN_OR_RETURN(
       const std::string folder,
       parts_.folders->StoppedFolder(place.project, place.service, verb.path(), /*to_change=*/true));
@@ -110,6 +119,15 @@ StatusOr<v1::OperationEnd> VolumeOperations::SetAsideVolume(const Job& job) {
       parts_.retained->kept_volumes().SetAside(
           place, folder, parts_.folders->StillStoppedAt(folder, place, verb.path())));
   return Told(job.order.verb(), kept, "");
+}
+
+bool VolumeOperations::HasMovedNothing(const v1::StartOperation& order) const {
+  const v1::Verb& verb = order.verb();
+  if (!verb.has_restore_volume() && !verb.has_set_aside_volume()) return false;
+  // The request may have been refused for one of these names.
+  const VolumePlace place = PlaceOf(order);
+  return IsProjectName(place.project) && IsServiceName(place.service) && IsVolumeName(place.name) &&
+         !parts_.retained->kept_volumes().MayHaveMoved(place);
 }
 
 // What is half done is done by the same order again.

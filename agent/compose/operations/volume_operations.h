@@ -21,12 +21,20 @@ class VolumeOperations {
 
   explicit VolumeOperations(Parts parts) : parts_(parts) {}
 
+  // What the query's planned backup and restore of `service` would meet (volume_preview.cc).
+  // `data_path` is for those that name no path.
+  void Preview(const v1::InspectProject& query, const ContainerDetail& container,
+               const std::string& data_path, v1::Service* service) const;
+
+  StatusOr<v1::OperationEnd> Release(const Job& job);
   StatusOr<v1::OperationEnd> Copy(const Job& job, const Prepared& prepared);
   StatusOr<v1::OperationEnd> ExamineCopy(const v1::StartOperation& order) const;
 
   StatusOr<v1::OperationEnd> RestoreVolume(const Job& job);
   StatusOr<v1::OperationEnd> SetAsideVolume(const Job& job);
   StatusOr<v1::OperationEnd> ExamineVolume(const v1::StartOperation& order) const;
+  // For OperationError.nothing_moved.
+  [[nodiscard]] bool HasMovedNothing(const v1::StartOperation& order) const;
 
   StatusOr<v1::OperationEnd> Compare(const Job& job) const;
   v1::OperationEnd RestoreContainer(const Job& job, const Prepared& prepared);

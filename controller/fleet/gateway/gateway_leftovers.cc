@@ -20,6 +20,8 @@ Leftover ToLeftover(const pb::Leftover& message, Millis clock_offset) {
   leftover.path = message.path();
   leftover.restored = message.restored();
   leftover.bytes = message.bytes();
+  leftover.missing = message.missing();
+  leftover.temporary = message.temporary();
   leftover.created_at = FromProto(message.created_at()) - clock_offset;
   return leftover;
 }

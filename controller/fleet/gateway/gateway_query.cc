@@ -23,6 +23,12 @@ agent::v1::Query LogQuery(const std::string& project, const std::string& service
   return query;
 }
 
+agent::v1::Verb WireVerb(rollout::Verb verb) {
+  rollout::OperationOrder order;
+  order.verb = std::move(verb);
+  return ToProto(order, 0).verb();
+}
+
 // `read` runs where the answer came: of a whole fleet's answers each takes its time.
 template <typename T>
 Queries::Reader ReaderFor(std::function<StatusOr<T>(const agent::v1::QueryResult&)> read,
@@ -95,6 +101,12 @@ void Gateway::InspectProject(const std::string& host, const std::string& project
     wanted->set_service(service);
     wanted->set_image(image);
   }
+  for (const std::string& service : question.backed_up_services) {
+    *query.mutable_inspect_project()->add_planned_backups() =
+        WireVerb(rollout::CopyVolume{service, "", ""}).copy_volume();
+  }
+  for (const rollout::RestoreVolume& restore : question.restores)
+    *query.mutable_inspect_project()->add_planned_restores() = WireVerb(restore).restore_volume();
   AskForComparison(question.compared_services, query.mutable_inspect_project());
   AskAndRead(host, std::move(query), timeout,
              ReaderFor<rollout::ProjectView>(

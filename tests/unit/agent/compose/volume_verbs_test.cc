@@ -35,6 +35,32 @@ class VolumeVerbs : public HostTest {
     order.mutable_verb()->mutable_restore_volume()->set_aside("rollback-2");
     return order;
   }
+  v1::OperationEnd BackUp(const std::string& name, v1::CopyPurpose purpose) {
+    v1::StartOperation order = CopyOrder();
+    order.mutable_verb()->mutable_copy_volume()->set_name(name);
+    order.mutable_verb()->mutable_copy_volume()->set_purpose(purpose);
+    return Run(order);
+  }
+  v1::OperationState Release(const std::string& name) {
+    v1::StartOperation order = Order("r/m/release/1");
+    order.mutable_verb()->mutable_release_backup()->set_service("os1");
+    order.mutable_verb()->mutable_release_backup()->set_name(name);
+    return Run(order).state();
+  }
+  v1::Service Preview(const std::string& backup) {
+    v1::Query query;
+    v1::InspectProject& inspect = *query.mutable_inspect_project();
+    inspect.set_project("lab");
+    *inspect.add_planned_backups() = CopyOrder().verb().copy_volume();
+    *inspect.add_planned_restores() = RestoreVolumeOrder().verb().restore_volume();
+    inspect.mutable_planned_restores(0)->set_name(backup);
+    const v1::Project project = verbs_->Answer(query).project();
+    for (const v1::Service& service : project.services()) {
+      if (service.name() == "os1" && service.has_restore_obstacle()) return service;
+    }
+    ADD_FAILURE() << project.DebugString();
+    return {};
+  }
   std::string Aside() const { return folder_.At("volume/.drover-kept/rollback-2"); }
 };
 
@@ -74,6 +100,45 @@ TEST_F(VolumeVerbs, ACopyLeavesOutWhatWasSetAside) {
   ASSERT_EQ(end.state(), v1::OPERATION_STATE_SUCCEEDED) << end.error().message();
   EXPECT_EQ(end.copy_volume().bytes(), 3u);
   EXPECT_EQ(FolderSum(end.copy_volume().copy() + "/data"), end.copy_volume().sha256());
+}
+
+TEST_F(VolumeVerbs, OnlyTemporaryBackupsAreReplacedAndReleased) {
+  const std::string copies = folder_.At("state/copies/lab/os1/");
+  ASSERT_EQ(BackUp("first", v1::COPY_PURPOSE_RETURN).error().message(), "");
+  EXPECT_TRUE(fs::exists(copies + "first/data/nodes/0/segment"));
+  v1::StartOperation restore = RestoreVolumeOrder();
+  restore.mutable_verb()->mutable_restore_volume()->set_name("first");
+  EXPECT_THAT(Run(restore).error().message(), HasSubstr("only for the return"));
+
+  ASSERT_EQ(BackUp("second", v1::COPY_PURPOSE_CONTAINER).error().message(), "");
+  EXPECT_FALSE(fs::exists(copies + "first"));
+  EXPECT_FALSE(fs::exists(copies + "second/data"));
+  EXPECT_TRUE(fs::exists(copies + "second/container.json"));
+  for (const char* name : {"first", "second"})
+    EXPECT_EQ(Release(name), v1::OPERATION_STATE_SUCCEEDED);
+  EXPECT_FALSE(fs::exists(copies + "second"));
+  EXPECT_EQ(Release("drover-1"), v1::OPERATION_STATE_FAILED);
+  EXPECT_TRUE(fs::exists(copies + "drover-1/data"));
+}
+
+TEST_F(VolumeVerbs, AFailureSaysWhetherAnythingHasMoved) {
+  fs::remove(folder_.At("state/copies/lab/os1/drover-1/data/nodes/0/segment"));
+  EXPECT_THAT(Preview("drover-1").restore_obstacle(), HasSubstr("has changed"));
+  EXPECT_TRUE(Run(RestoreVolumeOrder()).error().nothing_moved());
+  ASSERT_EQ(Run(SetAsideOrder()).state(), v1::OPERATION_STATE_SUCCEEDED);
+  const v1::OperationEnd end = Run(RestoreVolumeOrder());
+  EXPECT_EQ(end.state(), v1::OPERATION_STATE_FAILED);
+  EXPECT_FALSE(end.error().nothing_moved());
+}
+
+TEST_F(VolumeVerbs, RetainedDataIsFoundThroughThePresentMount) {
+  ASSERT_EQ(Run(RestoreVolumeOrder()).state(), v1::OPERATION_STATE_SUCCEEDED);
+  fs::rename(folder_.At("volume"), folder_.At("renamed"));
+  engine_.containers[0].mounts[0].source = folder_.At("renamed");
+  EXPECT_EQ(Preview("rollback-2").restore_obstacle(), "");
+  EXPECT_EQ(Preview("rollback-2").backup().copied_bytes(), 3U);
+  fs::remove(folder_.At("renamed/.drover-kept/rollback-2/nodes/0/segment"));
+  EXPECT_THAT(Preview("rollback-2").restore_obstacle(), HasSubstr("files are missing"));
 }
 
 TEST_F(VolumeVerbs, ARunningContainerIsLeftAlone) {

@@ -165,6 +165,62 @@ TEST_F(LinkedBackupTest, IsCompleteOrAbsentAfterACrashAtAnySystemCall) {
   EXPECT_GT(calls, complete);
 }
 
+TEST_F(LinkedBackupTest, MeasuresWhatItCopiesAndOmitsTheSnapshotCache) {
+  folder_.Write("volume/ml_cache/model", std::string(5000, 'm'));
+  folder_.Write("volume/nodes/0/cache/block", "cached");
+  const WriteOnceFiles files{{"nodes/*/indices/*/*/index/_*"}, kMarker};
+  const CopyOptions options{.omitted = {"nodes/*/cache/*"}};
+  const auto cost = copies_.Measure(folder_.At("volume"), files, options.omitted);
+  ASSERT_TRUE(cost.ok()) << cost.status();
+  EXPECT_TRUE(cost->links);
+  EXPECT_EQ(cost->copied_bytes, 5003U);
+  EXPECT_EQ(StatOf(folder_.At(kSegment)).st_nlink, 1U);
+  const auto copy = copies_.Make(backup_, folder_.At("volume"), options, files);
+  ASSERT_TRUE(copy.ok()) << copy.status();
+  EXPECT_EQ(copy->sum.bytes - copy->shared_bytes, cost->copied_bytes);
+  ASSERT_EQ(Restore(copies_), OkStatus());
+  EXPECT_TRUE(std::filesystem::is_empty(folder_.At("volume/nodes/0/cache")));
+}
+
+TEST_F(LinkedBackupTest, ATemporaryBackupCopiesNoLargeVolume) {
+  std::filesystem::resize_file(folder_.At(kTranslog), uint64_t{2} << 30);
+  EXPECT_EQ(copies_.MakeTemporary(backup_, folder_.At("volume"), {}, {}).status().code(),
+            StatusCode::kFailedPrecondition);
+  EXPECT_FALSE(std::filesystem::exists(copies_.PathOf(backup_)));
+}
+
+TEST_F(LinkedBackupTest, NamesWhatARestoreWouldLack) {
+  ColdCopies::Copy copy = BackUp(&copies_);
+  const auto obstacle = [&] { return Message(kept_.CheckRestore(backup_, copy.source, copies_)); };
+  EXPECT_EQ(obstacle(), "");
+  copy.sum.bytes = uint64_t{1} << 60;
+  EXPECT_EQ(ColdCopies::CheckExtract(copy, copy.source).code(), StatusCode::kResourceExhausted);
+  const std::string file = copy.data() + "/nodes/0/indices/a/0/index/_0.cfs";
+  std::filesystem::resize_file(file, 1);
+  EXPECT_EQ(obstacle(), file + " is damaged");
+  std::filesystem::remove(file);
+  EXPECT_EQ(obstacle(), file + " is missing");
+  EXPECT_FALSE(copies_.List().at(0).missing);
+  std::filesystem::remove_all(copy.data());
+  EXPECT_TRUE(copies_.List().at(0).missing);
+}
+
+TEST_F(LinkedBackupTest, IsRestoredAndRemovedAfterItsVolumeWasRenamed) {
+  const std::string state = "/dev/shm/drover-renamed-" + std::to_string(::getpid());
+  const std::string renamed = folder_.At("renamed");
+  ColdCopies elsewhere(state, [this](auto&&...) { return folder_.At("renamed"); });
+  BackUp(&elsewhere);
+  std::filesystem::rename(folder_.At("volume"), renamed);
+  EXPECT_EQ(kept_
+                .Restore({"lab", "os1", "aside"}, renamed, "backup", elsewhere, {},
+                         [] { return OkStatus(); })
+                .status(),
+            OkStatus());
+  EXPECT_EQ(elsewhere.Remove(backup_), OkStatus());
+  EXPECT_FALSE(std::filesystem::exists(renamed + "/.drover-kept/.backup-backup"));
+  std::filesystem::remove_all(state);
+}
+
 TEST_F(LinkedBackupTest, FindsAFileThatWasAddedSince) {
   const ColdCopies::Copy copy = BackUp(&copies_);
   const std::vector<std::string> translogs = {"nodes/*/indices/*/*/translog/*.tlog"};
