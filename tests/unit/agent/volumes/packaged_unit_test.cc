@@ -62,6 +62,11 @@ TEST(PackagedUnit, DoesNotForbidModesWithSetgid) {
   EXPECT_EQ(Directives()["NoNewPrivileges"], "yes");
 }
 
+TEST(PackagedUnit, MakesNoMountOfTheStateDirectory) {
+  for (const char* name : {"StateDirectory", "ReadWritePaths", "BindPaths"})
+    EXPECT_FALSE(Directives().contains(name)) << name;
+}
+
 TEST(PackagedUnit, LeavesWhatACopyOfASetgidFolderNeeds) {
   if (::geteuid() != 0) GTEST_SKIP() << "gives files away: root alone may";
   const uint64_t capabilities = BoundingSet();
