@@ -60,6 +60,10 @@ bool FailAlike(const TrialRun& run, const TrialRun& current) {
              WithoutNumbers(health::RootCause(current.log));
 }
 
+std::string OmissionsOf(const TrialRun& run) {
+  return run.omitted.empty() ? "" : " (the trial ran without " + ListInWords(run.omitted) + ")";
+}
+
 StartCheck JudgeFailure(const TrialRun& run, const TrialRun& current, bool is_running) {
   const std::string errors = ErrorsOf(run);
   const bool out_of_memory = IsOutOfMemory(run);
@@ -69,13 +73,16 @@ StartCheck JudgeFailure(const TrialRun& run, const TrialRun& current, bool is_ru
   }
   if (out_of_memory)
     return {Verdict::kBlock, "it was killed for lack of memory: " + HeapAndLimit(run)};
-  std::string failure = "it " + HealthOf(run).Text();
+  std::string failure = "it " + HealthOf(run).Text() + OmissionsOf(run);
+  // Only a start of the running definition shows that a node can do without those parts.
+  if (!run.omitted.empty() && current.outcome != TrialOutcome::kStarted)
+    return {Verdict::kNotChecked, failure};
   if (IsCausedByIsolation(errors)) {
     failure = "without a network, " + failure;
     const bool is_excused = !is_running || IsCausedByIsolation(ErrorsOf(current));
     return {is_excused ? Verdict::kNotChecked : Verdict::kBlock, failure};
   }
-  if (HasFailed(current) && IsFaultOfConfiguration(errors) &&
+  if (HasFailed(current) && current.omitted.empty() && IsFaultOfConfiguration(errors) &&
       IsFaultOfConfiguration(ErrorsOf(current))) {
     return {Verdict::kBlock,
             failure + ". The running container would not start again either, so do not restart it"};
@@ -144,8 +151,9 @@ StartCheck JudgeTrial(const OperationEnd& end, const TrialContext& context) {
     case TrialOutcome::kTimedOut:
       if (end.current_trial.outcome == TrialOutcome::kStarted)
         return {Verdict::kBlock,
-                "it did not start within rules.join_timeout, and the running definition does"};
-      return {Verdict::kNotChecked, "it neither started nor exited in time"};
+                "it did not start within rules.join_timeout, and the running definition does" +
+                    OmissionsOf(run)};
+      return {Verdict::kNotChecked, "it neither started nor exited in time" + OmissionsOf(run)};
     case TrialOutcome::kNone:
       break;
   }

@@ -78,6 +78,17 @@ TEST(TrialVerdictTest, BlamesTheTrialOnlyIfTheCauseMayBeItsOwn) {
   }
 }
 
+TEST(TrialVerdictTest, ATrialThatLacksSomethingSaysSoAndDoesNotJudgeTheRunningContainer) {
+  for (const auto current : {TrialOutcome::kExited, TrialOutcome::kNone, TrialOutcome::kStarted}) {
+    OperationEnd end = ExitedTrial({"Could not create the Java Virtual Machine"}, current);
+    end.trial.omitted = {"its pre_start hooks"};
+    const StartCheck check = JudgeTrial(end);
+    EXPECT_EQ(check.verdict,
+              current == TrialOutcome::kStarted ? Verdict::kBlock : Verdict::kNotChecked);
+    EXPECT_THAT(check.evidence, ::testing::EndsWith("ran without its pre_start hooks)"));
+  }
+}
+
 TEST(TrialVerdictTest, ATimeoutIsJudgedByItsLogAndByTheRunningDefinition) {
   OperationEnd end;
   end.trial.outcome = TrialOutcome::kTimedOut;
