@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/inspect_nodes.h"
@@ -19,6 +20,19 @@
 
 namespace drover::rollout {
 namespace {
+
+void SayDeviations(Engine& e, int i, const OperationEnd& end) {
+  const std::string& name = e.planned(i).name;
+  if (end.skipped_hooks) {
+    e.Say("member.hook_skipped",
+          name + " was stopped through the Engine; its pre_stop hook was skipped", i);
+  }
+  if (end.differences.empty()) return;
+  e.Say("member.differs",
+        name + ": the restored container differs from the previous one in " +
+            ListInWords(end.differences),
+        i);
+}
 
 // Level-triggered: looks at the state and asks for whatever it needs next and has not asked for
 // yet.
@@ -145,6 +159,7 @@ struct Dispatch {
     if (start == nullptr) return;
     Heard(start->order.host);
     SayEnd(*o, VerbName(start->order.verb), event.end);
+    SayDeviations(e, o->member, event.end);
     const bool operates = std::holds_alternative<StopService>(start->order.verb) ||
                           std::holds_alternative<UpService>(start->order.verb);
     if (operates && event.end.state == OperationState::kSucceeded) {
