@@ -20,7 +20,8 @@ Finding RunP47(const CheckInput& in) {
     }
     gone.push_back({Place(*match.spec) + ": the Engine deleted the running image when the tag " +
                         service.image + " moved",
-                    "to accept that a rollback needs a new build or pull of the previous image: "
+                    "to give up the automatic return to it, and accept that a rollback needs a new "
+                    "build or pull of the previous image: "
                     "--waive P47 --reason TEXT. Next time, before the build: docker tag " +
                         service.image + " " + WithTag(service.image, "previous")});
   }
