@@ -2,6 +2,7 @@ drover_room(drover_compose
   SOURCES
     compose_verbs.cc
     make_host_verbs.cc
+    containers/definition.cc
     containers/dry_run_up.cc
     containers/guarded_compose.cc
     containers/mount_identity.cc
@@ -34,9 +35,11 @@ drover_room(drover_compose
     operations/await_answer.cc
     operations/data_directories.cc
     operations/examine.cc
+    operations/image_holder.cc
     operations/job.cc
     operations/leftovers.cc
     operations/local_images.cc
+    operations/needed_images.cc
     operations/operation_runner.cc
     operations/operation_validator.cc
     operations/restore_container.cc
@@ -67,6 +70,7 @@ drover_room(drover_compose
     project/outcome.cc
     project/project_catalog.cc
     project/project_files.cc
+    project/service_hooks.cc
     project/service_settings.cc
     project/shell_variables.cc
     project/variables.cc

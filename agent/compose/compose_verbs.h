@@ -58,6 +58,7 @@ class ComposeVerbs final : public HostVerbs {
   MountIdentity mounts_;
   GuardedCompose guarded_;
   StoppedFolders folders_;
+  NodeRuns runs_;
 
   RetainedData retained_;
   ImageOperations images_;
@@ -72,7 +73,6 @@ class ComposeVerbs final : public HostVerbs {
   ImageInspector image_inspector_;
   EditPreview edits_;
   ContainerComparer comparer_;
-  NodeRuns runs_;
   ProjectInspector projects_;
   HostReporter reporter_;
   LogReader logs_;

@@ -1,9 +1,8 @@
 #include "agent/docker/create_container.h"
 
-#include <filesystem>
-
 #include "agent/docker/create_request.h"
 #include "agent/docker/engine_json.h"
+#include "agent/docker/tar_names.h"
 
 namespace drover::agent {
 namespace {
@@ -14,37 +13,53 @@ std::string ArchiveTarget(const std::string& id, const std::string& path) {
   return "/containers/" + Escaped(id) + "/archive?path=" + Escaped(path);
 }
 
+Status CompleteContainer(EngineApi* api, const std::string& id, const SplitRequest& split,
+                         const std::vector<InlineFile>& files) {
+  for (const auto& [network, endpoint] : split.endpoints) {
+    std::string body = R"({"Container":")";
+    body.append(id).append(R"(","EndpointConfig":)").append(endpoint).append("}");
+    const std::string target = "/networks/" + Escaped(network) + "/connect";
+    DROVER_RETURN_IF_ERROR(
+        api->Open("POST", target, Within(kCreateTimeout), body, ApiVersion::kOwn).status());
+  }
+  for (const InlineFile& file : files) {
+    const std::string target = ArchiveTarget(id, "/") + (file.for_user ? "&copyUIDGID=true" : "");
+    DROVER_RETURN_IF_ERROR(
+        api->Open("PUT", target, Within(kCreateTimeout), PackFile(file)).status());
+  }
+  return OkStatus();
+}
+
 }  // namespace
 
 StatusOr<std::string> PostContainer(EngineApi* api, const std::string& name,
                                     const std::string& request) {
   const CallLimits limits = Within(kCreateTimeout);
   DROVER_ASSIGN_OR_RETURN(
-      auto created, api->Open("POST", "/containers/create?name=" + Escaped(name), limits, request));
+      auto created, api->Open("POST", "/containers/create?name=" + Escaped(name), limits, request,
+                              ApiVersion::kOwn));
   DROVER_ASSIGN_OR_RETURN(const std::string text, ReadAll(*created, limits));
   return ParseCreated(text);
 }
 
 StatusOr<std::string> CreateConnected(EngineApi* api, const std::string& name,
-                                      const std::string& request) {
-  DROVER_ASSIGN_OR_RETURN(const SplitRequest split, SplitNetworks(request));
+                                      const std::string& request,
+                                      const std::vector<InlineFile>& files) {
+  DROVER_ASSIGN_OR_RETURN(const EngineInfo info, api->Info());
+  DROVER_ASSIGN_OR_RETURN(const SplitRequest split,
+                          SplitNetworks(request, !OlderApi(info.own_api_version, "1.44")));
   DROVER_ASSIGN_OR_RETURN(std::string id, PostContainer(api, name, split.create));
-  for (const auto& [network, endpoint] : split.endpoints) {
-    std::string body = R"({"Container":")";
-    body.append(id).append(R"(","EndpointConfig":)").append(endpoint).append("}");
-    const std::string target = "/networks/" + Escaped(network) + "/connect";
-    DROVER_RETURN_IF_ERROR(api->Open("POST", target, Within(kCreateTimeout), body).status());
-  }
-  return id;
+  Status completed = CompleteContainer(api, id, split, files);
+  if (completed.ok()) return id;
+  api->Open("DELETE", "/containers/" + Escaped(id), Within(kCreateTimeout)).IgnoreError();
+  return completed;
 }
 
-Status CopyBetweenContainers(EngineApi* api, const std::string& from_id, const std::string& path,
-                             const std::string& to_id) {
+StatusOr<InlineFile> DownloadFile(EngineApi* api, const std::string& id, const std::string& path) {
   const CallLimits limits = Within(kCreateTimeout);
-  DROVER_ASSIGN_OR_RETURN(auto exchange, api->Open("GET", ArchiveTarget(from_id, path), limits));
+  DROVER_ASSIGN_OR_RETURN(auto exchange, api->Open("GET", ArchiveTarget(id, path), limits));
   DROVER_ASSIGN_OR_RETURN(const std::string archive, ReadAll(*exchange, limits));
-  const std::string directory = std::filesystem::path(path).parent_path();
-  return api->Open("PUT", ArchiveTarget(to_id, directory), limits, archive).status();
+  return UnpackFile(archive, path);
 }
 
 }  // namespace drover::agent

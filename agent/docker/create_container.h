@@ -3,6 +3,7 @@
 #define DROVER_AGENT_DOCKER_CREATE_CONTAINER_H_
 
 #include <string>
+#include <vector>
 
 #include "agent/docker/engine_api.h"
 
@@ -12,10 +13,11 @@ namespace drover::agent {
 StatusOr<std::string> PostContainer(EngineApi* api, const std::string& name,
                                     const std::string& request);
 StatusOr<std::string> CreateConnected(EngineApi* api, const std::string& name,
-                                      const std::string& request);
+                                      const std::string& request,
+                                      const std::vector<InlineFile>& files);
 
-Status CopyBetweenContainers(EngineApi* api, const std::string& from_id, const std::string& path,
-                             const std::string& to_id);
+// Engine::ReadContainerFile.
+StatusOr<InlineFile> DownloadFile(EngineApi* api, const std::string& id, const std::string& path);
 
 }  // namespace drover::agent
 

@@ -49,9 +49,13 @@ void KeepAnonymousVolumes(json& mounted, json& host) {
 json EndpointsOf(json& networks, const std::string& id) {
   json endpoints = json::object();
   for (const auto& [name, network] : networks.items()) {
-    json& endpoint = endpoints[name];
-    for (const char* field : {"IPAMConfig", "Links", "DriverOpts"})
-      endpoint[field] = network[field];
+    json& endpoint = endpoints[name] = network;
+    // The Engine generates these, and one of the aliases.
+    for (const char* field :
+         {"NetworkID", "EndpointID", "Gateway", "IPAddress", "IPPrefixLen", "IPv6Gateway",
+          "GlobalIPv6Address", "GlobalIPv6PrefixLen", "MacAddress", "DNSNames", "Aliases"}) {
+      endpoint.erase(field);
+    }
     for (const json& alias : network["Aliases"]) {
       if (alias != id.substr(0, 12)) endpoint["Aliases"].push_back(alias);
     }
@@ -111,11 +115,13 @@ void IsolateFromHost(json& host, const std::string& hostname, const Isolation& i
 
 }  // namespace
 
-StatusOr<std::string> RequestOfContainer(const std::string& inspected) {
-  return EditRequest<std::string>(inspected, [](json& container) {
+StatusOr<std::string> RequestOfContainer(const std::string& inspected,
+                                         const std::string& mac_address) {
+  return EditRequest<std::string>(inspected, [&mac_address](json& container) {
     const std::string id = StringOf(container["Id"]);
     json body = container.at("Config");
     if (body["Hostname"] == id.substr(0, 12)) body.erase("Hostname");
+    if (!mac_address.empty()) body["MacAddress"] = mac_address;
     body["HostConfig"] = container.at("HostConfig");
     KeepAnonymousVolumes(container["Mounts"], body["HostConfig"]);
     body["NetworkingConfig"]["EndpointsConfig"] =
@@ -124,15 +130,34 @@ StatusOr<std::string> RequestOfContainer(const std::string& inspected) {
   });
 }
 
-StatusOr<std::string> WithImage(const std::string& request, const std::string& image) {
-  return EditRequest<std::string>(request, [&image](json& body) {
-    body["Image"] = image;
+StatusOr<std::string> WithImage(const std::string& request, const std::string& image,
+                                const std::string& only) {
+  return EditRequest<std::string>(request, [&](json& body) {
+    if (only.empty() || body["Image"] == only) body["Image"] = image;
     return body.dump();
   });
 }
 
-StatusOr<SplitRequest> SplitNetworks(const std::string& request) {
-  return EditRequest<SplitRequest>(request, [](json& body) {
+StatusOr<std::string> ProbeRequest(const std::string& request) {
+  return EditRequest<std::string>(request, [](json& body) {
+    // An image that Compose has built passes the project's label on.
+    body["Labels"] = {{"drover.look", "unstarted"}, {"com.docker.compose.project", ""}};
+    json& host = body["HostConfig"];
+    host["RestartPolicy"] = {{"Name", "no"}};
+    for (json& bind : host["Binds"]) {
+      const std::string text = StringOf(bind);
+      bind = text.substr(0, text.find(':', text.find(':') + 1)) +
+             (text.starts_with('/') ? ":ro" : ":ro,nocopy");
+    }
+    for (json& mount : host["Mounts"]) {
+      if (mount["Type"] == "volume") mount["VolumeOptions"]["NoCopy"] = true;
+    }
+    return body.dump();
+  });
+}
+
+StatusOr<SplitRequest> SplitNetworks(const std::string& request, bool mac_in_endpoint) {
+  return EditRequest<SplitRequest>(request, [mac_in_endpoint](json& body) {
     SplitRequest split;
     std::string mode = StringOf(body["HostConfig"]["NetworkMode"]);
     if (mode == "default") mode = "bridge";
@@ -145,6 +170,10 @@ StatusOr<SplitRequest> SplitNetworks(const std::string& request) {
       if (name != mode) split.endpoints[name] = endpoint.dump();
     }
     for (const auto& [name, endpoint] : split.endpoints) endpoints.erase(name);
+    if (mac_in_endpoint && body.contains("MacAddress") && !endpoints.empty()) {
+      endpoints[mode]["MacAddress"] = body["MacAddress"];
+      body.erase("MacAddress");
+    }
     split.create = body.dump();
     return split;
   });

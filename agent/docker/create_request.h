@@ -13,16 +13,24 @@
 namespace drover::agent {
 
 // See Engine::ReadDefinition. `inspected` is the answer to `docker inspect`.
-StatusOr<std::string> RequestOfContainer(const std::string& inspected);
+StatusOr<std::string> RequestOfContainer(const std::string& inspected,
+                                         const std::string& mac_address = "");
 
-StatusOr<std::string> WithImage(const std::string& request, const std::string& image);
+// If `only` is set, a request for any other image stays as it is.
+StatusOr<std::string> WithImage(const std::string& request, const std::string& image,
+                                const std::string& only = "");
+
+// For a container that only shows that the Engine accepts `request`. It is no part of a project,
+// and its creation neither fills nor relabels a volume.
+StatusOr<std::string> ProbeRequest(const std::string& request);
 
 // Before API version 1.44, a container is created with one network and connected to the others.
 struct SplitRequest {
   std::string create;
   std::map<std::string, std::string> endpoints;  // network → its EndpointConfig
 };
-StatusOr<SplitRequest> SplitNetworks(const std::string& request);
+// From that version, the MAC address belongs to the endpoint.
+StatusOr<SplitRequest> SplitNetworks(const std::string& request, bool mac_in_endpoint = false);
 
 struct Isolation {
   std::string image = {};

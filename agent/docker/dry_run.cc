@@ -44,7 +44,7 @@ std::vector<ContainerMount> RequestedMounts(json host) {
     mount.type = text(entry["Type"]);
     (mount.type == "volume" ? mount.name : mount.source) = text(entry["Source"]);
     mount.destination = CleanPath(text(entry["Target"]));
-    mount.writable = entry["ReadOnly"] != json(true);
+    mount.writable = entry["ReadOnly"] != json(true) && mount.type != "image";
     mount.subpath = text(entry["VolumeOptions"]["Subpath"]);
   }
   return mounts;

@@ -23,6 +23,7 @@ struct EngineInfo {
   std::string image_dir = {};  // where images are; the same unless containerd keeps them
   bool podman = false;
   bool rootless = false;
+  std::string own_api_version = {};  // the newest that it supports
 };
 
 struct ContainerSummary {
@@ -106,7 +107,8 @@ struct ContainerDetail {
   int64_t memory_bytes = 0;  // its limit; 0: none
   int64_t pid = 0;           // of its main process on the host; 0 if it is not running
   ContainerFields fields = {};
-  bool stopping = false;  // it still runs after its stop signal; only Podman reports this
+  bool stopping = false;      // it still runs after its stop signal; only Podman reports this
+  std::string manifest = {};  // the digest of its image's manifest; only with the containerd store
 };
 
 enum class FileChange { kChanged, kAdded, kDeleted };  // numbered as in the Engine's API
@@ -118,6 +120,15 @@ struct FileStat {
   bool directory = false;
 };
 
+// A config or secret that Compose copies into a container, because it has no file to mount.
+struct InlineFile {
+  std::string path = {};
+  std::string content = {};  // may be a secret
+  uint32_t mode = 0444, uid = 0, gid = 0;
+  bool for_user = false;  // it belongs to the container's user instead, if that is set
+  bool operator==(const InlineFile&) const = default;
+};
+
 // The container that a command would have created.
 struct ContainerPreview {
   // A container with that configuration and no mounts. It never starts, and is removed with the
@@ -127,7 +138,8 @@ struct ContainerPreview {
   std::vector<ContainerMount> mounts = {};
   // The command would first have removed this network. If set, nothing else is.
   std::string removed_network = {};
-  std::string request = {};  // the body of POST /containers/create; may hold secrets
+  std::string request = {};            // the body of POST /containers/create; may hold secrets
+  std::vector<InlineFile> files = {};  // a dry run ends before Compose copies them
 };
 
 // A container to be made: without privileges, published ports, a restart policy or a volume of its
@@ -159,6 +171,8 @@ struct ImageDetail {
   uint64_t bytes = 0;                         // its size on the host, unpacked
   std::vector<std::string> environment = {};  // "NAME=value" that its containers begin with
   std::string user = {};
+  std::vector<std::string> manifests = {};  // those on the host; only with the containerd store
+  std::string platform = {};                // "linux/amd64"
 };
 
 struct EngineEvent {
@@ -217,6 +231,10 @@ struct GuardRules {
   std::string dry_run_image = {};
   // Only containers with all of these labels may be created or changed.
   std::map<std::string, std::string> labels = {};
+  std::vector<std::string> real_images = {};  // exceptions to `dry_run_image`
+  // If set, `keep` only starts: no file is copied into it, and a hook that would run in this image
+  // runs in the container's.
+  std::string configured_image = {};
 };
 
 // The socket is there for as long as this lives.
@@ -247,6 +265,7 @@ class Engine {
   virtual StatusOr<FileStat> StatFile(const std::string& id, const std::string& path) = 0;
   virtual StatusOr<VolumeDetail> InspectVolume(const std::string& name) = 0;
   virtual StatusOr<ImageDetail> InspectImage(const std::string& reference) = 0;
+  virtual StatusOr<std::vector<ImageDetail>> ListImages() = 0;
   // The references "repository:tag" of the images of `repository`, and their other tags.
   virtual StatusOr<std::vector<std::string>> ListImageTags(const std::string& repository) = 0;
   // Makes `reference`, which has no digest, name the image `id`.
@@ -275,13 +294,18 @@ class Engine {
   // The body of a request that would create this container again, with the same anonymous volumes.
   // May hold secrets.
   virtual StatusOr<std::string> ReadDefinition(const std::string& id) = 0;
-  // The ID of a new container, which is connected to all networks in `request`.
+  // The ID of a new container, which is connected to all networks in `request` and has `files`. A
+  // failure leaves no container.
   virtual StatusOr<std::string> CreateFromRequest(const std::string& name,
-                                                  const std::string& request) = 0;
-  // Copies a file to the same path in another container.
-  virtual Status CopyFile(const std::string& from_id, const std::string& path,
-                          const std::string& to_id) = 0;
+                                                  const std::string& request,
+                                                  const std::vector<InlineFile>& files) = 0;
+  // NOT_FOUND unless it is a regular file.
+  virtual StatusOr<InlineFile> ReadContainerFile(const std::string& id,
+                                                 const std::string& path) = 0;
   virtual Status StartContainer(const std::string& id) = 0;
+  // Kills it after `seconds`, or after its own timeout if that is negative. OK if it was stopped.
+  virtual Status StopContainer(const std::string& id, int64_t seconds,
+                               const CallLimits& limits) = 0;
   // Gives its main process `grace` to end, then starts it again.
   virtual Status RestartContainer(const std::string& id, Millis grace) = 0;
   virtual Status RenameContainer(const std::string& id, const std::string& name) = 0;

@@ -14,15 +14,6 @@ constexpr Millis kCallTimeout{15'000};
 constexpr char kWantedApi[] = "1.41";
 constexpr char kContainerdConfig[] = "/etc/containerd/config.toml";
 
-// "1.41" < "1.100".
-bool OlderApi(const std::string& a, const std::string& b) {
-  const auto minor = [](const std::string& version) {
-    const size_t dot = version.find('.');
-    return dot == std::string::npos ? 0L : std::strtol(version.c_str() + dot + 1, nullptr, 10);
-  };
-  return minor(a) < minor(b);
-}
-
 Status Refusal(int code, const std::string& body) {
   const std::string message = ParseErrorMessage(body);
   if (code == 404) return NotFound(message);
@@ -30,6 +21,14 @@ Status Refusal(int code, const std::string& body) {
 }
 
 }  // namespace
+
+bool OlderApi(const std::string& a, const std::string& b) {
+  const auto minor = [](const std::string& version) {
+    const size_t dot = version.find('.');
+    return dot == std::string::npos ? 0L : std::strtol(version.c_str() + dot + 1, nullptr, 10);
+  };
+  return minor(a) < minor(b);
+}
 
 CallLimits Within(Millis timeout) { return {std::chrono::steady_clock::now() + timeout, nullptr}; }
 
@@ -74,6 +73,7 @@ StatusOr<EngineInfo> EngineApi::Info() {
   DROVER_ASSIGN_OR_RETURN(AboutAnswer about, ParseAbout(text_about));
   info.root_dir = about.root_dir;
   info.podman = version.podman;
+  info.own_api_version = version.podman ? info.api_version : version.api_version;
   info.rootless = about.rootless;
   if (about.has_snapshotter) {
     // Only the newest versions of the API say where containerd is.
@@ -89,19 +89,23 @@ StatusOr<EngineInfo> EngineApi::Info() {
 StatusOr<std::unique_ptr<HttpExchange>> EngineApi::Open(const std::string& method,
                                                         const std::string& target,
                                                         const CallLimits& limits,
-                                                        const std::string& json) {
+                                                        const std::string& json,
+                                                        ApiVersion version) {
   DROVER_RETURN_IF_ERROR(process_.MayConnect());
   for (bool again = false;; again = true) {
     DROVER_ASSIGN_OR_RETURN(const EngineInfo info, Info());
     auto exchange = std::make_unique<HttpExchange>();
+    const std::string& number =
+        version == ApiVersion::kOwn ? info.own_api_version : info.api_version;
     const Status begun =
-        exchange->Begin(socket_path_, {method, "/v" + info.api_version + target, {}, json}, limits);
+        exchange->Begin(socket_path_, {method, "/v" + number + target, {}, json}, limits);
     if (!begun.ok()) {
       if (begun.code() == StatusCode::kUnavailable) Forget();
       return begun;
     }
     const int code = exchange->status_code();
-    if (code < 300) return exchange;
+    // 304: the container is already started, or stopped.
+    if (code < 300 || code == 304) return exchange;
     std::string body;
     for (;;) {
       const StatusOr<std::string> piece = exchange->Read(limits);
@@ -114,9 +118,9 @@ StatusOr<std::unique_ptr<HttpExchange>> EngineApi::Open(const std::string& metho
   }
 }
 
-StatusOr<std::string> EngineApi::Get(const std::string& target) {
+StatusOr<std::string> EngineApi::Get(const std::string& target, ApiVersion version) {
   const CallLimits limits = Within(kCallTimeout);
-  DROVER_ASSIGN_OR_RETURN(auto exchange, Open("GET", target, limits));
+  DROVER_ASSIGN_OR_RETURN(auto exchange, Open("GET", target, limits, "", version));
   return ReadAll(*exchange, limits);
 }
 

@@ -18,6 +18,12 @@ std::string Escaped(const std::string& text);
 
 CallLimits Within(Millis timeout);
 
+// "1.41" < "1.100".
+bool OlderApi(const std::string& a, const std::string& b);
+
+// An older version hides, drops or refuses the newer fields of a container or an image.
+enum class ApiVersion { kOldest, kOwn };
+
 // Thread safe. Errors are those of Engine.
 class EngineApi {
  public:
@@ -29,9 +35,10 @@ class EngineApi {
   // the Engine was replaced by one that does not speak the version, it is agreed upon anew, once.
   StatusOr<std::unique_ptr<HttpExchange>> Open(const std::string& method, const std::string& target,
                                                const CallLimits& limits,
-                                               const std::string& json = "");
+                                               const std::string& json = "",
+                                               ApiVersion version = ApiVersion::kOldest);
   // The whole answer to a GET.
-  StatusOr<std::string> Get(const std::string& target);
+  StatusOr<std::string> Get(const std::string& target, ApiVersion version = ApiVersion::kOldest);
   // To be told where the Engine ends a stream that has no end.
   void BrokeOff() {
     process_.BrokeOff();

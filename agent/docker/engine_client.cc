@@ -107,7 +107,7 @@ class EngineClient final : public Engine {
 
   StatusOr<ContainerDetail> InspectContainer(const std::string& id) override {
     DROVER_ASSIGN_OR_RETURN(const std::string text,
-                            api_.Get("/containers/" + Escaped(id) + "/json"));
+                            api_.Get("/containers/" + Escaped(id) + "/json", ApiVersion::kOwn));
     return ParseContainer(text);
   }
 
@@ -134,11 +134,19 @@ class EngineClient final : public Engine {
     // The path keeps its slashes and colons; the reference's grammar has nothing else to escape.
     DROVER_ASSIGN_OR_RETURN(const ImageReference checked, ParseReferenceOrId(reference));
     (void)checked;
-    DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/images/" + reference + "/json"));
+    DROVER_ASSIGN_OR_RETURN(
+        const std::string text,
+        api_.Get("/images/" + reference + "/json?manifests=1", ApiVersion::kOwn));
     StatusOr<ImageDetail> image = ParseImage(text);
     const StatusOr<EngineInfo> info = Info();
     if (image.ok() && info.ok() && info->image_dir != info->root_dir) image->bytes *= kUnpacked;
     return image;
+  }
+
+  StatusOr<std::vector<ImageDetail>> ListImages() override {
+    DROVER_ASSIGN_OR_RETURN(const std::string text,
+                            api_.Get("/images/json?manifests=1", ApiVersion::kOwn));
+    return ParseImages(text);
   }
 
   StatusOr<std::vector<std::string>> ListImageTags(const std::string& repository) override {
@@ -216,19 +224,26 @@ class EngineClient final : public Engine {
   }
 
   StatusOr<std::string> ReadDefinition(const std::string& id) override {
-    DROVER_ASSIGN_OR_RETURN(const std::string text,
-                            api_.Get("/containers/" + Escaped(id) + "/json"));
-    return RequestOfContainer(text);
+    const std::string target = "/containers/" + Escaped(id) + "/json";
+    DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get(target, ApiVersion::kOwn));
+    // From version 1.52, a configured MAC address looks like a generated one.
+    DROVER_ASSIGN_OR_RETURN(const std::string older, api_.Get(target));
+    DROVER_ASSIGN_OR_RETURN(ContainerDetail container, ParseContainer(older));
+    return RequestOfContainer(text, container.fields[{"Config", "MacAddress"}]);
   }
 
-  StatusOr<std::string> CreateFromRequest(const std::string& name,
-                                          const std::string& request) override {
-    return CreateConnected(&api_, name, request);
+  StatusOr<std::string> CreateFromRequest(const std::string& name, const std::string& request,
+                                          const std::vector<InlineFile>& files) override {
+    return CreateConnected(&api_, name, request, files);
   }
 
-  Status CopyFile(const std::string& from_id, const std::string& path,
-                  const std::string& to_id) override {
-    return CopyBetweenContainers(&api_, from_id, path, to_id);
+  StatusOr<InlineFile> ReadContainerFile(const std::string& id, const std::string& path) override {
+    return DownloadFile(&api_, id, path);
+  }
+
+  Status StopContainer(const std::string& id, int64_t seconds, const CallLimits& limits) override {
+    const std::string query = seconds < 0 ? "" : "?t=" + std::to_string(seconds);
+    return api_.Open("POST", "/containers/" + Escaped(id) + "/stop" + query, limits).status();
   }
 
   Status StartContainer(const std::string& id) override {

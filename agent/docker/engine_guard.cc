@@ -15,10 +15,12 @@
 
 #include <cctype>
 #include <optional>
+#include "agent/docker/create_request.h"
 #include "agent/docker/dry_run.h"
 #include "agent/docker/engine_http.h"
 #include "agent/docker/engine_json.h"
 #include "agent/docker/guard_scope.h"
+#include "agent/docker/image_store.h"
 
 namespace drover::agent {
 namespace {
@@ -52,14 +54,13 @@ class Gate {
   }
 
   bool NeedsBody(const std::string& method, const std::string& target) const {
-    return dry_run_ || ScopeNeedsBody({method, target, {}});
+    return dry_run_ || IsIgnoredCopy(method) || ScopeNeedsBody({method, target, {}});
   }
 
   const std::string& engine_socket() const { return engine_socket_; }
 
-  // The answer to a request that does not reach the Engine as it is; empty: it does.
-  std::string Answer(const std::string& method, const std::string& target,
-                     const std::string& body) {
+  // The answer to a request that does not reach the Engine as it is; empty: it does, with `body`.
+  std::string Answer(const std::string& method, const std::string& target, std::string& body) {
     used_ = true;
     const HttpRequest request{method, target, {}, body};
     const Status scope = CheckScope(request, rules_, dry_run_ ? dry_run_->stand_in() : "", engine_);
@@ -67,6 +68,9 @@ class Gate {
     if (!scope.ok() && !missing) Refuse(scope);
     // A dry run continues, to find out what the refused request was for.
     if (dry_run_) {
+      for (const std::string& image : rules_.real_images) {
+        if (method == "GET" && ApiPath(target) == "/images/" + image + "/json") return "";
+      }
       const std::lock_guard<std::mutex> lock(mutex_);
       const std::optional<HttpAnswer> answer = dry_run_->Answer(request);
       return answer ? Reply(answer->status_code, answer->body) : "";
@@ -75,6 +79,9 @@ class Gate {
     const GuardedCall call = ReadGuardedCall(method, target);
     const bool kept = !rules_.keep.empty() && IsKept(call.container);
     if (kept && gone_) return Reply(404, ErrorJson("No such container: " + call.container));
+    if (kept && IsIgnoredCopy(method)) return Reply(200, "");
+    if (!rules_.configured_image.empty() && ApiPath(target) == "/containers/create")
+      return UseKeptImage(body);
     switch (call.kind) {
       case GuardedCall::Kind::kRemoveContainer:
         return kept ? PutAside() : "";
@@ -114,6 +121,17 @@ class Gate {
   void Refuse(const Status& reason) {
     const std::lock_guard<std::mutex> lock(mutex_);
     refusal_.Update(reason);
+  }
+
+  bool IsIgnoredCopy(const std::string& method) const {
+    return method == "PUT" && !rules_.configured_image.empty();
+  }
+
+  std::string UseKeptImage(std::string& body) {
+    const StatusOr<ContainerDetail> kept = engine_->InspectContainer(rules_.keep);
+    if (!kept.ok()) return Reply(500, ErrorJson(Message(kept.status())));
+    body = WithImage(body, LocalImageId(engine_, *kept), rules_.configured_image).value_or(body);
+    return "";
   }
 
   std::string KeepNetwork() {
@@ -203,7 +221,7 @@ class Relay : public std::enable_shared_from_this<Relay> {
   }
 
   void Decide() {
-    const auto& request = parser_.get();
+    auto& request = parser_.get();
     head_ = gate_->Answer(std::string(request.method_string()), std::string(request.target()),
                           request.body());
     if (!head_.empty()) {
@@ -211,6 +229,7 @@ class Relay : public std::enable_shared_from_this<Relay> {
                         [self = shared_from_this()](beast::error_code, size_t) { self->Close(); });
       return;
     }
+    if (!request.body().empty()) request.content_length(request.body().size());
     head_ = PassedOn(request) + request.body();
     head_.append(static_cast<const char*>(buffer_.data().data()), buffer_.size());
     beast::error_code error;

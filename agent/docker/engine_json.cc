@@ -90,9 +90,10 @@ std::vector<ContainerPort> Ports(const json& network_settings) {
 // The Engine's list of mounts has each volume's top, and not which folder in it is mounted: that
 // stands only in what the container was made with.
 void AddMounts(const json& object, ContainerDetail* result) {
-  std::map<std::string, std::string> subpaths;
+  std::map<std::string, std::string> subpaths, sources;
   for (const json& wanted : Object(Object(object, "HostConfig"), "Mounts")) {
     subpaths[CleanPath(Text(wanted, "Target"))] = Text(Object(wanted, "VolumeOptions"), "Subpath");
+    sources[CleanPath(Text(wanted, "Target"))] = Text(wanted, "Source");
   }
   for (const json& mount : Object(object, "Mounts")) {
     const std::string destination = Text(mount, "Destination");
@@ -100,6 +101,9 @@ void AddMounts(const json& object, ContainerDetail* result) {
     result->mounts.push_back({Text(mount, "Type"), Text(mount, "Name"), Text(mount, "Source"),
                               destination, Flag(mount, "RW"),
                               subpath == subpaths.end() ? "" : subpath->second});
+    // The list has the Engine's own directory for an image.
+    if (result->mounts.back().type == "image")
+      result->mounts.back() = {"image", "", sources[CleanPath(destination)], destination, false};
   }
 }
 
@@ -128,6 +132,7 @@ ContainerDetail ToDetail(const json& object) {
   result.name = WithoutSlash(Text(object, "Name"));
   result.image = Text(config, "Image");
   result.image_id = Text(object, "Image");
+  result.manifest = Text(Object(object, "ImageManifestDescriptor"), "digest");
   result.state = DockerState(Text(state, "Status"));
   result.stopping = result.state == "running" && !state.value("Running", true);
   result.health = Text(Object(state, "Health"), "Status");
@@ -152,6 +157,23 @@ ContainerDetail ToDetail(const json& object) {
   AddSurroundings(object, &result);
   result.fields = FieldsOf(object);
   for (ContainerPort& port : result.ports) port.ephemeral = !HasFixedPort(result.fields, port);
+  return result;
+}
+
+ImageDetail ToImage(const json& object) {
+  ImageDetail result;
+  result.id = Text(object, "Id");
+  result.repo_tags = Texts(object, "RepoTags");
+  result.repo_digests = Texts(object, "RepoDigests");
+  result.bytes = static_cast<uint64_t>(std::max<int64_t>(0, Number(object, "Size")));
+  result.environment = Texts(Object(object, "Config"), "Env");
+  result.user = Text(Object(object, "Config"), "User");
+  result.last_tagged = ParseEngineTime(Text(Object(object, "Metadata"), "LastTagTime"));
+  for (const json& manifest : Object(object, "Manifests")) {
+    if (Flag(manifest, "Available")) result.manifests.push_back(Text(manifest, "ID"));
+  }
+  if (!Text(object, "Os").empty())
+    result.platform = Text(object, "Os") + "/" + Text(object, "Architecture");
   return result;
 }
 
@@ -277,16 +299,14 @@ StatusOr<std::vector<ContainerProcess>> ParseProcesses(const std::string& text) 
 }
 
 StatusOr<ImageDetail> ParseImage(const std::string& text) {
-  return Parsed<ImageDetail>(text, "an image", [](const json& object) {
-    ImageDetail result;
-    result.id = Text(object, "Id");
-    result.repo_tags = Texts(object, "RepoTags");
-    result.repo_digests = Texts(object, "RepoDigests");
-    result.bytes = static_cast<uint64_t>(std::max<int64_t>(0, Number(object, "Size")));
-    result.environment = Texts(Object(object, "Config"), "Env");
-    result.user = Text(Object(object, "Config"), "User");
-    result.last_tagged = ParseEngineTime(Text(Object(object, "Metadata"), "LastTagTime"));
-    return result;
+  return Parsed<ImageDetail>(text, "an image", ToImage);
+}
+
+StatusOr<std::vector<ImageDetail>> ParseImages(const std::string& text) {
+  return Parsed<std::vector<ImageDetail>>(text, "images", [](const json& array) {
+    std::vector<ImageDetail> images;
+    for (const json& image : array) images.push_back(ToImage(image));
+    return images;
   });
 }
 

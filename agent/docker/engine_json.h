@@ -41,6 +41,7 @@ StatusOr<VolumeDetail> ParseVolume(const std::string& json);
 // The answer of `top` with the columns PID, PPID and COMMAND.
 StatusOr<std::vector<ContainerProcess>> ParseProcesses(const std::string& json);
 StatusOr<ImageDetail> ParseImage(const std::string& json);
+StatusOr<std::vector<ImageDetail>> ParseImages(const std::string& text);
 StatusOr<std::vector<std::string>> ParseImageTags(const std::string& text);
 // The container that a request to connect or disconnect names.
 StatusOr<std::string> ParseConnected(const std::string& json);

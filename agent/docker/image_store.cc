@@ -1,6 +1,7 @@
 #include "agent/docker/image_store.h"
 
 #include <re2/re2.h>
+#include <algorithm>
 
 #include <sstream>
 
@@ -26,6 +27,24 @@ std::string ImageFolder(const AboutAnswer& about, const std::string& containerd_
   // An Engine that finds no containerd starts one of its own.
   const bool own = about.containerd_address.find("/docker/containerd/") != std::string::npos;
   return own ? about.root_dir + "/containerd/daemon" : RootIn(containerd_config);
+}
+
+bool HasImage(const ContainerDetail& container, const ImageDetail& image) {
+  return image.id == container.image_id ||
+         std::ranges::count(image.manifests, container.manifest) > 0;
+}
+
+std::string LocalImageId(Engine* engine, const ContainerDetail& container) {
+  if (container.manifest.empty()) return container.image_id;
+  for (const std::string& reference : {container.image, container.image_id}) {
+    const StatusOr<ImageDetail> image = engine->InspectImage(reference);
+    if (image.ok() && HasImage(container, *image)) return image->id;
+  }
+  std::string found;
+  for (const ImageDetail& image : engine->ListImages().value_or(std::vector<ImageDetail>())) {
+    if (HasImage(container, image)) found = std::max(found, image.id);
+  }
+  return found.empty() ? container.image_id : found;
 }
 
 }  // namespace drover::agent

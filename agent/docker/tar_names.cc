@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 
 namespace drover::agent {
 namespace {
@@ -10,6 +11,8 @@ namespace {
 constexpr size_t kBlock = 512;
 constexpr size_t kNameSize = 100;
 constexpr size_t kSizeAt = 124, kSizeLength = 12;
+constexpr size_t kModeAt = 100, kUidAt = 108, kGidAt = 116, kSumAt = 148, kShortLength = 8;
+constexpr size_t kTimeAt = 136;
 constexpr size_t kTypeAt = 156;
 constexpr size_t kMagicAt = 257;
 constexpr size_t kPrefixAt = 345, kPrefixSize = 155;
@@ -18,21 +21,51 @@ std::string FieldOf(const std::string& header, size_t at, size_t size) {
   return std::string(header.c_str() + at, strnlen(header.c_str() + at, size));
 }
 
-uint64_t SizeOf(const std::string& header) {
+uint64_t NumberAt(const std::string& header, size_t at, size_t length) {
   uint64_t size = 0;
-  // Above 8 GiB the field is binary, marked by its first bit.
-  if ((static_cast<unsigned char>(header[kSizeAt]) & 0x80) != 0) {
-    for (size_t i = 1; i < kSizeLength; ++i) {
-      size = size << 8 | static_cast<unsigned char>(header[kSizeAt + i]);
+  // A large number is binary, marked by its first bit.
+  if ((static_cast<unsigned char>(header[at]) & 0x80) != 0) {
+    for (size_t i = 1; i < length; ++i) {
+      size = size << 8 | static_cast<unsigned char>(header[at + i]);
     }
     return size;
   }
-  for (size_t i = 0; i < kSizeLength; ++i) {
-    const char c = header[kSizeAt + i];
+  for (size_t i = 0; i < length; ++i) {
+    const char c = header[at + i];
     if (c < '0' || c > '7') continue;
     size = size * 8 + static_cast<uint64_t>(c - '0');
   }
   return size;
+}
+
+uint64_t SizeOf(const std::string& header) { return NumberAt(header, kSizeAt, kSizeLength); }
+
+uint64_t Padded(uint64_t size) { return (size + kBlock - 1) / kBlock * kBlock; }
+
+void PutNumber(uint64_t number, size_t at, size_t length, std::string& header) {
+  const bool is_binary = number >> (3 * (length - 1)) != 0;
+  for (size_t i = is_binary ? length : length - 1; i-- > 0; number >>= is_binary ? 8 : 3)
+    header[at + i] = static_cast<char>(is_binary ? number & 0xFF : '0' + (number & 7));
+  if (is_binary) header[at] = '\x80';
+}
+
+// In GNU's format, which has long names and large numbers.
+std::string TarEntry(char type, const InlineFile& file) {
+  std::string entry = file.path.substr(0, kNameSize);
+  entry.resize(kBlock);
+  PutNumber(file.mode, kModeAt, kShortLength, entry);
+  PutNumber(file.uid, kUidAt, kShortLength, entry);
+  PutNumber(file.gid, kGidAt, kShortLength, entry);
+  PutNumber(file.content.size(), kSizeAt, kSizeLength, entry);
+  PutNumber(static_cast<uint64_t>(std::time(nullptr)), kTimeAt, kSizeLength, entry);
+  entry[kTypeAt] = type;
+  entry.replace(kMagicAt, 7, "ustar  ");
+  uint64_t sum = ' ' * kShortLength;
+  for (const char c : entry) sum += static_cast<unsigned char>(c);
+  PutNumber(sum, kSumAt, kShortLength, entry);
+  entry += file.content;
+  entry.resize(Padded(entry.size()));
+  return entry;
 }
 
 }  // namespace
@@ -44,7 +77,7 @@ void TarNames::ReadHeader() {
     ok_ = false;
     return;
   }
-  skip_ = (SizeOf(header_) + kBlock - 1) / kBlock * kBlock;
+  skip_ = Padded(SizeOf(header_));
   // Extended headers carry long names, of files deep below: their folders have entries of their
   // own.
   const char type = header_[kTypeAt];
@@ -74,6 +107,29 @@ void TarNames::Feed(const std::string& bytes) {
     ReadHeader();
     header_.clear();
   }
+}
+
+std::string PackFile(const InlineFile& file) {
+  return TarEntry('L', {"././@LongLink", file.path + '\0'}) + TarEntry('0', file) +
+         std::string(2 * kBlock, '\0');
+}
+
+StatusOr<InlineFile> UnpackFile(const std::string& archive, const std::string& path) {
+  for (size_t at = kBlock; at <= archive.size();) {
+    const std::string header = archive.substr(at - kBlock, kBlock);
+    const uint64_t size = SizeOf(header);
+    const char type = header[kTypeAt];
+    if (size > archive.size() - at || (type != '0' && type != 'x' && type != 'L')) break;
+    const auto number = [&header](size_t field) {
+      return static_cast<uint32_t>(NumberAt(header, field, kShortLength));
+    };
+    if (type == '0') {
+      return InlineFile{path, archive.substr(at, size), number(kModeAt) & 07777, number(kUidAt),
+                        number(kGidAt)};
+    }
+    at += Padded(size) + kBlock;
+  }
+  return NotFound(path + " is not a regular file");
 }
 
 }  // namespace drover::agent

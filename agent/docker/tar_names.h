@@ -1,10 +1,13 @@
 // The names of a tar archive's entries, from its bytes as they come, without keeping the contents.
+// Also archives of one small file.
 #ifndef DROVER_AGENT_DOCKER_TAR_NAMES_H_
 #define DROVER_AGENT_DOCKER_TAR_NAMES_H_
 
 #include <cstdint>
 #include <set>
 #include <string>
+
+#include "agent/docker/engine.h"
 
 namespace drover::agent {
 
@@ -24,6 +27,11 @@ class TarNames {
   std::set<std::string> names_;
   bool ok_ = true;
 };
+
+// An archive of one file, to be extracted at the root.
+std::string PackFile(const InlineFile& file);
+// The first entry of the archive of `path`. NOT_FOUND unless it is a whole regular file.
+StatusOr<InlineFile> UnpackFile(const std::string& archive, const std::string& path);
 
 }  // namespace drover::agent
 

@@ -17,6 +17,7 @@
 #include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/container_place.h"
 #include "agent/compose/project/discovery.h"
+#include "agent/compose/project/service_hooks.h"
 #include "agent/docker/image_reference.h"
 #include "agent/local/directory_report.h"
 #include "agent/local/node_services.h"
@@ -105,6 +106,7 @@ void AddNeeds(const ProjectPlace& place, const std::string& service, const Conta
   const StatusOr<ProjectFiles> files = LoadProjectFiles(place, InheritedEnvironment());
   if (!files.ok()) return;
   needs.AddImage(ResolveImage(*files, service).value_or(""));
+  for (const std::string& extra : ExtraImages(*files, service)) needs.AddImage(extra);
   for (const ProjectFile& file : files->files) {
     if (!LiesUnder(file.real_path, directory)) needs.roots.insert(file.real_path);
   }

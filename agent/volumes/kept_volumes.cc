@@ -365,6 +365,26 @@ std::vector<KeptVolumes::Listed> KeptVolumes::List() const {
   return listed;
 }
 
+std::vector<VolumePlace> KeptVolumes::UnfinishedRestores(const VolumePlace& backup) const {
+  std::vector<VolumePlace> places;
+  for (const auto& [place, record] : records_.List()) {
+    if (place.project == backup.project && place.service == backup.service &&
+        record.restored == backup.name && MayBeHalfMoved(place))
+      places.push_back(place);
+  }
+  return places;
+}
+
+Status KeptVolumes::Abandon(const VolumePlace& place) {
+  DROVER_ASSIGN_OR_RETURN(std::optional<KeptRecord> record, LoadMoved(place));
+  if (!record) return OkStatus();
+  DROVER_ASSIGN_OR_RETURN(const Opened opened, Open(record->source));
+  const std::string staging = kStaging + place.name;
+  DROVER_RETURN_IF_ERROR(RemoveIn(opened.kept, staging, opened.KeptPath() + "/" + staging));
+  record->state = KeptState::kKept;
+  return records_.Save(place, *record);
+}
+
 Status KeptVolumes::Remove(const VolumePlace& place) {
   DROVER_ASSIGN_OR_RETURN(const std::optional<KeptRecord> record, records_.Load(place));
   if (!record) return Find(place).status();

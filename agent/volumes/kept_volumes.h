@@ -74,6 +74,11 @@ class KeptVolumes {
   // What is still there.
   std::vector<Listed> List() const;
 
+  // The restores of `backup` that were cut off while they moved data.
+  std::vector<VolumePlace> UnfinishedRestores(const VolumePlace& backup) const;
+  // Ends one of those after another restore has done its work. What it has set aside stays.
+  Status Abandon(const VolumePlace& place);
+
   // Removes what was set aside; NOT_FOUND where there is none, FAILED_PRECONDITION where it is half
   // done. Cut off in the middle it may be called again.
   Status Remove(const VolumePlace& place);

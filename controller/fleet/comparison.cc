@@ -44,6 +44,7 @@ void ReadComparison(const agent::v1::Service& service, rollout::ServiceView* vie
   if (!service.has_comparison()) return;
   const agent::v1::Comparison& from = service.comparison();
   rollout::ContainerComparison& to = view->comparison.emplace();
+  view->return_obstacle = from.return_obstacle();
   to.gaps.assign(from.gaps().begin(), from.gaps().end());
   to.unverified_mounts.assign(from.unverified_mounts().begin(), from.unverified_mounts().end());
   to.unreachable_mounts.insert(from.unreachable_mounts().begin(), from.unreachable_mounts().end());

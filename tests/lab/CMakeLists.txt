@@ -59,6 +59,7 @@ foreach(name misspelt_setting crash_while_opening_shards crash_after_the_upgrade
 endforeach()
 drover_lab_script(lab_knn lab-all knn_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_compose_5 lab-all compose_5_test.py ${PROJECT_BINARY_DIR}/bin)
+drover_lab_script(lab_return_container lab-all return_container_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_new_host lab-all new_host_test.py ${PROJECT_BINARY_DIR}/bin LongNewHostTest)
 drover_lab_script(lab_refusals lab-all refusals_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_versions_unattended lab-all versions_test.py ${PROJECT_BINARY_DIR}/bin LongUnattendedTest)

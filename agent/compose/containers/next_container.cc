@@ -6,6 +6,7 @@
 
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
+#include "agent/docker/image_store.h"
 #include "agent/policy/policy.h"
 #include "common/base/files.h"
 
@@ -96,7 +97,7 @@ class Comparison {
     // With a variable that is set nowhere the files give no reference.
     if (!ParseImageReference(next_.image).ok()) return;
     const StatusOr<ImageDetail> image = engine_->InspectImage(next_.image);
-    if (image.ok() && image->id == now_.image_id) return;
+    if (image.ok() && HasImage(now_, *image)) return;
     if (!image.ok() && image.status().code() != StatusCode::kNotFound) return;
     const std::string now = now_.image + " (" + Short(now_.image_id) + ")";
     Add(v1::DIFFERENCE_KIND_IMAGE, next_.image, now,

@@ -9,6 +9,7 @@
 
 #include "agent/compose/editing/traced_image.h"
 #include "agent/docker/image_reference.h"
+#include "agent/docker/image_store.h"
 
 namespace drover::agent {
 
@@ -41,7 +42,7 @@ bool IsOfImage(Engine* engine, const std::string& container, const std::string& 
   if (SameImage(detail->image, image)) return true;
   if (!ParseImageReference(image).ok()) return false;
   const StatusOr<ImageDetail> here = engine->InspectImage(image);
-  return here.ok() && here->id == detail->image_id;
+  return here.ok() && HasImage(*detail, *here);
 }
 
 std::string SharedWith(const std::string& service, const std::string& path,

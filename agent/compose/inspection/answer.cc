@@ -120,6 +120,11 @@ StatusOr<v1::Project> ProjectInspector::InspectProject(const v1::InspectProject&
     if (service.has_container() &&
         std::count(compared.begin(), compared.end(), service.name()) > 0) {
       parts_.comparer->Compare(query, view, options, &service);
+      for (const char* verb : {"RestoreVolume", "CopyVolume"}) {
+        const Status allowed = parts_.policy->Current()->AllowsVerb(verb);
+        if (!allowed.ok() && service.has_comparison())
+          service.mutable_comparison()->set_return_obstacle(Message(allowed));
+      }
     }
   }
   return project;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
+#include "agent/compose/containers/definition.h"
 #include "agent/compose/containers/dry_run_up.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/stopped_folder.h"
@@ -13,8 +14,10 @@
 #include "agent/compose/project/discovery.h"
 #include "agent/compose/project/operator_environment.h"
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/project/service_hooks.h"
 #include "agent/compose/project/shell_variables.h"
 #include "agent/docker/container_fields.h"
+#include "agent/docker/image_store.h"
 #include "common/base/words.h"
 
 namespace drover::agent {
@@ -121,6 +124,11 @@ void ContainerComparer::Compare(const v1::InspectProject& query, const ProjectVi
   StatusOr<ContainerDetail> container = parts_.engine->InspectContainer(service->container().id());
   if (!container.ok() || way == nullptr || !view.services.contains(service->name()))
     return service->clear_comparison();
+  container->image_id = LocalImageId(parts_.engine, *container);
+  if (const Status proven = ProveRecreation(parts_.engine, *container); !proven.ok()) {
+    comparison.set_return_obstacle(
+        ShowableLine("the Engine cannot create its container again: " + Message(proven)));
+  }
   MountsInUse used = parts_.mounts->Of(*container);
   container->mounts = std::move(used.mounts);
   for (const ContainerMount& mount : container->mounts) {
@@ -164,6 +172,7 @@ Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const Rea
   if (const Status needs = CheckVariables(parts_.engine, way, *config, name); !needs.ok())
     service->mutable_comparison()->add_gaps(ValidUtf8(Message(needs)));
   GuardRules dry;
+  dry.real_images = ExtraImages(*way.files, name);
   dry.dry_run_image = container.image_id;
   // The containerd image store deletes an image that loses its last tag, even one in use.
   if (parts_.engine->InspectImage(container.image_id).status().code() == StatusCode::kNotFound) {

@@ -5,6 +5,7 @@
 #include "agent/compose/inspection/edit_preview.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
+#include "agent/docker/image_store.h"
 
 namespace drover::agent {
 
@@ -20,12 +21,15 @@ Status EditPreview::DescribeEdit(const HostScan& scan, const ProjectView& view,
   const std::string build_file = BuildFileOf(files, service);
   if (!build_file.empty() &&
       parts_.engine->InspectImage(edit->image()).status().code() == StatusCode::kNotFound) {
+    const auto running =
+        found == nullptr ? NotFound("no container") : parts_.engine->InspectContainer(found->id);
     // The containerd image store deletes an image when a build moves its last tag.
-    return FailedPrecondition(
-        BuiltHere(service, build_file) +
-        (found == nullptr ? ""
-                          : ". Before the build, keep the running image: docker tag " +
-                                found->image_id + " " + way->place.name + ":previous-" + service));
+    return FailedPrecondition(BuiltHere(service, build_file) +
+                              (!running.ok()
+                                   ? ""
+                                   : ". Before the build, keep the running image: docker tag " +
+                                         LocalImageId(parts_.engine, *running) + " " +
+                                         way->place.name + ":previous-" + service));
   }
   const std::string now = ResolveImage(files, service).value_or("");
   if (found != nullptr && !SameImage(now, edit->image())) {

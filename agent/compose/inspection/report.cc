@@ -10,6 +10,7 @@
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 #include "agent/docker/image_reference.h"
+#include "agent/docker/image_store.h"
 #include "common/base/capabilities.h"
 #include "common/base/files.h"
 #include "common/rpc/limits.h"
@@ -142,6 +143,8 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
     const auto detail = engine->InspectContainer(container->id);
     if (!detail.ok()) continue;
     FillContainer(*detail, service->mutable_container());
+    if (service->image_id() != detail->image_id)
+      service->mutable_container()->set_image_id(LocalImageId(engine, *detail));
     if (LooksLikeNode(*detail))
       FillRun(runs->Read(*detail, fresh), service->mutable_container()->mutable_run());
   }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "agent/compose/operations/job.h"
+#include "agent/compose/operations/saved_container.h"
 #include "agent/docker/image_reference.h"
 
 namespace drover::agent {
@@ -17,6 +18,7 @@ class ImageOperations {
     Engine* engine = nullptr;
     Compose* compose = nullptr;
     PolicyFile* policy = nullptr;
+    ProjectCatalog* catalog = nullptr;
   };
 
   explicit ImageOperations(Parts parts) : parts_(parts) {}
@@ -29,7 +31,15 @@ class ImageOperations {
                  const StopRequest& stop);
   StatusOr<v1::OperationEnd> UseLocalImage(const Prepared& prepared, const v1::UseLocalImage& verb);
 
+  // These are in needed_images.cc, and pull only what is missing and what the policy allows.
+  // The service's ExtraImages, also those that it has once its image is `next_image`.
+  Status PullExtraImages(const Job& job, const Prepared& prepared, const std::string& service,
+                         const std::string& next_image = "");
+  // Returns a reference to the saved container's image: its own, unless that tag has moved.
+  StatusOr<std::string> PullSavedImage(const Job& job, const SavedContainer& saved);
+
  private:
+  Status PullAllowed(const Job& job, const std::string& image, const std::string& platform);
   // These return the digest that the pull announced, if any.
   StatusOr<std::string> PullFresh(const Job& job, const ImageReference& reference,
                                   const std::string& platform);

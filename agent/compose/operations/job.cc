@@ -23,6 +23,13 @@ RunOptions OptionsOf(const Job& job) {
   return options;
 }
 
+ResolvedService ConfigOf(ProjectCatalog* catalog, const Job& job, const Prepared& prepared,
+                         const std::string& service) {
+  const auto config = catalog->Resolve(prepared.place, prepared.files, OptionsOf(job));
+  if (!config.ok() || !(*config)->services.contains(service)) return {};
+  return (*config)->services.at(service);
+}
+
 std::function<void(OutputStream, const std::string&)> TellingLines(
     const HostVerbs::Progress& progress) {
   return [&progress](OutputStream, const std::string& line) {

@@ -32,6 +32,10 @@ v1::OperationEnd Interrupted();
 // Ends a command at the job's deadline, or when the job is canceled.
 RunOptions OptionsOf(const Job& job);
 
+// The configuration of the service; empty if Compose does not resolve it.
+ResolvedService ConfigOf(ProjectCatalog* catalog, const Job& job, const Prepared& prepared,
+                         const std::string& service);
+
 // Reports a command's output lines as progress.
 std::function<void(OutputStream, const std::string&)> TellingLines(
     const HostVerbs::Progress& progress);

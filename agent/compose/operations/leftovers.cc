@@ -1,4 +1,5 @@
 // What verbs left on this host, and its removal.
+#include "agent/compose/operations/image_holder.h"
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/retained_data.h"
 #include "agent/compose/project/outcome.h"
@@ -75,6 +76,12 @@ StatusOr<v1::RemovedLeftover> RetainedData::RemoveLeftover(const v1::RemoveLefto
   const v1::Leftovers all = ListLeftovers();
   for (const v1::Leftover& leftover : all.leftovers()) {
     if (!IsMeant(leftover, query)) continue;
+    if (query.kind() == v1::LEFTOVER_KIND_COLD_COPY)
+      ReleaseImage(parts_.engine, copies_.PathOf(place));
+    if (query.kind() == v1::LEFTOVER_KIND_IMAGE) {
+      if (const auto image = parts_.engine->InspectImage(leftover.path()); image.ok())
+        ReleaseImage(parts_.engine, image->id);
+    }
     DROVER_RETURN_IF_ERROR(
         query.kind() == v1::LEFTOVER_KIND_IMAGE ? parts_.engine->RemoveImageTag(leftover.path())
         : query.kind() == v1::LEFTOVER_KIND_COLD_COPY ? copies_.Remove(place)

@@ -7,6 +7,7 @@
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/wire_time.h"
 #include "agent/docker/image_reference.h"
+#include "agent/docker/image_store.h"
 #include "common/base/retained_image.h"
 
 namespace drover::agent {
@@ -52,7 +53,7 @@ Status ImageOperations::RetainImage(const Prepared& prepared, const v1::UseLocal
                           parts_.engine->InspectContainer(container->id));
   // Or an image that the policy does not allow could later be restored under a name that it does.
   DROVER_RETURN_IF_ERROR(parts_.policy->Current()->AllowsImage(detail.image));
-  Status tagged = parts_.engine->TagImage(detail.image_id, tag);
+  Status tagged = parts_.engine->TagImage(LocalImageId(parts_.engine, detail), tag);
   if (tagged.code() != StatusCode::kNotFound) return tagged;
   return VerbError(v1::OPERATION_ERROR_CODE_IMAGE_NOT_FOUND,
                    "The image that " + detail.name +

@@ -14,6 +14,21 @@ using std::chrono::steady_clock;
 
 constexpr Millis kDefaultDeadline{10LL * 60 * 1000};
 
+// A missing image fails a pull. A start is tried without it, and reports its own error.
+Status PullExtraImagesFor(const Job& job, const Prepared& prepared, ImageOperations* images) {
+  const v1::Verb& verb = job.order.verb();
+  const auto pull = [&](const auto& request, const std::string& image) {
+    return images->PullExtraImages(job, prepared, request.service(), image);
+  };
+  if (verb.has_pull_image()) return pull(verb.pull_image(), verb.pull_image().image());
+  if (verb.has_use_local_image())
+    return pull(verb.use_local_image(), verb.use_local_image().image());
+  if (verb.has_trial_start()) pull(verb.trial_start(), verb.trial_start().image()).IgnoreError();
+  if (verb.has_up_service()) pull(verb.up_service(), "").IgnoreError();
+  if (verb.has_restore_container()) pull(verb.restore_container().volume(), "").IgnoreError();
+  return OkStatus();
+}
+
 }  // namespace
 
 SteadyTime OperationRunner::DeadlineOf(const v1::StartOperation& order) {
@@ -22,6 +37,7 @@ SteadyTime OperationRunner::DeadlineOf(const v1::StartOperation& order) {
 }
 
 StatusOr<v1::OperationEnd> OperationRunner::Dispatch(const Job& job, const Prepared& prepared) {
+  DROVER_RETURN_IF_ERROR(PullExtraImagesFor(job, prepared, parts_.images));
   switch (job.order.verb().verb_case()) {
     case v1::Verb::kPullImage: {
       const v1::PullImage& pull = job.order.verb().pull_image();

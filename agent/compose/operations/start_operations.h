@@ -8,6 +8,7 @@
 
 #include "agent/compose/containers/guarded_compose.h"
 #include "agent/compose/containers/mount_identity.h"
+#include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/job.h"
 
 namespace drover::agent {
@@ -21,6 +22,7 @@ class StartOperations {
     GuardedCompose* guarded = nullptr;
     const MountIdentity* mounts = nullptr;
     std::string state_dir;
+    ImageOperations* images = nullptr;
   };
 
   explicit StartOperations(Parts parts) : parts_(std::move(parts)) {}

@@ -7,7 +7,9 @@
 
 #include "agent/compose/containers/guarded_compose.h"
 #include "agent/compose/containers/mount_identity.h"
+#include "agent/compose/inspection/node_runs.h"
 #include "agent/compose/operations/file_operations.h"
+#include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/job.h"
 #include "agent/compose/operations/signal_relay.h"
 
@@ -27,6 +29,8 @@ class StopOperations {
     FileOperations* files = nullptr;
     std::string state_dir;
     SignalRelay::Terminate terminate;
+    ImageOperations* images = nullptr;
+    NodeRuns* runs = nullptr;
   };
 
   explicit StopOperations(Parts parts) : parts_(std::move(parts)) {}
@@ -43,6 +47,9 @@ class StopOperations {
   // The request's timeout, or the service's stop_grace_period if that is longer.
   Millis StopTime(const Job& job, const Prepared& prepared);
   Status ComesBack(const Job& job, const Prepared& prepared, const std::string& id);
+  bool CannotRunHooks(const v1::StopService& verb, const std::string& id);
+  Status StopByCompose(const Job& job, const Prepared& prepared, const std::string& id,
+                       int64_t seconds);
   v1::StopServiceResult StopResult(const ContainerDetail& stopped, Time since, SentSignals sent);
 
   const Parts parts_;

@@ -1,3 +1,4 @@
+#include "agent/compose/operations/image_holder.h"
 #include "agent/compose/operations/saved_container.h"
 #include "agent/compose/operations/volume_operations.h"
 #include "agent/compose/operations/volume_order.h"
@@ -78,8 +79,11 @@ StatusOr<v1::OperationEnd> VolumeOperations::Copy(const Job& job, const Prepared
   if (!copy.ok()) return copy.status();
   // Only RestoreContainer needs it.
   const auto container = parts_.catalog->FindContainer(job.order.project(), verb.service());
-  const Status saved =
-      container.ok() ? SaveContainer(parts_.engine, *container, copy->path) : container.status();
+  const Status saved = container.ok()
+                           ? SaveContainer(parts_.engine, *container,
+                                           ConfigOf(parts_.catalog, job, prepared, verb.service()),
+                                           prepared.files, copy->path)
+                           : container.status();
   if (!saved.ok() && copy->temporary && !IsFile(copy->path + "/container.json")) {
     copies.Release(place).IgnoreError();
     return saved;
@@ -91,8 +95,9 @@ StatusOr<v1::OperationEnd> VolumeOperations::Copy(const Job& job, const Prepared
 StatusOr<v1::OperationEnd> VolumeOperations::Release(const Job& job) {
   const v1::ReleaseBackup& verb = job.order.verb().release_backup();
   const auto lock = parts_.retained->BlockRemoval();
-  DROVER_RETURN_IF_ERROR(
-      parts_.retained->copies().Release({job.order.project(), verb.service(), verb.name()}));
+  const VolumePlace place{job.order.project(), verb.service(), verb.name()};
+  DROVER_RETURN_IF_ERROR(parts_.retained->copies().Release(place));
+  ReleaseImage(parts_.engine, parts_.retained->copies().PathOf(place));
   return Succeeded();
 }
 

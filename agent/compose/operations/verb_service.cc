@@ -5,10 +5,14 @@
 #include "agent/compose/operations/data_directories.h"
 #include "agent/compose/operations/stop_operations.h"
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/project/service_hooks.h"
 #include "agent/compose/wire_time.h"
 
 namespace drover::agent {
 namespace {
+
+// The controller's reasons for the stop must still hold after a pull.
+constexpr Millis kPullBeforeStop{20'000};
 
 bool Runs(const std::string& state) {
   return state == "running" || state == "paused" || state == "restarting";
@@ -17,6 +21,14 @@ bool Runs(const std::string& state) {
 // Rounded up: a process is never given less time than asked for.
 int64_t Seconds(bool given, const google::protobuf::Duration& duration) {
   return given ? (SpanOnWire(duration).count() + 999) / 1000 : -1;
+}
+
+Status StartedAgain(const std::string& stop, const ContainerDetail& container,
+                    const std::vector<std::string>& output) {
+  return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
+                   stop + " succeeded, but the container " + container.name + " is " +
+                       container.state + "; check whether something else restarts it",
+                   output);
 }
 
 }  // namespace
@@ -58,6 +70,10 @@ Status StopOperations::ComesBack(const Job& job, const Prepared& prepared, const
   DROVER_ASSIGN_OR_RETURN(const auto config,
                           parts_.catalog->Resolve(prepared.place, prepared.files, OptionsOf(job)));
   DROVER_RETURN_IF_ERROR(RefuseHostProgram(*config, verb.service()));
+  Job pull = job;
+  pull.deadline = std::min(job.deadline, std::chrono::steady_clock::now() + kPullBeforeStop);
+  DROVER_RETURN_IF_ERROR(
+      parts_.images->PullExtraImages(pull, prepared, verb.service(), verb.kept().image()));
   parts_.mounts->Remember(now);
   DROVER_RETURN_IF_ERROR(
       RecordDataDirectories(parts_.state_dir, parts_.engine, *parts_.mounts, now, verb.kept()));
@@ -77,6 +93,32 @@ Status StopOperations::ComesBack(const Job& job, const Prepared& prepared, const
   return KeepsImage(verb.service(), verb.kept(), here->id);
 }
 
+// Compose does not stop a container whose pre_stop hook fails, or cannot begin.
+bool StopOperations::CannotRunHooks(const v1::StopService& verb, const std::string& id) {
+  const StatusOr<ContainerDetail> container = parts_.engine->InspectContainer(id);
+  if (!container.ok()) return false;
+  if (container->state != "running") return true;
+  if (verb.process().empty()) return false;  // it is not a node
+  const health::NodeRun run = parts_.runs->Read(*container, /*fresh=*/true);
+  // On an unusual port and without INFO logs, `started` stays false for a node that serves.
+  return run.fatal_error || (!run.started && run.listening_ports && run.listening_ports->empty());
+}
+
+Status StopOperations::StopByCompose(const Job& job, const Prepared& prepared,
+                                     const std::string& id, int64_t seconds) {
+  const std::string& service = job.order.verb().stop_service().service();
+  DROVER_ASSIGN_OR_RETURN(const Guarded guarded,
+                          parts_.guarded->GuardService(prepared.place.name, service, {}));
+  RunOptions options = OptionsOf(job);
+  options.on_line = TellingLines(job.progress);
+  const StatusOr<CommandResult> result =
+      parts_.compose->Stop(prepared.place, service, seconds, guarded.socket, options);
+  const std::string what = "compose stop for " + service;
+  DROVER_RETURN_IF_ERROR(parts_.guarded->FailureOf(what, guarded, result));
+  DROVER_ASSIGN_OR_RETURN(const ContainerDetail after, parts_.engine->InspectContainer(id));
+  return Runs(after.state) ? StartedAgain(what, after, LastLines(*result)) : OkStatus();
+}
+
 StatusOr<v1::OperationEnd> StopOperations::Stop(const Job& job, const Prepared& prepared) {
   const v1::StopService& verb = job.order.verb().stop_service();
   v1::OperationEnd end = Succeeded();
@@ -94,32 +136,31 @@ StatusOr<v1::OperationEnd> StopOperations::Stop(const Job& job, const Prepared& 
     return end;
   }
   if (verb.has_kept()) DROVER_RETURN_IF_ERROR(ComesBack(job, prepared, found->id));
-  DROVER_ASSIGN_OR_RETURN(const Guarded guarded,
-                          parts_.guarded->GuardService(prepared.place.name, verb.service(), {}));
   const Time since = parts_.clock->Now();
   // Not at all where the system has no thread to spare.
   const std::future<void> beside = std::async([&] { parts_.files->ForeseeImage(job, prepared); });
-  RunOptions options = OptionsOf(job);
-  options.on_line = TellingLines(job.progress);
   SignalRelay relay(parts_.engine, found->id, verb.process(), parts_.terminate);
   const int64_t seconds =
       verb.has_timeout() ? Seconds(true, WireSpan(StopTime(job, prepared))) : -1;
-  const StatusOr<CommandResult> result =
-      parts_.compose->Stop(prepared.place, verb.service(), seconds, guarded.socket, options);
+  const bool has_hooks = HasHooks(prepared.files, verb.service(), "pre_stop");
+  bool by_engine = verb.by_engine() || (has_hooks && CannotRunHooks(verb, found->id));
+  if (!by_engine) {
+    const Status status = StopByCompose(job, prepared, found->id, seconds);
+    // It may have crashed meanwhile.
+    by_engine = !status.ok() && has_hooks && CannotRunHooks(verb, found->id);
+    if (!by_engine) DROVER_RETURN_IF_ERROR(status);
+  }
+  if (by_engine) {
+    DROVER_RETURN_IF_ERROR(
+        parts_.engine->StopContainer(found->id, seconds, {job.deadline, &job.stop.canceled}));
+  }
   const std::string passed_on = relay.Finish();
-  DROVER_RETURN_IF_ERROR(
-      parts_.guarded->FailureOf("compose stop for " + verb.service(), guarded, result));
   DROVER_ASSIGN_OR_RETURN(const ContainerDetail stopped,
                           parts_.engine->InspectContainer(found->id));
-  if (Runs(stopped.state)) {
-    return VerbError(v1::OPERATION_ERROR_CODE_COMPOSE_FAILED,
-                     "compose stop for " + verb.service() + " succeeded, but the container " +
-                         stopped.name + " is " + stopped.state +
-                         "; check whether something else restarts it",
-                     LastLines(*result));
-  }
+  if (Runs(stopped.state)) return StartedAgain("docker stop", stopped, {});
   *end.mutable_stop_service() = StopResult(stopped, since, relay.sent());
   end.mutable_stop_service()->set_passed_on(passed_on);
+  end.mutable_stop_service()->set_skipped_hooks(by_engine && has_hooks);
   return end;
 }
 

@@ -7,6 +7,7 @@
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/start_operations.h"
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/project/service_hooks.h"
 #include "common/base/files.h"
 
 namespace drover::agent {
@@ -143,19 +144,23 @@ std::string StartOperations::BringNeighbours(const Job& job, const Prepared& pre
   return done;
 }
 
-// Only Compose runs `post_start` hooks. Says why they failed; empty if they ran, or if the
-// service has none.
+// Only Compose runs `pre_start` and `post_start` hooks. Says why they failed; empty if they ran, or
+// if the service has none.
 std::string StartOperations::StartWithHooks(const Job& job, const Prepared& prepared,
                                             const ContainerDetail& container) {
   const std::string service = Label(container.labels, kServiceLabel);
   const StatusOr<Definition> own = DefinitionOf(job, prepared.scan, service);
-  if (!own.ok() || !own->service.has_post_start) return "";
+  if (!own.ok() ||
+      (!HasHooks(own->files, service, "pre_start") && !HasHooks(own->files, service, "post_start")))
+    return "";
+  parts_.images->PullExtraImages(job, {own->place, own->files, {}}, service).IgnoreError();
   GuardRules rules;
+  rules.configured_image = own->service.image;  // the files may still name the one that failed
   rules.keep = container.id;
   rules.aside = NameAside(container.name);
   const Status started = parts_.guarded->GuardedUp(
       own->place, own->files, {.service = service, .no_recreate = true}, rules, OptionsOf(job));
-  return started.ok() ? "" : "its post_start hooks failed: " + Message(started);
+  return started.ok() ? "" : "its start hooks failed: " + Message(started);
 }
 
 StatusOr<v1::OperationEnd> StartOperations::StartAsItIs(const Job& job, const Prepared& prepared,

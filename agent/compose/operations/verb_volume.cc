@@ -30,6 +30,7 @@ VolumeArguments ArgumentsOf(const v1::Verb& verb) {
       return {"/", {verb.compare_volume().name()}};
     case v1::Verb::kRestoreContainer: {
       const v1::RestoreVolume& volume = verb.restore_container().volume();
+      if (verb.restore_container().keep_data()) return {"/", {volume.name()}};
       return {volume.path(), {volume.name(), volume.aside()}};
     }
     default:

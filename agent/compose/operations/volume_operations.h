@@ -4,6 +4,7 @@
 #define DROVER_AGENT_COMPOSE_OPERATIONS_VOLUME_OPERATIONS_H_
 
 #include "agent/compose/containers/stopped_folder.h"
+#include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/job.h"
 #include "agent/compose/operations/retained_data.h"
 
@@ -17,6 +18,7 @@ class VolumeOperations {
     RetainedData* retained = nullptr;
     Engine* engine = nullptr;
     ProjectCatalog* catalog = nullptr;
+    ImageOperations* images = nullptr;
   };
 
   explicit VolumeOperations(Parts parts) : parts_(parts) {}
@@ -41,10 +43,6 @@ class VolumeOperations {
 
  private:
   StatusOr<std::string> FolderToCopy(const Job& job, const Prepared& prepared);
-  Status RestoreDataAndContainer(const Job& job, const Prepared& prepared,
-                                 v1::RestoreContainerResult* result);
-  Status RestoreUnlessUsed(const Job& job, const ColdCopies::Copy& backup,
-                           const ContainerDetail& failed, v1::RestoreContainerResult* result);
   CopyOptions CopyOptionsOf(const Job& job) const;
 
   const Parts parts_;

@@ -89,19 +89,35 @@ ContainerMount LongMount(const json& value) {
   mount.destination = Plain(Field(value, "target"));
   const std::string source = Plain(Field(value, "source"));
   (mount.type == "volume" ? mount.name : mount.source) = source;
-  mount.writable = !IsTrue(Field(value, "read_only"));
+  mount.writable = !IsTrue(Field(value, "read_only")) && mount.type != "image";
   mount.subpath = Plain(Field(Field(value, "volume"), "subpath"));
   return mount;
 }
 
 // Where configs and secrets are mounted; `folder` is for those that name no place.
-void AddConfigs(const json& list, const std::string& folder, std::set<std::string>* result) {
+void AddConfigs(const json& list, const json& sources, const std::string& folder,
+                ResolvedService* result) {
   if (!list.is_array()) return;
   for (const json& entry : list) {
     std::string target = Plain(Field(entry, "target"));
-    if (target.empty()) target = entry.is_string() ? Plain(entry) : Plain(Field(entry, "source"));
+    const std::string name = entry.is_string() ? Plain(entry) : Plain(Field(entry, "source"));
+    if (target.empty()) target = name;
     if (!target.empty() && target[0] != '/') target.insert(0, folder);
-    result->insert(CleanPath(target));
+    result->configs.insert(CleanPath(target));
+    const json source = Field(sources, name.c_str());
+    const std::string content = Plain(Field(source, "content")),
+                      variable = Plain(Field(source, "environment"));
+    if (content.empty() && variable.empty()) continue;
+    // A mode is 288 or "0440", depending on the version.
+    const auto number = [&entry](const char* key, uint32_t otherwise) {
+      const std::string text = Plain(Field(entry, key));
+      return text.empty() ? otherwise
+                          : static_cast<uint32_t>(std::strtoul(text.c_str(), nullptr, 0));
+    };
+    const InlineFile file{CleanPath(target),    content,
+                          number("mode", 0444), number("uid", 0),
+                          number("gid", 0),     entry.contains("uid") || entry.contains("gid")};
+    result->inline_files.push_back({file, variable});
   }
 }
 
@@ -124,8 +140,6 @@ ResolvedService ReadService(const json& object, const std::map<std::string, std:
     result.mounts.push_back(std::move(mount));
   }
   result.takes_volumes_from_others = !Field(object, "volumes_from").empty();
-  AddConfigs(Field(object, "configs"), "/", &result.configs);
-  AddConfigs(Field(object, "secrets"), "/run/secrets/", &result.configs);
   return result;
 }
 
@@ -222,7 +236,8 @@ StatusOr<ResolvedConfig> ParseComposeConfig(const std::string& text, const std::
     for (const auto& [key, service] : services.items()) {
       ResolvedService& resolved = config.services[key] = ReadService(service, names);
       resolved.host_program = HostProgram(services, key);
-      resolved.has_post_start = !Field(service, "post_start").empty();
+      AddConfigs(Field(service, "configs"), Field(root, "configs"), "/", &resolved);
+      AddConfigs(Field(service, "secrets"), Field(root, "secrets"), "/run/secrets/", &resolved);
       resolved.built = !Field(service, "build").is_null();
       if (resolved.built && resolved.image.empty())
         resolved.image = DefaultImage(name, key, is_json);

@@ -14,6 +14,11 @@
 
 namespace drover::agent {
 
+struct InlineSource {
+  InlineFile file;
+  std::string variable;  // has the content, if `file` does not
+};
+
 struct ResolvedService {
   std::string image;
   bool built =
@@ -29,8 +34,8 @@ struct ResolvedService {
   std::set<std::string> configs;           // where its configs and secrets are in the container
   // The attribute for which `up --no-deps` runs a program on the host; empty if there is none.
   std::string host_program;
-  bool has_post_start = false;
   std::string user = {};
+  std::vector<InlineSource> inline_files = {};
 };
 
 struct ResolvedConfig {

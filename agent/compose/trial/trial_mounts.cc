@@ -1,7 +1,9 @@
 #include "agent/compose/trial/trial_mounts.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
+#include <utility>
 
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/policy/policy.h"
@@ -18,11 +20,34 @@ constexpr int kCopyAttempts = 5;
 // How much deeper than the metadata the directory of a shard is.
 constexpr int kShardDepth = 2;
 
+// Selects the part of a large mount that is copied. Each depth has its own limits, so that one
+// large subdirectory does not displace its siblings.
+class PartialCopy {
+ public:
+  bool Takes(const std::string& relative, const struct stat& info) {
+    Level& level = levels_.at(
+        std::min(static_cast<size_t>(std::ranges::count(relative, '/')), levels_.size() - 1));
+    if (S_ISDIR(info.st_mode)) return --level.directories >= 0;
+    const int64_t bytes = std::max<int64_t>(info.st_size, kEntryBytes);
+    // Larger files leave room for smaller ones.
+    if (bytes > level.bytes / 4) return false;
+    level.bytes -= bytes;
+    return true;
+  }
+
+ private:
+  struct Level {
+    int directories = 256;
+    int64_t bytes = kSmallMountBytes / 4;
+  };
+  std::array<Level, 4> levels_;
+};
+
 // Paths are those in the container.
 class MountFilter {
  public:
-  MountFilter(std::string destination, const TrialData& data, int64_t budget)
-      : destination_(std::move(destination)), data_(data), budget_(budget) {}
+  MountFilter(std::string destination, const TrialData& data, bool in_part)
+      : destination_(std::move(destination)), data_(data), in_part_(in_part) {}
 
   // True if the entry is left out.
   StatusOr<bool> operator()(const Entry& /*entry*/, const std::string& relative,
@@ -44,6 +69,7 @@ class MountFilter {
           std::ranges::count(path, '/') <= std::ranges::count(metadata, '/') + kShardDepth;
       return !is_empty_copy && !LiesUnder(path, metadata) && !LiesUnder(metadata, path);
     }
+    if (in_part_) return !part_.Takes(relative, *info);
     budget_ -= std::max<int64_t>(info->st_size, kEntryBytes);
     if (budget_ >= 0) return false;
     return MakeStatus(StatusCode::kOutOfRange, destination_ + " is too large to copy");
@@ -52,7 +78,9 @@ class MountFilter {
  private:
   std::string destination_;
   const TrialData& data_;
-  int64_t budget_;
+  bool in_part_;
+  PartialCopy part_;
+  int64_t budget_ = kSmallMountBytes;
 };
 
 Status CopyFiltered(const std::string& source, const std::string& target, EntryHandler handler) {
@@ -81,7 +109,7 @@ bool HoldsData(const ContainerMount& mount, const TrialData& data) {
       data.paths, [&mount](const std::string& path) { return LiesUnder(path, mount.destination); });
 }
 
-// Unlike logs and snapshots, these cannot be replaced by an empty directory.
+// Unlike logs and snapshots, these are needed as a whole.
 bool IsReadAtStart(const ContainerMount& mount) {
   return std::ranges::any_of(fs::path(mount.destination), [](const fs::path& part) {
     return part == "config" || part == "modules" || part == "plugins";
@@ -90,20 +118,17 @@ bool IsReadAtStart(const ContainerMount& mount) {
 
 // The node runs, and writes meanwhile.
 Status CopyDirectory(const std::string& source, const std::string& target,
-                     const ContainerMount& mount, const TrialData& data) {
+                     const ContainerMount& mount, const TrialData& data, bool in_part) {
   Status copied;
   for (int attempt = 0; attempt < kCopyAttempts; ++attempt) {
     const std::string before = MetadataState(source, mount, data);
-    copied = CopyFiltered(source, target, MountFilter(mount.destination, data, kSmallMountBytes));
+    copied = CopyFiltered(source, target, MountFilter(mount.destination, data, in_part));
     if (copied.ok() && before != MetadataState(source, mount, data)) {
       copied = DataLoss("the metadata in " + source + " keeps changing");
     }
     if (copied.code() != StatusCode::kDataLoss) break;
   }
-  if (copied.code() != StatusCode::kOutOfRange || HoldsData(mount, data) || IsReadAtStart(mount))
-    return copied;
-  return CopyFiltered(source, target,
-                      [](const Entry&, const std::string&, struct stat*) { return true; });
+  return copied;
 }
 
 // Returns the path of the copy.
@@ -117,10 +142,20 @@ StatusOr<std::string> CopySingleFile(const std::string& source, const std::strin
   return target + "/" + name;
 }
 
+// On the host; empty if the agent cannot reach it.
+std::string MountedPath(Engine* engine, ContainerMount mount) {
+  const std::string subpath = std::exchange(mount.subpath, "");
+  std::string top = FolderOfMount(engine, {}, mount).value_or("");
+  if (top.empty() || subpath.empty()) return top;
+  const std::string path = ResolvePath(top + "/" + subpath).value_or("");
+  return LiesUnder(path, ResolvePath(top).value_or(top)) ? path : "";
+}
+
 // No value: it is left out.
 StatusOr<std::optional<ContainerMount>> TrialMountFor(Engine* engine, ContainerMount mount,
                                                       const TrialData& data,
-                                                      const std::string& target) {
+                                                      const std::string& target,
+                                                      std::vector<std::string>* omitted) {
   ContainerMount new_volume{"volume", "", "", mount.destination};
   const bool is_volume = mount.type == "volume";
   if (is_volume) {
@@ -129,24 +164,32 @@ StatusOr<std::optional<ContainerMount>> TrialMountFor(Engine* engine, ContainerM
     DROVER_RETURN_IF_ERROR(volume.status());
     mount.source = volume->mountpoint;
   }
-  const StatusOr<std::string> source = FolderOfMount(engine, {}, mount);
+  const std::string source = MountedPath(engine, mount);
   std::error_code error;
-  const fs::file_status status = fs::status(source.value_or(""), error);
-  if (fs::is_other(status)) return std::nullopt;
+  const fs::file_status status = fs::status(source, error);
+  if (fs::is_other(status)) {
+    omitted->push_back(mount.destination);
+    return std::nullopt;
+  }
   if (!mount.writable) return mount;
   if (fs::is_regular_file(status)) {
-    DROVER_ASSIGN_OR_RETURN(const std::string copy, CopySingleFile(*source, target));
+    DROVER_ASSIGN_OR_RETURN(const std::string copy, CopySingleFile(source, target));
     return ContainerMount{"bind", "", copy, mount.destination};
   }
   if (!fs::is_directory(status) && HoldsData(mount, data)) {
     return FailedPrecondition("the agent cannot read the data directory at " + mount.destination);
   }
+  if (source.empty() || !fs::status_known(status))
+    omitted->push_back("the contents of " + mount.destination);
   // The Engine fills an empty volume from the image.
-  if (!fs::is_directory(status) || (is_volume && fs::is_empty(*source, error))) return new_volume;
-  const Status copied = CopyDirectory(*source, target, mount, data);
+  if (!fs::is_directory(status) || (is_volume && fs::is_empty(source, error))) return new_volume;
+  Status copied = CopyDirectory(source, target, mount, data, /*in_part=*/false);
   if (copied.code() == StatusCode::kOutOfRange && !HoldsData(mount, data)) {
-    mount.writable = false;
-    return mount;
+    mount.writable = !IsReadAtStart(mount);
+    omitted->push_back((mount.writable ? "some files of" : "write access to") +
+                       (" the large mount " + mount.destination));
+    if (!mount.writable) return mount;
+    copied = CopyDirectory(source, target, mount, data, /*in_part=*/true);
   }
   DROVER_RETURN_IF_ERROR(copied);
   return ContainerMount{"bind", "", target, mount.destination};
@@ -157,12 +200,14 @@ StatusOr<std::optional<ContainerMount>> TrialMountFor(Engine* engine, ContainerM
 StatusOr<std::vector<ContainerMount>> MakeTrialMounts(Engine* engine,
                                                       const std::vector<ContainerMount>& mounts,
                                                       const TrialData& data,
-                                                      const std::string& scratch) {
+                                                      const std::string& scratch,
+                                                      std::vector<std::string>* omitted) {
   std::vector<ContainerMount> result;
   for (const ContainerMount& mount : mounts) {
     if (mount.type != "bind" && mount.type != "volume") continue;
     const std::string target = scratch + "/" + std::to_string(result.size());
-    DROVER_ASSIGN_OR_RETURN(const auto replaced, TrialMountFor(engine, mount, data, target));
+    DROVER_ASSIGN_OR_RETURN(const auto replaced,
+                            TrialMountFor(engine, mount, data, target, omitted));
     if (replaced) result.push_back(*replaced);
   }
   return result;

@@ -17,12 +17,14 @@ struct TrialData {
   std::optional<ManifestEntry> owner = std::nullopt;  // of the paths, instead of the real one
 };
 
-// Read-only mounts stay. Small writable ones are copied into `scratch`, and large ones are empty
-// or, if the node reads them at its start, read-only. Sockets and devices are left out.
+// Read-only mounts stay. Writable ones are copied into `scratch`; large ones in part or, if the
+// node reads them at its start, they are read-only. Sockets and devices are left out. `omitted`
+// gets a phrase for each mount that lacks something.
 StatusOr<std::vector<ContainerMount>> MakeTrialMounts(Engine* engine,
                                                       const std::vector<ContainerMount>& mounts,
                                                       const TrialData& data,
-                                                      const std::string& scratch);
+                                                      const std::string& scratch,
+                                                      std::vector<std::string>* omitted);
 
 }  // namespace drover::agent
 

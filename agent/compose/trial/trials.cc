@@ -5,17 +5,21 @@
 #include <filesystem>
 #include <thread>
 
+#include "agent/compose/containers/definition.h"
 #include "agent/compose/containers/dry_run_up.h"
+#include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/settle.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/editing/variables_after_edit.h"
 #include "agent/compose/inspection/host_reporter.h"
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/project/outcome.h"
+#include "agent/compose/project/service_hooks.h"
 #include "agent/compose/trial/trial_memory.h"
 #include "agent/compose/trial/trial_watch.h"
 #include "agent/compose/wire_time.h"
 #include "agent/docker/create_request.h"
+#include "agent/docker/image_store.h"
 #include "common/base/log.h"
 #include "common/crypto/crypto.h"
 
@@ -39,6 +43,16 @@ std::vector<std::string> OwnNames(const ContainerFields& fields, const std::stri
     if (path.size() == 4 && path[0] == "Networks" && path[2] == "Aliases") names.push_back(path[3]);
   }
   return names;
+}
+
+// A mount that is too large to copy is read-only, and has the files from the last start.
+std::vector<InlineFile> WritableFiles(std::vector<InlineFile> files,
+                                      const std::vector<ContainerMount>& mounts) {
+  std::erase_if(files, [&mounts](const InlineFile& file) {
+    const ContainerMount* mount = MountAt(mounts, file.path);
+    return mount != nullptr && !mount->writable;
+  });
+  return files;
 }
 
 }  // namespace
@@ -79,10 +93,12 @@ StatusOr<ContainerPreview> Trials::NextDefinition(const Job& job, const Prepared
   DROVER_RETURN_IF_ERROR(RefuseHostProgram(*config, verb.service()));
   GuardRules rules;
   rules.dry_run_image = image_id;
+  rules.real_images = ExtraImages(prepared.files, verb.service());
   DROVER_ASSIGN_OR_RETURN(const Guarded guarded,
                           parts_.guarded->GuardService(place.name, verb.service(), rules));
   StatusOr<ContainerPreview> next =
       parts_.guarded->DryRunUp(place, verb.service(), guarded, OptionsOf(job));
+  if (next.ok()) next->files = InlineFilesOf(config->services.at(verb.service()), prepared.files);
   if (!next.ok() || next->removed_network.empty()) return next;
   return FailedPrecondition("Compose would recreate the network " + next->removed_network);
 }
@@ -135,15 +151,18 @@ StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& defin
       .memory_bytes = memory.lower_limit};
   if (!memory.java_options.empty()) isolation.environment[variable] = memory.java_options;
   const std::string scratch = parts_.state_dir + "/trial";
+  std::vector<std::string> omitted;
   const auto start = [&]() -> StatusOr<v1::TrialRun> {
     std::filesystem::create_directories(scratch);
     std::filesystem::permissions(scratch, std::filesystem::perms::owner_all);
-    DROVER_ASSIGN_OR_RETURN(isolation.mounts,
-                            MakeTrialMounts(parts_.engine, definition.mounts, data, scratch));
+    DROVER_ASSIGN_OR_RETURN(isolation.mounts, MakeTrialMounts(parts_.engine, definition.mounts,
+                                                              data, scratch, &omitted));
     DROVER_ASSIGN_OR_RETURN(const std::string request,
                             IsolatedRequest(definition.request, isolation));
     const std::string name = "drover-trial-" + crypto::Sha256Hex(parts_.state_dir).substr(0, 8);
-    DROVER_ASSIGN_OR_RETURN(const std::string id, parts_.engine->CreateFromRequest(name, request));
+    DROVER_ASSIGN_OR_RETURN(const std::string id,
+                            parts_.engine->CreateFromRequest(
+                                name, request, WritableFiles(definition.files, isolation.mounts)));
     return Watch(job, id);
   };
   if (!is_clear_) DROVER_RETURN_IF_ERROR(Clear());
@@ -151,6 +170,7 @@ StatusOr<v1::TrialRun> Trials::Try(const Job& job, const ContainerPreview& defin
   StatusOr<v1::TrialRun> run = start();
   if (const Status cleared = Clear(); !cleared.ok()) LogWarning("trial", Message(cleared));
   if (!run.ok()) return run;
+  for (const std::string& part : omitted) run->add_omitted(ValidUtf8(part));
   run->set_memory_limit_bytes(limit);
   run->set_heap_bytes(memory.heap_bytes);
   run->set_small_heap(!memory.java_options.empty());
@@ -186,14 +206,17 @@ StatusOr<v1::OperationEnd> Trials::Run(const Job& job, const Prepared& prepared)
   v1::OperationEnd end = Succeeded();
   v1::TrialStartResult& result = *end.mutable_trial_start();
   DROVER_ASSIGN_OR_RETURN(*result.mutable_next(), Try(job, next, image.id, data));
+  if (HasHooks(prepared.files, verb.service(), "pre_start"))
+    result.mutable_next()->add_omitted("its pre_start hooks");
   const bool failed = result.next().outcome() == v1::TRIAL_OUTCOME_EXITED ||
                       result.next().outcome() == v1::TRIAL_OUTCOME_TIMED_OUT;
   if (!failed || verb.only_next()) return end;
-  const StatusOr<std::string> request = parts_.engine->ReadDefinition(current.id);
-  if (!request.ok()) return end;
-  ContainerPreview running{.fields = current.fields, .mounts = current.mounts, .request = *request};
-  running.fields[{"Name"}] = current.name;
-  const StatusOr<v1::TrialRun> control = Try(job, running, current.image_id, real);
+  const auto running =
+      ExistingDefinition(parts_.engine, current,
+                         ConfigOf(parts_.catalog, job, prepared, verb.service()), prepared.files);
+  if (!running.ok()) return end;
+  const StatusOr<v1::TrialRun> control =
+      Try(job, *running, LocalImageId(parts_.engine, current), real);
   if (!control.ok()) return end;
   // With less time than the first trial, a timeout says nothing about the running definition.
   const bool was_cut = control->outcome() == v1::TRIAL_OUTCOME_TIMED_OUT &&

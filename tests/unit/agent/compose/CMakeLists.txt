@@ -9,3 +9,4 @@ drover_test(compose_test unit
 drover_test(dashboards_probe_test unit
   SOURCES dashboards_probe_test.cc ${PROJECT_SOURCE_DIR}/tests/unit/opensearch/http_server.cc
   DEPENDS drover_compose)
+drover_test(container_return_test unit SOURCES return/container_return_test.cc DEPENDS drover_compose)

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -55,6 +56,11 @@ class FakeEngine final : public Engine {
   std::map<std::string, FileChange> changes;
   std::map<std::pair<std::string, std::string>, FileStat> files;  // by container and path
 
+  std::map<std::string, std::vector<InlineFile>> copied;  // by container
+  std::map<std::string, ContainerDetail> defined;         // by ID: those whose definition was read
+  Status create_result, remove_result;
+  int created = 0;
+
   StatusOr<std::map<std::string, FileChange>> ListChanges(const std::string&) override {
     return changes;
   }
@@ -99,9 +105,18 @@ class FakeEngine final : public Engine {
 
   StatusOr<ImageDetail> InspectImage(const std::string& reference) override {
     if (!down.ok()) return down;
+    for (const auto& [name, image] : images) {
+      if (image.id == reference) return image;
+    }
     const auto it = images.find(ParseImageReference(reference)->Canonical());
     if (it == images.end()) return NotFound("No such image: " + reference);
     return it->second;
+  }
+
+  StatusOr<std::vector<ImageDetail>> ListImages() override {
+    std::vector<ImageDetail> all;
+    for (const auto& [name, image] : images) all.push_back(image);
+    return all;
   }
 
   StatusOr<std::vector<std::string>> ListImageTags(const std::string& repository) override {
@@ -168,15 +183,39 @@ class FakeEngine final : public Engine {
 
   StatusOr<std::string> ReadDefinition(const std::string& id) override {
     DROVER_ASSIGN_OR_RETURN(const ContainerDetail container, InspectContainer(id));
-    return R"({"Image":")" + container.image + R"("})";
+    defined[id] = container;
+    return nlohmann::json{{"Image", container.image}, {"Of", id}}.dump();
   }
 
-  StatusOr<std::string> CreateFromRequest(const std::string&, const std::string&) override {
-    return Internal("only a real Engine creates containers from requests");
+  StatusOr<std::string> CreateFromRequest(const std::string& name, const std::string& request,
+                                          const std::vector<InlineFile>& inline_files) override {
+    DROVER_RETURN_IF_ERROR(create_result);
+    const nlohmann::json body = nlohmann::json::parse(request);
+    ContainerDetail container = defined[body.value("Of", "")];
+    container.image = body.value("Image", "");
+    DROVER_ASSIGN_OR_RETURN(const ImageDetail image, InspectImage(container.image));
+    container.image_id = image.id;
+    container.id = "created-" + std::to_string(++created);
+    container.name = name;
+    container.labels = body.value("Labels", container.labels);
+    container.state = "created";
+    container.started_at = Time{};
+    containers.push_back(container);
+    copied[container.id] = inline_files;
+    return container.id;
   }
 
-  Status CopyFile(const std::string&, const std::string&, const std::string&) override {
-    return Internal("only a real Engine copies files");
+  StatusOr<InlineFile> ReadContainerFile(const std::string& id, const std::string& path) override {
+    const auto file = std::ranges::find(copied[id], path, &InlineFile::path);
+    if (file == copied[id].end()) return NotFound(path);
+    return *file;
+  }
+
+  Status StopContainer(const std::string& id, int64_t, const CallLimits&) override {
+    for (ContainerDetail& c : containers) {
+      if (c.id == id) c.state = "exited";
+    }
+    return down;
   }
 
   Status StartContainer(const std::string& id) override {
@@ -202,7 +241,9 @@ class FakeEngine final : public Engine {
     return OkStatus();
   }
 
-  Status RemoveStopped(const std::string& id) override { return RemoveContainer(id); }
+  Status RemoveStopped(const std::string& id) override {
+    return remove_result.ok() ? RemoveContainer(id) : remove_result;
+  }
 
   StatusOr<std::unique_ptr<EngineGuard>> Guard(const GuardRules& rules) override {
     if (!down.ok()) return down;

@@ -160,6 +160,7 @@ class HostTest : public testing::Test {
   nlohmann::json config_patch_ =
       nlohmann::json::object();  // merged into what config says of services
   std::string config_image_;     // what config says instead of the truth
+  nlohmann::json configs_;
   std::string up_leaves_ = "running";
   std::vector<ContainerMount> next_mounts_;  // of the container that the next `up` makes
 
@@ -217,7 +218,7 @@ class HostTest : public testing::Test {
     services["os1"]["hostname"] = "node1";
     services["os1"]["environment"] = {{"node.name", "n1"}, {"PASSWORD", "x"}};
     services.merge_patch(config_patch_);
-    return Printed(nlohmann::json{{"services", services}}.dump());
+    return Printed(nlohmann::json{{"services", services}, {"configs", configs_}}.dump());
   }
 };
 

@@ -28,21 +28,23 @@ TEST(TrialMemoryTest, TakesAtMostHalfOfWhatIsAvailable) {
 TEST(TrialMountsTest, NoWritableMountIsTheRealOne) {
   TempFolder folder;
   FakeEngine engine;
-  for (const char* file :
-       {"data/nodes/0/_state/node-1.st", "data/nodes/0/node.lock",
-        "data/nodes/0/indices/a/0/index/_0.cfs", "conf/a.yml", "one.yml", "snap/big"}) {
+  std::vector<std::string> omitted;
+  for (const char* file : {"data/nodes/0/_state/node-1.st", "data/nodes/0/node.lock",
+                           "data/nodes/0/indices/a/0/index/_0.cfs", "conf/a.yml", "one.yml",
+                           "snap/big", "snap/gc/small"}) {
     folder.Write(file, "x");
   }
   std::filesystem::resize_file(folder.At("snap/big"), kGiB);
-  const auto mounts = MakeTrialMounts(&engine,
-                                      {{"bind", "", folder.At("data"), "/data"},
-                                       {"bind", "", folder.At("conf"), "/conf"},
-                                       {"bind", "", folder.At("one.yml"), "/one.yml"},
-                                       {"bind", "", folder.At("snap"), "/snap"},
-                                       {"bind", "", folder.At("missing"), "/missing"},
-                                       {"bind", "", "/dev/null", "/device", false},
-                                       {"bind", "", folder.At("conf"), "/read", false}},
-                                      {{"/data"}, "nodes/0/_state"}, folder.At("scratch"));
+  const auto mounts =
+      MakeTrialMounts(&engine,
+                      {{"bind", "", folder.At("data"), "/data"},
+                       {"bind", "", folder.At("conf"), "/conf"},
+                       {"bind", "", folder.At("one.yml"), "/one.yml"},
+                       {"bind", "", folder.At("snap"), "/snap"},
+                       {"bind", "", folder.At("missing"), "/missing"},
+                       {"bind", "", "/dev/null", "/device", false},
+                       {"bind", "", folder.At("conf"), "/read", false}},
+                      {{"/data"}, "nodes/0/_state"}, folder.At("scratch"), &omitted);
   ASSERT_TRUE(mounts.ok()) << mounts.status();
   std::map<std::string, std::string> sources;
   for (const ContainerMount& mount : *mounts) sources[mount.destination] = mount.source;
@@ -50,23 +52,25 @@ TEST(TrialMountsTest, NoWritableMountIsTheRealOne) {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder.At("scratch"))) {
     if (entry.is_regular_file()) files.push_back(entry.path());
   }
-  EXPECT_THAT(files,
-              testing::UnorderedElementsAre(sources["/data"] + "/nodes/0/_state/node-1.st",
-                                            sources["/conf"] + "/a.yml", sources["/one.yml"]));
+  EXPECT_THAT(files, testing::UnorderedElementsAre(sources["/data"] + "/nodes/0/_state/node-1.st",
+                                                   sources["/conf"] + "/a.yml", sources["/one.yml"],
+                                                   sources["/snap"] + "/gc/small"));
   EXPECT_TRUE(std::filesystem::is_empty(sources["/data"] + "/nodes/0/indices/a/0"));
   EXPECT_THAT(sources["/snap"], testing::StartsWith(folder.At("scratch")));
   EXPECT_EQ(sources["/missing"], "");
   EXPECT_EQ(sources["/read"], folder.At("conf"));
   EXPECT_FALSE(sources.contains("/device"));
+  EXPECT_THAT(omitted, testing::ElementsAre("some files of the large mount /snap", "/device"));
 }
 
 TEST(TrialMountsTest, LargePluginsAreReadOnlyAndNotEmpty) {
   TempFolder folder;
   FakeEngine engine;
+  std::vector<std::string> omitted;
   folder.Write("plugins/big.jar", "x");
   std::filesystem::resize_file(folder.At("plugins/big.jar"), kGiB);
   const auto mounts = MakeTrialMounts(&engine, {{"bind", "", folder.At("plugins"), "/os/plugins"}},
-                                      {}, folder.At("scratch"));
+                                      {}, folder.At("scratch"), &omitted);
   ASSERT_TRUE(mounts.ok()) << mounts.status();
   ASSERT_EQ(mounts->size(), 1U);
   EXPECT_EQ(mounts->front().source, folder.At("plugins"));

@@ -18,7 +18,8 @@ constexpr char kInspected[] = R"({
   "Mounts": [{"Type": "volume", "Name": "v1", "Destination": "/data", "RW": true},
              {"Type": "volume", "Name": "v2", "Destination": "/logs", "RW": true}],
   "NetworkSettings": {"Networks": {"back": {"IPAMConfig": {"IPv4Address": "10.0.0.5"}},
-                                   "front": {"Aliases": ["os", "0123456789ab"], "IPAddress": "10.1.0.2"}}}
+                                   "front": {"Aliases": ["os", "0123456789ab"], "IPAddress": "10.1.0.2",
+                                             "GwPriority": 5}}}
 })";
 
 TEST(CreateRequestTest, AContainerIsCreatedAgainWithItsVolumesAndNetworks) {
@@ -54,6 +55,20 @@ TEST(CreateRequestTest, AnErrorDoesNotQuoteTheRequest) {
   const Status status = IsolatedRequest(R"({"Env": ["PASSWORD=secret")", {}).status();
   EXPECT_FALSE(status.ok());
   EXPECT_THAT(Message(status), testing::Not(testing::HasSubstr("secret")));
+}
+
+TEST(CreateRequestTest, AnEndpointKeepsAllButGeneratedFields) {
+  const auto split = SplitNetworks(RequestOfContainer(kInspected, "02:01").value_or(""), true);
+  EXPECT_THAT(split.value().create,
+              testing::HasSubstr(R"({"Aliases":["os"],"GwPriority":5,"MacAddress":"02:01"})"));
+}
+
+TEST(CreateRequestTest, AProbeIsNoPartOfTheProjectAndFillsNoVolume) {
+  const std::string text = ProbeRequest(RequestOfContainer(kInspected).value_or("")).value();
+  for (const char* gone : {"shop", "always"})
+    EXPECT_THAT(text, testing::Not(testing::HasSubstr(gone)));
+  for (const char* there : {"v1:/data:ro,nocopy", "NoCopy", "10.0.0.5"})
+    EXPECT_THAT(text, testing::HasSubstr(there));
 }
 
 }  // namespace

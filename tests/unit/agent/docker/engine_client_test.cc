@@ -7,6 +7,7 @@
 #include "agent/docker/engine.h"
 #include "agent/docker/engine_process.h"
 #include "agent/docker/image_store.h"
+#include "agent/docker/tar_names.h"
 #include "tests/unit/agent/compose/temp_folder.h"
 #include "tests/unit/agent/docker/fake_engine_server.h"
 
@@ -40,6 +41,26 @@ TEST_F(EngineClientTest, SpeaksWhatANewerEngineAsksForAtLeast) {
               {200, {R"({"Version":"29.0.0","ApiVersion":"1.52","MinAPIVersion":"1.44"})"}});
   server_.Set("GET /v1.44/info", {200, {"{}"}});
   EXPECT_EQ(engine_->Info()->api_version, "1.44");
+}
+
+TEST_F(EngineClientTest, DefinitionsUseTheEnginesOwnVersion) {
+  server_.Set("GET /version", {200, {R"({"ApiVersion":"1.51","MinAPIVersion":"1.24"})"}});
+  server_.Set("GET /v1.41/containers/c/json", {200, {"{}"}});
+  server_.Set("GET /v1.51/containers/c/json", {200, {R"({"Config":{},"HostConfig":{"New":1}})"}});
+  server_.Set("POST /v1.51/containers/create", {201, {R"({"Id":"d"})"}});
+  const std::string request = engine_->ReadDefinition("c").value();
+  EXPECT_THAT(request, HasSubstr("New"));
+  EXPECT_EQ(engine_->CreateFromRequest("d", request, {}).value(), "d");
+  EXPECT_FALSE(engine_->CreateFromRequest("d", request, {{"/refused"}}).ok());
+  EXPECT_EQ(server_.Requests().back(), "DELETE /v1.41/containers/d");
+}
+
+TEST(TarFileTest, KeepsALongNameAndALargeOwner) {
+  const InlineFile file{"/" + std::string(600, 'a'), "text", 0440, 1'000'650'000, 7};
+  const std::string archive = PackFile(file);
+  EXPECT_THAT(archive, HasSubstr(file.path));
+  EXPECT_EQ(UnpackFile(archive, file.path).value(), file);
+  EXPECT_FALSE(UnpackFile(archive.substr(0, archive.find("text") + 1), file.path).ok());
 }
 
 TEST_F(EngineClientTest, AgreesAnewAfterTheEngineWasReplaced) {
