@@ -96,10 +96,15 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
         "several leftovers have that name: add --kind copy, --kind volume or --kind image");
   }
   const v1::Leftover& one = meant[0];
-  if (one.kind() == v1::LEFTOVER_KIND_KEPT_VOLUME) {
+  if (one.missing()) {
+    session.Say(
+        "\nIts files were not found. If the data directory was moved or is not mounted, start the "
+        "node on it first.",
+        Tone::kWarn);
+  } else if (one.kind() == v1::LEFTOVER_KIND_KEPT_VOLUME) {
     session.Say("\nThis data was set aside by a rollback, and may hold writes that it discarded.",
                 Tone::kWarn);
-  } else if (!one.rollout().empty()) {
+  } else if (!one.rollout().empty() && !one.temporary()) {
     session.Say("\nWithout it, a rollback of " + Sanitize(one.rollout()) + " may be impossible.",
                 Tone::kWarn);
   }
@@ -119,6 +124,10 @@ Exit Remove(Session& session, const LeftoverArgs& args) {
   const grpc::Status removed = session.Call(session.connection().fleet(), &Fleet::RemoveLeftover,
                                             request, response, kRemoveTimeout);
   if (!removed.ok()) return session.Fail(removed);
+  if (response.leftover().missing()) {
+    return session.Show(response, {Line("removed only the record of " + Sanitize(args.name) +
+                                        ": no files were found in " + Sanitize(one.path()))});
+  }
   return session.Show(response, {Line("removed ").Add(Sanitize(args.name), Tone::kBold)});
 }
 

@@ -308,10 +308,13 @@ Lines RenderLeftovers(const google::protobuf::RepeatedPtrField<v1::Leftover>& le
         leftover.kind() == v1::LEFTOVER_KIND_SNAPSHOT
             ? "repository " + leftover.path()
             : leftover.host() + "/" + leftover.project() + "/" + leftover.service();
-    table.Add({Line(LeftoverWord(leftover.kind())),
+    table.Add({Line(std::string(LeftoverWord(leftover.kind())) +
+                    (leftover.temporary() ? " (temporary)" : "")),
                Line(leftover.cluster().empty() ? "-" : Sanitize(leftover.cluster())),
                Line(Sanitize(where)), Line(Sanitize(leftover.name()), Tone::kBold),
-               Line(leftover.has_bytes() ? FormatBytes(leftover.bytes()) : "-"),
+               leftover.missing()
+                   ? Line("missing", Tone::kBad)
+                   : Line(leftover.has_bytes() ? FormatBytes(leftover.bytes()) : "-"),
                Line(Ago(leftover.created_at(), view.now)),
                Line(leftover.rollout().empty() ? "-" : Sanitize(leftover.rollout()))});
   }

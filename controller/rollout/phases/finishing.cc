@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "controller/model/node_files.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
@@ -137,6 +138,18 @@ void AddUndone(Engine& e) {
   }
 }
 
+void AddBackupsInVolumes(Engine& e) {
+  std::vector<std::string> names;
+  for (int i = 0; i < e.members(); ++i) {
+    if (e.member(i).backup.path().find(kRetainedDirectory) != std::string::npos)
+      names.push_back(e.planned(i).name);
+  }
+  if (names.empty()) return;
+  e.r().outcome.push_back(
+      "the backup of " + Join(names) +
+      " is inside the data volume, in .drover-kept: removing the volume removes it too");
+}
+
 void AddMembershipChanges(Engine& e, const World& world) {
   const MembershipChanges& changes = e.r().membership;
   if (!changes.removed_nodes.empty()) {
@@ -179,6 +192,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
     e.r().outcome = WhoRunsWhat(e, world);
   }
   AddMembershipChanges(e, world);
+  AddBackupsInVolumes(e);
   if (e.plan().request.repair) return;
   e.r().outcome.push_back(CompareSettings(e, world));
   for (std::string& line : CompareContents(e, world)) e.r().outcome.push_back(std::move(line));
