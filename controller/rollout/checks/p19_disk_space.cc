@@ -7,6 +7,7 @@
 
 #include "controller/model/byte_size.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/write_blocks.h"
 
 namespace drover::rollout {
@@ -63,6 +64,22 @@ double PulledBytes(const Match& match, double total) {
   return same_disk && pulls ? static_cast<double>(match.service->container->image_bytes) : 0;
 }
 
+// What the backups of the host's nodes copy to this node's disk. Those for the return of a node are
+// small, and released once it has joined.
+double CopiedBytes(const CheckInput& in, const Match& match) {
+  if (match.service == nullptr || !match.service->backup || !match.service->backup->on_data_disk)
+    return 0;
+  uint64_t bytes = 0;
+  for (const Match& other : in.matches) {
+    if (other.host != match.host || other.node == nullptr || other.service == nullptr) continue;
+    const std::optional<BackupEstimate>& backup = other.service->backup;
+    if (backup && backup->device == match.service->backup->device &&
+        IsCopied(in.request, other.node->version, *other.node))
+      bytes += backup->copied_bytes;
+  }
+  return static_cast<double>(bytes);
+}
+
 // Above the high watermark no index can be created, and above the flood stage every write fails.
 std::optional<Finding> JudgeGrowth(const CheckInput& in, const Match& match) {
   const ClusterObservation& cluster = in.world.cluster;
@@ -83,15 +100,20 @@ std::optional<Finding> JudgeGrowth(const CheckInput& in, const Match& match) {
   const std::string disk =
       "the disk of " + node->name + " is " + Percent(*node->disk_used_percent) + " full";
   const double pulled = PulledBytes(match, total);
+  const double copied = CopiedBytes(in, match);
   for (const std::string& mark : {flood, high}) {
-    if (exceeds(mark, 0) || !exceeds(mark, pulled)) continue;
-    return Block(disk + ", and the new image would take it past the watermark of " + mark +
+    if (exceeds(mark, 0) || !exceeds(mark, pulled + copied)) continue;
+    const std::string cause = exceeds(mark, pulled)
+                                  ? "the new image"
+                                  : "the " + std::to_string(static_cast<int64_t>(copied) >> 20) +
+                                        " MB that the volume backup cannot link";
+    return Block(disk + ", and " + cause + " would take it past the watermark of " + mark +
                      ", where OpenSearch blocks writes",
                  "free disk space first, for example with docker image prune");
   }
   const auto stored = in.world.inspection.stored_bytes.find(node->id);
   if (in.request.strategy != Strategy::kFull || stored == in.world.inspection.stored_bytes.end() ||
-      !exceeds(high, pulled + static_cast<double>(stored->second))) {
+      !exceeds(high, pulled + copied + static_cast<double>(stored->second))) {
     return {};
   }
   return Warn(disk +

@@ -7,6 +7,7 @@
 
 #include "common/base/capabilities.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/mounts.h"
 
 namespace drover::rollout {
 namespace {
@@ -14,8 +15,12 @@ namespace {
 // Pulled layers lie beside what is unpacked of them until a pull ends.
 constexpr uint64_t kTimes = 2;
 constexpr uint64_t kMega = 1024 * 1024;
-// The small files that are copied, and what the agent leaves free.
+// What the agent leaves free.
+constexpr uint64_t kSpareBytes = 64 * kMega;
+// With the small files that are copied; for an agent that does not measure them.
 constexpr uint64_t kLinkedBackupBytes = 72 * kMega;
+// In the state directory of an agent. Any other backup is inside its volume.
+constexpr char kBackupDirectory[] = "/files/copies";
 
 std::string InMegabytes(uint64_t bytes) { return std::to_string(bytes / kMega) + " MB"; }
 
@@ -25,6 +30,7 @@ struct Need {
   uint64_t image = 0;   // on the Engine's disk
   uint64_t copies = 0;  // where the cold copies go
   bool unknown = false;
+  std::map<uint64_t, BackupEstimate> measured = {};  // by file system, added up
 };
 
 bool HasImage(const Match& match) {
@@ -57,7 +63,11 @@ std::map<std::string, Need> NeedsOfHosts(const CheckInput& in) {
     }
     need.unknown |=
         match.node == nullptr && !in.spec.service && (copies || !in.world.cluster_error.empty());
-    if (match.host->capabilities.contains(capability::kLinkedBackups)) {
+    if (const std::optional<BackupEstimate>& backup = match.service->backup) {
+      if (!copies || (!of_all && match.node != nullptr && !match.node->ManagerEligible())) continue;
+      const auto [sum, is_first] = need.measured.emplace(backup->device, *backup);
+      sum->second.copied_bytes += is_first ? kSpareBytes : backup->copied_bytes;
+    } else if (match.host->capabilities.contains(capability::kLinkedBackups)) {
       if (copies) need.copies += kLinkedBackupBytes;
     } else if (copies && match.node != nullptr && (of_all || match.node->ManagerEligible())) {
       const auto& stored = in.world.inspection.stored_bytes;
@@ -67,6 +77,20 @@ std::map<std::string, Need> NeedsOfHosts(const CheckInput& in) {
     }
   }
   return needs;
+}
+
+void CompareMeasured(const Need& need, const BackupEstimate& backups,
+                     std::vector<std::string>* full) {
+  const auto& disks = need.host->disks;
+  const bool with_image = need.image > 0 && !disks.empty() &&
+                          (backups.directory.ends_with(kBackupDirectory)
+                               ? disks.front().holds_copies
+                               : Covers(disks.front().path, backups.directory));
+  const uint64_t bytes = backups.copied_bytes + (with_image ? need.image : 0);
+  if (backups.free_bytes >= bytes) return;
+  full->push_back(need.host->name + " has " + InMegabytes(backups.free_bytes) + " at " +
+                  backups.directory + ", but " + (with_image ? "the new image and " : "") +
+                  "the volume backups need " + InMegabytes(bytes));
 }
 
 // Adds what the host lacks; false where that is not known.
@@ -102,6 +126,10 @@ Finding RunP24(const CheckInput& in) {
   uint64_t copies = 0;
   for (const auto& [host, need] : NeedsOfHosts(in)) {
     copies += need.copies;
+    for (const auto& [device, backups] : need.measured) {
+      copies += backups.copied_bytes;
+      CompareMeasured(need, backups, &full);
+    }
     if (!Compare(need, &full)) unknown.push_back(host);
   }
   if (!full.empty()) {

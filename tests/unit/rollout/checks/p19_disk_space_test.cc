@@ -68,6 +68,20 @@ TEST(P19Test, EverySpellingOfTheWatermark) {
   ExpectBlocks(With("80gb"), "(80gb free): os-3 69 GB free");
 }
 
+TEST(P19Test, CountsWhatTheBackupCannotLink) {
+  World world = HealthyWorld();
+  Node(world, "os-2").disk_used_percent = 65;
+  Node(world, "os-2").disk_free_bytes = 350 << 20;
+  auto& backup = testing::Project(world, "h2").services[0].backup;
+  backup = {.links = true, .copied_bytes = 300 << 20, .on_data_disk = true};
+  PlanRequest request = testing::UpgradeRequest();
+  request.strategy = Strategy::kFull;
+  ExpectBlocks(RunOne("P19", world, testing::HealthySpec(), request),
+               "300 MB that the volume backup");
+  backup->on_data_disk = false;
+  EXPECT_NE(RunOne("P19", world, testing::HealthySpec(), request).verdict, Verdict::kBlock);
+}
+
 TEST(P19Test, ADiskThatTheClusterDoesNotLookAt) {
   World world = HealthyWorld();
   Node(world, "os-3").disk_used_percent = 99;

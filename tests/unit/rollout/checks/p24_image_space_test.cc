@@ -61,6 +61,16 @@ TEST(P24Test, NoRoomForTheColdCopies) {
   ExpectBlocks(ToTheNextMajor(world), "h2 has 0 MB at /srv/copies");
 }
 
+TEST(P24Test, CountsWhatCannotBeLinkedOnTheDiskThatGetsIt) {
+  World world = OldMajorWorld();
+  auto& backup = testing::Project(world, "h2").services[0].backup;
+  backup = {
+      .links = true, .copied_bytes = 300 << 20, .directory = "/mnt/data", .free_bytes = 350 << 20};
+  ExpectBlocks(ToTheNextMajor(world), "350 MB at /mnt/data, but the volume backups need 364 MB");
+  backup->free_bytes = kGiga;
+  ExpectPasses(ToTheNextMajor(world), "free space for the volume backups");
+}
+
 TEST(P24Test, WhatANodeStoresIsNotKnown) {
   World world = OldMajorWorld();
   world.inspection.stored_bytes.erase("id-3");
