@@ -59,9 +59,10 @@ Status SetRollbackWaivers(const std::vector<rollout::Waiver>& waivers,
                           rollout::PlanRequest* request) {
   for (const rollout::Waiver& waiver : waivers) {
     if (waiver.check == "P31" || waiver.check == "P42" || waiver.check == "P44" ||
-        waiver.check == rollout::kTrialCheck)
+        waiver.check == "B10" || waiver.check == rollout::kTrialCheck)
       continue;
-    return InvalidArgument("a rollback can waive only P31, P42, P44 and T1, not " + waiver.check);
+    return InvalidArgument("a rollback can waive only P31, P42, P44, B10 and T1, not " +
+                           waiver.check);
   }
   request->waivers = waivers;
   return OkStatus();
@@ -137,6 +138,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &request));
   request.from_files = request.from_files || spec.external_files;
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));
+  options.backup = undone.backups.ForRollback(undone.members).name;
   if (request.tier == 3) {
     options.way_back = {undone.plan->SnapshotRepository(), undone.SnapshotName(),
                         rollout::StoredRepository(*undone.plan)};
@@ -167,7 +169,9 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
   rollout::Plan plan = rollout::DraftRevert(PlanId(NewId()), *rollback, upgrade, spec);
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &plan.request));
-  rollout::World world = observer_.Observe(spec, RollbackOptions(plan.request, plan.members));
+  ObserveOptions options = RollbackOptions(plan.request, plan.members);
+  options.backup = plan.undo->copies;
+  rollout::World world = observer_.Observe(spec, options);
   DROVER_RETURN_IF_ERROR(rollout::CheckKnownCluster(upgrade, newest, world));
   world.other_rollout = RolloutInTheWay(newest, upgrade.id);
   rollout::CompleteRevert(*rollback, world, &plan);

@@ -84,10 +84,11 @@ void AskAboutMember(const rollout::MemberSpec& member, const rollout::HostView& 
 
   if (options.preflight) question->compared_services.push_back(member.service);
   const bool backs_up =
-      options.request.kind == rollout::Kind::kUpgrade || options.request.repair ||
+      options.request.kind == rollout::Kind::kUpgrade ||
       (options.request.kind == rollout::Kind::kRestart &&
        (options.request.HasTarget() || options.request.strategy == rollout::Strategy::kFull));
-  if (options.preflight && backs_up) question->backed_up_services.push_back(member.service);
+  if (options.request.repair || (options.preflight && backs_up))
+    question->backed_up_services.push_back(member.service);
   if (options.request.repair) {
     question->diagnosed_services.push_back(member.service);
     question->restores.push_back({member.service, "", "", ""});

@@ -121,6 +121,7 @@ drover_room(drover_rollout
     repair/repair_steps.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
+    rollback/restore_check.cc
     rollback/revert_plan.cc
     rollback/rollback.cc
     rollback/undo_basis.cc

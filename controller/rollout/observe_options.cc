@@ -1,6 +1,7 @@
 #include "controller/rollout/observe_options.h"
 
 #include "controller/rollout/identity.h"
+#include "controller/rollout/rollback/undo_plan.h"
 
 namespace drover::rollout {
 
@@ -26,6 +27,7 @@ ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout) {
   options.identity = IdentityOf(rollout);
   options.inventory = options.count = observe.with_inventory;
   if (plan.undo && observe.with_hosts) options.returning = plan.members;
+  if (plan.undo) options.backup = CopiesOf(plan);
   if (observe.with_way_back) {
     options.way_back = {plan.undo ? plan.repository.name : plan.SnapshotRepository(),
                         rollout.SnapshotName(), plan.repository};

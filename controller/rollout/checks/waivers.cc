@@ -22,8 +22,9 @@ const Check* CheckNamed(const std::string& id) {
 }
 
 Status CheckWaiver(const Waiver& waiver) {
-  static constexpr Check kTrial{.id = kTrialCheck};
-  const Check* check = waiver.check == kTrialCheck ? &kTrial : CheckNamed(waiver.check);
+  static constexpr Check kUnlisted{};
+  const bool is_unlisted = waiver.check == kTrialCheck || waiver.check == "B10";
+  const Check* check = is_unlisted ? &kUnlisted : CheckNamed(waiver.check);
   if (check == nullptr) {
     return InvalidArgument("there is no check " + waiver.check +
                            " to waive; list the checks with: drover cluster check --list");

@@ -16,6 +16,7 @@
 #include "controller/rollout/phases/snapshotting.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/polling.h"
+#include "controller/rollout/rollback/restore_check.h"
 
 namespace drover::rollout {
 namespace {
@@ -158,6 +159,7 @@ constexpr GateRule kFirstRules[] = {
     {"images", ImagesArePulled},
     {"Compose files", NobodyElseDeploys, RecordRecreatedContainers},
     {"Compose edits", FilesCanBeEdited},
+    {"backup files and disk space", DataCanBeReplaced},
     {"evidence", nullptr, [](Engine& e, const StopGate& gate) { ApplyEvidence(e, gate.world); }},
     {"endpoints", nullptr, RecordEndpoints},
     {"failed nodes", nullptr, RecordNeededRestarts}};

@@ -9,6 +9,7 @@
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/versions/stay.h"
 #include "controller/rollout/repair/advice.h"
+#include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
@@ -199,7 +200,8 @@ std::string WhyRepairDoesNotFit(const Plan& plan, const PlannedMember& member, c
 std::vector<CheckResult> RunRepairChecks(const Plan& plan, const World& world) {
   const Check& recreated = *std::ranges::find(AllChecks(), std::string("P31"), &Check::id);
   return {Judge(kRepairedData, DataFits(plan, world), plan.request),
-          Judge(recreated, KeepsContainerFiles(plan, world), plan.request)};
+          Judge(recreated, KeepsContainerFiles(plan, world), plan.request),
+          CheckFilesAndSpace(plan, world)};
 }
 
 }  // namespace drover::rollout

@@ -11,6 +11,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_files.h"
@@ -321,6 +322,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   if (plan.undo->tier == 3) results.push_back(CheckRestoreRequests(plan, world));
   if (plan.request.from_files) results.push_back(CheckRevertedFiles(plan, world));
   results.push_back(Result("B9", "Node membership", NodesMatchTheCluster(plan, world)));
+  results.push_back(CheckFilesAndSpace(plan, world));
   return results;
 }
 

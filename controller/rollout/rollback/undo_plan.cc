@@ -397,6 +397,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   plan.from_version = NewestVersion(*undone.plan, world);
   plan.repository = StoredRepository(*undone.plan);
   plan.snapshot = undone.SnapshotName();
+  plan.snapshot_cost.total_bytes = undone.plan->snapshot_cost.total_bytes;
   plan.own_repository = undone.plan->own_repository;
   plan.observed_nodes = undone.plan->observed_nodes;
   plan.observed_shards = undone.plan->observed_shards;

@@ -1,0 +1,17 @@
+// Whether the hosts can replace the nodes' data. They are asked while the nodes still run.
+#ifndef DROVER_CONTROLLER_ROLLOUT_ROLLBACK_RESTORE_CHECK_H_
+#define DROVER_CONTROLLER_ROLLOUT_ROLLBACK_RESTORE_CHECK_H_
+
+#include "controller/rollout/gate/stop_gate.h"
+
+namespace drover::rollout {
+
+// B10, of a rollback, revert or repair.
+CheckResult CheckFilesAndSpace(const Plan& plan, const World& world);
+
+// The same right before the stop, for the nodes whose data has not been touched.
+RuleVerdict DataCanBeReplaced(const StopGate& gate);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_RESTORE_CHECK_H_
