@@ -14,6 +14,7 @@
 #include "controller/rollout/rollback/undo_basis.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_validation.h"
+#include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::driver {
@@ -153,6 +154,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   plan.created_by = by;
   // As they were before the look, which takes its time: what goes on meanwhile makes it stale.
   plan.undo->basis = rollout::BasisOf(undone, newest);
+  plan.undo->nothing_pending = rollout::LeftNothingPending(plan.undo->rollout, newest);
   DROVER_RETURN_IF_ERROR(store_.SavePlan(plan));
   return std::make_shared<const rollout::Plan>(std::move(plan));
 }
@@ -177,6 +179,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
   rollout::CompleteRevert(*rollback, world, &plan);
   plan.created_by = by;
   plan.undo->basis = rollout::BasisOf(upgrade, newest);
+  plan.undo->nothing_pending = rollout::LeftNothingPending(plan.undo->rollout, newest);
   DROVER_RETURN_IF_ERROR(store_.SavePlan(plan));
   return std::make_shared<const rollout::Plan>(std::move(plan));
 }

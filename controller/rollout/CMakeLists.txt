@@ -131,6 +131,7 @@ drover_room(drover_rollout
     rollback/undo_refusal.cc
     rollback/undo_validation.cc
     rollback/undoing.cc
+    rollback/unmoved_data.cc
     phases/rolling.cc
     rolling/rolling_steps.cc
     rolling/voting.cc

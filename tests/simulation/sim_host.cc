@@ -184,7 +184,11 @@ struct SimHost::Verbs {
     if (h.running_) return Failed(OperationErrorCode::kComposeFailed, "the container is running");
     const auto copy = h.copies_.find(restore.name);
     if (copy == h.copies_.end()) return Failed(OperationErrorCode::kComposeFailed, "no such copy");
-    if (h.disk_full_) return Failed(OperationErrorCode::kDiskFull, "no room for the volume");
+    if (h.disk_full_) {
+      OperationEnd end = Failed(OperationErrorCode::kDiskFull, "no room for the volume");
+      end.nothing_moved = !h.set_aside_.contains(restore.aside);
+      return end;
+    }
     if (h.set_aside_.insert(restore.aside).second) {
       h.opened_by_ = copy->second;
       h.cluster_.BringBack(h.index_);

@@ -14,6 +14,7 @@
 #include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/unmoved_data.h"
 
 namespace drover::rollout {
 namespace {
@@ -246,7 +247,7 @@ std::string StandsBetween(const Rollout& rollout) {
     changed = changed || m.NewImageRan();
     down = down || m.node.stopped();
   }
-  const bool is_between = down && (changed || rollout.plan->undo);
+  const bool is_between = down && (changed || (rollout.plan->undo && !CanEndAsFound(rollout)));
   if (!is_between && !LacksSnapshotData(rollout)) return "";
   const std::string id = rollout.id.str();
   std::string text =

@@ -17,6 +17,7 @@
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/polling.h"
 #include "controller/rollout/rollback/restore_check.h"
+#include "controller/rollout/rollback/unmoved_data.h"
 
 namespace drover::rollout {
 namespace {
@@ -159,7 +160,7 @@ constexpr GateRule kFirstRules[] = {
     {"images", ImagesArePulled},
     {"Compose files", NobodyElseDeploys, RecordRecreatedContainers},
     {"Compose edits", FilesCanBeEdited},
-    {"backup files and disk space", DataCanBeReplaced},
+    {"backup files and disk space", DataCanBeReplaced, RecordRunningNodes},
     {"evidence", nullptr, [](Engine& e, const StopGate& gate) { ApplyEvidence(e, gate.world); }},
     {"endpoints", nullptr, RecordEndpoints},
     {"failed nodes", nullptr, RecordNeededRestarts}};

@@ -116,6 +116,8 @@ bool HasOldImage(const PlannedMember& planned, const ContainerView& container) {
 void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container,
                   const ClusterObservation* cluster) {
   if (e.plan().request.repair) return;  // its image has usually run before
+  // The container that a rollback has stopped may have had its image all along.
+  if (e.plan().undo && container && container->id == e.member(i).node.former()) return;
   const PlannedMember& planned = e.planned(i);
   const bool has_run = container && container->started_at != Time{} && KeepsData(e.plan(), planned);
   if (e.member(i).NewImageRan() || !has_run) return;

@@ -7,6 +7,7 @@
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/polling.h"
+#include "controller/rollout/rollback/unmoved_data.h"
 
 namespace drover::rollout {
 namespace {
@@ -268,6 +269,7 @@ void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const O
   if (end.state == OperationState::kSucceeded) {
     return companion ? OnCompanionDone(e, i, verb, end) : OnDone(e, i, order, end);
   }
+  NoteUnmovedData(e, i, end);
   const bool gated = !companion && !e.plan().StopsAll();
   if (gated && std::holds_alternative<StopService>(verb) && ReturnsToGate(e, i, end)) return;
   // It makes a container anew that may run meanwhile, started by somebody else.
@@ -291,7 +293,7 @@ void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const O
                  (former ? "; it is running in its previous container again" : ""),
              evidence);
   // What its log says is not about this.
-  if (serves) e.member(i).failure->aftermath = Aftermath::kSettled;
+  if (serves || end.nothing_moved) e.member(i).failure->aftermath = Aftermath::kSettled;
 }
 
 void OnMemberHealth(Engine& e, int i, const HealthSeen& seen) {

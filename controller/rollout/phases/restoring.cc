@@ -9,6 +9,7 @@
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/snapshotting.h"
+#include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/service/serving.h"
 
 namespace drover::rollout {
@@ -169,6 +170,7 @@ void BeginRestore(Engine& e, Phase after, const std::string& reason) {
   e.r().after_restore = after;
   e.r().reason = reason;
   if (after != Phase::kPaused) e.r().holds.clear();
+  if (after != Phase::kPaused) DropCleanupOfBackups(e);
   e.r().rolling.flushed = false;
   e.r().attempts = 0;
   e.r().outcome.clear();

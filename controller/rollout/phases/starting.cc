@@ -10,6 +10,7 @@
 #include "controller/rollout/full_restart/inspect_nodes.h"
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/service/serving.h"
 
 namespace drover::rollout {
@@ -159,6 +160,10 @@ void OnStarted(Engine& e, int i, const UpService& up, const OperationEnd& end) {
     return;
   }
   m.node.StartConfirmed();
+  if (e.plan().request.repair && !up.former.empty()) {  // it was not in the cluster before either
+    m.restoring.fate = planned.name + " was started again as it was";
+    return;
+  }
   m.restoring.awaited = true;
 }
 
@@ -260,13 +265,10 @@ bool AnyAwaited(const Engine& e) {
 }
 
 bool StartsAgain(const Engine& e, const MemberState& m) {
-  if (e.plan().request.repair) return false;
   if (!m.node.stopped() || m.restoring.awaited || !m.restoring.fate.empty()) return false;
   if (m.failure && m.failure->other_data) return false;
   if (MixesVersions(e)) return false;
-  // A cluster that is to be undone serves nobody meanwhile, so that nothing is written to it.
-  const bool undoes = e.plan().undo && e.plan().StopsAll();
-  if (undoes && e.r().after_restore == Phase::kPaused) return false;
+  if (e.plan().request.repair || (e.plan().undo && !m.NewImageRan())) return StartsAsFound(e, m);
   if (e.r().after_restore != Phase::kPaused) return true;
   if (m.step == MemberStep::kHeld) return false;
   if (!e.plan().ChangesImages()) return !m.node.renewed();
@@ -333,6 +335,7 @@ void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
   MemberState& m = e.member(i);
   const OperationOrder& order = std::get<StartOperation>(action.action).order;
   if (end.state == OperationState::kSucceeded) return OnRestoringDone(e, i, order, end);
+  NoteUnmovedData(e, i, end);
   if (StillRuns(e, i, order.verb, end) || end.state == OperationState::kInterrupted) return;
   if (RunsAsBefore(e, i, end) || GoesOnWithFile(e, i, order.verb, end)) return;
   const bool starts = e.IsCompanion(i) ? e.r().after_restore != Phase::kPaused : StartsAgain(e, m);
@@ -374,7 +377,8 @@ void OnRestoringNodes(Engine& e, const NodesSeen& seen) {
       m.version = node->version;
       m.restoring.fate = planned.name + " was started again and runs " + node->version;
       if (e.plan().ChangesImages() && !m.NewImageRan()) {
-        m.restoring.fate += m.return_step == ReturnStep::kRestored ? " with all its data"
+        m.restoring.fate += m.return_step == ReturnStep::kRestored || e.plan().undo
+                                ? " with all its data"
                             : e.plan().ChangesVersion() ? ": the new image never ran on its volume"
                                                         : " with its previous image";
       }

@@ -283,10 +283,14 @@ std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& sta
       continue;
     const std::optional<Time> stopped = i < states.size() ? states[i].operated_at : std::nullopt;
     const ContainerView& container = *service->container;
-    const Time ran_at =
-        stopped ? container.started_at : std::max(container.started_at, container.finished_at);
+    // After a failure, the rollback itself starts the nodes again.
+    const bool restarted = stopped && states[i].container == container.id;
+    Time ran_at = stopped && !restarted ? container.started_at
+                                        : std::max(container.started_at, container.finished_at);
+    if (restarted && container.state == "running") ran_at = Time::max();
     // One that keeps exiting takes no writes.
-    if (ran_at <= stopped.value_or(plan.created_at) || container.restart_count > 0) continue;
+    if (ran_at <= stopped.value_or(plan.created_at) || (container.restart_count > 0 && !restarted))
+      continue;
     return member.name + " has run since the plan was made, and its writes cannot be counted";
   }
   return "";

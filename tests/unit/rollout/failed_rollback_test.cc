@@ -4,6 +4,7 @@
 #include "controller/rollout/control.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/restore_check.h"
+#include "controller/rollout/rollback/unmoved_data.h"
 #include "tests/unit/rollout/matchers.h"
 #include "tests/unit/rollout/undo_runs.h"
 
@@ -20,6 +21,42 @@ class FailedRollbackTest : public ::testing::Test {
     h.Ask(request);
     h.Run([&h] { return h.rollout().phase == Phase::kPaused; });
     ASSERT_EQ(h.rollout().phase, Phase::kPaused) << h.rollout().reason;
+  }
+
+  // On `host`, or on all. Older agents never report `nothing_moved`.
+  static Harness::Override FailMoves(bool nothing_moved = true, const std::string& host = "") {
+    return [=](const Outstanding& o) -> std::optional<EventBody> {
+      const auto* start = std::get_if<StartOperation>(&o.action);
+      if (start == nullptr || (!host.empty() && start->order.host != host)) return std::nullopt;
+      const std::string verb = VerbName(start->order.verb);
+      if (verb != "RestoreVolume" && verb != "SetAsideVolume") return std::nullopt;
+      OperationEnd end;
+      end.state = OperationState::kFailed;
+      end.error = OperationErrorCode::kDiskFull;
+      end.nothing_moved = nothing_moved;
+      return OperationEnded{o.id, end};
+    };
+  }
+
+  Harness Failed(int tier, const Harness::Override& failure = FailMoves()) {
+    Plan plan = *UndoOf(upgrade_, tier);
+    plan.undo->nothing_pending = LeftNothingPending(plan.undo->rollout, {upgrade_.rollout()});
+    Harness h = Back(upgrade_, plan);
+    h.override = failure;
+    RunToPause(h, Request::kStart);
+    h.override = nullptr;
+    return h;
+  }
+
+  static Phase EndAfter(Request request, Harness& h) {
+    h.Ask(request);
+    h.Run();
+    return h.rollout().phase;
+  }
+
+  static int Running(const Harness& h) {
+    return static_cast<int>(
+        std::ranges::count_if(h.members, [](const auto& one) { return one.second.running; }));
   }
 
   Harness upgrade_ = FullStop();
@@ -43,6 +80,59 @@ TEST_F(FailedRollbackTest, TheSnapshotHasToFitBesideThePresentData) {
   Plan plan = *UndoOf(upgrade_, 3);
   plan.snapshot_cost.total_bytes = uint64_t{1} << 50;
   ExpectBlocks(CheckFilesAndSpace(plan, upgrade_.Now()), "the snapshot has about");
+}
+
+TEST_F(FailedRollbackTest, StartsTheSameContainersAgainAndCanBeAbortedOrResumed) {
+  for (const int tier : {2, 3}) {
+    Harness h = Failed(tier);
+    EXPECT_EQ(Running(h), 3);
+    for (const auto& [name, member] : h.members)
+      EXPECT_EQ(member.container->id, upgrade_.members.at(name).container->id);
+    Harness resumed = h;
+    EXPECT_EQ(EndAfter(Request::kAbort, h), Phase::kAborted);
+    EXPECT_EQ(EndAfter(Request::kResume, resumed), Phase::kRolledBack) << resumed.rollout().reason;
+  }
+}
+
+TEST_F(FailedRollbackTest, StartsTheNodeOfTierOneAgain) {
+  std::string name;
+  Harness h = TierOne([](const Harness&) { return true; }, &name);
+  h.override = FailMoves();
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_EQ(Running(h), 3);
+}
+
+TEST_F(FailedRollbackTest, StartsNothingIfAnyDataMayHaveMoved) {
+  for (const Harness& h : {Failed(2, FailMoves(false)), Failed(2, FailMoves(true, "h2"))}) {
+    EXPECT_EQ(Running(h), 0);
+    EXPECT_FALSE(CanAsk(h.rollout(), Request::kAbort).ok());
+  }
+}
+
+TEST_F(FailedRollbackTest, NodesThatWereDownStayDownAndTheAbortEnds) {
+  for (auto& [name, member] : upgrade_.members) {
+    member.running = false;
+    member.container->state = "exited";
+  }
+  Harness h = Failed(2);
+  EXPECT_EQ(EndAfter(Request::kAbort, h), Phase::kAborted);
+  EXPECT_EQ(Running(h), 0);
+}
+
+TEST_F(FailedRollbackTest, NoAbortDropsTheCleanupOfTheUpgrade) {
+  upgrade_ = PausedStop();
+  EXPECT_FALSE(CanAsk(Failed(2).rollout(), Request::kAbort).ok());
+}
+
+TEST_F(FailedRollbackTest, AResumeLosesNoWritesOfTheRestartedNodes) {
+  Harness h = Failed(2), silent = h;
+  h.world.cluster.indices.front().operations = 105;
+  RunToPause(h, Request::kResume);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("5 operations would be lost"));
+  for (auto& [name, member] : silent.members) member.running = false;
+  RunToPause(silent, Request::kResume);
+  EXPECT_THAT(silent.rollout().reason, HasSubstr("cannot be counted"));
 }
 
 }  // namespace

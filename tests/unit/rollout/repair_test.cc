@@ -120,6 +120,36 @@ TEST_F(RepairTest, BacksUpAndStartsOnlyTheNodeThatIsDown) {
               HasSubstr("cannot be rolled back"));
 }
 
+TEST_F(RepairTest, StopsNothingWithoutSpaceForTheBackup) {
+  Break({"h3"}, kOld);
+  Project(healthy_, "h3").services[0].backup = {.copied_bytes = 100 << 20, .free_bytes = 99 << 20};
+  Harness h = Begin();
+  h.Run();
+  EXPECT_EQ(h.rollout().refused, Refused::kCheck);
+  EXPECT_THAT(h.verbs(), IsEmpty());
+}
+
+TEST_F(RepairTest, StartsARunningNodeAgainIfItsDataWasNotMoved) {
+  Break({"h3"}, kOld);
+  Harness h = Begin({kWritten, true});
+  std::optional<ContainerView>& container = h.members["os-3"].container;
+  container->state = "running";
+  Project(h.world, "h3").services[0].container->run = {.started = true};
+  h.members["os-3"].boot = Harness::Member::Boot::kHangs;
+  h.override = [](const Outstanding& o) -> std::optional<EventBody> {
+    const auto* start = std::get_if<StartOperation>(&o.action);
+    if (start == nullptr || VerbName(start->order.verb) != "SetAsideVolume") return std::nullopt;
+    OperationEnd end;
+    end.state = OperationState::kFailed;
+    end.nothing_moved = true;
+    return OperationEnded{o.id, end};
+  };
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused) << h.rollout().reason;
+  EXPECT_EQ(h.Count("StopService os-3"), 1);
+  EXPECT_EQ(container->state, "running");
+}
+
 TEST_F(RepairTest, NoAbortStartsTheImageThatWasTooOld) {
   Break({"h1", "h2", "h3"}, "2.11.0");
   for (int steps = 0;; ++steps) {
