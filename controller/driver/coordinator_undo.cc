@@ -60,9 +60,9 @@ Status SetRollbackWaivers(const std::vector<rollout::Waiver>& waivers,
                           rollout::PlanRequest* request) {
   for (const rollout::Waiver& waiver : waivers) {
     if (waiver.check == "P31" || waiver.check == "P42" || waiver.check == "P44" ||
-        waiver.check == "B10" || waiver.check == rollout::kTrialCheck)
+        waiver.check == "P12" || waiver.check == "B10" || waiver.check == rollout::kTrialCheck)
       continue;
-    return InvalidArgument("a rollback can waive only P31, P42, P44, B10 and T1, not " +
+    return InvalidArgument("a rollback can waive only P12, P31, P42, P44, B10 and T1, not " +
                            waiver.check);
   }
   request->waivers = waivers;

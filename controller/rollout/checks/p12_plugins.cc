@@ -21,7 +21,7 @@ const ImageView* NewImage(const CheckInput& in, const Match& match, std::string*
 }
 
 struct Findings {
-  std::vector<std::string> missing, unknown, unreadable, installed_at_startup;
+  std::vector<std::string> missing, unknown, unreadable, installed_at_startup, added_by_hand;
 };
 
 bool IsInstalledAtStartup(const Match& match, const std::string& plugin) {
@@ -40,6 +40,11 @@ void LookAtPlugins(const CheckInput& in, const Match& match, Findings* out) {
     return;
   }
   if (match.node->plugins->empty()) return;
+  if (match.service != nullptr) {
+    for (const std::string& plugin : PluginsAddedByHand(*match.service, *match.node))
+      out->added_by_hand.push_back(plugin + " was installed inside the container of " +
+                                   match.Name());
+  }
   std::string reference;
   const ImageView* image = NewImage(in, match, &reference);
   const std::string host = match.spec->host;
@@ -76,6 +81,12 @@ Finding RunP12(const CheckInput& in) {
                      std::string(built || in.request.from_files ? "use --from-files"
                                                                 : "pass it with --image") +
                      "; if the container gets them in another way: --waive P12 --reason TEXT");
+  }
+  if (!seen.added_by_hand.empty()) {
+    return Warn(
+        Join(seen.added_by_hand) +
+            ": the previous image lacks it, and so would a node that returns to that image",
+        "to be able to go back, first move to an image of the running version that has the plugin");
   }
   if (!seen.unreadable.empty()) {
     return NotChecked(Join(seen.unreadable) + "; its plugins will not be checked",

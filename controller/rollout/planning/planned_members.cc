@@ -89,6 +89,7 @@ PlannedMember ToPlanned(const Match& match, const PlanRequest& request,
     }
     if (match.node != nullptr && request.kind == Kind::kUpgrade) {
       NoteTag(match.node->version, &member);
+      member.needed_plugins = PluginsAddedByHand(*match.service, *match.node);
     }
   }
   return member;

@@ -85,4 +85,17 @@ std::string HomeOf(const NodeView& node) {
   return home == node.settings.end() || !home->second.starts_with('/') ? "" : home->second;
 }
 
+std::vector<std::string> PluginsAddedByHand(const ServiceView& service, const NodeView& node) {
+  std::vector<std::string> names;
+  if (!node.plugins) return names;
+  for (const auto& plugin : *node.plugins) {
+    const auto adds_it = [&plugin](const Difference& one) {
+      return one.kind == DifferenceKind::kFile && one.now == "added" &&
+             one.name.ends_with("/plugins/" + plugin.first);
+    };
+    if (std::ranges::any_of(service.differences, adds_it)) names.push_back(plugin.first);
+  }
+  return names;
+}
+
 }  // namespace drover::rollout

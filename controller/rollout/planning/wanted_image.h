@@ -55,6 +55,9 @@ std::string HomeOf(const NodeView& node);
 // Since 2.12 the image does not start without it where it makes sample certificates.
 inline constexpr char kAdminPassword[] = "OPENSEARCH_INITIAL_ADMIN_PASSWORD";
 
+// The node's plugins that somebody has installed in its container. Its image lacks them.
+std::vector<std::string> PluginsAddedByHand(const ServiceView& service, const NodeView& node);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_WANTED_IMAGE_H_

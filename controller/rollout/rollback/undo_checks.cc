@@ -318,6 +318,7 @@ std::vector<CheckResult> RunUndoChecks(const Plan& plan, const World& world) {
   results.push_back(CheckRecreated(plan, world));
   results.push_back(CheckForegroundCompose(plan, world));
   results.push_back(CheckRollbackImages(plan, world));
+  if (const auto plugins = CheckRollbackPlugins(plan, world)) results.push_back(*plugins);
   if (!plan.spec.hooks.empty()) results.push_back(CheckRollbackHooks(plan, world));
   if (plan.undo->tier == 3) results.push_back(CheckRestoreRequests(plan, world));
   if (plan.request.from_files) results.push_back(CheckRevertedFiles(plan, world));

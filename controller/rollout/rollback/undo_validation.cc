@@ -53,6 +53,32 @@ Finding JudgeRollbackImages(const Plan& plan, const World& world) {
       Pass("OpenSearch " + plan.Target() + " is in the image of " + Join(checked)));
 }
 
+Finding JudgeRollbackPlugins(const Plan& plan, const World& world) {
+  std::vector<std::string> missing, unknown;
+  for (const PlannedMember& member : plan.members) {
+    const ProjectView* project = world.Project(member.host, member.project);
+    const auto images = project == nullptr ? std::vector<ImageView>() : project->images;
+    const auto image = std::ranges::find(images, SourceImage(member), &ImageView::reference);
+    for (const std::string& plugin : member.needed_plugins) {
+      const std::string what = plugin + " in " + SourceImage(member) + " on " + member.host;
+      if (image == images.end() || !image->entries) {
+        unknown.push_back(what);
+      } else if (std::ranges::count(*image->entries, plugin) == 0) {
+        missing.push_back("there is no " + what);
+      }
+    }
+  }
+  if (!missing.empty()) {
+    return Block(Join(missing) + "; it was installed inside the previous container",
+                 "build an image of " + plan.Target() +
+                     " with the plugin there, and give it that name with docker tag; if no index "
+                     "uses the plugin: --waive P12 --reason TEXT");
+  }
+  if (unknown.empty()) return Pass("the image has the plugins of the previous container");
+  return NotChecked("not seen yet: " + Join(unknown),
+                    "nothing to do: it is checked after the pull");
+}
+
 // The trial restore uses the present registration, the new cluster the plan's copy without secrets.
 bool RegistrationNeedsSecret(const Plan& plan, const World& world) {
   const auto has_secret = [&plan](const RepositoryView& one) {
@@ -114,6 +140,13 @@ CheckResult CheckRollbackImages(const Plan& plan, const World& world) {
                 .title = "Rollback images",
                 .not_waivable = "another version cannot use the restored data"},
                JudgeRollbackImages(plan, world), plan.request);
+}
+
+std::optional<CheckResult> CheckRollbackPlugins(const Plan& plan, const World& world) {
+  const auto needs_none = [](const PlannedMember& one) { return one.needed_plugins.empty(); };
+  if (plan.Reverts() || std::ranges::all_of(plan.members, needs_none)) return std::nullopt;
+  return Judge({.id = "P12", .title = "Plugins in the previous image"},
+               JudgeRollbackPlugins(plan, world), plan.request);
 }
 
 CheckResult CheckRestoreRequests(const Plan& plan, const World& world) {

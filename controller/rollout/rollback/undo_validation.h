@@ -20,6 +20,9 @@ inline bool LacksAdminCertificate(const ClusterSpec& spec) {
   return !spec.auth.username.empty() && spec.tls.client_certificate.empty();
 }
 
+// P12. No value unless a plugin was installed inside a container that the upgrade has replaced.
+std::optional<CheckResult> CheckRollbackPlugins(const Plan& plan, const World& world);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_UNDO_VALIDATION_H_

@@ -23,8 +23,12 @@ void NoteImages(Engine& e, const World& world) {
 
 // It pauses instead of failing: its cluster may be down.
 void OnRollbackImagesSeen(Engine& e, const World& world) {
-  const CheckResult check = CheckRollbackImages(e.plan(), world);
+  CheckResult check = CheckRollbackImages(e.plan(), world);
   Replace(check, &e.r().checks);
+  if (const auto plugins = CheckRollbackPlugins(e.plan(), world)) {
+    Replace(*plugins, &e.r().checks);
+    if (check.verdict != Verdict::kBlock) check = *plugins;
+  }
   if (check.verdict != Verdict::kBlock) return BeginRolling(e);
   // The operator replaces the image, and the next check looks at that one.
   for (MemberState& m : e.r().members) m.image_id.clear();

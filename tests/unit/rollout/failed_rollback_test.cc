@@ -135,5 +135,24 @@ TEST_F(FailedRollbackTest, AResumeLosesNoWritesOfTheRestartedNodes) {
   EXPECT_THAT(silent.rollout().reason, HasSubstr("cannot be counted"));
 }
 
+TEST(AddedPluginTest, WarnsBeforeTheUpgradeAndBlocksItsRollback) {
+  World world = HealthyWorld();
+  Node(world, "os-2").plugins->emplace("fold", kOld);
+  ProjectView& project = Project(world, "h2");
+  project.services[0].differences = {
+      {DifferenceKind::kFile, PluginFolder() + "/fold", "added", "", true}};
+  project.images[0].entries->emplace_back("fold");
+  const Plan plan = *MakePlan(PlanId("7f3c9a1e"), UpgradeRequest(), HealthySpec(), world, {});
+  ExpectWarns(*FindCheck(plan.checks, "P12"), "fold was installed inside the container of os-2");
+  Harness upgrade(plan, world);
+  upgrade.Ask(Request::kStart);
+  upgrade.Run();
+  ImageView& old = Project(upgrade.world, "h2").images[0];
+  old.reference = plan.members[0].from_image;
+  ExpectPasses(*FindCheck(UndoOf(upgrade, 3)->checks, "P12"), "has the plugins");
+  old.entries->pop_back();
+  ExpectBlocks(*FindCheck(UndoOf(upgrade, 3)->checks, "P12"), "there is no fold in");
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing
