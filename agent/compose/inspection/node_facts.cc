@@ -90,6 +90,9 @@ void AddLastExit(Engine* engine, const ContainerDetail& container, v1::NodeFacts
   const LastExit last = ReadLastExit(engine, container);
   if (last.code) facts->set_exit_code(*last.code);
   facts->set_oom_killed(last.oom_killed);
+}
+
+void AddLog(Engine* engine, const ContainerDetail& container, v1::NodeFacts* facts) {
   if (!container.error.empty()) return facts->add_log(ShowableLine(container.error));
   for (const std::string& line : ReadMessages(engine, container, kNodeLogLines))
     facts->add_log(line);
@@ -128,6 +131,7 @@ v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeS
       facts.set_listens(false);
   }
   if (!facts.listens()) AddLastExit(engine, container, &facts);
+  AddLog(engine, container, &facts);
   return facts;
 }
 

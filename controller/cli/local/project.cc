@@ -218,7 +218,7 @@ StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::s
     return Unavailable(
         "cannot examine cluster " + found.file.name + ": " + error +
         "\nIf it is still starting, wait and try again. If it needs other connection "
-        "settings, edit the output of drover cluster discover and pass it as --cluster-file");
+        "settings, edit the output of drover cluster discover, and pass it as --cluster-file");
   }
   if (const auto& absent = found.discovered.absent_nodes(); !absent.empty()) {
     return FailedPrecondition(

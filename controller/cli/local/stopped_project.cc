@@ -70,12 +70,17 @@ StatusOr<ClusterFile> RegisterForRepair(Session& session, const Inspection& insp
   DROVER_ASSIGN_OR_RETURN(const auto registered, RegisteredClusters(session));
   DROVER_ASSIGN_OR_RETURN(InspectedNodes nodes,
                           ChooseDownCluster(inspection, registered, session.options().cluster));
+  bool is_silent = false;
   if (nodes.empty()) {
     StatusOr<ClusterFile> found = RegisterProject(session, inspection, false);
     // A node that runs but cannot join the others is discovered as a cluster of its own.
-    if (found.status().code() != StatusCode::kInvalidArgument ||
-        !session.options().cluster_file.empty() || !AreOneCluster(inspection.nodes))
-      return found;
+    const bool is_split =
+        found.status().code() == StatusCode::kInvalidArgument && AreOneCluster(inspection.nodes);
+    // The disk and the log of a node that does not answer can still be read.
+    is_silent = found.status().code() == StatusCode::kUnavailable &&
+                (inspection.nodes.size() == 1 || AreOneCluster(inspection.nodes));
+    if ((!is_split && !is_silent) || !session.options().cluster_file.empty()) return found;
+    if (is_silent) session.Say(Message(found.status()), Tone::kWarn);
     nodes = inspection.nodes;
   }
   if (!session.options().cluster_file.empty()) {
@@ -90,7 +95,7 @@ StatusOr<ClusterFile> RegisterForRepair(Session& session, const Inspection& insp
   DROVER_ASSIGN_OR_RETURN(const std::vector<OpenWork> open, ListOpenWork(session.connection()));
   if (known != registered.end() && std::ranges::count(open, file.name, &OpenWork::cluster) > 0)
     return *known;
-  if (2 * std::ranges::count(nodes, "", &InspectedNode::down) > std::ssize(nodes)) {
+  if (!is_silent && 2 * std::ranges::count(nodes, "", &InspectedNode::down) > std::ssize(nodes)) {
     for (const InspectedNode& node : nodes) {
       if (!node.down.empty()) continue;
       auto found =
@@ -99,7 +104,7 @@ StatusOr<ClusterFile> RegisterForRepair(Session& session, const Inspection& insp
     }
   }
   if (known != registered.end() &&
-      (!known->is_generated || std::ranges::is_permutation(known->members, members)))
+      (is_silent || !known->is_generated || std::ranges::is_permutation(known->members, members)))
     return *known;
   DROVER_RETURN_IF_ERROR(Register(session, file, "the default cluster file"));
   return file;

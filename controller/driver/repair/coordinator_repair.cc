@@ -6,6 +6,7 @@
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/live_coordinator.h"
 #include "controller/driver/new_id.h"
+#include "controller/driver/repair/disk_advice.h"
 #include "controller/driver/repair/repair_search.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/identity.h"
@@ -33,7 +34,7 @@ void AddVolumeBackups(fleet::Leftovers& leftovers, const rollout::MemberSpec& me
     return report->Advise({"The backups cannot be listed: " + Message(found.status())});
   for (const fleet::Leftover& one : *found) {
     if (one.project != member.project || one.service != member.service ||
-        one.kind == fleet::LeftoverKind::kImage)
+        one.kind == fleet::LeftoverKind::kImage || one.missing || one.temporary)
       continue;
     report->Advise({"A backup of " + FormatTime(one.created_at) + " is in " + one.path});
   }
@@ -163,6 +164,9 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   }
   DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, kRolloutsWithBackups));
   if (std::ranges::none_of(report.nodes, &rollout::DiagnosedNode::down)) {
+    if (!world.cluster_error.empty()) AdviseOnSilentNodes(&report);
+    // The checks would only wait for the same silent cluster.
+    if (AdviseOnFullDisks(leftovers_, &report) && !world.cluster_error.empty()) return report;
     AdviseIfNewCluster(leftovers_, newest, world, &report);
     for (const auto& mismatch : rollout::FindDashboardsMismatches(draft.spec, world)) {
       if (!mismatch.only_patch) report.Advise({mismatch.text + ". To fix it:", mismatch.command});
@@ -173,6 +177,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   }
   draft.last_upgrade = LastUpgrade(newest, report);
   AdviseFromLogs(draft.spec, world, diagnose_only, &report);
+  AdviseOnFullDisks(leftovers_, &report);
   if (!diagnose_only)
     DROVER_RETURN_IF_ERROR(
         SearchRepair(agents_, draft, world, rollout::ParseVersion(request.to_version), &report));
