@@ -6,6 +6,7 @@
 
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/planning/gates.h"
+#include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/polling.h"
 #include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/service/serving.h"
@@ -36,10 +37,27 @@ std::string RecoveryMark(const ClusterObservation& cluster) {
          std::to_string(r.files_done) + "/" + std::to_string(r.translog_done);
 }
 
+// OpenSearch gives up on a shard after five attempts, so no wait opens a primary that has failed.
+// A repair reports such shards in its outcome.
+Millis StallLimit(const Engine& e, const ClusterObservation& cluster) {
+  constexpr Millis kBetweenAttempts{5'000};
+  const HealthView& health = cluster.health;
+  const auto has_failed = [&e](const ShardView& copy) {
+    return copy.primary && copy.state == ShardState::kUnassigned &&
+           copy.unassigned_reason == "ALLOCATION_FAILED" &&
+           std::ranges::count(e.plan().homeless,
+                              HomelessReplicas{copy.index, copy.shard, kRedShard}) == 0;
+  };
+  const bool is_final = !e.plan().request.repair && Missing(e, cluster).empty() &&
+                        health.initializing + health.in_flight_fetch + health.pending_tasks == 0 &&
+                        std::ranges::any_of(cluster.shards, has_failed);
+  return is_final ? kBetweenAttempts : e.rules().recover_stall;
+}
+
 // How long nothing may move. Longer where the cluster does not say how far its copies are: a large
 // one would begin anew for nothing.
 Millis PatienceWithCopies(const Engine& e, const ClusterObservation& cluster) {
-  const Millis stall = e.rules().recover_stall;
+  const Millis stall = StallLimit(e, cluster);
   const bool untold = cluster.health.initializing > 0 && cluster.recovery.shards == 0;
   return untold ? stall : std::min(kHangsAfter, stall);
 }
@@ -51,7 +69,7 @@ void OnRecoveryStalled(Engine& e, const ObserveWorld& asked, const ClusterObserv
     e.Do(kOwnSlot, "explain", ObserveWorld::ForUnassignedShards());
   } else {
     std::string reason =
-        "no recovery progress for " + FormatDuration(e.rules().recover_stall) + ": " + why;
+        "no recovery progress for " + FormatDuration(StallLimit(e, cluster)) + ": " + why;
     if (!cluster.explanation.text.empty())
       reason += "; the cluster says: " + cluster.explanation.text;
     Pause(e, reason);
@@ -131,7 +149,7 @@ void OnRecovering(Engine& e, const std::vector<int>& batch, const ObserveWorld& 
   }
   const std::string mark = RecoveryMark(world.cluster);
   if (BeginsCopiesAnew(e, mark, world.cluster)) return;
-  if (e.Stalled(mark, e.rules().recover_stall)) {
+  if (e.Stalled(mark, StallLimit(e, world.cluster))) {
     return OnRecoveryStalled(e, asked, world.cluster, verdict.reasons.front());
   }
   for (int i : batch) {

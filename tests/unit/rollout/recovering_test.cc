@@ -67,6 +67,28 @@ TEST_F(RecoveryTest, OneHugeShardThatMovesIsProgress) {
   EXPECT_EQ(reroutes, 0);
 }
 
+TEST_F(RecoveryTest, AFailedPrimaryIsRetriedOnceAndNotAwaited) {
+  Yellow([] { return RecoveryView{}; });
+  const auto yellow = h.override;
+  h.override = [&](const Outstanding& action) {
+    auto answer = yellow(action);
+    if (Observed* seen = answer ? std::get_if<Observed>(&*answer) : nullptr) {
+      ClusterObservation& cluster = seen->world.cluster;
+      cluster.health.status = "red";
+      cluster.health.initializing = 0;
+      cluster.shards.push_back(testing::CopyOf("folded", true));
+      cluster.shards.back().unassigned_reason = "ALLOCATION_FAILED";
+    }
+    return answer;
+  };
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_THAT(h.rollout().reason,
+              HasSubstr("no recovery progress for " + FormatDuration(Millis(5'000))));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("the cluster says"));
+  EXPECT_EQ(reroutes, 1);
+}
+
 TEST_F(RecoveryTest, SaysWhichOtherMemberIsAway) {
   Yellow([] { return RecoveryView{}; });
   const auto yellow = h.override;
