@@ -45,6 +45,7 @@ drover_lab_script(lab_single_host_official lab-all single_host_test.py ${PROJECT
 drover_lab_script(lab_single_host_faults lab-all single_host_test.py ${PROJECT_BINARY_DIR}/bin LongFaultTest)
 drover_lab_script(lab_repair lab repair_test.py ${PROJECT_BINARY_DIR}/bin SetBackTest)
 drover_lab_script(lab_repair_versions lab-all repair_test.py ${PROJECT_BINARY_DIR}/bin LongVersionTest)
+drover_lab_script(lab_own_disk lab-all volumes_test.py ${PROJECT_BINARY_DIR}/bin LongOwnDiskTest)
 drover_lab_script(lab_repair_causes lab-all repair_test.py ${PROJECT_BINARY_DIR}/bin LongCauseTest)
 drover_lab_script(lab_safeguards lab safeguards_test.py ${PROJECT_BINARY_DIR}/bin OneNodeTest)
 drover_lab_script(lab_safeguards_return lab-all safeguards_test.py ${PROJECT_BINARY_DIR}/bin LongReturnTest)
