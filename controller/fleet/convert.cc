@@ -7,7 +7,7 @@
 #include "controller/fleet/agents.h"
 #include "controller/fleet/comparison.h"
 #include "controller/fleet/convert_start.h"
-#include "controller/model/node_files.h"
+#include "controller/fleet/convert_volumes.h"
 
 namespace drover::fleet {
 namespace {
@@ -66,32 +66,6 @@ void Fill(const rollout::UpService& verb, pb::Verb* out) {
   out->mutable_up_service()->set_recreate(verb.recreate);
   if (verb.kept != rollout::Kept{}) Fill(verb.kept, out->mutable_up_service()->mutable_kept());
   out->mutable_up_service()->set_or_former(verb.or_former);
-}
-void Fill(const rollout::CopyVolume& verb, pb::Verb* out) {
-  out->mutable_copy_volume()->set_service(verb.service);
-  out->mutable_copy_volume()->set_path(verb.path);
-  out->mutable_copy_volume()->set_name(verb.name);
-  out->mutable_copy_volume()->set_purpose(static_cast<pb::CopyPurpose>(verb.purpose));
-  out->mutable_copy_volume()->set_or_configured(verb.or_configured);
-  for (const char* files : rollout::kWriteOnceFiles)
-    out->mutable_copy_volume()->add_write_once(files);
-  out->mutable_copy_volume()->add_omitted(rollout::kSnapshotCache);
-  out->mutable_copy_volume()->set_checksum_marker(std::string(rollout::kLuceneFooter));
-}
-void Fill(const rollout::ReleaseBackup& verb, pb::Verb* out) {
-  out->mutable_release_backup()->set_service(verb.service);
-  out->mutable_release_backup()->set_name(verb.name);
-}
-void Fill(const rollout::RestoreVolume& verb, pb::Verb* out) {
-  out->mutable_restore_volume()->set_service(verb.service);
-  out->mutable_restore_volume()->set_path(verb.path);
-  out->mutable_restore_volume()->set_name(verb.name);
-  out->mutable_restore_volume()->set_aside(verb.aside);
-}
-void Fill(const rollout::SetAsideVolume& verb, pb::Verb* out) {
-  out->mutable_set_aside_volume()->set_service(verb.service);
-  out->mutable_set_aside_volume()->set_path(verb.path);
-  out->mutable_set_aside_volume()->set_name(verb.name);
 }
 void Fill(const rollout::RunHook& verb, pb::Verb* out) {
   static_assert(static_cast<int>(rollout::HookPart::kAction) + 1 == pb::HOOK_PART_ACTION);
