@@ -55,5 +55,6 @@ drover_room(drover_api
     snapshots/snapshots.cc
     server/stream.cc
     server/unary.cc
+    hosts/expired_backups.cc
   DEPENDS drover_attention drover_jobs drover_driver drover_convert drover_opensearch drover_campaign drover_rollout drover_rpc drover_crypto drover_control_proto
           drover_base)

@@ -14,7 +14,7 @@ drover_room(drover_cli
     commands/cluster_apply.cc commands/cluster_now.cc render/verdict.cc commands/keep_backups.cc commands/outdated.cc
     commands/controller.cc commands/host_maintenance.cc commands/token.cc
     local/calls.cc local/cluster_file.cc local/hints.cc local/local.cc local/login.cc local/planning.cc local/policy.cc
-    local/process.cc local/programs.cc local/project.cc local/registry.cc local/startup.cc local/supervisor.cc
+    local/process.cc local/programs.cc local/project.cc local/registry.cc local/startup.cc local/supervisor.cc older_history.cc
   DEPENDS drover_args drover_control_proto drover_rpc drover_crypto drover_base drover_yaml)
 
 drover_program(drover static SOURCES main.cc DEPENDS drover_cli)

@@ -23,37 +23,9 @@ namespace {
 // Earlier attempts of a rollback are among these.
 constexpr size_t kEarlierRollouts = 100;
 
-// Newest first: every rollout of the cluster since `since`, however many, and some before it.
-StatusOr<std::vector<rollout::Rollout>> HistorySince(store::RolloutStore& store,
-                                                     const rollout::Rollout& since) {
-  const std::string& cluster = since.plan->spec.name;
-  DROVER_ASSIGN_OR_RETURN(const auto entries, store.FindEntries({.cluster = cluster}));
-  const auto found = std::ranges::find(entries, since.id.str(), &store::Entry::id);
-  return store.ListRollouts(cluster,
-                            static_cast<size_t>(found - entries.begin()) + kEarlierRollouts);
-}
-
-// An older rollout than the last one that changed images is not undone: what followed rests on it.
-// What was undone itself counts no more, and neither do the rollbacks that did it or tried.
-Status CheckNewest(const rollout::Rollout& undone, const std::vector<rollout::Rollout>& newest) {
-  const std::string id = undone.id.str();
-  if (const rollout::Rollout* rollback = rollout::UndoneBy(id, newest)) {
-    return FailedPrecondition("rollout " + id + " was already rolled back by rollback " +
-                              rollback->id.str() + ", to " + rollback->plan->Target() +
-                              ". To see what runs now: drover status");
-  }
-  for (const rollout::Rollout& rollout : newest) {
-    if (rollout.id == undone.id) return OkStatus();
-    const std::string& of = rollout.plan->undo ? rollout.plan->undo->rollout : rollout.id.str();
-    const bool changed_images = rollout.plan->ChangesVersion() && rollout::NewImageRan(rollout);
-    if (of == id || !changed_images || rollout::UndoneBy(of, newest) != nullptr) continue;
-    const std::string what =
-        rollout.plan->undo ? "rollback " + rollout.id.str() + " of rollout " + of : "rollout " + of;
-    return FailedPrecondition(what + " came after " + id + " and changed images: roll back " +
-                              (rollout.plan->undo ? of : "that one") +
-                              " first: drover rollout rollback " + of);
-  }
-  return OkStatus();
+StatusOr<rollout::UpgradeHistory> HistorySince(store::RolloutStore& store,
+                                               const rollout::Rollout& since) {
+  return LoadHistory(store, since.plan->spec.name, since.id.str(), kEarlierRollouts);
 }
 
 Status SetRollbackWaivers(const std::vector<rollout::Waiver>& waivers,
@@ -127,20 +99,24 @@ Status LiveCoordinator::InspectBeforeAbort(const RolloutId& id) {
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
     const std::string& rollout_id, int tier, const std::string& by,
     const std::vector<rollout::Waiver>& waivers) {
-  DROVER_ASSIGN_OR_RETURN(rollout::Rollout undone, Get(rollout_id));
-  const std::string& cluster = undone.plan->spec.name;
-  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest, HistorySince(store_, undone));
-  DROVER_RETURN_IF_ERROR(CheckNewest(undone, newest));
-  rollout::TakeRepositoriesOfAttempts(newest, &undone);
+  DROVER_ASSIGN_OR_RETURN(const rollout::Rollout stored, Get(rollout_id));
+  const std::string& cluster = stored.plan->spec.name;
+  DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory upgrades, HistorySince(store_, stored));
+  const std::vector<rollout::Rollout>& newest = upgrades.rollouts();
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
   const rollout::World seen =
       observer_.Observe(spec, {.repository = false, .reconnected = true, .operations = true});
+  DROVER_RETURN_IF_ERROR(upgrades.CheckOrder(stored.id.str(), &seen));
+  rollout::Rollout undone = upgrades.WithLaterChanges(stored);
   DROVER_ASSIGN_OR_RETURN(rollout::PlanRequest request, rollout::UndoRequest(undone, tier, seen));
+  if (request.tier == 3) undone = upgrades.WithSnapshotInventory(undone);
+  rollout::TakeRepositoriesOfAttempts(newest, &undone);
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &request));
   request.from_files = request.from_files || spec.external_files;
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));
   options.backup = undone.backups.ForRollback(undone.members).name;
   if (request.tier == 3) {
+    options.count = true;
     options.way_back = {undone.plan->SnapshotRepository(), undone.SnapshotName(),
                         rollout::StoredRepository(*undone.plan)};
   }
@@ -153,7 +129,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
                                                                     undone, spec, world, history));
   plan.created_by = by;
   // As they were before the look, which takes its time: what goes on meanwhile makes it stale.
-  plan.undo->basis = rollout::BasisOf(undone, newest);
+  plan.undo->basis = rollout::BasisOf(stored, newest);
   plan.undo->nothing_pending = rollout::LeftNothingPending(plan.undo->rollout, newest);
   DROVER_RETURN_IF_ERROR(store_.SavePlan(plan));
   return std::make_shared<const rollout::Plan>(std::move(plan));
@@ -164,7 +140,8 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRevert(
     const std::vector<rollout::Waiver>& waivers) {
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout named, Get(rollback_id));
   const std::string& cluster = named.plan->spec.name;
-  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest, HistorySince(store_, named));
+  DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory upgrades, HistorySince(store_, named));
+  const std::vector<rollout::Rollout>& newest = upgrades.rollouts();
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout* rollback,
                           rollout::FindRollbackToRevert(named.id, newest));
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout upgrade, Get(rollback->plan->undo->rollout));
@@ -189,16 +166,21 @@ Status LiveCoordinator::CheckStillFits(const rollout::Plan& plan, Refusal* refus
   const RolloutId id(plan.undo->rollout);
   DROVER_ASSIGN_OR_RETURN(rollout::Rollout undone, store_.LoadRollout(id));
   if (const rollout::Rollout* active = driver_->Find(id)) undone = *active;
-  DROVER_ASSIGN_OR_RETURN(const std::vector<rollout::Rollout> newest, HistorySince(store_, undone));
-  const Status status =
-      plan.Reverts() ? rollout::FindRollbackToRevert(RolloutId(plan.undo->reverts), newest).status()
-                     : CheckNewest(undone, newest);
+  DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory upgrades, HistorySince(store_, undone));
+  const std::vector<rollout::Rollout>& newest = upgrades.rollouts();
+  const std::vector<std::string> changes = rollout::ChangedSince(plan, undone, newest);
+  Status status;
+  if (plan.Reverts()) {
+    status = rollout::FindRollbackToRevert(RolloutId(plan.undo->reverts), newest).status();
+  } else if (!changes.empty() || upgrades.UndoneBy(id.str()) != nullptr) {
+    // Otherwise the plan has judged the same later rollouts, and with an observation.
+    status = upgrades.CheckOrder(id.str());
+  }
   if (!status.ok()) {
     refusal->reason = RefusalReason::kStale;
     refusal->changes = {Message(status)};
     return FailedPrecondition("the plan is stale: " + Message(status));
   }
-  const std::vector<std::string> changes = rollout::ChangedSince(plan, undone, newest);
   if (changes.empty()) return OkStatus();
   refusal->reason = RefusalReason::kStale;
   refusal->changes = changes;

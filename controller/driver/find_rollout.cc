@@ -83,4 +83,20 @@ StatusOr<std::vector<rollout::Rollout>> OpenRollouts(store::RolloutStore& store,
   return rollouts;
 }
 
+StatusOr<rollout::UpgradeHistory> LoadHistory(store::RolloutStore& store,
+                                              const std::string& cluster, const std::string& since,
+                                              size_t earlier) {
+  DROVER_ASSIGN_OR_RETURN(auto entries, store.FindEntries({.cluster = cluster}));
+  const auto later = std::ranges::find(entries, since, &store::Entry::id) - entries.begin();
+  entries.resize(std::min(entries.size(), static_cast<size_t>(later) + 1 + earlier));
+  std::vector<rollout::Rollout> rollouts;
+  for (const store::Entry& entry : entries) {
+    StatusOr<rollout::Rollout> one = store.LoadRollout(RolloutId(entry.id));
+    if (one.status().code() == StatusCode::kNotFound) continue;  // it has just expired
+    DROVER_RETURN_IF_ERROR(one.status());
+    rollouts.push_back(*std::move(one));
+  }
+  return rollout::UpgradeHistory(std::move(rollouts));
+}
+
 }  // namespace drover::driver

@@ -8,6 +8,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 #include "controller/store/rollout_store.h"
 
 namespace drover::driver {
@@ -30,6 +31,11 @@ StatusOr<std::vector<rollout::Rollout>> LoadRollouts(store::RolloutStore& store,
 // Of all clusters if `cluster` is empty.
 StatusOr<std::vector<rollout::Rollout>> OpenRollouts(store::RolloutStore& store,
                                                      const std::string& cluster);
+
+// Back to the rollout `since` and `earlier` more; all of them if there is none with that ID.
+StatusOr<rollout::UpgradeHistory> LoadHistory(store::RolloutStore& store,
+                                              const std::string& cluster,
+                                              const std::string& since = "", size_t earlier = 0);
 
 }  // namespace drover::driver
 

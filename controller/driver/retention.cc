@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "common/base/log.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::driver {
 namespace {
@@ -14,17 +15,6 @@ constexpr Millis kSweepInterval{3'600'000};
 // Running rollouts share the database, so deletions are short transactions with gaps.
 constexpr size_t kRemovalBatch = 20;
 constexpr Millis kRemovalGap{5};
-
-// Even a superseded upgrade can be rolled back, once the later ones have been. Rollbacks record
-// which upgrades are undone, and can be reverted.
-bool IsNeededForRollback(const rollout::Rollout& rollout) {
-  const auto changed = [](const rollout::MemberState& node) {
-    return node.NewImageRan() || node.backup.taken();
-  };
-  return rollout.plan->undo ||
-         (rollout.plan->ChangesVersion() && (std::ranges::any_of(rollout.members, changed) ||
-                                             std::ranges::any_of(rollout.companions, changed)));
-}
 
 // A rollout that was closed can be the only record of what must be restored by hand.
 bool HasPendingCleanup(const rollout::Rollout& rollout) {
@@ -94,7 +84,8 @@ Status Retention::SweepRollouts(Time cutoff, std::set<std::string> needed) {
   for (const store::Entry& entry : old) {
     if (stopping_ || needed.contains(entry.id)) continue;
     DROVER_ASSIGN_OR_RETURN(const auto rollout, rollouts_.LoadRollout(RolloutId(entry.id)));
-    if (!IsNeededForRollback(rollout) && !HasPendingCleanup(rollout)) expired.push_back(entry.id);
+    if (!rollout::IsNeededForRollback(rollout) && !HasPendingCleanup(rollout))
+      expired.push_back(entry.id);
   }
   return Remove(store::EntryKind::kRollout, expired, "rollouts");
 }

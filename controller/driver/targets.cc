@@ -268,10 +268,13 @@ std::map<rollout::Version, std::string> FindMissingImages(
 
 std::set<rollout::Version> RolledBackIn(const std::vector<rollout::Rollout>& newest) {
   std::set<rollout::Version> seen, rolled_back;
+  const rollout::UpgradeHistory history(newest);
   for (const rollout::Rollout& one : newest) {
     if (!one.plan->request.HasTarget() || one.plan->members.empty()) continue;
-    const bool undone = rollout::UndoneBy(one.id.str(), newest) != nullptr ||
-                        (one.phase == rollout::Phase::kAborted && rollout::HasReturned(one));
+    const bool all_returned =
+        one.plan->ChangesVersion() && rollout::HasReturned(one) && !rollout::NewImageRan(one);
+    const bool undone = history.UndoneBy(one.id.str()) != nullptr ||
+                        (one.phase == rollout::Phase::kAborted && all_returned);
     if (!undone && one.phase != rollout::Phase::kSucceeded) continue;
     const auto tag = rollout::ParseVersionTag(one.plan->members.front().to_image);
     const auto version =

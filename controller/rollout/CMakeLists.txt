@@ -151,6 +151,7 @@ drover_room(drover_rollout
     wait.cc
     waits.cc
     rollback/lost_writes.cc
+    rollback/upgrade_history.cc
     backups/volume_backups.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)

@@ -40,6 +40,7 @@ std::string_view SummaryOf(std::string_view method) {
       {"ListClusters", "List registered clusters with their versions and health"},
       {"HandOver", "Make a standby controller the leader"},
       {"ListEvents", "List events after a sequence number, oldest first"},
+      {"ListExpiredBackups", "List a cluster's backups, and why each has expired or is kept"},
       {"ListExpiredSnapshots", "List Drover's snapshots that a retention rule would delete"},
       {"ListHosts", "List all hosts in one message; use StreamHosts for more than 3,000"},
       {"ListIndexes", "List a cluster's indexes, including hidden, closed and system indexes"},

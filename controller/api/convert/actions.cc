@@ -14,7 +14,6 @@
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
-#include "controller/rollout/rollback/undo_refusal.h"
 
 namespace drover::api {
 namespace {
@@ -64,7 +63,8 @@ pb::Action Look(const std::string& text, const std::string& command) {
 // Actions of one rollout, in the order in which they are added.
 class Offer {
  public:
-  explicit Offer(const Rollout& rollout) : rollout_(rollout), id_(rollout.id.str()) {}
+  Offer(const Rollout& rollout, const rollout::UpgradeHistory* history)
+      : rollout_(rollout), history_(history), id_(rollout.id.str()) {}
 
   // Nothing where the engine would refuse it.
   void Ask(const rollout::Asked& asked, const std::string& text, const std::string& member = "") {
@@ -98,6 +98,12 @@ class Offer {
         "drover rollout close " + id_);
   }
 
+  // A repair that kept the version can be rolled back too, but only `drover repair` advises that.
+  bool CanRollBack() const {
+    return rollout_.plan->ChangesVersion() && HasRollback(rollout_) &&
+           (history_ == nullptr || history_->CheckOrder(id_).ok());
+  }
+
   void RollBack() {
     const rollout::Plan& plan = *rollout_.plan;
     pb::Action action = Look("Rolls back to " + plan.from_version +
@@ -123,6 +129,7 @@ class Offer {
 
  private:
   const Rollout& rollout_;
+  const rollout::UpgradeHistory* history_;  // may be null
   const std::string id_;
   std::vector<pb::Action> actions_;
 };
@@ -151,19 +158,6 @@ std::string WhoStays(const Rollout& rollout) {
       names.size() > kMostNames ? std::to_string(names.size()) + " nodes" : ListInWords(names);
   return " " + who + (names.size() == 1 ? " stays" : " stay") + " at " + rollout.plan->Target() +
          ".";
-}
-
-// Whether a new image has run, so that there is something to undo, and something to undo it with:
-// a snapshot, cold copies, or members that have not run it.
-bool CanRollBack(const Rollout& rollout) {
-  if (rollout.plan->OfService()) return false;
-  if (rollout.plan->request.repair && !rollout::CheckUndoable(rollout).ok()) return false;
-  if (rollout.plan->request.kind != Kind::kUpgrade || !rollout::NewImageRan(rollout)) return false;
-  return (!rollout.plan->snapshot.empty() && !rollout.plan->mixed_versions) ||
-         (rollout.plan->StopsAll() && !HasEnded(rollout.phase)) ||
-         FindWayBack(rollout, nullptr, 2).tier == 2 ||
-         std::any_of(rollout.members.begin(), rollout.members.end(),
-                     [](const MemberState& member) { return !member.NewImageRan(); });
 }
 
 bool QuorumNeeds(const Rollout& rollout, const PlannedMember& node) {
@@ -230,7 +224,7 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
 void AddPaused(const Rollout& rollout, Offer* offer) {
   const std::vector<const PlannedMember*> failed = FailedOf(rollout);
   // Another try rarely helps a release that starts and then crashes.
-  const bool back_first = CanRollBack(rollout) && !HasReturned(rollout) &&
+  const bool back_first = offer->CanRollBack() && !HasReturned(rollout) &&
                           std::ranges::any_of(rollout.members, [](const MemberState& node) {
                             return node.failure && node.failure->cause == health::Cause::kCrashed;
                           });
@@ -244,7 +238,7 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   // Of a full stop between two versions; a rollback that rests on cold copies has no other way.
   const bool between =
       MustGoOnOrBack(rollout) && (!rollout.plan->undo || !rollout.plan->snapshot.empty());
-  if (!back_first && (between || CanRollBack(rollout))) offer->RollBack();
+  if (!back_first && (between || offer->CanRollBack())) offer->RollBack();
   offer->RollBackLastUpgrade();
   for (const PlannedMember* member : failed) {
     offer->Add("Shows more of the log of " + member->name + ".",
@@ -291,7 +285,7 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
                                                   : "drover restart " + cluster + image);
     return offer->Show();
   }
-  if (stale && upgrade && !CanRollBack(rollout)) {
+  if (stale && upgrade && !offer->CanRollBack()) {
     offer->Add("Makes a new plan.", "drover plan " + target);
     return offer->Show();
   }
@@ -305,7 +299,7 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   }
   if (plan.undo && !plan.undo->rollout.empty()) {
     offer->Add("Creates a new rollback plan.", "drover rollout rollback " + plan.undo->rollout);
-  } else if (CanRollBack(rollout)) {
+  } else if (offer->CanRollBack()) {
     offer->RollBack();
   } else if (upgrade) {
     offer->Add("Checks " + cluster + " again, and changes nothing.",
@@ -359,8 +353,8 @@ pb::PauseCause Shown(rollout::PauseCause cause) {
 
 }  // namespace
 
-std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
-  Offer offer(rollout);
+std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::UpgradeHistory* history) {
+  Offer offer(rollout, history);
   switch (rollout.phase) {
     case Phase::kPaused:
       AddPaused(rollout, &offer);
@@ -373,7 +367,7 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout) {
     case Phase::kRolledBack:
       offer.Add("Shows the cluster as it is.", "drover cluster show " + rollout.plan->spec.name);
       offer.Show();
-      if (rollout.phase == Phase::kSucceeded && CanRollBack(rollout)) offer.RollBack();
+      if (rollout.phase == Phase::kSucceeded && offer.CanRollBack()) offer.RollBack();
       offer.Revert();
       // The upgrade that is back had not reached these nodes.
       if (rollout.plan->Reverts() && !rollout.plan->others.empty()) {
@@ -415,7 +409,7 @@ std::string CommandLine(const pb::Action& action) {
   return action.command() + "   # " + brief;
 }
 
-void PossibleNow(const Rollout& rollout, const std::string& undone_by, pb::Rollout* out) {
+void PossibleNow(const Rollout& rollout, const rollout::UpgradeHistory* history, pb::Rollout* out) {
   out->set_pause_cause(Shown(PauseCauseOf(rollout)));
   for (const rollout::Hold& hold : rollout.holds) {
     pb::Hold* const shown = out->add_holds();
@@ -425,7 +419,8 @@ void PossibleNow(const Rollout& rollout, const std::string& undone_by, pb::Rollo
     shown->set_denied_by(hold.denied_by);
     shown->set_reason(hold.reason);
   }
-  if (!undone_by.empty()) {
+  if (const Rollout* undoing = history == nullptr ? nullptr : history->UndoneBy(rollout.id.str())) {
+    const std::string undone_by = undoing->id.str();
     out->set_rollback("undone by rollback " + undone_by);
     AddAction(Look("Shows the rollback that has undone it.", "drover rollout show " + undone_by),
               out);
@@ -436,7 +431,7 @@ void PossibleNow(const Rollout& rollout, const std::string& undone_by, pb::Rollo
         (HasEnded(rollout.phase) ? "rollback, as of its end: " : "rollback now would be: ") +
         rollback);
   }
-  for (const pb::Action& action : ActionsOf(rollout)) AddAction(action, out);
+  for (const pb::Action& action : ActionsOf(rollout, history)) AddAction(action, out);
 }
 
 }  // namespace drover::api

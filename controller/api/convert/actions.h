@@ -5,20 +5,22 @@
 #include <string>
 #include <vector>
 
+#include "controller/rollout/rollback/upgrade_history.h"
 #include "controller/rollout/rollout.h"
 #include "drover/control/v1/rollout.pb.h"
 
 namespace drover::api {
 
 // The likeliest first. What asks something of the rollout is there only while the engine takes it.
-std::vector<drover::control::v1::Action> ActionsOf(const rollout::Rollout& rollout);
+// Without `history`, it is taken for the newest rollout of its cluster.
+std::vector<drover::control::v1::Action> ActionsOf(
+    const rollout::Rollout& rollout, const rollout::UpgradeHistory* history = nullptr);
 
 // For a shell: "drover rollout resume 7f3c9a1e   # tries os-2 again, after your fix".
 std::string CommandLine(const drover::control::v1::Action& action);
 
-// The way back, why it is paused and what can be done now; `undone_by` is the rollback that has
-// undone the rollout, if any.
-void PossibleNow(const rollout::Rollout& rollout, const std::string& undone_by,
+// The way back, why it is paused and what can be done now.
+void PossibleNow(const rollout::Rollout& rollout, const rollout::UpgradeHistory* history,
                  drover::control::v1::Rollout* out);
 
 }  // namespace drover::api

@@ -14,6 +14,7 @@
 #include "controller/jobs/messages.h"
 #include "controller/model/observation.h"
 #include "controller/rollout/planning/plan.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 #include "controller/rollout/rollout.h"
 #include "controller/store/rollout_store.h"
 #include "drover/control/v1/cluster.pb.h"
@@ -46,10 +47,9 @@ void ToProto(const rollout::Wait& wait, pb::Wait* out);
 void ToProto(const rollout::PlannedMember& member, pb::MemberRef* out);
 void ToProto(const store::StoredRecord& record, pb::Event* out);
 void ToProto(const rollout::Plan& plan, pb::Plan* out);
-// `now` for what is left of the expected time; `undone_by` is the rollback that has undone it, if
-// any.
+// `now` for what is left of the expected time; `history` as for ActionsOf.
 void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
-             const std::string& undone_by = "");
+             const rollout::UpgradeHistory* history = nullptr);
 void ToProto(const rollout::SnapshotView& snapshot, pb::Snapshot* out);
 
 // `brief`: of the projects the names alone, and no policy.

@@ -341,7 +341,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
 }
 
 void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
-             const std::string& undone_by) {
+             const rollout::UpgradeHistory* history) {
   const rollout::Plan& plan = *rollout.plan;
   out->set_id(rollout.id.str());
   out->set_cluster(plan.spec.name);
@@ -365,7 +365,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   }
   if (rollout.wait) ToProto(*rollout.wait, out->mutable_wait());
   TimesToProto(rollout, now, out);
-  PossibleNow(rollout, undone_by, out);
+  PossibleNow(rollout, history, out);
   out->set_started_by(rollout.started_by);
   if (plan.request.from_files) {
     const auto begun = [](const rollout::MemberState& m) { return m.step != MemberStep::kPending; };

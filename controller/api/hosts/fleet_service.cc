@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/api/hosts/expired_backups.h"
 #include "controller/api/hosts/host_drains.h"
 #include "controller/api/hosts/host_list.h"
 #include "controller/api/hosts/host_watch.h"
@@ -271,6 +272,13 @@ Handler FleetService::ListLeftovers() {
   return Unary<pb::ListLeftoversRequest, pb::ListLeftoversResponse>(
       [this](const Caller&, const auto& question, auto* answer) {
         return rpc::ToGrpc(jobs::ListLeftovers(parts_, question.cluster(), answer));
+      });
+}
+
+Handler FleetService::ListExpiredBackups() {
+  return Unary<pb::ListExpiredBackupsRequest, pb::ListExpiredBackupsResponse>(
+      [this](const Caller&, const auto& question, auto* answer) {
+        return rpc::ToGrpc(FindExpiredBackups(parts_, question, answer));
       });
 }
 

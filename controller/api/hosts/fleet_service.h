@@ -37,6 +37,7 @@ class FleetService final : public Service {
   Handler UndrainHost();
   Handler TailLog();
   Handler ListLeftovers();
+  Handler ListExpiredBackups();
   Handler RemoveLeftover();
   Handler StreamClusters();
 

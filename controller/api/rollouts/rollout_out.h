@@ -6,14 +6,16 @@
 
 #include "controller/api/convert/convert.h"
 #include "controller/api/server/authorize.h"
+#include "controller/driver/find_rollout.h"
+#include "controller/jobs/parts.h"
 
 namespace drover::api {
 
 // As ToProto, for `caller`: a container's log may hold anything, so that who may not call TailLog
 // gets no line of it here either.
 inline void ShowTo(const Caller& caller, const rollout::Rollout& rollout, Time now,
-                   pb::Rollout* out, const std::string& undone_by = "") {
-  ToProto(rollout, now, out, undone_by);
+                   pb::Rollout* out, const rollout::UpgradeHistory* history = nullptr) {
+  ToProto(rollout, now, out, history);
   if (Authorize(caller, "FleetService/TailLog").ok()) return;
   for (pb::PendingUndo& undo : *out->mutable_pending_undo()) undo.clear_output();
   for (auto* list : {out->mutable_members(), out->mutable_companions()}) {
@@ -21,6 +23,18 @@ inline void ShowTo(const Caller& caller, const rollout::Rollout& rollout, Time n
       if (member.has_failure()) member.mutable_failure()->clear_log_lines();
     }
   }
+}
+
+// The same, without the commands that other rollouts of its cluster rule out.
+inline void ShowWithHistory(const jobs::Parts& parts, const Caller& caller,
+                            const rollout::Rollout& rollout, pb::Rollout* out) {
+  if (!HasEnded(rollout.phase) && rollout.phase != rollout::Phase::kPaused)
+    return ShowTo(caller, rollout, parts.clock->Now(), out);
+  const rollout::Plan& plan = *rollout.plan;
+  const std::string upgrade = plan.undo ? plan.undo->rollout : plan.last_upgrade;
+  const auto history = driver::LoadHistory(*parts.rollouts, plan.spec.name,
+                                           upgrade.empty() ? rollout.id.str() : upgrade);
+  ShowTo(caller, rollout, parts.clock->Now(), out, history.ok() ? &*history : nullptr);
 }
 
 }  // namespace drover::api

@@ -38,15 +38,18 @@ grpc::Status Ask(const jobs::Parts& parts, const Caller& caller, rollout::Reques
   return Answer(parts, caller, parts.coordinator->Ask(question.id(), asked), answer);
 }
 
-// The rollback that has undone it; empty where none has.
-std::string UndoneBy(const jobs::Parts& parts, const rollout::Rollout& rollout) {
-  if (!HasEnded(rollout.phase)) return "";
-  const auto newest = driver::LoadRollouts(
-      *parts.rollouts,
-      {.cluster = rollout.plan->spec.name, .ended_as = {rollout::Phase::kRolledBack}});
-  if (!newest.ok()) return "";
-  const rollout::Rollout* rollback = rollout::UndoneBy(rollout.id.str(), *newest);
-  return rollback == nullptr ? "" : rollback->id.str();
+// Never NOT_FOUND for a cluster: that tells a client that the controller ignores the field.
+StatusOr<rollout::Rollout> InspectForRollback(const jobs::Parts& parts,
+                                              const pb::RollBackRolloutRequest& request) {
+  if (request.cluster().empty()) return parts.coordinator->GetInspected(request.id());
+  if (request.revert())
+    return InvalidArgument("a revert needs the ID of a rollback, not a cluster");
+  DROVER_ASSIGN_OR_RETURN(const auto history,
+                          driver::LoadHistory(*parts.rollouts, request.cluster()));
+  if (const rollout::Rollout* last = history.LastUpgrade())
+    return parts.coordinator->GetInspected(last->id.str());
+  return FailedPrecondition("Drover has not upgraded " + request.cluster() +
+                            ", so there is nothing to roll back");
 }
 
 Status ListRolloutPage(const jobs::Parts& parts, const Caller& caller,
@@ -166,8 +169,7 @@ Handler RolloutService::GetRollout() {
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto rollout = parts_.coordinator->Get(question.id());
         if (!rollout.ok()) return rpc::ToGrpc(rollout.status());
-        ShowTo(caller, *rollout, parts_.clock->Now(), answer->mutable_rollout(),
-               UndoneBy(parts_, *rollout));
+        ShowWithHistory(parts_, caller, *rollout, answer->mutable_rollout());
         return grpc::Status(grpc::Status::OK);
       });
 }
@@ -254,7 +256,7 @@ Handler RolloutService::DenyRollout() {
 Handler RolloutService::RollBackRollout() {
   return Unary<pb::RollBackRolloutRequest, pb::RollBackRolloutResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
-        const auto undone = parts_.coordinator->GetInspected(question.id());
+        const auto undone = InspectForRollback(parts_, question);
         if (!undone.ok()) return rpc::ToGrpc(undone.status());
         ShowTo(caller, *undone, parts_.clock->Now(), answer->mutable_rollout());
         if (!question.revert() && question.tier() == 0 && OnlyStops(*undone)) {

@@ -41,7 +41,7 @@ class RolloutWatch final : public jobs::Source<pb::WatchRolloutResponse> {
       const bool over = HasEnded(state_.phase) && cursor_ >= state_.sequence;
       return over ? jobs::Found::End(grpc::Status::OK) : jobs::Found::Nothing();
     }
-    ShowTo(caller_, state_, parts_.clock->Now(), message->mutable_rollout());
+    ShowWithHistory(parts_, caller_, state_, message->mutable_rollout());
     for (const auto& record : *records) ToProto(record, message->add_events());
     if (!records->empty()) cursor_ = records->back().sequence;
     return jobs::Found::Message();

@@ -40,6 +40,7 @@ const std::vector<Rpc>& Rpcs() {
       DROVER_RPC(FleetService, UndrainHost, kOperator, kCommand),
       DROVER_RPC(FleetService, TailLog, kOperator, kRemote),
       DROVER_RPC(FleetService, ListLeftovers, kViewer, kRemote),
+      DROVER_RPC(FleetService, ListExpiredBackups, kViewer, kRemote),
       // Like a snapshot, it may be the only backup.
       DROVER_RPC(FleetService, RemoveLeftover, kAdmin, kRemote),
       DROVER_RPC(FleetService, StreamClusters, kOperator, kRemote),

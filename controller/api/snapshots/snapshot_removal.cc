@@ -10,7 +10,6 @@
 #include "controller/jobs/parts.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::api {
@@ -27,34 +26,6 @@ Status NotNeeded(const jobs::Parts& parts, const std::string& cluster,
                               rollout::Name(rollout.phase) + ")");
   }
   return OkStatus();
-}
-
-// Of the newest rollout that took a snapshot, changed images and was not rolled back; nothing where
-// there is none among these, which are the newest first.
-std::optional<std::string> LastWayBack(const std::vector<rollout::Rollout>& rollouts) {
-  for (const rollout::Rollout& rollout : rollouts) {
-    if (rollout.plan->snapshot.empty()) continue;
-    const bool changed_images =
-        rollout.plan->ChangesVersion() && !rollout.plan->undo && rollout::NewImageRan(rollout);
-    if (changed_images && rollout::UndoneBy(rollout.id.str(), rollouts) == nullptr) {
-      return rollout.SnapshotName();
-    }
-  }
-  return std::nullopt;
-}
-
-// What a retention does not let go, however old it is.
-StatusOr<std::set<std::string>> NamesToKeep(const jobs::Parts& parts, const std::string& cluster) {
-  DROVER_ASSIGN_OR_RETURN(const auto open, driver::OpenRollouts(*parts.rollouts, cluster));
-  std::set<std::string> keep;
-  for (const rollout::Rollout& rollout : open) keep.insert(rollout.SnapshotName());
-  // Any number of restarts may have come after the upgrade.
-  for (size_t limit = 20;; limit *= 4) {
-    DROVER_ASSIGN_OR_RETURN(const auto newest, parts.coordinator->List(cluster, limit));
-    const std::optional<std::string> last = LastWayBack(newest);
-    if (last) keep.insert(*last);
-    if (last || newest.size() < limit) return keep;
-  }
 }
 
 // The repository that was made for it alone goes with the last snapshot in it.
@@ -137,7 +108,9 @@ Status ListExpiredSnapshots(const jobs::Parts& parts,
   DROVER_ASSIGN_OR_RETURN(ClusterAtHand cluster, OpenCluster(parts, request.cluster()));
   DROVER_ASSIGN_OR_RETURN(const auto all,
                           opensearch::ListAllSnapshots(*cluster.api, cluster.repository()));
-  DROVER_ASSIGN_OR_RETURN(const auto keep, NamesToKeep(parts, cluster.spec.name));
+  DROVER_ASSIGN_OR_RETURN(const auto history,
+                          driver::LoadHistory(*parts.rollouts, cluster.spec.name));
+  const std::set<std::string> keep = history.SnapshotsInUse();
   for (const auto& problem : all.unreadable) response->add_unreadable(problem);
   rollout::Retention retention{request.keep(), std::nullopt};
   if (request.has_age()) retention.age = FromProto(request.age());

@@ -73,6 +73,7 @@ struct RollBackArgs {
   bool plan_only = false;
   WaiveArgs waive = {};
   bool revert = false;
+  std::string cluster = {};  // instead of `id`: its last upgrade
 };
 Exit RollBack(Session& session, const RollBackArgs& args);
 void AddRollBackOptions(ArgParser* sub, RollBackArgs& args);

@@ -1,69 +1,14 @@
 #include "controller/cli/commands/keep_backups.h"
 
-#include <algorithm>
-#include <map>
-#include <set>
 #include <string>
-#include <vector>
 
+#include "controller/cli/older_history.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
 namespace {
 
 constexpr Millis kBackupRemovalTimeout{600'000};
-
-struct EndedRollout {
-  std::string id;
-  std::string cluster_uuid;  // empty for a repair of nodes that were all down
-  bool upgraded = false;     // it changed the version, and has not been rolled back
-};
-
-// Newest first, by the controller's order and not by the hosts' clocks. None while one is open.
-grpc::Status ListEndedRollouts(Session& session, const std::string& cluster,
-                               std::vector<EndedRollout>& ended) {
-  v1::ListRolloutsRequest request;
-  request.set_cluster(cluster);
-  std::map<std::string, bool> undone;  // by upgrade; its newest rollback or revert decides
-  while (true) {
-    v1::ListRolloutsResponse page;
-    grpc::Status status = session.Call(session.connection().rollouts(),
-                                       &v1::RolloutService::Stub::ListRollouts, request, page);
-    for (const v1::Rollout& rollout : page.rollouts()) {
-      if (!rollout.has_ended_at()) {
-        ended.clear();  // it may need any of them
-        return status;
-      }
-      if (rollout.state() == v1::ROLLOUT_STATE_ROLLED_BACK)
-        undone.emplace(rollout.undoes(), rollout.reverts().empty());
-      const bool only_repaired = rollout.repair() && rollout.from_version() == rollout.to_version();
-      ended.push_back({rollout.id(), rollout.cluster_uuid(),
-                       rollout.kind() == v1::ROLLOUT_KIND_UPGRADE &&
-                           rollout.state() == v1::ROLLOUT_STATE_SUCCEEDED && !only_repaired &&
-                           !undone[rollout.id()]});
-    }
-    if (!status.ok() || page.next_page_token().empty()) return status;
-    request.set_page_token(page.next_page_token());
-  }
-}
-
-// Those before the newest `keep` successful upgrades of the same data. After a volume was removed,
-// the earlier cluster's backups may be all that is left of it.
-std::set<std::string> ExpiredRollouts(const std::vector<EndedRollout>& ended, uint32_t keep) {
-  std::set<std::string> expired;
-  std::map<std::string, uint32_t> upgrades;  // by cluster UUID
-  std::string uuid;
-  for (const EndedRollout& rollout : ended) {
-    if (!rollout.cluster_uuid.empty()) uuid = rollout.cluster_uuid;
-    if (upgrades[uuid] >= keep) expired.insert(rollout.id);
-    if (rollout.upgraded) ++upgrades[uuid];
-  }
-  return expired;
-}
-
-bool IsListedBackup(const v1::Leftover& one) {
-  return one.kind() == v1::LEFTOVER_KIND_SNAPSHOT || one.kind() == v1::LEFTOVER_KIND_COLD_COPY;
-}
 
 grpc::Status RemoveBackup(Session& session, const v1::Leftover& backup) {
   if (backup.kind() == v1::LEFTOVER_KIND_SNAPSHOT) {
@@ -94,33 +39,27 @@ bool RemoveExpiredBackups(Session& session, const std::string& cluster, uint32_t
                 Tone::kBad);
     complete = false;
   };
-  std::vector<EndedRollout> ended;
-  grpc::Status status = ListEndedRollouts(session, cluster, ended);
-  v1::ListLeftoversResponse listed;
-  if (status.ok() && !ExpiredRollouts(ended, keep).empty()) {
-    v1::ListLeftoversRequest request;
-    request.set_cluster(cluster);
-    status = session.Call(session.connection().fleet(), &v1::FleetService::Stub::ListLeftovers,
-                          request, listed, kObserveTimeout);
-  }
+  v1::ListExpiredBackupsRequest request;
+  request.set_cluster(cluster);
+  request.set_keep(keep);
+  v1::ListExpiredBackupsResponse listed;
+  grpc::Status status =
+      session.Call(session.connection().fleet(), &v1::FleetService::Stub::ListExpiredBackups,
+                   request, listed, kObserveTimeout);
+  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
+    status = older::ListExpiredBackups(session, request, listed);
   if (!status.ok()) fail(status.error_message());
   for (const auto& unseen : listed.unseen()) fail(unseen.what() + ": " + unseen.reason());
-  // An upgrade without a backup must not push out one that has a backup.
-  std::erase_if(ended, [&listed](const EndedRollout& rollout) {
-    return std::ranges::none_of(listed.leftovers(), [&rollout](const v1::Leftover& one) {
-      return IsListedBackup(one) && one.rollout() == rollout.id;
-    });
-  });
-  const std::set<std::string> expired = ExpiredRollouts(ended, keep);
-  for (const v1::Leftover& one : listed.leftovers()) {
+  for (const v1::JudgedBackup& expired : listed.expired()) {
+    const v1::Leftover& one = expired.backup();
     const bool is_snapshot = one.kind() == v1::LEFTOVER_KIND_SNAPSHOT;
-    if (!IsListedBackup(one) || !expired.contains(one.rollout())) continue;
     if (const grpc::Status removed = RemoveBackup(session, one); !removed.ok()) {
       fail(removed.error_message());
     } else {
       session.Say(Sanitize(is_snapshot ? "removed snapshot " + one.name() + " of " + cluster
                                        : "removed volume backup " + one.name() + " of " +
-                                             one.service() + " on " + one.host()));
+                                             one.service() + " on " + one.host()) +
+                  (expired.reason().empty() ? "" : ": " + Sanitize(expired.reason())));
     }
   }
   return complete;

@@ -14,6 +14,7 @@
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/planning.h"
 #include "controller/cli/local/stopped_project.h"
+#include "controller/cli/older_history.h"
 #include "controller/cli/output.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
@@ -298,14 +299,23 @@ Exit RollBack(Session& session, const RollBackArgs& args) {
   if (!can.ok()) return session.Fail(can);
   v1::RollBackRolloutRequest request;
   request.set_id(args.id);
+  if (!args.cluster.empty()) request.set_cluster(args.cluster);
   request.set_tier(args.tier);
   request.set_revert(args.revert);
   for (const std::string& check : args.waive.checks) request.add_waive(check);
   request.set_waive_reason(args.waive.reason);
   v1::RollBackRolloutResponse response;
-  const grpc::Status status =
-      session.Call(session.connection().rollouts(), &Rollouts::RollBackRollout, request, response,
-                   kObserveTimeout);
+  const auto ask = [&] {
+    return session.Call(session.connection().rollouts(), &Rollouts::RollBackRollout, request,
+                        response, kObserveTimeout);
+  };
+  grpc::Status status = ask();
+  // An older controller ignores the cluster, and finds no rollout with that ID.
+  if (request.has_cluster() && status.error_code() == grpc::StatusCode::NOT_FOUND) {
+    request.clear_cluster();
+    status = older::FindLastUpgrade(session, args.cluster, *request.mutable_id());
+    if (status.ok()) status = ask();
+  }
   if (!status.ok()) return session.Fail(status);
   if (args.revert && response.plan().reverts().empty()) {
     return session.Fail("this controller cannot revert a rollback: upgrade drover-controller");

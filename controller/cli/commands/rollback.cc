@@ -1,7 +1,4 @@
-// `drover rollback`: finds a cluster's last upgrade, and does what `rollout rollback` does with it.
-#include <algorithm>
-#include <set>
-
+// `drover rollback`: does what `rollout rollback` does, with a cluster's last upgrade.
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"
@@ -9,12 +6,6 @@
 
 namespace drover::cli {
 namespace {
-
-// False if it ended before it changed anything.
-bool HasEffect(const v1::Rollout& upgrade) {
-  return !HasEnded(upgrade.state()) || upgrade.state() == v1::ROLLOUT_STATE_SUCCEEDED ||
-         std::ranges::count(upgrade.actions(), v1::ACTION_KIND_ROLL_BACK, &v1::Action::kind) > 0;
-}
 
 // A paused one is replaced by a new plan instead.
 bool IsRunningRollback(const v1::Rollout& rollout) {
@@ -32,28 +23,22 @@ Exit RollBackLastUpgrade(Session& session, const RollBackArgs& given) {
   const std::string cluster = local::ClusterNamed(session.local(), given.id);
   if (const grpc::Status found = FindCluster(session, cluster); !found.ok())
     return session.Fail(found);
-  v1::ListRolloutsRequest request;
-  request.set_cluster(cluster);
-  const bool attaches = !given.plan_only && !given.detach && given.tier == 0;
-  std::set<std::string> undone;
-  do {
-    v1::ListRolloutsResponse page;
+  if (!given.plan_only && !given.detach && given.tier == 0) {
+    v1::ListRolloutsRequest request;
+    request.set_cluster(cluster);
+    request.set_open_only(true);
+    v1::ListRolloutsResponse open;
     const grpc::Status status = session.Call(
-        session.connection().rollouts(), &v1::RolloutService::Stub::ListRollouts, request, page);
+        session.connection().rollouts(), &v1::RolloutService::Stub::ListRollouts, request, open);
     if (!status.ok()) return session.Fail(status);
-    for (const v1::Rollout& rollout : page.rollouts()) {
-      if (attaches && IsRunningRollback(rollout)) return AttachToRollback(session, rollout.id());
-      undone.insert(rollout.undoes());
-      if (rollout.kind() != v1::ROLLOUT_KIND_UPGRADE) continue;
-      // The controller says so if it was rolled back already. An earlier one is not meant.
-      if (!undone.contains(rollout.id()) && !HasEffect(rollout)) continue;
-      RollBackArgs args = given;
-      args.id = rollout.id();
-      return RollBack(session, args);
+    for (const v1::Rollout& rollout : open.rollouts()) {
+      if (IsRunningRollback(rollout)) return AttachToRollback(session, rollout.id());
     }
-    request.set_page_token(page.next_page_token());
-  } while (!request.page_token().empty());
-  return session.Fail("Drover has not upgraded " + cluster + ", so there is nothing to roll back");
+  }
+  RollBackArgs args = given;
+  args.id = "/";  // matches nothing; to release 8d5fa22, an empty ID is a prefix of every ID
+  args.cluster = cluster;
+  return RollBack(session, args);
 }
 
 }  // namespace

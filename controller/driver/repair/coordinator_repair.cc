@@ -12,19 +12,12 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/repair/repair_plan.h"
-#include "controller/rollout/rollback/rollback.h"
-#include "controller/rollout/rollback/undo_refusal.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::driver {
 namespace {
 
 constexpr size_t kRolloutsWithBackups = 10;
-
-bool MayBeRolledBack(const rollout::Rollout& one, const std::vector<rollout::Rollout>& newest) {
-  return rollout::CheckUndoable(one).ok() && rollout::NewImageRan(one) &&
-         rollout::UndoneBy(one.id.str(), newest) == nullptr;
-}
 
 void AddVolumeBackups(fleet::Leftovers& leftovers, const rollout::MemberSpec& member,
                       RepairReport* report) {
@@ -40,39 +33,39 @@ void AddVolumeBackups(fleet::Leftovers& leftovers, const rollout::MemberSpec& me
   }
 }
 
-void AddKnownBackups(fleet::Leftovers& leftovers, const std::vector<rollout::Rollout>& newest,
+void AddKnownBackups(fleet::Leftovers& leftovers, const rollout::UpgradeHistory& history,
                      RepairReport* report) {
   const size_t before = report->advice.size();
   const bool all_run = std::ranges::none_of(report->nodes, &rollout::DiagnosedNode::down);
   for (const rollout::DiagnosedNode& node : report->nodes) {
     if (node.down || all_run) AddVolumeBackups(leftovers, node.member, report);
   }
-  for (const rollout::Rollout& one : newest) {
+  size_t snapshots = 0;
+  for (const rollout::Rollout& one : history.rollouts()) {
     if (!one.snapshot_done || one.plan->undo || one.SnapshotName().empty()) continue;
+    if (++snapshots > kRolloutsWithBackups) break;
     report->Advise({"Snapshot " + one.SnapshotName() + " was taken at " +
                     FormatTime(one.snapshot.started_at.value_or(one.created_at)) +
                     " in repository " + one.plan->SnapshotRepository() + "."});
   }
   if (report->advice.size() == before)
     return report->Advise({"Drover knows no backup and no snapshot of this cluster."});
-  const auto last = std::ranges::find_if(
-      newest, [&newest](const rollout::Rollout& one) { return MayBeRolledBack(one, newest); });
-  if (last == newest.end()) return;
+  const rollout::Rollout* last = history.LastRestorable(/*only_upgrades=*/false);
+  if (last == nullptr) return;
   report->Advise({all_run ? "To restore the newest one, stop the nodes with Compose, and then run:"
                           : "To restore the newest one, after seeing what that loses:",
                   "drover rollout rollback " + last->id.str()});
 }
 
-// The ID of the upgrade that has installed the version of the failed nodes' data; empty if none.
-std::string LastUpgrade(const std::vector<rollout::Rollout>& newest, const RepairReport& report) {
-  const auto last = std::ranges::find_if(newest, [&newest](const rollout::Rollout& one) {
-    return one.plan->ChangesVersion() && MayBeRolledBack(one, newest);
-  });
-  if (last == newest.end()) return "";
-  const auto has_its_data = [&last](const rollout::DiagnosedNode& node) {
-    return node.down && node.data_version == rollout::ParseVersion(last->plan->Target());
+// The ID of the upgrade that has installed the version of the failed nodes; empty if none.
+std::string LastUpgrade(const rollout::UpgradeHistory& history, const RepairReport& report) {
+  const rollout::Rollout* last = history.LastRestorable(/*only_upgrades=*/true);
+  if (last == nullptr) return "";
+  const auto target = rollout::ParseVersion(last->plan->Target());
+  const auto has_its_version = [&target](const rollout::DiagnosedNode& node) {
+    return node.down && (node.data_version == target || node.image_version == target);
   };
-  return std::ranges::any_of(report.nodes, has_its_data) ? last->id.str() : "";
+  return std::ranges::any_of(report.nodes, has_its_version) ? last->id.str() : "";
 }
 
 void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& world,
@@ -108,8 +101,9 @@ void AdviseOnPausedNodes(RepairReport* report) {
 }
 
 // A node that has started on an empty volume is healthy, as a new cluster.
-void AdviseIfNewCluster(fleet::Leftovers& leftovers, const std::vector<rollout::Rollout>& newest,
+void AdviseIfNewCluster(fleet::Leftovers& leftovers, const rollout::UpgradeHistory& history,
                         const rollout::World& world, RepairReport* report) {
+  const std::vector<rollout::Rollout>& newest = history.rollouts();
   const auto last = std::ranges::find_if(
       newest, [](const rollout::Rollout& one) { return !one.plan->ClusterUuid().empty(); });
   if (last == newest.end() || rollout::CheckKnownCluster(*last, newest, world).ok()) return;
@@ -117,7 +111,7 @@ void AdviseIfNewCluster(fleet::Leftovers& leftovers, const std::vector<rollout::
                       ". If its data is missing, check whether the project, a volume or a "
                       "directory was renamed. This lists the volumes:",
                   "docker volume ls"});
-  AddKnownBackups(leftovers, newest, report);
+  AddKnownBackups(leftovers, history, report);
 }
 
 std::vector<rollout::CheckResult> HealthProblems(std::vector<rollout::CheckResult> checks) {
@@ -162,12 +156,12 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
          "drover rollout show " + open.front().id.str()});
     return report;
   }
-  DROVER_ASSIGN_OR_RETURN(const auto newest, List(request.cluster, kRolloutsWithBackups));
+  DROVER_ASSIGN_OR_RETURN(const auto history, LoadHistory(store_, request.cluster));
   if (std::ranges::none_of(report.nodes, &rollout::DiagnosedNode::down)) {
     if (!world.cluster_error.empty()) AdviseOnSilentNodes(&report);
     // The checks would only wait for the same silent cluster.
     if (AdviseOnFullDisks(leftovers_, &report) && !world.cluster_error.empty()) return report;
-    AdviseIfNewCluster(leftovers_, newest, world, &report);
+    AdviseIfNewCluster(leftovers_, history, world, &report);
     for (const auto& mismatch : rollout::FindDashboardsMismatches(draft.spec, world)) {
       if (!mismatch.only_patch) report.Advise({mismatch.text + ". To fix it:", mismatch.command});
     }
@@ -175,7 +169,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     report.checks = HealthProblems(std::move(report.checks));
     return report;
   }
-  draft.last_upgrade = LastUpgrade(newest, report);
+  draft.last_upgrade = LastUpgrade(history, report);
   AdviseFromLogs(draft.spec, world, diagnose_only, &report);
   AdviseOnFullDisks(leftovers_, &report);
   if (!diagnose_only)
@@ -184,7 +178,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   if (report.plan) {
     DROVER_RETURN_IF_ERROR(store_.SavePlan(*report.plan));
   } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable)) {
-    AddKnownBackups(leftovers_, newest, &report);
+    AddKnownBackups(leftovers_, history, &report);
   } else if (report.advice.empty() && !draft.last_upgrade.empty()) {
     report.Advise(
         {"Drover knows no fix. To roll back the last upgrade, after seeing what that loses:",

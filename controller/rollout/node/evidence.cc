@@ -30,6 +30,7 @@ void NoteOldVersionServes(Engine& e, int i, const ContainerView& container) {
   m.version = e.plan().from_version;
   m.container = container.id;
   e.r().rollback.clear();
+  e.r().prospects = {};
   if (MayHaveBackup(e, i)) e.r().backups.NodeMayHaveRun();
   if (!NewImageRan(e.r())) e.r().snapshot.outdated = true;
   e.Say("member.old_volume",

@@ -101,7 +101,8 @@ void OrderUp(Engine& e, int i) {
   e.StartCell(i, Cell::kUp);
   m.node.StartOrdered(e.plan().ChangesImages() && KeepsData(e.plan(), e.planned(i)));
   m.crashed = m.watch.needs_restart = false;
-  e.r().rollback.clear();        // what was seen before no longer holds
+  e.r().rollback.clear();  // what was seen before no longer holds
+  e.r().prospects = {};
   if (e.plan().request.drain) {  // the same container, so that no edit of its file comes in
     e.Order(i, "up",
             UpService{e.planned(i).service, false, KeptOf(e, i, true), false, m.node.former()},

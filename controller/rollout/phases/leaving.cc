@@ -164,6 +164,7 @@ void OnRestoringObserved(Engine& e, const World& world) {
   // RESTORING first does what that calls for, and observes again.
   if (ApplyEvidence(e, world)) return;
   NoteMembership(e, world);
+  NoteWayBack(e, world);
   if (!world.cluster_error.empty()) {
     if (++e.r().attempts < kMaxAttempts) {
       e.WaitFor(kOwnSlot, "the cluster: " + world.cluster_error, std::nullopt,
@@ -176,7 +177,6 @@ void OnRestoringObserved(Engine& e, const World& world) {
     AddStoppedCompanions(e, world, &lines);
     return Conclude(e, world, std::move(lines));
   }
-  NoteWayBack(e, world);
   if (MarkLate(e, world.cluster) || MarkLateExclusions(e, world.cluster)) return;
   if (HasReturned(e.r()) || WasDown(e)) {
     if (RevivesServices(e, world)) return;

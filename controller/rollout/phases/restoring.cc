@@ -174,6 +174,7 @@ void BeginRestore(Engine& e, Phase after, const std::string& reason) {
   e.r().rolling.flushed = false;
   e.r().attempts = 0;
   e.r().outcome.clear();
+  e.r().prospects = {};
   if (e.r().phase == Phase::kPaused) e.r().stack.started.clear();
   e.r().restoring = {.restore_since = e.now()};
   for (int i = e.members(); i < e.slots(); ++i) {

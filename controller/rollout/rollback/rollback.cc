@@ -12,7 +12,6 @@
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_validation.h"
-#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::rollout {
 namespace {
@@ -234,13 +233,6 @@ bool NewImageRan(const Rollout& rollout) {
                      [](const MemberState& m) { return m.NewImageRan(); });
 }
 
-const Rollout* UndoneBy(const std::string& id, const std::vector<Rollout>& rollouts) {
-  const auto found = std::find_if(rollouts.begin(), rollouts.end(), [&id](const Rollout& other) {
-    return other.phase == Phase::kRolledBack && other.plan->undo && other.plan->undo->rollout == id;
-  });
-  return found == rollouts.end() || found->plan->Reverts() ? nullptr : &*found;
-}
-
 std::vector<size_t> UpgradedMembers(const Rollout& rollout, const ClusterObservation* cluster) {
   std::vector<size_t> upgraded;
   for (size_t i = 0; i < rollout.members.size(); ++i) {
@@ -367,8 +359,10 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
 void NoteWayBack(Engine& e, const World& world) {
   // There is nothing to go back to, or no cluster to ask.
   if (!e.plan().ChangesVersion() || e.plan().undo || e.plan().OfService()) return;
-  if (!world.cluster_error.empty()) return;
-  e.r().rollback = FindWayBack(e.r(), &world.cluster).ToString();
+  const bool answers = world.cluster_error.empty();
+  const WayBack way = FindWayBack(e.r(), answers ? &world.cluster : nullptr);
+  e.r().prospects.rollback_tier = way.tier;
+  if (answers) e.r().rollback = way.ToString();
 }
 
 }  // namespace drover::rollout

@@ -2,6 +2,7 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::rollout {
 namespace {
@@ -71,6 +72,12 @@ std::map<std::string, std::string> BasisOf(const Rollout& undone,
     if (!rollback.plan->undo || rollback.plan->undo->rollout != undone.id.str()) continue;
     const std::string changed = Changed(rollback);
     if (!changed.empty()) basis["rollback " + rollback.id.str()] = "has changed " + changed;
+  }
+  const UpgradeHistory history(rollbacks);
+  for (const Rollout* later : history.ChangesAfter(undone.id.str())) {
+    // A list without the undone rollout does not say which ones are later.
+    if (history.Find(undone.id.str()) != nullptr)
+      basis["rollout " + later->id.str()] = "has changed " + Changed(*later);
   }
   return basis;
 }

@@ -29,4 +29,5 @@ drover_test(api_test unit
     served.cc
     snapshot_removal_test.cc
     undone_test.cc
+    upgrade_history_test.cc
   DEPENDS drover_api drover_numbers drover_fleet drover_memory_store drover_web_bridge)

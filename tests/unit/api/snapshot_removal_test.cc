@@ -55,13 +55,14 @@ class SnapshotRemovalTest : public ::testing::Test {
     return names;
   }
 
-  // A rollout that took `snapshot`. The fake lists them by their ids, so that "1" is the newest.
+  // A rollout that took `snapshot`. The last one added is the newest.
   void AddRollout(const std::string& id, const std::string& snapshot, rollout::Phase phase,
                   bool new_image_ran, const std::string& undoes = "") {
     rollout::Rollout rollout = TestRollout(id);
     rollout.phase = phase;
     rollout.members[0].node.StartOrdered(new_image_ran);
     auto plan = std::make_shared<rollout::Plan>(*rollout.plan);
+    plan->id = PlanId(id);
     plan->snapshot = snapshot;
     if (!undoes.empty()) plan->undo.emplace().rollout = undoes;
     rollout.plan = plan;
@@ -233,9 +234,9 @@ TEST_F(SeveralSnapshotsTest, PruneLeavesWhatAnOpenRolloutNeeds) {
 }
 
 TEST_F(SeveralSnapshotsTest, PruneLeavesTheLastWayBack) {
-  AddRollout("2", "drover-3", rollout::Phase::kFailed, false);
-  AddRollout("3", "drover-2", rollout::Phase::kSucceeded, true);
   AddRollout("4", "drover-1", rollout::Phase::kSucceeded, true);
+  AddRollout("3", "drover-2", rollout::Phase::kSucceeded, true);
+  AddRollout("2", "drover-3", rollout::Phase::kFailed, false);
   EXPECT_THAT(Expired(1), ElementsAre("drover-3", "drover-1"));
   // A rollback that came to nothing leaves it the last one.
   AddRollout("1", "drover-2", rollout::Phase::kAborted, true, "3");
@@ -245,10 +246,10 @@ TEST_F(SeveralSnapshotsTest, PruneLeavesTheLastWayBack) {
 }
 
 TEST_F(SeveralSnapshotsTest, AnyNumberOfRestartsAfterItChangesNothing) {
+  AddRollout("200", "drover-1", rollout::Phase::kSucceeded, true);
   for (int i = 100; i < 200; ++i) {
     AddRollout(std::to_string(i), "drover-4", rollout::Phase::kSucceeded, false);
   }
-  AddRollout("200", "drover-1", rollout::Phase::kSucceeded, true);
   EXPECT_THAT(Expired(1), ElementsAre("drover-3", "drover-2"));
 }
 

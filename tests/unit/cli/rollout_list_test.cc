@@ -60,6 +60,7 @@ TEST_F(RolloutListTest, RollbackPassesOverRestartsAndRefusedUpgrades) {
     return grpc::Status::OK;
   };
   rollouts_.roll_back = [](const v1::RollBackRolloutRequest& request, auto&) {
+    if (request.id() == "/") return grpc::Status(grpc::StatusCode::NOT_FOUND, "older");
     return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "asked for " + request.id());
   };
   EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("nothing to roll back"));
@@ -85,11 +86,20 @@ TEST_F(RolloutListTest, RollbackPassesOverARepairThatKeptTheVersion) {
     return grpc::Status::OK;
   };
   rollouts_.roll_back = [](const v1::RollBackRolloutRequest& request, auto&) {
+    if (request.id() == "/") return grpc::Status(grpc::StatusCode::NOT_FOUND, "older");
     return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "asked for " + request.id());
   };
   EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("asked for upgrade"));
   undone = "aborted";
   EXPECT_THAT(Run({"rollback", "search"}).err, HasSubstr("asked for aborted"));
+}
+
+TEST_F(RolloutListTest, RollbackLeavesTheChoiceToANewerController) {
+  clusters_.clusters.add_clusters()->set_name("search");
+  rollouts_.roll_back = [](const v1::RollBackRolloutRequest& request, auto&) {
+    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "last of " + request.cluster());
+  };
+  EXPECT_THAT(Run({"rollback", "search", "--plan"}).err, HasSubstr("last of search"));
 }
 
 TEST_F(RolloutListTest, AbortNamesTheCluster) {

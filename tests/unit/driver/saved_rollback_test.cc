@@ -265,6 +265,24 @@ TEST_F(SavedRollbackTest, WhatWasUndoneDoesNotKeepAnOlderRolloutFromIt) {
   EXPECT_THAT(Plan("7f3c9a1e"), Not(IsEmpty()));
 }
 
+TEST_F(SavedRollbackTest, ARepairThatCannotBeRolledBackOnlyMakesEarlierPlansStale) {
+  Harness h = FullStop();
+  h.Run();
+  Keep(h.rollout());
+  const std::string earlier = Plan("7f3c9a1e");
+  Rollout repair = h.rollout();
+  auto plan = std::make_shared<rollout::Plan>(*repair.plan);
+  plan->request.repair = true;
+  plan->others.emplace_back();
+  repair.plan = plan;
+  repair.phase = Phase::kAborted;
+  Keep(repair, "00000002");
+  EXPECT_THAT(WhyNot("00000002"), HasSubstr("cannot be rolled back"));
+  ExpectStale(earlier, kPlanAnew, "rollout 00000002 is new");
+  Refusal refusal;
+  EXPECT_EQ(Message(coordinator_->Start(Plan("7f3c9a1e"), "tester", &refusal).status()), "");
+}
+
 // For many clusters at once: what is only looked at leaves nothing in the database.
 TEST_F(SavedRollbackTest, ADraftIsAPlanThatIsNotKept) {
   rollout::PlanRequest request;
@@ -285,6 +303,7 @@ TEST_F(SavedRollbackTest, ALaterUpgradeCountsHoweverManyRolloutsFollowIt) {
   done.phase = Phase::kSucceeded;
   const Rollout unchanged = done;
   done.members[0].node.NewImageSeen();
+  done.snapshot_done = true;
   Keep(done, "00000001");
   Keep(done, "00000002");
   for (int i = 0; i < 110; ++i) Keep(unchanged, std::to_string(10'000'000 + i));

@@ -67,7 +67,7 @@ TEST(RevertTest, Issue32EachNodeReturnsToItsDataAndVersion) {
     }
     EXPECT_EQ(IdentityOf(h.rollout()).uuid, "uuid-1");
     const std::vector<Rollout> newest = {h.rollout(), rollback.rollout(), upgrade.rollout()};
-    EXPECT_EQ(UndoneBy("7f3c9a1e", newest), nullptr);
+    EXPECT_EQ(UpgradeHistory(newest).UndoneBy("7f3c9a1e"), nullptr);
     EXPECT_THAT(Message(FindRollbackToRevert(rollback.rollout().id, newest).status()),
                 HasSubstr("has changed the cluster since"));
   }

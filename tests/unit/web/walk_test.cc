@@ -88,21 +88,22 @@ TEST(WalkTest, NobodyElse) {
 // something has to be named otherwise, or web/bridge/calls.cc has to know it.
 TEST(WalkTest, OnlyTheseGoByGet) {
   const std::set<std::string> expected = {
-      "AccessService/GetCaller",       "AccessService/ListOperators",
-      "AttentionService/GetAttention", "CampaignService/GetCampaign",
-      "CampaignService/ListCampaigns", "CampaignService/WatchCampaign",
-      "ClusterService/GetCluster",     "ClusterService/ListChecks",
-      "ClusterService/ListClusters",   "EventService/ListEvents",
-      "EventService/WatchEvents",      "FleetService/GetController",
-      "FleetService/GetHost",          "FleetService/ListHosts",
-      "FleetService/ListJoinTokens",   "FleetService/ListLeftovers",
-      "FleetService/StreamClusters",   "FleetService/StreamHosts",
-      "FleetService/TailLog",          "FleetService/WatchHosts",
-      "IndexService/ListIndexes",      "MetricsService/GetMetrics",
-      "RolloutService/GetPlan",        "RolloutService/GetRollout",
-      "RolloutService/ListRollouts",   "RolloutService/WatchRollout",
-      "SnapshotService/GetSnapshot",   "SnapshotService/ListExpiredSnapshots",
-      "SnapshotService/ListSnapshots", "ClusterService/ListVersions"};
+      "AccessService/GetCaller",        "AccessService/ListOperators",
+      "AttentionService/GetAttention",  "CampaignService/GetCampaign",
+      "CampaignService/ListCampaigns",  "CampaignService/WatchCampaign",
+      "ClusterService/GetCluster",      "ClusterService/ListChecks",
+      "ClusterService/ListClusters",    "EventService/ListEvents",
+      "EventService/WatchEvents",       "FleetService/GetController",
+      "FleetService/GetHost",           "FleetService/ListHosts",
+      "FleetService/ListJoinTokens",    "FleetService/ListLeftovers",
+      "FleetService/StreamClusters",    "FleetService/StreamHosts",
+      "FleetService/TailLog",           "FleetService/WatchHosts",
+      "IndexService/ListIndexes",       "MetricsService/GetMetrics",
+      "RolloutService/GetPlan",         "RolloutService/GetRollout",
+      "RolloutService/ListRollouts",    "RolloutService/WatchRollout",
+      "SnapshotService/GetSnapshot",    "SnapshotService/ListExpiredSnapshots",
+      "SnapshotService/ListSnapshots",  "ClusterService/ListVersions",
+      "FleetService/ListExpiredBackups"};
   std::set<std::string> found;
   for (const Call& call : AllCalls()) {
     if (call.reads) found.insert(call.name);

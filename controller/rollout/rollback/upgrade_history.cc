@@ -1,0 +1,241 @@
+#include "controller/rollout/rollback/upgrade_history.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "controller/rollout/gate/membership.h"
+#include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_plan.h"
+#include "controller/rollout/rollback/undo_refusal.h"
+
+namespace drover::rollout {
+namespace {
+
+bool HasChangedVersion(const Rollout& rollout) {
+  return rollout.plan->ChangesVersion() && NewImageRan(rollout);
+}
+
+bool HasUpgradedNodes(const Rollout& rollout) {
+  return !rollout.plan->undo && HasChangedVersion(rollout);
+}
+
+// A rollback or a revert belongs to the rollout that it undoes.
+std::string UpgradeIdOf(const Rollout& rollout) {
+  return rollout.plan->undo ? rollout.plan->undo->rollout : rollout.id.str();
+}
+
+}  // namespace
+
+std::optional<int> ExpectedTier(const Rollout& rollout) {
+  if (!CheckUndoable(rollout).ok() || !NewImageRan(rollout)) return kNoTier;
+  if (rollout.plan->StopsAll() || std::ranges::all_of(rollout.members, &MemberState::NewImageRan))
+    return FindWayBack(rollout, nullptr).tier;
+  // After an observation of tier 0, somebody else has started the new image.
+  return rollout.prospects.rollback_tier == 0 ? std::nullopt : rollout.prospects.rollback_tier;
+}
+
+bool HasRollback(const Rollout& rollout) { return ExpectedTier(rollout) != kNoTier; }
+
+// Even a superseded upgrade can be rolled back, once the later ones have been.
+bool IsNeededForRollback(const Rollout& rollout) {
+  const auto changed = [](const MemberState& node) {
+    return node.NewImageRan() || node.backup.taken();
+  };
+  return rollout.plan->undo || HasRollback(rollout) ||
+         (rollout.plan->ChangesVersion() && (std::ranges::any_of(rollout.members, changed) ||
+                                             std::ranges::any_of(rollout.companions, changed)));
+}
+
+UpgradeHistory::UpgradeHistory(std::vector<Rollout> rollouts) : rollouts_(std::move(rollouts)) {
+  for (size_t i = 0; i < rollouts_.size(); ++i) positions_.emplace(rollouts_[i].id.str(), i);
+  std::set<std::string> decided;  // by their newest rollback or revert
+  for (size_t i = 0; i < rollouts_.size(); ++i) {
+    const Rollout& rollback = rollouts_[i];
+    if (rollback.phase != Phase::kRolledBack || !rollback.plan->undo) continue;
+    const std::string id = UpgradeIdOf(rollback);
+    if (!decided.insert(id).second || rollback.plan->Reverts()) continue;
+    undone_by_[id] = rollback.id.str();
+    const Rollout* undone = Find(id);
+    if (undone == nullptr) continue;
+    // It has undone everything since the backup. That of a repair is the repair's own.
+    const Rollout& first = undone->plan->request.repair ? *undone : OriginOf(*undone);
+    for (size_t k = i + 1; k <= positions_.at(first.id.str()); ++k) {
+      if (HasUpgradedNodes(rollouts_[k]) || HasRollback(rollouts_[k]))
+        undone_by_[rollouts_[k].id.str()] = rollback.id.str();
+    }
+  }
+}
+
+const Rollout* UpgradeHistory::Find(const std::string& id) const {
+  const auto found = positions_.find(id);
+  return found == positions_.end() ? nullptr : &rollouts_[found->second];
+}
+
+const Rollout& UpgradeHistory::OriginOf(const Rollout& rollout) const {
+  const Rollout* origin = &rollout;
+  for (size_t i = positions_.at(rollout.id.str()) + 1; i < rollouts_.size(); ++i) {
+    const Plan& plan = *origin->plan;
+    const Rollout& earlier = rollouts_[i];
+    if (plan.adopted) {
+      if (earlier.id.str() == plan.adopted->rollout) origin = &earlier;
+    } else if (HasChangedVersion(earlier)) {
+      const bool continues =
+          (plan.mixed_versions || plan.request.repair) && earlier.plan->Target() == plan.Target();
+      if (!continues || earlier.plan->undo) break;
+      origin = &earlier;
+    }
+  }
+  return *origin;
+}
+
+const Rollout* UpgradeHistory::UndoneBy(const std::string& id) const {
+  const auto found = undone_by_.find(id);
+  return found == undone_by_.end() ? nullptr : Find(found->second);
+}
+
+std::vector<const Rollout*> UpgradeHistory::ChangesAfter(const std::string& id) const {
+  std::vector<const Rollout*> changes;
+  for (const Rollout& later : rollouts_) {
+    if (later.id.str() == id) break;
+    const std::string upgrade = UpgradeIdOf(later);
+    if (upgrade != id && HasChangedVersion(later) && !undone_by_.contains(upgrade))
+      changes.push_back(&later);
+  }
+  return changes;
+}
+
+Status UpgradeHistory::CheckOrder(const std::string& id, const World* world) const {
+  if (const Rollout* rollback = UndoneBy(id)) {
+    return FailedPrecondition("rollout " + id + " was already rolled back by rollback " +
+                              rollback->id.str() + ", to " + rollback->plan->Target() +
+                              ". To see what runs now: drover status");
+  }
+  const std::vector<const Rollout*> changes = ChangesAfter(id);
+  const auto blocking = std::ranges::find_if(changes, [&](const Rollout* later) {
+    const Rollout* upgrade = Find(UpgradeIdOf(*later));
+    return upgrade != nullptr &&
+           (world == nullptr ? HasRollback(*upgrade) : UndoRequest(*upgrade, 0, *world).ok());
+  });
+  if (blocking == changes.end()) return OkStatus();
+  const Rollout& later = **blocking;
+  const std::string first = UpgradeIdOf(later);
+  return FailedPrecondition(
+      (later.plan->undo ? "rollback " + later.id.str() + " of " : "") + "rollout " + first +
+      " came after " + id + " and changed images: roll back " +
+      (later.plan->undo ? first : "that one") + " first: drover rollout rollback " + first);
+}
+
+bool UpgradeHistory::CanRollBack(const std::string& id) const {
+  const Rollout* rollout = Find(id);
+  return rollout != nullptr && HasRollback(*rollout) && CheckOrder(id).ok();
+}
+
+const Rollout* UpgradeHistory::LastUpgrade() const {
+  const Rollout* origin = nullptr;
+  std::set<std::string> attempted;  // the owner may have started the new version after their end
+  for (const Rollout& one : rollouts_) {
+    if (one.plan->undo) attempted.insert(UpgradeIdOf(one));
+    if (one.plan->request.kind != Kind::kUpgrade) continue;
+    const bool is_open = !HasEnded(one.phase);
+    if (&one == origin || attempted.contains(one.id.str()) || HasRollback(one)) return &one;
+    if (!is_open && !NewImageRan(one) && one.phase != Phase::kSucceeded) continue;
+    // The rollback of an upgrade ends an open repair, but no other open rollout.
+    origin = &OriginOf(one);
+    if (origin == &one || (is_open && !one.plan->request.repair)) return &one;
+  }
+  return nullptr;
+}
+
+const Rollout* UpgradeHistory::LastRestorable(bool only_upgrades) const {
+  const auto found = std::ranges::find_if(rollouts_, [&](const Rollout& one) {
+    return (!only_upgrades || one.plan->ChangesVersion()) && CanRollBack(one.id.str());
+  });
+  return found == rollouts_.end() ? nullptr : &*found;
+}
+
+Rollout UpgradeHistory::WithLaterChanges(Rollout upgrade) const {
+  for (const Rollout* later : ChangesAfter(upgrade.id.str())) {
+    upgrade.backups.NodeMayHaveRun();
+    std::vector<PlannedMember> changed;
+    for (const size_t i : UpgradedMembers(*later, nullptr))
+      changed.push_back(later->plan->members[i]);
+    for (size_t i = 0; i < upgrade.members.size(); ++i) {
+      if (ListsService(changed, upgrade.plan->members[i])) upgrade.members[i].node.NewImageSeen();
+    }
+  }
+  return upgrade;
+}
+
+Rollout UpgradeHistory::WithSnapshotInventory(Rollout upgrade) const {
+  Plan plan = *upgrade.plan;
+  if (!plan.adopted || !upgrade.inventory) return upgrade;
+  const Rollout* taker = Find(plan.adopted->rollout);
+  const bool is_known =
+      taker != nullptr && taker->inventory && taker->SnapshotName() == upgrade.SnapshotName();
+  const Inventory recorded = is_known ? *taker->inventory : Inventory();
+  Inventory inventory = *upgrade.inventory;
+  // Repositories, plugins and services are not restored from the snapshot.
+  for (const char* name : {kIndexSection, kMetadataSection, kSettingSection}) {
+    if (recorded.sections.contains(name)) {
+      inventory.sections[name] = recorded.sections.at(name);
+    } else {
+      inventory.sections[name].error = "this controller had no inventory of the snapshot";
+    }
+  }
+  inventory.at = upgrade.snapshot.started_at.value_or(inventory.at);
+  inventory.documents = recorded.documents;
+  plan.documents = is_known ? taker->plan->documents : recorded.documents;
+  upgrade.inventory = std::make_shared<const Inventory>(std::move(inventory));
+  upgrade.plan = std::make_shared<const Plan>(std::move(plan));
+  return upgrade;
+}
+
+std::map<std::string, BackupVerdict> UpgradeHistory::JudgeBackups(
+    const std::set<std::string>& owners, uint32_t keep) const {
+  const auto open = std::ranges::find_if_not(rollouts_, HasEnded, &Rollout::phase);
+  const std::string by_default = open == rollouts_.end()
+                                     ? "this controller has no record of its rollout"
+                                     : "rollout " + open->id.str() + " has not finished";
+  std::map<std::string, BackupVerdict> verdicts;
+  for (const std::string& id : owners) verdicts[id].reason = by_default;
+  if (open != rollouts_.end()) return verdicts;
+  std::set<const Rollout*> finished;  // by themselves, or by a rollout that continued them
+  // By cluster UUID: after a volume was removed, backups may be all that is left of its cluster.
+  std::map<std::string, uint32_t> newer_upgrades;
+  std::string uuid;  // a repair of nodes that were all down has none
+  for (const Rollout& one : rollouts_) {
+    const std::string id = one.id.str();
+    if (!one.plan->ClusterUuid().empty()) uuid = one.plan->ClusterUuid();
+    const bool is_in_effect = HasUpgradedNodes(one) && !undone_by_.contains(id);
+    if (is_in_effect && one.phase == Phase::kSucceeded && one.plan->others.empty())
+      finished.insert(&OriginOf(one));
+    if (!owners.contains(id)) continue;
+    uint32_t& newer = newer_upgrades[uuid];
+    if (newer >= keep) {
+      verdicts[id] = {true, keep == 1 ? "a newer upgrade has a backup"
+                                      : std::to_string(keep) + " newer upgrades have backups"};
+    } else if (is_in_effect && HasRollback(one)) {
+      verdicts[id].reason = "a rollback to " + one.plan->from_version + " needs it";
+      if (finished.contains(&one)) ++newer;
+    } else {
+      verdicts[id].reason = "too few newer upgrades have backups";
+    }
+  }
+  return verdicts;
+}
+
+std::set<std::string> UpgradeHistory::SnapshotsInUse() const {
+  std::set<std::string> names;
+  bool has_last = false;
+  for (const Rollout& one : rollouts_) {
+    if (one.plan->snapshot.empty()) continue;
+    const bool is_needed = !has_last && HasUpgradedNodes(one) && !undone_by_.contains(one.id.str());
+    if (is_needed || !HasEnded(one.phase)) names.insert(one.SnapshotName());
+    // Until an upgrade has succeeded, some nodes run the version of the one before it.
+    if (is_needed) has_last = one.phase == Phase::kSucceeded && !one.plan->mixed_versions;
+  }
+  return names;
+}
+
+}  // namespace drover::rollout

@@ -1,0 +1,213 @@
+// One table of histories, checked against every call that depends on UpgradeHistory.
+#include "controller/rollout/rollback/upgrade_history.h"
+
+#include <gmock/gmock.h>
+
+#include <sstream>
+
+#include "drover/control/v1/fleet.grpc.pb.h"
+#include "drover/control/v1/rollout.grpc.pb.h"
+#include "drover/control/v1/snapshot.grpc.pb.h"
+#include "tests/unit/api/served.h"
+
+namespace drover::api {
+namespace {
+
+namespace pb = drover::control::v1;
+using rollout::Phase;
+using rollout::Rollout;
+
+// The rollouts get the IDs a, b, c… from the oldest. The expectations are strings of those.
+struct HistoryCase {
+  std::string name;
+  std::vector<std::string> rollouts;  // "FROM TO" as minor versions, and then any traits
+  std::string last_upgrade, can_roll_back;
+  std::string expired;  // with --keep-backups 1
+  std::string snapshots_in_use;
+};
+
+void PrintTo(const HistoryCase& row, std::ostream* out) { *out << row.name; }
+
+std::vector<HistoryCase> HistoryCases() {
+  return {{"OnlyARestart", {"1 1"}, "", "", "", ""},
+          {"TwoUpgrades", {"1 2", "2 2", "2 3", "3 3"}, "c", "c", "ab", "c"},
+          {"Rollback", {"1 2", "2 3", "3 2 undoes=b"}, "b", "a", "", "a"},
+          {"FailedRollback", {"1 2", "2 3", "3 2 undoes=b aborted"}, "b", "b", "a", "b"},
+          {"Revert", {"1 2", "2 3", "3 2 undoes=b", "2 3 undoes=b reverts=c"}, "b", "b", "a", "b"},
+          {"RevertOfTheSecondRollback",
+           {"1 2", "2 3", "3 2 undoes=b", "2 1 undoes=a", "1 2 undoes=a reverts=d"},
+           "b",
+           "a",
+           "",
+           "a"},
+          {"Open", {"1 2", "2 3", "3 4 paused nodes=1"}, "c", "c", "", "bc"},
+          {"ReturnOfTheFirstNode", {"1 2", "2 3 aborted nodes=0 returned"}, "a", "a", "", "a"},
+          {"ReturnOfTheSecondNode", {"1 2", "2 3 aborted nodes=1 returned"}, "b", "b", "", "ab"},
+          {"FailedRepair", {"1 2 aborted nodes=2", "1 2 repair aborted"}, "a", "a", "", "a"},
+          {"PausedRepair", {"1 2 aborted nodes=2", "1 2 repair paused"}, "a", "a", "", "a"},
+          {"Repair", {"1 2", "2 3 aborted nodes=2", "2 3 repair"}, "b", "b", "", "ab"},
+          {"RepairOnTheSameVersion", {"1 2", "2 2 repair"}, "a", "a", "", "a"},
+          {"Adoption", {"1 2", "2 3 aborted nodes=1", "2 3 adopts=b"}, "c", "c", "a", "b"},
+          {"RollbackOfAnAdoption",
+           {"1 2", "2 3 aborted nodes=1", "2 3 adopts=b", "3 2 undoes=c"},
+           "c",
+           "a",
+           "",
+           "a"},
+          {"FinishedWithAMixedSnapshot", {"1 2 aborted nodes=1", "1 2 mixed"}, "a", "a", "", "ab"},
+          {"ExternalBackup", {"1 2", "2 3 external"}, "b", "a", "", "a"},
+          {"NewUuid", {"1 2", "2 3", "3 4 uuid=new"}, "c", "c", "a", "c"}};
+}
+
+Rollout ParseRollout(const std::string& id, const std::string& description) {
+  std::istringstream words(description);
+  std::string from, to;
+  words >> from >> to;
+  std::map<std::string, std::string> traits = {{"nodes", "3"}, {"uuid", "first"}};
+  for (std::string word; words >> word;)
+    traits[word.substr(0, word.find('='))] = word.substr(word.find('=') + 1);
+  Rollout one = TestRollout(id);
+  auto plan = std::make_shared<rollout::Plan>(*one.plan);
+  one.plan = plan;
+  one.phase = Phase::kSucceeded;
+  one.snapshot_done = true;
+  plan->id = PlanId(id);
+  plan->from_version = "2." + from + ".0";
+  plan->request.to_version = "2." + to + ".0";
+  plan->request.repair = traits.contains("repair");
+  plan->mixed_versions = traits.contains("mixed");
+  plan->fingerprint["cluster uuid"] = traits["uuid"];
+  plan->snapshot = traits.contains("external") || plan->request.repair ? "" : "drover-" + id;
+  if (from == to) plan->request.kind = rollout::Kind::kRestart;
+  if (plan->request.repair) plan->others.emplace_back();
+  if (traits.contains("adopts")) {
+    plan->adopted.emplace().rollout = traits["adopts"];
+    plan->snapshot = "drover-" + traits["adopts"];
+  }
+  if (traits.contains("undoes")) {
+    plan->request.kind = rollout::Kind::kRollback;
+    rollout::Undo& undo = plan->undo.emplace();
+    undo.rollout = traits["undoes"];
+    undo.reverts = traits["reverts"];
+    plan->snapshot = "drover-" + undo.rollout;
+    one.phase = Phase::kRolledBack;
+  }
+  if (traits.contains("aborted")) one.phase = Phase::kAborted;
+  if (traits.contains("paused")) one.phase = Phase::kPaused;
+  const size_t upgraded = std::stoul(traits["nodes"]);
+  for (size_t i = 0; i < upgraded; ++i) one.members[i].node.NewImageSeen();
+  if (traits.contains("returned"))
+    one.members[upgraded].return_step = rollout::ReturnStep::kRestored;
+  return one;
+}
+
+class UpgradeHistoryTest : public ::testing::TestWithParam<HistoryCase> {
+ protected:
+  UpgradeHistoryTest() {
+    EXPECT_TRUE(
+        served_.clusters.PutCluster({kName, "search-prod repo=backups h1/search/os", {}}).ok());
+    served_.leftovers.kept["h1"] = {};
+    for (const std::string& description : GetParam().rollouts) {
+      const std::string id(1, static_cast<char>('a' + newest_.size()));
+      const Rollout& one = *newest_.insert(newest_.begin(), ParseRollout(id, description));
+      served_.coordinator.Commit(one, {});
+      if (one.SnapshotName() == "drover-" + id) {
+        AddSnapshot(id);
+      } else if (!one.plan->undo) {  // of a repaired node, or of a cluster manager
+        served_.leftovers.kept["h1"].push_back({.kind = fleet::LeftoverKind::kColdCopy,
+                                                .project = "search",
+                                                .service = "os",
+                                                .name = "drover-" + id});
+      }
+    }
+    AddSnapshot("z");  // pruning always leaves the newest
+  }
+
+  void AddSnapshot(const std::string& id) {
+    rollout::SnapshotView& snapshot = served_.cluster_api->snapshots.emplace_back();
+    snapshot.repository = "backups";
+    snapshot.name = "drover-" + id;
+    snapshot.state = "SUCCESS";
+    snapshot.ended_at = FromUnixMillis(id.front());
+    snapshots_ += id;
+  }
+
+  static constexpr char kName[] = "search-prod";
+  Served served_;
+  std::vector<Rollout> newest_;
+  std::string snapshots_;
+  grpc::ClientContext context_;
+};
+
+TEST_P(UpgradeHistoryTest, RollbackOfTheCluster) {
+  pb::RollBackRolloutRequest request;
+  request.set_cluster(kName);
+  pb::RollBackRolloutResponse response;
+  const grpc::Status status =
+      pb::RolloutService::NewStub(served_.channel)->RollBackRollout(&context_, request, &response);
+  EXPECT_NE(status.error_code(), grpc::StatusCode::NOT_FOUND);
+  const auto& asked = served_.coordinator.undo_asked;
+  EXPECT_EQ(asked.empty() ? "" : asked.front().first, GetParam().last_upgrade);
+}
+
+TEST_P(UpgradeHistoryTest, OfferedRollbacks) {
+  std::string offered;
+  for (const Rollout& one : newest_) {
+    grpc::ClientContext context;
+    pb::GetRolloutRequest request;
+    request.set_id(one.id.str());
+    pb::GetRolloutResponse response;
+    ASSERT_TRUE(pb::RolloutService::NewStub(served_.channel)
+                    ->GetRollout(&context, request, &response)
+                    .ok());
+    for (const pb::Action& action : response.rollout().actions()) {
+      if (action.command() == "drover rollout rollback " + request.id()) offered += request.id();
+    }
+  }
+  EXPECT_EQ(offered, GetParam().can_roll_back);
+}
+
+TEST_P(UpgradeHistoryTest, AdviceOfARepairAfterRetention) {
+  std::erase_if(newest_, [](const Rollout& one) { return !IsNeededForRollback(one); });
+  const rollout::UpgradeHistory history(newest_);
+  const Rollout* last = history.LastRestorable(/*only_upgrades=*/true);
+  EXPECT_EQ(last == nullptr ? "" : last->id.str(), GetParam().can_roll_back);
+}
+
+TEST_P(UpgradeHistoryTest, ExpiredBackups) {
+  pb::ListExpiredBackupsRequest request;
+  request.set_cluster(kName);
+  request.set_keep(1);
+  pb::ListExpiredBackupsResponse response;
+  ASSERT_TRUE(pb::FleetService::NewStub(served_.channel)
+                  ->ListExpiredBackups(&context_, request, &response)
+                  .ok());
+  std::string expired;
+  for (const pb::JudgedBackup& one : response.expired()) {
+    expired += one.backup().rollout();
+    EXPECT_EQ(one.reason(), "a newer upgrade has a backup");
+  }
+  EXPECT_EQ(expired, GetParam().expired);
+  ASSERT_GT(response.kept_size(), 0);
+  for (const pb::JudgedBackup& one : response.kept()) {
+    const bool is_needed = one.backup().rollout() == GetParam().can_roll_back;
+    EXPECT_THAT(one.reason(), ::testing::ContainsRegex(is_needed ? "needs it|not finished" : "."));
+  }
+}
+
+TEST_P(UpgradeHistoryTest, PrunedSnapshots) {
+  pb::ListExpiredSnapshotsRequest request;
+  request.set_cluster(kName);
+  pb::ListExpiredSnapshotsResponse response;
+  ASSERT_TRUE(pb::SnapshotService::NewStub(served_.channel)
+                  ->ListExpiredSnapshots(&context_, request, &response)
+                  .ok());
+  for (const pb::Snapshot& one : response.snapshots()) std::erase(snapshots_, one.name().back());
+  EXPECT_EQ(snapshots_, GetParam().snapshots_in_use + "z");
+}
+
+INSTANTIATE_TEST_SUITE_P(Table, UpgradeHistoryTest, ::testing::ValuesIn(HistoryCases()),
+                         ::testing::PrintToStringParamName());
+
+}  // namespace
+}  // namespace drover::api
