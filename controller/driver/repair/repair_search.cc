@@ -33,6 +33,12 @@ class RepairSearch {
         return {};
       }
       members.push_back(rollout::PlanRepairOf(node, target, *project));
+      if (const DiagnosedNode* newer = NewerSharer(members.back(), target)) {
+        report_.Advise({"To start " + node.name + " on " + target.version.ToString() +
+                        ", give it an image line of its own: it shares one with " + newer->name +
+                        ", whose data is newer."});
+        return {};
+      }
       if (!Starts(node, target, members.back().to_image)) return {};
     }
     return members;
@@ -66,6 +72,18 @@ class RepairSearch {
   }
 
  private:
+  // A node that the same edit would give an image that cannot open its data; null if none.
+  [[nodiscard]] const DiagnosedNode* NewerSharer(const rollout::PlannedMember& edited,
+                                                 const RepairTarget& target) const {
+    for (const DiagnosedNode& node : report_.nodes) {
+      if (node.member.host == edited.host && node.member.project == edited.project &&
+          std::ranges::count(edited.along, node.member.service) > 0 &&
+          node.data_version > target.version)
+        return &node;
+    }
+    return nullptr;
+  }
+
   StatusOr<rollout::ProjectView> InspectFor(const DiagnosedNode& node, const std::string& image,
                                             const RepairTarget& target) {
     StatusOr<rollout::ProjectView> project = Inspect(node, image, target.rebuilds);

@@ -53,6 +53,35 @@ bool MayRebuild(const std::vector<DiagnosedNode>& nodes, const World& world) {
          std::ranges::none_of(node.service.environment, bootstraps_alone);
 }
 
+// The version of the data of the nodes that are down, if one has failed and the others would let
+// that version join. A trial has no network, so it cannot show that a newer one would work now.
+std::optional<Version> OwnVersionAfterFailure(const std::vector<DiagnosedNode>& nodes,
+                                              const ClusterObservation& cluster) {
+  std::optional<Version> own;
+  bool has_failed = false;
+  for (const DiagnosedNode& node : nodes) {
+    if (!node.down) continue;
+    own = std::max(own, node.data_version);
+    has_failed = has_failed || node.HasFailed();
+  }
+  if (!own || !has_failed) return std::nullopt;
+  const Version version = *own;
+  const auto is_newer = [&](const std::string& created) { return ParseVersion(created) > version; };
+  const auto forbids = [&](const DiagnosedNode& node) {
+    return node.down ? !MayOpen(node, version)
+                     : std::ranges::any_of(node.facts().indexes, [&](const auto& index) {
+                         return is_newer(index.second);
+                       });
+  };
+  const auto keeps_major = [&](const DiagnosedNode& node) {
+    return !node.down && node.data_version && node.data_version->major == version.major;
+  };
+  const bool joins = std::ranges::none_of(nodes, forbids) &&
+                     std::ranges::any_of(nodes, keeps_major) &&
+                     std::ranges::none_of(cluster.indices, is_newer, &IndexView::created_version);
+  return joins ? own : std::nullopt;
+}
+
 PlannedMember Identified(const DiagnosedNode& node) {
   PlannedMember member;
   member.name = node.name;
@@ -112,7 +141,11 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
     };
     if (std::ranges::all_of(nodes, fits)) targets.push_back({*version});
   };
-  add(std::ranges::max_element(nodes, {}, &DiagnosedNode::data_version)->data_version);
+  const auto& newest =
+      std::ranges::max_element(nodes, {}, &DiagnosedNode::data_version)->data_version;
+  if (const auto own = OwnVersionAfterFailure(nodes, world.cluster); own && own < newest)
+    targets.push_back({*own});
+  add(newest);
   // The owner may have adapted the configuration to the new version already.
   const std::optional<Version> wanted = upgrade ? upgrade : nodes.front().image_version;
   if (wanted && std::ranges::all_of(nodes, &DiagnosedNode::down) &&

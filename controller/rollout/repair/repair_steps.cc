@@ -84,9 +84,11 @@ void SayRepairOutcome(Engine& e, const World& world) {
   std::vector<StackProblem>& problems = e.r().stack.problems;
   const auto is_target = [&e](const NodeView& node) { return node.version == e.plan().Target(); };
   if (!std::ranges::all_of(cluster.nodes, is_target)) {
+    const auto newest = std::ranges::max_element(
+        cluster.nodes, {}, [](const NodeView& node) { return ParseVersion(node.version); });
     problems.push_back(
         {"the nodes run different versions; to finish their upgrade: drover upgrade " +
-         e.plan().spec.name + " --strategy rolling --to " + e.plan().Target()});
+         e.plan().spec.name + " --strategy rolling --to " + newest->version});
   }
   if (const GateVerdict shards = HasRecovered(cluster); !shards.holds) {
     problems.push_back({Join(shards.reasons, 3) +

@@ -88,6 +88,18 @@ TEST_F(RepairTest, TriesTheVersionOfTheDataFirstAndNeverAnOlderOne) {
   EXPECT_THAT(Targets(newer), IsEmpty());
 }
 
+TEST_F(RepairTest, AFailedNodeGetsTheVersionOfItsOwnDataIfThatCanJoin) {
+  const RepairTarget newer{{2, 19, 1}};
+  facts_["h3"]->version = Node(world_, "os-3").version = kNew;
+  Break({"h1"}, kNew);
+  EXPECT_THAT(Targets(), ElementsAre(newer)) << "it was only stopped";
+  Service("h1").container->exit_code = 1;
+  facts_["h1"]->exit_code = 1;
+  EXPECT_THAT(Targets(), ElementsAre(RepairTarget{kWritten}, newer));
+  world_.cluster.indices.front().created_version = kNew;
+  EXPECT_THAT(Targets(), ElementsAre(newer));
+}
+
 TEST_F(RepairTest, DoesNotFallBackToAVersionThatAnApplicationForbids) {
   Break({"h1", "h2", "h3"}, kOld);
   for (const auto& [host, facts] : facts_) facts->version = "2.15.0";
