@@ -150,6 +150,7 @@ drover_room(drover_rollout
     node/volumes.cc
     wait.cc
     waits.cc
+    rollback/snapshot_loss.cc
     rollback/lost_writes.cc
     rollback/upgrade_history.cc
     backups/volume_backups.cc

@@ -21,6 +21,7 @@
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/repair/repair_steps.h"
+#include "controller/rollout/rollback/snapshot_loss.h"
 
 namespace drover::rollout {
 namespace {
@@ -112,7 +113,7 @@ void NoteRepository(Engine& e, const World& world) {
 }
 
 // Of a rollback: what it cost, and what is kept of before.
-void AddUndone(Engine& e) {
+void AddUndone(Engine& e, const World& world) {
   if (!e.plan().undo) return;
   const Undo& undo = *e.plan().undo;
   const std::string what =
@@ -129,6 +130,12 @@ void AddUndone(Engine& e) {
     const SectionChanges indexes =
         CompareSection(kIndexSection, ExpectedInventory(e.r()), *e.r().inventory);
     if (!indexes.added.empty()) e.r().outcome.push_back("not kept: " + Join(indexes.added, 20));
+    // Clients may have written since the restore, so the earlier count is the better one.
+    const auto& restored =
+        undo.expected.documents.empty() ? world.contents.documents : undo.expected.documents;
+    const uint64_t lost = DocumentsAdded(restored, e.r().inventory->documents);
+    if (undo.tier == 3 && !restored.empty() && lost > 0)
+      e.r().outcome.push_back("documents that were not restored: about " + std::to_string(lost));
   }
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).aside.empty()) continue;
@@ -278,7 +285,7 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   if (e.plan().request.repair) SayRepairOutcome(e, seen.world);
   const std::string left = CompanionsLeft(e);
   if (!left.empty()) e.r().outcome.push_back("companions left as they were (skipped): " + left);
-  AddUndone(e);
+  AddUndone(e, seen.world);
   if (const std::string unverified = UnverifiedNodes(e); versions.empty() && !unverified.empty()) {
     e.r().reason = "these nodes were skipped, and have not passed the verify hooks: " + unverified;
     return e.Enter(Phase::kFailed);

@@ -19,6 +19,7 @@
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/rollback/current_nodes.h"
 #include "controller/rollout/rollback/revert_plan.h"
+#include "controller/rollout/rollback/snapshot_loss.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_refusal.h"
 #include "controller/rollout/rollback/undo_validation.h"
@@ -262,9 +263,12 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   } else if (const RepositoryView& known = undone.plan->repository; known.exists) {
     undo.expected.repositories = {{known.name, known.type, known.settings}};
   }
+  if (undo.tier == 3 && undone.inventory && world.way_back && IsWhole(*world.way_back))
+    ExpectIndexesOf(*world.way_back, &undo.expected);
   const bool answers = undo.start_uuid == plan->ClusterUuid();
   const Inventory now = TakeInventory(plan->spec, world);
   if (answers) TakeRepositories(now, &undo.expected);
+  if (answers && undo.tier == 3) undo.loss += UnnamedLoss(undo.expected, now);
   for (const RepositorySpec& one : undo.expected.repositories) {
     const auto holds_it = [&one](const PlannedMember& member) {
       return one.settings.contains("location") &&
@@ -302,7 +306,9 @@ void AddInventory(const Rollout& undone, const World& world, Plan* plan) {
   for (const RecordedSetting& ours : undone.cleanup.settings())
     std::erase(newer, SettingObject(ours.name));
   if (newer.empty()) return;
-  undo.loss += "; created or changed since rollout " + undo.rollout +
+  const auto& adopted = undone.plan->adopted;
+  undo.loss += "; created or changed since rollout " +
+               (adopted && undo.tier == 3 ? adopted->rollout : undo.rollout) +
                " began, and not kept: " + Join(newer, 20);
 }
 
