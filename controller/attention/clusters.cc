@@ -97,7 +97,7 @@ void AddFault(const State& state, const Cluster& cluster, const Sample& sample, 
     severity = pb::SEVERITY_WARNING;
   }
   if (!cluster.spec.service && sample.fault != pb::ATTENTION_KIND_CLUSTER_MIXED_VERSIONS)
-    text.command = "drover repair " + cluster.spec.name + " --plan";
+    text.command = DiagnosisCommand(cluster);
   // The health of a service comes from the agents.
   const bool agents_pending =
       cluster.spec.service && sample.at - state.started_at < kReconnectGrace;
@@ -125,9 +125,10 @@ void AddUnlisted(const Cluster& cluster, const Sample& sample, Result* result) {
       .add_clusters(name);
 }
 
-void AddWriteBlocks(const std::string& name, const Sample& sample, Result* result) {
+void AddWriteBlocks(const Cluster& cluster, const Sample& sample, Result* result) {
+  const std::string& name = cluster.spec.name;
   const ItemText text{"cluster " + name + " blocks", name + " refuses writes", sample.write_blocks,
-                      "drover repair " + name + " --plan"};
+                      DiagnosisCommand(cluster)};
   AddItem(pb::ATTENTION_KIND_CLUSTER_WRITES_BLOCKED, pb::SEVERITY_WARNING, text,
           sample.write_blocks_since, result)
       .add_clusters(name);
@@ -159,7 +160,7 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
   }
   AddUnhealthyNodes(state, cluster, sample, result);
   if (!sample.unlisted.empty()) AddUnlisted(cluster, sample, result);
-  if (!sample.write_blocks.empty()) AddWriteBlocks(name, sample, result);
+  if (!sample.write_blocks.empty()) AddWriteBlocks(cluster, sample, result);
 }
 
 }  // namespace

@@ -35,7 +35,9 @@ std::map<std::string, std::string> NodesDownByHost(const State& state) {
   for (const auto& [name, cluster] : state.clusters) {
     for (const pb::Rollout& rollout : cluster.rollouts) {
       for (const pb::MemberProgress& node : rollout.members()) {
-        if (rollout.has_ended_at() || !IsDown(node)) continue;
+        const bool is_back =
+            rollout.returned_to_service() && node.version() == rollout.from_version();
+        if (rollout.has_ended_at() || !IsDown(node) || is_back) continue;
         down[node.member().host()] = "rollout " + rollout.id() + " of " + name + " has stopped " +
                                      node.member().name() + " there";
       }

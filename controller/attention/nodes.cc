@@ -58,7 +58,8 @@ bool HasOwnItem(const Cluster& cluster, const AilingNode& node) {
   // An open rollout reports on the nodes that it has touched.
   if (progress != nullptr && progress->state() != pb::MEMBER_STATE_PENDING &&
       !cluster.rollouts.front().has_ended_at() &&
-      (IsRestartingNodes(cluster) || progress->has_failure()))
+      (IsRestartingNodes(cluster) ||
+       (progress->has_failure() && !cluster.rollouts.front().returned_to_service())))
     return false;
   return Is(node, health::State::kImpaired) || Is(node, health::Cause::kUnreachable) ||
          WasRestartedAfterCrash(node);
@@ -75,7 +76,7 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
                 who + WithoutRootCause(node.health), VerdictLine(cluster, sample),
                 "drover logs " + PlaceOf(node.member) + " --tail 200"};
   if (!node.health.root_cause().empty()) text.reason += "\n" + node.health.root_cause();
-  if (Is(node, health::Cause::kDiskFull)) text.command = "drover repair " + name + " --plan";
+  if (Is(node, health::Cause::kDiskFull)) text.command = DiagnosisCommand(cluster);
   if (!WasRestartedAfterCrash(node) || ProgressOf(cluster, node) == nullptr) return text;
   const pb::Rollout& last = cluster.rollouts.front();
   if (last.kind() != pb::ROLLOUT_KIND_UPGRADE || last.state() != pb::ROLLOUT_STATE_SUCCEEDED)

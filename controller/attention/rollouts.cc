@@ -255,6 +255,13 @@ bool IsDown(const pb::MemberProgress& node) {
   return kDown.contains(node.state()) && !node.skipped();
 }
 
+std::string DiagnosisCommand(const Cluster& cluster) {
+  for (const pb::Rollout& rollout : cluster.rollouts) {
+    if (!rollout.has_ended_at()) return "drover rollout show " + rollout.id();
+  }
+  return "drover repair " + cluster.spec.name + " --plan";
+}
+
 void AddRolloutItems(const State& state, Result* result) {
   for (const auto& [name, cluster] : state.clusters) {
     for (const pb::Rollout& rollout : cluster.rollouts) AddRollout(state, cluster, rollout, result);

@@ -40,6 +40,8 @@ std::optional<Time> LastStop(const pb::Rollout& rollout);
 bool DowntimeIsOverdue(const Cluster& cluster, Time now);
 // Whether the rollout has stopped the node, and not seen it return.
 bool IsDown(const pb::MemberProgress& node);
+// A repair is refused while a rollout is open.
+std::string DiagnosisCommand(const Cluster& cluster);
 
 Time ToTime(const google::protobuf::Timestamp& stamp);
 // "ROLLOUT_KIND_UPGRADE" → "upgrade": without the first two words, in lower case.

@@ -153,6 +153,7 @@ drover_room(drover_rollout
     rollback/snapshot_loss.cc
     rollback/lost_writes.cc
     rollback/upgrade_history.cc
+    rolling/skipping.cc
     backups/volume_backups.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)

@@ -99,7 +99,10 @@ TEST(ShortScreens, ARootCauseIsSaidOnceAndReplacesTheLog) {
   v1::Rollout rollout = With(PausedAtCrash(), R"pb(
     reason: "os-2 has exited with code 1: Failed to bind"
     pause_cause: PAUSE_CAUSE_FAILURE
-    actions { command: "drover rollout resume 7f3c9a1e" }
+    actions {
+      command: "drover rollout resume 7f3c9a1e"
+      cost: "fails again unless the cause is fixed"
+    }
     actions { command: "drover rollout waive-undo 7f3c9a1e --reason TEXT" })pb");
   for (v1::MemberProgress& node : *rollout.mutable_members()) {
     if (!node.has_failure()) continue;

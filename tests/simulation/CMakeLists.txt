@@ -2,7 +2,7 @@
 add_library(drover_simulation STATIC
   campaigns/controller.cc campaigns/controller_terms.cc campaigns/coordinator.cc campaigns/gates.cc campaigns/judge.cc campaigns/operator.cc
   campaigns/run.cc campaigns/scenario.cc campaigns/site.cc
-  hosts/controller.cc hosts/machine.cc hosts/run.cc hosts/scenario.cc
+  hosts/controller.cc hosts/machine.cc hosts/run.cc hosts/scenario.cc offers.cc
   standbys/database.cc standbys/group.cc standbys/machine.cc standbys/machine_lease.cc standbys/setup.cc run_standbys.cc
   promises.cc run_checks.cc run_owner.cc run_faults.cc scenario.cc sim_agent.cc sim_cluster.cc sim_cluster_view.cc sim_companion.cc sim_controller.cc sim_file.cc sim_former.cc sim_hooks.cc sim_host.cc
   scenario_text.cc sim_boot.cc sim_images.cc sim_network.cc sim_reach.cc

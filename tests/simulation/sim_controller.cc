@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/rollout/control.h"
+#include "tests/simulation/offers.h"
 
 namespace drover::simulation {
 namespace {
@@ -133,12 +134,19 @@ void SimController::GiveWaiting() {
     while (!waiting_.empty()) {
       if (Frozen()) return machine_->Run([this] { GiveWaiting(); });
       const Given next = waiting_.front();
+      const rollout::Phase before = rollout().phase;
       const Status status = driver_->Handle(rollout().id, {around_.schedule.now(), next.body});
       if (!status.ok() && status.code() != StatusCode::kNotFound) {
         around_.schedule.After(kCommitRetry, [this, life = life_] {
           if (life == life_) GiveWaiting();
         });
         return;
+      }
+      if (rollout().phase != before) {
+        const auto* seen = std::get_if<rollout::Observed>(&next.body);
+        const std::string refused = FindRefusedOffer(rollout(), around_.schedule.now(),
+                                                     seen == nullptr ? nullptr : &seen->world);
+        if (!refused.empty()) around_.promises.Violated(refused);
       }
       waiting_.pop_front();
       if (next.then) next.then();

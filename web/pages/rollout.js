@@ -170,7 +170,10 @@ export function availability(rollout) {
   // Until a node has rejoined, the health can be the one from before the stop.
   if (!health || !rollout.members.some((member) => member.version))
     return `Search may be down: the cluster did not answer ${when}.`;
-  const version = returned ? `again on ${from_version}` : `on ${to_version}`;
+  const mixed =
+    from_version !== to_version && rollout.members.some(({ version }) => version === to_version);
+  const afterReturn = mixed ? `on ${from_version} and ${to_version}` : `again on ${from_version}`;
+  const version = returned ? afterReturn : `on ${to_version}`;
   return health === 'red'
     ? `Some data was unavailable ${when}: the cluster was red.`
     : `Search was up ${version} ${when}.`;
@@ -242,7 +245,9 @@ function standing(rollout, cluster) {
       ),
     commands(rollout.actions.slice(0, recommended)),
     buttons(rollout.id, rollout.cluster, rollout.actions, stands(stateOf(rollout))),
-    rollout.rollback && !rollout.returned_to_service && h('p.back', rollout.rollback),
+    rollout.rollback &&
+      !(rollout.returned_to_service && rollout.strategy === 'STRATEGY_FULL') &&
+      h('p.back', rollout.rollback),
     commands(rollout.actions.slice(recommended)),
   );
 }

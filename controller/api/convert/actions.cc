@@ -5,7 +5,7 @@
 
 #include "common/base/quoting.h"
 #include "common/base/words.h"
-#include "controller/api/convert/rollout_view.h"
+#include "controller/api/convert/costs.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/full_restart/return_to_service.h"
@@ -26,8 +26,6 @@ using rollout::Phase;
 using rollout::PlannedMember;
 using rollout::Request;
 using rollout::Rollout;
-
-constexpr size_t kMostNames = 3;
 
 pb::ActionKind KindOf(const rollout::Asked& asked) {
   switch (asked.request) {
@@ -60,6 +58,17 @@ pb::Action Look(const std::string& text, const std::string& command) {
   return action;
 }
 
+pb::Action WithCost(pb::Action action, const std::string& cost) {
+  if (cost.empty()) return action;
+  action.set_cost(cost);
+  action.set_text(action.text() + " It " + cost + ".");
+  return action;
+}
+
+bool LacksAgent(const Rollout& rollout, const PlannedMember& node) {
+  return !HasEnded(rollout.phase) && std::ranges::count(rollout.lost_hosts, node.host) > 0;
+}
+
 // Actions of one rollout, in the order in which they are added.
 class Offer {
  public:
@@ -67,7 +76,8 @@ class Offer {
       : rollout_(rollout), history_(history), id_(rollout.id.str()) {}
 
   // Nothing where the engine would refuse it.
-  void Ask(const rollout::Asked& asked, const std::string& text, const std::string& member = "") {
+  void Ask(const rollout::Asked& asked, const std::string& text, const std::string& cost = "",
+           const std::string& member = "") {
     if (!rollout::CanAsk(rollout_, asked).ok()) return;
     pb::Action action = Look(text, "drover rollout " + Name(asked.request) + " " + id_);
     action.set_kind(KindOf(asked));
@@ -75,20 +85,23 @@ class Offer {
     action.set_member(asked.skip.empty() ? member : asked.skip);
     if (!asked.skip.empty())
       action.set_command(action.command() + " " + ShellOption("--skip", asked.skip));
-    actions_.push_back(action);
+    actions_.push_back(WithCost(action, cost));
   }
 
-  void Add(const std::string& text, const std::string& command) {
-    actions_.push_back(Look(text, command));
+  void Add(const std::string& text, const std::string& command, const std::string& cost = "") {
+    actions_.push_back(WithCost(Look(text, command), cost));
   }
   void Show() { Add("Shows the state of each node.", "drover rollout show " + id_); }
   void Watch() { Add("Follows its progress.", "drover rollout watch " + id_); }
   void Events() { Add("Lists its events.", "drover events --rollout " + id_); }
 
   void Revert() {
-    if (!rollout::IsRevertible(rollout_)) return;
+    if (!rollout::IsRevertible(rollout_) || !HasAgents()) return;
+    if (history_ != nullptr &&
+        !rollout::FindRollbackToRevert(rollout_.id, history_->rollouts()).ok())
+      return;
     Add("Returns to the data and version from before this rollback.",
-        "drover rollout revert " + id_);
+        "drover rollout revert " + id_, CostOfRevert(rollout_));
   }
 
   void Close() {
@@ -100,34 +113,73 @@ class Offer {
 
   // A repair that kept the version can be rolled back too, but only `drover repair` advises that.
   bool CanRollBack() const {
-    return rollout_.plan->ChangesVersion() && HasRollback(rollout_) &&
+    return rollout_.plan->ChangesVersion() && HasRollback(rollout_) && HasAgents() &&
            (history_ == nullptr || history_->CheckOrder(id_).ok());
   }
 
   void RollBack() {
+    Add("Rolls back to " + rollout_.plan->from_version +
+            "; shows what would be lost, and asks for confirmation.",
+        "drover rollout rollback " + id_, CostOfRollback(rollout_, ExpectedTier(rollout_)));
+    actions_.back().set_kind(pb::ACTION_KIND_ROLL_BACK);
+  }
+
+  // For a rollback that has left the cluster down between two versions.
+  void RollBackToSnapshot() {
     const rollout::Plan& plan = *rollout_.plan;
-    pb::Action action = Look("Rolls back to " + plan.from_version +
-                                 "; shows what would be lost, and asks for confirmation.",
-                             "drover rollout rollback " + id_);
-    if (plan.undo) {
-      action = Look("Rolls back to the snapshot; it is restored into a new cluster.",
-                    "drover rollout rollback " + plan.undo->rollout + " --tier 3");
-    }
-    action.set_kind(pb::ACTION_KIND_ROLL_BACK);
-    actions_.push_back(action);
+    if (!plan.undo || plan.snapshot.empty() || !MustGoOnOrBack(rollout_) || !HasAgents()) return;
+    const std::string& id = plan.undo->rollout;
+    if (const Rollout* upgrade = Known(id);
+        upgrade != nullptr &&
+        (!history_->CanRollBack(id) || FindWayBack(*upgrade, nullptr, 3).tier != 3))
+      return;
+    Add("Rolls back to the snapshot; it is restored into a new cluster.",
+        "drover rollout rollback " + id + " --tier 3", CostOfRollback(rollout_, 3));
+    actions_.back().set_kind(pb::ACTION_KIND_ROLL_BACK);
+  }
+
+  // The tier is unknown, because this rollout has changed the cluster since that one observed it.
+  void RollBackEarlier(const std::string& text, const std::string& id) {
+    if (!HasAgents() || (Known(id) != nullptr && !history_->CanRollBack(id))) return;
+    Add(text, "drover rollout rollback " + id, CostOfRollback(rollout_, std::nullopt));
   }
 
   // When a repair cannot start the version that an upgrade has installed.
   void RollBackLastUpgrade() {
-    const rollout::Plan& plan = *rollout_.plan;
-    if (plan.last_upgrade.empty() || plan.ChangesVersion()) return;
-    Add("Rolls back the last upgrade; shows what would be lost, and asks for confirmation.",
-        "drover rollout rollback " + plan.last_upgrade);
+    const std::string& id = rollout_.plan->last_upgrade;
+    // That rollback may be what has aborted the repair.
+    if (id.empty() || CanRollBack() || (rollout_.phase == Phase::kAborted && Known(id) == nullptr))
+      return;
+    RollBackEarlier(
+        "Rolls back the last upgrade; shows what would be lost, and asks for confirmation.", id);
+  }
+
+  // Whether a later rollout has upgraded all nodes.
+  bool IsSuperseded() const {
+    return history_ != nullptr &&
+           std::ranges::any_of(history_->ChangesAfter(id_), [](const Rollout* later) {
+             return later->phase == Phase::kSucceeded && later->plan->others.empty();
+           });
   }
 
   std::vector<pb::Action> Take() { return std::move(actions_); }
 
  private:
+  const Rollout* Known(const std::string& id) const {
+    return history_ == nullptr ? nullptr : history_->Find(id);
+  }
+
+  // A rollback's check B1 blocks without them.
+  bool HasAgents() const {
+    const bool rebuilds = ExpectedTier(rollout_).value_or(1) == 1;
+    for (size_t i = 0; i < std::min(rollout_.members.size(), rollout_.plan->members.size()); ++i) {
+      const PlannedMember& node = rollout_.plan->members[i];
+      const bool is_changed = !rebuilds || rollout_.members[i].NewImageRan();
+      if (is_changed && LacksAgent(rollout_, node) && !rollout_.WasRemoved(node)) return false;
+    }
+    return true;
+  }
+
   const Rollout& rollout_;
   const rollout::UpgradeHistory* history_;  // may be null
   const std::string id_;
@@ -147,19 +199,6 @@ std::vector<const PlannedMember*> FailedOf(const Rollout& rollout) {
   return failed;
 }
 
-// " os-1 stays at 2.19.1."; empty where every member runs the old image.
-std::string WhoStays(const Rollout& rollout) {
-  std::vector<std::string> names;
-  for (size_t i = 0; i < std::min(rollout.members.size(), rollout.plan->members.size()); ++i) {
-    if (rollout.members[i].NewImageRan()) names.push_back(rollout.plan->members[i].name);
-  }
-  if (names.empty() || !rollout.plan->ChangesVersion()) return "";
-  const std::string who =
-      names.size() > kMostNames ? std::to_string(names.size()) + " nodes" : ListInWords(names);
-  return " " + who + (names.size() == 1 ? " stays" : " stay") + " at " + rollout.plan->Target() +
-         ".";
-}
-
 bool QuorumNeeds(const Rollout& rollout, const PlannedMember& node) {
   const auto votes = [](const PlannedMember& one) {
     return std::ranges::count(one.roles, "cluster_manager") +
@@ -174,6 +213,15 @@ bool QuorumNeeds(const Rollout& rollout, const PlannedMember& node) {
     if (rollout.members[i].skipped && votes(plan.members[i])) --left;
   }
   return votes(node) && 2 * left <= all;
+}
+
+// A full-cluster restart has no further gate, and only needs to form a cluster.
+bool CanGoOnWithout(const Rollout& rollout, const PlannedMember& node) {
+  const rollout::Plan& plan = *rollout.plan;
+  if (plan.OfService() || std::ranges::count(plan.companions, node) > 0) return true;
+  if (plan.StopsAll()) return !QuorumNeeds(rollout, node);
+  const auto& obstacles = rollout.prospects.skip_obstacles;
+  return obstacles.contains(node.name) && obstacles.at(node.name).empty();
 }
 
 void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& failed, Offer* offer) {
@@ -209,38 +257,45 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
   names.reserve(failed.size());
   for (const PlannedMember* member : failed) names.push_back(member->name);
   offer->Ask(resume, "Tries " + ListInWords(names) + " again, after your fix.",
-             names.size() == 1 ? names.front() : "");
+             CostOfRetry(rollout), names.size() == 1 ? names.front() : "");
   // Without its only node, a rollout has nothing to continue with.
   if (rollout.members.size() == 1 && failed.front() == rollout.plan->members.data()) return;
   for (const PlannedMember* member : failed) {
-    if (QuorumNeeds(rollout, *member)) continue;
+    if (!CanGoOnWithout(rollout, *member)) continue;
     const std::string& name = member->name;
-    offer->Ask({Request::kResume, "", "", name},
-               "Continues without " + name + "; the rollout can then only end as FAILED.");
+    offer->Ask({Request::kResume, "", "", name}, "Continues without " + name + ".",
+               "leaves " + name + " as it is, and ends the rollout as FAILED");
   }
+}
+
+// Another try rarely helps a node that has failed on the new version and could not be returned. In
+// a rolling upgrade the others serve meanwhile, so that is worth no loss of writes.
+bool RecommendsRollback(const Rollout& rollout) {
+  const bool rebuilds = ExpectedTier(rollout) == 1;
+  const bool stops_all = rollout.plan->StopsAll() || rollout.members.size() == 1;
+  return std::ranges::any_of(rollout.members, [&](const MemberState& node) {
+    if (!node.failure || !node.NewImageRan()) return false;
+    return rebuilds ? node.failure->cause != health::Cause::kNone
+                    : stops_all && node.failure->cause == health::Cause::kCrashed;
+  });
 }
 
 // The recommended action comes first.
 void AddPaused(const Rollout& rollout, Offer* offer) {
   const std::vector<const PlannedMember*> failed = FailedOf(rollout);
-  // Another try rarely helps a release that starts and then crashes.
-  const bool back_first = offer->CanRollBack() && !HasReturned(rollout) &&
-                          std::ranges::any_of(rollout.members, [](const MemberState& node) {
-                            return node.failure && node.failure->cause == health::Cause::kCrashed;
-                          });
+  const bool back_first = offer->CanRollBack() && RecommendsRollback(rollout);
   if (back_first) offer->RollBack();
   GoOn(rollout, failed, offer);
   const bool none_down = (failed.empty() || HasReturned(rollout) || rollout.plan->request.repair) &&
                          !HoldsNodes(rollout);
   offer->Ask({Request::kAbort, "", ""},
-             (none_down ? "Ends here." : "Starts stopped nodes, then aborts.") + WhoStays(rollout));
+             none_down ? "Ends here." : "Starts stopped nodes, then aborts.", CostOfAbort(rollout));
   offer->Revert();
-  // Of a full stop between two versions; a rollback that rests on cold copies has no other way.
-  const bool between =
-      MustGoOnOrBack(rollout) && (!rollout.plan->undo || !rollout.plan->snapshot.empty());
-  if (!back_first && (between || offer->CanRollBack())) offer->RollBack();
+  if (!back_first && offer->CanRollBack()) offer->RollBack();
+  offer->RollBackToSnapshot();
   offer->RollBackLastUpgrade();
   for (const PlannedMember* member : failed) {
+    if (LacksAgent(rollout, *member)) continue;
     offer->Add("Shows more of the log of " + member->name + ".",
                "drover logs " + member->host + "/" + member->project + "/" + member->service +
                    " --tail 200");
@@ -264,9 +319,7 @@ bool LeftOldNodes(const Rollout& rollout) {
 void AddFailed(const Rollout& rollout, Offer* offer) {
   if (rollout.plan->request.repair) {
     offer->Add("Diagnoses the nodes again.", "drover repair " + rollout.plan->spec.name);
-    // That rollback aborts a paused repair.
-    if (rollout.phase == Phase::kFailed) offer->RollBackLastUpgrade();
-    return;
+    return offer->RollBackLastUpgrade();
   }
   const rollout::Plan& plan = *rollout.plan;
   const std::string& cluster = plan.spec.name;
@@ -292,13 +345,13 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   offer->Show();
   offer->Events();
   offer->Revert();
-  if (LeftOldNodes(rollout)) {
+  if (LeftOldNodes(rollout) && !offer->IsSuperseded()) {
     const bool adopts = !plan.snapshot.empty() && !plan.mixed_versions;
     offer->Add("Upgrades the remaining nodes.",
                adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target);
   }
   if (plan.undo && !plan.undo->rollout.empty()) {
-    offer->Add("Creates a new rollback plan.", "drover rollout rollback " + plan.undo->rollout);
+    offer->RollBackEarlier("Creates a new rollback plan.", plan.undo->rollout);
   } else if (offer->CanRollBack()) {
     offer->RollBack();
   } else if (upgrade) {
@@ -324,31 +377,8 @@ void AddRunning(const Rollout& rollout, Offer* offer) {
                    : "Pauses before the next node; the current one is finished first, unless it "
                      "is stuck.");
   }
-  offer->Ask({Request::kAbort, "", ""}, "Starts stopped nodes, then aborts." + WhoStays(rollout));
+  offer->Ask({Request::kAbort, "", ""}, "Starts stopped nodes, then aborts.", CostOfAbort(rollout));
   if (rollout.phase == Phase::kRestoring && !IsPausing(rollout)) offer->Close();
-}
-
-void AddAction(const pb::Action& action, pb::Rollout* out) {
-  *out->add_actions() = action;
-  out->add_next_commands(CommandLine(action));
-}
-
-pb::PauseCause Shown(rollout::PauseCause cause) {
-  switch (cause) {
-    case rollout::PauseCause::kNone:
-      return pb::PAUSE_CAUSE_UNSPECIFIED;
-    case rollout::PauseCause::kOperator:
-      return pb::PAUSE_CAUSE_OPERATOR;
-    case rollout::PauseCause::kRule:
-      return pb::PAUSE_CAUSE_RULE;
-    case rollout::PauseCause::kNoReturn:
-      return pb::PAUSE_CAUSE_NO_RETURN;
-    case rollout::PauseCause::kFailure:
-      return pb::PAUSE_CAUSE_FAILURE;
-    case rollout::PauseCause::kCampaign:
-      return pb::PAUSE_CAUSE_CAMPAIGN;
-  }
-  return pb::PAUSE_CAUSE_UNSPECIFIED;
 }
 
 }  // namespace
@@ -394,44 +424,6 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
               "drover rollout waive-undo " + rollout.id.str() + " --reason TEXT");
   }
   return offer.Take();
-}
-
-// A look needs no words; of the others the first clause is enough beside the command.
-std::string CommandLine(const pb::Action& action) {
-  const bool has_condition = action.command().starts_with("drover rollout waive-undo ");
-  if (action.kind() == pb::ACTION_KIND_OTHER && !has_condition) return action.command();
-  const std::string& text = action.text();
-  std::string brief = text.substr(0, std::min({text.find(". "), text.find("; "), text.find(": ")}));
-  if (brief.ends_with('.')) brief.pop_back();
-  if (!brief.empty()) {
-    brief[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(brief[0])));
-  }
-  return action.command() + "   # " + brief;
-}
-
-void PossibleNow(const Rollout& rollout, const rollout::UpgradeHistory* history, pb::Rollout* out) {
-  out->set_pause_cause(Shown(PauseCauseOf(rollout)));
-  for (const rollout::Hold& hold : rollout.holds) {
-    pb::Hold* const shown = out->add_holds();
-    shown->set_cause(Shown(hold.cause));
-    shown->set_campaign(hold.campaign);
-    shown->set_by(hold.by);
-    shown->set_denied_by(hold.denied_by);
-    shown->set_reason(hold.reason);
-  }
-  if (const Rollout* undoing = history == nullptr ? nullptr : history->UndoneBy(rollout.id.str())) {
-    const std::string undone_by = undoing->id.str();
-    out->set_rollback("undone by rollback " + undone_by);
-    AddAction(Look("Shows the rollback that has undone it.", "drover rollout show " + undone_by),
-              out);
-    return;
-  }
-  if (const std::string rollback = RollbackNow(rollout); !rollback.empty()) {
-    out->set_rollback(
-        (HasEnded(rollout.phase) ? "rollback, as of its end: " : "rollback now would be: ") +
-        rollback);
-  }
-  for (const pb::Action& action : ActionsOf(rollout, history)) AddAction(action, out);
 }
 
 }  // namespace drover::api

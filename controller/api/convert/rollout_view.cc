@@ -112,7 +112,7 @@ std::string RollbackNow(const Rollout& rollout) {
                ? "none is needed: the version stays"
                : "none is needed: the image stays, so any node can be started again";
   }
-  if (rollout::HasReturned(rollout)) return "";
+  if (rollout::HasReturned(rollout) && !rollout::NewImageRan(rollout)) return "";
   if (!rollout::NewImageRan(rollout))
     return HasEnded(rollout.phase) ? "" : "tier 0, the old image starts again, no loss";
   // The engine says it from what it saw of the cluster since the last member started.

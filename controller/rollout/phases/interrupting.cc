@@ -56,7 +56,7 @@ void PauseWithoutAgent(Engine& e, int i) {
   e.r().resume_phase = Phase::kRolling;
   Pause(e, planned.name + " is down, and the agent of " + planned.host +
                " has been disconnected for " + FormatDuration(e.rules().join_timeout) +
-               ". Bring the host back, or remove the node from the cluster file; then resume");
+               ". Bring the host back, then resume");
 }
 
 }  // namespace

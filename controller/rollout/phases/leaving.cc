@@ -7,6 +7,7 @@
 #include "controller/rollout/phases/closing.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/stack.h"
+#include "controller/rollout/rolling/skipping.h"
 
 namespace drover::rollout {
 namespace {
@@ -183,7 +184,8 @@ void OnRestoringObserved(Engine& e, const World& world) {
     ReportStack(e, world);
   }
   std::vector<std::string> lines = WhoRunsWhat(e, world);
-  if (HasReturned(e.r())) Routine(e, Versions(e, world));
+  if (HasReturned(e.r()) && !NewImageRan(e.r())) Routine(e, Versions(e, world));
+  NoteSkipObstacles(e, world.cluster, &lines);
   AddFilesAhead(e, world, &lines);
   const std::string foreign = ForeignSettings(e, world.cluster);
   if (!foreign.empty() && e.r().after_restore == Phase::kPaused) {

@@ -1,4 +1,5 @@
 // A rolling upgrade or restart: the cluster keeps its quorum and a copy of every shard.
+#include "controller/rollout/rolling/rolling_steps.h"
 #include <algorithm>
 #include <set>
 #include "controller/rollout/engine.h"
@@ -27,12 +28,6 @@ std::set<std::string> NodeIds(const Engine& e, const std::vector<int>& members,
     if (const NodeView* node = NodeOf(e, i, cluster.nodes)) ids.insert(node->id);
   }
   return ids;
-}
-
-GateVerdict MayStopNow(const Engine& e, const std::vector<int>& stopping,
-                       const ClusterObservation& cluster) {
-  return MayStop(cluster, NodeIds(e, stopping, cluster), Missing(e, cluster),
-                 AllowancesFor(e, stopping));
 }
 
 // While copies are on their way the whole batch is waited for, but not for long.
@@ -125,6 +120,12 @@ constexpr GateRule kRollingGate[] = {{"cluster", ClusterAnswers},
                                      {"point of no return", NoReturnIsAccepted, AnnounceNoReturn}};
 
 }  // namespace
+
+GateVerdict MayStopNow(const Engine& e, const std::vector<int>& stopping,
+                       const ClusterObservation& cluster) {
+  return MayStop(cluster, NodeIds(e, stopping, cluster), Missing(e, cluster),
+                 AllowancesFor(e, stopping));
+}
 
 Steps RollingSteps() {
   return {.begin = BeginWithBackup,

@@ -30,4 +30,5 @@ drover_test(api_test unit
     snapshot_removal_test.cc
     undone_test.cc
     upgrade_history_test.cc
-  DEPENDS drover_api drover_numbers drover_fleet drover_memory_store drover_web_bridge)
+    offers_test.cc
+  DEPENDS drover_api drover_numbers drover_fleet drover_memory_store drover_web_bridge drover_world_builder)

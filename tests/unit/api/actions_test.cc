@@ -36,15 +36,20 @@ Rollout Failed() {
   rollout.members[1].step = MemberStep::kFailed;
   rollout.members[1].failure.emplace();
   rollout.members[1].failure->log_lines = {"failed to obtain node locks"};
+  rollout.prospects = {.rollback_tier = 1, .skip_obstacles = {{"os-2", ""}}};
   return rollout;
 }
 
 TEST(ActionsTest, AFailedMemberIsTriedAgainOrLeft) {
   EXPECT_THAT(Commands(Failed()),
-              ElementsAre("drover rollout resume 7f3c9a1e   # tries os-2 again, after your fix",
-                          "drover rollout resume 7f3c9a1e --skip os-2   # continues without os-2",
-                          "drover rollout abort 7f3c9a1e   # starts stopped nodes, then aborts",
-                          "drover rollout rollback 7f3c9a1e   # rolls back to 2.17.1",
+              ElementsAre("drover rollout resume 7f3c9a1e   # tries os-2 again, after your fix; it "
+                          "fails again unless the cause is fixed",
+                          "drover rollout resume 7f3c9a1e --skip os-2   # continues without os-2; "
+                          "it leaves os-2 as it is, and ends the rollout as FAILED",
+                          "drover rollout abort 7f3c9a1e   # starts stopped nodes, then aborts; it "
+                          "leaves os-1 on 2.19.1",
+                          "drover rollout rollback 7f3c9a1e   # rolls back to 2.17.1; it rebuilds "
+                          "os-1 from replicas, and loses nothing",
                           "drover logs h2/search/opensearch --tail 200"));
   const std::vector<pb::Action> actions = ActionsOf(Failed());
   EXPECT_EQ(actions[0].kind(), pb::ACTION_KIND_RESUME);
@@ -52,7 +57,7 @@ TEST(ActionsTest, AFailedMemberIsTriedAgainOrLeft) {
   EXPECT_EQ(actions[0].call(), "RolloutService/ResumeRollout");
   EXPECT_EQ(actions[1].kind(), pb::ACTION_KIND_SKIP);
   EXPECT_EQ(actions[1].member(), "os-2");
-  EXPECT_EQ(actions[2].text(), "Starts stopped nodes, then aborts. os-1 stays at 2.19.1.");
+  EXPECT_EQ(actions[2].text(), "Starts stopped nodes, then aborts. It leaves os-1 on 2.19.1.");
   EXPECT_EQ(actions[3].kind(), pb::ACTION_KIND_ROLL_BACK);
   EXPECT_EQ(actions[3].call(), "") << "its cost is to be read first";
 }
@@ -103,7 +108,8 @@ TEST(ActionsTest, FitTheState) {
   rollout.phase = Phase::kSucceeded;
   EXPECT_EQ(Commands(rollout)[0], "drover cluster show search-prod");
   rollout.members[0].node.StartOrdered(true);
-  EXPECT_EQ(Commands(rollout).back(), "drover rollout rollback 7f3c9a1e   # rolls back to 2.17.1");
+  EXPECT_THAT(Commands(rollout).back(),
+              HasSubstr("7f3c9a1e   # rolls back to 2.17.1; it may stop"));
 }
 
 TEST(ActionsTest, EveryPhaseHasOne) {
@@ -182,6 +188,7 @@ TEST(LogLinesTest, AreForThoseWhoMayTailLogs) {
 TEST(ActionsTest, ANodeThatTheQuorumNeedsIsNotOfferedForSkipping) {
   Rollout rollout = Failed();
   auto plan = std::make_shared<rollout::Plan>(*rollout.plan);
+  plan->request.strategy = rollout::Strategy::kFull;
   for (auto& node : plan->members) node.roles = {"data"};
   plan->members[0].roles = plan->members[1].roles = {"cluster_manager"};
   rollout.plan = plan;
@@ -190,9 +197,23 @@ TEST(ActionsTest, ANodeThatTheQuorumNeedsIsNotOfferedForSkipping) {
   EXPECT_EQ(ActionsOf(rollout)[1].kind(), pb::ACTION_KIND_SKIP);
 }
 
+TEST(ActionsTest, ANodeThatHasReturnedLeavesTheRollbackOfTheOthers) {
+  Rollout rollout = Failed();
+  rollout.members[1].failure->cause = health::Cause::kExited;
+  rollout.members[1].return_step = rollout::ReturnStep::kRestored;
+  rollout.rollback = "tier 1";
+  pb::Rollout shown;
+  PossibleNow(rollout, nullptr, &shown);
+  EXPECT_THAT(shown.rollback(), HasSubstr("tier 1"));
+  EXPECT_EQ(shown.actions(0).kind(), pb::ACTION_KIND_RESUME);
+  EXPECT_EQ(shown.actions(2).cost(), "leaves os-1 on 2.19.1");
+  EXPECT_EQ(shown.actions(3).cost(), "rebuilds os-1 from replicas, and loses nothing");
+}
+
 TEST(ActionsTest, TheRollbackIsRecommendedForACrashingRelease) {
   Rollout rollout = Failed();
   rollout.members[1].failure->cause = health::Cause::kCrashed;
+  rollout.members[1].node.NewImageSeen();
   EXPECT_EQ(ActionsOf(rollout).front().kind(), pb::ACTION_KIND_ROLL_BACK);
   EXPECT_EQ(ActionsOf(rollout).size(), ActionsOf(Failed()).size());
 }

@@ -435,6 +435,10 @@ TEST_F(AttentionTest, TheItemOfAMissingNodeGivesItsVerdict) {
   logs_.sample = NextSample(logs_, seen, state_.now);
   ASSERT_EQ(Kinds(), "cluster_node_missing?");
   EXPECT_EQ(First().reason(), "logs is up\nn3 has exited: x");
+  EXPECT_EQ(First().command(), "drover repair logs --plan");
+  SetRollout("PAUSED", "");
+  ASSERT_EQ(Kinds(), "cluster_node_missing?");
+  EXPECT_THAT(First().command(), HasSubstr("drover rollout show")) << "a repair would be refused";
 }
 
 }  // namespace

@@ -20,6 +20,7 @@ constexpr int kLastLogLines = 5;
 
 struct NextStep {
   std::string purpose, command;
+  std::string cost = {};
 };
 
 std::string WithCommas(uint64_t number) {
@@ -132,8 +133,7 @@ std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
       {"drover rollout resume ", failed ? "To try again" : "To continue"},
       {"drover rollout approve ", "To approve"},
       {"drover rollout abort ", "To end it here"},
-      // After a return to service it does the same as an abort.
-      {"drover rollout rollback ", rollout.returned_to_service() ? "" : go_back},
+      {"drover rollout rollback ", go_back},
       {"drover rollout waive-undo ", "If you undid the hooks by hand"},
       {"drover repair ", "To diagnose it"},
       {"drover rollout revert ", "To undo the rollback"},
@@ -154,6 +154,8 @@ std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& p
     const bool by_path = done && action.kind() == v1::ACTION_KIND_ROLL_BACK && !path.empty();
     if (purpose.empty()) continue;
     steps.push_back({purpose, by_path ? "drover rollback " + ShellWord(path) : action.command()});
+    // After a success nobody has to choose, and the command shows its plan first.
+    if (!done) steps.back().cost = action.cost();
   }
   auto at = done ? steps.begin() : steps.end();
   for (const v1::StackProblem& problem : rollout.problems()) {
@@ -181,6 +183,7 @@ void AppendNextSteps(Lines& out, const std::vector<NextStep>& steps, bool recomm
         line.To(column)
             .Add(Sanitize(view.rewrite(step.command)), is_other ? Tone::kDim : Tone::kBold)
             .KeepWhole());
+    if (!step.cost.empty()) AppendWrapped(out, "It " + step.cost + ".", 4, Tone::kDim, view);
   }
 }
 

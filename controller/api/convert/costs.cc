@@ -1,0 +1,83 @@
+#include "controller/api/convert/costs.h"
+
+#include <algorithm>
+#include <functional>
+#include <vector>
+
+#include "common/base/words.h"
+#include "controller/rollout/rollback/undo_validation.h"
+
+namespace drover::api {
+namespace {
+
+using rollout::MemberState;
+using rollout::Rollout;
+
+constexpr size_t kMostNodesInCost = 3;
+
+// "os-1 and os-2", "7 nodes", or empty.
+std::string NodesThat(const Rollout& rollout,
+                      const std::function<bool(const MemberState&)>& match) {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < std::min(rollout.members.size(), rollout.plan->members.size()); ++i) {
+    if (match(rollout.members[i])) names.push_back(rollout.plan->members[i].name);
+  }
+  if (names.size() > kMostNodesInCost) return std::to_string(names.size()) + " nodes";
+  return names.empty() ? "" : ListInWords(names);
+}
+
+bool IsDownOnNewImage(const MemberState& node) {
+  return node.failure && node.node.stopped() && node.NewImageRan();
+}
+
+}  // namespace
+
+std::string CostOfRetry(const Rollout& rollout) {
+  if (!HasReturned(rollout)) return "fails again unless the cause is fixed";
+  const std::string nodes =
+      rollout.plan->StopsAll() ? "the cluster" : NodesThat(rollout, [](const MemberState& node) {
+        return node.return_step == rollout::ReturnStep::kRestored;
+      });
+  return "stops " + nodes + " again, and fails unless the cause is fixed";
+}
+
+std::string CostOfAbort(const Rollout& rollout) {
+  const rollout::Plan& plan = *rollout.plan;
+  const std::string down = NodesThat(rollout, [&plan](const MemberState& node) {
+    return node.failure && node.node.stopped() && (plan.request.repair || node.failure->other_data);
+  });
+  if (!down.empty()) return "leaves " + down + " down";
+  const std::string failed = NodesThat(rollout, [&plan](const MemberState& node) {
+    return plan.ChangesVersion() ? IsDownOnNewImage(node)
+                                 : !plan.ChangesImages() && node.failure && node.node.stopped() &&
+                                       node.node.renewed();
+  });
+  const std::string upgraded = NodesThat(rollout, &MemberState::NewImageRan);
+  std::vector<std::string> costs;
+  if (!failed.empty()) costs.push_back("repeats the failed start of " + failed);
+  if (!upgraded.empty() && plan.ChangesVersion())
+    costs.push_back("leaves " + upgraded + " on " + plan.Target());
+  return Joined(costs, ", and ");
+}
+
+std::string CostOfRollback(const Rollout& upgrade, std::optional<int> tier) {
+  std::string cost = "may stop the cluster, and lose the writes since the backup";
+  if (tier == 1) {
+    cost = "rebuilds " + NodesThat(upgrade, &MemberState::NewImageRan) +
+           " from replicas, and loses nothing";
+  } else if (tier == 2) {
+    cost = "stops the cluster, and loses any writes since the volume backups";
+  } else if (tier == 3) {
+    cost = "stops the cluster, and loses all writes since the snapshot";
+    if (LacksAdminCertificate(upgrade.plan->spec))
+      cost += "; the cluster file must name the admin certificate";
+  }
+  return upgrade.plan->request.from_files ? cost + "; revert the Compose files first" : cost;
+}
+
+std::string CostOfRevert(const Rollout& rollback) {
+  return rollback.plan->StopsAll() ? "stops the cluster, and loses any writes since the rollback"
+                                   : "restarts the rebuilt nodes, and loses nothing";
+}
+
+}  // namespace drover::api

@@ -1,0 +1,20 @@
+// What a command would cost, as a clause that follows "It". Empty if it costs nothing.
+#ifndef DROVER_CONTROLLER_API_CONVERT_COSTS_H_
+#define DROVER_CONTROLLER_API_CONVERT_COSTS_H_
+
+#include <optional>
+#include <string>
+
+#include "controller/rollout/rollout.h"
+
+namespace drover::api {
+
+std::string CostOfRetry(const rollout::Rollout& rollout);
+std::string CostOfAbort(const rollout::Rollout& rollout);
+// `tier` has no value if it is unknown.
+std::string CostOfRollback(const rollout::Rollout& upgrade, std::optional<int> tier);
+std::string CostOfRevert(const rollout::Rollout& rollback);
+
+}  // namespace drover::api
+
+#endif  // DROVER_CONTROLLER_API_CONVERT_COSTS_H_

@@ -1,0 +1,82 @@
+// Writes a rollout's holds and actions into its message. Declared in actions.h.
+#include <algorithm>
+#include <cctype>
+
+#include "controller/api/convert/actions.h"
+#include "controller/api/convert/rollout_view.h"
+#include "controller/rollout/holds.h"
+
+namespace drover::api {
+namespace {
+
+namespace pb = drover::control::v1;
+using rollout::Rollout;
+
+void AddAction(const pb::Action& action, pb::Rollout* out) {
+  *out->add_actions() = action;
+  out->add_next_commands(CommandLine(action));
+}
+
+pb::PauseCause Shown(rollout::PauseCause cause) {
+  switch (cause) {
+    case rollout::PauseCause::kNone:
+      return pb::PAUSE_CAUSE_UNSPECIFIED;
+    case rollout::PauseCause::kOperator:
+      return pb::PAUSE_CAUSE_OPERATOR;
+    case rollout::PauseCause::kRule:
+      return pb::PAUSE_CAUSE_RULE;
+    case rollout::PauseCause::kNoReturn:
+      return pb::PAUSE_CAUSE_NO_RETURN;
+    case rollout::PauseCause::kFailure:
+      return pb::PAUSE_CAUSE_FAILURE;
+    case rollout::PauseCause::kCampaign:
+      return pb::PAUSE_CAUSE_CAMPAIGN;
+  }
+  return pb::PAUSE_CAUSE_UNSPECIFIED;
+}
+
+}  // namespace
+
+// A command that changes nothing needs no comment.
+std::string CommandLine(const pb::Action& action) {
+  const bool has_condition = action.command().starts_with("drover rollout waive-undo ");
+  if (action.kind() == pb::ACTION_KIND_OTHER && !has_condition && !action.has_cost())
+    return action.command();
+  const std::string& text = action.text();
+  std::string brief = text.substr(0, std::min({text.find(". "), text.find("; "), text.find(": ")}));
+  if (brief.ends_with('.')) brief.pop_back();
+  if (!brief.empty()) {
+    brief[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(brief[0])));
+  }
+  return action.command() + "   # " + brief + (action.has_cost() ? "; it " + action.cost() : "");
+}
+
+void PossibleNow(const Rollout& rollout, const rollout::UpgradeHistory* history, pb::Rollout* out) {
+  out->set_pause_cause(Shown(PauseCauseOf(rollout)));
+  for (const rollout::Hold& hold : rollout.holds) {
+    pb::Hold* const shown = out->add_holds();
+    shown->set_cause(Shown(hold.cause));
+    shown->set_campaign(hold.campaign);
+    shown->set_by(hold.by);
+    shown->set_denied_by(hold.denied_by);
+    shown->set_reason(hold.reason);
+  }
+  if (const Rollout* undoing = history == nullptr ? nullptr : history->UndoneBy(rollout.id.str())) {
+    const std::string undone_by = undoing->id.str();
+    out->set_rollback("undone by rollback " + undone_by);
+    pb::Action show;
+    show.set_kind(pb::ACTION_KIND_OTHER);
+    show.set_text("Shows the rollback that has undone it.");
+    show.set_command("drover rollout show " + undone_by);
+    AddAction(show, out);
+    return;
+  }
+  if (const std::string rollback = RollbackNow(rollout); !rollback.empty()) {
+    out->set_rollback(
+        (HasEnded(rollout.phase) ? "rollback, as of its end: " : "rollback now would be: ") +
+        rollback);
+  }
+  for (const pb::Action& action : ActionsOf(rollout, history)) AddAction(action, out);
+}
+
+}  // namespace drover::api

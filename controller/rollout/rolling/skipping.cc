@@ -1,0 +1,69 @@
+#include "controller/rollout/rolling/skipping.h"
+
+#include <algorithm>
+
+#include "controller/rollout/control.h"
+#include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/rolling/rolling_steps.h"
+
+namespace drover::rollout {
+namespace {
+
+// Without the shards that the present nodes recover by themselves, which only delay the gate. It
+// does not wait for the copies of a node that was removed from the cluster file.
+ClusterObservation WithLastingShardProblems(const ClusterObservation& cluster, bool is_removed) {
+  ClusterObservation lasting = cluster;
+  lasting.shards.clear();
+  const auto data_nodes = std::ranges::count_if(cluster.nodes, &NodeView::HoldsData);
+  for (const ShardCopies& shard : CopiesIn(cluster)) {
+    if (!shard.IsLost() && data_nodes >= (is_removed ? 2 : std::ssize(shard.data))) continue;
+    for (const ShardView* copy : shard.data) lasting.shards.push_back(*copy);
+  }
+  return lasting;
+}
+
+// Empty if each remaining node but `left_out` would pass the gate.
+std::string ObstacleWithout(const Engine& e, int left_out, const ClusterObservation& cluster) {
+  for (int i = 0; i < e.members(); ++i) {
+    const NodeView* node = NodeOf(e, i, cluster.nodes);
+    if (i == left_out || node == nullptr || e.member(i).skipped || IsDone(e, i, *node)) continue;
+    const GateVerdict gate = MayStopNow(e, {i}, cluster);
+    if (gate.holds) continue;
+    if (!gate.loses_quorum || !VoteToMove(e, cluster, {node->id}).empty()) {
+      if (gate.loses_quorum && gate.reasons.size() == 1) continue;
+      return e.planned(i).name + " cannot stop: " + gate.reasons.front();
+    }
+    const bool has_two = std::ranges::count_if(cluster.nodes, &NodeView::ManagerEligible) == 2;
+    return e.planned(i).name + " can stop only with " + (has_two ? "a third" : "another") +
+           " cluster manager; add one that runs " + e.plan().Target() +
+           ", and list it in the cluster file";
+  }
+  return "";
+}
+
+}  // namespace
+
+void NoteSkipObstacles(Engine& e, const ClusterObservation& cluster,
+                       std::vector<std::string>* outcome) {
+  if (!IsPausing(e.r()) || e.plan().StopsAll() || e.plan().OfService()) return;
+  for (int i = 0; i < e.members(); ++i) {
+    const PlannedMember& node = e.planned(i);
+    if (e.member(i).failure) {
+      e.r().prospects.skip_obstacles[node.name] =
+          ObstacleWithout(e, i, WithLastingShardProblems(cluster, /*is_removed=*/false));
+    }
+    const bool is_left_out = e.member(i).skipped || e.r().WasRemoved(node);
+    if (e.plan().request.drain || NodeOf(e, i, cluster.nodes) != nullptr ||
+        (!is_left_out && !e.Lost(node.host)))
+      continue;
+    const std::string obstacle =
+        ObstacleWithout(e, i, WithLastingShardProblems(cluster, /*is_removed=*/true));
+    if (!obstacle.empty()) outcome->push_back("without " + node.name + ", " + obstacle);
+    if (is_left_out || e.plan().undo) continue;
+    outcome->push_back("if " + node.host +
+                       " is gone for good: " + (obstacle.empty() ? "" : "fix that first, ") +
+                       "remove " + node.name + " from the cluster file, and resume");
+  }
+}
+
+}  // namespace drover::rollout
