@@ -80,7 +80,12 @@ Exit ShowOne(Session& session, const RolloutArgs& args) {
     const std::optional<v1::Cluster> now = FetchClusterNow(session, rollout.cluster());
     lines = RenderWhetherUp(rollout.cluster(), now ? &*now : nullptr, session.OutView());
   }
-  Append(lines, RenderRollout(rollout, session.OutView()));
+  v1::Rollout shown = rollout;
+  shown.clear_next_commands();
+  for (const std::string& command : rollout.next_commands()) {
+    if (command != "drover rollout show " + rollout.id()) shown.add_next_commands(command);
+  }
+  Append(lines, RenderRollout(shown, session.OutView()));
   return session.Show(rollout, lines);
 }
 

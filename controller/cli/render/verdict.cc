@@ -20,8 +20,12 @@ Lines RenderWhetherUp(const std::string& subject, const v1::Cluster* cluster, co
     say(" could not be checked.", Tone::kWarn);
   } else if (cluster->has_verdict()) {
     const bool is_plain = !HasBadVerdict(*cluster) && cluster->members_size() == 1;
+    // A node that is down may be the only one with another version.
+    const bool has_all =
+        cluster->verdict().nodes_up() >= static_cast<uint32_t>(cluster->members_size());
+    const char* runs = has_all ? ". It runs " : ". The nodes in the cluster run ";
     const std::string version =
-        cluster->version().empty() ? "" : (is_plain ? ", on " : ". It runs ") + cluster->version();
+        cluster->version().empty() ? "" : (is_plain ? ", on " : runs) + cluster->version();
     say(" " + cluster->verdict().text() + version + ".", ToneOfVerdict(cluster->verdict().state()));
   } else if (cluster->health().empty()) {  // a service, or an older controller
     say(" is DOWN, or does not answer Drover.", Tone::kBad);

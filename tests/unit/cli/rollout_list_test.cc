@@ -102,6 +102,27 @@ TEST_F(RolloutListTest, RollbackLeavesTheChoiceToANewerController) {
   EXPECT_THAT(Run({"rollback", "search", "--plan"}).err, HasSubstr("last of search"));
 }
 
+TEST_F(RolloutListTest, ShowSpeaksOnlyOfNodesThatAreUpAndDoesNotOfferItself) {
+  v1::Cluster& cluster = *clusters_.clusters.add_clusters();
+  cluster.set_name("search");
+  cluster.set_version("2.19.1");
+  cluster.mutable_verdict()->set_nodes_up(2);
+  for (int i = 0; i < 3; ++i) cluster.add_members();
+  rollouts_.get = [](const auto&, v1::GetRolloutResponse& response) {
+    v1::Rollout& rollout = *response.mutable_rollout();
+    rollout.set_id("dbc05878");
+    rollout.set_cluster("search");
+    rollout.set_state(v1::ROLLOUT_STATE_PAUSED);
+    rollout.add_next_commands("drover rollout show dbc05878");
+    rollout.add_next_commands("drover rollout resume dbc05878");
+    return grpc::Status::OK;
+  };
+  EXPECT_THAT(
+      Run({"rollout", "show", "search"}).out,
+      ::testing::AllOf(HasSubstr("The nodes in the cluster run 2.19.1"),
+                       HasSubstr("rollout resume"), ::testing::Not(HasSubstr("rollout show"))));
+}
+
 TEST_F(RolloutListTest, AbortNamesTheCluster) {
   rollouts_.abort = [](const v1::AbortRolloutRequest&, v1::AbortRolloutResponse& response) {
     response.mutable_rollout()->set_id("dbc05878");
