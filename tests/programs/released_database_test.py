@@ -1,4 +1,4 @@
-"""The controller opens a database of release 8d5fa22 (data/schema3). Argument: the directory of the programs."""
+"""The controller opens databases of the releases 8d5fa22 (data/schema3) and 1ddda91. Argument: the directory of the programs."""
 
 import json
 import re
@@ -7,6 +7,7 @@ import socket
 import sqlite3
 import subprocess
 import sys
+import tarfile
 import tempfile
 import time
 import unittest
@@ -33,29 +34,11 @@ def flatten(value: object, path: str = "") -> dict[str, object]:
     return {path.removesuffix("."): value}
 
 
-class ReleasedDatabaseTest(unittest.TestCase):
+class DatabaseCase(unittest.TestCase):
     def setUp(self) -> None:
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        shutil.copyfile(DATA / "drover.db", self.home / "drover.db")
-        (self.home / "drover.db").chmod(0o600)
-        self.assertEqual(self.query("SELECT max(version) FROM schema_steps"), [(3,)])
-        self.redirect_endpoints()
         # keep_plans has its default: the migration must keep old plans from expiring at once.
         (self.home / "config").write_text("keep_events: 876000h")
-        self.started_at = int(time.time())
-        # The test data has no keys.
-        self.start("--replace-lost-ca")
-
-    def redirect_endpoints(self) -> None:
-        """Another process may have the recorded ports. Uses a reserved one that refuses connections."""
-        reserved = self.enterContext(socket.socket())
-        reserved.bind(("127.0.0.1", 0))
-        # The length of a string in a serialized record must not change.
-        address = b"127.0.0.1:%05d" % reserved.getsockname()[1]
-        for table, column, kind in (("clusters", "file", "TEXT"), ("plans", "data", "BLOB")):
-            for row, data in self.query(f"SELECT rowid, CAST({column} AS BLOB) FROM {table}"):
-                changed = re.sub(rb"127\.0\.0\.1:\d{5}", address, data)
-                self.query(f"UPDATE {table} SET {column} = CAST(? AS {kind}) WHERE rowid = ?", changed, row)
 
     def query(self, sql: str, *values: object) -> list[Any]:
         with closing(sqlite3.connect(self.home / "drover.db", isolation_level=None)) as database:
@@ -82,6 +65,60 @@ class ReleasedDatabaseTest(unittest.TestCase):
         result = self.run_cli(*arguments)
         self.assertEqual(result.returncode, 0, result.stderr)
         return json.loads(result.stdout)
+
+
+class SingleHostDatabaseTest(DatabaseCase):
+    """Its cluster is reached through the agent, and none runs. The lab carries the commands out."""
+
+    def load(self, name: str) -> dict[str, Any]:
+        with tarfile.open(DATA.parent / f"1ddda91/{name}.tar.xz") as archive:
+            for member in archive:
+                if "/drover.db" in member.name and (content := archive.extractfile(member)):
+                    file = self.home / Path(member.name).name
+                    file.write_bytes(content.read())
+                    file.chmod(0o600)
+        self.start("--replace-lost-ca")
+        return self.cli("rollout", "show", self.cli("rollout", "ls")["rollouts"][0]["id"])
+
+    def assert_resumes(self, rollout: dict[str, Any]) -> None:
+        self.assertEqual(rollout["pause_cause"], "PAUSE_CAUSE_FAILURE")
+        self.assertEqual(self.cli(*rollout["actions"][0]["command"].split()[1:])["state"], "ROLLOUT_STATE_ROLLING")
+
+    def test_an_upgrade_offers_its_volume_backup(self) -> None:
+        self.assertIn("since the volume backups", self.load("upgraded")["actions"][-1]["cost"])
+
+    def test_a_returned_upgrade_resumes(self) -> None:
+        rollout = self.load("returned")
+        self.assertTrue(rollout["returned_to_service"])
+        self.assert_resumes(rollout)
+
+    def test_a_rolling_upgrade_with_a_failed_node_resumes(self) -> None:
+        rollout = self.load("rolling")
+        self.assertIn("tier 1", rollout["rollback"])
+        self.assert_resumes(rollout)
+
+
+class ReleasedDatabaseTest(DatabaseCase):
+    def setUp(self) -> None:
+        super().setUp()
+        shutil.copyfile(DATA / "drover.db", self.home / "drover.db")
+        (self.home / "drover.db").chmod(0o600)
+        self.assertEqual(self.query("SELECT max(version) FROM schema_steps"), [(3,)])
+        self.redirect_endpoints()
+        self.started_at = int(time.time())
+        # The test data has no keys.
+        self.start("--replace-lost-ca")
+
+    def redirect_endpoints(self) -> None:
+        """Another process may have the recorded ports. Uses a reserved one that refuses connections."""
+        reserved = self.enterContext(socket.socket())
+        reserved.bind(("127.0.0.1", 0))
+        # The length of a string in a serialized record must not change.
+        address = b"127.0.0.1:%05d" % reserved.getsockname()[1]
+        for table, column, kind in (("clusters", "file", "TEXT"), ("plans", "data", "BLOB")):
+            for row, data in self.query(f"SELECT rowid, CAST({column} AS BLOB) FROM {table}"):
+                changed = re.sub(rb"127\.0\.0\.1:\d{5}", address, data)
+                self.query(f"UPDATE {table} SET {column} = CAST(? AS {kind}) WHERE rowid = ?", changed, row)
 
     def show(self, name: str) -> dict[str, Any]:
         return self.cli("rollout", "show", released(name)["id"])
