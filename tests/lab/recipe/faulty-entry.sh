@@ -30,7 +30,11 @@ open_shard() {
   while [[ $(translogs) == "$1" ]]; do sleep 0.01; done
 }
 
+if [[ $FAULT == per-node ]]; then FAULT=$(cat "/snap/fault-$(printenv node.name)" 2> /dev/null); fi
+
 case $FAULT in
+  "") ;;
+  wrong-port) exec env transport.publish_port=9 $home/entry.sh ;;
   bootstrap-check) unset LD_PRELOAD; ulimit -n 4096 ;;
   jvm-option) OPENSEARCH_JAVA_OPTS+=" -XX:+NoSuchOption" ;;
   startup-exception) exec env transport.bind_host=10.77.0.250 $home/entry.sh ;;
