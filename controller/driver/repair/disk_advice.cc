@@ -59,8 +59,9 @@ bool AdviseOnFullDisks(fleet::Leftovers& leftovers, RepairReport* report) {
 
 void AdviseOnSilentNodes(RepairReport* report) {
   for (const rollout::DiagnosedNode& node : report->nodes) {
-    const std::string cause = health::RootCause(node.facts().log);
-    if (!cause.empty()) report->Advise({"The log of " + node.name + " says: " + cause});
+    const std::vector<std::string>& log = node.facts().log;
+    if (health::ErrorLines(log).empty()) continue;
+    report->Advise({"The log of " + node.name + " says: " + health::RootCause(log)});
   }
 }
 
