@@ -55,6 +55,10 @@ bool RemoveExpiredBackups(Session& session, const std::string& cluster, uint32_t
     const bool is_snapshot = one.kind() == v1::LEFTOVER_KIND_SNAPSHOT;
     if (const grpc::Status removed = RemoveBackup(session, one); !removed.ok()) {
       fail(removed.error_message());
+    } else if (one.missing()) {
+      session.Say(Sanitize("removed only the record of " + one.name() +
+                           ": no files were found in " + one.path() + " on " + one.host()),
+                  Tone::kWarn);
     } else {
       session.Say(Sanitize(is_snapshot ? "removed snapshot " + one.name() + " of " + cluster
                                        : "removed volume backup " + one.name() + " of " +
