@@ -55,6 +55,15 @@ StatusOr<std::string> CreateConnected(EngineApi* api, const std::string& name,
   return completed;
 }
 
+StatusOr<std::string> DownloadDefinition(EngineApi* api, const std::string& id) {
+  const std::string target = "/containers/" + Escaped(id) + "/json";
+  DROVER_ASSIGN_OR_RETURN(const std::string text, api->Get(target, ApiVersion::kOwn));
+  // From version 1.52, a configured MAC address looks like a generated one.
+  DROVER_ASSIGN_OR_RETURN(const std::string older, api->Get(target));
+  DROVER_ASSIGN_OR_RETURN(ContainerDetail container, ParseContainer(older));
+  return RequestOfContainer(text, container.fields[{"Config", "MacAddress"}]);
+}
+
 StatusOr<InlineFile> DownloadFile(EngineApi* api, const std::string& id, const std::string& path) {
   const CallLimits limits = Within(kCreateTimeout);
   DROVER_ASSIGN_OR_RETURN(auto exchange, api->Open("GET", ArchiveTarget(id, path), limits));

@@ -3,7 +3,6 @@
 #include <optional>
 
 #include "agent/docker/create_container.h"
-#include "agent/docker/create_request.h"
 #include "agent/docker/engine.h"
 #include "agent/docker/engine_api.h"
 #include "agent/docker/engine_guard.h"
@@ -224,12 +223,7 @@ class EngineClient final : public Engine {
   }
 
   StatusOr<std::string> ReadDefinition(const std::string& id) override {
-    const std::string target = "/containers/" + Escaped(id) + "/json";
-    DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get(target, ApiVersion::kOwn));
-    // From version 1.52, a configured MAC address looks like a generated one.
-    DROVER_ASSIGN_OR_RETURN(const std::string older, api_.Get(target));
-    DROVER_ASSIGN_OR_RETURN(ContainerDetail container, ParseContainer(older));
-    return RequestOfContainer(text, container.fields[{"Config", "MacAddress"}]);
+    return DownloadDefinition(&api_, id);
   }
 
   StatusOr<std::string> CreateFromRequest(const std::string& name, const std::string& request,
