@@ -122,6 +122,10 @@ void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& containe
   const PlannedMember& planned = e.planned(i);
   const bool has_run = container && container->started_at != Time{} && KeepsData(e.plan(), planned);
   if (e.member(i).NewImageRan() || !has_run) return;
+  // A report from before a rebuild has another ID for the image that the plan found running.
+  if (HasMovedTag(planned) && container->image == planned.from_image &&
+      container->image_id != planned.to_image_id && container->started_at < e.plan().created_at)
+    return;
   const bool is_target = HasTargetImage(planned, *container);
   if (!is_target && !HasUnplannedImage(e.plan(), planned, *container, cluster)) return;
   e.member(i).node.NewImageSeen();
