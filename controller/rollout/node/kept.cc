@@ -54,6 +54,12 @@ void OrderStop(Engine& e, int i, const std::string& step, Kept kept,
   }
   StopService stop{planned.service, e.rules().stop_timeout, "", std::move(kept)};
   if (!e.IsCompanion(i) && !e.plan().OfService()) stop.process = kServerProcess;
+  const MemberState& m = e.member(i);
+  // An earlier attempt also marks it as stopped.
+  const bool is_down = e.plan().request.repair ||
+                       (e.plan().undo && m.node.stopped() && m.attempts == 0 && m.late_stops == 0);
+  stop.by_engine =
+      m.failure || m.return_step != ReturnStep::kNone || (is_down && !e.IsCompanion(i));
   e.Order(i, step, std::move(stop), takes + kOrderMargin, begin_within);
 }
 

@@ -233,10 +233,10 @@ void AdvanceMember(Engine& e, int i) {
   switch (m.step) {
     case MemberStep::kStop:
       e.StartCell(i, Cell::kStop);
-      m.node.StopOrdered();
       // Where all go down there is nothing that a late stop could take away.
       OrderStop(e, i, "stop", KeptOf(e, i, true),
                 e.plan().StopsAll() ? std::nullopt : std::optional<Millis>(kGateHolds));
+      m.node.StopOrdered();
       return;
     case MemberStep::kLeft:
       return e.steps().left.ask(e, i);

@@ -191,6 +191,25 @@ TEST(RollbackTest, TierTwoPutsEveryColdCopyBack) {
   }
 }
 
+TEST(RollbackTest, OnlyANodeOutsideTheClusterIsStoppedWithoutItsHooks) {
+  for (const Boot boot : {Boot::kJoins, Boot::kCrashes}) {
+    Harness undone = FullStop();
+    for (auto& [name, member] : undone.members) member.boot = boot;
+    undone.Run([&] { return undone.rollout().phase == Phase::kPaused; });
+    Harness h = Back(undone, UndoOf(undone).value());
+    std::optional<bool> by_engine;
+    h.override = [&by_engine](const Outstanding& action) {
+      const auto* start = std::get_if<StartOperation>(&action.action);
+      const auto* stop = start == nullptr ? nullptr : std::get_if<StopService>(&start->order.verb);
+      if (stop != nullptr) by_engine = stop->by_engine;
+      return std::nullopt;
+    };
+    h.Ask(Request::kStart);
+    h.Run([&by_engine] { return by_engine.has_value(); });
+    EXPECT_EQ(by_engine, std::optional(boot == Boot::kCrashes));
+  }
+}
+
 TEST(RollbackTest, TierTwoWorksWhereTheNewVersionNeverCameUp) {
   Harness undone = FullStop();
   for (auto& [name, member] : undone.members) member.boot = Boot::kCrashes;
