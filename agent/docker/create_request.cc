@@ -133,7 +133,11 @@ StatusOr<std::string> RequestOfContainer(const std::string& inspected,
 StatusOr<std::string> WithImage(const std::string& request, const std::string& image,
                                 const std::string& only) {
   return EditRequest<std::string>(request, [&](json& body) {
-    if (only.empty() || body["Image"] == only) body["Image"] = image;
+    const std::string name = StringOf(body["Image"]);
+    if (!only.empty() && name != only) return request;
+    if (image.starts_with("sha256:") && !name.starts_with("sha256:"))
+      body["Labels"][kImageNameLabel] = name;
+    body["Image"] = image;
     return body.dump();
   });
 }

@@ -16,6 +16,9 @@ namespace drover::agent {
 StatusOr<std::string> RequestOfContainer(const std::string& inspected,
                                          const std::string& mac_address = "");
 
+// The name of the image, for a container that was created by ID because that tag had moved.
+inline constexpr char kImageNameLabel[] = "drover.image";
+
 // If `only` is set, a request for any other image stays as it is.
 StatusOr<std::string> WithImage(const std::string& request, const std::string& image,
                                 const std::string& only = "");

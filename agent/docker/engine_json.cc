@@ -7,6 +7,7 @@
 #include <ctime>
 #include <nlohmann/json.hpp>
 #include "agent/docker/container_fields.h"
+#include "agent/docker/create_request.h"
 
 namespace drover::agent {
 namespace {
@@ -151,6 +152,8 @@ ContainerDetail ToDetail(const json& object) {
   result.started_at = ParseEngineTime(Text(state, "StartedAt"));
   result.finished_at = ParseEngineTime(Text(state, "FinishedAt"));
   result.labels = TextMap(config, "Labels");
+  if (result.image == result.image_id && result.labels.contains(kImageNameLabel))
+    result.image = result.labels.at(kImageNameLabel);
   result.environment = Texts(config, "Env");
   AddMounts(object, &result);
   result.ports = Ports(Object(object, "NetworkSettings"));

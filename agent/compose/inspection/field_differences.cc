@@ -17,7 +17,8 @@ constexpr const char* kExceptions[] = {
     // Compared separately, by image ID and by mounted directory.
     "Config.@(Image|Volumes.*)", "HostConfig.@(Binds|Mounts)",
     // Bookkeeping of Compose and Drover.
-    "Config.Labels.@(com.docker.compose.*|drover.look)", "Config.Env.affinity:container",
+    "Config.Labels.@(com.docker.compose.*|drover.look|drover.image)",
+    "Config.Env.affinity:container",
     // They describe the client that created the container.
     "Config.Attach*", "HostConfig.ConsoleSize",
     // The Engine assigns them at each start. Static addresses are in IPAMConfig.
