@@ -6,10 +6,10 @@
 
 #include "common/base/version_range.h"
 #include "controller/driver/await_agent.h"
-#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/wanted_image.h"
+#include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 

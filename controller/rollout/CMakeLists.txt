@@ -114,7 +114,7 @@ drover_room(drover_rollout
     phases/recovering.cc
     phases/restoring.cc
     full_restart/inspect_nodes.cc
-    full_restart/return_to_service.cc
+    returning/return_to_service.cc
     repair/advice.cc
     repair/diagnosis.cc
     repair/repair_plan.cc
@@ -155,6 +155,9 @@ drover_room(drover_rollout
     rollback/upgrade_history.cc
     rolling/skipping.cc
     backups/volume_backups.cc
+    backups/return_backup.cc
+    returning/return_rules.cc
+    returning/saving.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
 # Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.

@@ -5,13 +5,13 @@
 #include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/hooks/hook_undo.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/closing.h"
+#include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
@@ -217,7 +217,7 @@ void Resume(Engine& e) {
   e.r().outcome.clear();
   e.r().summary = {};
   e.r().finishing.repository_looked = false;  // what it said is gone with the outcome
-  if (e.r().resume_phase == Phase::kRolling && !ResumesReturn(e)) PrepareResume(e);
+  if (e.r().resume_phase == Phase::kRolling && ResumeReturn(e) == Flow::kProceed) PrepareResume(e);
   ForgetTrials(e);
   e.r().stack = {};
   if (!e.r().snapshot_done && e.r().snapshot.started_at) e.r().snapshot.progress_at = e.now();

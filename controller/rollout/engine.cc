@@ -43,6 +43,12 @@ bool StartsOldImage(const Verb& verb, const PlannedMember& node) {
          (node.from_image != node.to_image && up->kept.image == node.from_image);
 }
 
+bool IsAwaited(const Action& action) {
+  const auto* start = std::get_if<StartOperation>(&action);
+  return start == nullptr ? !std::holds_alternative<CancelOperation>(action)
+                          : !std::holds_alternative<ReleaseBackup>(start->order.verb);
+}
+
 }  // namespace
 
 Engine::Engine(const Rollout& before, Time now)
@@ -113,9 +119,9 @@ OperationId Engine::Order(int i, const std::string& step, Verb verb, Millis limi
 }
 
 void Engine::Perform(Action action) {
-  out_.actions.push_back(
-      {ActionId(r().id.str() + "/-/perform/" + std::to_string(r().next_action++)),
-       std::move(action), kOwnSlot});
+  const ActionId id(r().id.str() + "/-/perform/" + std::to_string(r().next_action++));
+  if (auto* start = std::get_if<StartOperation>(&action)) start->order.id = id;
+  out_.actions.push_back({id, std::move(action), kOwnSlot});
 }
 
 void Engine::PerformAgain(const Outstanding& outstanding) { out_.actions.push_back(outstanding); }
@@ -272,7 +278,7 @@ void Engine::RestartClocks(int i) {
 
 Transition Engine::Finish() && {
   std::erase_if(out_.actions, [this](const Outstanding& action) {
-    return !std::holds_alternative<CancelOperation>(action.action) && Find(action.id) == nullptr;
+    return IsAwaited(action.action) && Find(action.id) == nullptr;
   });
   return std::move(out_);
 }

@@ -6,7 +6,6 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/inspect_nodes.h"
-#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/majors.h"
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
@@ -16,6 +15,8 @@
 #include "controller/rollout/phases/interrupting.h"
 #include "controller/rollout/phases/stack.h"
 #include "controller/rollout/phases/starting.h"
+#include "controller/rollout/returning/return_to_service.h"
+#include "controller/rollout/returning/saving.h"
 #include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
@@ -165,8 +166,9 @@ struct Dispatch {
     if (operates && event.end.state == OperationState::kSucceeded) {
       e.member(o->member).operated_at = event.end.ended_at;
     }
-    if (OnReturnOperationEnded(e, o->member, start->order.verb, event.end)) return;
-    if (std::holds_alternative<TrialStart>(start->order.verb)) {
+    if (IsPartOfReturn(e.member(o->member), start->order.verb)) {
+      OnReturnOperationEnded(e, o->member, start->order.verb, event.end);
+    } else if (std::holds_alternative<TrialStart>(start->order.verb)) {
       OnTrialEnded(e, o->member, event.end);
     } else if (std::holds_alternative<AwaitAnswer>(start->order.verb)) {
       OnCompanionAnswered(e, o->member, event.end);
@@ -221,6 +223,8 @@ struct Dispatch {
     if (!o) return;
     LearnNewUuid(event.world.cluster.endpoints, &e.r());
     e.r().health = event.world.cluster_error.empty() ? event.world.cluster.health.status : "";
+    if (o->member >= 0 && e.member(o->member).return_step != ReturnStep::kNone)
+      return OnReturnObserved(e, o->member, event.world);
     switch (e.r().phase) {
       case Phase::kChecking:
         return OnCheckingObserved(e, event.world);
@@ -374,6 +378,7 @@ Transition Step(const Rollout& rollout, const Event& event) {
       Advance(e);
       if (e.r().phase == before) InterruptWaits(e);
     }
+    ReleaseReturnBackups(e);
     AdvanceUndo(e);
     e.TidyWaits();
     SayLastingWaits(e);

@@ -179,6 +179,14 @@ TEST(CrashPoints, OfAHostThatMakesNoContainer) { EveryPointSucceeds(ComposeFails
 
 TEST(CrashPoints, OfAStopThatIsRefused) { EveryPointSucceeds(StopsAreRefusedOnTheFirst()); }
 
+TEST(CrashPoints, OfTheReturnOfANode) {
+  for (Scenario scenario : {Undisturbed(), UndisturbedRestart()}) {
+    scenario.faults = {{FaultKind::kNodeCrashLoops, {}, 0, 1}};
+    EXPECT_FALSE(Simulate(scenario).exemptions.contains(Exemption::kNodeReturnUnsafe));
+    EveryPointSucceeds(scenario);
+  }
+}
+
 // Both sides at once: the agent at one write of the member that is upgraded first, the controller
 // after every second commit.
 TEST(CrashPoints, ControllerAndAgentTogether) {

@@ -16,6 +16,8 @@ namespace drover::simulation {
 enum class Exemption {
   kNodeHostUnavailable,
   kNodeStartFailed,
+  kNodeReturnUnsafe,
+  kNodeReturnImpossible,
   kNodeBetweenVersions,
   kNodeTwoControllers,
   kSettingsClusterUnavailable,
@@ -37,6 +39,8 @@ enum class Exemption {
 };
 inline constexpr std::array kExemptionNames = {"node/host-unavailable",
                                                "node/start-failed",
+                                               "node/return-unsafe",
+                                               "node/return-impossible",
                                                "node/between-versions",
                                                "node/two-controllers",
                                                "settings/cluster-unavailable",

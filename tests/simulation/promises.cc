@@ -32,6 +32,17 @@ bool Changes(const rollout::Verb& verb) {
          !std::holds_alternative<rollout::TrialStart>(verb) && HookOf(verb) == nullptr;
 }
 
+bool TouchesImageOrData(const rollout::Verb& verb) {
+  if (const auto* copy = std::get_if<rollout::CopyVolume>(&verb))
+    return copy->purpose != rollout::CopyPurpose::kContainer;
+  if (const auto* restore = std::get_if<rollout::RestoreContainer>(&verb))
+    return !restore->keep_data;
+  return !std::holds_alternative<rollout::StopService>(verb) &&
+         !std::holds_alternative<rollout::UpService>(verb) &&
+         !std::holds_alternative<rollout::TrialStart>(verb) &&
+         !std::holds_alternative<rollout::ReleaseBackup>(verb);
+}
+
 }  // namespace
 
 Promises::Promises(Schedule& schedule, SimCluster& cluster)
@@ -81,6 +92,8 @@ void Promises::OnUndo(int tier, const std::string& version) {
 }
 
 void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outstanding& action) {
+  const rollout::Verb* verb = VerbOf(action.action);
+  if (verb != nullptr && std::holds_alternative<rollout::ReleaseBackup>(*verb)) return;
   // Commit before act: what has a result is in the outbox that the store holds.
   if (!std::holds_alternative<rollout::CancelOperation>(action.action) &&
       !IsOutstanding(committed, action.id)) {
@@ -111,7 +124,6 @@ void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outsta
     inherited_exclusions_ = false;
   hooks_.OnAction(committed, action);
   if (std::holds_alternative<rollout::Flush>(action.action)) flushed_at_ = schedule_.now();
-  const rollout::Verb* verb = VerbOf(action.action);
   if (verb == nullptr || !Changes(*verb)) return;
   for (const rollout::CheckResult& check : committed.checks) {
     if (check.verdict == rollout::Verdict::kBlock) {
@@ -179,9 +191,7 @@ void Promises::OnVerb(const OperationId& id, const rollout::Verb& verb) {
   if (std::holds_alternative<rollout::StopService>(verb) && !MayStop() && undo_ == 0) {
     Violated("1: " + id.str() + " acts and no snapshot has ended as SUCCESS");
   }
-  const bool images = !std::holds_alternative<rollout::StopService>(verb) &&
-                      !std::holds_alternative<rollout::UpService>(verb) &&
-                      !std::holds_alternative<rollout::TrialStart>(verb);
+  const bool images = TouchesImageOrData(verb);
   if (images_forbidden_ && images) Violated("a restart orders " + VerbName(verb) + ": " + id.str());
   if (const auto* copy = std::get_if<rollout::CopyVolume>(&verb)) {
     copying_ = id;

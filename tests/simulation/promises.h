@@ -43,7 +43,11 @@ class Promises {
   // A controller reads the whole cluster.
   void OnObserved() { observed_at_ = schedule_.now(); }
   // The answer reaches the controller. A look that timed out tells it nothing.
-  void OnElectedSeen(const std::string& name) { elected_ = name; }
+  void OnElectedSeen(const std::string& name) {
+    elected_ = name;
+    manager_seen_at_ = schedule_.now();
+  }
+  Time manager_seen_at() const { return manager_seen_at_; }
   // A controller performs an action; `committed` is the rollout as its store has it.
   void OnAction(const rollout::Rollout& committed, const rollout::Outstanding& action);
   // A controller has committed a state.
@@ -133,7 +137,7 @@ class Promises {
   Time restoring_since_{};
   std::optional<FirstStop> first_stop_;
   std::optional<Time> disturbed_at_;
-  Time observed_at_{}, flushed_at_{};
+  Time observed_at_{}, flushed_at_{}, manager_seen_at_{};
   std::string elected_;  // at the newest look
   std::map<OperationId, int> acted_;
   std::map<OperationId, Time> observed_before_;  // an order of StopService → the newest look then

@@ -49,6 +49,7 @@ class Simulation {
                 SpecOf(scenario).windows},
         first_(scenario.standbys.controllers > 0 ? ControllerName(0) : "controller", around_,
                StoreFor(scenario)) {
+    cluster_.creates_indexes = scenario.creates_indexes;
     rest_.via_agents = scenario.via_agents;
     if (scenario.shared) {
       file_ = std::make_shared<SimFile>();
@@ -88,6 +89,7 @@ class Simulation {
   bool HostWasUnavailable(const SimHost& host, Time since);
   bool ClusterWasUnavailable();
   bool MayStayStopped(const SimHost& host);
+  bool MayStayFailed(const SimHost& host);
   void CheckStoppedNodes();
   void CheckSuccess();
   void CheckUndisturbed();

@@ -62,16 +62,25 @@ bool Simulation::MayStayStopped(const SimHost& host) {
                           promises_.MayBeUnknown(host.stopped_at()));
 }
 
+// In a pause, after another container has run. A rollback has replaced the data.
+bool Simulation::MayStayFailed(const SimHost& host) {
+  return promises_.Exempt(Exemption::kNodeReturnUnsafe,
+                          host.IsReturnUnsafe() || scenario_.undo > 0) ||
+         promises_.Exempt(Exemption::kNodeReturnImpossible, host.IsReturnImpossible());
+}
+
 // A rollout that has ended has started every node that it stopped. A pause has started those whose
-// previous container can serve.
+// previous container can serve, or can be made to.
 void Simulation::CheckStoppedNodes() {
   const rollout::Rollout& rollout = Active().rollout();
   if (!Begun() || (rollout.phase != Phase::kPaused && !Ended())) return;
   for (const auto& each : hosts_) {
-    if (!each->stopped_by_verb() || (!Ended() && !each->has_its_former())) continue;
+    if (!each->stopped_by_verb()) continue;
+    if (!Ended() && !each->has_its_former() && MayStayFailed(*each)) continue;
     if (MayStayStopped(*each)) continue;
     promises_.Violated(Name(rollout.phase) + " and " + each->node() +
-                       " is stopped, although it could be started: " + OutcomeText(rollout));
+                       " is stopped, although it could be started: " + rollout.reason + "\n" +
+                       OutcomeText(rollout));
   }
 }
 
@@ -96,6 +105,8 @@ void Simulation::CheckUndisturbed() {
   }
   bool edited = false;
   for (const auto& each : hosts_) {
+    if (each->has_return_backup() && !scenario_.restart && !group_)
+      promises_.Violated("undisturbed and the backup of " + each->node() + " was not released");
     const bool left_alone = scenario_.restart_one && each->index() != 1;
     if (left_alone ? each->changes() == HostChanges{} : ChangedOnce(*each, &edited)) continue;
     promises_.Violated("undisturbed and " + each->name() + " was not changed exactly once");

@@ -309,6 +309,7 @@ Scenario MakeScenario(uint64_t seed) {
   ChooseUnhealthyNodes(seed, &scenario);
   scenario.major =
       random.Chance(25) && !scenario.restart && (scenario.undo == 0 || scenario.full_stop);
+  scenario.creates_indexes = seed % 7 == 2 && scenario.undo == 0 && !scenario.full_stop;
   if (seed % 16 == 3 || seed % 16 == 6) ChooseImageMode(&scenario);
   if (seed % 16 == 1 || seed % 16 == 12) ChooseHooks(&scenario);
   return scenario;

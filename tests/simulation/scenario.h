@@ -132,8 +132,9 @@ struct Scenario {
   bool same_version = false;  // of a restart: to another image of the running version
   // The first stop comes kLongWait after the start: in a maintenance window, or after an approval.
   bool waits_for_window = false, waits_for_approval = false;
-  bool watches = false;  // rules.min_healthy_time is set
-  bool hooks = false;    // kSimHooks
+  bool creates_indexes = false;  // see SimCluster
+  bool watches = false;          // rules.min_healthy_time is set
+  bool hooks = false;            // kSimHooks
   // Clients write, and during pauses the owner starts and stops containers by hand (run_owner.cc).
   bool owner = false;
   // Instead, the owner adds the last node during the pause after the first batch, or removes it.

@@ -42,6 +42,7 @@ std::vector<Field> FieldsOf(Scenario& s) {
           {"same_version", &s.same_version},
           {"waits_for_window", &s.waits_for_window},
           {"waits_for_approval", &s.waits_for_approval},
+          {"creates_indexes", &s.creates_indexes},
           {"watches", &s.watches},
           {"hooks", &s.hooks},
           {"owner", &s.owner},

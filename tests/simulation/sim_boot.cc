@@ -4,8 +4,10 @@
 namespace drover::simulation {
 
 void SimHost::Join() {
-  if (!NewContainer()) ++joins_;
   booted_ = true;
+  if (cluster_.Refuses(index_, content_)) return;
+  if (!NewContainer()) ++joins_;
+  ++all_joins_;
   if (unreachable_ || data_disk_full_) on_fault();
   cluster_.Join(index_, content_);
   promises_.OnJoined(node_, content_);
@@ -22,6 +24,8 @@ void SimHost::BootBroken(FaultKind how, uint64_t life) {
   switch (how) {
     case FaultKind::kNodeNeverJoins:
       hung_ = true;
+      // It takes part in an election, and is never listed.
+      if (cluster_.MayBeManager(node_)) voted_at_ = schedule_.now();
       return;
     case FaultKind::kNodeBootsSlowly:
       schedule_.After(random_.Between(20'000, 50'000), [this, life] {

@@ -119,11 +119,29 @@ void SimCluster::Join(int i, const std::string& version) {
   Reroute();
 }
 
+std::string SimCluster::OldestVersionWithout(int i) const {
+  const auto is_there = [&](int k) { return k != i && nodes_[static_cast<size_t>(k)].joined; };
+  if (std::ranges::count_if(voters_, is_there) <= std::ssize(voters_) / 2) return "";
+  std::string oldest;
+  for (int k = 0; k < std::ssize(nodes_); ++k) {
+    const std::string& version = nodes_[static_cast<size_t>(k)].version;
+    if (is_there(k) && (oldest.empty() || IsOlder(version, oldest))) oldest = version;
+  }
+  return oldest;
+}
+
+bool SimCluster::Refuses(int i, const std::string& version) const {
+  const auto others = rollout::ParseVersion(OldestVersionWithout(i));
+  return IsOlder(version, newest_index_) ||
+         (others && others->major > rollout::ParseVersion(version)->major);
+}
+
 void SimCluster::Leave(int i) {
   if (i == 0) new_operations_ = 0;
   Node& node = nodes_[static_cast<size_t>(i)];
   if (!node.joined) return;
   node.joined = false;
+  if (creates_indexes) newest_index_ = std::max(newest_index_, OldestVersionWithout(i), IsOlder);
   for (Shard& shard : shards_) {
     for (Copy& copy : shard.copies) {
       if (copy.node != i) continue;

@@ -47,6 +47,10 @@ class SimCluster {
   // The process of node `i` is up and finds the others, or is gone.
   void Join(int i, const std::string& version);
   void Leave(int i);
+  // As JoinTaskExecutor does: an index is newer, or all other nodes have a newer major version.
+  bool Refuses(int i, const std::string& version) const;
+  // A client creates an index whenever a node leaves. It gets the oldest version of the others.
+  bool creates_indexes = false;
 
   // What becomes of the volume of node `i`, which is down: it is copied, begins anew, or is again
   // what was copied. Once all have begun anew, so does the cluster.
@@ -158,6 +162,8 @@ class SimCluster {
   };
 
   void AddShard(const std::string& index, int number, const std::vector<int>& nodes);
+  // Empty if those have no quorum.
+  std::string OldestVersionWithout(int i) const;
   void MoveVote();
   void Reroute();
   void StartPrimary(Shard& shard);
@@ -194,6 +200,7 @@ class SimCluster {
   std::vector<Waiter> waiters_;
   std::map<std::string, SnapshotState> snapshots_;
   std::set<std::string> repositories_ = {"backups"};
+  std::string newest_index_ = "2.17.1";
   std::string uuid_ = "uuid-1";
   std::vector<Shard> first_shards_;         // as they were at the start
   std::map<int, std::set<size_t>> copied_;  // a node → shards of which its copy is whole

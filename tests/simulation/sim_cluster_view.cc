@@ -132,7 +132,7 @@ rollout::ClusterObservation SimCluster::Observe() const {
       index.name = shard.index;
       index.replicas = shard.replicas;
       if (shard.index != "users") index.docs = 1000;  // of that one nobody says
-      index.created_version = "2.17.1";
+      index.created_version = newest_index_;
       seen.indices.push_back(std::move(index));
     }
     ++seen.indices.back().shards;

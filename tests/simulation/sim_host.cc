@@ -168,12 +168,13 @@ struct SimHost::Verbs {
     return end;
   }
   OperationEnd operator()(const rollout::CopyVolume& copy) {
+    if (copy.purpose != rollout::CopyPurpose::kBackup) return h.Save(copy);
     if (h.running_) return Failed(OperationErrorCode::kComposeFailed, "the container is running");
     if (h.disk_full_) return Failed(OperationErrorCode::kDiskFull, "no room for a copy");
     if (h.copies_.try_emplace(copy.name, h.opened_by_).second) {
       h.cluster_.Copied(h.index_);
       h.copied_operations_[copy.name] = h.cluster_.operations();
-      h.saved_[copy.name] = {h.image_, h.content_, h.joins_};
+      h.saved_[copy.name] = {h.image_, h.content_, h.joins_, h.opened_by_};
       h.promises_.OnCopied(h.node_);
     }
     OperationEnd end;
@@ -209,9 +210,12 @@ struct SimHost::Verbs {
     return end;
   }
   OperationEnd operator()(const rollout::TrialStart&) { return h.Try(); }
-  OperationEnd operator()(const rollout::CompareVolume& compare) { return h.Compare(compare.name); }
+  OperationEnd operator()(const rollout::CompareVolume& compare) { return h.Compare(compare); }
   OperationEnd operator()(const rollout::RestoreContainer& restore) { return h.Return(restore); }
-  OperationEnd operator()(const rollout::ReleaseBackup&) { return {}; }
+  OperationEnd operator()(const rollout::ReleaseBackup& release) {
+    h.Release(release.name);
+    return {};
+  }
   OperationEnd operator()(const rollout::AwaitAnswer&) { return {}; }
   OperationEnd operator()(const rollout::RunHook&) {
     return Failed(OperationErrorCode::kPolicyDenied, "the simulated policy has no such hook");

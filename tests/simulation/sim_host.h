@@ -110,6 +110,11 @@ class SimHost {
   Time stopped_at() const { return stopped_at_; }
   Time failed_at() const { return failed_at_; }
 
+  // Why its previous container cannot serve again, once another one has run.
+  bool IsReturnUnsafe() const;
+  bool IsReturnImpossible() const;
+  bool has_return_backup() const { return has_return_backup_; }
+
   bool answers_clients() const { return !unreachable_; }
   // Its agent would report now.
   std::function<void()> on_fault = [] {};
@@ -126,12 +131,20 @@ class SimHost {
   struct Saved {
     std::string image, content;
     int joins = 0;
+    std::string opened_by = {};
+    int all_joins = 0;
+    Time at{};
+    bool temporary = false;
   };
   // sim_safeguards.cc
-  bool WasWrittenSince(const std::string& backup) const;
+  bool WasUsedSince(const std::string& backup, rollout::NodeUse use) const;
+  void CheckRestoreOfOneNode(const Saved& saved);
+  rollout::OperationEnd Save(const rollout::CopyVolume& copy);
+  void Release(const std::string& backup);
+  void CreateSaved(const Saved& saved);
   static bool IsSafeguard(const rollout::Verb& verb);
   rollout::OperationEnd Try();
-  rollout::OperationEnd Compare(const std::string& backup) const;
+  rollout::OperationEnd Compare(const rollout::CompareVolume& compare) const;
   rollout::OperationEnd Return(const rollout::RestoreContainer& restore);
   std::string ContainerId() const { return "c" + std::to_string(container_); }
   // Compose makes nothing while its container is down.
@@ -207,6 +220,10 @@ class SimHost {
   std::map<std::string, uint64_t> copied_operations_;
   std::map<std::string, Saved> saved_;
   int joins_ = 0;  // of the old version
+  int all_joins_ = 0;
+  Time voted_at_{}, safeguard_failed_at_{};
+  std::string return_backup_;  // the newest temporary one; `saved_` remembers it after its release
+  bool has_return_backup_ = false;
   bool retired_ = false;
   bool owner_downgraded_ = false;    // the owner has started a version that is too old for the data
   std::set<std::string> set_aside_;  // what the volume held before

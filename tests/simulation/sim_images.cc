@@ -79,6 +79,7 @@ rollout::ContainerView SimHost::Container() const {
 rollout::ProjectView SimHost::Project() const {
   rollout::ServiceView service;
   service.comparison.emplace();
+  service.backup = {.links = true};
   service.name = service_;
   service.image = file_image_;
   service.container = Container();

@@ -17,6 +17,7 @@ rollout::OperationEnd Refusal(const std::string& message) {
 
 bool SimHost::IsSafeguard(const rollout::Verb& verb) {
   return std::holds_alternative<rollout::TrialStart>(verb) ||
+         std::holds_alternative<rollout::ReleaseBackup>(verb) ||
          std::holds_alternative<rollout::CompareVolume>(verb) ||
          std::holds_alternative<rollout::RestoreContainer>(verb);
 }
@@ -30,49 +31,98 @@ rollout::OperationEnd SimHost::Try() {
   return end;
 }
 
-// Clients are taken to write whenever the old version serves.
-bool SimHost::WasWrittenSince(const std::string& backup) const {
-  return saved_.at(backup).joins != joins_ || OperationsIn(backup) != cluster_.operations();
+rollout::OperationEnd SimHost::Save(const rollout::CopyVolume& copy) {
+  if (running_ || disk_full_) {
+    safeguard_failed_at_ = schedule_.now();
+    return Refusal(running_ ? "the container is running" : "no room for a backup");
+  }
+  if (has_return_backup_ && return_backup_ == copy.name) return {};
+  saved_[copy.name] = {image_, content_, joins_, opened_by_, all_joins_, schedule_.now(), true};
+  copied_operations_[copy.name] = cluster_.operations();
+  return_backup_ = copy.name;
+  has_return_backup_ = true;
+  return {};
 }
 
-rollout::OperationEnd SimHost::Compare(const std::string& backup) const {
-  const auto saved = saved_.find(backup);
-  if (saved == saved_.end()) return Refusal("no such backup");
+void SimHost::Release(const std::string& backup) {
+  if (backup == return_backup_) has_return_backup_ = false;
+}
+
+// Clients are taken to write whenever the old version serves.
+bool SimHost::WasUsedSince(const std::string& backup, rollout::NodeUse use) const {
+  const Saved& saved = saved_.at(backup);
+  if (use == rollout::NodeUse::kWrite)
+    return saved.joins != joins_ || OperationsIn(backup) != cluster_.operations();
+  return saved.all_joins != all_joins_ || (use == rollout::NodeUse::kVote && voted_at_ > saved.at);
+}
+
+bool SimHost::IsReturnUnsafe() const {
+  if (return_backup_.empty()) return false;
+  const Saved& saved = saved_.at(return_backup_);
+  if (content_ == saved.content) return false;
+  return saved.all_joins != all_joins_ ||
+         (voted_at_ > saved.at &&
+          promises_.cluster_outages().Lasted({}, voted_at_, schedule_.now()));
+}
+
+bool SimHost::IsReturnImpossible() const {
+  const Time saved_at = return_backup_.empty() ? Time{} : saved_.at(return_backup_).at;
+  return safeguard_failed_at_ > saved_at || cluster_.Refuses(index_, base_content_);
+}
+
+void SimHost::CheckRestoreOfOneNode(const Saved& saved) {
+  if (cluster_.NodeCount() == 1) return;
+  if (saved.all_joins != all_joins_)
+    promises_.Violated("return: the backup of " + node_ + " is restored after it has joined");
+  if (voted_at_ > saved.at && promises_.manager_seen_at() < saved.at)
+    promises_.Violated("return: " + node_ + " forgets a vote, and no cluster manager was elected");
+}
+
+rollout::OperationEnd SimHost::Compare(const rollout::CompareVolume& compare) const {
+  if (!saved_.contains(compare.name)) return Refusal("no such backup");
   rollout::OperationEnd end;
-  if (WasWrittenSince(backup)) end.added = "translog-2.tlog";
+  if (WasUsedSince(compare.name, compare.use)) end.added = "translog-2.tlog";
   return end;
 }
 
-rollout::OperationEnd SimHost::Return(const rollout::RestoreContainer& restore) {
-  const std::string& backup = restore.volume.name;
-  const auto saved = saved_.find(backup);
-  if (saved == saved_.end()) return Refusal("no such backup");
-  if (IdOf(saved->second.image, saved->second.content) != restore.image_id) {
-    return Refusal("the saved container has another image");
-  }
-  rollout::OperationEnd end;
-  end.aside = "/kept/" + restore.volume.aside;
-  if (set_aside_.contains(restore.volume.aside)) {
-    if (content_ != saved->second.content) return Refusal("it has run again");
-    end.container_id = ContainerId();
-    return end;
-  }
-  if (running_) return Refusal("the container is running");
-  if (WasWrittenSince(backup)) return Refusal("a shard was opened");
-  if (disk_full_) return Refusal("no room for the volume");
-  set_aside_.insert(restore.volume.aside);
-  opened_by_ = copies_.at(backup);
-  cluster_.BringBack(index_);
-  container_ = ++containers_;
-  image_ = saved->second.image;
-  content_ = saved->second.content;
+void SimHost::CreateSaved(const Saved& saved) {
+  returned_container_ = container_ = ++containers_;
+  image_ = saved.image;
+  content_ = saved.content;
   created_at_ = schedule_.now();
   started_at_ = Time{};
   former_.reset();
   restart_count_ = 0;
   stopped_by_verb_ = true;
+  made_again_ = false;
   ++life_;
-  returned_container_ = container_;
+}
+
+rollout::OperationEnd SimHost::Return(const rollout::RestoreContainer& restore) {
+  const std::string& backup = restore.volume.name;
+  const auto found = saved_.find(backup);
+  if (found == saved_.end()) return Refusal("no such backup");
+  const Saved& saved = found->second;
+  if (saved.temporary && (!has_return_backup_ || backup != return_backup_))
+    return Refusal("the backup was released");
+  if (IdOf(saved.image, saved.content) != restore.image_id)
+    return Refusal("the saved container has another image");
+  rollout::OperationEnd end;
+  if (!restore.keep_data) end.aside = "/kept/" + restore.volume.aside;
+  if (!set_aside_.contains(restore.volume.aside) || container_ != returned_container_) {
+    if (running_) return Refusal("the container is running");
+    if (disk_full_) {
+      safeguard_failed_at_ = schedule_.now();
+      return Refusal("no room for the volume");
+    }
+    if (!restore.keep_data) {
+      if (WasUsedSince(backup, restore.unless)) return Refusal("the node has been used");
+      saved.temporary ? CheckRestoreOfOneNode(saved) : cluster_.BringBack(index_);
+      opened_by_ = saved.opened_by;
+    }
+    set_aside_.insert(restore.volume.aside);
+    CreateSaved(saved);
+  }
   end.container_id = ContainerId();
   return end;
 }

@@ -66,7 +66,8 @@ rollout::World SimReach::Observe(bool with_hosts, bool assume_connected) {
       view.connected = assume_connected || AllConnected(host->name());
       view.capabilities = {capability::kGuardedRecreate, capability::kContainerComparison,
                            capability::kLocalImages,     capability::kHooks,
-                           capability::kStartChecks,     capability::kLinkedBackups};
+                           capability::kStartChecks,     capability::kLinkedBackups,
+                           capability::kNodeReturn,      capability::kRetainedRestore};
       view.hooks = {{"silence", {Millis(20'000), true}},
                     {"lb", {Millis(20'000), true}},
                     {"smoke", {Millis(20'000)}}};

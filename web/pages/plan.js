@@ -267,6 +267,7 @@ export function planScreen(id) {
             made.min_healthy_time &&
               `the first data node must stay healthy for ${brief(span(made.min_healthy_time))}`,
           ],
+          ['warning', made.no_return?.join('; ')],
           ['snapshot', snapshotWords(made)],
           ['to copy', made.snapshot_cost && costWords(made.snapshot_cost)],
           ['images', made.prefetch_images.join(', ')],

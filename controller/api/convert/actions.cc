@@ -8,10 +8,10 @@
 #include "controller/api/convert/costs.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/drain_peers.h"
-#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/hooks/hook_undo.h"
+#include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 

@@ -10,6 +10,7 @@
 #include "controller/rollout/control.h"
 #include "controller/rollout/holds.h"
 #include "controller/rollout/hooks/hook_undo.h"
+#include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -327,6 +328,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   if (!plan.HasNoWork()) {
     PromisesToProto(plan, out);
     for (const auto& way : rollout::WaysBackAhead(plan)) out->add_ways_back(way);
+    for (const auto& line : rollout::DescribeMissingReturns(plan)) out->add_no_return(line);
     out->set_backup(rollout::DescribeBackup(plan));
   }
   if (plan.request.own_backup) out->set_own_backup(plan.request.own_backup->name);

@@ -126,6 +126,7 @@ void AppendCompanions(Lines& out, const v1::Plan& plan, const View& view) {
 }
 
 void AppendWaysBack(Lines& out, const v1::Plan& plan, const View& view) {
+  for (const std::string& line : plan.no_return()) AppendWrapped(out, line, 0, Tone::kWarn, view);
   if (plan.ways_back().empty()) return;
   out.emplace_back("rollback options");
   for (const std::string& way : plan.ways_back()) {

@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
-#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/running_tasks.h"
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/phases/cleanup.h"
@@ -230,7 +229,6 @@ Steps FullRestartSteps() {
   steps.gate = kFullRestartGate;
   steps.may_begin = MayBegin;
   steps.left = {AskWhetherStopped, OnStoppedContainer};
-  steps.on_failure = DescribeReturn;
   return steps;
 }
 

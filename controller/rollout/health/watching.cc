@@ -7,6 +7,7 @@
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/polling.h"
+#include "controller/rollout/returning/return_to_service.h"
 
 namespace drover::rollout {
 namespace {
@@ -185,7 +186,8 @@ bool PauseIfDoneNodeFailed(Engine& e) {
   };
   if (std::ranges::none_of(e.r().members, has_failed)) return false;
   e.r().resume_phase = Phase::kRolling;
-  Pause(e, DescribeFailures(e));
+  if (e.plan().StopsAll() || AdvanceReturn(e) == Flow::kProceed)
+    Pause(e, DescribeFailures(e) + DescribeReturn(e));
   return true;
 }
 
@@ -204,9 +206,13 @@ bool AwaitHealthyEnd(Engine& e) {
 RuleVerdict StartedNodesAreHealthy(const StopGate& gate) {
   const Engine& e = gate.e;
   const auto is_retried = [&e](int i) { return AwaitsRetry(e.member(i)); };
+  const auto has_returned = [&e](int i) {
+    return e.member(i).return_backup.state() == ReturnBackup::State::kRestored;
+  };
+  const bool retries = std::ranges::all_of(gate.batch, is_retried);
   // Their restart spreads nothing.
-  if (std::ranges::all_of(gate.batch, is_retried)) return verdict::Pass{};
-  for (int i = 0; i < e.members(); ++i) {
+  if (retries && std::ranges::none_of(gate.batch, has_returned)) return verdict::Pass{};
+  for (int i = 0; i < e.members() && !retries; ++i) {
     if (is_retried(i) && std::ranges::count(gate.batch, i) == 0)
       return verdict::Wait{{e.planned(i).name + " has failed, and is tried again first"}};
   }

@@ -7,6 +7,7 @@
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/planning/services.h"
 #include "controller/rollout/polling.h"
+#include "controller/rollout/returning/saving.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 
 namespace drover::rollout {
@@ -116,6 +117,14 @@ void OrderUp(Engine& e, int i) {
           kUpLimit, recreate ? std::optional<Millis>(kGateHolds) : std::nullopt);
 }
 
+// An old result may come from the agent's journal. UP would recreate a node that serves again.
+void EnterUp(Engine& e, int i, const OperationEnd& end) {
+  const bool may_serve = !e.plan().ChangesVersion() && !NobodySays(e, i) &&
+                         e.now() - end.ended_at > kGateHolds &&
+                         ++e.member(i).late_stops <= kMaxAttempts;
+  e.EnterStep(i, may_serve ? MemberStep::kLeft : MemberStep::kUp);
+}
+
 void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& end) {
   const Verb& verb = order.verb;
   MemberState& m = e.member(i);
@@ -138,14 +147,13 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
     OnVolumeChanged(e, i, end);
     e.EnterStep(i, StepBeforeUp(e));
   } else if (std::holds_alternative<CopyVolume>(verb)) {
-    OnCopied(e, i, end);
-    e.EnterStep(i, StepBeforeUp(e));
+    IsReturnBackup(verb) ? OnReturnBackupEnded(e, i, end) : OnCopied(e, i, end);
+    if (OwesReturnBackup(e, i)) return;
+    e.plan().EditsFiles() || e.plan().StopsAll() ? e.EnterStep(i, StepBeforeUp(e))
+                                                 : EnterUp(e, i, end);
   } else if (std::holds_alternative<SetImage>(verb)) {
     OnImageSet(e, i, order.id, end);
-    // An old result may come from the agent's journal. UP would recreate a node that serves again.
-    const bool may_serve = !e.plan().ChangesVersion() && !NobodySays(e, i) &&
-                           e.now() - end.ended_at > kGateHolds && ++m.late_stops <= kMaxAttempts;
-    e.EnterStep(i, may_serve ? MemberStep::kLeft : MemberStep::kUp);
+    EnterUp(e, i, end);
   } else if (std::holds_alternative<UpService>(verb)) {
     m.node.StartConfirmed();
     m.node.Recreated();
@@ -233,6 +241,7 @@ void AdvanceMember(Engine& e, int i) {
   switch (m.step) {
     case MemberStep::kStop:
       e.StartCell(i, Cell::kStop);
+      if (e.plan().ChangesVersion() && !m.NewImageRan()) m.return_backup.NodeMayHaveRun();
       // Where all go down there is nothing that a late stop could take away.
       OrderStop(e, i, "stop", KeptOf(e, i, true),
                 e.plan().StopsAll() ? std::nullopt : std::optional<Millis>(kGateHolds));
@@ -284,6 +293,7 @@ void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const O
     if (end.state == OperationState::kInterrupted) return;  // ordered again at once
     return e.RetryLater(i, kRetryDelay);
   }
+  if (IsReturnBackup(verb)) return OnReturnBackupEnded(e, i, end);
   const bool former = up != nullptr && RunsAsBefore(e, i, end);
   const bool serves = former || StillRuns(e, i, verb, end);
   std::string evidence = end.message;
@@ -355,7 +365,7 @@ MemberStep StepAfterStop(const Engine& e, int i) {
   if (StopsToHold(e)) return MemberStep::kHeld;
   const bool changes = e.planned(i).volume != VolumeChange::kNone;
   if (changes && e.member(i).aside.empty()) return MemberStep::kCopy;
-  if (OwesCopy(e, i)) return MemberStep::kCopy;
+  if (OwesCopy(e, i) || OwesReturnBackup(e, i)) return MemberStep::kCopy;
   return StepBeforeUp(e);
 }
 

@@ -2,6 +2,7 @@
 // or the change that a rollback makes (opensearch.md M2 d, M3 step 5, M4).
 #include "controller/rollout/engine.h"
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/returning/saving.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_plan.h"
@@ -43,6 +44,7 @@ void OrderVolume(Engine& e, int i) {
 
 // Another node may have died since the gate: what this one holds may now be the last copy.
 void AdvanceVolume(Engine& e, int i) {
+  if (OwesReturnBackup(e, i) && !OwesCopy(e, i)) return OrderReturnBackup(e, i);
   const bool others_serve = e.planned(i).volume != VolumeChange::kNone &&
                             (!e.plan().StopsAll() || e.plan().request.repair);
   if (!others_serve) return OrderVolume(e, i);
@@ -79,6 +81,7 @@ void PassCopies(Engine& e, const std::vector<int>& batch) {
 }
 
 void GiveUpCopies(Engine& e, int i) {
+  e.member(i).return_backup.NodeMayHaveRun();
   if (e.plan().undo || e.r().backups.name().empty()) return;
   const bool all = e.plan().StopsAll();
   for (int k = 0; k < e.members(); ++k) {

@@ -134,7 +134,10 @@ bool OwesWhatIsUnsure(Engine& e) {
 void AddRestartResults(Engine& e, std::vector<std::string>* lines) {
   if (HasReturned(e.r())) {
     for (const std::string& place : e.r().returning.kept)
-      lines->push_back(Routine(e, "the data and log of the failed start are in " + place));
+      lines->push_back(
+          Routine(e, (e.plan().ChangesVersion() ? "the data and log of the failed start are in "
+                                                : "the log of the failed start is in ") +
+                         place));
   }
   for (int i = 0; i < e.slots(); ++i) {
     if (const std::string& fate = e.member(i).restoring.fate; !fate.empty()) lines->push_back(fate);

@@ -5,10 +5,10 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/snapshotting.h"
+#include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/service/serving.h"
 
@@ -66,7 +66,7 @@ void AwaitMembers(Engine& e) {
 
 // Then a request would get no answer, and the pause would have to wait until it has expired.
 bool StartsWholeClusterAgain(const Engine& e) {
-  if (HasReturned(e.r())) return true;
+  if (HasReturned(e.r()) && (e.plan().StopsAll() || e.r().NodeCount() == 1)) return true;
   for (int i = 0; i < e.members(); ++i) {
     const MemberState& m = e.member(i);
     if (!m.node.stopped() || m.step <= MemberStep::kLeft || e.Lost(e.planned(i).host)) return false;

@@ -4,7 +4,6 @@
 
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
-#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/health/retrying.h"
@@ -13,6 +12,7 @@
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
@@ -131,7 +131,7 @@ void OnBatchFailed(Engine& e, const std::vector<int>& batch) {
       settled = false;
     }
   }
-  if (!settled || AdvanceReturn(e)) return;
+  if (!settled || AdvanceReturn(e) != Flow::kProceed) return;
   e.r().resume_phase = Phase::kRolling;
   const std::string reason = DescribeFailures(e);
   Pause(e, reason + e.steps().on_failure(e));

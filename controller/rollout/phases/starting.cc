@@ -10,6 +10,7 @@
 #include "controller/rollout/full_restart/inspect_nodes.h"
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/service/serving.h"
 
@@ -324,6 +325,12 @@ bool AdvanceStart(Engine& e, int i) {
              "was left as it is: its data may be partly moved to .drover-kept; drover rollout "
              "rollback " +
                  e.plan().undo->rollout + " continues from there");
+    return false;
+  }
+  if (MayBeHalfRestored(e.member(i)) && e.plan().ChangesVersion()) {
+    GiveUpOn(
+        e, i,
+        "was left stopped: its data may be partly restored; see docs/how-to/manual-recovery.md");
     return false;
   }
   OrderStart(e, i);

@@ -1,9 +1,11 @@
 #include "controller/rollout/planning/safeguards.h"
 
 #include <algorithm>
+#include <map>
 
 #include "common/base/capabilities.h"
 #include "controller/model/version.h"
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/health/node_health.h"
 
 namespace drover::rollout {
@@ -12,6 +14,21 @@ namespace {
 bool AgentHas(const World& world, const PlannedMember& member, const char* capability) {
   const HostView* host = world.Host(member.host);
   return host != nullptr && host->capabilities.contains(capability);
+}
+
+std::string WhyNoReturn(const World& world, const Plan& plan, const PlannedMember& node) {
+  if (!AgentHas(world, node,
+                plan.StopsAll() ? capability::kLinkedBackups : capability::kNodeReturn))
+    return "the host needs a newer drover-agent";
+  if (plan.ChangesVersion() && !node.more_data_paths.empty())
+    return "the node has several data paths";
+  const ServiceView* service = world.Service(node.host, node.project, node.service);
+  if (service == nullptr) return "the service could not be inspected";
+  if (!service->return_obstacle.empty() || plan.StopsAll()) return service->return_obstacle;
+  if (node.data_path.empty()) return "the node is not in the cluster now";
+  if (!plan.ChangesVersion()) return "";
+  if (!service->backup) return "the agent cannot read the data";
+  return service->backup->links ? "" : "the data cannot be backed up with hard links";
 }
 
 }  // namespace
@@ -33,11 +50,25 @@ void AddSafeguards(const World& world, Plan* plan) {
         AgentHas(world, companion, capability::kStartChecks) &&
         ParseImage(companion.to_image).repository.find("dashboard") != std::string::npos;
   }
-  plan->returns_to_service =
-      plan->StopsAll() && !plan->undo && !plan->request.leave_failed &&
-      std::ranges::all_of(plan->members, [&world](const PlannedMember& node) {
-        return AgentHas(world, node, capability::kLinkedBackups) && node.more_data_paths.empty();
-      });
+  if (plan->undo || plan->request.leave_failed) return;
+  for (PlannedMember& node : plan->members) node.no_return = WhyNoReturn(world, *plan, node);
+  const auto returning = std::ranges::count(plan->members, "", &PlannedMember::no_return);
+  plan->returns_to_service = returning >= (plan->StopsAll() ? std::ssize(plan->members) : 1);
+}
+
+std::vector<std::string> DescribeMissingReturns(const Plan& plan) {
+  std::map<std::string, std::vector<std::string>> nodes;  // by reason
+  for (const PlannedMember& node : plan.members) {
+    if (!node.no_return.empty() && !plan.undo) nodes[node.no_return].push_back(node.name);
+  }
+  std::vector<std::string> lines;
+  lines.reserve(nodes.size());
+  for (const auto& [why, names] : nodes)
+    lines.push_back(Join(names)
+                        .insert(0, "no automatic return after a failed start of ")
+                        .append(": ")
+                        .append(why));
+  return lines;
 }
 
 bool PrefersFullRestart(const PlanRequest& request, const ClusterSpec& spec) {

@@ -16,6 +16,9 @@ void AddSafeguards(const World& world, Plan* plan);
 // volume backup then costs almost nothing.
 bool PrefersFullRestart(const PlanRequest& request, const ClusterSpec& spec);
 
+// For the plan: a line for each reason in PlannedMember::no_return.
+std::vector<std::string> DescribeMissingReturns(const Plan& plan);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_SAFEGUARDS_H_

@@ -26,15 +26,6 @@ std::string Stranded(const ClusterObservation& cluster, const std::set<std::stri
   return "";
 }
 
-std::string NewerIndex(const ClusterObservation& cluster, const std::string& from) {
-  const auto old = ParseVersion(from);
-  for (const IndexView& index : cluster.indices) {
-    const auto created = ParseVersion(index.created_version);
-    if (old && created && *created > *old) return index.name;
-  }
-  return "";
-}
-
 bool OldQuorum(const ClusterObservation& cluster, const std::set<std::string>& upgraded) {
   const std::vector<std::string>& voters = cluster.last_committed_config;
   const auto old_voters = std::count_if(voters.begin(), voters.end(), [&](const std::string& id) {
@@ -215,6 +206,15 @@ std::string WayBack::ToString() const {
          (because.empty() ? "" : " (" + because + ")");
 }
 
+std::string NewerIndex(const ClusterObservation& cluster, const std::string& from) {
+  const auto old = ParseVersion(from);
+  for (const IndexView& index : cluster.indices) {
+    const auto created = ParseVersion(index.created_version);
+    if (old && created && *created > *old) return index.name;
+  }
+  return "";
+}
+
 std::string RebuildObstacle(const ClusterObservation& cluster,
                             const std::set<std::string>& upgraded, const std::string& old_version) {
   if (const std::string index = Stranded(cluster, upgraded); !index.empty()) {
@@ -327,8 +327,8 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
     ways.push_back("until a node starts " + plan.Target() + ": abort, no loss (tier 0)");
   }
   if (plan.returns_to_service) {
-    ways.push_back("if " + plan.Target() + " does not start: Drover returns to " + old +
-                   " by itself");
+    ways.push_back("if " + plan.Target() + " does not start: Drover returns " +
+                   (plan.StopsAll() ? "" : "that node ") + "to " + old + " by itself");
   }
   if (plan.StopsAll()) {
     ways.emplace_back(

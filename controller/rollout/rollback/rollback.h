@@ -82,6 +82,9 @@ std::optional<uint64_t> WrittenSince(const std::map<std::string, uint64_t>& at_s
 std::string DescribeSystemWrites(const std::map<std::string, uint64_t>& at_stop,
                                  const ClusterObservation& cluster);
 
+// An index that keeps a node of version `from` from joining; empty if there is none.
+std::string NewerIndex(const ClusterObservation& cluster, const std::string& from);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_ROLLBACK_ROLLBACK_H_

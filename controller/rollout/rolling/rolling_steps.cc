@@ -7,6 +7,7 @@
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/planning/grouping.h"
+#include "controller/rollout/returning/return_to_service.h"
 
 namespace drover::rollout {
 namespace {
@@ -134,7 +135,7 @@ Steps RollingSteps() {
           .may_begin = [](const Engine&, int) { return true; },
           .left = {AskWhetherLeft, LookAtLingering},
           .joined = {AskWhetherJoined, OnJoinContainer},
-          .on_failure = [](Engine&) { return std::string(); },
+          .on_failure = DescribeReturn,
           .finish = AdvanceFinishing};
 }
 

@@ -4,8 +4,8 @@
 
 #include "common/base/capabilities.h"
 #include "common/health/node_log.h"
-#include "controller/rollout/full_restart/return_to_service.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/trial/trial_verdict.h"
 #include "tests/unit/rollout/undo_runs.h"

@@ -133,6 +133,7 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const std::vector<std::
   view.in_fleet ? row("Impact", ImpactInWords(plan))
                 : row("Downtime", DowntimeInWords(plan, neighbors));
   if (plan.has_min_healthy_time()) row("Watch", WatchInWords(plan));
+  for (const std::string& line : plan.no_return()) row("Warning", line, Tone::kWarn);
   if (const Millis expected = ToMillis(plan.expected()); expected >= kLongRollout) {
     row("Duration", "about " + std::to_string(expected.count() / 60'000) + " min in all");
   }
