@@ -156,9 +156,10 @@ Scenario StopsAreRefusedOnTheFirst() {
 }
 
 void EveryPointSucceeds(const Scenario& scenario) {
+  const auto end = scenario.revert ? rollout::Phase::kRolledBack : rollout::Phase::kSucceeded;
   const Outcome pattern = Simulate(scenario);
   ASSERT_EQ(pattern.violation, "") << Report(scenario);
-  ASSERT_EQ(pattern.phase, rollout::Phase::kSucceeded) << Report(scenario);
+  ASSERT_EQ(pattern.phase, end) << Report(scenario);
   const std::vector<std::pair<FaultKind, int>> points = {
       {FaultKind::kControllerDiesAfterCommit, pattern.commits},
       {FaultKind::kControllerDiesBeforeAction, pattern.actions},
@@ -170,7 +171,7 @@ void EveryPointSucceeds(const Scenario& scenario) {
       crashed.faults.push_back({kind, {}, n, 1, {}});
       const Outcome outcome = Simulate(crashed);
       ASSERT_EQ(outcome.violation, "") << Report(crashed);
-      ASSERT_EQ(outcome.phase, rollout::Phase::kSucceeded) << Describe(crashed);
+      ASSERT_EQ(outcome.phase, end) << Describe(crashed);
     }
   }
 }
@@ -183,6 +184,22 @@ TEST(CrashPoints, OfTheReturnOfANode) {
   for (Scenario scenario : {Undisturbed(), UndisturbedRestart()}) {
     scenario.faults = {{FaultKind::kNodeCrashLoops, {}, 0, 1}};
     EXPECT_FALSE(Simulate(scenario).exemptions.contains(Exemption::kNodeReturnUnsafe));
+    EveryPointSucceeds(scenario);
+  }
+}
+
+TEST(CrashPoints, OfARevert) {
+  for (const int tier : {1, 2, 3}) {
+    Scenario scenario = UndisturbedRollback(tier);
+    scenario.revert = true;
+    EveryPointSucceeds(scenario);
+  }
+}
+
+TEST(CrashPoints, OfARepair) {
+  for (const auto mishap : {&Scenario::set_back, &Scenario::damaged}) {
+    Scenario scenario = Undisturbed();
+    scenario.*mishap = true;
     EveryPointSucceeds(scenario);
   }
 }

@@ -91,6 +91,11 @@ void Promises::OnUndo(int tier, const std::string& version) {
   full_stop_ = tier != 1;
 }
 
+void Promises::OnRepair(const std::string& version) {
+  OnUndo(2, version);
+  repairs_ = true;
+}
+
 void Promises::OnAction(const rollout::Rollout& committed, const rollout::Outstanding& action) {
   const rollout::Verb* verb = VerbOf(action.action);
   if (verb != nullptr && std::holds_alternative<rollout::ReleaseBackup>(*verb)) return;
@@ -276,7 +281,7 @@ void Promises::AfterStop(const OperationId& id) {
 }
 
 void Promises::OnCopied(const std::string& member) {
-  const bool serves = full_stop_ && !cluster_.Nodes().empty();
+  const bool serves = full_stop_ && !repairs_ && !cluster_.Nodes().empty();
   const bool abandoned = !copying_.empty() && !copies_ordered_.contains(copying_);
   if (serves && Exempt(Exemption::kBackupAbandoned, abandoned)) {
     late_copies_[member].insert("/copies/" + copy_name_);

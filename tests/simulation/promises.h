@@ -93,6 +93,8 @@ class Promises {
   void OnNextRollout(const std::string& version);
   // From now on a rollback by that tier undoes what was reached.
   void OnUndo(int tier, const std::string& version);
+  // It starts nodes that are down, whatever the others do.
+  void OnRepair(const std::string& version);
   // The rollout is a restart: no image may be pulled and no file edited.
   void ForbidImages() { images_forbidden_ = version_stays_ = true; }
   // The rollout is a restart with another image of the same version.
@@ -157,7 +159,7 @@ class Promises {
   bool images_forbidden_ = false;
   bool version_stays_ = false;
   rollout::Backup backup_ = rollout::Backup::kSnapshot;
-  bool full_stop_ = false;
+  bool full_stop_ = false, repairs_ = false;
   std::set<std::string> copied_;
   // The copy that an agent is making, and the orders of copies in the last committed state. What is
   // made of one that was given up while members serve: a member → its copies.

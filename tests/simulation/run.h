@@ -71,7 +71,11 @@ class Simulation {
   void Plan();
   // The undisturbed rollout to where it is undone, and the plan of the rollback.
   void RunOutward();
+  void RunUntil(rollout::Phase phase);
+  // The faults count from the start of this plan.
+  void ContinueWith(rollout::Plan plan);
   void PlanUndo();
+  void PlanRevert(const rollout::Rollout& upgrade);
   void CheckUndo();
   void ScheduleFaults();
   void Begin(const Fault& fault);
@@ -97,6 +101,10 @@ class Simulation {
   void CheckFileIsSaid(const SimHost& host, const std::string& outcome);
   void CheckCompanion(const SimHost& host, const std::string& outcome);
   void CheckEnd();
+
+  // run_repair.cc
+  void PlanRepair();
+  void CheckRepair();
 
   // run_owner.cc
   void ClientWrites();
@@ -129,7 +137,8 @@ class Simulation {
   bool Begun() { return plan_ != nullptr && Active().rollout().id.str() == plan_->id.str(); }
   bool Ended() { return Begun() && rollout::HasEnded(Active().rollout().phase); }
   std::string WantedVersion() const {
-    return scenario_.restart || scenario_.undo > 0 ? kOldVersion : NewVersion();
+    return scenario_.restart || (scenario_.undo > 0 && !scenario_.revert) ? kOldVersion
+                                                                          : NewVersion();
   }
   std::string WantedImage(const std::string& version) const {
     const std::string tag = scenario_.built ? "built" : version;

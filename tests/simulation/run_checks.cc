@@ -75,7 +75,7 @@ void Simulation::CheckStoppedNodes() {
   const rollout::Rollout& rollout = Active().rollout();
   if (!Begun() || (rollout.phase != Phase::kPaused && !Ended())) return;
   for (const auto& each : hosts_) {
-    if (!each->stopped_by_verb()) continue;
+    if (!each->stopped_by_verb() || scenario_.Repairs()) continue;  // those did not serve before
     if (!Ended() && !each->has_its_former() && MayStayFailed(*each)) continue;
     if (MayStayStopped(*each)) continue;
     promises_.Violated(Name(rollout.phase) + " and " + each->node() +
@@ -162,7 +162,11 @@ void Simulation::CheckEnd() {
   const rollout::Rollout& rollout = Active().rollout();
   const std::string state = Name(rollout.phase);
   if (!Ended()) promises_.Violated("the run is over and the rollout is " + state);
-  if (scenario_.faults.empty() && scenario_.undo == 0 && !forgot_) CheckUndisturbed();
+  if (scenario_.Repairs()) {
+    CheckRepair();
+  } else if (scenario_.faults.empty() && scenario_.undo == 0 && !forgot_) {
+    CheckUndisturbed();
+  }
   if (scenario_.undo > 0) CheckUndo();
   promises_.hooks().CheckEnd(rollout);
   // A controller that runs on beside a newer one, until it is fenced, may freeze after that has
@@ -207,7 +211,10 @@ void Simulation::CheckEnd() {
 // What SUCCEEDED says, at the moment when it is said: nodes may die afterwards.
 void Simulation::CheckSuccess() {
   for (const auto& each : hosts_) {
-    if (each->retired()) continue;
+    // The revert of a tier 1 rollback returns to two versions.
+    const bool is_other =
+        std::ranges::count(plan_->others, each->node(), &rollout::PlannedMember::name) > 0;
+    if (each->retired() || (scenario_.revert && is_other)) continue;
     const std::string version = WantedVersion();
     const std::string wanted = WantedImage(version);
     const bool runs = each->Container().image_id ==

@@ -1,4 +1,5 @@
 // Runs that are undone: an undisturbed rollout, then its rollback among the faults.
+#include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/simulation/run.h"
 
@@ -11,12 +12,12 @@ constexpr Millis kLongestOutward{30 * 60'000};
 
 }  // namespace
 
-void Simulation::RunOutward() {
+void Simulation::RunUntil(Phase wanted) {
   schedule_.After(Millis(500), [this] { OperatorStarts(); });
-  const auto there = [this] {
+  const auto there = [this, wanted] {
     const rollout::Rollout& rollout = Active().rollout();
-    const Phase wanted = scenario_.undo == 1 ? Phase::kPaused : Phase::kSucceeded;
-    return Begun() && rollout.phase == wanted && rollout.outstanding.empty() && cluster_.Whole();
+    return Begun() && rollout.phase == wanted && rollout.outstanding.empty() &&
+           (cluster_.Whole() || scenario_.members == 1);
   };
   while (promises_.violation().empty() && !there()) {
     if (schedule_.empty() || schedule_.elapsed() > kLongestOutward) {
@@ -25,7 +26,17 @@ void Simulation::RunOutward() {
     }
     schedule_.RunNext();
   }
-  if (promises_.violation().empty()) PlanUndo();
+}
+
+void Simulation::RunOutward() {
+  RunUntil(scenario_.undo == 1 ? Phase::kPaused : Phase::kSucceeded);
+  if (!promises_.violation().empty()) return;
+  if (scenario_.Repairs()) return PlanRepair();
+  const rollout::Rollout upgrade = first_.rollout();
+  PlanUndo();
+  if (!scenario_.revert) return;
+  RunUntil(Phase::kRolledBack);
+  if (promises_.violation().empty()) PlanRevert(upgrade);
 }
 
 void Simulation::PlanUndo() {
@@ -42,13 +53,28 @@ void Simulation::PlanUndo() {
   const auto plan = rollout::MakeUndoPlan(PlanId(NextRolloutId()), *request, undone,
                                           SpecOf(scenario_), world, {});
   if (!plan.ok()) return promises_.Violated("no plan back: " + plan.status().ToString());
-  for (const rollout::CheckResult& check : plan->checks) {
+  promises_.OnUndo(scenario_.undo, kOldVersion);
+  ContinueWith(*plan);
+}
+
+void Simulation::PlanRevert(const rollout::Rollout& upgrade) {
+  for (auto& each : hosts_) each->Settle();
+  const rollout::Rollout rollback = first_.rollout();
+  rollout::Plan plan =
+      rollout::DraftRevert(PlanId(NextRolloutId()), rollback, upgrade, SpecOf(scenario_));
+  rollout::CompleteRevert(rollback, first_.Observe(true), &plan);
+  promises_.OnUndo(scenario_.undo, NewVersion());
+  ContinueWith(std::move(plan));
+}
+
+void Simulation::ContinueWith(rollout::Plan plan) {
+  for (const rollout::CheckResult& check : plan.checks) {
     if (check.verdict == rollout::Verdict::kBlock) {
       promises_.Violated("the plan back is blocked by " + check.id + ": " + check.evidence);
     }
   }
-  plan_ = std::make_shared<const rollout::Plan>(*plan);
-  promises_.OnUndo(scenario_.undo, kOldVersion);
+  plan_ = std::make_shared<const rollout::Plan>(std::move(plan));
+  writes_before_.clear();
   begun_ = schedule_.now();
   commits_before_ = first_.store().commits();
   actions_before_ = first_.actions();

@@ -178,10 +178,26 @@ void ChooseBackup(uint64_t seed, Scenario* scenario) {
   scenario->faults.push_back(MakeFault(FaultKind::kRestoredBackup, scenario->members, random));
 }
 
+void ChooseRevertOrRepair(Scenario* scenario) {
+  Random random(scenario->seed * 0xd1342543de82ef95ULL + 53);
+  if (scenario->external_files || scenario->restart || scenario->hooks) return;
+  scenario->revert = scenario->undo > 0 && random.Chance(30);
+  if (scenario->undo > 0 || scenario->shared || scenario->major || !random.Chance(8)) return;
+  scenario->companions = 0;
+  scenario->pause_after_first = scenario->unreplicated_index = false;
+  (scenario->managers == 3 && random.Chance(50) ? scenario->damaged : scenario->set_back) = true;
+  // A repair is short.
+  for (Fault& fault : scenario->faults) {
+    fault.at /= 4;
+    fault.count = (fault.count + 2) / 3;
+  }
+}
+
 }  // namespace
 
 void ChooseImageMode(Scenario* scenario) {
   Random random(scenario->seed * 0xd1342543de82ef95ULL + 19);
+  scenario->revert = scenario->set_back = scenario->damaged = false;
   scenario->same_version = scenario->restart;
   scenario->restart_one = false;
   scenario->external_files = !scenario->restart || random.Chance(50);
@@ -312,6 +328,7 @@ Scenario MakeScenario(uint64_t seed) {
   scenario.creates_indexes = seed % 7 == 2 && scenario.undo == 0 && !scenario.full_stop;
   if (seed % 16 == 3 || seed % 16 == 6) ChooseImageMode(&scenario);
   if (seed % 16 == 1 || seed % 16 == 12) ChooseHooks(&scenario);
+  ChooseRevertOrRepair(&scenario);
   return scenario;
 }
 

@@ -126,6 +126,10 @@ struct Scenario {
   bool homeless_replica = false, search_replica = false;
   // The rollout goes undisturbed as far as that tier undoes, and then is undone among the faults.
   int undo = 0;
+  bool revert = false;  // that rollback is undisturbed too, and its revert meets the faults
+  // After an undisturbed upgrade the owner sets the old version again, and no node starts. Or one
+  // node's data is damaged. The repair meets the faults.
+  bool set_back = false, damaged = false;
   // Another tool delivers the files before the rollout, and reverts them before a rollback.
   bool external_files = false;
   bool built = false;         // with them: both images have one name, and a build has moved it
@@ -141,6 +145,7 @@ struct Scenario {
   bool adds_node = false, removes_node = false;
   std::vector<Fault> faults;
   StandbySetup standbys = {};
+  bool Repairs() const { return set_back || damaged; }
   bool operator==(const Scenario&) const = default;
 };
 

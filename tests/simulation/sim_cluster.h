@@ -57,6 +57,10 @@ class SimCluster {
   void Copied(int i);
   void Empty(int i);
   void BringBack(int i);
+  // Before the first volume is replaced. A revert gives node `i` its data of that time.
+  void Retain();
+  void Revert(int i);
+  const std::string& IdOf(int i) const { return nodes_[static_cast<size_t>(i)].id; }
   // A client writes a document, if the cluster serves.
   void Write();
   uint64_t operations() const { return operations_; }
@@ -204,7 +208,15 @@ class SimCluster {
   std::string uuid_ = "uuid-1";
   std::vector<Shard> first_shards_;         // as they were at the start
   std::map<int, std::set<size_t>> copied_;  // a node → shards of which its copy is whole
-  std::set<int> brought_back_;
+  std::set<int> brought_back_, reverted_;
+  struct Retained {
+    std::vector<Node> nodes;
+    std::vector<Shard> shards;
+    std::map<std::string, std::string> settings;
+    std::set<std::string> repositories;
+    std::string uuid;
+  };
+  std::optional<Retained> retained_;
   std::map<std::string, std::string> copied_settings_, snapshot_settings_;
 };
 

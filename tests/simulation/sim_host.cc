@@ -66,6 +66,24 @@ void SimHost::BeginUndo() {
   told_how_to_begin_ = true;
 }
 
+void SimHost::BeginRepair() {
+  BeginUndo();
+  reports_facts_ = true;
+}
+
+void SimHost::DamageData() {
+  StopByHand();
+  damaged_ = true;
+}
+
+std::vector<std::string> SimHost::Leftovers() const {
+  std::vector<std::string> names;
+  for (const auto* kept : {&copies_, &retained_}) {
+    for (const auto& [name, version] : *kept) names.push_back(name);
+  }
+  return names;
+}
+
 bool SimHost::NewContainer() const {
   return made_again_ || image_ != base_image_ || (built_ && content_ != base_content_);
 }
@@ -84,7 +102,7 @@ void SimHost::StartContainer() {
   const bool too_old = rollout::ParseVersion(content_) < rollout::ParseVersion(opened_by_);
   const bool rejects = next_start_ == FaultKind::kNodeRejectsOptions && NewContainer();
   // Nothing on the host shows that the new version has run, and the owner has tried the same.
-  if (rejects || (too_old && owner_downgraded_))
+  if (rejects || damaged_ || (too_old && owner_downgraded_))
     return BootBroken(FaultKind::kNodeEndsAtBoot, life);
   promises_.OnVolumeOpened(node_, opened_by_, content_, opened_by_.empty() || !copies_.empty());
   if (rollout::ParseVersion(opened_by_) < rollout::ParseVersion(content_)) opened_by_ = content_;
@@ -183,16 +201,19 @@ struct SimHost::Verbs {
   }
   OperationEnd operator()(const rollout::RestoreVolume& restore) {
     if (h.running_) return Failed(OperationErrorCode::kComposeFailed, "the container is running");
-    const auto copy = h.copies_.find(restore.name);
-    if (copy == h.copies_.end()) return Failed(OperationErrorCode::kComposeFailed, "no such copy");
+    const bool reverts = h.retained_.contains(restore.name);
+    if (!reverts && !h.copies_.contains(restore.name))
+      return Failed(OperationErrorCode::kComposeFailed, "no such copy");
     if (h.disk_full_) {
       OperationEnd end = Failed(OperationErrorCode::kDiskFull, "no room for the volume");
       end.nothing_moved = !h.set_aside_.contains(restore.aside);
       return end;
     }
     if (h.set_aside_.insert(restore.aside).second) {
-      h.opened_by_ = copy->second;
-      h.cluster_.BringBack(h.index_);
+      h.retained_[restore.aside] =
+          std::exchange(h.opened_by_, (reverts ? h.retained_ : h.copies_).at(restore.name));
+      h.cluster_.Retain();
+      reverts ? h.cluster_.Revert(h.index_) : h.cluster_.BringBack(h.index_);
     }
     OperationEnd end;
     end.copy = "/copies/" + restore.name;
@@ -202,7 +223,9 @@ struct SimHost::Verbs {
   OperationEnd operator()(const rollout::SetAsideVolume& aside) {
     if (h.running_) return Failed(OperationErrorCode::kComposeFailed, "the container is running");
     if (h.set_aside_.insert(aside.name).second) {
-      h.opened_by_.clear();
+      h.retained_[aside.name] = std::exchange(h.opened_by_, "");
+      h.damaged_ = false;
+      h.cluster_.Retain();
       h.cluster_.Empty(h.index_);
     }
     OperationEnd end;

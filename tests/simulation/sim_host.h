@@ -64,6 +64,12 @@ class SimHost {
   void Settle();
   // What was brought about is undone from now on.
   void BeginUndo();
+  // Its agent reports what a repair asks for from now on.
+  void BeginRepair();
+  // The node exits, and does not start on that data again.
+  void DamageData();
+  // The names of its backups and retained data.
+  std::vector<std::string> Leftovers() const;
 
   // The tool that owns the files makes them name this image; the companion's get that version.
   void Deliver(const std::string& image, const std::string& version);
@@ -224,7 +230,8 @@ class SimHost {
   Time voted_at_{}, safeguard_failed_at_{};
   std::string return_backup_;  // the newest temporary one; `saved_` remembers it after its release
   bool has_return_backup_ = false;
-  bool retired_ = false;
+  std::map<std::string, std::string> retained_;  // → opened_by_ then
+  bool retired_ = false, damaged_ = false, reports_facts_ = false;
   bool owner_downgraded_ = false;    // the owner has started a version that is too old for the data
   std::set<std::string> set_aside_;  // what the volume held before
   // The newest version that has opened the volume; empty: none, it is empty.

@@ -87,6 +87,15 @@ rollout::ProjectView SimHost::Project() const {
   if (told_how_to_begin_) {
     service.environment["cluster.initial_cluster_manager_nodes"] = "os-1,os-2,os-3";
   }
+  if (reports_facts_) {
+    rollout::NodeFacts facts;
+    facts.data_path = facts.directory = service.container->mounts.front().destination;
+    facts.has_data = !opened_by_.empty();
+    if (!damaged_) facts.version = opened_by_;
+    if (!facts.version.empty()) facts.node_id = cluster_.IdOf(index_);
+    if (running_) facts.listens = booted_;
+    service.node = std::make_shared<const rollout::NodeFacts>(std::move(facts));
+  }
   rollout::ProjectView project;
   project.name = project_;
   project.working_dir = "/srv/search";

@@ -52,6 +52,24 @@ void SimCluster::BringBack(int i) {
   if (brought_back_.size() == copied_.size()) settings = copied_settings_;
 }
 
+void SimCluster::Retain() {
+  if (!retained_) retained_ = {nodes_, shards_, settings, repositories_, uuid_};
+}
+
+// While other nodes keep their data, this one's is outdated.
+void SimCluster::Revert(int i) {
+  Node& node = nodes_[static_cast<size_t>(i)];
+  node.id = retained_->nodes[static_cast<size_t>(i)].id;
+  node.emptied = false;
+  for (Shard& shard : shards_) shard.in_sync.erase(i);
+  reverted_.insert(i);
+  if (reverted_.size() < nodes_.size()) return;
+  shards_ = retained_->shards;
+  settings = retained_->settings;
+  repositories_ = retained_->repositories;
+  uuid_ = retained_->uuid;
+}
+
 void SimCluster::RestoreIndices(std::vector<std::string> indices, bool with_settings, bool rest) {
   if (with_settings) settings = snapshot_settings_;
   for (const Shard& first : first_shards_) {

@@ -59,6 +59,10 @@ rollout::World SimReach::Observe(bool with_hosts, bool assume_connected) {
   if (!with_hosts) return world;
   for (const auto& host : around_.hosts) {
     AddProject(*host, &world);
+    if (AllConnected(host->name())) world.hosts_with_copies_told.insert(host->name());
+    for (const std::string& name : host->Leftovers())
+      world.cold_copies.insert(
+          rollout::Place({host->name(), host->project(), host->service(), ""}) + " " + name);
     if (world.Host(host->name()) == nullptr) {
       rollout::HostView view;
       view.name = host->name();

@@ -259,7 +259,7 @@ Outcome Simulation::Run() {
   if (scenario_.adds_node) BeginWithoutLastNode();
   Plan();
   for (int i = 0; i < scenario_.members; ++i) network_.Connect(i);
-  if (scenario_.undo > 0) RunOutward();
+  if (scenario_.undo > 0 || scenario_.Repairs()) RunOutward();
   ScheduleFaults();
   if (scenario_.owner) ClientWrites();
   schedule_.After(Millis(500), [this] { OperatorStarts(); });
