@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The downtime and the disk space of one node's upgrade, by Drover and by `docker compose up -d`, for scripts/bench."""
+"""The downtime and the disk space of one node's upgrade, by Drover and by `docker compose up -d`, and the time of its return."""
 
 import itertools
 import json
@@ -15,12 +15,15 @@ from bench_data import INDEXES, LargeData
 from bench_options import option_parser
 from bench_report import Row, report
 from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, ratio_row, say
-from drover_lab import baseline, hosts, local, specs
+from drover_lab import baseline, clusters, distribution, faults, hosts, images, local, specs
 from drover_lab.shell import LabError, wait_until
 
 HOST = "h1"
-DOWNTIME_LIMIT, SPACE_LIMIT = 1.15, 1.05
+DOWNTIME_LIMIT, SPACE_LIMIT, RETURN_LIMIT = 1.15, 1.05, 1.5
 PLAIN, DROVER = "docker compose up -d", "Drover"
+RESTART, RETURN = "docker compose restart", "return after a failed start"
+STOCK_FROM, STOCK_TO = "2.19.1", "2.19.4"
+PAUSED = 5
 
 
 def answers() -> bool:
@@ -67,27 +70,47 @@ def profile(start: float, end: float) -> list[float]:
     return [after - before for before, after in itertools.pairwise([start, at["die"], at["start"], end])]
 
 
-def upgrade(way: str, log: TextIO) -> list[float]:
+def upgrade(way: str, version: str, log: TextIO) -> list[float]:
+    options = ["--image", faults.image("bootstrap-check", version)] if way == RETURN else []
     client = Client()
     client.start()
     if way == PLAIN:
-        baseline.by_hand(NAME, HOST, TO)
+        baseline.by_hand(NAME, HOST, version)
+    elif way == RESTART:
+        hosts.compose(HOST, NAME, "restart")
     else:
-        command = [BIN / "drover", "upgrade", specs.load(NAME).folder(HOST), "--to", TO, "--yes", "--accept-downtime"]
-        run([LAB, "host", "exec", HOST, "--", *command], env=os.environ | local.variables(HOST), stdout=log, stderr=log, check=True)
-    return profile(*client.longest_gap())
+        command = [BIN / "drover", "upgrade", specs.load(NAME).folder(HOST), "--to", version, "--yes", "--accept-downtime", *options]
+        done = run([LAB, "host", "exec", HOST, "--", *command], env=os.environ | local.variables(HOST), stdout=log, stderr=log, check=False)
+        if done.returncode != (PAUSED if way == RETURN else 0):
+            raise LabError(f"drover exited with {done.returncode}; see {log.name}")
+    start, end = client.longest_gap()
+    if way == RETURN:
+        start = int(hosts.docker(HOST, "events", f"--since={start:.3f}", f"--until={end:.3f}", "--format={{.TimeNano}}",
+                                 "--filter=event=die", f"--filter=image={options[1]}").split()[0]) / 1e9 - 0.001
+    return profile(start, end)
+
+
+def with_stock_jvm(spec: specs.Spec) -> None:
+    """The near-official image without the Security plugin, and without the options that shorten its boot."""
+    image, file = images.reference(STOCK_FROM, distribution.REPOSITORY), spec.folder(HOST) / "docker-compose.yml"
+    file.with_name("jvm.options").write_text(hosts.docker(HOST, "run", "--rm", image, "cat", "jvm.options.stock"))
+    entrypoint = "    entrypoint: [bash, -c, 'exec bash <(grep -v _JAVA_OPTIONS opensearch-docker-entrypoint.sh)']\n"
+    file.write_text(file.read_text().replace(images.reference(STOCK_FROM), image)
+                    .replace("    environment:\n", entrypoint + "    environment:\n      - DISABLE_SECURITY_PLUGIN=true\n")
+                    .replace("      - data:", "      - ./jvm.options:/usr/share/opensearch/config/jvm.options\n      - data:"))
 
 
 def in_parts(gap: list[float]) -> str:
     return f"{sum(gap):.2f} = " + " + ".join(f"{part:.2f}" for part in gap)
 
 
-def measure(gigabytes: float, runs: int, log: TextIO) -> list[Row]:
+def measure(gigabytes: float, runs: int, log: TextIO, *, stock: bool) -> list[Row]:
     """Each run starts from the same files, in the page cache as far as a running node has read them."""
     lab("down", log=log)
     lab("up", "--hosts", "1", log=log)
-    lab("images", FROM, TO, log=log)
-    lab("cluster", "up", NAME, "--version", FROM, "--hosts", HOST, "--style", "plain", log=log)
+    old, new = (STOCK_FROM, STOCK_TO) if stock else (FROM, TO)
+    lab("images", *(["--distribution"] if stock else []), old, new, log=log)
+    clusters.bring_up(NAME, old, [HOST], 1, "256m", "plain", None, "opensearch", prepare=with_stock_jvm if stock else None)
     data, spec = LargeData(NAME, gigabytes, HOME), specs.load(NAME)
     settings = {"number_of_replicas": 0, "merge.policy.segments_per_tier": 10_000}
     for index in INDEXES:
@@ -95,11 +118,11 @@ def measure(gigabytes: float, runs: int, log: TextIO) -> list[Row]:
     data.write(data.size, seed=0)
     container = json.loads(hosts.docker(HOST, "inspect", *hosts.docker(HOST, "ps", "-q").split()))[0]
     [volume] = [mount["Source"] for mount in container["Mounts"] if mount["Destination"].endswith("/data")]
-    hosts.docker(HOST, "pull", "-q", container["Config"]["Image"].replace(FROM, TO))
+    hosts.docker(HOST, "pull", "-q", container["Config"]["Image"].replace(old, new))
     files = {path: path.read_bytes() for path in spec.folder(HOST).iterdir() if path.is_file()}
     hosts.compose(HOST, NAME, "stop")
     run(["cp", "--archive", f"{volume}/nodes", HOME / "nodes"], check=True)
-    gaps: dict[str, list[list[float]]] = {PLAIN: [], DROVER: []}
+    gaps: dict[str, list[list[float]]] = {way: [] for way in ((PLAIN, DROVER) if stock else (PLAIN, DROVER, RESTART, RETURN))}
     growth = []
     for number, way in itertools.product(range(1, runs + 1), gaps):
         hosts.compose(HOST, NAME, "down", "--timeout", "0")
@@ -112,15 +135,19 @@ def measure(gigabytes: float, runs: int, log: TextIO) -> list[Row]:
         wait_until("the node", answers, 300, every=0.2)
         run(["sync"], check=True)
         before = disk_bytes(volume)
-        gaps[way].append(upgrade(way, log))
+        gaps[way].append(upgrade(way, new, log))
         if way == DROVER:
             growth.append(disk_bytes(volume, str(local.directory(HOST))) / before)
         say(f"{gigabytes:g} GB, run {number} of {runs}: {way} {in_parts(gaps[way][-1])} s")
     local.remove(HOST)
     medians = {way: sorted(measured, key=sum)[runs // 2] for way, measured in gaps.items()}
-    return [*((f"{gigabytes:g} GB: {way}, seconds", in_parts(median), "", True) for way, median in medians.items()),
-            ratio_row(f"{gigabytes:g} GB: downtime, Drover / plain", sum(medians[DROVER]) / sum(medians[PLAIN]), DOWNTIME_LIMIT),
-            ratio_row(f"{gigabytes:g} GB: disk space, after / before", statistics.median(growth), SPACE_LIMIT)]
+    label = f"{gigabytes:g} GB" + (", stock JVM options" if stock else "")
+    rows = [*((f"{label}: {way}, seconds", in_parts(median), "", True) for way, median in medians.items()),
+            ratio_row(f"{label}: downtime, Drover / plain", sum(medians[DROVER]) / sum(medians[PLAIN]), DOWNTIME_LIMIT)]
+    if not stock:
+        rows += [ratio_row(f"{label}: return / plain restart", sum(medians[RETURN]) / sum(medians[RESTART]), RETURN_LIMIT),
+                 ratio_row(f"{label}: disk space, after / before", statistics.median(growth), SPACE_LIMIT)]
+    return rows
 
 
 def main() -> int:
@@ -129,7 +156,8 @@ def main() -> int:
     parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.4, 4])
     arguments = parser.parse_args()
     with open(arguments.log, "a", encoding="utf-8") as log:
-        rows = [row for size in arguments.gigabytes for row in measure(size, arguments.runs, log)]
+        rows = [row for size in arguments.gigabytes for row in measure(size, arguments.runs, log, stock=False)]
+        rows += measure(min(arguments.gigabytes), arguments.runs, log, stock=True)
         lab("down", log=log)
     return report("downtime", f"median of {arguments.runs}", rows, arguments.record)
 
