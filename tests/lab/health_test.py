@@ -66,7 +66,7 @@ class HealthCase(unittest.TestCase):
         return self.finish(self.begin(*arguments), status)
 
     def upgrade_to_faulty(self, fault):
-        return self.begin(*UPGRADE, "--image", faults.image(fault, NEW, self.spec.repository))
+        return self.begin(*UPGRADE, "--leave-failed", "--image", faults.image(fault, NEW, self.spec.repository))
 
     def health(self):
         return health_of_members(drover.cli("status", NAME, "-o", "json", check=False).stdout)
@@ -151,7 +151,7 @@ class LongTest(HealthCase):
         self.start(rules=SHORT_JOIN)
         first = self.spec.members[0]
         three_nodes.edit(self.spec, LAST_SETTING, LAST_SETTING + "      - transport.bind_host=127.0.0.1\n")
-        ending = self.drover("restart", NAME, "--members", first.name, "--yes", status=PAUSED)
+        ending = self.drover("restart", NAME, "--members", first.name, "--leave-failed", "--yes", status=PAUSED)
         self.assertEqual(self.own_version(first), OLD)
         self.assertEqual(self.spec.client.without(first.endpoint).call("GET", "/_cluster/health")["number_of_nodes"], 2)
         self.assert_agreement(ending, ("failed", "not_joined"), "not join")
@@ -160,7 +160,7 @@ class LongTest(HealthCase):
         self.start(rules=SHORT_JOIN)
         mistake = "      - http.bind_host=127.0.0.1\n"
         three_nodes.edit(self.spec, LAST_SETTING, LAST_SETTING + mistake)
-        ending = self.drover("restart", NAME, "--yes", status=PAUSED)
+        ending = self.drover("restart", NAME, "--leave-failed", "--yes", status=PAUSED)
         self.assertRaises(LabError, self.own_version, self.only_touched())
         self.assertEqual(self.spec.client.call("GET", "/_cluster/health")["number_of_nodes"], 3)
         self.assert_agreement(ending, ("failed", "unreachable"), "not answer")
@@ -217,7 +217,7 @@ class LongTest(HealthCase):
         self.assertEqual(self.touched(), [node])
 
 
-if __name__ == "__main__":
+def main():
     if reason := check.why_not():
         print(f"no Docker Engine can run here: {reason}")
         sys.exit(77)
@@ -225,3 +225,7 @@ if __name__ == "__main__":
         hosts.bring_up(3, "h2")
         images.ensure([OLD, NEW])
     unittest.main(warnings="ignore")  # controller and agents outlive their Popen objects
+
+
+if __name__ == "__main__":
+    main()

@@ -376,6 +376,8 @@ void AddPlans(ArgParser& app, Command& selected) {
       ->type_name("REF");
   // Taken as before, and not offered: there is only one.
   AddStrategy(sub, *several)->Hide();
+  sub->add_flag("--leave-failed", several->leave_failed,
+                "If a node fails, do not return to its previous container");
   AddMinHealthyTime(sub, *several);
   AddExceptions(sub, *several);
   AddOutsideWindow(sub, *several);

@@ -187,6 +187,8 @@ struct Model {
     return Observed{action.id, std::move(world)};
   }
   EventBody operator()(const StartOperation& start) {
+    if (std::holds_alternative<ReleaseBackup>(start.order.verb))
+      return OperationEnded{action.id, {}};
     const std::string name = h.Planned(action.member).name;
     h.verbs_.push_back(VerbName(start.order.verb) + " " + name);
     OperationEnd end;
@@ -391,7 +393,7 @@ struct Model {
     void operator()(const TrialStart&) { end->trial.outcome = TrialOutcome::kStarted; }
     void operator()(const CompareVolume&) {}
     void operator()(const RestoreContainer& restore) {
-      (*this)(restore.volume);
+      if (!restore.keep_data) (*this)(restore.volume);
       member.container.emplace();
       member.container->id = end->container_id = "new-" + std::to_string(++h.containers_);
       member.container->image = std::string(kImage) + ":" + member.copied;

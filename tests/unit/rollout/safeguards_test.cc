@@ -329,6 +329,21 @@ TEST(ReturnTest, NoNodeStartsOnHalfRestoredDataAfterAnotherHasOpenedItsShards) {
   EXPECT_FALSE(h.members["os-1"].running);
 }
 
+TEST(ReturnTest, BeginsAgainIfDockerHasStartedTheFailedContainerAfterAPowerFailure) {
+  Harness h = CrashingUpgrade();
+  int stops = -1;
+  h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
+    auto refusal = Ending<RestoreContainer>(FailedWith("container is running"))(action);
+    if (!refusal || h.rollout().plan->members[static_cast<size_t>(action.member)].name != "os-1")
+      return {};
+    if (stops < 0) stops = h.Count("StopService os-1");
+    return h.Count("StopService os-1") == stops ? refusal : std::nullopt;
+  };
+  RunToPause(h);
+  EXPECT_TRUE(HasReturned(h.rollout())) << h.rollout().reason;
+  EXPECT_EQ(h.Count("CompareVolume os-1"), 4);
+}
+
 // An upgrade during which the service `app` exits with that code, and stays down.
 Harness WithExitingApp(int exit_code, int* starts, bool aborts = false) {
   World world = testing::HealthyWorld();
