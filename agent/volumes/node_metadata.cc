@@ -140,4 +140,15 @@ NodeMetadata ReadNodeMetadata(const std::string& directory) {
   return metadata;
 }
 
+bool HasCommitChanged(const std::string& backup, const std::string& directory,
+                      const std::string& key) {
+  const auto value_in = [&key](const std::string& data) {
+    const std::string file = ReadNewestGeneration(data + "/nodes/0/_state", "segments_", "");
+    return std::string(ShortString(
+        AfterKey(LuceneBody(file, "segments"), static_cast<char>(key.size()) + key), 0));
+  };
+  const std::string now = value_in(directory);
+  return now.empty() ? key == "current_term" : now != value_in(backup);
+}
+
 }  // namespace drover::agent

@@ -34,6 +34,11 @@ std::string_view LuceneBody(std::string_view file, std::string_view codec);
 bool HasNodeData(const std::string& directory);
 // The node may be running.
 NodeMetadata ReadNodeMetadata(const std::string& directory);
+// Whether `key` in the commit of the node's metadata differs from the backup's. An unreadable
+// commit counts only for the term: the node may have voted, and its shards show whether it has
+// served.
+bool HasCommitChanged(const std::string& backup, const std::string& directory,
+                      const std::string& key);
 
 }  // namespace drover::agent
 

@@ -37,6 +37,9 @@ StatusOr<std::string> FindUse(RetainedData* retained, const std::string& project
     if (id.empty() || id != NodeIdIn(backup.data()))
       return ColdCopies::FindAdded(backup, backup.source, patterns);
   }
+  for (const std::string& key : rule.same_commit()) {
+    if (HasCommitChanged(backup.data(), backup.source, key)) return key + " in the node's metadata";
+  }
   const auto find = rule.ignore_empty_translogs() ? ColdCopies::FindWritten : ColdCopies::FindAdded;
   return find(backup, backup.source, patterns);
 }

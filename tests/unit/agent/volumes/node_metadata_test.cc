@@ -54,5 +54,20 @@ TEST(NodeMetadataTest, AnOlderCommitDoesNotStandInForADamagedOne) {
   EXPECT_FALSE(ReadNodeMetadata(data.path()).node);
 }
 
+TEST(NodeMetadataTest, ComparesTheTermAndTheAcceptedVersionOfEachMajorVersion) {
+  for (const std::string version : {"1.3.20", "2.19.1", "3.8.0"}) {
+    const testing::TempFolder data, empty;
+    std::filesystem::create_directories(data.File("nodes/0/_state"));
+    ASSERT_TRUE(
+        WriteFileAtomically(data.File("nodes/0/_state/segments_1"), Sample("commit-" + version))
+            .ok());
+    for (const std::string key : {"current_term", "last_accepted_version"}) {
+      EXPECT_FALSE(HasCommitChanged(data.path(), data.path(), key));
+      EXPECT_TRUE(HasCommitChanged(empty.path(), data.path(), key));
+      EXPECT_EQ(HasCommitChanged(data.path(), empty.path(), key), key == "current_term");
+    }
+  }
+}
+
 }  // namespace
 }  // namespace drover::agent
