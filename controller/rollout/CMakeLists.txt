@@ -158,6 +158,7 @@ drover_room(drover_rollout
     backups/return_backup.cc
     returning/return_rules.cc
     returning/saving.cc
+    returning/join_rules.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
 # Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.

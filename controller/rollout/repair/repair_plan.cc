@@ -9,6 +9,7 @@
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/versions/stay.h"
 #include "controller/rollout/repair/advice.h"
+#include "controller/rollout/returning/join_rules.h"
 #include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/rollback.h"
 
@@ -65,20 +66,19 @@ std::optional<Version> OwnVersionAfterFailure(const std::vector<DiagnosedNode>& 
     has_failed = has_failed || node.HasFailed();
   }
   if (!own || !has_failed) return std::nullopt;
-  const Version version = *own;
-  const auto is_newer = [&](const std::string& created) { return ParseVersion(created) > version; };
-  const auto forbids = [&](const DiagnosedNode& node) {
-    return node.down ? !MayOpen(node, version)
-                     : std::ranges::any_of(node.facts().indexes, [&](const auto& index) {
-                         return is_newer(index.second);
-                       });
-  };
-  const auto keeps_major = [&](const DiagnosedNode& node) {
-    return !node.down && node.data_version && node.data_version->major == version.major;
-  };
-  const bool joins = std::ranges::none_of(nodes, forbids) &&
-                     std::ranges::any_of(nodes, keeps_major) &&
-                     std::ranges::none_of(cluster.indices, is_newer, &IndexView::created_version);
+  // The others may have no cluster manager, so their data directories count too.
+  ClusterObservation others;
+  others.indices = cluster.indices;
+  for (const DiagnosedNode& node : nodes) {
+    if (node.down && !MayOpen(node, *own)) return std::nullopt;
+    if (node.down || !node.data_version) continue;
+    others.nodes.emplace_back().version = node.facts().version;
+    for (const auto& [name, created] : node.facts().indexes) {
+      others.indices.emplace_back().name = name;
+      others.indices.back().created_version = created;
+    }
+  }
+  const bool joins = !others.nodes.empty() && JoinRefusal(others, *own).empty();
   return joins ? own : std::nullopt;
 }
 

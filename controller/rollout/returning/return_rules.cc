@@ -4,6 +4,7 @@
 
 #include "controller/model/version.h"
 #include "controller/rollout/planning/health/node_health.h"
+#include "controller/rollout/returning/join_rules.h"
 #include "controller/rollout/rolling/rolling_steps.h"
 
 namespace drover::rollout {
@@ -84,16 +85,8 @@ std::string ClusterObstacle(const Engine& e, int i, const World& world) {
   if (NodeOf(e, i, cluster.nodes) != nullptr && (e.plan().ChangesVersion() || was_late))
     return name + " has joined since";
   const std::optional<Version> old = ParseVersion(e.plan().from_version);
-  if (!e.plan().ChangesVersion() || !old || cluster.nodes.empty()) return "";
-  const std::string refusal =
-      "OpenSearch would not let " + name + " join on that version, because ";
-  if (const std::string index = NewerIndex(cluster, e.plan().from_version); !index.empty())
-    return refusal + "the index " + index + " was created by a newer one";
-  const bool are_all_newer = std::ranges::all_of(cluster.nodes, [&old](const NodeView& node) {
-    const std::optional<Version> version = ParseVersion(node.version);
-    return version && version->major > old->major;
-  });
-  return are_all_newer ? refusal + "all other nodes run a newer major version" : "";
+  const std::string why = e.plan().ChangesVersion() && old ? JoinRefusal(cluster, *old) : "";
+  return why.empty() ? "" : "OpenSearch would not let " + name + " join, because " + why;
 }
 
 std::string StopObstacle(const Engine& e, int i, const World& world) {

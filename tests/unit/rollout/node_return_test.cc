@@ -71,7 +71,7 @@ TEST_F(NodeReturnTest, SaysWhenOpenSearchWouldRefuseTheOldVersion) {
   h.Run([&] { return h.state(node_).step == MemberStep::kUp; });
   h.world.cluster.indices.front().created_version = testing::kNew;
   h.Run();
-  EXPECT_THAT(h.rollout().reason, HasSubstr("the index logs was created by a newer one"));
+  EXPECT_THAT(h.rollout().reason, HasSubstr("the index logs was created by a newer version"));
   EXPECT_EQ(h.Count("RestoreContainer " + node_), 0);
 }
 
