@@ -68,6 +68,7 @@ void Simulation::PlanRevert(const rollout::Rollout& upgrade) {
 }
 
 void Simulation::ContinueWith(rollout::Plan plan) {
+  if (plan.undo) plan.undo->nothing_pending = true;  // the rollouts before it were undisturbed
   for (const rollout::CheckResult& check : plan.checks) {
     if (check.verdict == rollout::Verdict::kBlock) {
       promises_.Violated("the plan back is blocked by " + check.id + ": " + check.evidence);

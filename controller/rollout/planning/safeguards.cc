@@ -28,7 +28,11 @@ std::string WhyNoReturn(const World& world, const Plan& plan, const PlannedMembe
   if (node.data_path.empty()) return "the node is not in the cluster now";
   if (!plan.ChangesVersion()) return "";
   if (!service->backup) return "the agent cannot read the data";
-  return service->backup->links ? "" : "the data cannot be backed up with hard links";
+  // Agents copy twice as much, so that the data may grow until the stop.
+  constexpr uint64_t kMostCopied = uint64_t{512} << 20;
+  return service->backup->copied_bytes <= kMostCopied
+             ? ""
+             : "too much of the data cannot be backed up with hard links";
 }
 
 }  // namespace

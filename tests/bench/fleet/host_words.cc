@@ -99,7 +99,10 @@ pb::HostReport Machine(Time now) {
 }
 
 void SayEngineAndPolicy(pb::Hello* hello) {
-  for (const char* name : capability::kAll) hello->add_capabilities(name);
+  for (const char* name : capability::kAll) {
+    // The mock keeps no backups.
+    if (std::string(name) != capability::kNodeReturn) hello->add_capabilities(name);
+  }
   hello->set_engine_version("27.5.1");
   pb::ComposeVersion* const compose = hello->add_compose_versions();
   compose->set_spelling("docker compose");

@@ -115,10 +115,11 @@ TEST_F(NodeReturnTest, AFailedBackupPausesOnce) {
 
 TEST_F(NodeReturnTest, ThePlanNamesTheNodesThatCannotReturn) {
   world_.hosts[0].capabilities.erase(capability::kNodeReturn);
-  world_.projects[{"h2", "search"}].services[0].backup = {.links = false};
-  EXPECT_THAT(DescribeMissingReturns(MakeIt()),
-              ElementsAre(HasSubstr("os-2: the data cannot be backed up with hard links"),
-                          HasSubstr("os-1: the host needs a newer drover-agent")));
+  world_.projects[{"h2", "search"}].services[0].backup = {.copied_bytes = uint64_t{4} << 30};
+  EXPECT_THAT(
+      DescribeMissingReturns(MakeIt()),
+      ElementsAre(HasSubstr("os-2: too much of the data cannot be backed up with hard links"),
+                  HasSubstr("os-1: the host needs a newer drover-agent")));
   Harness h = FailingAt(2);
   h.Run();
   EXPECT_EQ(h.Count("CopyVolume os-1") + h.Count("CopyVolume os-2"), 0);
