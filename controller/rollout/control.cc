@@ -5,6 +5,7 @@
 #include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/health/retrying.h"

@@ -207,43 +207,6 @@ void AwaitJoin(Engine& e, int i);
 void OnJoinNodes(Engine& e, int i, const NodesSeen& seen);
 void OnJoinContainer(Engine& e, int i, const ContainerSeen& seen);
 
-// kept.cc
-// What the next container of the member has to have; `new_image`: of the image that it goes to.
-Kept KeptOf(const Engine& e, int i, bool new_image);
-// Orders its stop. Its host refuses it where `kept` would not come back.
-void OrderStop(Engine& e, int i, const std::string& step, Kept kept,
-               std::optional<Millis> begin_within = std::nullopt);
-// `verb` was a stop that its host refused: the member counts as running.
-bool StillRuns(Engine& e, int i, const Verb& verb, const OperationEnd& end);
-// Whether the container from before may serve again where the new one cannot be started.
-bool MayServeAgain(const Engine& e, int i);
-// The end of an UpService that failed says that it does: the new image has not run.
-bool RunsAsBefore(Engine& e, int i, const OperationEnd& end);
-// Where no stop has said which container it ended, it is the one that is there.
-void NoteFormer(Engine& e, int i, const std::optional<ContainerView>& container);
-// What its host did beside its start: a service that lives in its network was made anew.
-void SayFollowed(Engine& e, int i, const OperationEnd& end);
-
-// volumes.cc
-// What is done with the volume of a member that is down: a copy, or the change that a rollback
-// makes.
-void AdvanceVolume(Engine& e, int i);
-// Whether a cold copy of the member's volume is still to be made. What the new image has opened is
-// no way back, and neither are the copies of the others then.
-bool OwesCopy(const Engine& e, int i);
-// Members that owed a copy until the new image was seen to have run go on without one.
-void PassCopies(Engine& e, const std::vector<int>& batch);
-// A look at the cluster that one member waits for.
-void OnMemberObserved(Engine& e, int i, const World& world);
-// Member `i` serves again with its old image: cold copies of before are not of the next stop. In a
-// full stop those of all members, as copies of two moments make no cluster; else its own.
-void GiveUpCopies(Engine& e, int i);
-void OnVolumeChanged(Engine& e, int i, const OperationEnd& end);
-void OnCopied(Engine& e, int i, const OperationEnd& end);
-// Before the first member of a full stop starts: whether the member has run since its copy.
-void LookSinceCopy(Engine& e, int i);
-void OnSeenSinceCopy(Engine& e, int i, const ContainerSeen& seen);
-
 // companions.cc: what follows the last member
 bool OweCompanions(const Engine& e);
 void AdvanceCompanions(Engine& e);
@@ -255,27 +218,6 @@ bool AdvanceCompanionStart(Engine& e, int i);
 void OnCompanionStarted(Engine& e, int i);
 // Names of those that do not run the new image by this rollout, comma separated.
 std::string CompanionsLeft(const Engine& e);
-
-// failing.cc: what is done about a failed member before the rollout pauses
-void AdvanceFailed(Engine& e, int i);
-void OnFailedLog(Engine& e, int i, const LogSeen& seen);
-// For an inspection that failed: "its container could not be inspected (…)".
-std::string NotInspected(const ContainerSeen& seen);
-void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen);
-void OnFailedOperationEnded(Engine& e, int i, const OperationEnd& end);
-// Sets new_image if `container` has run, on the new image or on another that may be newer.
-void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& container,
-                  const ClusterObservation* cluster = nullptr);
-// Decides new_image of a member whose UpService did not succeed by what its host shows.
-void DecideWhetherItRan(Engine& e, int i, const std::optional<ContainerView>& container);
-// Whether `container` is known to be of the image from before the rollout.
-bool HasOldImage(const PlannedMember& planned, const ContainerView& container);
-// Whether the container has ended.
-bool IsDown(const ContainerView& container);
-// Whether a container that is no node has ended, or keeps ending.
-bool Crashes(const ContainerView& container);
-// The member was started in its previous container, and `container` shows a run from before that.
-bool IsEarlierRun(const Engine& e, int i, const ContainerView& container);
 
 // gate_step.cc: who of a batch may go on, and how
 // True where nothing is heard of the cluster, or refusals only, for longer than it may take.
@@ -296,15 +238,6 @@ bool IsDone(const Engine& e, int i, const NodeView& node);
 void PassUpgraded(Engine& e, const std::vector<int>& group);
 GateVerdict AgentsAreThere(const Engine& e, const std::vector<int>& stopping);
 
-// full_stop.cc: every member at once
-// Where members that start again would be of two versions: none may then.
-bool MixesVersions(const Engine& e);
-// Why the rollout cannot be left as it is, and what can be done; empty where it can.
-std::string StandsBetween(const Rollout& rollout);
-// Record how many operations the offline backups have: at least, and at the end exactly.
-void NoteOperationsBeforeStop(Engine& e, const World& world);
-void NoteOperations(Engine& e, const World& world);
-
 // fresh_cluster.cc: true while there is something to ask of a cluster that began empty.
 bool AdvanceFreshCluster(Engine& e);
 void OnFreshClusterCall(Engine& e, const Action& action);
@@ -321,26 +254,6 @@ void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& er
 inline constexpr char kAllocation[] = "cluster.routing.allocation.enable";
 inline constexpr char kRebalance[] = "cluster.routing.rebalance.enable";
 inline constexpr char kConcurrency[] = "cluster.routing.allocation.node_concurrent_recoveries";
-
-// starting.cc: members that were stopped start again in RESTORING
-// When RESTORING stops waiting for members and hosts.
-Time OverdueAt(const Engine& e);
-// The same for one node: earlier if its agent has been disconnected for a while.
-Time OverdueAt(const Engine& e, int i);
-// On the way to a pause only a member whose volume the new image has never opened starts again, in
-// its old version; another one stays for the operator's fix, and so does a restarted one whose new
-// container was made and does not serve. On the way to an end all start.
-bool StartsAgain(const Engine& e, const MemberState& m);
-// It was started, and did not join in time.
-void StartOnceMore(Engine& e);
-// True while the member still has something to do.
-bool AdvanceStart(Engine& e, int i);
-bool AnyAwaited(const Engine& e);
-void GiveUpOn(Engine& e, int i, const std::string& why);
-void OnRestoringOperationEnded(Engine& e, int i, const Outstanding& action,
-                               const OperationEnd& end);
-void OnRestoringNodes(Engine& e, const NodesSeen& seen);
-void OnRestoringContainer(Engine& e, int i, const ContainerSeen& seen);
 
 // restoring.cc
 // Leaves whatever runs, puts back what was changed, then enters `after`.

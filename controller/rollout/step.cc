@@ -11,6 +11,8 @@
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/node/evidence.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/interrupting.h"
 #include "controller/rollout/phases/stack.h"

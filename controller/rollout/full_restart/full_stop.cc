@@ -6,8 +6,11 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/gate/running_tasks.h"
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/repair/repair_steps.h"

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/phases/starting.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {

@@ -1,6 +1,7 @@
 #include "controller/rollout/gate/external_files.h"
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/node/failing.h"
 #include "controller/rollout/planning/from_files.h"
 
 namespace drover::rollout {

@@ -10,6 +10,7 @@
 #include "controller/rollout/health/started_node.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/node/failing.h"
 #include "controller/rollout/planning/gates.h"
 
 namespace drover::rollout {

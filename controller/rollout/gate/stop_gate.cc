@@ -4,6 +4,7 @@
 
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/gate/external_files.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/gate/opening.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include "common/base/words.h"
+#include "controller/rollout/node/failing.h"
 
 namespace drover::rollout {
 namespace {

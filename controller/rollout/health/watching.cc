@@ -5,6 +5,7 @@
 #include "common/base/words.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/node/evidence.h"
+#include "controller/rollout/node/failing.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/polling.h"
 #include "controller/rollout/returning/return_to_service.h"

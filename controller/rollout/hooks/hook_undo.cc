@@ -8,6 +8,7 @@
 
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/hooks/hooks.h"
+#include "controller/rollout/phases/starting.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {

@@ -2,6 +2,7 @@
 
 #include "controller/model/version.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/node/failing.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {

@@ -8,6 +8,8 @@
 #include "common/health/node_log.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/kept.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/services.h"
 

@@ -4,6 +4,7 @@
 #include "controller/rollout/health/started_node.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/node/failing.h"
 
 namespace drover::rollout {
 namespace {

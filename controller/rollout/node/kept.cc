@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/kept.h"
 
 namespace drover::rollout {
 namespace {

@@ -1,7 +1,10 @@
 // What is done with the volume of a member that is down: a cold copy before a new image opens it,
 // or the change that a rollback makes (opensearch.md M2 d, M3 step 5, M4).
+#include "controller/rollout/node/volumes.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/node/failing.h"
 #include "controller/rollout/returning/saving.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"

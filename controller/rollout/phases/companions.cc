@@ -5,6 +5,8 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/kept.h"
 
 namespace drover::rollout {
 namespace {

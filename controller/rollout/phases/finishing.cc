@@ -9,6 +9,7 @@
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"

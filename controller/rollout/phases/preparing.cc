@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/phases/comparing.h"

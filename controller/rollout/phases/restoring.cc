@@ -8,6 +8,7 @@
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/snapshotting.h"
+#include "controller/rollout/phases/starting.h"
 #include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/unmoved_data.h"
 #include "controller/rollout/service/serving.h"

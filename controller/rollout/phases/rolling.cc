@@ -10,6 +10,8 @@
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/evidence.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/returning/return_to_service.h"

@@ -5,6 +5,7 @@
 
 #include "common/base/words.h"
 #include "controller/rollout/checks/write_blocks.h"
+#include "controller/rollout/node/failing.h"
 
 namespace drover::rollout {
 namespace {

@@ -7,8 +7,12 @@
 
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/full_restart/inspect_nodes.h"
 #include "controller/rollout/node/container_requests.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/kept.h"
+#include "controller/rollout/node/volumes.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/unmoved_data.h"

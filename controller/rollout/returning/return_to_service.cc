@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/words.h"
+#include "controller/rollout/node/kept.h"
 #include "controller/rollout/returning/return_rules.h"
 
 namespace drover::rollout {

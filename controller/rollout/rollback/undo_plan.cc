@@ -10,6 +10,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/identity.h"
+#include "controller/rollout/node/failing.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/safeguards.h"

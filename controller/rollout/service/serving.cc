@@ -4,6 +4,8 @@
 
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/hooks/hooks.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/phases/starting.h"
 #include "controller/rollout/planning/services.h"
 
 namespace drover::rollout {

@@ -4,6 +4,7 @@
 
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/node/kept.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_plan.h"

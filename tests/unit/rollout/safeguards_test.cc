@@ -4,6 +4,7 @@
 
 #include "common/base/capabilities.h"
 #include "common/health/node_log.h"
+#include "controller/rollout/node/failing.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/rollback.h"
