@@ -9,7 +9,6 @@ namespace drover::rollout {
 enum class [[nodiscard]] Flow : uint8_t{
     kProceed,  // the caller goes on
     kWait,     // the caller returns; another event will come
-    kEnded     // the caller returns; the rollout has left its phase
 };
 
 }  // namespace drover::rollout

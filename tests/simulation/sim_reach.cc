@@ -170,7 +170,10 @@ struct SimReach::Performer {
         });
   }
   void operator()(const rollout::StartOperation& start) {
-    self.SendOrder([&self = self, host = self.HostOf(start.order.host, id.str()),
+    // The ID of a release names no node.
+    const auto* release = std::get_if<rollout::ReleaseBackup>(&start.order.verb);
+    const std::string names = release == nullptr ? id.str() : "/" + release->service + "/";
+    self.SendOrder([&self = self, host = self.HostOf(start.order.host, names),
                     order = start.order] { self.around_.network.Order(&self, host, order); });
   }
   void operator()(const rollout::CancelOperation& cancel) {

@@ -207,9 +207,9 @@ class ContainerRestore {
       result->set_aside(ValidUtf8(kept_.Find(Aside(1)).value_or(KeptVolumes::Kept()).path));
     if (saved_.container.fields.empty()) return;  // older agents saved none
     for (const auto& mount : restored.mounts) {
-      const std::string path = mount.destination() + "/";
+      const std::string path = mount.destination + "/";
       if (path.find("/config/") != std::string::npos || path.ends_with("/opensearch.yml/"))
-        AddEditedFiles(mount.source(), saved_.container.started_at, result);
+        AddEditedFiles(mount.source, saved_.container.started_at, result);
     }
     ContainerPreview now{.stand_in = restored.id, .fields = restored.fields};
     now.fields[{"Name"}] = restored.name;
