@@ -334,5 +334,11 @@ TEST(Regression, ABackupWhoseResultWasLostIsNotReusedAfterTheNodeHasServed) {
     HostReboots at=4668 lasts=121138)");
 }
 
+TEST(Regression, AnAbortedRepairNamesTheNodesThatAreDown) {
+  ExpectNoViolation(R"(seed=153 managers=2 set_back
+    Abort at=20624
+    StartFails host=1 at=7638)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -29,7 +29,9 @@ void Simulation::PlanRepair() {
   project.images.emplace_back().reference = WantedImage(version);
   project.images.front().id = "sha256:" + version;
   for (const rollout::DiagnosedNode& node : *nodes) {
-    if (node.down) plan.members.push_back(rollout::PlanRepairOf(node, targets.front(), project));
+    if (!node.down) continue;
+    plan.members.push_back(rollout::PlanRepairOf(node, targets.front(), project));
+    plan.members.back().name = node.service.environment.at("node.name");  // as the checks call it
   }
   rollout::CompleteRepairPlan(*nodes, targets.front(), world, &plan);
   promises_.OnRepair(version);

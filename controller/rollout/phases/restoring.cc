@@ -84,6 +84,11 @@ void End(Engine& e) {
   e.r().restoring.restore_since.reset();
   // The last hold was released on the way to the pause.
   if (e.r().after_restore == Phase::kPaused && e.r().holds.empty()) return Resume(e);
+  for (int i = 0; i < e.members() && e.plan().request.repair && !IsPausing(e.r()); ++i) {
+    if (e.member(i).node.stopped())
+      e.r().outcome.push_back(e.planned(i).name + " on " + e.planned(i).host +
+                              " was not seen in the cluster again");
+  }
   e.Enter(e.r().after_restore);
   if (e.r().phase == Phase::kPaused) AwaitOperator(e);
 }
