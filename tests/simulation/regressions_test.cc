@@ -340,5 +340,9 @@ TEST(Regression, AnAbortedRepairNamesTheNodesThatAreDown) {
     StartFails host=1 at=7638)");
 }
 
+TEST(Regression, ARevertNamesAFileThatOtherNodesShare) {
+  ExpectNoViolation(R"(seed=4836 undo=1 revert pause_after_first shared)");
+}
+
 }  // namespace
 }  // namespace drover::simulation
