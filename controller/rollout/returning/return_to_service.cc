@@ -104,6 +104,8 @@ void OnContainerRestored(Engine& e, int i, const OperationEnd& end) {
     e.r().cleanup.MayHaveChanged(kAllocation);  // the backup has the setting from the stop
   }
   m.crashed = m.half_restored = false;
+  // It describes the container that is gone. The events keep it.
+  if (m.failure && m.failure->cause != health::Cause::kNone) m.failure->evidence.clear();
   EnterReturnStep(e, i, ReturnStep::kRestored);
   e.plan().StopsAll() ? e.r().backups.Restored(e.r().members) : m.return_backup.Restored();
   if (has_data && (e.plan().StopsAll() || !NewImageRan(e.r()))) e.r().snapshot.outdated = true;
