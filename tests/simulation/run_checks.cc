@@ -105,7 +105,9 @@ void Simulation::CheckUndisturbed() {
   }
   bool edited = false;
   for (const auto& each : hosts_) {
-    if (each->has_return_backup() && !scenario_.restart && !group_)
+    // The run ends with the rollout, which does not wait for the last releases.
+    const bool had_time = schedule_.now() - each->Container().started_at > Millis(15'000);
+    if (had_time && each->has_return_backup() && !scenario_.restart && !group_)
       promises_.Violated("undisturbed and the backup of " + each->node() + " was not released");
     const bool left_alone = scenario_.restart_one && each->index() != 1;
     if (left_alone ? each->changes() == HostChanges{} : ChangedOnce(*each, &edited)) continue;
@@ -228,6 +230,10 @@ void Simulation::CheckSuccess() {
       promises_.Violated("ended as SUCCEEDED and the companion of " + each->name() +
                          " does not run " + version);
     }
+    // No version shows that the other controller has returned a restarted node.
+    const bool has_returned =
+        scenario_.restart && !each->made_again() && each->changes().starts > 1;
+    if (has_returned && promises_.Exempt(Exemption::kNodeTwoControllers, Restored())) continue;
     const bool asked = scenario_.restart && (!scenario_.restart_one || each->index() == 1);
     if (asked && !each->made_again()) {
       promises_.Violated("ended as SUCCEEDED and " + each->name() + " was not restarted");

@@ -105,8 +105,11 @@ rollout::OperationEnd SimHost::Return(const rollout::RestoreContainer& restore) 
   const Saved& saved = found->second;
   if (saved.temporary && (!has_return_backup_ || backup != return_backup_))
     return Refusal("the backup was released");
-  if (IdOf(saved.image, saved.content) != restore.image_id)
+  if (IdOf(saved.image, saved.content) != restore.image_id) {
+    // A controller with an older state has repeated the backup after the start.
+    if (promises_.MayBeUnknown(Time{} + Millis(1))) safeguard_failed_at_ = schedule_.now();
     return Refusal("the saved container has another image");
+  }
   rollout::OperationEnd end;
   if (!restore.keep_data) end.aside = "/kept/" + restore.volume.aside;
   if (!set_aside_.contains(restore.volume.aside) || container_ != returned_container_) {
