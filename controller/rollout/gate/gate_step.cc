@@ -48,7 +48,11 @@ GateGroups GroupBy(const Engine& e, const std::vector<int>& batch,
 // run too.
 void PassDown(Engine& e, const std::vector<int>& group) {
   const auto ours = [&e](int i) {
-    return e.member(i).node.stopped() && StepAfterStop(e, i) > MemberStep::kCopy;
+    const MemberState& m = e.member(i);
+    // Compose would leave it running, without the owner's fix of a mounted file.
+    const bool was_left_running =
+        AwaitsRetry(m) && e.plan().ChangesVersion() && m.node.renewed() && !m.crashed;
+    return m.node.stopped() && !was_left_running && StepAfterStop(e, i) > MemberStep::kCopy;
   };
   const bool of_cluster = !e.plan().OfService() && !e.plan().StopsAll();
   if (of_cluster && !std::ranges::all_of(group, ours) && RunsHooksAtGate(e, group)) return;
