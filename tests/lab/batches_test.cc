@@ -81,8 +81,8 @@ TEST_F(LongZonesTest, ARestartAndAnUpgradeTakeAZoneAtATime) {
 TEST_F(LongZonesTest, AMemberThatDoesNotBootStopsTheLineBehindItsBatch) {
   Feed feed;
   Watch();
-  const Outcome begun =
-      Drover({"upgrade", name(), "--to", kNext, "--yes", "--detach", "-o", "json"});
+  const Outcome begun = Drover(
+      {"upgrade", name(), "--to", kNext, "--leave-failed", "--yes", "--detach", "-o", "json"});
   ASSERT_EQ(begun.exit_code, 0) << begun.out << begun.err;
   const std::string id = begun.Json()["id"];
   const json up = feed.Await("UP", Step("UP"));

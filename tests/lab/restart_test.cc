@@ -116,8 +116,8 @@ TEST_F(LongRestartTest, ABrokenLineStopsTheLineUntilItIsMended) {
   const std::string good = ReadText(file);
   ASSERT_NO_FATAL_FAILURE(Insert(host, "no.such.setting=true"));
 
-  const Outcome restart =
-      Drover({"restart", name(), "--yes", "--waive", "T1", "--reason", "fails in the cluster"});
+  const Outcome restart = Drover({"restart", name(), "--yes", "--leave-failed", "--waive", "T1",
+                                  "--reason", "fails in the cluster"});
 
   EXPECT_EQ(restart.exit_code, kPaused) << restart.out << restart.err;
   EXPECT_THAT(restart.Text(),

@@ -165,7 +165,9 @@ export function availability(rollout) {
   );
   if (!returned && !(completed && rollout.problems.length)) return '';
   if (!rollout.ended_at && !stands(stateOf(rollout)))
-    return `${to_version} did not start. Drover is returning to ${from_version}.`;
+    return rollout.kind === 'ROLLOUT_KIND_RESTART'
+      ? 'A node failed. Drover is returning to its previous container.'
+      : `${to_version} did not start. Drover is returning to ${from_version}.`;
   const when = `when the rollout ${rollout.ended_at ? 'finished' : 'paused'}`;
   // Until a node has rejoined, the health can be the one from before the stop.
   if (!health || !rollout.members.some((member) => member.version))

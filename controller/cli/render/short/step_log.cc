@@ -46,7 +46,7 @@ std::optional<FinishedStep> StepOfEvent(const v1::Event& event, const v1::Rollou
   if (kind == "snapshot.done") return {{"Took the snapshot"}};
   if (kind == "member.copied") return {{"Backed up the data of " + service}};
   if (kind == "member.volume") return {{"Replaced the data of " + service}};
-  if (kind == "member.returned") return {{"Restored the backup of " + service}};
+  if (kind == "member.returned") return {{"Restored the container of " + service}};
   if (kind == "member.restarted") return {{"Started " + service + " again"}};
   if (kind == "member.failed") return {{service + " failed", Tone::kBad}};
   if (kind == "member.trial") {
