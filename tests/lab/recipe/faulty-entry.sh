@@ -41,6 +41,7 @@ case $FAULT in
   large-heap) OPENSEARCH_JAVA_OPTS="-Xms2g -Xmx2g -XX:+AlwaysPreTouch" ;;
   fills-disk) head -c 600M /dev/zero > $home/data/filler 2> /dev/null ;;
   crash-on-request)
+    trap "exit 143" TERM
     while [[ -e /tmp/hold ]]; do sleep 0.2; done
     crash_after request ;;
   crash-in-service) crash_after some_service ;;
