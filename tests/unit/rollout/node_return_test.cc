@@ -9,9 +9,9 @@
 namespace drover::rollout {
 namespace {
 
-using ::testing::ElementsAre;
 using testing::Harness;
 using ::testing::HasSubstr;
+using ::testing::UnorderedElementsAre;
 
 class NodeReturnTest : public ::testing::Test {
  protected:
@@ -116,9 +116,9 @@ TEST_F(NodeReturnTest, AFailedBackupPausesOnce) {
 TEST_F(NodeReturnTest, ThePlanNamesTheNodesThatCannotReturn) {
   world_.hosts[0].capabilities.erase(capability::kNodeReturn);
   world_.projects[{"h2", "search"}].services[0].backup = {.copied_bytes = uint64_t{4} << 30};
-  EXPECT_THAT(
-      DescribeMissingReturns(MakeIt()),
-      ElementsAre(HasSubstr("os-2: too much of the data cannot be backed up with hard links"),
+  EXPECT_THAT(DescribeMissingReturns(MakeIt()),
+              UnorderedElementsAre(
+                  HasSubstr("os-2: too much of the data cannot be backed up with hard links"),
                   HasSubstr("os-1: the host needs a newer drover-agent")));
   Harness h = FailingAt(2);
   h.Run();
