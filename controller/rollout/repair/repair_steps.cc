@@ -51,6 +51,9 @@ RuleVerdict RepairStillFits(const StopGate& gate) {
   for (const int i : gate.batch) {
     const PlannedMember& planned = e.planned(i);
     std::string why = WhyRepairDoesNotFit(e.plan(), planned, gate.world);
+    // It has connected only after this observation.
+    const HostView* host = gate.world.Host(planned.host);
+    if (!why.empty() && host != nullptr && !host->connected) return verdict::Wait{{why}};
     if (why.empty() && RunsWithoutRepair(e, i, gate.world) &&
         ContainerAsPlanned(e, i, gate.world) == nullptr)
       why = planned.name + " runs again without the repair";
