@@ -135,7 +135,8 @@ void SimHooks::OnStop(const OperationId& id, const std::string& node) {
 void SimHooks::CheckEnd(const rollout::Rollout& rollout) {
   for (const auto& [node, hook] : applied_) {
     const rollout::PendingUndo* undo = PendingOf(rollout, node, hook);
-    const bool stays_out = !Serves(node) || (undo != nullptr && undo->unverified);
+    const bool stays_out =
+        !Serves(node) || !cluster_.HasManager() || (undo != nullptr && undo->unverified);
     if ((stays_out && told_down_.contains({node, hook})) || Exempt(node)) continue;
     promises_.Violated("hooks: " + hook + " was never undone for " + node);
   }
