@@ -295,7 +295,8 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   offer->RollBackToSnapshot();
   offer->RollBackLastUpgrade();
   for (const PlannedMember* member : failed) {
-    if (LacksAgent(rollout, *member)) continue;
+    // After a return, that would be the log of the previous container.
+    if (LacksAgent(rollout, *member) || HasReturned(rollout)) continue;
     offer->Add("Shows more of the log of " + member->name + ".",
                "drover logs " + member->host + "/" + member->project + "/" + member->service +
                    " --tail 200");
