@@ -340,6 +340,13 @@ TEST(Regression, AnAbortedRepairNamesTheNodesThatAreDown) {
     StartFails host=1 at=7638)");
 }
 
+TEST(Regression, AnOldResultOfABackupDoesNotShowThatItsNodeIsDown) {
+  ExpectNoViolation(
+      R"(seed=6500014134 companions=1 unreplicated_index restart via_agents same_version
+    AgentDiesAfterWrite host=2 count=4
+    SecondController at=7468)");
+}
+
 TEST(Regression, ARevertNamesAFileThatOtherNodesShare) {
   ExpectNoViolation(R"(seed=4836 undo=1 revert pause_after_first shared)");
 }

@@ -121,11 +121,11 @@ void OrderUp(Engine& e, int i) {
 }
 
 // An old result may come from the agent's journal. UP would recreate a node that serves again.
-void EnterUp(Engine& e, int i, const OperationEnd& end) {
-  const bool may_serve = !e.plan().ChangesVersion() && !NobodySays(e, i) &&
+void EnterIfStillDown(Engine& e, int i, MemberStep next, const OperationEnd& end) {
+  const bool may_serve = !e.plan().ChangesVersion() && !e.plan().StopsAll() && !NobodySays(e, i) &&
                          e.now() - end.ended_at > kGateHolds &&
                          ++e.member(i).late_stops <= kMaxAttempts;
-  e.EnterStep(i, may_serve ? MemberStep::kLeft : MemberStep::kUp);
+  e.EnterStep(i, may_serve ? MemberStep::kLeft : next);
 }
 
 void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& end) {
@@ -152,11 +152,10 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
   } else if (std::holds_alternative<CopyVolume>(verb)) {
     IsReturnBackup(verb) ? OnReturnBackupEnded(e, i, end) : OnCopied(e, i, end);
     if (OwesReturnBackup(e, i)) return;
-    e.plan().EditsFiles() || e.plan().StopsAll() ? e.EnterStep(i, StepBeforeUp(e))
-                                                 : EnterUp(e, i, end);
+    EnterIfStillDown(e, i, StepBeforeUp(e), end);
   } else if (std::holds_alternative<SetImage>(verb)) {
     OnImageSet(e, i, order.id, end);
-    EnterUp(e, i, end);
+    EnterIfStillDown(e, i, MemberStep::kUp, end);
   } else if (std::holds_alternative<UpService>(verb)) {
     m.node.StartConfirmed();
     m.node.Recreated();
