@@ -26,6 +26,7 @@ void Simulation::PlanRepair() {
   if (targets.empty()) return promises_.Violated("no repair");
   const std::string version = targets.front().version.ToString();
   rollout::ProjectView project;
+  project.edits = world.projects.begin()->second.edits;  // of a shared file
   project.images.emplace_back().reference = WantedImage(version);
   project.images.front().id = "sha256:" + version;
   for (const rollout::DiagnosedNode& node : *nodes) {

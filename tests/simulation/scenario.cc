@@ -182,7 +182,7 @@ void ChooseRevertOrRepair(Scenario* scenario) {
   Random random(scenario->seed * 0xd1342543de82ef95ULL + 53);
   if (scenario->external_files || scenario->restart || scenario->hooks) return;
   scenario->revert = scenario->undo > 0 && random.Chance(30);
-  if (scenario->undo > 0 || scenario->shared || scenario->major || !random.Chance(8)) return;
+  if (scenario->undo > 0 || scenario->major || !random.Chance(8)) return;
   scenario->companions = 0;
   scenario->pause_after_first = scenario->unreplicated_index = false;
   (scenario->managers == 3 && random.Chance(50) ? scenario->damaged : scenario->set_back) = true;

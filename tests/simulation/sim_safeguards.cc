@@ -103,12 +103,11 @@ rollout::OperationEnd SimHost::Return(const rollout::RestoreContainer& restore) 
   const auto found = saved_.find(backup);
   if (found == saved_.end()) return Refusal("no such backup");
   const Saved& saved = found->second;
-  if (saved.temporary && (!has_return_backup_ || backup != return_backup_))
-    return Refusal("the backup was released");
-  if (IdOf(saved.image, saved.content) != restore.image_id) {
-    // A controller with an older state has repeated the backup after the start.
+  const bool is_gone = saved.temporary && (!has_return_backup_ || backup != return_backup_);
+  if (is_gone || IdOf(saved.image, saved.content) != restore.image_id) {
+    // Another controller has released the backup, or has started the node before it was taken.
     if (promises_.MayBeUnknown(Time{} + Millis(1))) safeguard_failed_at_ = schedule_.now();
-    return Refusal("the saved container has another image");
+    return Refusal(is_gone ? "the backup was released" : "the saved container has another image");
   }
   rollout::OperationEnd end;
   if (!restore.keep_data) end.aside = "/kept/" + restore.volume.aside;
