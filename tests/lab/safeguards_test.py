@@ -11,7 +11,7 @@ import unittest
 from datetime import UTC, datetime
 from pathlib import Path
 
-from drover_lab import check, companion, distribution, hosts, images, processes, registry, settings
+from drover_lab import check, companion, distribution, faults, hosts, images, processes, registry, settings
 from drover_lab.rest import Access, Cluster
 from drover_lab.shell import exclusive, run, wait_until, write_file
 from single_host_test import HOST, NEW, OLD, PAUSED, UPGRADE, SingleHostCase
@@ -183,6 +183,16 @@ class LongReturnTest(SafeguardCase):
         self.expect(self.drover("plan", ".", "--to", NEW), 0, "a snapshot in repository own, and the data volume")
         self.expect(self.drover("upgrade", ".", "--to", "3.8.0", "--strategy", "rolling", "--accept-no-return", *UPGRADE[4:]), 0)
         self.expect(self.drover("rollback", ".", "--yes"), 0, "the volume backup", "loses every write since")
+        self.assert_cluster(OLD)
+
+    def test_a_failed_revert_can_be_rolled_back(self):
+        self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node", "node.name=one", more="      - ./faults:/snap\n"))
+        self.seed()
+        self.expect(self.drover(*UPGRADE, "--image", faults.image("per-node", NEW)), 0)
+        rolled_back = self.expect(self.drover("rollback", ".", "--yes"), 0)
+        write_file(self.directory / "faults/fault-one", "jvm-option")
+        failed = self.expect(self.type_hint(rolled_back, r"rollout revert \w+", "--yes"), PAUSED)
+        self.expect(self.type_hint(failed, r"rollout rollback \w+", "--yes"), 0)
         self.assert_cluster(OLD)
 
     def test_an_image_with_another_data_path_stops_nothing(self):

@@ -292,6 +292,8 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
              none_down ? "Ends here." : "Starts stopped nodes, then aborts.", CostOfAbort(rollout));
   offer->Revert();
   if (!back_first && offer->CanRollBack()) offer->RollBack();
+  if (rollout.plan->Reverts() && NewImageRan(rollout) && !failed.empty())
+    offer->RollBackEarlier("Creates a new rollback plan.", rollout.plan->undo->rollout);
   offer->RollBackToSnapshot();
   offer->RollBackLastUpgrade();
   for (const PlannedMember* member : failed) {

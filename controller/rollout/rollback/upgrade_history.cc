@@ -52,7 +52,9 @@ UpgradeHistory::UpgradeHistory(std::vector<Rollout> rollouts) : rollouts_(std::m
   std::set<std::string> decided;  // by their newest rollback or revert
   for (size_t i = 0; i < rollouts_.size(); ++i) {
     const Rollout& rollback = rollouts_[i];
-    if (rollback.phase != Phase::kRolledBack || !rollback.plan->undo) continue;
+    // Even an unfinished revert has brought data of the upgrade back.
+    const bool has_reverted = rollback.plan->Reverts() && NewImageRan(rollback);
+    if (!rollback.plan->undo || (rollback.phase != Phase::kRolledBack && !has_reverted)) continue;
     const std::string id = UpgradeIdOf(rollback);
     if (!decided.insert(id).second || rollback.plan->Reverts()) continue;
     undone_by_[id] = rollback.id.str();
