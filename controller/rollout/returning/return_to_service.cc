@@ -170,7 +170,9 @@ std::string DescribeRestored(const Engine& e) {
   } else if (e.plan().ChangesVersion()) {
     text = ". Drover has returned " + ReturningNodes(e) + " to " + old + ", and no write was lost";
   } else {
-    text = ". Drover has put back the previous container of " + ReturningNodes(e);
+    text =
+        ". Drover has put back the previous container of " + ReturningNodes(e) +
+        ". Your Compose files keep your edits, so correct them before the next `docker compose up`";
   }
   const std::vector<std::string>& edited = e.r().returning.edited_files;
   return edited.empty() ? text : text + ". It cannot undo your edits of " + Joined(edited, ", ");
