@@ -347,6 +347,13 @@ TEST(Regression, AnOldResultOfABackupDoesNotShowThatItsNodeIsDown) {
     SecondController at=7468)");
 }
 
+TEST(Regression, ARequestThatHasTimedOutIsNoObservation) {
+  ExpectNoViolation(R"(seed=6500030465 restart restart_one hooks
+    CallsSlow at=12701 lasts=29475
+    HostReboots at=24522 lasts=91988
+    CallsLate at=3493 lasts=13104)");
+}
+
 TEST(Regression, ARevertNamesAFileThatOtherNodesShare) {
   ExpectNoViolation(R"(seed=4836 undo=1 revert pause_after_first shared)");
 }

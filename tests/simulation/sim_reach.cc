@@ -162,7 +162,10 @@ struct SimReach::Performer {
     const rollout::ObserveOptions options = OptionsFor(observe, self.rollout());
     Send(
         [&self = self, id = id, options]() -> EventBody {
-          if (!self.Replaced()) self.around_.promises.OnObserved();
+          // Nobody reads the answer to a request that has timed out.
+          const bool is_awaited =
+              std::ranges::count(self.rollout().outstanding, id, &rollout::Outstanding::id) > 0;
+          if (is_awaited && !self.Replaced()) self.around_.promises.OnObserved();
           return rollout::Observed{id, self.Fetch(options)};
         },
         [&self = self, id = id, options](const std::string& error) -> EventBody {
