@@ -44,7 +44,11 @@ std::string RefusalOfGate(const Rollout& rollout, const std::string& skipped,
     const rollout::MemberState& state = rollout.members[i];
     const bool must_stop = state.step == rollout::MemberStep::kPending && !state.skipped &&
                            !state.NewImageRan() && !state.node.renewed();
-    if (node.name != skipped && must_stop && std::ranges::count(voters, node.node_id) > 0)
+    const rollout::NodeView* seen = cluster.NodeWithId(node.node_id);
+    const bool is_upgraded = rollout.plan->ChangesVersion() && seen != nullptr &&
+                             seen->version == rollout.plan->Target();
+    if (node.name != skipped && must_stop && !is_upgraded &&
+        std::ranges::count(voters, node.node_id) > 0)
       return "the quorum needs " + node.name;
   }
   return "";

@@ -354,6 +354,12 @@ TEST(Regression, ARequestThatHasTimedOutIsNoObservation) {
     CallsLate at=3493 lasts=13104)");
 }
 
+TEST(Regression, ARollbackStartsTheNodeWithTheLastCopyAgain) {
+  ExpectNoViolation(R"(seed=6500043108 undo=1 pause_after_first allocation_was_set
+    HostReboots host=2 at=2520 lasts=24137
+    NodeKilled host=1 at=66044)");
+}
+
 TEST(Regression, ARevertNamesAFileThatOtherNodesShare) {
   ExpectNoViolation(R"(seed=4836 undo=1 revert pause_after_first shared)");
 }

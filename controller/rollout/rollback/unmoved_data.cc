@@ -45,6 +45,8 @@ void NoteUnmovedData(Engine& e, int i, const OperationEnd& end) {
 }
 
 bool StartsAsFound(const Engine& e, const MemberState& node) {
+  // In tier 1 it may hold the last copy of a shard, and the stop has disabled its restart policy.
+  if (!e.plan().StopsAll() && node.failure && node.failure->step == MemberStep::kCopy) return true;
   // An earlier attempt may have moved a part of the data of a node that was down.
   if (!node.node.ran_before_stop() || !WasStoppedOnce(node)) return false;
   // The Compose file of a repaired node may name an image that must not open its data.
