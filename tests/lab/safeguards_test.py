@@ -186,7 +186,8 @@ class LongReturnTest(SafeguardCase):
         self.assert_cluster(OLD)
 
     def test_a_failed_revert_can_be_rolled_back(self):
-        self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node", "node.name=one", more="      - ./faults:/snap\n"))
+        self.start(node("opensearch", images.reference(OLD), "discovery.type=single-node", "node.name=one",
+                        more="      - ./faults:/snap\n"))
         self.seed()
         self.expect(self.drover(*UPGRADE, "--image", faults.image("per-node", NEW)), 0)
         rolled_back = self.expect(self.drover("rollback", ".", "--yes"), 0)
