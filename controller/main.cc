@@ -307,6 +307,7 @@ Status Controller::Build() {
   parts.clock = &clock;
   parts.info = {BuildVersion(),       clock.Now(),        options.epoch,
                 config.agent_address, config.data_folder, [this] { return Problem(); }};
+  parts.info.ca_digest = authority->digest();
   if (standby) parts.info.controllers = &standby->peers();
   campaigns = std::make_unique<driver::LiveCampaigns>(
       *store, *coordinator, [this] { return gateway->Hosts(); },

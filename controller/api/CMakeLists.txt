@@ -41,6 +41,7 @@ drover_room(drover_api
     clusters/outlook.cc
     clusters/outlooks.cc
     clusters/plan_repair.cc
+    clusters/stored_passwords.cc
     rollouts/plan_request.cc
     snapshots/prepare_repository.cc
     clusters/rehearsal_service.cc

@@ -40,6 +40,7 @@ struct ControllerInfo {
   // What keeps it from serving the whole fleet; not set: nothing can.
   std::function<ControllerProblem()> problem = {};
   Controllers* controllers = nullptr;  // null on SQLite
+  std::string ca_digest = {};
 };
 
 // From the text of a cluster file; the name is for messages. INVALID_ARGUMENT names file, line,

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "controller/api/clusters/cluster_changes.h"
+#include "controller/api/clusters/stored_passwords.h"
 #include "controller/api/rollouts/plan_request.h"
 #include "controller/api/server/unary.h"
 #include "controller/driver/targets.h"
@@ -278,6 +279,16 @@ Handler ClusterService::ValidateCluster() {
   return Unary<pb::ValidateClusterRequest, pb::ValidateClusterResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
         return rpc::ToGrpc(Apply(caller, question.request(), true, answer->mutable_result()));
+      });
+}
+
+Handler ClusterService::StorePassword() {
+  return Unary<pb::StorePasswordRequest, pb::StorePasswordResponse>(
+      [this](const Caller&, const auto& question, auto* answer) {
+        const StatusOr<std::string> path =
+            StorePasswordFile(parts_.info.data_folder, question.name(), question.password());
+        if (path.ok()) answer->set_password_file(*path);
+        return rpc::ToGrpc(path.status());
       });
 }
 

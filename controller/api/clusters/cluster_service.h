@@ -32,6 +32,7 @@ class ClusterService final : public Service {
   Handler DiscoverClusters();
   Handler ApplyCluster();
   Handler ValidateCluster();
+  Handler StorePassword();
   Handler GetCluster();
   Handler ListClusters();
   Handler RemoveCluster();

@@ -75,6 +75,7 @@ Handler FleetService::GetController() {
         answer->set_fleet(parts_.fleet->FleetName());
         answer->set_agent_address(ControllerAddresses(parts_.info));
         answer->set_data_folder(parts_.info.data_folder);
+        answer->set_ca_digest(parts_.info.ca_digest);
         answer->set_page(sign_ins_.Page());
         const auto problem =
             parts_.info.problem ? parts_.info.problem() : jobs::ControllerProblem();

@@ -364,8 +364,12 @@ std::vector<std::string> NamesOf(const std::vector<NodeGroup>& groups) {
   return names;
 }
 
+std::string PublishedAddress(const rollout::NodeView& node) {
+  return node.ip.empty() ? node.transport_address : node.ip;
+}
+
 std::string Absent(const std::string& cluster, const rollout::NodeView& node, bool complete) {
-  const std::string address = node.ip.empty() ? node.transport_address : node.ip;
+  const std::string address = PublishedAddress(node);
   const std::string text =
       "cluster " + cluster + ": node " + node.name + (address.empty() ? "" : " at " + address);
   if (complete) return text + " runs on no enrolled host: drover token create";
@@ -421,6 +425,7 @@ Proposals Propose(const FleetSearch& search, const FoundNodes& found, const Surv
     if (!told || (focused < groups.size() && i != focused)) continue;
     for (const auto* node : groups[i].absent) {
       proposals.clusters.back().absent_nodes.push_back(node->name);
+      proposals.clusters.back().absent_addresses.push_back(PublishedAddress(*node));
       proposals.left_out.push_back(Absent(names[i], *node, found.complete));
     }
   }

@@ -17,6 +17,7 @@ struct Proposal {
   std::string access_error = {};   // why the cluster did not list its nodes; empty if it did
   rollout::AccessFault access_fault = rollout::AccessFault::kOther;
   std::vector<std::string> absent_nodes = {};  // that run in none of the members
+  std::vector<std::string> absent_addresses = {};
 };
 
 struct Proposals {

@@ -20,6 +20,7 @@ void Fill(const Parts& parts, const Proposal& proposal, pb::DiscoveredCluster* c
   if (!proposal.access_error.empty())
     cluster->set_access_fault(FaultToProto(proposal.access_fault));
   for (const std::string& node : proposal.absent_nodes) cluster->add_absent_nodes(node);
+  for (const std::string& at : proposal.absent_addresses) cluster->add_absent_addresses(at);
 }
 
 class ProposalList final : public Source<pb::StreamClustersResponse> {
