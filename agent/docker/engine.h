@@ -193,11 +193,21 @@ struct PullStatus {
 
 inline constexpr char kDockerHubHost[] = "registry-1.docker.io";
 
+// How the Engine reaches registries. The proxies may hold secrets.
+struct RegistryRoute {
+  std::string certificates = "/etc/docker/certs.d";
+  std::string http_proxy = {}, https_proxy = {}, no_proxy = {};
+  bool operator==(const RegistryRoute&) const = default;
+};
+
 // Where the Engine's configuration says that a registry is.
 struct RegistryEndpoint {
   std::string host;         // with the port, if it has one
   bool insecure = false;    // its certificate is not verified, and plain HTTP is the second try
   bool plain_http = false;  // a mirror with an http:// URL
+  std::string api_path = "/v2";
+  std::string mirror_of = {};  // the registry, if this is a mirror
+  RegistryRoute route = {};
   bool operator==(const RegistryEndpoint&) const = default;
 };
 
@@ -285,7 +295,7 @@ class Engine {
   // its words only where it says that there is no such image; any other error: it is not known.
   virtual StatusOr<std::string> AskRegistry(const std::string& reference,
                                             const CallLimits& limits) = 0;
-  // For Docker Hub these are its mirrors, if the Engine has any.
+  // The registry's mirrors, then the registry itself.
   virtual StatusOr<std::vector<RegistryEndpoint>> FindRegistry(const std::string& /*registry*/) {
     return Unavailable("the Engine does not report its registry configuration");
   }

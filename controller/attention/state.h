@@ -58,6 +58,8 @@ struct Cluster {
   bool downtime_planned = false;            // by the newest rollout
   Millis expected_downtime{};               // by its plan
   std::optional<std::string> newest_patch;  // as in pb::Cluster
+  // The newest patch release that has failed on it or was rolled back, and by which rollout.
+  std::string rejected_patch, rejected_by;
   // At the last health check that saw a version.
   std::vector<rollout::DashboardsMismatch> dashboards;
 };

@@ -109,6 +109,7 @@ struct ClusterState {
   bool skipped = false;
   bool damaged = false;     // it failed after a node was stopped, and has not succeeded since
   bool up_to_date = false;  // it ran the target version, or a newer one, before the campaign
+  rollout::ReleaseLookup lookup = {};  // of its last plan
   bool operator==(const ClusterState&) const = default;
 };
 
@@ -168,6 +169,8 @@ int Count(const Campaign& campaign, Standing standing);
 Standing ShownStanding(const ClusterState& cluster);
 // Whether this campaign brought it to the target.
 bool WasChanged(const ClusterState& cluster);
+// Whether it is done only because its range may not take a newer release.
+bool StaysBehind(const ClusterState& cluster);
 bool WaveAwaitsApproval(const Campaign& campaign);
 // The clusters of the first wave that need the change, if a later wave has some too.
 std::vector<std::string> Canaries(const Campaign& campaign);

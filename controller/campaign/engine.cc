@@ -47,6 +47,11 @@ Standing ShownStanding(const ClusterState& cluster) {
   return asks && !cluster.skipped ? Standing::kAsking : cluster.standing;
 }
 
+bool StaysBehind(const ClusterState& cluster) {
+  return cluster.standing == Standing::kDone && cluster.hops == 0 &&
+         !cluster.lookup.held_back.empty();
+}
+
 bool WasChanged(const ClusterState& cluster) {
   return cluster.standing == Standing::kDone && cluster.hops > 0;
 }

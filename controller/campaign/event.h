@@ -46,6 +46,7 @@ struct PlanView {
   // Of kReady: it may not begin before; `reason` says so.
   std::optional<Time> opens_at = {};
   Wait wait = Wait::kOtherWork;  // kBusy
+  rollout::ReleaseLookup lookup = {};
 };
 struct Planned {
   size_t cluster = 0;

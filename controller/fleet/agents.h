@@ -77,7 +77,9 @@ struct ProjectQuestion {
 
 struct ImageTags {
   std::vector<std::string> tags;
-  std::string no_registry;  // set if they are those of the images on the host: why
+  std::string no_registry;      // set if they are those of the images on the host: why
+  std::string incomplete = {};  // otherwise, why the registry may have other tags too
+  bool has_patches = false;     // in spite of that, the next patch numbers are known
 };
 
 // A query is UNAVAILABLE both when the agent is not connected and when the agent cannot reach its

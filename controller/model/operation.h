@@ -250,6 +250,7 @@ struct MountView {
   std::string type, name, source, destination;
   bool anonymous = false;
   bool read_only = false;  // agents of before do not say so
+  uint64_t device = 0;     // the file system of `source`; 0 if it is unknown
 };
 
 struct ContainerView {

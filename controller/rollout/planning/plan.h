@@ -125,6 +125,16 @@ enum class Backup {
   kNone,        // a restart changes neither image nor data, and there is no repository
 };
 
+// What the lookup of a version range found, other than the target.
+struct ReleaseLookup {
+  std::string incomplete = {};  // why a newer release may exist; empty if the registry has answered
+  std::string held_back = {};   // the newest release in the range, if it is not the target
+  std::string reason = {};      // why it is held back
+  bool rejected = false;        // because an upgrade has failed or was rolled back
+  std::string supersedes = {};  // a paused rollout that has returned from an older release
+  bool operator==(const ReleaseLookup&) const = default;
+};
+
 // What an operator asked for.
 struct PlanRequest {
   std::string cluster;
@@ -163,6 +173,11 @@ struct PlanRequest {
   // Drover chose `to_version` from a range or read it from an image (releases.h), and says how.
   bool resolved = false;
   std::vector<std::string> target_notes = {};
+  ReleaseLookup lookup = {};
+  // In a campaign: release → a selected cluster on which it has failed or was rolled back.
+  std::map<std::string, std::string> rejected_elsewhere = {};
+  // A companion's image with the nodes' version, which does not exist → the one that it gets.
+  std::map<std::string, std::string> companion_images = {};
   bool repair = false;  // its nodes are down before it begins (repair/)
   std::optional<Millis> min_healthy_time = std::nullopt;  // instead of the rule
   // A restart of no node, which brings the companions to the version that the nodes run.

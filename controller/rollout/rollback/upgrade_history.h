@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "controller/model/version.h"
 #include "controller/rollout/rollout.h"
 
 namespace drover::rollout {
@@ -23,6 +24,13 @@ bool HasRollback(const Rollout& rollout);
 
 // Whether the answers of UpgradeHistory could change if its record were deleted.
 bool IsNeededForRollback(const Rollout& rollout);
+
+// Whether it is a paused upgrade whose nodes all have their previous version and data back.
+bool IsPausedAfterReturn(const Rollout& rollout);
+
+// In backup_retention.h.
+struct RetentionRules;
+struct StoredBackups;
 
 struct BackupVerdict {
   bool expired = false;
@@ -53,15 +61,21 @@ class UpgradeHistory {
   // The newest one that can be rolled back. A repair that kept the version has backups too.
   [[nodiscard]] const Rollout* LastRestorable(bool only_upgrades) const;
 
+  // The tags whose last upgrade has failed on a node or was rolled back, with that upgrade. A
+  // failed trial start does not count: it stops no node, and its cause is often the host's.
+  [[nodiscard]] std::map<Version, const Rollout*> RejectedReleases() const;
+
   // The upgrade, with the nodes whose data later rollouts have opened counted as upgraded.
   [[nodiscard]] Rollout WithLaterChanges(Rollout upgrade) const;
   // The upgrade, with the inventory from the time of its snapshot. They differ after an adoption.
   [[nodiscard]] Rollout WithSnapshotInventory(Rollout upgrade) const;
 
-  // A verdict for each of `owners`, the IDs of the rollouts whose backups exist. Those of the last
-  // `keep` upgrades stay, and newer ones.
+  // By count alone: a verdict for each of `owners`, the IDs of the rollouts whose backups exist.
   [[nodiscard]] std::map<std::string, BackupVerdict> JudgeBackups(
       const std::set<std::string>& owners, uint32_t keep) const;
+  // A verdict for each item, in their order (backup_retention.cc).
+  [[nodiscard]] std::vector<BackupVerdict> JudgeBackups(const StoredBackups& stored,
+                                                        const RetentionRules& rules) const;
   // Those of open rollouts, and the newest from which an earlier version can be restored.
   [[nodiscard]] std::set<std::string> SnapshotsInUse() const;
 

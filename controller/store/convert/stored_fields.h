@@ -63,7 +63,9 @@ DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, a
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
-              leave_failed, resolved, target_notes, repair, min_healthy_time, companions_only)
+              leave_failed, resolved, target_notes, lookup, rejected_elsewhere, companion_images,
+              repair, min_healthy_time, companions_only)
+DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
 DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
@@ -189,7 +191,7 @@ DROVER_STORED(campaign::Limits, clusters, hosts, failed, unreachable)
 DROVER_STORED(campaign::ClusterState, name, wave, apart, standing, reason, since, from, runs, hops,
               plan, hosts, attempt, settling, misses, downtime_approved, touched, open, held,
               pending, seen, accepted, opens_at, followed, began_at, wait, retry_at, pause,
-              denied_by, asked_by, skipped, damaged, up_to_date)
+              denied_by, asked_by, skipped, damaged, up_to_date, lookup)
 DROVER_STORED(campaign::Campaign, id, wanted, selector, waves, limits, check, clusters, partners,
               phase, reason, wave, approved, passed, retried, refusals, hold_all, sample,
               unanswered, sampled_at, next_look, wake, sequence, created_at, started_at, ended_at,
