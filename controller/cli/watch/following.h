@@ -46,7 +46,7 @@ class Following {
       switch (stream.Next(&message, std::min({ends, again, Steady::now() + kLongest}))) {
         case Stream::What::kMessage:
           if (take(message)) return FollowEnd::kOver;
-          break;
+          [[fallthrough]];
         case Stream::What::kTimeout:
           if (Steady::now() >= ends) return FollowEnd::kTimeout;
           break;
