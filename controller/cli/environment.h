@@ -6,6 +6,7 @@
 #include <istream>
 #include <ostream>
 #include <string>
+#include <thread>
 
 #include "common/base/time.h"
 #include "controller/cli/interrupts.h"
@@ -40,6 +41,8 @@ struct Environment {
   bool is_root = false;
   // Turns the terminal's echo off and on again, around a password.
   std::function<void(bool)> hide_input = [](bool) {};
+  // Returns when `clock` has advanced by that much.
+  std::function<void(Millis)> sleep = [](Millis time) { std::this_thread::sleep_for(time); };
 
   // Questions need both: an answer to read and a place to ask.
   bool CanAsk() const { return in_is_terminal && err_is_terminal; }

@@ -25,6 +25,8 @@ enum class Exit {
   kProblems = 10,
   // An upgrade of several hops was refused after at least one had succeeded.
   kPartlyUpgraded = 11,
+  // Of --unattended: a newer release is held back, or the registry could not be asked.
+  kNotCurrent = 12,
 };
 
 // For a rollout that has ended or is paused; kWatchEnded for one that goes on.

@@ -139,8 +139,7 @@ void Session::SayLines(const Lines& lines) {
 }
 
 void Session::FailUnreachable(const grpc::Status& status) {
-  Say("error: the controller at " + connection_->target().address + " can't be reached.",
-      Tone::kBad);
+  Fail("the controller at " + connection_->target().address + " can't be reached.");
   Say(local_ == nullptr
           ? connection_->WhatToCheck()
           : "Run the command again to start it. Its log is in " + local_->state.directory);
@@ -154,14 +153,10 @@ Exit Session::Fail(const grpc::Status& status) {
     return Exit::kError;
   }
   if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
-    Say("error: the request to the controller timed out (" + status.error_message() +
-            "); use --timeout to wait longer",
-        Tone::kBad);
-    return Exit::kError;
+    return Fail("the request to the controller timed out (" + status.error_message() +
+                "); use --timeout to wait longer");
   }
-  Say("error: " + (status.error_message().empty() ? "the controller gave no reason"
-                                                  : status.error_message()),
-      Tone::kBad);
+  Fail(status.error_message().empty() ? "the controller gave no reason" : status.error_message());
   v1::ErrorDetail detail;
   if (!status.error_details().empty() && detail.ParseFromString(status.error_details())) {
     SayLines(DetailLines(detail, ErrView()));
@@ -173,6 +168,7 @@ Exit Session::Fail(const grpc::Status& status) {
 Exit Session::Fail(const Status& status) { return Fail(Message(status)); }
 
 Exit Session::Fail(const std::string& message) {
+  last_error_ = message;
   Say("error: " + message, Tone::kBad);
   return Exit::kError;
 }

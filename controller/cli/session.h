@@ -80,6 +80,8 @@ class Session {
   Exit Fail(const grpc::Status& status);
   Exit Fail(const Status& status);
   Exit Fail(const std::string& message);
+  // What the last of these has reported, without details; may be empty.
+  const std::string& last_error() const { return last_error_; }
 
   // Asks `question` on the terminal; true for yes, and without asking where `yes`. To be called
   // once all that could be wrong with the command has been looked at: without a terminal it says
@@ -96,6 +98,7 @@ class Session {
   const GlobalOptions& options_;
   Connection* const connection_;
   const local::Mode* const local_;
+  std::string last_error_;
 };
 
 }  // namespace drover::cli

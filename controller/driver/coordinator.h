@@ -86,6 +86,11 @@ class Coordinator {
   virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
       const std::string& rollout_id, int tier, const std::string& by,
       const std::vector<rollout::Waiver>& waivers) = 0;
+  // The same, with checks that block unless it loses nothing and changes only the image.
+  virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanUnattendedUndo(
+      const std::string& /*rollout_id*/, const std::string& /*by*/) {
+    return Unimplemented("this coordinator plans no unattended rollback");
+  }
   // Plans the return to the state before a rollback that is paused or has ended.
   virtual StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(
       const std::string& /*rollback_id*/, const std::string& /*by*/,

@@ -306,6 +306,7 @@ struct ImageEdit {
   std::string error;                        // why it cannot be done, and what to do
   int line = 0;                             // the first that would change; 0: none, or not known
   std::vector<std::string> variables = {};  // that would get another value
+  bool tracked = false;                     // by Git
   bool operator==(const ImageEdit&) const = default;
 };
 
@@ -348,6 +349,7 @@ struct ContainerComparison {
   std::string foreground_error = {};
   ManualRecreate manual_recreate = {};
   std::vector<std::string> added_at_startup = {};
+  std::vector<std::string> edited_files = {};
 };
 
 // What a backup of a node's data would cost.

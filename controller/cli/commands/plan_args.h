@@ -37,6 +37,8 @@ struct PlanArgs {
   bool one_hop = false;
   bool accept_no_return = false;
   bool leave_failed = false;
+  bool unattended = false;
+  bool offline = false;          // with `unattended`: the images on the hosts are all that there is
   std::string min_healthy_time;  // as typed; empty: the cluster's rule
   WaiveArgs waive;               // its reason serves the two below as well
   std::string own_backup;

@@ -102,6 +102,7 @@ struct PlannedMember {
   NodeBaseline baseline = {};
   std::string no_return = {};  // why it would not get its previous container back after a failure
   std::vector<std::string> needed_plugins = {};  // in a rollback: those it ran before the upgrade
+  std::string tracked_file = {};  // the file that gets its new image, if Git tracks that
   bool operator==(const PlannedMember&) const = default;
 };
 
@@ -170,6 +171,7 @@ struct PlanRequest {
   // The operator has named no strategy, so a single node may get a full-cluster restart.
   bool any_strategy = false;
   bool leave_failed = false;  // no return to service
+  bool unattended = false;    // see unattended/checks.h
   // Drover chose `to_version` from a range or read it from an image (releases.h), and says how.
   bool resolved = false;
   std::vector<std::string> target_notes = {};

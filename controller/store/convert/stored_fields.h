@@ -63,8 +63,8 @@ DROVER_STORED(rollout::DrainRequest, host, rollouts, reason, duration, action, a
 DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, adopt, members,
               accept_downtime, follow_path, via, final_version, accept_no_return, waivers, undoes,
               tier, own_backup, image_pattern, from_files, wait_for_window, drain, any_strategy,
-              leave_failed, resolved, target_notes, lookup, rejected_elsewhere, companion_images,
-              repair, min_healthy_time, companions_only)
+              leave_failed, unattended, resolved, target_notes, lookup, rejected_elsewhere,
+              companion_images, repair, min_healthy_time, companions_only)
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
@@ -78,7 +78,8 @@ DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_v
 DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, roles, from_image,
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
-              restores_image, added, checks_start, home, baseline, no_return, needed_plugins)
+              restores_image, added, checks_start, home, baseline, no_return, needed_plugins,
+              tracked_file)
 DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins)
 DROVER_STORED(rollout::KeptOut, rule, other, reason)
 DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
