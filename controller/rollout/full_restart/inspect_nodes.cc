@@ -21,8 +21,8 @@ bool HadItsInspection(const MemberState& m) {
 
 }  // namespace
 
-bool AwaitsInspectionOfAllNodes(Engine& e) {
-  if (!UpgradesAllAtOnce(e.plan())) return false;
+Flow InspectAllNodes(Engine& e) {
+  if (!UpgradesAllAtOnce(e.plan())) return Flow::kProceed;
   bool pending = false;
   for (int i = 0; i < e.members(); ++i) {
     const PlannedMember& planned = e.planned(i);
@@ -34,7 +34,7 @@ bool AwaitsInspectionOfAllNodes(Engine& e) {
                 return o.member == i && std::holds_alternative<ReadContainer>(o.action);
               });
   }
-  return pending;
+  return pending ? Flow::kWait : Flow::kProceed;
 }
 
 bool OnOtherNodeInspected(Engine& e, int i, const ContainerSeen& seen) {

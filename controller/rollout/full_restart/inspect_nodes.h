@@ -4,12 +4,13 @@
 #define DROVER_CONTROLLER_ROLLOUT_FULL_RESTART_INSPECT_NODES_H_
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/flow.h"
 
 namespace drover::rollout {
 
-// Requests the missing inspections; true while one is pending. Each node gets one try, so that a
-// lost host or a slow stop does not keep the other nodes down.
-bool AwaitsInspectionOfAllNodes(Engine& e);
+// Requests the missing inspections, and waits while one is pending. Each node gets one try, so that
+// a lost host or a slow stop does not keep the other nodes down.
+Flow InspectAllNodes(Engine& e);
 
 // False if the node is to be started: then the inspection is a step of that start.
 bool OnOtherNodeInspected(Engine& e, int i, const ContainerSeen& seen);

@@ -181,27 +181,27 @@ void OnHealthRead(Engine& e, const NodesSeen& seen) {
   e.RetryLater(kOwnSlot, wait->retry);
 }
 
-bool PauseIfDoneNodeFailed(Engine& e) {
+Flow PauseIfDoneNodeFailed(Engine& e) {
   const auto has_failed = [](const MemberState& m) {
     return !m.skipped && m.failure && m.failure->step == MemberStep::kDone;
   };
-  if (std::ranges::none_of(e.r().members, has_failed)) return false;
+  if (std::ranges::none_of(e.r().members, has_failed)) return Flow::kProceed;
   e.r().resume_phase = Phase::kRolling;
   if (e.plan().StopsAll() || AdvanceReturn(e) == Flow::kProceed)
     Pause(e, DescribeFailures(e) + DescribeReturn(e));
-  return true;
+  return Flow::kWait;
 }
 
-bool AwaitFirstAnswers(Engine& e, const std::vector<int>& batch) {
-  if (HasAnswered(e, batch)) return false;
+Flow AwaitFirstAnswers(Engine& e, const std::vector<int>& batch) {
+  if (HasAnswered(e, batch)) return Flow::kProceed;
   e.Do(kOwnSlot, "health", ReadNodes{.with_health = true});
-  return true;
+  return Flow::kWait;
 }
 
-bool AwaitHealthyEnd(Engine& e) {
-  if (FindSilentNode(e) < 0 && !PendingHealthyTime(e)) return false;
+Flow AwaitHealthyEnd(Engine& e) {
+  if (FindSilentNode(e) < 0 && !PendingHealthyTime(e)) return Flow::kProceed;
   e.Do(kOwnSlot, "health", ReadNodes{.with_health = true});
-  return true;
+  return Flow::kWait;
 }
 
 RuleVerdict StartedNodesAreHealthy(const StopGate& gate) {

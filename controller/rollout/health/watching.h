@@ -4,6 +4,7 @@
 #define DROVER_CONTROLLER_ROLLOUT_HEALTH_WATCHING_H_
 
 #include <vector>
+#include "controller/rollout/flow.h"
 #include "controller/rollout/health/started_node.h"
 
 namespace drover::rollout {
@@ -13,13 +14,13 @@ bool WatchNodes(Engine& e, const NodeObservation& seen);
 void OnContainersReported(Engine& e, const ContainerReports& reports);
 // The result of ReadNodes::with_health.
 void OnHealthRead(Engine& e, const NodesSeen& seen);
-// True if a node that was done has failed; then the rollout pauses.
-bool PauseIfDoneNodeFailed(Engine& e);
+// Returns that node to its previous container first, if it may.
+Flow PauseIfDoneNodeFailed(Engine& e);
 
-// These ask the nodes, and return true, while one of `batch` has not answered its clients yet, or
+// These ask the nodes, and wait, while one of `batch` has not answered its clients yet, or
 // while the rollout may not end yet.
-bool AwaitFirstAnswers(Engine& e, const std::vector<int>& batch);
-bool AwaitHealthyEnd(Engine& e);
+Flow AwaitFirstAnswers(Engine& e, const std::vector<int>& batch);
+Flow AwaitHealthyEnd(Engine& e);
 
 // Rules of the stop gate.
 RuleVerdict StartedNodesAreHealthy(const StopGate& gate);

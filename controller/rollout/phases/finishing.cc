@@ -254,8 +254,9 @@ void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_wh
 }  // namespace
 
 void AdvanceFinishing(Engine& e) {
-  if (PauseIfDoneNodeFailed(e)) return;
-  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e) || AwaitHealthyEnd(e)) return;
+  if (PauseIfDoneNodeFailed(e) == Flow::kWait) return;
+  if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e) || AwaitHealthyEnd(e) == Flow::kWait)
+    return;
   e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
   // With the hosts where a member was left out: the outcome says how it stands there.
   const bool repository = OwesRepositoryLook(e);
@@ -284,7 +285,7 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   e.r().progress_at.reset();
   NoteRepository(e, seen.world);
   NoteMembership(e, seen.world);
-  if (AwaitHealthyEnd(e)) return;
+  if (AwaitHealthyEnd(e) == Flow::kWait) return;
   NoteOperations(e, seen.world);
   NoteWayBack(e, seen.world);
   if (MarkLate(e, cluster) || MarkLateExclusions(e, cluster)) return;
@@ -293,7 +294,7 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   if ((!versions.empty() || !settings.empty()) && ++e.r().attempts < kMaxAttempts) {
     return e.RetryLater(kOwnSlot, kFinalRetry);
   }
-  if (RevivesServices(e, seen.world)) return;
+  if (ReviveServices(e, seen.world) == Flow::kWait) return;
   SayOutcome(e, seen.world, versions);
   ReportStack(e, seen.world);
   ReportHealth(e, seen.world);

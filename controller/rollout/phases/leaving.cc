@@ -183,7 +183,7 @@ void OnRestoringObserved(Engine& e, const World& world) {
   }
   if (MarkLate(e, world.cluster) || MarkLateExclusions(e, world.cluster)) return;
   if (HasReturned(e.r()) || WasDown(e)) {
-    if (RevivesServices(e, world)) return;
+    if (ReviveServices(e, world) == Flow::kWait) return;
     ReportStack(e, world);
   }
   std::vector<std::string> lines = WhoRunsWhat(e, world);

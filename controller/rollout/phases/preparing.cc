@@ -153,7 +153,7 @@ void SayWaived(Engine& e, const std::vector<CheckResult>& checks) {
 // Everything is there, and nothing has stopped. Where a person has asked for a pause that one comes
 // first: the rule asks once it is resumed.
 void BeginRolling(Engine& e) {
-  if (TrialRefuses(e)) return;
+  if (ApplyTrialResults(e) == Flow::kWait) return;
   const bool asks = AsksAtStart(e.plan());
   if (asks && PausesIfAsked(e)) return;
   e.r().resume_phase = Phase::kRolling;
@@ -261,7 +261,7 @@ void BeginWithBackup(Engine& e, const World& world) {
 
 void AdvancePrefetching(Engine& e) {
   StartPulls(e);
-  const bool trials_run = AwaitsTrials(e);
+  const bool trials_run = AdvanceTrials(e) == Flow::kWait;
   std::map<std::string, std::pair<std::string, std::string>> digest_of;  // image → digest, host
   for (int i = 0; i < e.slots(); ++i) {
     if (!e.plan().ChangesImages()) break;

@@ -179,7 +179,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     e.r().resume_phase = Phase::kRolling;
     if (PausesIfAsked(e) || AwaitsWindow(e)) return;
     StartPulls(e);
-    if (AwaitsImage(e, batch) || AwaitsTrialsOfBatch(e, batch)) return;
+    if (AwaitsImage(e, batch) || AdvanceTrialsOfBatch(e, batch) == Flow::kWait) return;
     // After a pause they run again, and a snapshot must not meet a member that restarts.
     const bool down = e.plan().StopsAll() && AnyStopped(e);
     if (!e.r().cleanup.policies().empty() && !e.r().cleanup.policies_stopped() && !down) {
@@ -222,7 +222,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     }
     Thaw(e);
   } else if (AllAt(e, batch, MemberStep::kRecovered)) {
-    if (AwaitFirstAnswers(e, batch)) return;
+    if (AwaitFirstAnswers(e, batch) == Flow::kWait) return;
     for (int i : batch) {
       e.StartCell(i, Cell::kRecover);
       if (e.member(i).wait) continue;
@@ -240,7 +240,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
 }  // namespace
 
 void AdvanceRolling(Engine& e) {
-  if (PauseIfDoneNodeFailed(e)) return;
+  if (PauseIfDoneNodeFailed(e) == Flow::kWait) return;
   if (!EnsureGroup(e)) {
     if (e.r().phase == Phase::kRolling) AdvanceCompanions(e);
     return;

@@ -113,7 +113,7 @@ void ReportCompanion(Engine& e, const World& world, const PlannedMember& compani
 
 }  // namespace
 
-bool RevivesServices(Engine& e, const World& world) {
+Flow ReviveServices(Engine& e, const World& world) {
   StackState& stack = e.r().stack;
   bool restarts = false;
   for (const StoppedService& service : FailedServices(e, world)) {
@@ -121,18 +121,18 @@ bool RevivesServices(Engine& e, const World& world) {
       restarts = true;
     } else if (std::ranges::count(stack.started, service.Path()) == 0) {
       StartService(e, service);
-      return true;
+      return Flow::kWait;
     }
   }
-  if (!restarts && stack.started.empty()) return false;
+  if (!restarts && stack.started.empty()) return Flow::kProceed;
   const Time since = stack.waiting_since.value_or(e.now());
   const Time until = since + (restarts ? kRestartBackoff : kServiceSettles);
   stack.waiting_since = since;
-  if (e.now() >= until) return false;
+  if (e.now() >= until) return Flow::kProceed;
   e.WaitFor(kOwnSlot, "the other services of the project to run again", until,
             {WaitKind::kContainerHealthy});
   e.RetryLater(kOwnSlot, kServiceSettles);
-  return true;
+  return Flow::kWait;
 }
 
 void OnServiceStarted(Engine& e, Outstanding action, const OperationEnd& end) {

@@ -6,12 +6,13 @@
 #include <string>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/flow.h"
 
 namespace drover::rollout {
 
-// Starts a service that has exited during the rollout, or waits for those that were started. If it
-// returns true, the caller observes again afterwards.
-bool RevivesServices(Engine& e, const World& world);
+// Starts a service that has exited during the rollout, or waits for those that were started. After
+// a wait, the caller observes again.
+Flow ReviveServices(Engine& e, const World& world);
 void OnServiceStarted(Engine& e, Outstanding action, const OperationEnd& end);
 // The agent of `host` is gone, and the rollout does not wait for it to start a service.
 void ForgetServiceStarts(Engine& e, const std::string& host);

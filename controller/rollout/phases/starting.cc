@@ -114,7 +114,7 @@ void OrderStart(Engine& e, int i) {
     InspectNode(e, i);
     return;
   }
-  if (AwaitsInspectionOfAllNodes(e)) return;
+  if (InspectAllNodes(e) == Flow::kWait) return;
   if (m.node.CanStartFormer()) {
     GiveUpCopies(e, i);
     e.Order(i, "start-former", UpService{planned.service, false, kept, false, m.node.former()},

@@ -1,6 +1,7 @@
 #include "controller/rollout/trial/trial_starts.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
@@ -27,10 +28,10 @@ bool NeedsTrial(const Engine& e, int i) {
          !m.skipped && !m.node.stopped() && !m.NewImageRan() && !e.plan().Reverts();
 }
 
-// True while node `i` has no result.
-bool AdvanceTrial(Engine& e, int i) {
-  if (!NeedsTrial(e, i) || e.plan().request.Waives(kTrialCheck)) return false;
-  if (e.Busy(i) || (e.plan().ChangesImages() && !e.member(i).prefetched)) return true;
+// Waits while node `i` has no result.
+Flow AdvanceTrial(Engine& e, int i) {
+  if (!NeedsTrial(e, i) || e.plan().request.Waives(kTrialCheck)) return Flow::kProceed;
+  if (e.Busy(i) || (e.plan().ChangesImages() && !e.member(i).prefetched)) return Flow::kWait;
   const PlannedMember& planned = e.planned(i);
   TrialStart trial{.service = planned.service,
                    .image = e.plan().ChangesImages() ? planned.to_image : "",
@@ -39,7 +40,7 @@ bool AdvanceTrial(Engine& e, int i) {
                    .timeout = e.rules().join_timeout};
   if (planned.volume == VolumeChange::kRestore) trial.backup = CopiesOf(e.plan());
   e.Order(i, "trial", std::move(trial), TrialOrderLimit(e, i));
-  return true;
+  return Flow::kWait;
 }
 
 // Nodes with the same result share a line.
@@ -92,20 +93,21 @@ void RemoveTrialCheck(Engine& e) {
 
 }  // namespace
 
-void StartTrials(Engine& e) { AwaitsTrials(e); }
+void StartTrials(Engine& e) { std::ignore = AdvanceTrials(e); }
 
-bool AwaitsTrials(Engine& e) {
+Flow AdvanceTrials(Engine& e) {
   bool waits = false;
-  for (int i = 0; i < e.members(); ++i) waits = AdvanceTrial(e, i) || waits;
-  return waits;
+  for (int i = 0; i < e.members(); ++i) waits = AdvanceTrial(e, i) == Flow::kWait || waits;
+  return waits ? Flow::kWait : Flow::kProceed;
 }
 
-bool AwaitsTrialsOfBatch(Engine& e, const std::vector<int>& batch) {
+Flow AdvanceTrialsOfBatch(Engine& e, const std::vector<int>& batch) {
   // Nodes that are down come first.
-  if (std::ranges::any_of(batch, [&e](int i) { return e.member(i).node.stopped(); })) return false;
+  if (std::ranges::any_of(batch, [&e](int i) { return e.member(i).node.stopped(); }))
+    return Flow::kProceed;
   bool waits = false;
-  for (const int i : batch) waits = AdvanceTrial(e, i) || waits;
-  return waits || TrialRefuses(e);
+  for (const int i : batch) waits = AdvanceTrial(e, i) == Flow::kWait || waits;
+  return waits ? Flow::kWait : ApplyTrialResults(e);
 }
 
 void OnTrialEnded(Engine& e, int i, const OperationEnd& end) {
@@ -125,14 +127,14 @@ void OnTrialEnded(Engine& e, int i, const OperationEnd& end) {
   m.start_check = check;
 }
 
-bool TrialRefuses(Engine& e) {
+Flow ApplyTrialResults(Engine& e) {
   const std::optional<CheckResult> check = TrialCheck(e);
-  if (!check) return false;
+  if (!check) return Flow::kProceed;
   const bool is_new = FindCheck(e.r().checks, kTrialCheck) == nullptr;
   if (is_new) e.r().checks.push_back(*check);
   Replace(*check, &e.r().checks);
   if (is_new && check->verdict == Verdict::kWaived) SayWaived(e, {*check});
-  if (check->verdict != Verdict::kBlock) return false;
+  if (check->verdict != Verdict::kBlock) return Flow::kProceed;
   if (e.r().phase == Phase::kRolling || e.plan().undo) {
     // It does not block the cleanup, and the next stop gets a trial of its own.
     RemoveTrialCheck(e);
@@ -144,7 +146,7 @@ bool TrialRefuses(Engine& e) {
     BeginRestore(e, Phase::kFailed,
                  "the trial start failed, so nothing was stopped: " + check->evidence);
   }
-  return true;
+  return Flow::kWait;
 }
 
 void ForgetTrials(Engine& e) {

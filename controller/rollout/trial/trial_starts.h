@@ -4,19 +4,20 @@
 #define DROVER_CONTROLLER_ROLLOUT_TRIAL_TRIAL_STARTS_H_
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/flow.h"
 
 namespace drover::rollout {
 
 // Orders the trials of all nodes whose image is there.
 void StartTrials(Engine& e);
-// The same. True while one is running.
-bool AwaitsTrials(Engine& e);
+// The same, and waits while one is running.
+Flow AdvanceTrials(Engine& e);
 // For the current batch, whose definitions may have changed in a pause.
-bool AwaitsTrialsOfBatch(Engine& e, const std::vector<int>& batch);
+Flow AdvanceTrialsOfBatch(Engine& e, const std::vector<int>& batch);
 void OnTrialEnded(Engine& e, int i, const OperationEnd& end);
 
-// Lists the results among the checks. True if one has failed: then the rollout ends or pauses.
-bool TrialRefuses(Engine& e);
+// Lists the results among the checks. If one has failed, the rollout ends or pauses.
+Flow ApplyTrialResults(Engine& e);
 
 // After a pause. Nodes that are still to be stopped get another trial.
 void ForgetTrials(Engine& e);
