@@ -247,6 +247,7 @@ bool OnFreshClusterObserved(Engine& e, const World& world);
 
 // finishing.cc
 void AdvanceFinishing(Engine& e);
+void ReportComparison(Engine& e, const World& world);
 void OnFinishingObserved(Engine& e, const Observed& seen);
 void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& error);
 

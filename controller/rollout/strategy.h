@@ -4,6 +4,7 @@
 
 #include <span>
 #include <string>
+#include <vector>
 
 #include "controller/rollout/event.h"
 #include "controller/rollout/gate/stop_gate.h"
@@ -17,6 +18,9 @@ struct NodePoll {
 };
 
 struct Steps {
+  std::vector<CheckResult> (*preflight)(const Plan& plan, const World& world);
+  // The plan is stale if the cluster has changed since. What is rolled back or repaired often has.
+  bool needs_planned_state = true;
   // The preflight checks have passed.
   void (*begin)(Engine& e, const World& world);
   // The images are on the hosts, and `world` describes them.
@@ -32,6 +36,8 @@ struct Steps {
   // A batch has failed, and the rollout pauses. Returns an addition to the reason.
   std::string (*on_failure)(Engine& e);
   void (*finish)(Engine& e);
+  // Adds to the outcome what the cluster contains, and whether it works.
+  void (*report)(Engine& e, const World& world);
 };
 
 Steps RollingSteps();

@@ -21,7 +21,6 @@
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/restore.h"
-#include "controller/rollout/repair/repair_steps.h"
 #include "controller/rollout/rollback/snapshot_loss.h"
 
 namespace drover::rollout {
@@ -215,7 +214,25 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   }
   AddMembershipChanges(e, world);
   AddBackupsInVolumes(e);
-  if (e.plan().request.repair) return;
+  e.steps().report(e, world);
+  e.r().outcome.insert(e.r().outcome.end(), repository.begin(), repository.end());
+}
+
+// Every member is done; what is left to do has a limit.
+void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_when) {
+  if (e.Stalled(e.rules().recover_stall)) {
+    e.r().resume_phase = Phase::kFinishing;
+    return Pause(e, "every node is done, but for " + FormatDuration(e.rules().recover_stall) +
+                        " the final cleanup and verification failed: " + error);
+  }
+  e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
+            ends_when);
+  e.RetryLater(kOwnSlot, kFinalRetry);
+}
+
+}  // namespace
+
+void ReportComparison(Engine& e, const World& world) {
   e.r().outcome.push_back(CompareSettings(e, world));
   for (std::string& line : CompareContents(e, world)) e.r().outcome.push_back(std::move(line));
   AddRedIndexes(e, world.cluster);
@@ -236,22 +253,9 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   } else if (!e.plan().undo) {
     e.r().outcome.push_back(Routine(e, "backup: " + DescribeBackup(e.plan())));
   }
-  e.r().outcome.insert(e.r().outcome.end(), repository.begin(), repository.end());
+  ReportStack(e, world);
+  ReportHealth(e, world);
 }
-
-// Every member is done; what is left to do has a limit.
-void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_when) {
-  if (e.Stalled(e.rules().recover_stall)) {
-    e.r().resume_phase = Phase::kFinishing;
-    return Pause(e, "every node is done, but for " + FormatDuration(e.rules().recover_stall) +
-                        " the final cleanup and verification failed: " + error);
-  }
-  e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
-            ends_when);
-  e.RetryLater(kOwnSlot, kFinalRetry);
-}
-
-}  // namespace
 
 void AdvanceFinishing(Engine& e) {
   if (PauseIfDoneNodeFailed(e) == Flow::kWait) return;
@@ -296,9 +300,6 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   }
   if (ReviveServices(e, seen.world) == Flow::kWait) return;
   SayOutcome(e, seen.world, versions);
-  ReportStack(e, seen.world);
-  ReportHealth(e, seen.world);
-  if (e.plan().request.repair) SayRepairOutcome(e, seen.world);
   const std::string left = CompanionsLeft(e);
   if (!left.empty()) e.r().outcome.push_back("companions left as they were (skipped): " + left);
   AddUndone(e, seen.world);

@@ -10,7 +10,6 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/windows.h"
-#include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/trial/trial_starts.h"
 
@@ -199,7 +198,7 @@ void AdvanceChecking(Engine& e) {
     e.WaitFor(kOwnSlot, "the preflight checks", std::nullopt, {WaitKind::kObservation});
   }
   ObserveWorld look = ObserveWorld::ForPreflight();
-  look.with_repository = !e.plan().undo && !e.plan().request.repair;
+  look.with_repository = e.steps().needs_planned_state;
   look.with_operations = e.plan().undo ? e.plan().undo->tier == 2 : e.plan().StopsAll();
   look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
   look.with_images = e.plan().undo.has_value();
@@ -209,10 +208,7 @@ void AdvanceChecking(Engine& e) {
 void OnCheckingObserved(Engine& e, const World& world) {
   if (AwaitsAgents(e, world)) return;
   const Plan& plan = e.plan();
-  std::vector<CheckResult> checks = plan.undo ? RunUndoChecks(plan, world)
-                                    : plan.request.repair
-                                        ? RunRepairChecks(plan, world)
-                                        : RunChecks(plan.request, plan.spec, world);
+  std::vector<CheckResult> checks = e.steps().preflight(plan, world);
   const ClusterSpec schedule = WithCurrentSchedule(plan, world);
   Replace(CheckWindows(plan.request, schedule, world, plan.ExpectedInWindow()), &checks);
   Replace(CheckPin(plan.request, schedule, world), &checks);
@@ -221,9 +217,8 @@ void OnCheckingObserved(Engine& e, const World& world) {
     e.r().changes = lost;
     return Refuse(e, Refused::kHosts, world, "the agent of " + lost.front() + " is not connected");
   }
-  // What is to be undone or repaired is seldom as it was.
   const auto changes =
-      plan.undo || plan.request.repair
+      !e.steps().needs_planned_state
           ? std::vector<std::string>()
           : Differences(e.plan().fingerprint,
                         NamedAsPlanned(e.plan().fingerprint, Fingerprint(e.plan().spec, world)));
@@ -240,7 +235,7 @@ void OnCheckingObserved(Engine& e, const World& world) {
     return Refuse(e, Refused::kStale, world, "the plan is stale: " + lost);
   }
   for (const HomelessReplicas& shard : FindRedShards(world.cluster)) {
-    if (plan.undo || plan.request.repair || std::ranges::count(plan.homeless, shard) > 0) continue;
+    if (!e.steps().needs_planned_state || std::ranges::count(plan.homeless, shard) > 0) continue;
     e.r().changes = {"index " + shard.index + " has turned red"};
     return Refuse(e, Refused::kStale, world, "the plan is stale: " + e.r().changes.front());
   }

@@ -4,7 +4,9 @@
 
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/health/watching.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/repair/repair_plan.h"
 
@@ -37,52 +39,10 @@ void BeginRepair(Engine& e, const World& world) {
   EnterAtBoundary(e, Phase::kPrefetching);
 }
 
-}  // namespace
-
-Steps RepairSteps(Steps steps) {
-  steps.begin = BeginRepair;
-  steps.check_images = [](Engine& e, const World& /*world*/) { BeginRolling(e); };
-  return steps;
-}
-
-RuleVerdict RepairStillFits(const StopGate& gate) {
-  const Engine& e = gate.e;
-  if (!e.plan().request.repair) return verdict::Pass{};
-  for (const int i : gate.batch) {
-    const PlannedMember& planned = e.planned(i);
-    std::string why = WhyRepairDoesNotFit(e.plan(), planned, gate.world);
-    // It has connected only after this observation.
-    const HostView* host = gate.world.Host(planned.host);
-    if (!why.empty() && host != nullptr && !host->connected) return verdict::Wait{{why}};
-    if (why.empty() && RunsWithoutRepair(e, i, gate.world) &&
-        ContainerAsPlanned(e, i, gate.world) == nullptr)
-      why = planned.name + " runs again without the repair";
-    if (!why.empty())
-      return verdict::End{Phase::kFailed,
-                          why + "; to see what is left to do: drover repair " + e.plan().spec.name};
-  }
-  return verdict::Pass{};
-}
-
-bool AdoptRecoveredNode(Engine& e, int i, const World& world) {
-  if (!e.plan().request.repair || !RunsWithoutRepair(e, i, world)) return false;
-  MemberState& m = e.member(i);
-  m.container = ContainerAsPlanned(e, i, world)->id;
-  m.node.Recreated();
-  m.watch.retried_at = e.now();
-  e.Say("member.upgraded", e.planned(i).name + " runs again by itself, on " + e.plan().Target(), i);
-  e.EnterStep(i, MemberStep::kJoined);
-  return true;
-}
-
-bool RepairHasSettled(Engine& e, const ClusterObservation& cluster, const std::string& mark) {
-  const HealthView& health = cluster.health;
-  return e.plan().request.repair &&
-         health.initializing + health.in_flight_fetch + health.pending_tasks == 0 &&
-         e.Stalled(mark, kShardsSettle);
-}
-
-void SayRepairOutcome(Engine& e, const World& world) {
+// There are no counts from before to compare with.
+void ReportRepair(Engine& e, const World& world) {
+  ReportStack(e, world);
+  ReportHealth(e, world);
   const ClusterObservation& cluster = world.cluster;
   std::vector<StackProblem>& problems = e.r().stack.problems;
   const auto is_target = [&e](const NodeView& node) { return node.version == e.plan().Target(); };
@@ -123,6 +83,54 @@ void SayRepairOutcome(Engine& e, const World& world) {
     e.r().outcome.push_back(Routine(e, "the data of " + e.planned(i).name + " from before is in " +
                                            m.backup.path() + m.aside + " on " + e.planned(i).host));
   }
+}
+
+}  // namespace
+
+Steps RepairSteps(Steps steps) {
+  steps.preflight = RunRepairChecks;
+  steps.needs_planned_state = false;
+  steps.report = ReportRepair;
+  steps.begin = BeginRepair;
+  steps.check_images = [](Engine& e, const World& /*world*/) { BeginRolling(e); };
+  return steps;
+}
+
+RuleVerdict RepairStillFits(const StopGate& gate) {
+  const Engine& e = gate.e;
+  if (!e.plan().request.repair) return verdict::Pass{};
+  for (const int i : gate.batch) {
+    const PlannedMember& planned = e.planned(i);
+    std::string why = WhyRepairDoesNotFit(e.plan(), planned, gate.world);
+    // It has connected only after this observation.
+    const HostView* host = gate.world.Host(planned.host);
+    if (!why.empty() && host != nullptr && !host->connected) return verdict::Wait{{why}};
+    if (why.empty() && RunsWithoutRepair(e, i, gate.world) &&
+        ContainerAsPlanned(e, i, gate.world) == nullptr)
+      why = planned.name + " runs again without the repair";
+    if (!why.empty())
+      return verdict::End{Phase::kFailed,
+                          why + "; to see what is left to do: drover repair " + e.plan().spec.name};
+  }
+  return verdict::Pass{};
+}
+
+bool AdoptRecoveredNode(Engine& e, int i, const World& world) {
+  if (!e.plan().request.repair || !RunsWithoutRepair(e, i, world)) return false;
+  MemberState& m = e.member(i);
+  m.container = ContainerAsPlanned(e, i, world)->id;
+  m.node.Recreated();
+  m.watch.retried_at = e.now();
+  e.Say("member.upgraded", e.planned(i).name + " runs again by itself, on " + e.plan().Target(), i);
+  e.EnterStep(i, MemberStep::kJoined);
+  return true;
+}
+
+bool RepairHasSettled(Engine& e, const ClusterObservation& cluster, const std::string& mark) {
+  const HealthView& health = cluster.health;
+  return e.plan().request.repair &&
+         health.initializing + health.in_flight_fetch + health.pending_tasks == 0 &&
+         e.Stalled(mark, kShardsSettle);
 }
 
 }  // namespace drover::rollout

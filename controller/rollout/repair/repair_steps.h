@@ -17,9 +17,6 @@ bool AdoptRecoveredNode(Engine& e, int i, const World& world);
 // Whether the shards have come as far as they can. They may have been unassigned before the repair.
 bool RepairHasSettled(Engine& e, const ClusterObservation& cluster, const std::string& mark);
 
-// After ReportStack. There are no counts from before to compare with.
-void SayRepairOutcome(Engine& e, const World& world);
-
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_REPAIR_REPAIR_STEPS_H_

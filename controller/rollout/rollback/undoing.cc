@@ -53,6 +53,8 @@ void OnUndoChecked(Engine& e, const World& world) {
 }  // namespace
 
 Steps RollbackSteps(Steps steps) {
+  steps.preflight = RunUndoChecks;
+  steps.needs_planned_state = false;
   steps.begin = OnUndoChecked;
   steps.check_images = OnRollbackImagesSeen;
   return steps;

@@ -129,14 +129,19 @@ GateVerdict MayStopNow(const Engine& e, const std::vector<int>& stopping,
 }
 
 Steps RollingSteps() {
-  return {.begin = BeginWithBackup,
+  const auto preflight = [](const Plan& plan, const World& world) {
+    return RunChecks(plan.request, plan.spec, world);
+  };
+  return {.preflight = preflight,
+          .begin = BeginWithBackup,
           .check_images = CheckNewImages,
           .gate = kRollingGate,
           .may_begin = [](const Engine&, int) { return true; },
           .left = {AskWhetherLeft, LookAtLingering},
           .joined = {AskWhetherJoined, OnJoinContainer},
           .on_failure = DescribeReturn,
-          .finish = AdvanceFinishing};
+          .finish = AdvanceFinishing,
+          .report = ReportComparison};
 }
 
 }  // namespace drover::rollout
