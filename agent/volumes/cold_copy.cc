@@ -12,6 +12,7 @@
 #include "agent/volumes/descriptor.h"
 #include "agent/volumes/translog.h"
 #include "common/base/files.h"
+#include "common/base/return_backup.h"
 #include "common/crypto/crypto.h"
 
 namespace drover::agent {
@@ -22,8 +23,6 @@ using nlohmann::json;
 
 // Left free beside a copy.
 constexpr uint64_t kSpare = 64 * 1024 * 1024;
-// A temporary copy is not worth a longer stop.
-constexpr uint64_t kMostTemporaryBytes = uint64_t{1} << 30;
 // Before the name of a copy that is being removed; no copy's name begins with a dot.
 constexpr char kRemoving[] = ".removing-";
 
@@ -109,7 +108,7 @@ StatusOr<ColdCopies::Copy> FillCopy(ColdCopies::Copy copy, const BackupCost& cos
                               " is empty and was not backed up: an OpenSearch data directory is "
                               "never empty, so check that its disk is mounted");
   }
-  if (copy.temporary && cost.copied_bytes > kMostTemporaryBytes) {
+  if (copy.temporary && cost.copied_bytes > kMostCopiedForReturn) {
     return FailedPrecondition(source +
                               " was not backed up: " + std::to_string(cost.copied_bytes >> 20) +
                               " MiB of it cannot be linked, and a copy would keep the node down");

@@ -242,8 +242,8 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   view.image_id = service.image_id();
   view.built = service.built();
   if (const pb::BackupEstimate& backup = service.backup(); service.has_backup()) {
-    view.backup = {backup.links(),  backup.copied_bytes(), backup.directory(),
-                   backup.device(), backup.free_bytes(),   backup.on_data_disk()};
+    view.backup = {backup.copied_bytes(), backup.directory(), backup.device(), backup.free_bytes(),
+                   backup.on_data_disk()};
   }
   if (service.has_restore_obstacle()) view.restore_obstacle = service.restore_obstacle();
   if (service.has_node()) view.node = ToNodeFacts(service.node());

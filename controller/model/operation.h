@@ -354,7 +354,6 @@ struct ContainerComparison {
 
 // What a backup of a node's data would cost.
 struct BackupEstimate {
-  bool links = false;  // hard links are possible
   uint64_t copied_bytes = 0;
   // Where it would be written, and the ID and free space of that file system.
   std::string directory = {};

@@ -289,6 +289,8 @@ void TryDebtLater(Engine& e);
 void NoteLeftFile(Engine& e, int i, const OperationEnd& end);
 // The same of every member and companion, from what is seen.
 void AddFilesAhead(Engine& e, const World& world, std::vector<std::string>* lines);
+// The revert of a tier 1 rollback returns to two versions.
+void AddSharedFilesOfRevert(Engine& e);
 
 // leaving.cc: what a rollout leaves behind, from what is seen
 void OnRestoringObserved(Engine& e, const World& world);

@@ -79,7 +79,7 @@ rollout::ContainerView SimHost::Container() const {
 rollout::ProjectView SimHost::Project() const {
   rollout::ServiceView service;
   service.comparison.emplace();
-  service.backup = {.links = true, .free_bytes = uint64_t{1} << 40};
+  service.backup = {.free_bytes = uint64_t{1} << 40};
   service.name = service_;
   service.image = file_image_;
   service.container = Container();

@@ -266,10 +266,8 @@ void ReportHealth(Engine& e, const World& world) {
       e.plan().ChangesImages() ? e.r().stack.problems.push_back({line})
                                : e.r().outcome.push_back(line);
     }
-    const auto reported =
-        world.reports.find(Place({planned.host, planned.project, planned.service, ""}));
-    const bool has_ports = reported != world.reports.end() && reported->second &&
-                           IsPortOpen(*reported->second).has_value();
+    const auto* reported = ReportOf(world, {planned.host, planned.project, planned.service, ""});
+    const bool has_ports = reported != nullptr && *reported && IsPortOpen(**reported).has_value();
     if (!has_ports && planned.baseline.endpoint.empty() && !e.plan().undo &&
         !e.plan().request.repair)
       unchecked.push_back(planned.name);

@@ -6,6 +6,10 @@
 
 namespace drover::rollout {
 
+// How old the look at the cluster may be that a stop rests on. An order that reaches its host
+// later, after its agent or the controller was away, is refused there, and the gate is asked again.
+inline constexpr Millis kGateHolds{5'000};
+
 // What the next container of the member has to have; `new_image`: of the image that it goes to.
 Kept KeptOf(const Engine& e, int i, bool new_image);
 // Orders its stop. Its host refuses it where `kept` would not come back.

@@ -16,9 +16,6 @@
 namespace drover::rollout {
 namespace {
 
-// How old the look at the cluster may be that a stop rests on. An order that reaches its host
-// later, after its agent or the controller was away, is refused there, and the gate is asked again.
-constexpr Millis kGateHolds{5'000};
 constexpr int kMaxReturns = 5;
 constexpr Millis kEngineRetry{5'000};
 constexpr Millis kEditLimit{120'000};

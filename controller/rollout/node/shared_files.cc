@@ -183,4 +183,14 @@ void AddFilesAhead(Engine& e, const World& world, std::vector<std::string>* line
   AddNeighboursAhead(e, world, lines);
 }
 
+void AddSharedFilesOfRevert(Engine& e) {
+  for (const PlannedMember& other : e.plan().others) {
+    const auto edited = std::ranges::find_if(
+        e.plan().members, [&other](const PlannedMember& one) { return SharesFile(one, other); });
+    if (edited == e.plan().members.end()) continue;
+    e.r().outcome.push_back(Beginning(other) + "names " + edited->to_image +
+                            " again; `docker compose up` there would start it with that image");
+  }
+}
+
 }  // namespace drover::rollout

@@ -112,19 +112,6 @@ void NoteRepository(Engine& e, const World& world) {
   e.r().outcome.push_back(std::move(text));
 }
 
-// The revert of a tier 1 rollback returns to two versions.
-void AddSharedFilesOfRevert(Engine& e) {
-  for (const PlannedMember& other : e.plan().others) {
-    const auto edited = std::ranges::find_if(e.plan().members, [&other](const PlannedMember& one) {
-      return one.host == other.host && one.project == other.project &&
-             std::ranges::count(one.along, other.service) > 0;
-    });
-    if (edited == e.plan().members.end()) continue;
-    e.r().outcome.push_back("the file of " + other.name + " names " + edited->to_image +
-                            " again; `docker compose up` there would start it with that image");
-  }
-}
-
 // Of a rollback: what it cost, and what is kept of before.
 void AddUndone(Engine& e, const World& world) {
   if (!e.plan().undo) return;

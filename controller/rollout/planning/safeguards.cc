@@ -4,6 +4,7 @@
 #include <map>
 
 #include "common/base/capabilities.h"
+#include "common/base/return_backup.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/health/node_health.h"
@@ -28,9 +29,8 @@ std::string WhyNoReturn(const World& world, const Plan& plan, const PlannedMembe
   if (node.data_path.empty()) return "the node is not in the cluster now";
   if (!plan.ChangesVersion()) return "";
   if (!service->backup) return "the agent cannot read the data";
-  // Agents copy twice as much, so that the data may grow until the stop.
-  constexpr uint64_t kMostCopied = uint64_t{512} << 20;
-  return service->backup->copied_bytes <= kMostCopied
+  // The data may grow until the stop.
+  return service->backup->copied_bytes <= kMostCopiedForReturn / 2
              ? ""
              : "too much of the data cannot be backed up with hard links";
 }

@@ -49,8 +49,8 @@ bool BlamesContainer(const MemberFailure& failure) {
 
 bool ServesNobody(const Engine& e, int i, const World& world) {
   const PlannedMember& node = e.planned(i);
-  const auto found = world.reports.find(Place({node.host, node.project, node.service, ""}));
-  return found != world.reports.end() && HealthOf(found->second, e.now()).needs_start;
+  const auto* reported = ReportOf(world, {node.host, node.project, node.service, ""});
+  return reported != nullptr && HealthOf(*reported, e.now()).needs_start;
 }
 
 }  // namespace

@@ -11,7 +11,6 @@ namespace {
 
 constexpr Millis kCompareLimit{10 * 60'000};
 constexpr Millis kRestoreLimit{4 * 3'600'000};
-constexpr Millis kObservationHolds{5'000};
 constexpr Millis kLongestWaitForStop{60'000};
 
 // The step of the node that is furthest behind; kNone if no return has begun.
@@ -77,7 +76,7 @@ void OrderReturnStep(Engine& e, int i, bool has_manager) {
   const NodeUse use = ForbiddenUse(e, has_manager);
   if (m.return_step == ReturnStep::kStop) {
     m.node.FoundDown();
-    OrderStop(e, i, "stop-failed", {}, is_full ? std::nullopt : std::optional(kObservationHolds));
+    OrderStop(e, i, "stop-failed", {}, is_full ? std::nullopt : std::optional(kGateHolds));
   } else if (m.return_step < ReturnStep::kCompared) {
     e.Order(i, "compare", CompareVolume{node.service, backup, use}, kCompareLimit);
   } else {

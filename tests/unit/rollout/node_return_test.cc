@@ -17,7 +17,7 @@ class NodeReturnTest : public ::testing::Test {
  protected:
   NodeReturnTest() {
     for (HostView& host : world_.hosts) host.capabilities.insert(capability::kNodeReturn);
-    for (auto& [key, project] : world_.projects) project.services[0].backup = {.links = true};
+    for (auto& [key, project] : world_.projects) project.services[0].backup.emplace();
   }
 
   Plan MakeIt() const {

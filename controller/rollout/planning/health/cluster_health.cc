@@ -109,8 +109,8 @@ ClusterHealth JudgeCluster(const ClusterSpec& spec, const World& world, bool wri
 const std::optional<ContainerView>& JudgedContainer(const Match& match, const World& world) {
   static const std::optional<ContainerView> none;
   if (match.service != nullptr) return match.service->container;
-  const auto reported = world.reports.find(Place(*match.spec));
-  return reported == world.reports.end() ? none : reported->second;
+  const auto* reported = ReportOf(world, *match.spec);
+  return reported == nullptr ? none : *reported;
 }
 
 std::string Name(ClusterState state) {

@@ -42,6 +42,11 @@ void AddReports(const ClusterSpec& spec, const HostView& host, ContainerReports*
   }
 }
 
+const std::optional<ContainerView>* ReportOf(const World& world, const MemberSpec& node) {
+  const auto found = world.reports.find(Place(node));
+  return found == world.reports.end() ? nullptr : &found->second;
+}
+
 health::ContainerFacts FactsOf(const std::optional<ContainerView>& container, Time now) {
   if (!container) return {};
   return {.state = container->state,
@@ -75,10 +80,10 @@ health::NodeHealth HealthOf(const std::optional<ContainerView>& container, Time 
 health::NodeHealth HealthOf(const Match& match, const ClusterSpec& spec, const World& world) {
   health::Facts facts{.in_cluster = IsInCluster(match, spec, world),
                       .limit = spec.rules.join_timeout};
-  const auto reported = world.reports.find(Place(*match.spec));
-  if (match.service == nullptr && reported == world.reports.end()) return health::JudgeNode(facts);
+  const auto* reported = ReportOf(world, *match.spec);
+  if (match.service == nullptr && reported == nullptr) return health::JudgeNode(facts);
   const std::optional<ContainerView>& container =
-      match.service != nullptr ? match.service->container : reported->second;
+      match.service != nullptr ? match.service->container : *reported;
   facts.container = FactsOf(container, world.at);
   facts.waited = facts.container->age;
   // A node that publishes no port may listen on a loopback address on purpose.

@@ -73,7 +73,7 @@ TEST(P19Test, CountsWhatTheBackupCannotLink) {
   Node(world, "os-2").disk_used_percent = 65;
   Node(world, "os-2").disk_free_bytes = 350 << 20;
   auto& backup = testing::Project(world, "h2").services[0].backup;
-  backup = {.links = true, .copied_bytes = 300 << 20, .on_data_disk = true};
+  backup = {.copied_bytes = 300 << 20, .on_data_disk = true};
   PlanRequest request = testing::UpgradeRequest();
   request.strategy = Strategy::kFull;
   ExpectBlocks(RunOne("P19", world, testing::HealthySpec(), request),

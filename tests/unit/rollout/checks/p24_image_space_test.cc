@@ -64,8 +64,7 @@ TEST(P24Test, NoRoomForTheColdCopies) {
 TEST(P24Test, CountsWhatCannotBeLinkedOnTheDiskThatGetsIt) {
   World world = OldMajorWorld();
   auto& backup = testing::Project(world, "h2").services[0].backup;
-  backup = {
-      .links = true, .copied_bytes = 300 << 20, .directory = "/mnt/data", .free_bytes = 350 << 20};
+  backup = {.copied_bytes = 300 << 20, .directory = "/mnt/data", .free_bytes = 350 << 20};
   ExpectBlocks(ToTheNextMajor(world), "350 MB at /mnt/data, but the volume backups need 364 MB");
   backup->free_bytes = kGiga;
   ExpectPasses(ToTheNextMajor(world), "free space for the volume backups");
