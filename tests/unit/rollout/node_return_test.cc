@@ -125,6 +125,28 @@ TEST_F(NodeReturnTest, ThePlanNamesTheNodesThatCannotReturn) {
   EXPECT_EQ(h.Count("CopyVolume os-1") + h.Count("CopyVolume os-2"), 0);
 }
 
+TEST_F(NodeReturnTest, AnAbortEndsIfTheClusterWentDownAfterItsSettingsWereSeenRestored) {
+  Harness h = FailingAt(0);
+  bool is_lost = true;
+  bool is_down = false;
+  h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
+    if (std::holds_alternative<PutSettings>(action.action) &&
+        (is_down || std::exchange(is_lost, false)))
+      return CallEnded{action.id, "no answer"};
+    if (!is_down || !std::holds_alternative<ObserveWorld>(action.action)) return std::nullopt;
+    World world = h.Now();
+    world.cluster = {};
+    world.cluster_error = "no answer";
+    return Observed{action.id, world};
+  };
+  h.Run();
+  ASSERT_TRUE(HasReturned(h.rollout()));
+  is_down = true;
+  h.Ask(Request::kAbort);
+  h.Run([&h, until = h.now() + Millis(60'000)] { return h.now() > until; });
+  EXPECT_EQ(h.rollout().phase, Phase::kAborted);
+}
+
 TEST_F(NodeReturnTest, AnOptionLeavesTheNode) {
   request_.leave_failed = true;
   Harness h = FailingAt(0);
