@@ -61,7 +61,8 @@ std::string JsonField(std::string_view line, const std::string& name) {
 }
 
 LogLevel LevelNamed(std::string_view word) {
-  if (word == "INFO" || word == "DEBUG" || word == "TRACE") return LogLevel::kInfo;
+  if (word == "INFO" || word == "DEBUG" || word == "TRACE" || word == "DEPRECATION")
+    return LogLevel::kInfo;
   if (word == "WARN" || word == "warning") return LogLevel::kWarning;
   return word == "ERROR" || word == "FATAL" ? LogLevel::kError : LogLevel::kNone;
 }

@@ -14,26 +14,43 @@ auto* FindIn(Range& range, Predicate predicate) {
 }
 
 struct NameOfVerb {
-  std::string operator()(const PullImage&) const { return "PullImage"; }
-  std::string operator()(const SetImage&) const { return "SetImage"; }
-  std::string operator()(const RestoreFile&) const { return "RestoreFile"; }
-  std::string operator()(const StopService&) const { return "StopService"; }
-  std::string operator()(const UpService&) const { return "UpService"; }
-  std::string operator()(const DownProject&) const { return "DownProject"; }
-  std::string operator()(const CopyVolume&) const { return "CopyVolume"; }
-  std::string operator()(const RestoreVolume&) const { return "RestoreVolume"; }
-  std::string operator()(const SetAsideVolume&) const { return "SetAsideVolume"; }
-  std::string operator()(const RunHook&) const { return "RunHook"; }
-  std::string operator()(const TrialStart&) const { return "TrialStart"; }
-  std::string operator()(const CompareVolume&) const { return "CompareVolume"; }
-  std::string operator()(const RestoreContainer&) const { return "RestoreContainer"; }
-  std::string operator()(const ReleaseBackup&) const { return "ReleaseBackup"; }
-  std::string operator()(const AwaitAnswer&) const { return "AwaitAnswer"; }
+  struct Names {
+    const char* name;
+    const char* words;
+  };
+  Names operator()(const PullImage&) const { return {"PullImage", "the image pull"}; }
+  Names operator()(const SetImage&) const { return {"SetImage", "the edit of the Compose file"}; }
+  Names operator()(const RestoreFile&) const {
+    return {"RestoreFile", "the restore of the Compose file"};
+  }
+  Names operator()(const StopService&) const { return {"StopService", "the stop"}; }
+  Names operator()(const UpService&) const { return {"UpService", "the start"}; }
+  Names operator()(const DownProject&) const { return {"DownProject", "the stop of the project"}; }
+  Names operator()(const CopyVolume&) const { return {"CopyVolume", "the volume backup"}; }
+  Names operator()(const RestoreVolume&) const {
+    return {"RestoreVolume", "the restore of the volume"};
+  }
+  Names operator()(const SetAsideVolume&) const {
+    return {"SetAsideVolume", "the move of the data"};
+  }
+  Names operator()(const RunHook&) const { return {"RunHook", "the hook"}; }
+  Names operator()(const TrialStart&) const { return {"TrialStart", "the trial start"}; }
+  Names operator()(const CompareVolume&) const {
+    return {"CompareVolume", "the comparison with the backup"};
+  }
+  Names operator()(const RestoreContainer&) const {
+    return {"RestoreContainer", "the restore of the container"};
+  }
+  Names operator()(const ReleaseBackup&) const {
+    return {"ReleaseBackup", "the removal of the backup"};
+  }
+  Names operator()(const AwaitAnswer&) const { return {"AwaitAnswer", "the status request"}; }
 };
 
 }  // namespace
 
-std::string VerbName(const Verb& verb) { return std::visit(NameOfVerb{}, verb); }
+std::string VerbName(const Verb& verb) { return std::visit(NameOfVerb{}, verb).name; }
+std::string OperationInWords(const Verb& verb) { return std::visit(NameOfVerb{}, verb).words; }
 
 bool IsCancelable(const Verb& verb) {
   return std::holds_alternative<PullImage>(verb) || std::holds_alternative<CopyVolume>(verb) ||

@@ -149,6 +149,7 @@ bool IsCancelable(const Verb& verb);
 
 // "PullImage", "SetImage", …: as a host's policy file spells it.
 std::string VerbName(const Verb& verb);
+std::string OperationInWords(const Verb& verb);  // "the trial start"
 
 // What the controller orders. `host` is the host's name, `project` the Compose project's.
 struct OperationOrder {

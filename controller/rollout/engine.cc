@@ -108,7 +108,7 @@ OperationId Engine::Order(int i, const std::string& step, Verb verb, Millis limi
   start.order.verb = std::move(verb);
   start.order.deadline = now_ + limit;
   if (begin_within) start.order.begin_by = now_ + *begin_within;
-  const std::string name = VerbName(start.order.verb);
+  const std::string name = OperationInWords(start.order.verb);
   const OperationId id = Do(i, step, std::move(start));
   const bool lost = Lost(to.host);
   WaitFor(i,

@@ -109,7 +109,7 @@ struct Dispatch {
     for (const Outstanding& o : e.r().outstanding) {
       const auto* start = std::get_if<StartOperation>(&o.action);
       if (start == nullptr || start->order.host != host || o.member < 0) continue;
-      const std::string verb = VerbName(start->order.verb);
+      const std::string verb = OperationInWords(start->order.verb);
       e.WaitFor(o.member, verb + " on " + host, start->order.deadline,
                 {WaitKind::kOperation, verb});
     }

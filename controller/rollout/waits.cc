@@ -24,7 +24,7 @@ struct ActionWords {
               {WaitKind::kAgentConnects, host},
               {}};
     }
-    const std::string verb = VerbName(start.order.verb);
+    const std::string verb = OperationInWords(start.order.verb);
     return {verb + " on " + start.order.host, {WaitKind::kOperation, verb}, start.order.deadline};
   }
   Words operator()(const CancelOperation&) const { return {"a cancel", {WaitKind::kCluster}, {}}; }

@@ -113,7 +113,7 @@ void FailNode(Engine& e, int i, const health::NodeHealth& health, const std::str
       .root_cause = health.root_cause};
 }
 
-std::string DescribeFailures(const Engine& e) {
+std::string DescribeFailures(const Engine& e, const std::string& sequel) {
   std::vector<std::string> parts;
   std::string last_cause;  // nodes often fail alike
   for (int i = 0; i < e.members(); ++i) {
@@ -126,7 +126,8 @@ std::string DescribeFailures(const Engine& e) {
     last_cause = failure.root_cause;
     parts.back() += ": " + last_cause;
   }
-  return Joined(parts, "; ");
+  const std::string text = Joined(parts, "; ");
+  return text + sequel.substr(text.ends_with('.') && sequel.starts_with('.') ? 1 : 0);
 }
 
 }  // namespace drover::rollout

@@ -33,7 +33,7 @@ std::vector<std::string> IdentityChanges(const Engine& e, int i, const NodeObser
 
 void FailNode(Engine& e, int i, const health::NodeHealth& health, const std::string& evidence = "");
 // Of all failed nodes that were not skipped: "os-2 has exited with code 1: …".
-std::string DescribeFailures(const Engine& e);
+std::string DescribeFailures(const Engine& e, const std::string& sequel);
 
 }  // namespace drover::rollout
 

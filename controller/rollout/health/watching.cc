@@ -188,7 +188,7 @@ Flow PauseIfDoneNodeFailed(Engine& e) {
   if (std::ranges::none_of(e.r().members, has_failed)) return Flow::kProceed;
   e.r().resume_phase = Phase::kRolling;
   if (e.plan().StopsAll() || AdvanceReturn(e) == Flow::kProceed)
-    Pause(e, DescribeFailures(e) + DescribeReturn(e));
+    Pause(e, DescribeFailures(e, DescribeReturn(e)));
   return Flow::kWait;
 }
 

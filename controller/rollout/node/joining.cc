@@ -103,14 +103,14 @@ void AwaitJoin(Engine& e, int i) {
   const PlannedMember& planned = e.planned(i);
   const Time until = e.ProgressSince(i) + e.rules().join_timeout;
   if (e.Lost(planned.host)) {
-    return e.WaitFor(
-        i, planned.name + " in the cluster; the agent of " + planned.host + " is not connected",
-        until, {WaitKind::kNodeOrAgent});
+    return e.WaitFor(i,
+                     "the cluster to list it; the agent of " + planned.host + " is not connected",
+                     until, {WaitKind::kNodeOrAgent});
   }
   const std::string& error = e.member(i).join_error;
   e.WaitFor(i,
-            planned.name + " in the cluster" +
-                (error.empty() ? "" : ", which cannot be asked for its nodes: " + error),
+            "the cluster to list it" +
+                (error.empty() ? "" : "; the cluster cannot be asked for its nodes: " + error),
             until, {WaitKind::kNodeJoins, e.plan().TargetOf(planned)});
 }
 

@@ -298,8 +298,8 @@ void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const O
   std::string evidence = end.message;
   for (const std::string& line : end.output) evidence += "\n" + line;
   FailMember(e, i,
-             (up != nullptr ? "did not start" : VerbName(verb)) + " on " + e.planned(i).host +
-                 ": " + end.message +
+             (up != nullptr ? "did not start" : OperationInWords(verb) + " failed") + " on " +
+                 e.planned(i).host + ": " + end.message +
                  (former ? "; it is running in its previous container again" : ""),
              evidence);
   // What its log says is not about this.

@@ -73,7 +73,7 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
   for (const Outstanding& one : rollout.outstanding) {
     const auto* start = std::get_if<StartOperation>(&one.action);
     if (start == nullptr) continue;
-    lines.push_back(VerbName(start->order.verb) + " on " + start->order.host +
+    lines.push_back(OperationInWords(start->order.verb) + " on " + start->order.host +
                     " may still run, until " + FormatTime(start->order.deadline));
   }
   for (size_t i = 0; i < rollout.members.size(); ++i) {

@@ -20,7 +20,8 @@ std::string ContainerLine(const PlannedMember& member, const World& world) {
   const ServiceView* service = world.Service(member.host, member.project, member.service);
   if (service == nullptr) return "its service was not found on " + member.host;
   if (!service->container) return "it has no container; its file names " + service->image;
-  return "its container of " + service->container->image + " is " + service->container->state;
+  return "its container of " + service->container->image + " is " +
+         (service->container->state == "exited" ? "stopped" : service->container->state);
 }
 
 bool Runs(const PlannedMember& companion, const World& world) {

@@ -135,8 +135,7 @@ void OnBatchFailed(Engine& e, const std::vector<int>& batch) {
   }
   if (!settled || AdvanceReturn(e) != Flow::kProceed) return;
   e.r().resume_phase = Phase::kRolling;
-  const std::string reason = DescribeFailures(e);
-  Pause(e, reason + e.steps().on_failure(e));
+  Pause(e, DescribeFailures(e, e.steps().on_failure(e)));
 }
 
 // A gate that holds at once has no progress to count from yet.

@@ -171,7 +171,7 @@ std::string DescribeRestored(const Engine& e) {
   } else {
     text =
         ". Drover has put back the previous container of " + ReturningNodes(e) +
-        ". Your Compose files keep your edits, so correct them before the next `docker compose up`";
+        ". The Compose files are unchanged, so fix the cause before the next `docker compose up`";
   }
   const std::vector<std::string>& edited = e.r().returning.edited_files;
   return edited.empty() ? text : text + ". It cannot undo your edits of " + Joined(edited, ", ");

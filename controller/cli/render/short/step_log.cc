@@ -75,7 +75,7 @@ bool IsWorthANote(const v1::Event& event) {
   static const std::set<std::string> kKinds = {"agent.lost",     "controller.recovered",
                                                "member.unclean", "member.hook_skipped",
                                                "member.differs", "rollout.waits"};
-  return kKinds.contains(event.kind());
+  return kKinds.contains(event.kind()) && EventField(event, "routine").empty();
 }
 
 std::string WholeSeconds(Millis span) {
