@@ -125,12 +125,15 @@ Exit Control(Session& session, const RolloutArgs& args, v1::CampaignRequest what
     WatchOptions options;
     options.id = rollout.id();
     options.since = rollout.sequence();
+    options.started_here = true;
     if (rollout.state() == v1::ROLLOUT_STATE_PAUSED) options.resumed_at = rollout.sequence();
     return Watch(session, options);
   }
   Line line("rollout " + Sanitize(rollout.id()) + " of " + Sanitize(rollout.cluster()) + " ");
   line.Add(StateBadge(rollout));
   if (!rollout.reason().empty()) line.Add(": " + Sanitize(rollout.reason()));
+  if (what == v1::CAMPAIGN_REQUEST_PAUSE && rollout.state() != v1::ROLLOUT_STATE_PAUSED)
+    line.Add("; it pauses at the next safe step");
   const Exit exit = session.Show(rollout, {line});
   if (!HasEnded(rollout.state())) {
     session.Say("follow it with: drover rollout watch " + rollout.id());
