@@ -53,7 +53,8 @@ Status TokenUnknown() {
 
 Status CheckUsable(const TokenRecord& token, Time now) {
   const auto refuse = [](const std::string& reason) {
-    return Unauthenticated(reason + ": create another with drover token create");
+    return Unauthenticated(
+        reason + ": create another with drover token create, and add --uses N for several hosts");
   };
   switch (token.StateAt(now)) {
     case TokenState::kRevoked:

@@ -71,9 +71,10 @@ std::string Counts(const v1::Campaign& campaign) {
   };
   add(CountOf(campaign, "done"), "done");
   add(CountOf(campaign, "rolling") + CountOf(campaign, "starting"), "rolling");
-  add(CountOf(campaign, "failed"), "failed of at most " + std::to_string(campaign.most_failed()));
+  add(CountOf(campaign, "failed"),
+      "failed (" + std::to_string(campaign.most_failed()) + " allowed)");
   add(CountOf(campaign, "unreachable"),
-      "unreachable of at most " + std::to_string(campaign.most_unreachable()));
+      "unreachable (" + std::to_string(campaign.most_unreachable()) + " allowed)");
   add(CountOf(campaign, "blocked"), "blocked");
   add(CountOf(campaign, "asking"), "asking");
   add(CountOf(campaign, "left"), "skipped");

@@ -203,7 +203,17 @@ campaign::PlanView ViewOf(const StatusOr<std::shared_ptr<const rollout::Plan>>& 
                 "no agent is connected on " + away.front() +
                     (away.size() == 1 ? "" : " and " + std::to_string(away.size() - 1) + " more"));
   }
-  if (!blocking.empty()) return OfBlocked(blocking);
+  if (!blocking.empty()) {
+    campaign::PlanView blocked = OfBlocked(blocking);
+    const auto needs_downtime = [](const auto* check) {
+      return Declares(*check, &rollout::Check::needs_downtime);
+    };
+    if (plan.observed_nodes == 1 && !plan.request.accept_downtime &&
+        std::ranges::any_of(blocking, needs_downtime))
+      blocked.reason +=
+          "; to accept its downtime, abort this campaign and start it with --accept-downtime";
+    return blocked;
+  }
   // One cluster alone waits there for a person.
   if (PassesNoReturn(plan) && !wanted.accept_no_return && wanted.cluster.empty()) {
     return Make(PlanVerdict::kBlocked,

@@ -100,9 +100,14 @@ Finding RunP2(const CheckInput& in) {
   const GateVerdict whole = HasRecovered(in.world.cluster);
   if (whole.holds && !whole.explained.empty()) {
     if (HasOneDataNode(in.world.cluster)) return Pass(evidence + ": one node holds no replicas");
+    const std::vector<NodeView>& nodes = in.world.cluster.nodes;
+    const bool is_mixed = std::ranges::adjacent_find(nodes, std::ranges::not_equal_to(),
+                                                     &NodeView::version) != nodes.end();
     return Warn(evidence + ", and they cannot be allocated to any node: " + Join(whole.explained),
-                "lower the number of replicas of those indexes, or accept that they stay "
-                "unassigned after the rollout");
+                is_mixed
+                    ? "finish the upgrade: a replica cannot be on an older version than its primary"
+                    : "lower the number of replicas of those indexes, or accept that they stay "
+                      "unassigned after the rollout");
   }
   return Block(evidence + ", " + std::to_string(h.initializing) + " initializing",
                RemedyFor(in.world.cluster),

@@ -246,7 +246,7 @@ TEST(CampaignScreenTest, FitsEightyColumns) {
   const std::string screen = Print(RenderCampaign(Sample(), view), view);
   EXPECT_EQ(screen,
             "upgrade 5e21c0aa · env=prod → 2.19.4 · wave 2 of 3 · 1:12:00              ◷ WAVE\n"
-            "200 clusters: 30 done · 10 rolling · 1 failed of at most 1 · 159 waiting\n"
+            "200 clusters: 30 done · 10 rolling · 1 failed (1 allowed) · 159 waiting\n"
             "\n"
             " 1  1         ██████████  1/1    soaked 24 h\n"
             " 2  20%       ███████░░░  30/40  then 4 h of soak\n"

@@ -89,6 +89,15 @@ TEST_F(PlanViewTest, DowntimeIsAskedFor) {
   EXPECT_FALSE(MayNeedDowntime(plan_));
 }
 
+TEST_F(PlanViewTest, ASingleNodeWithoutARepositoryIsToldTheOption) {
+  plan_.observed_nodes = 1;
+  plan_.request.accept_downtime = false;
+  Block("P17");
+  EXPECT_EQ(View().reason.find("--accept-downtime"), std::string::npos);
+  Block("P5");
+  EXPECT_NE(View().reason.find("--accept-downtime"), std::string::npos);
+}
+
 TEST_F(PlanViewTest, AControllerWithoutRoomIsNoFaultOfTheCluster) {
   const Status full = MakeStatus(StatusCode::kResourceExhausted, "database or disk is full");
   EXPECT_EQ(ViewOf(full, wanted_, hosts_).verdict, Verdict::kBusy);

@@ -1,7 +1,7 @@
 #include "controller/rollout/planning/snapshots/backup.h"
 
 #include <algorithm>
-#include <map>
+#include <set>
 #include <vector>
 
 #include "controller/rollout/checks/repository_state.h"
@@ -10,20 +10,12 @@
 namespace drover::rollout {
 namespace {
 
-// Below the state folder of an agent, as the package has it.
-constexpr char kCopies[] = "/var/lib/drover-agent/files/copies/";
-
-// "FOLDER on h1, h2 and h3".
-std::string PlacesOfCopies(const Plan& plan) {
-  std::map<std::string, std::vector<std::string>> hosts;  // by folder
+std::string HostsOfCopies(const Plan& plan) {
+  std::set<std::string> hosts;
   for (const PlannedMember& member : plan.members) {
-    if (member.cold_copy.empty()) continue;
-    hosts[kCopies + member.project + "/" + member.service].push_back(member.host);
+    if (!member.cold_copy.empty()) hosts.insert(member.host);
   }
-  std::vector<std::string> places;
-  places.reserve(hosts.size());
-  for (const auto& [folder, names] : hosts) places.push_back(folder + " on " + Join(names));
-  return Join(places);
+  return Join({hosts.begin(), hosts.end()});
 }
 
 bool HasEarlierSnapshot(const PlanRequest& request) {
@@ -36,7 +28,7 @@ std::string Describe(const Plan& plan) {
            ", from the campaign's first host of the cluster";
   }
   const std::string copies = plan.request.strategy == Strategy::kFull
-                                 ? "offline backups of every volume, in " + PlacesOfCopies(plan)
+                                 ? "offline backups of every volume, on " + HostsOfCopies(plan)
                                  : "";
   const std::string with_copies = copies.empty() ? "" : "; and " + copies;
   switch (plan.backup) {
@@ -46,7 +38,8 @@ std::string Describe(const Plan& plan) {
     case Backup::kColdCopies:
       return copies + "; " + WhyNoSnapshot(plan.checks);
     case Backup::kElsewhere:
-      return OwnBackupOf(plan) + " (" + plan.request.own_backup->reason +
+      return "the external backup '" + plan.request.own_backup->name + "' (named by " +
+             plan.request.own_backup->by + "; reason: " + plan.request.own_backup->reason +
              "), which Drover cannot restore; no snapshot is taken" + with_copies;
     case Backup::kNone:
       return std::string("none is needed, because the ") +
