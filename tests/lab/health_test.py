@@ -82,7 +82,7 @@ class HealthCase(unittest.TestCase):
         self.assertRegex(status, f"{ONE_DOWN if verdict[0] == 'failed' else 'has crashed'}.*({root_cause})")
         self.assertRegex(repair, root_cause)
         for output in (ending, status, repair):
-            self.assertIn(f"{node.host}/{NAME}/" if output is repair else node.name, output)
+            self.assertIn(node.name, output)
             self.assertNotRegex(output, "is DOWN|nothing needs attention|nothing to repair|inconclusive")
         health = self.health()
         self.assertEqual({host: found for host, (found, _) in health.items()}, dict.fromkeys(HOSTS, SERVING) | {node.host: verdict})

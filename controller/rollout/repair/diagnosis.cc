@@ -10,10 +10,20 @@
 namespace drover::rollout {
 namespace {
 
-std::string NameInRepair(const MemberSpec& member, const ClusterSpec& spec) {
-  const bool is_unique =
-      std::ranges::count(spec.members, member.service, &MemberSpec::service) == 1;
-  return is_unique ? member.service : Place(member);
+// Empty if only the node itself could say.
+std::string ConfiguredName(const Match& match) {
+  if (match.node != nullptr) return match.node->name;
+  if (!match.spec->node.empty() || match.service == nullptr) return match.spec->node;
+  const auto name = match.service->environment.find("node.name");
+  return name == match.service->environment.end() ? "" : name->second;
+}
+
+std::string NameInRepair(const Match& match, const std::vector<Match>& all) {
+  const auto service = [](const Match& one) { return one.spec->service; };
+  if (std::ranges::count(all, service(match), service) == 1) return service(match);
+  const std::string name = ConfiguredName(match);
+  return !name.empty() && std::ranges::count(all, name, ConfiguredName) == 1 ? name
+                                                                             : Place(*match.spec);
 }
 
 // Such a node keeps running, and logs no error.
@@ -65,7 +75,8 @@ std::string DiagnosedNode::Summary() const {
 
 StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const World& world) {
   std::vector<DiagnosedNode> nodes;
-  for (Match match : MatchMembers(spec, world)) {
+  const std::vector<Match> matches = MatchMembers(spec, world);
+  for (Match match : matches) {
     if (match.service == nullptr) return FailedPrecondition(match.problem);
     if (!match.service->error.empty()) return FailedPrecondition(match.service->error);
     if (match.service->node == nullptr) {
@@ -74,7 +85,7 @@ StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const Wor
     }
     DiagnosedNode& node = nodes.emplace_back();
     node.member = *match.spec;
-    node.name = NameInRepair(node.member, spec);
+    node.name = NameInRepair(match, matches);
     node.service = *match.service;
     node.service.container = ContainerWithFacts(node.service);
     match.service = &node.service;

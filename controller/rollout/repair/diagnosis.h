@@ -14,7 +14,7 @@ namespace drover::rollout {
 
 struct DiagnosedNode {
   MemberSpec member;
-  std::string name;  // its service, with its place if that is not unique
+  std::string name;  // its service, name or place: the first that is unique
   ServiceView service;
   health::NodeHealth health;
   bool down = false;  // also if it runs a version that cannot join the others

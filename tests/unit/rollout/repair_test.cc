@@ -42,11 +42,7 @@ class RepairTest : public ::testing::Test {
     if (hosts.size() > 1) world_.cluster_error = "down";
   }
 
-  std::vector<DiagnosedNode> Nodes() {
-    std::vector<DiagnosedNode> nodes = Diagnose(HealthySpec(), world_).value();
-    for (DiagnosedNode& node : nodes) node.name = "os-" + node.member.host.substr(1);
-    return nodes;
-  }
+  std::vector<DiagnosedNode> Nodes() { return Diagnose(HealthySpec(), world_).value(); }
 
   std::vector<RepairTarget> Targets(std::optional<Version> upgrade = std::nullopt) {
     return RepairTargets(Nodes(), HealthySpec(), world_, upgrade);
