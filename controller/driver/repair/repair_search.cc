@@ -4,6 +4,7 @@
 
 #include "common/base/words.h"
 #include "controller/driver/await_agent.h"
+#include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/trial/trial_verdict.h"
@@ -123,6 +124,9 @@ class RepairSearch {
   }
 
   bool Starts(const DiagnosedNode& node, const RepairTarget& target, const std::string& image) {
+    // A real start of the data's own version risks nothing.
+    const bool is_harmless = target.rebuilds || node.data_version == target.version;
+    if (draft_.request.Waives(rollout::kTrialCheck)) return is_harmless;
     const rollout::TrialStart trial{.service = node.member.service,
                                     .image = image == node.service.image ? "" : image,
                                     .data_paths = {node.facts().data_path},
@@ -139,9 +143,7 @@ class RepairSearch {
       if (const auto advice = rollout::AdviceForExit(node, end->trial)) report_.Advise(*advice);
       return false;
     }
-    // A real start of the data's own version risks nothing.
-    return result.verdict == rollout::Verdict::kPass || target.rebuilds ||
-           node.data_version == target.version;
+    return result.verdict == rollout::Verdict::kPass || is_harmless;
   }
 
   fleet::Agents& agents_;
