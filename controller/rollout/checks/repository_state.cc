@@ -194,11 +194,12 @@ Finding JudgeVerified(const CheckInput& in, const std::string& name, const std::
                    "add its type and settings under snapshot in the cluster file: " + Setup(in) +
                        " prints the lines");
     }
-    return Pass("repository " + name + " (" + type +
-                ") is registered and verified when the rollout starts");
+    return NotChecked("repository " + name + " (" + type +
+                          ") is not registered yet; the rollout verifies it before it stops a node",
+                      "to verify it now: drover snapshot verify " + in.spec.name);
   }
   if (!repository.verify_error.empty()) {
-    return Block("POST _snapshot/" + UrlWord(name) + "/_verify: " + repository.verify_error,
+    return Block("repository " + name + " failed verification: " + repository.verify_error,
                  type == "s3"
                      ? "check the repository's bucket and base_path (no trailing /), the keys in "
                        "each node's keystore, and the client's endpoint and region"
@@ -208,6 +209,10 @@ Finding JudgeVerified(const CheckInput& in, const std::string& name, const std::
   if (repository.verified && !missing.empty()) {
     return Block("POST _snapshot/" + UrlWord(name) + "/_verify: not verified by " + Join(missing),
                  "make the repository reachable from every data and cluster-manager node");
+  }
+  if (!repository.verified) {
+    return NotChecked("repository " + name + " (" + type + ") was not verified",
+                      "to verify it now: drover snapshot verify " + in.spec.name);
   }
   return Pass("repository " + name + " (" + type + "), verified by " +
               std::to_string(repository.verified_node_ids.size()) + " of " +

@@ -42,7 +42,8 @@ TEST(P17Test, Repository) {
 TEST(P17Test, ARepositoryThatDoesNotExist) {
   World world = HealthyWorld();
   world.repository = {};
-  EXPECT_EQ(RunOne("P17", world).verdict, Verdict::kPass);  // the file says how to register it
+  EXPECT_EQ(RunOne("P17", world).verdict,
+            Verdict::kNotChecked);  // the file says how to register it
   ClusterSpec spec = HealthySpec();
   spec.snapshot.type.clear();
   ExpectBlocks(RunOne("P17", world, spec), "no such repository");
@@ -190,7 +191,7 @@ TEST(P17Test, ALocationOutsideOfPathRepo) {
   for (NodeView& node : world.cluster.nodes) node.repo_paths = {"/mnt/a,/mnt/b/"};
   ExpectBlocks(RunOne("P17", world), "path.repo of os-1, os-2 and os-3 does not include /snap");
   for (NodeView& node : world.cluster.nodes) node.repo_paths = {"/mnt/a, /snap/"};
-  ExpectPasses(RunOne("P17", world), "is registered and verified when the rollout starts");
+  EXPECT_THAT(RunOne("P17", world).evidence, HasSubstr("is not registered yet"));
 }
 
 TEST(P17Test, AnObjectStoreNeedsItsPlugin) {
@@ -198,7 +199,7 @@ TEST(P17Test, AnObjectStoreNeedsItsPlugin) {
   world.repository = {};
   ClusterSpec spec = HealthySpec();
   spec.snapshot = {"backups", "s3", {{"bucket", "search"}}};
-  ExpectPasses(RunOne("P17", world, spec), "(s3) is registered and verified");
+  EXPECT_EQ(RunOne("P17", world, spec).verdict, Verdict::kNotChecked);
   testing::Node(world, "os-2").plugins->clear();
   ExpectBlocks(RunOne("P17", world, spec), "repository-s3 is not installed on os-2");
 }
