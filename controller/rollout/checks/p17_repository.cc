@@ -78,6 +78,17 @@ Finding RunP17(const CheckInput& in) {
     return Pass("no snapshot is taken: " + state.finding.evidence +
                 (comes ? "; this restart applies the change" : ""));
   }
+  if (in.spec.snapshot.repository.empty() && !in.request.adopt) {
+    return Block(
+        state.finding.evidence,
+        "an upgrade needs a backup. Choose one:\n"
+        "1. A short stop of the whole cluster, with a backup of every volume: add --strategy full\n"
+        "2. A rolling upgrade, once all hosts share storage such as NFS or S3: drover snapshot "
+        "setup " +
+            in.spec.name +
+            "\n"
+            "If you have a backup elsewhere, add --own-backup NAME --reason TEXT");
+  }
   state.finding.remedy += OtherBackups(in);
   return state.finding;
 }
