@@ -16,6 +16,7 @@
 #include "controller/driver/project_questions.h"
 #include "controller/opensearch/settled.h"
 #include "controller/opensearch/snapshots/refill.h"
+#include "controller/opensearch/snapshots/repositories.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/health/node_health.h"
@@ -196,12 +197,10 @@ void WorldObserver::ObserveRepository(const rollout::ClusterSpec& spec, opensear
   world->repository = std::move(*found);
   const bool registers = !world->repository.exists && may_register && !spec.snapshot.type.empty();
   if (registers) {
-    if (const Status status = api.RegisterRepository(spec.snapshot); !status.ok()) {
+    if (const Status status = opensearch::RegisterNewRepository(api, spec.snapshot); !status.ok()) {
       world->repository.exists = true;
       world->repository.type = spec.snapshot.type;
       world->repository.verify_error = Message(status);
-      // A registration whose verification fails stays registered otherwise.
-      api.DeleteRepository(name).IgnoreError();
       return;
     }
   } else if (!world->repository.exists) {

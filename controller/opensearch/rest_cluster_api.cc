@@ -253,7 +253,7 @@ class RestClusterApi final : public ClusterApi {
                               .timeout = kRepositoryTimeout};
     DROVER_ASSIGN_OR_RETURN(const RestAnswer answer, client_.Call(request));
     if (answer.status >= 400) {
-      view.verify_error = FailureReason(answer);
+      view.verify_error = ExplainVerification(FailureReason(answer));
       return view;
     }
     DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(request, answer));

@@ -34,6 +34,7 @@ drover_lab_script(lab_from_files lab-all from_files_test.py ${PROJECT_BINARY_DIR
 foreach(name Auto Window)
   drover_lab_script(lab_shared_repository_${name} lab-all shared_repository_test.py ${PROJECT_BINARY_DIR}/bin Long${name}Test)
 endforeach()
+drover_lab_script(lab_unshared_storage lab-all unshared_storage_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_move_data lab-all move_data_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_load_balancer lab-all load_balancer_test.py ${PROJECT_BINARY_DIR}/bin)
 foreach(name SharedHosts OneHost ClosedPorts)

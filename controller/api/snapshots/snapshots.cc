@@ -6,6 +6,7 @@
 
 #include "common/base/quoting.h"
 #include "common/base/words.h"
+#include "controller/opensearch/snapshots/repositories.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 
 namespace drover::api {
@@ -150,7 +151,7 @@ StatusOr<rollout::RepositoryView> EnsureRepository(ClusterAtHand& cluster, bool*
                     "', and its file does not say how to register it: drover snapshot setup " +
                     cluster.spec.name + " prints the line");
   }
-  DROVER_RETURN_IF_ERROR(cluster.api->RegisterRepository(cluster.spec.snapshot));
+  DROVER_RETURN_IF_ERROR(opensearch::RegisterNewRepository(*cluster.api, cluster.spec.snapshot));
   if (registered != nullptr) *registered = true;
   return cluster.api->GetRepository(cluster.repository());
 }

@@ -1,5 +1,9 @@
 #include "controller/opensearch/snapshots/repositories.h"
 
+#include <set>
+#include <string_view>
+
+#include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
 
 namespace drover::opensearch {
@@ -29,6 +33,29 @@ Status WithRegistrationAdvice(const Status& status, const rollout::RepositorySpe
 }
 
 }  // namespace
+
+Status RegisterNewRepository(ClusterApi& api, const rollout::RepositorySpec& spec) {
+  Status status = api.RegisterRepository(spec);
+  if (status.ok()) return status;
+  const Status removed = api.DeleteRepository(spec.repository);
+  const bool is_gone = removed.ok() || removed.code() == StatusCode::kNotFound;
+  return {status.code(), ExplainVerification(Message(status)) +
+                             (is_gone ? "" : "; the repository may still be registered")};
+}
+
+std::string ExplainVerification(const std::string& error) {
+  constexpr std::string_view kBeforeName = "cannot be accessed on the node [{";
+  std::set<std::string> nodes;
+  for (size_t at = error.find(kBeforeName); at != std::string::npos;
+       at = error.find(kBeforeName, at)) {
+    at += kBeforeName.size();
+    nodes.insert(error.substr(at, error.find('}', at) - at));
+  }
+  if (nodes.empty()) return error;
+  return "the repository's location is not shared: " + ListInWords({nodes.begin(), nodes.end()}) +
+         " cannot see a file that the cluster manager wrote there, so mount the same storage on "
+         "every host";
+}
 
 Status ProbeRepository(ClusterApi& api, const rollout::RepositorySpec& stored,
                        const std::string& snapshot) {

@@ -13,6 +13,14 @@ namespace drover::opensearch {
 // Exists only while a probe runs. After a crash, the next probe removes it.
 inline constexpr char kProbeRepository[] = "drover-temporary-read-only-probe";
 
+// For one that is not registered. OpenSearch keeps a registration whose verification fails; this
+// removes it.
+Status RegisterNewRepository(ClusterApi& api, const rollout::RepositorySpec& spec);
+
+// One sentence instead of an exception for each node that cannot see the cluster manager's test
+// file. Any other error is returned as it is.
+std::string ExplainVerification(const std::string& error);
+
 // See ClusterApi::ProbeRepository.
 Status ProbeRepository(ClusterApi& api, const rollout::RepositorySpec& stored,
                        const std::string& snapshot);

@@ -79,6 +79,14 @@ class S3RepositoryTest : public ::testing::Test {
   std::shared_ptr<ClusterApi> api = ApiOf(SpecOf({server.url()}));
 };
 
+TEST_F(S3RepositoryTest, ANewRepositoryStaysOnlyIfItWorks) {
+  EXPECT_THAT(Message(RegisterNewRepository(*api, stored)), HasSubstr("signature does not match"));
+  EXPECT_TRUE(registered.empty());
+  keys_in_keystore = true;
+  EXPECT_TRUE(RegisterNewRepository(*api, stored).ok());
+  EXPECT_TRUE(registered.contains("r"));
+}
+
 TEST_F(S3RepositoryTest, AProbeFindsHiddenKeysAndLeavesNothing) {
   RegisterWithKeys();
   const json before = registered;
