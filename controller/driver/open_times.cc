@@ -4,6 +4,7 @@
 
 #include "common/base/time_zone.h"
 #include "controller/rollout/control.h"
+#include "controller/rollout/gate/opening.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::driver {
@@ -87,9 +88,7 @@ Status MayStart(const rollout::Plan& plan, Time now, Refusal* refusal,
 
 Status MayResume(const rollout::Rollout& rollout, Time now,
                  const std::optional<rollout::ClusterSpec>& applied) {
-  if (rollout.phase != rollout::Phase::kPaused || rollout::HasStopped(rollout)) return OkStatus();
-  const auto* const before = rollout::FindCheck(rollout.checks, rollout::kWindowCheck);
-  if (before != nullptr && before->verdict == rollout::Verdict::kWaived) return OkStatus();
+  if (!rollout::ResumesOnlyInWindow(rollout)) return OkStatus();
   const rollout::CheckResult check = CheckNow(*rollout.plan, now, Millis(0), applied);
   if (check.verdict != rollout::Verdict::kBlock) return OkStatus();
   return FailedPrecondition(

@@ -104,4 +104,10 @@ void PassWindows(Engine& e, const Asked& asked) {
         {{"check", passed.id}, {"by", asked.by}, {"reason", asked.reason}});
 }
 
+bool ResumesOnlyInWindow(const Rollout& rollout) {
+  const CheckResult* check = FindCheck(rollout.checks, kWindowCheck);
+  return rollout.phase == Phase::kPaused && !HasStopped(rollout) &&
+         (check == nullptr || check->verdict != Verdict::kWaived);
+}
+
 }  // namespace drover::rollout

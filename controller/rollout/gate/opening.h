@@ -23,6 +23,9 @@ void OnWindowObserved(Engine& e, const World& world);
 // An operator goes on with such a rollout all the same.
 void PassWindows(Engine& e, const Asked& asked);
 
+// Whether maintenance windows, if the cluster has any, apply to a resume.
+bool ResumesOnlyInWindow(const Rollout& rollout);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_GATE_OPENING_H_
