@@ -4,6 +4,7 @@
 import itertools
 import json
 import os
+import re
 import statistics
 import sys
 import threading
@@ -15,7 +16,7 @@ from bench_data import INDEXES, LargeData
 from bench_options import option_parser
 from bench_report import Row, report
 from bench_roll import BIN, FROM, HOME, LAB, NAME, TO, lab, ratio_row, say
-from drover_lab import baseline, clusters, distribution, faults, hosts, images, local, specs
+from drover_lab import clusters, distribution, faults, hosts, images, local, specs
 from drover_lab.shell import LabError, wait_until
 
 HOST = "h1"
@@ -75,7 +76,9 @@ def upgrade(way: str, version: str, log: TextIO) -> list[float]:
     client = Client()
     client.start()
     if way == PLAIN:
-        baseline.by_hand(NAME, HOST, version)
+        file = specs.load(NAME).folder(HOST) / "docker-compose.yml"
+        file.write_text(re.sub(r"(image: \S+:)\S+", rf"\g<1>{version}", file.read_text()))
+        hosts.compose(HOST, NAME, "up", "-d")
     elif way == RESTART:
         hosts.compose(HOST, NAME, "restart")
     else:
