@@ -63,6 +63,10 @@ class Session {
     return options_.timeout.value_or(timeout);
   }
 
+  // Every watch ends at this time, in addition to --timeout.
+  void set_watch_deadline(std::chrono::steady_clock::time_point at) { watch_deadline_ = at; }
+  std::chrono::steady_clock::time_point watch_deadline() const { return watch_deadline_; }
+
   // --timeout, where it was given, for a stream.
   void SetDeadline(grpc::ClientContext& context) const;
 
@@ -99,6 +103,8 @@ class Session {
   Connection* const connection_;
   const local::Mode* const local_;
   std::string last_error_;
+  std::chrono::steady_clock::time_point watch_deadline_ =
+      std::chrono::steady_clock::time_point::max();
 };
 
 }  // namespace drover::cli

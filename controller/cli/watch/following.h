@@ -33,7 +33,8 @@ class Following {
   FollowEnd Run(const Take& take, const std::function<Steady::time_point()>& draw = nullptr,
                 bool draws_notice = false) {
     const std::optional<Millis> timeout = session_.options().timeout;
-    const auto ends = timeout ? Steady::now() + *timeout : Steady::time_point::max();
+    const auto ends = std::min(session_.watch_deadline(),
+                               timeout ? Steady::now() + *timeout : Steady::time_point::max());
     FollowerLimits limits;
     limits.retry_first = session_.env().retry_first;
     if (timeout) limits.tries = std::numeric_limits<int>::max();
