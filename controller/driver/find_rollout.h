@@ -37,6 +37,13 @@ StatusOr<rollout::UpgradeHistory> LoadHistory(store::RolloutStore& store,
                                               const std::string& cluster,
                                               const std::string& since = "", size_t earlier = 0);
 
+// The rollout from which a history has to begin, to judge the commands that `rollout` offers.
+inline std::string HistoryStartOf(const rollout::Rollout& rollout) {
+  const rollout::Plan& plan = *rollout.plan;
+  const std::string& upgrade = plan.undo ? plan.undo->rollout : plan.last_upgrade;
+  return upgrade.empty() ? rollout.id.str() : upgrade;
+}
+
 }  // namespace drover::driver
 
 #endif  // DROVER_CONTROLLER_DRIVER_FIND_ROLLOUT_H_

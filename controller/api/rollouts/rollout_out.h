@@ -30,10 +30,8 @@ inline void ShowWithHistory(const jobs::Parts& parts, const Caller& caller,
                             const rollout::Rollout& rollout, pb::Rollout* out) {
   if (!HasEnded(rollout.phase) && rollout.phase != rollout::Phase::kPaused)
     return ShowTo(caller, rollout, parts.clock->Now(), out);
-  const rollout::Plan& plan = *rollout.plan;
-  const std::string upgrade = plan.undo ? plan.undo->rollout : plan.last_upgrade;
-  const auto history = driver::LoadHistory(*parts.rollouts, plan.spec.name,
-                                           upgrade.empty() ? rollout.id.str() : upgrade);
+  const auto history = driver::LoadHistory(*parts.rollouts, rollout.plan->spec.name,
+                                           driver::HistoryStartOf(rollout));
   ShowTo(caller, rollout, parts.clock->Now(), out, history.ok() ? &*history : nullptr);
 }
 

@@ -107,7 +107,8 @@ std::vector<const Rollout*> UpgradeHistory::ChangesAfter(const std::string& id) 
   return changes;
 }
 
-Status UpgradeHistory::CheckOrder(const std::string& id, const World* world) const {
+Status UpgradeHistory::CheckOrder(const std::string& id, const World* world,
+                                  const std::set<std::string>& deleted) const {
   if (const Rollout* rollback = UndoneBy(id)) {
     return FailedPrecondition("rollout " + id + " was already rolled back by rollback " +
                               rollback->id.str() + ", to " + rollback->plan->Target() +
@@ -116,7 +117,7 @@ Status UpgradeHistory::CheckOrder(const std::string& id, const World* world) con
   const std::vector<const Rollout*> changes = ChangesAfter(id);
   const auto blocking = std::ranges::find_if(changes, [&](const Rollout* later) {
     const Rollout* upgrade = Find(UpgradeIdOf(*later));
-    return upgrade != nullptr &&
+    return upgrade != nullptr && !deleted.contains(upgrade->id.str()) &&
            (world == nullptr ? HasRollback(*upgrade) : UndoRequest(*upgrade, 0, *world).ok());
   });
   if (blocking == changes.end()) return OkStatus();

@@ -51,8 +51,10 @@ class UpgradeHistory {
   // The later rollouts that have changed a version and are still in effect, newest first.
   [[nodiscard]] std::vector<const Rollout*> ChangesAfter(const std::string& id) const;
   // Fails if it was undone, or if a later rollout has to be rolled back first. One that cannot be
-  // rolled back is never in the way; `world` decides that if it is given.
-  [[nodiscard]] Status CheckOrder(const std::string& id, const World* world = nullptr) const;
+  // rolled back is never in the way; `world` decides that if it is given, and `deleted` has the IDs
+  // of those whose backups are gone.
+  [[nodiscard]] Status CheckOrder(const std::string& id, const World* world = nullptr,
+                                  const std::set<std::string>& deleted = {}) const;
   [[nodiscard]] bool CanRollBack(const std::string& id) const;
 
   // What `drover rollback CLUSTER` means. It may be undone already, or have no rollback: repeating
