@@ -27,12 +27,12 @@ def machine() -> str:
 
 
 class Record(argparse.Action):
-    """--record: stores the sentence that names the commit and the machine, before anything is measured."""
+    """--record: stores the words that name the commit and the machine, before anything is measured."""
 
     def __call__(self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, *_: object, **__: object) -> None:
         if git("status", "--porcelain", "--untracked-files=no", *CODE):
             parser.error("--record: commit the changes to the code first, so that the figures belong to a commit")
-        namespace.record = f"Measured at commit {git('log', '-1', '--format=%H', *CODE)[:8]} on {machine()}."
+        namespace.record = f"commit {git('log', '-1', '--format=%H', *CODE)[:8]} on {machine()}"
 
 
 def add_record_option(parser: argparse.ArgumentParser) -> None:
@@ -40,14 +40,13 @@ def add_record_option(parser: argparse.ArgumentParser) -> None:
 
 
 def report(name: str, sample: str, rows: list[Row], record: str | None) -> int:
-    """Returns 1 if a limit was missed. `record` is the value of --record; rows of another commit or machine are dropped."""
+    """Returns 1 if a limit was missed. `record` is the value of --record; the benchmark's earlier rows are replaced."""
     lines = [f"| `{name}` | {what} | {result} | {limit}{'' if kept else ' (missed)'} |\n"
-             for what, result, limit, kept in [("sample", sample, "", True), *rows]]
+             for what, result, limit, kept in [("sample", f"{sample}; {record}" if record else sample, "", True), *rows]]
     print(f"{machine()}\n{HEADER}{''.join(lines)}", end="")
     if record:
         before, old, after = re.split(f"{BEGIN}|{END}", PAGE.read_text(encoding="utf-8"))
-        if record in old:
-            lines += [line for line in old.splitlines(keepends=True) if line.startswith("| `") and not line.startswith(f"| `{name}` |")]
+        lines += [line for line in old.splitlines(keepends=True) if line.startswith("| `") and not line.startswith(f"| `{name}` |")]
         lines.sort(key=lambda line: line.split("`")[1])
-        PAGE.write_text(f"{before}{BEGIN}{record}\n\n{HEADER}{''.join(lines)}\n{END}{after}", encoding="utf-8")
+        PAGE.write_text(f"{before}{BEGIN}{HEADER}{''.join(lines)}\n{END}{after}", encoding="utf-8")
     return 0 if all(kept for *_, kept in rows) else 1
