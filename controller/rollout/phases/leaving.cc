@@ -193,8 +193,7 @@ void OnRestoringObserved(Engine& e, const World& world) {
   AddFilesAhead(e, world, &lines);
   const std::string foreign = ForeignSettings(e, world.cluster);
   // Otherwise a later abort would wait for a cluster that is down, with nothing to restore.
-  if (foreign.empty() && e.r().cleanup.policies().empty() && e.r().settle_until <= world.at)
-    e.r().settle_until.reset();
+  if (foreign.empty() && e.r().settle_until <= e.now()) e.r().settle_until.reset();
   if (!foreign.empty() && e.r().after_restore == Phase::kPaused) {
     lines.push_back("settings changed by somebody else meanwhile: " + foreign);
   }
