@@ -24,8 +24,8 @@ class LongTest(HealthCase):
     def test_the_choices_are_named_and_nothing_stays_registered(self):
         self.start(prepare=with_local_repository)
         self.assertIn("not checked P17", self.drover("plan", NAME, "--to", NEW))
-        for command, status in ((("snapshot", "verify", NAME), 1), (UPGRADE, REFUSED)):
-            output = self.drover(*command, status=status)
+        for command in (("snapshot", "verify", NAME), UPGRADE):
+            output = self.drover(*command, status=REFUSED)
             self.assertRegex(output, r"is not shared: os-\d and os-\d cannot see")
             self.assertNotIn("exception", output.lower())
             self.assertEqual(self.spec.client.call("GET", "/_snapshot"), {})

@@ -68,7 +68,7 @@ TEST(BackupServiceTest, WithoutASnapshotNoneIsShown) {
   ToProto(WithoutSnapshot(), FromUnixMillis(0), &shown);
   EXPECT_EQ(shown.snapshot().name(), "");
   EXPECT_EQ(shown.snapshot().repository(), "");
-  EXPECT_THAT(shown.backup(), HasSubstr("'restic' of alice (restored last week)"));
+  EXPECT_THAT(shown.backup(), HasSubstr("'restic' (named by alice; reason: restored last week)"));
   pb::Plan plan;
   ToProto(*WithoutSnapshot().plan, &plan);
   EXPECT_EQ(plan.repository(), "") << "an older drover would say that it is registered";

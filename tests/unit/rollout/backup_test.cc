@@ -145,9 +145,10 @@ TEST(BackupTest, ABackupElsewhereIsOnRecord) {
   EXPECT_EQ(plan.backup, Backup::kElsewhere);
   EXPECT_EQ(plan.snapshot, "");
   EXPECT_EQ(plan.own_repository, "");
-  EXPECT_THAT(DescribeBackup(plan),
-              AllOf(HasSubstr("'restic 2026-12-17 on nas1' of alice (restored last week)"),
-                    HasSubstr("no snapshot is taken")));
+  EXPECT_THAT(
+      DescribeBackup(plan),
+      AllOf(HasSubstr("'restic 2026-12-17 on nas1' (named by alice; reason: restored last week)"),
+            HasSubstr("no snapshot is taken")));
   EXPECT_THAT(WaysBackAhead(plan), ElementsAre(HasSubstr("tier 0"), HasSubstr("tier 1"),
                                                HasSubstr("your own restore of 'restic")));
   Harness h(plan);

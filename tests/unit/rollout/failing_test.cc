@@ -128,8 +128,8 @@ TEST_F(FailingTest, WhereTheNewImageHasRunTheOldOneNeverStarts) {
   ExpectPausedAndPutBack();
   EXPECT_EQ(h.Count("RestoreFile os-2"), 0);
   EXPECT_TRUE(h.state("os-2").NewImageRan());
-  EXPECT_THAT(h.rollout().outcome,
-              Contains(AllOf(HasSubstr("os-2 on h2 is not in the cluster"), HasSubstr("exited"))));
+  EXPECT_THAT(h.rollout().outcome, Contains(AllOf(HasSubstr("os-2 on h2 is not in the cluster"),
+                                                  HasSubstr("is stopped"))));
   ExpectResumeSucceeds();
 }
 

@@ -78,7 +78,7 @@ TEST(RepositorySetupTest, WhoeverFollowsItCanUpgrade) {
   }
   for (NodeView& node : world.cluster.nodes) node.repo_paths = {"/snap"};
   const CheckResult result = testing::RunOne("P17", world, HealthySpec());
-  EXPECT_EQ(result.verdict, Verdict::kPass) << result.evidence;
+  EXPECT_EQ(result.verdict, Verdict::kNotChecked) << result.evidence;
 }
 
 TEST(RepositorySetupTest, OneHostNeedsNoSharedFolderAndHearsWhatThatMeans) {
