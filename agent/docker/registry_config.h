@@ -1,4 +1,4 @@
-// The Engine's registry configuration: mirrors and insecure registries.
+// The Engine's registry configuration: mirrors, proxies and insecure registries.
 #ifndef DROVER_AGENT_DOCKER_REGISTRY_CONFIG_H_
 #define DROVER_AGENT_DOCKER_REGISTRY_CONFIG_H_
 
@@ -9,9 +9,13 @@
 
 namespace drover::agent {
 
-// Engine::FindRegistry, from the answer to GET /info.
-StatusOr<std::vector<RegistryEndpoint>> ParseRegistryEndpoints(const std::string& info,
-                                                               const std::string& registry);
+// Whether "HOST[:PORT]" is an IPv4 address in that network.
+bool LiesInNetwork(const std::string& registry, const std::string& cidr);
+
+// Engine::FindRegistry, from the answer to GET /info. It reads hosts.toml below `certificates`, or
+// below the Engine's own certs.d.
+StatusOr<std::vector<RegistryEndpoint>> ParseRegistryEndpoints(
+    const std::string& info, const std::string& registry, const std::string& certificates = "");
 
 }  // namespace drover::agent
 

@@ -32,8 +32,9 @@ constexpr uint32_t kMaxHeaderBytes = 64 * 1024;
 // A static program cannot rely on OpenSSL's default path, which is that of the build machine.
 void LoadTrust(SSL_CTX* context, const std::filesystem::path& directory) {
   SSL_CTX_set_default_verify_paths(context);
-  for (const char* bundle : {"/etc/ssl/certs/ca-certificates.crt",
-                             "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"}) {
+  for (const char* bundle :
+       {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+        "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"}) {
     if (SSL_CTX_load_verify_file(context, bundle) == 1) break;
   }
   std::error_code error;
@@ -66,15 +67,57 @@ Status NoResponse(const RegistryUrl& url, BIO* bio) {
                      ")");
 }
 
+Status WriteRequest(const RegistryUrl& url, BIO* bio, const std::string& text, Deadline deadline) {
+  for (size_t sent = 0; sent < text.size();) {
+    size_t count = 0;
+    if (BIO_write_ex(bio, &text[sent], text.size() - sent, &count) == 1) {
+      sent += count;
+    } else if (!AwaitSocket(bio, deadline)) {
+      return NoResponse(url, bio);
+    }
+  }
+  return OkStatus();
+}
+
+// With TLS, it also opens a tunnel to `address`.
+Status ConnectToProxy(const RegistryRequest& request, const std::string& address, BIO* bio,
+                      Deadline deadline) {
+  const RegistryUrl proxy{.host = "the proxy " + request.proxy, .target = ""};
+  ERR_clear_error();
+  while (BIO_do_connect(bio) <= 0) {
+    if (!AwaitSocket(bio, deadline)) return NoResponse(proxy, bio);
+  }
+  if (!request.url.tls) return OkStatus();
+  DROVER_RETURN_IF_ERROR(WriteRequest(
+      proxy, bio, "CONNECT " + address + " HTTP/1.1\r\nHost: " + address + "\r\n\r\n", deadline));
+  std::string header;
+  while (!header.ends_with("\r\n\r\n") && header.size() < kMaxHeaderBytes) {
+    char next = 0;
+    if (BIO_read(bio, &next, 1) == 1) {
+      header += next;
+    } else if (!AwaitSocket(bio, deadline)) {
+      return NoResponse(proxy, bio);
+    }
+  }
+  std::string status = "no HTTP";
+  RE2::PartialMatch(header, R"(^HTTP/1\.\d (\d{3}))", &status);
+  return status.starts_with('2')
+             ? OkStatus()
+             : Unavailable(proxy.host + " answered " + status + " for " + address);
+}
+
 StatusOr<Bio> ConnectToRegistry(const RegistryRequest& request, Deadline deadline,
                                 const std::string& certificates) {
   const RegistryUrl& url = request.url;
   std::string name, port;
   RE2::FullMatch(url.host, R"(\[?(.+?)\]?(?::(\d+))?)", &name, &port);
   const std::string address = url.host + (!port.empty() ? "" : url.tls ? ":443" : ":80");
-  Bio bio(BIO_new_connect(address.c_str()), &BIO_free_all);
+  Bio bio(BIO_new_connect((request.proxy.empty() ? address : request.proxy).c_str()),
+          &BIO_free_all);
   if (bio == nullptr) return Internal("cannot create a connection to " + url.host);
   BIO_set_nbio(bio.get(), 1);
+  if (!request.proxy.empty())
+    DROVER_RETURN_IF_ERROR(ConnectToProxy(request, address, bio.get(), deadline));
   SSL* ssl = nullptr;
   if (url.tls) {
     const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(
@@ -102,10 +145,13 @@ StatusOr<Bio> ConnectToRegistry(const RegistryRequest& request, Deadline deadlin
 }
 
 std::string RequestText(const RegistryRequest& request) {
-  std::string text = (request.form.empty() ? "GET " : "POST ") + request.url.target +
+  const std::string origin =
+      request.proxy.empty() || request.url.tls ? "" : "http://" + request.url.host;
+  std::string text = (request.form.empty() ? "GET " : "POST ") + origin + request.url.target +
                      " HTTP/1.1\r\nHost: " + request.url.host +
                      "\r\nUser-Agent: drover-agent\r\nConnection: close\r\n";
   if (!request.authorization.empty()) text += "Authorization: " + request.authorization + "\r\n";
+  if (!request.accept.empty()) text += "Accept: " + request.accept + "\r\n";
   if (!request.form.empty()) {
     text += "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: " +
             std::to_string(request.form.size()) + "\r\n";
@@ -171,15 +217,7 @@ StatusOr<RegistryResponse> SendToRegistry(const RegistryRequest& request, Deadli
   }
   const Deadline connected = std::min(deadline, std::chrono::steady_clock::now() + kConnectTimeout);
   DROVER_ASSIGN_OR_RETURN(const Bio bio, ConnectToRegistry(request, connected, certificates));
-  const std::string text = RequestText(request);
-  for (size_t sent = 0; sent < text.size();) {
-    size_t count = 0;
-    if (BIO_write_ex(bio.get(), &text[sent], text.size() - sent, &count) == 1) {
-      sent += count;
-    } else if (!AwaitSocket(bio.get(), deadline)) {
-      return NoResponse(request.url, bio.get());
-    }
-  }
+  DROVER_RETURN_IF_ERROR(WriteRequest(request.url, bio.get(), RequestText(request), deadline));
   return ReadResponse(request.url, bio.get(), deadline);
 }
 

@@ -25,6 +25,8 @@ struct RegistryRequest {
   bool verify = true;
   std::string authorization = {};  // secret
   std::string form = {};           // secret; if set, the body of a POST
+  std::string accept = {};
+  std::string proxy = {};  // "HOST:PORT"
 };
 
 struct RegistryResponse {

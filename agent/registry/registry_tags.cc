@@ -16,6 +16,10 @@ constexpr size_t kPageSize = 1000;
 constexpr size_t kMaxTags = 50'000;
 constexpr int kMaxRequests = 1000;
 constexpr int kMaxRateLimitWaits = 2;
+constexpr char kManifestTypes[] =
+    "application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json, "
+    "application/vnd.docker.distribution.manifest.list.v2+json, "
+    "application/vnd.docker.distribution.manifest.v2+json";
 constexpr int kUnauthorized = 401, kForbidden = 403, kNotFound = 404, kTooManyRequests = 429;
 
 // The first group of `pattern` in a header of that name; empty if there is none.
@@ -44,11 +48,19 @@ std::string WithoutDefaultPort(const RegistryUrl& url) {
 
 class TagReader {
  public:
-  explicit TagReader(const TagQuery& query)
+  // With a `tag`, it only asks whether that one exists.
+  TagReader(const TagQuery& query, const std::string& tag)
       : query_(query),
+        wants_manifest_(!tag.empty()),
         url_{.tls = !query.endpoint.plain_http,
              .host = query.endpoint.host,
-             .target = "/v2/" + query.path + "/tags/list?n=" + std::to_string(kPageSize)} {}
+             .target = query.endpoint.api_path + "/" + query.path} {
+    url_.target +=
+        wants_manifest_ ? "/manifests/" + tag : "/tags/list?n=" + std::to_string(kPageSize);
+    // One mirror can serve several registries.
+    if (const std::string& origin = query.endpoint.mirror_of; !origin.empty())
+      url_.target += (wants_manifest_ ? "?ns=" : "&ns=") + UrlWord(origin);
+  }
 
   StatusOr<std::vector<std::string>> Read() {
     Status status;
@@ -97,7 +109,10 @@ class TagReader {
 
   Status Step() {
     const StatusOr<RegistryResponse> response =
-        Send({.url = url_, .verify = !query_.endpoint.insecure, .authorization = authorization_});
+        Send({.url = url_,
+              .verify = !query_.endpoint.insecure,
+              .authorization = authorization_,
+              .accept = wants_manifest_ ? kManifestTypes : ""});
     if (response.status().code() == StatusCode::kUnavailable && !answered_ && url_.tls &&
         query_.endpoint.insecure) {
       url_.tls = false;
@@ -163,6 +178,10 @@ class TagReader {
 
   Status TakePage(const RegistryResponse& response) {
     const auto body = nlohmann::json::parse(response.body, nullptr, false);
+    if (wants_manifest_) {
+      done_ = true;
+      return body.contains("schemaVersion") ? OkStatus() : Failure("answered without a manifest");
+    }
     if (!body.contains("tags") || !(body["tags"].is_array() || body["tags"].is_null()))
       return Failure("answered without a list of tags");
     for (const nlohmann::json& tag : body["tags"]) {
@@ -178,6 +197,7 @@ class TagReader {
   }
 
   const TagQuery& query_;
+  const bool wants_manifest_;
   RegistryUrl url_;
   std::optional<RegistryLogin> login_;
   std::string authorization_, last_;
@@ -188,7 +208,11 @@ class TagReader {
 }  // namespace
 
 StatusOr<std::vector<std::string>> ListRegistryTags(const TagQuery& query) {
-  return TagReader(query).Read();
+  return TagReader(query, "").Read();
+}
+
+Status FindRegistryTag(const TagQuery& query, const std::string& tag) {
+  return TagReader(query, tag).Read().status();
 }
 
 }  // namespace drover::agent

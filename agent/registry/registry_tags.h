@@ -34,6 +34,9 @@ struct TagQuery {
 // repository; every other error comes from a registry that exists.
 StatusOr<std::vector<std::string>> ListRegistryTags(const TagQuery& query);
 
+// Asks for the manifest of one tag. NOT_FOUND if the registry says that there is none.
+Status FindRegistryTag(const TagQuery& query, const std::string& tag);
+
 }  // namespace drover::agent
 
 #endif  // DROVER_AGENT_REGISTRY_REGISTRY_TAGS_H_

@@ -11,7 +11,7 @@
 
 namespace drover::driver {
 
-inline constexpr Millis kListTagsTimeout{30'000};
+inline constexpr Millis kListTagsTimeout{45'000};
 inline constexpr Millis kPullAndReadTimeout{600'000};
 
 // `ask` gets a callback, which the agents call exactly once.

@@ -3,34 +3,40 @@
 #include "agent/compose/project/cli_credentials.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
-#include "agent/registry/registry_tags.h"
+#include "agent/registry/registry_proxy.h"
+#include "agent/registry/tag_search.h"
 
 namespace drover::agent {
 namespace {
 
 // Shorter than the time that the controller waits for the answer.
-constexpr Millis kTagsTimeout{25'000};
+constexpr Millis kTagsTimeout{40'000};
+constexpr Millis kEngineProbeTimeout{8'000};
 
-bool HasNoRegistry(const Status& status) {
-  return status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kNotFound;
-}
-
-StatusOr<std::vector<std::string>> TagsInRegistry(const ImageReference& image, Engine& engine) {
+StatusOr<FoundTags> TagsInRegistry(const ImageReference& image, Engine& engine) {
   DROVER_ASSIGN_OR_RETURN(const auto endpoints, engine.FindRegistry(image.registry));
   const SteadyTime deadline = std::chrono::steady_clock::now() + kTagsTimeout;
   PosixCommandRunner runner;
-  StatusOr<std::vector<std::string>> tags = Unavailable("the Engine names no usable mirror");
+  TagSearch search;
+  search.tag = image.tag;
+  search.ask_engine = [&](const std::string& tag) {
+    const SteadyTime soon = std::chrono::steady_clock::now() + kEngineProbeTimeout;
+    return engine.AskRegistry(image.name + ":" + tag, {std::min(deadline, soon)}).status();
+  };
+  std::map<std::string, StatusOr<RegistryLogin>> logins;  // a credential helper can be slow
   for (const RegistryEndpoint& endpoint : endpoints) {
-    tags = ListRegistryTags(
-        {.endpoint = endpoint,
-         .path = image.path,
-         .deadline = deadline,
-         .login = [&] { return ReadCliLogin(endpoint.host, runner, deadline); },
-         .send =
-             [&](const RegistryRequest& request) { return SendToRegistry(request, deadline); }});
-    if (!HasNoRegistry(tags.status())) break;
+    const auto login = [&, host = endpoint.host] {
+      if (!logins.contains(host)) logins.emplace(host, ReadCliLogin(host, runner, deadline));
+      return logins.at(host);
+    };
+    const auto send =
+        [deadline, route = endpoint.route](RegistryRequest request) -> StatusOr<RegistryResponse> {
+      DROVER_ASSIGN_OR_RETURN(request.proxy, ProxyFor(route, request.url));
+      return SendToRegistry(request, deadline, route.certificates);
+    };
+    search.sources.push_back({endpoint, image.path, deadline, login, send});
   }
-  return tags;
+  return SearchTags(search);
 }
 
 }  // namespace
@@ -38,16 +44,19 @@ StatusOr<std::vector<std::string>> TagsInRegistry(const ImageReference& image, E
 StatusOr<v1::ImageTags> ListTags(const v1::ListTags& query, Engine& engine, const Policy& policy) {
   DROVER_ASSIGN_OR_RETURN(const ImageReference image, ParseImageReference(query.image()));
   DROVER_RETURN_IF_ERROR(policy.AllowsImage(query.image()));
-  const StatusOr<std::vector<std::string>> listed = query.host_only()
-                                                        ? NotFound("the image is built on the host")
-                                                        : TagsInRegistry(image, engine);
+  const StatusOr<FoundTags> found = query.host_only() ? NotFound("the image is built on the host")
+                                                      : TagsInRegistry(image, engine);
   v1::ImageTags result;
-  if (listed.ok()) {
-    for (const std::string& tag : *listed) result.add_tags(ValidUtf8(tag));
-    return result;
+  if (found.ok()) {
+    for (const std::string& tag : found->tags) result.add_tags(ValidUtf8(tag));
+    result.set_incomplete(ValidUtf8(found->incomplete));
+    result.set_has_patches(found->has_patches);
+    if (found->listed) return result;
+  } else if (HasNoRegistry(found.status())) {
+    result.set_no_registry(ValidUtf8(Message(found.status())));
+  } else {
+    return found.status();
   }
-  if (!HasNoRegistry(listed.status())) return listed.status();
-  result.set_no_registry(ValidUtf8(Message(listed.status())));
   DROVER_ASSIGN_OR_RETURN(const auto references, engine.ListImageTags(image.name));
   for (const std::string& reference : references) {
     const StatusOr<ImageReference> other = ParseImageReference(reference);

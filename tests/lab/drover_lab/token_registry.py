@@ -70,6 +70,8 @@ class _Handler(BaseHTTPRequestHandler):
             self._reply(401, refusal, {"WWW-Authenticate": f'Bearer realm="http://{ADDRESS}/token",service="lab"'})
         elif url.path.endswith("/tags/list"):
             self._list_tags(url.path, dict(urllib.parse.parse_qsl(url.query)).get("last", ""))
+        elif "/manifests/" in url.path and ":" not in url.path and url.path.rpartition("/")[2] not in self.server.tags:
+            self._reply(404, {"errors": [{"code": "MANIFEST_UNKNOWN", "message": "manifest unknown"}]})
         else:
             self._forward()
 

@@ -5,7 +5,9 @@
 #include <filesystem>
 
 #include "agent/docker/registry_config.h"
+#include "agent/registry/registry_proxy.h"
 #include "agent/registry/registry_tags.h"
+#include "agent/registry/tag_search.h"
 #include "common/base/files.h"
 #include "common/crypto/crypto.h"
 #include "tests/support/temp_folder.h"
@@ -127,7 +129,9 @@ TEST(RegistryConfigTest, FollowsTheEngine) {
   const std::string info = R"({"RegistryConfig": {"InsecureRegistryCIDRs": ["127.0.0.0/8"],
       "IndexConfigs": {"r.test:5000": {"Secure": false}}, "Mirrors": ["http://r.test:5000/"]}})";
   const auto find = [&](const char* name) { return ParseRegistryEndpoints(info, name).value(); };
-  EXPECT_THAT(find("docker.io"), ElementsAre(RegistryEndpoint{"r.test:5000", true, true}));
+  EXPECT_THAT(find("docker.io"),
+              ElementsAre(RegistryEndpoint{"r.test:5000", true, true, "/v2", "docker.io"},
+                          RegistryEndpoint{kDockerHubHost}));
   EXPECT_THAT(find("localhost:1"), ElementsAre(RegistryEndpoint{"localhost:1", true}));
   EXPECT_THAT(find("10.0.0.1"), ElementsAre(RegistryEndpoint{"10.0.0.1"}));
   EXPECT_THAT(
@@ -181,6 +185,102 @@ TEST(RegistryHttpTest, VerifiesTheCertificateAndTheName) {
 TEST(RegistryHttpTest, ARefusedConnectionIsNoAnswer) {
   const RegistryUrl url = RegistryUrl().Resolve(opensearch::RefusingUrl()).value_or(RegistryUrl());
   EXPECT_THAT(Message(SendToRegistry({url}, Soon()).status()), HasSubstr("does not answer"));
+}
+
+TEST(RegistryConfigTest, KeepsPathsAndReadsHostsFilesAndTheRootlessDirectory) {
+  const drover::testing::TempFolder folder;
+  std::filesystem::create_directory(folder.File("docker.io"));
+  ASSERT_TRUE(WriteFileAtomically(folder.File("docker.io/hosts.toml"), R"(
+[host."https://a.test/v2/hub"]
+  override_path = true
+# [host."https://old.test"]
+[host."https://blobs.test"]
+  capabilities = ["pull"]
+)")
+                  .ok());
+  const std::string info = R"({"RegistryConfig": {"Mirrors": ["https://b.test/cache/"]},
+      "DriverStatus": [["driver-type", "io.containerd.snapshotter.v1"]],
+      "SecurityOptions": ["name=rootless"], "DockerRootDir": "/home/ann/.local/share/docker"})";
+  std::vector<std::string> urls;
+  const auto endpoints = ParseRegistryEndpoints(info, "docker.io", folder.path());
+  for (const RegistryEndpoint& one : endpoints.value()) urls.push_back(one.host + one.api_path);
+  EXPECT_THAT(urls, ElementsAre("a.test/v2/hub", "b.test/cache/v2", "registry-1.docker.io/v2"));
+  EXPECT_EQ(ParseRegistryEndpoints(info, "r.test").value().at(0).route.certificates,
+            "/home/ann/.config/docker/certs.d");
+}
+
+TEST(RegistryProxyTest, FollowsNoProxyAndNeverQuotesALogin) {
+  RegistryRoute route{.https_proxy = "http://p.test:3128/",
+                      .no_proxy = "a.test, .b.test,c.test:5000,10.0.0.0/8"};
+  for (const char* host :
+       {"a.test", "x.A.test:1", "x.b.test", "c.test:5000", "10.1.1.1:5", "localhost:1"})
+    EXPECT_EQ(ProxyFor(route, {true, host, "/"}).value(), "") << host;
+  for (const char* host : {"xa.test", "b.test", "c.test"})
+    EXPECT_EQ(ProxyFor(route, {true, host, "/"}).value(), "p.test:3128") << host;
+  EXPECT_EQ(ProxyFor(route, {false, "r.test", "/"}).value(), "");
+  route.https_proxy = "http://ann:secret@p.test";
+  EXPECT_EQ(Message(ProxyFor(route, {true, "r.test", "/"}).status()),
+            "the Engine's proxy for r.test needs a login, TLS or SOCKS");
+}
+
+class TagSearchTest : public ::testing::Test {
+ protected:
+  // It has the manifest of 2.19.4, if any.
+  void AddSource(const StatusOr<RegistryResponse>& list, const RegistryResponse& manifest = {404}) {
+    search_.sources.push_back({{"r.test"},
+                               "a/b",
+                               Soon(),
+                               [] { return RegistryLogin(); },
+                               [=](const RegistryRequest& request) -> StatusOr<RegistryResponse> {
+                                 if (request.accept.empty()) return list;
+                                 return request.url.target == "/v2/a/b/manifests/2.19.4"
+                                            ? manifest
+                                            : RegistryResponse{404};
+                               }});
+  }
+
+  std::set<std::string> engine_;  // empty: it cannot ask
+  TagSearch search_{{}, "2.19.1", [this](const std::string& tag) {
+                      if (engine_.empty()) return Internal("no route");
+                      return engine_.contains(tag) ? OkStatus() : NotFound("manifest unknown");
+                    }};
+};
+
+TEST_F(TagSearchTest, AMirrorThatFailsOrListsNothingDoesNotEndTheSearch) {
+  AddSource(RegistryResponse{503});
+  AddSource(Unavailable("no answer"));
+  EXPECT_THAT(Message(SearchTags(search_).status()), HasSubstr("answered 503"));
+  AddSource(Page("[]"));
+  AddSource(Page(R"(["2.19.1", "3.0.0"])"));
+  EXPECT_THAT(SearchTags(search_).value().tags, ElementsAre("2.19.1", "3.0.0"));
+  EXPECT_EQ(SearchTags(search_).value().incomplete, "");
+}
+
+TEST_F(TagSearchTest, ACacheIsAskedForThePatchesThatItDoesNotList) {
+  AddSource(Page(R"(["2.19.1"])"), {200, {}, R"({"schemaVersion": 2})"});
+  EXPECT_THAT(SearchTags(search_).value().tags, ElementsAre("2.19.1", "2.19.4"));
+  EXPECT_TRUE(SearchTags(search_).value().has_patches);
+  search_.sources.clear();
+  AddSource(Page(R"(["2.19.1"])"), Page("[]"));
+  EXPECT_FALSE(SearchTags(search_).value().has_patches);
+  EXPECT_THAT(SearchTags(search_).value().incomplete, HasSubstr("without a manifest"));
+}
+
+TEST_F(TagSearchTest, WithoutAListTheEngineIsAsked) {
+  AddSource(Unavailable("no answer"));
+  EXPECT_EQ(Message(SearchTags(search_).status()), "no answer");
+  engine_ = {"2.19.1-r3", "2.19.4-r0", "2.19.9-r0"};
+  EXPECT_FALSE(SearchTags(search_).ok()) << "it does not even have the running tag";
+  search_.tag = "2.19.1-r3";
+  const FoundTags found = SearchTags(search_).value();
+  EXPECT_EQ(found.tags, engine_);
+  EXPECT_TRUE(found.has_patches);
+  EXPECT_EQ(found.incomplete, "no answer");
+  search_.ask_engine = [this](const std::string& tag) {
+    return engine_.contains(tag) ? OkStatus() : Internal("403");
+  };
+  EXPECT_EQ(SearchTags(search_).value().tags, engine_);
+  EXPECT_FALSE(SearchTags(search_).value().has_patches);
 }
 
 }  // namespace
