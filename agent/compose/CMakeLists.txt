@@ -76,4 +76,5 @@ drover_room(drover_compose
     project/variables.cc
     project/yaml_lookup.cc
     containers/dashboards_probe.cc
+    operations/pulled_images.cc
   DEPENDS drover_base drover_crypto drover_health drover_process drover_docker drover_registry drover_volumes drover_policy drover_agent_proto)

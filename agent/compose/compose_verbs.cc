@@ -19,7 +19,7 @@ ComposeVerbs::ComposeVerbs(const Parts& parts)
       runs_({parts.engine, parts.clock, parts.proc}),
       retained_({parts.engine, parts.policy, parts.clock, parts.state_dir,
                  std::bind_front(&StoppedFolders::Locate, &folders_)}),
-      images_({parts.engine, parts.compose, parts.policy, &catalog_}),
+      images_({parts.engine, parts.compose, parts.policy, &catalog_, &retained_.pulled_images()}),
       files_({parts.engine, &catalog_, parts.policy, parts.state_dir, parts.may_replace}),
       stops_({parts.engine, parts.compose, &catalog_, parts.policy, parts.clock, &guarded_,
               &mounts_, &files_, parts.state_dir, parts.terminate, &images_, &runs_}),

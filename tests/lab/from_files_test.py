@@ -209,7 +209,7 @@ class BuiltImage(Project):
         self.drover("rollout", "revert", NAME, "--yes")
         self.expect_node(NEW)
         listed = json.loads(self.drover("leftovers", NAME, "-o", "json").stdout)["leftovers"]
-        retained = [one for one in listed if one["kind"] == "LEFTOVER_KIND_IMAGE"]
+        retained = [one for one in listed if one["kind"] == "LEFTOVER_KIND_IMAGE" and not one.get("pulled")]
         self.assertEqual(len(retained), 3)
         self.drover("leftovers", "remove", f"h2/{NAME}/os", retained[0]["name"], "--kind", "image", "--yes")
         self.assertEqual(len(hosts.docker("h2", "images", "--format", "{{.Tag}}", "drover-kept").split()), 2)

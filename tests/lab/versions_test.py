@@ -40,7 +40,8 @@ class LongUnattendedTest(VersionsCase):
         return [word.replace("%f", str(self.directory)) for word in shlex.split(line)[1:]]
 
     def backups(self):
-        return json.loads(self.drover("--local", "leftovers", "-o", "json").stdout)["leftovers"]
+        listed = json.loads(self.drover("--local", "leftovers", "-o", "json").stdout)["leftovers"]
+        return [one for one in listed if not one.get("pulled")]
 
     def test_the_shipped_service_installs_three_patches_and_fails_on_the_fourth(self):
         first, patches = "2.19.0", ["2.19.1", "2.19.2", "2.19.3"]

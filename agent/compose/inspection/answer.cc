@@ -1,3 +1,4 @@
+#include <sys/stat.h>
 #include <algorithm>
 #include <set>
 
@@ -156,6 +157,10 @@ void ProjectInspector::AddServiceFacts(const v1::InspectProject& query, const Ho
   StatusOr<ContainerDetail> container = NotFound("no container");
   if (service->has_container()) {
     AddContainerFacts(query, service->mutable_container());
+    for (v1::Mount& mount : *service->mutable_container()->mutable_mounts()) {
+      if (struct stat about{}; ::stat(mount.source().c_str(), &about) == 0)
+        mount.set_device(about.st_dev);
+    }
     container = parts_.engine->InspectContainer(service->container().id());
   }
   const auto config = view.services.find(service->name());

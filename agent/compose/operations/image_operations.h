@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "agent/compose/operations/job.h"
+#include "agent/compose/operations/pulled_images.h"
 #include "agent/compose/operations/saved_container.h"
 #include "agent/docker/image_reference.h"
 
@@ -19,12 +20,16 @@ class ImageOperations {
     Compose* compose = nullptr;
     PolicyFile* policy = nullptr;
     ProjectCatalog* catalog = nullptr;
+    PulledImages* pulled = nullptr;
   };
 
   explicit ImageOperations(Parts parts) : parts_(parts) {}
 
   // An empty `platform` is the host's own.
   StatusOr<v1::OperationEnd> Pull(const Job& job, const std::string& platform);
+  // The same for a service, which then has a claim on its new and its present image.
+  StatusOr<v1::OperationEnd> PullForService(const Job& job, const Prepared& prepared,
+                                            const std::string& platform);
   StatusOr<v1::OperationEnd> ExaminePull(const v1::PullImage& verb, Time started_at);
   // For a rehearsal or a query: a pull that is not an operation.
   Status PullFor(const std::string& image, const HostVerbs::Progress& progress,

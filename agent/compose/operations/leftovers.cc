@@ -1,4 +1,9 @@
 // What verbs left on this host, and its removal.
+#include <sys/statvfs.h>
+
+#include <algorithm>
+#include <filesystem>
+
 #include "agent/compose/operations/image_holder.h"
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/retained_data.h"
@@ -10,6 +15,22 @@ namespace {
 
 // More than one host ever has; a message has room for them.
 constexpr int kMaxListed = 5000;
+
+// Lucene does not reuse a file's name, so this also holds for reflinks, which have no link count.
+uint64_t StillSharedBytes(const ColdCopies::Copy& copy) {
+  namespace fs = std::filesystem;
+  const fs::path data = copy.data();
+  uint64_t bytes = 0;
+  std::error_code error, no_file;
+  for (fs::recursive_directory_iterator it(data, error), end;
+       !error && it != end && bytes < copy.shared_bytes; it.increment(error)) {
+    const uint64_t size = it->file_size(no_file);
+    if (!no_file &&
+        size == fs::file_size(copy.source / it->path().lexically_relative(data), no_file))
+      bytes += size;
+  }
+  return std::min(bytes, copy.shared_bytes);
+}
 
 v1::Leftover Told(v1::LeftoverKind kind, const VolumePlace& place) {
   v1::Leftover leftover;
@@ -29,6 +50,11 @@ v1::Leftover Told(const ColdCopies::Listed& listed) {
   leftover.set_temporary(listed.copy.temporary);
   leftover.set_bytes(listed.copy.sum.bytes);
   *leftover.mutable_created_at() = WireTime(listed.made_at);
+  if (struct statvfs disk{}; ::statvfs(listed.copy.data().c_str(), &disk) == 0) {
+    leftover.mutable_disk()->set_total_bytes(uint64_t{disk.f_blocks} * disk.f_frsize);
+    leftover.mutable_disk()->set_free_bytes(uint64_t{disk.f_bavail} * disk.f_frsize);
+    leftover.set_shared_bytes(StillSharedBytes(listed.copy));
+  }
   return leftover;
 }
 
@@ -60,6 +86,9 @@ v1::Leftovers RetainedData::ListLeftovers() const {
   for (v1::Leftover& image : RetainedImages(parts_.engine)) {
     if (all.leftovers_size() < kMaxListed) *all.add_leftovers() = std::move(image);
   }
+  for (v1::Leftover& image : pulled_images_.ListUnused()) {
+    if (all.leftovers_size() < kMaxListed) *all.add_leftovers() = std::move(image);
+  }
   return all;
 }
 
@@ -76,6 +105,12 @@ StatusOr<v1::RemovedLeftover> RetainedData::RemoveLeftover(const v1::RemoveLefto
   const v1::Leftovers all = ListLeftovers();
   for (const v1::Leftover& leftover : all.leftovers()) {
     if (!IsMeant(leftover, query)) continue;
+    v1::RemovedLeftover removed;
+    *removed.mutable_leftover() = leftover;
+    if (leftover.pulled()) {
+      DROVER_RETURN_IF_ERROR(pulled_images_.Release(leftover));
+      return removed;
+    }
     if (query.kind() == v1::LEFTOVER_KIND_COLD_COPY)
       ReleaseImage(parts_.engine, copies_.PathOf(place));
     if (query.kind() == v1::LEFTOVER_KIND_IMAGE) {
@@ -86,8 +121,6 @@ StatusOr<v1::RemovedLeftover> RetainedData::RemoveLeftover(const v1::RemoveLefto
         query.kind() == v1::LEFTOVER_KIND_IMAGE ? parts_.engine->RemoveImageTag(leftover.path())
         : query.kind() == v1::LEFTOVER_KIND_COLD_COPY ? copies_.Remove(place)
                                                       : kept_volumes_.Remove(place));
-    v1::RemovedLeftover removed;
-    *removed.mutable_leftover() = leftover;
     return removed;
   }
   return VerbError(v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE,

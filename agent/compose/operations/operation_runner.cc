@@ -42,7 +42,8 @@ StatusOr<v1::OperationEnd> OperationRunner::Dispatch(const Job& job, const Prepa
     case v1::Verb::kPullImage: {
       const v1::PullImage& pull = job.order.verb().pull_image();
       if (BuildFileOf(prepared.files, pull.service()).empty()) {
-        return parts_.images->Pull(job, PlatformOf(prepared.files, pull.service()));
+        return parts_.images->PullForService(job, prepared,
+                                             PlatformOf(prepared.files, pull.service()));
       }
       // In a registry, the name of a built image may belong to a stranger.
       v1::UseLocalImage local;

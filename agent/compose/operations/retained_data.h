@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "agent/compose/operations/pulled_images.h"
 #include "agent/docker/engine.h"
 #include "agent/policy/policy_file.h"
 #include "agent/volumes/cold_copy.h"
@@ -36,11 +37,13 @@ class RetainedData {
   }
   ColdCopies& copies() { return copies_; }
   KeptVolumes& kept_volumes() { return kept_volumes_; }
+  PulledImages& pulled_images() { return pulled_images_; }
 
  private:
   const Parts parts_;
   ColdCopies copies_{parts_.state_dir + "/copies", parts_.locate};
   KeptVolumes kept_volumes_{parts_.state_dir + "/kept", parts_.clock, parts_.locate};
+  PulledImages pulled_images_{parts_.engine, parts_.clock, parts_.state_dir + "/pulled-images"};
   std::shared_mutex leftovers_mutex_;
 };
 

@@ -112,6 +112,7 @@ StatusOr<v1::OperationEnd> ImageOperations::Pull(const Job& job, const std::stri
   DROVER_ASSIGN_OR_RETURN(const ImageReference reference, ParseImageReference(image));
   const StatusOr<ImageDetail> before = parts_.engine->InspectImage(image);
   if (!before.ok() && before.status().code() != StatusCode::kNotFound) return before.status();
+  const bool is_ours = !before.ok() || parts_.pulled->Has(image);
   const bool pinned_and_present = before.ok() && !reference.digest.empty();
   std::string not_pulled;
   std::string announced;
@@ -130,11 +131,23 @@ StatusOr<v1::OperationEnd> ImageOperations::Pull(const Job& job, const std::stri
   if (!after.ok()) {
     return Annotate(after.status(), "The image " + image + " was pulled but cannot be inspected");
   }
+  if (is_ours) parts_.pulled->Add(image, after->id);
   v1::OperationEnd end = Succeeded();
   *end.mutable_pull_image() = PullResult(image, *after);
   if (end.pull_image().digest().empty()) end.mutable_pull_image()->set_digest(announced);
   end.mutable_pull_image()->set_was_present(before.ok() && before->id == after->id);
   end.mutable_pull_image()->set_not_pulled(not_pulled);
+  return end;
+}
+
+StatusOr<v1::OperationEnd> ImageOperations::PullForService(const Job& job, const Prepared& prepared,
+                                                           const std::string& platform) {
+  const v1::PullImage& pull = job.order.verb().pull_image();
+  const std::string& project = prepared.place.name;
+  StatusOr<v1::OperationEnd> end = Pull(job, platform);
+  parts_.pulled->Claim(project, pull.service(), pull.image());
+  if (const ContainerSummary* present = prepared.scan.ContainerOf(project, pull.service()))
+    parts_.pulled->Claim(project, pull.service(), present->image);
   return end;
 }
 

@@ -67,6 +67,32 @@ TEST_F(Looks, WithoutARegistryTheTagsAreThoseOnTheHostAndThePolicyApplies) {
   EXPECT_EQ(verbs_->Answer(query).error().code(), v1::OPERATION_ERROR_CODE_POLICY_DENIED);
 }
 
+TEST_F(Looks, OnlyAnImageThatTheAgentPulledIsALeftoverUntilItsLastServiceReleasesIt) {
+  const std::string image = "r:5000/os:2.19.1";
+  v1::Query list;
+  list.mutable_list_leftovers();
+  engine_.images[image] = engine_.registry[image];
+  Run(PullOrder());
+  EXPECT_EQ(verbs_->Answer(list).leftovers().leftovers_size(), 0) << "the owner pulled it";
+  engine_.images.erase(image);
+  Run(PullOrder());
+  EXPECT_EQ(verbs_->Answer(list).leftovers().leftovers().at(0).path(), image);
+  engine_.images[image].id = "sha256:built-by-the-owner";
+  EXPECT_EQ(verbs_->Answer(list).leftovers().leftovers_size(), 0);
+
+  PulledImages pulled(&engine_, &clock_, folder_.At("pulled"));
+  for (const std::string& one : {image, std::string("r:5000/os:2.17.1")}) {
+    pulled.Add(one, engine_.images.at(one).id);
+    for (const char* project : {"a", "b"}) pulled.Claim(project, "os", one);
+  }
+  ASSERT_EQ(pulled.ListUnused().size(), 2U) << "a container uses 2.17.1";
+  for (const v1::Leftover& claim : pulled.ListUnused()) {
+    EXPECT_TRUE(engine_.images.contains(image));
+    EXPECT_TRUE(pulled.Release(claim).ok());
+  }
+  EXPECT_FALSE(engine_.images.contains(image));
+}
+
 TEST_F(Looks, TheLoginComesFromTheFileOrAHelperAndIsNeverQuoted) {
   PosixCommandRunner runner;
   const auto read = [&](const std::string& registry) {
