@@ -71,6 +71,13 @@ Finding RunP50(const CheckInput& in) {
     }
   }
   for (const Match& match : in.matches) {
+    if (match.service != nullptr &&
+        NeedsNewInstallation(PresentImage(in.request, *match.service),
+                             WantedImage(in.request, match.service->image))) {
+      limits.push_back({"Wazuh 4 cannot be upgraded to 5 (wazuh/wazuh-indexer#1545)",
+                        "stay on 4.x, or set up Wazuh 5 as a new installation"});
+      break;
+    }
     if (Problem mounts = IgnoredConfigMounts(in, match); !mounts.empty())
       limits.push_back(std::move(mounts));
   }

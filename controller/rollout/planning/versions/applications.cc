@@ -22,9 +22,12 @@ struct ProductLimit {
 
 // As of December 2026. The first row that an upgrade crosses is reported.
 constexpr std::string_view kGraylogMatrix = "Graylog2/graylog2-server#22662";
+constexpr std::string_view kGraylog4 = "Graylog2/graylog2-server#12612";
 constexpr auto kProductLimits = std::to_array<ProductLimit>({
     {"Graylog", "graylog", std::nullopt, {3, 0, 0}, kGraylogMatrix},
     {"Graylog", "graylog-enterprise", std::nullopt, {3, 0, 0}, kGraylogMatrix},
+    {"Graylog", "graylog", Version{5, 0, 0}, {2, 0, 0}, kGraylog4},
+    {"Graylog", "graylog-enterprise", Version{5, 0, 0}, {2, 0, 0}, kGraylog4},
     {"Graylog", "graylog", Version{6, 1, 0}, {2, 16, 0}, "Graylog2/graylog2-server#20119"},
     {"Graylog",
      "graylog-enterprise",
@@ -128,6 +131,14 @@ bool SharesTagWith(const Application& application, const std::string& node_image
   return IsImageOf(node_image, "wazuh-indexer") &&
          (IsImageOf(application.image, "wazuh-manager") ||
           IsImageOf(application.image, "wazuh-dashboard"));
+}
+
+// wazuh/wazuh-indexer#1545.
+bool NeedsNewInstallation(const std::string& from_image, const std::string& to_image) {
+  const auto from = ReleasesOfTag(ParseImage(from_image).tag);
+  const auto to = ReleasesOfTag(ParseImage(to_image).tag);
+  return IsImageOf(to_image, "wazuh-indexer") && from && to && from->newest.major < 5 &&
+         to->oldest.major >= 5;
 }
 
 std::string WhyUnsupported(const std::string& node_image) {

@@ -32,6 +32,9 @@ ApplicationLimit LimitOf(const Application& application, const Version& from, co
 // Whether its vendor requires the tag of `node_image` for it, as for Wazuh's manager and dashboard.
 bool SharesTagWith(const Application& application, const std::string& node_image);
 
+// Whether a node would go from Wazuh 4 to 5.
+bool NeedsNewInstallation(const std::string& from_image, const std::string& to_image);
+
 // Why Drover cannot upgrade a node with this image, and what to do; empty if it can.
 std::string WhyUnsupported(const std::string& node_image);
 

@@ -110,5 +110,12 @@ TEST_F(P50Test, WazuhMountsAtTheOldPathsBlockUntilTheyAreMoved) {
   EXPECT_EQ(testing::RunOne("P31", world_, spec_, request_).verdict, Verdict::kWarn);
 }
 
+TEST_F(P50Test, Wazuh5NeedsANewInstallation) {
+  ServiceView& node = testing::Project(world_, "h1").services.front();
+  node.image = node.container.emplace().image = "wazuh/wazuh-indexer:4.14.3";
+  request_.image = "wazuh/wazuh-indexer:5.0.0-beta3";
+  testing::ExpectBlocks(Check("2.19.4", "3.5.0"), "Wazuh 4 cannot be upgraded to 5");
+}
+
 }  // namespace
 }  // namespace drover::rollout
