@@ -18,7 +18,7 @@ drover_room(drover_api
     attention_service.cc
     server/authorize.cc
     server/call_pools.cc
-    campaigns/campaign_draft.cc
+    campaigns/campaign_draft.cc campaigns/campaign_overlap.cc
     campaigns/campaign_service.cc
     campaigns/campaign_view.cc
     campaigns/campaign_watch.cc

@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "controller/api/campaigns/campaign_view.h"
 #include "controller/api/convert/convert.h"
+#include "controller/driver/find_rollout.h"
 #include "controller/driver/targets.h"
 #include "controller/jobs/controllers.h"
 
@@ -56,6 +57,22 @@ void DropServicesThatRun(fleet::FleetAdmin& fleet, pb::Rollout* rollout) {
   };
   auto& problems = *rollout->mutable_problems();
   problems.erase(std::remove_if(problems.begin(), problems.end(), runs), problems.end());
+}
+
+bool IsRunningRollout(const rollout::Rollout& rollout) {
+  return !HasEnded(rollout.phase) && rollout.phase != rollout::Phase::kPaused;
+}
+
+Status ReadRejectedPatch(store::RolloutStore& store, const std::string& name,
+                         attention::Cluster* cluster) {
+  DROVER_ASSIGN_OR_RETURN(const auto rejected, driver::FindRejected(store, name));
+  cluster->rejected_patch.clear();
+  for (const auto& [release, rejection] : rejected) {
+    if (rejection.patch.empty()) continue;
+    cluster->rejected_patch = rejection.patch;
+    cluster->rejected_by = rejection.rollout;
+  }
+  return OkStatus();
 }
 
 }  // namespace
@@ -150,10 +167,17 @@ Status AttentionMonitor::ReadRollouts(const std::string& name, attention::Cluste
       rollouts.push_back(std::move(older));
     }
   }
+  if (!rollouts.empty() && !IsRunningRollout(rollouts.front()))
+    DROVER_RETURN_IF_ERROR(ReadRejectedPatch(*parts_.rollouts, name, cluster));
   cluster->rollouts.clear();
   for (rollout::Rollout& rollout : rollouts) {
     pb::Rollout view;
-    ToProto(rollout, parts_.clock->Now(), &view);
+    // Nothing has come after the newest one.
+    const std::string start = driver::HistoryStartOf(rollout);
+    StatusOr<rollout::UpgradeHistory> history = NotFound(start);
+    if (!IsRunningRollout(rollout) && start != rollouts.front().id.str())
+      history = driver::LoadHistory(*parts_.rollouts, name, start);
+    ToProto(rollout, parts_.clock->Now(), &view, history.ok() ? &*history : nullptr);
     view.clear_checks();
     cluster->rollouts.push_back(view);  // a copy does not keep the memory of the checks
   }

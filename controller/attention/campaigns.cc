@@ -181,7 +181,7 @@ void AddFinishedCampaign(const State& state, const Campaign& campaign, const Las
   int done = 0;
   for (const pb::CampaignCluster& row : view.clusters()) {
     if (row.standing() == pb::CLUSTER_STANDING_DONE) {
-      ++done;
+      if (!row.held_back()) ++done;
     } else if (const std::string row_key = key + " " + row.name(); state.closed.contains(row_key)) {
       continue;
     } else if (IsSettled(state, view, row, last)) {

@@ -55,6 +55,7 @@ Result Evaluate(const State& state) {
   AddDashboardsItems(state, &result);
   AddCampaignItems(state, &result);
   AddDrainItems(state, &result);
+  AddHeldBackItems(state, &result);
   AddInfrastructureItems(state, &result);
   auto& items = *result.list.mutable_items();
   std::sort(items.pointer_begin(), items.pointer_end(), [](const auto* a, const auto* b) {

@@ -14,6 +14,7 @@ inline constexpr Millis kReconnectGrace = std::chrono::minutes(1);
 void AddRolloutItems(const State& state, Result* result);
 void AddClusterItems(const State& state, Result* result);
 void AddCampaignItems(const State& state, Result* result);
+void AddHeldBackItems(const State& state, Result* result);
 void AddDrainItems(const State& state, Result* result);
 void AddDashboardsItems(const State& state, Result* result);
 // Hosts, certificates, notifiers and the controller.

@@ -145,13 +145,16 @@ std::string Shortfall(const Campaign& c) {
     const std::string name = standing == Standing::kLeft ? "skipped" : Name(standing);
     if (count > 0) parts.push_back(std::to_string(count) + " " + name);
   }
+  const auto held_back = std::ranges::count_if(c.clusters, StaysBehind);
+  if (held_back > 0) parts.push_back(std::to_string(held_back) + " held back");
   if (parts.empty()) return "";
-  if (c.clusters.size() == 1) {
+  if (c.clusters.size() == 1 && held_back == 0) {
     const ClusterState& only = c.clusters.front();
     return only.name + " did not finish" +
            (only.runs.empty() ? "" : " after its hop to " + only.runs) + ": " + only.reason;
   }
-  return std::to_string(Count(c, Standing::kDone)) + " of " + std::to_string(c.clusters.size()) +
+  return std::to_string(Count(c, Standing::kDone) - held_back) + " of " +
+         std::to_string(c.clusters.size()) +
          (c.wanted.drain                             ? " hosts are done: "
           : c.wanted.kind == rollout::Kind::kRestart ? " clusters were restarted: "
                                                      : " clusters reached the target: ") +

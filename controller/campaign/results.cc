@@ -218,6 +218,7 @@ void OnPlanned(Engine& e, const Planned& planned) {
   if (planned.cluster >= e.c().clusters.size()) return;
   ClusterState& cluster = e.c().clusters[planned.cluster];
   if (cluster.standing != Standing::kPlanning || cluster.attempt != planned.attempt) return;
+  cluster.lookup = planned.plan.lookup;
   switch (planned.plan.verdict) {
     case PlanView::Verdict::kReady:
       return OnReady(e, cluster, planned.plan);

@@ -20,4 +20,5 @@ drover_room(drover_driver
     service_api.cc
     targets.cc
     world_observer.cc
+    releases/rejections.cc releases/tags.cc
   DEPENDS drover_campaign drover_rollout drover_base drover_crypto)

@@ -61,10 +61,10 @@ StatusOr<std::vector<rollout::CheckResult>> LiveCoordinator::Check(
   rollout::PlanRequest wanted = rollout::CompletedByFile(request, spec);
   DROVER_RETURN_IF_ERROR(CheckRangeApplies(wanted, spec));
   if (MayNeedLookup(wanted, spec)) {
-    DROVER_ASSIGN_OR_RETURN(const auto rolled_back, FindRolledBack(store_, spec.name));
+    DROVER_ASSIGN_OR_RETURN(const auto rejected, FindRejected(store_, spec.name));
     DROVER_ASSIGN_OR_RETURN(
         ExactTarget exact,
-        MakeTargetExact(agents_, wanted, spec, observer_.ObserveNodes(spec), rolled_back));
+        MakeTargetExact(agents_, wanted, spec, observer_.ObserveNodes(spec), rejected));
     wanted = std::move(exact.request);
     if (exact.reached) wanted.to_version.clear();
   }
@@ -83,8 +83,8 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
   rollout::World nodes;
   if (MayNeedLookup(wanted, spec)) {
     nodes = observer_.ObserveNodes(spec);
-    DROVER_ASSIGN_OR_RETURN(const auto rolled_back, FindRolledBack(store_, spec.name));
-    DROVER_ASSIGN_OR_RETURN(exact, MakeTargetExact(agents_, wanted, spec, nodes, rolled_back));
+    DROVER_ASSIGN_OR_RETURN(const auto rejected, FindRejected(store_, spec.name));
+    DROVER_ASSIGN_OR_RETURN(exact, MakeTargetExact(agents_, wanted, spec, nodes, rejected));
   }
   if (exact.reached) {
     rollout::PlanRequest no_target;

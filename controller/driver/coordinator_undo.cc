@@ -9,6 +9,8 @@
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/safeguards.h"
+#include "controller/rollout/planning/versions/releases.h"
+#include "controller/rollout/rollback/deleted_backups.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_basis.h"
@@ -71,6 +73,23 @@ std::string RolloutInTheWay(const std::vector<rollout::Rollout>& rollouts,
   return "";
 }
 
+// The upgrades after `id` whose backups somebody has deleted.
+std::set<std::string> FindDeletedBackups(WorldObserver& observer, const rollout::ClusterSpec& spec,
+                                         const rollout::UpgradeHistory& history,
+                                         const std::string& id) {
+  std::set<std::string> deleted;
+  for (const rollout::Rollout* later : history.ChangesAfter(id)) {
+    if (!rollout::HasRollback(*later)) continue;
+    ObserveOptions options{.repository = false, .reconnected = true, .operations = true};
+    options.request.tier = 2;  // lists the volume backups
+    options.way_back = {later->plan->SnapshotRepository(), later->SnapshotName(),
+                        rollout::StoredRepository(*later->plan)};
+    if (!rollout::HasLostItsBackups(*later, observer.Observe(spec, options))) break;
+    deleted.insert(later->id.str());
+  }
+  return deleted;
+}
+
 }  // namespace
 
 StatusOr<rollout::Rollout> LiveCoordinator::GetInspected(const std::string& rollout_id) {
@@ -106,13 +125,21 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   DROVER_ASSIGN_OR_RETURN(const rollout::ClusterSpec spec, find_spec_(cluster));
   const rollout::World seen =
       observer_.Observe(spec, {.repository = false, .reconnected = true, .operations = true});
-  DROVER_RETURN_IF_ERROR(upgrades.CheckOrder(stored.id.str(), &seen));
+  const auto deleted = FindDeletedBackups(observer_, spec, upgrades, stored.id.str());
+  DROVER_RETURN_IF_ERROR(upgrades.CheckOrder(stored.id.str(), &seen, deleted));
   rollout::Rollout undone = upgrades.WithLaterChanges(stored);
   DROVER_ASSIGN_OR_RETURN(rollout::PlanRequest request, rollout::UndoRequest(undone, tier, seen));
   if (request.tier == 3) undone = upgrades.WithSnapshotInventory(undone);
   rollout::TakeRepositoriesOfAttempts(newest, &undone);
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &request));
   request.from_files = request.from_files || spec.external_files;
+  const auto later = upgrades.ChangesAfter(stored.id.str());
+  const auto release = rollout::ReleaseOf(later.empty() ? *undone.plan : *later.front()->plan);
+  if (release && undone.plan->ChangesVersion() && !spec.service && !spec.external_files) {
+    request.target_notes.push_back(
+        "afterwards, the patch timer and other version ranges wait for a release newer than " +
+        release->ToString());
+  }
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));
   options.backup = undone.backups.ForRollback(undone.members).name;
   if (request.tier == 3) {

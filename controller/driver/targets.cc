@@ -4,27 +4,15 @@
 #include <set>
 #include <utility>
 
+#include "common/base/quoting.h"
 #include "common/base/version_range.h"
 #include "controller/driver/await_agent.h"
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/versions/dashboards.h"
 #include "controller/rollout/planning/wanted_image.h"
-#include "controller/rollout/returning/return_to_service.h"
-#include "controller/rollout/rollback/rollback.h"
-#include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::driver {
 namespace {
-
-StatusOr<fleet::ImageTags> AskForTags(fleet::Agents& agents, const std::string& host,
-                                      const std::string& image, bool host_only, TagCache* cache) {
-  if (host_only) cache = nullptr;
-  if (cache != nullptr && cache->contains(image)) return cache->at(image);
-  auto found = AwaitAgent<fleet::ImageTags>(
-      [&](const auto& done) { agents.ListTags(host, image, host_only, kListTagsTimeout, done); });
-  if (cache != nullptr && found.ok() && found->no_registry.empty()) cache->emplace(image, *found);
-  return found;
-}
 
 class TargetLookup {
  public:
@@ -39,24 +27,55 @@ class TargetLookup {
   bool IsReached(TagCache& cache) {
     cache_ = &cache;
     may_pull_ = false;
-    const StatusOr<ExactTarget> exact = Run();
+    const StatusOr<ExactTarget> exact = Resolve();
     return exact.ok() && exact->reached;
   }
 
   StatusOr<ExactTarget> Run() {
+    DROVER_ASSIGN_OR_RETURN(ExactTarget exact, Resolve());
+    rollout::PlanRequest& request = exact.request;
+    const std::optional<rollout::Version> hop = FirstHopOf(request);
+    if (exact.reached || !hop || !request.MovesCompanions()) return exact;
+    request.companion_images = FindCompanionImages(agents_, spec_, *hop, *cache_);
+    for (const auto& [missing, image] : request.companion_images)
+      request.target_notes.push_back(image + " is the newest image found for " + hop->ToString());
+    return exact;
+  }
+
+ private:
+  StatusOr<ExactTarget> Resolve() {
     if (const std::string why = rollout::WhyUnsupported(running_.image); !why.empty())
       return FailedPrecondition(why);
     if (IsVersionRange(request_.to_version)) return FromRange();
     if (request_.to_version.empty()) return FromImage();
     const std::optional<rollout::Version> target = rollout::ParseVersion(request_.to_version);
-    if (!target || !request_.image.empty()) return ExactTarget{request_};
+    if (!target) return ExactTarget{request_};
+    if (!request_.image.empty()) {
+      request_.image = WithRevision(request_.image, FirstHopOf(request_), /*is_named=*/true);
+      return ExactTarget{request_};
+    }
     if (*target == running_.Tag() && !running_.prerelease && IsUniform()) return Reached();
     if (!rollout::IsVendorTag(running_, *target)) return InRunningForm();
-    request_.image = Filled(RunningPattern());
+    request_.image = Filled(WithRevision(RunningPattern(), target));
     return FromImage();
   }
 
- private:
+  [[nodiscard]] std::optional<rollout::Version> FirstHopOf(
+      const rollout::PlanRequest& request) const {
+    return rollout::ParseVersion(
+        rollout::FirstHop(request, spec_, world_).value_or(request).to_version);
+  }
+
+  // Each release has its own revision numbers. If they are unknown, P32 judges the image.
+  std::string WithRevision(const std::string& pattern,
+                           const std::optional<rollout::Version>& version, bool is_named = false) {
+    if (!version || !rollout::HasRevision(pattern) || Filled(pattern) == pattern) return pattern;
+    const auto tags = FindTags(agents_, spec_, running_, pattern, *cache_);
+    const std::string tag = FillVersion(rollout::ParseImage(pattern).tag, version->ToString());
+    if (!tags.ok() || (is_named && std::ranges::count(tags->tags, tag) > 0)) return pattern;
+    return rollout::WithNewestRevision(pattern, tags->tags, *version);
+  }
+
   // Whether all nodes are there and run one version. If not, the checks of a plan say what is
   // wrong.
   [[nodiscard]] bool IsUniform() const {
@@ -78,8 +97,10 @@ class TargetLookup {
   ExactTarget InRunningForm() {
     if (request_.image.empty() && running_.tag_pattern != rollout::kVersionMark &&
         !running_.vendor && !running_.built && rollout::ParseImage(running_.image).digest.empty()) {
-      request_.image = request_.follow_path ? RunningPattern() : Filled(RunningPattern());
+      request_.image = RunningPattern();
     }
+    request_.image = WithRevision(request_.image, FirstHopOf(request_));
+    if (!request_.follow_path) request_.image = Filled(request_.image);
     return {request_};
   }
 
@@ -87,10 +108,14 @@ class TargetLookup {
   bool DashboardsCanFollow() {
     auto behind = rollout::FindDashboardsMismatches(spec_, world_);
     std::erase_if(behind, [this](const auto& one) {
-      return !one.upgradable || (one.only_patch && IsVersionRange(request_.to_version));
+      return !one.upgradable ||
+             (one.only_patch &&
+              (IsVersionRange(request_.to_version) ||
+               !FindCompanionImages(agents_, spec_, running_.opensearch, *cache_).empty()));
     });
     if (behind.empty()) return false;
-    const auto missing = FindMissingImages(agents_, spec_, {running_.opensearch}, cache_);
+    const auto missing =
+        FindMissingImages(agents_, spec_, running_.opensearch, {running_.opensearch}, *cache_);
     for (const auto& [version, image] : missing)
       request_.target_notes.push_back(behind.front().text + "; the registry has no " + image);
     return missing.empty();
@@ -105,6 +130,61 @@ class TargetLookup {
     return {.request = request_, .reached = true};
   }
 
+  [[nodiscard]] bool IsInRange(const rollout::Version& version, const std::string& range) const {
+    return !rollout::VersionsInRange({version}, range, running_.Tag()).empty();
+  }
+
+  // A failed major upgrade must not hold back the patches of the running version. Returns them all.
+  rollout::Rejections KeepRejectionsIn(const std::string& range) {
+    for (const auto& [release, cluster] : request_.rejected_elsewhere) {
+      if (const auto version = rollout::ParseVersion(release))
+        running_.rejected.insert({*version, {"failed or was rolled back on " + cluster}});
+    }
+    rollout::Rejections all = running_.rejected;
+    std::erase_if(running_.rejected, [&](const auto& one) { return !IsInRange(one.first, range); });
+    return all;
+  }
+
+  // A publisher may change its suffix, as from "-debian-11" to "-debian-12".
+  void NoteOtherForm(const fleet::ImageTags& tags, const rollout::ImageReference& pattern) {
+    std::optional<rollout::VersionTag> newest;
+    for (const std::string& text : tags.tags) {
+      const auto tag = rollout::ParseVersionTag(pattern.repository + ":" + text);
+      if (tag && !tag->IsPrerelease() && IsInRange(tag->version, request_.to_version) &&
+          tag->version > (newest ? newest->version : running_.Tag()))
+        newest = tag;
+    }
+    if (!newest) return;
+    const std::string version = newest->version.ToString();
+    request_.lookup.held_back = version;
+    request_.lookup.reason =
+        "its tag has another form; to install it, use --image " +
+        ShellArguments({pattern.repository + ":" + newest->prefix + version + newest->suffix}) +
+        " instead of --to";
+  }
+
+  void NoteLookup(const fleet::ImageTags& tags, const rollout::ImageReference& pattern,
+                  const rollout::ReleaseChoice& choice) {
+    rollout::ReleaseLookup& lookup = request_.lookup;
+    const std::string& range = request_.to_version;
+    const bool only_patches = range == "patch" || (range.find('.') != std::string::npos &&
+                                                   IsInRange(running_.Tag(), range));
+    if (!running_.built) lookup.incomplete = tags.no_registry;
+    if (!tags.incomplete.empty() && !(only_patches && tags.has_patches)) {
+      lookup.incomplete = tags.incomplete;
+      request_.target_notes.push_back("the registry may have newer tags: " + tags.incomplete);
+    }
+    if (choice.newest) lookup.held_back = choice.newest->ToString();
+    lookup.reason = choice.held_back;
+    lookup.rejected = choice.rejected;
+    if (!choice.version && !choice.newest) NoteOtherForm(tags, pattern);
+    if (!lookup.held_back.empty())
+      request_.target_notes.push_back(lookup.held_back + " is held back: " + lookup.reason);
+    for (const auto& [release, rejection] : running_.rejected) {
+      if (choice.version && rejection.is_paused) lookup.supersedes = rejection.rollout;
+    }
+  }
+
   StatusOr<ExactTarget> FromRange() {
     const std::string range = request_.to_version;
     const std::string pattern = request_.image.empty() ? RunningPattern() : request_.image;
@@ -114,7 +194,7 @@ class TargetLookup {
                              ": omit --to, or put {version} into the tag");
     }
     DROVER_ASSIGN_OR_RETURN(const fleet::ImageTags tags,
-                            FindTags(agents_, spec_, running_, parts.repository, cache_));
+                            FindTags(agents_, spec_, running_, pattern, *cache_));
     const std::string source = tags.no_registry.empty()
                                    ? "in the registry"
                                    : "on the hosts (no registry: " + tags.no_registry + ")";
@@ -128,14 +208,15 @@ class TargetLookup {
                                 " is; name the new tag with --to or --image");
     }
     // A registry may have removed the release that runs.
-    if (available.empty() ||
-        (candidates.empty() &&
-         rollout::VersionsInRange({running_.Tag()}, range, running_.Tag()).empty())) {
+    if (available.empty() || (candidates.empty() && !IsInRange(running_.Tag(), range))) {
       return FailedPrecondition("--to " + range + " matches no tag of " + searched + " " + source +
+                                (tags.incomplete.empty() ? "" : " (" + tags.incomplete + ")") +
                                 "; name a version such as 2.19.1, or an --image");
     }
     if (!running_.vendor)
-      running_.missing_images = FindMissingImages(agents_, spec_, available, cache_);
+      running_.missing_images =
+          FindMissingImages(agents_, spec_, running_.opensearch, available, *cache_);
+    const rollout::Rejections rejected = KeepRejectionsIn(range);
     const rollout::ReleaseChoice choice =
         rollout::ChooseRelease(candidates, running_, request_, spec_, world_);
     request_.target_notes.push_back("--to " + range + ": " +
@@ -143,20 +224,18 @@ class TargetLookup {
                                          ? choice.version->ToString() + " is the newest allowed"
                                          : "no newer allowed") +
                                     " tag of " + searched + " " + source);
-    if (choice.newest)
-      request_.target_notes.push_back(choice.newest->ToString() +
-                                      " is held back: " + choice.held_back);
+    NoteLookup(tags, parts, choice);
     if (!choice.version && IsUniform()) return Reached();
     const rollout::Version target = choice.version.value_or(running_.Tag());
     request_.resolved = true;
     request_.to_version = target.ToString();
     if (running_.vendor) {
-      request_.image = Filled(pattern);
+      request_.image = Filled(WithRevision(pattern, target));
       return FromImage();
     }
     if (request_.follow_path && request_.via.empty()) {
-      std::erase_if(available, [this](const auto& one) {
-        return running_.rolled_back.contains(one) || running_.missing_images.contains(one);
+      std::erase_if(available, [&](const auto& one) {
+        return rejected.contains(one) || running_.missing_images.contains(one);
       });
       request_.via = rollout::NewestStopOvers(available, running_.opensearch, target,
                                               rollout::IsSecured(spec_));
@@ -223,78 +302,12 @@ class TargetLookup {
   const rollout::ClusterSpec& spec_;
   const rollout::World& world_;
   rollout::RunningRelease running_;
-  TagCache* cache_ = nullptr;
+  TagCache own_cache_;
+  TagCache* cache_ = &own_cache_;
   bool may_pull_ = true;
 };
 
 }  // namespace
-
-StatusOr<fleet::ImageTags> FindTags(fleet::Agents& agents, const rollout::ClusterSpec& spec,
-                                    const rollout::RunningRelease& running,
-                                    const std::string& image, TagCache* cache) {
-  DROVER_ASSIGN_OR_RETURN(fleet::ImageTags found,
-                          AskForTags(agents, running.member->host, image, running.built, cache));
-  std::set<std::string> asked = {running.member->host};
-  for (const rollout::MemberSpec& member : spec.members) {
-    if (found.no_registry.empty() || !asked.insert(member.host).second) continue;
-    DROVER_ASSIGN_OR_RETURN(const fleet::ImageTags other,
-                            AskForTags(agents, member.host, image, true, cache));
-    std::erase_if(found.tags, [&other](const std::string& tag) {
-      return std::ranges::count(other.tags, tag) == 0;
-    });
-  }
-  return found;
-}
-
-std::map<rollout::Version, std::string> FindMissingImages(
-    fleet::Agents& agents, const rollout::ClusterSpec& spec,
-    const std::vector<rollout::Version>& available, TagCache* cache) {
-  std::map<rollout::Version, std::string> missing;
-  TagCache listed_now;
-  if (cache == nullptr) cache = &listed_now;
-  for (const rollout::CompanionSpec& companion : spec.companions) {
-    const rollout::ImageReference image = rollout::ParseImage(companion.image);
-    if (image.tag.find(rollout::kVersionMark) == std::string::npos) continue;
-    const auto tags = AskForTags(agents, companion.host, image.repository, false, cache);
-    if (!tags.ok() || !tags->no_registry.empty()) continue;
-    const auto listed = rollout::VersionsInTags(tags->tags, image.tag);
-    for (const rollout::Version& version : available) {
-      if (listed.empty() || std::ranges::count(listed, version) > 0) continue;
-      missing.emplace(version, FillVersion(companion.image, version.ToString()));
-    }
-  }
-  return missing;
-}
-
-std::set<rollout::Version> RolledBackIn(const std::vector<rollout::Rollout>& newest) {
-  std::set<rollout::Version> seen, rolled_back;
-  const rollout::UpgradeHistory history(newest);
-  for (const rollout::Rollout& one : newest) {
-    if (!one.plan->request.HasTarget() || one.plan->members.empty()) continue;
-    const bool all_returned =
-        one.plan->ChangesVersion() && rollout::HasReturned(one) && !rollout::NewImageRan(one);
-    const bool undone = history.UndoneBy(one.id.str()) != nullptr ||
-                        (one.phase == rollout::Phase::kAborted && all_returned);
-    if (!undone && one.phase != rollout::Phase::kSucceeded) continue;
-    const auto tag = rollout::ParseVersionTag(one.plan->members.front().to_image);
-    const auto version =
-        tag ? std::optional(tag->version) : rollout::ParseVersion(one.plan->Target());
-    if (version && seen.insert(*version).second && undone) rolled_back.insert(*version);
-  }
-  return rolled_back;
-}
-
-StatusOr<std::set<rollout::Version>> FindRolledBack(store::RolloutStore& store,
-                                                    const std::string& cluster) {
-  constexpr size_t kRolloutsSearched = 100;
-  const auto rollbacks =
-      store.FindEntries({.cluster = cluster,
-                         .ended_as = {rollout::Phase::kRolledBack, rollout::Phase::kAborted},
-                         .limit = 1});
-  if (rollbacks.ok() && rollbacks->empty()) return std::set<rollout::Version>();
-  DROVER_ASSIGN_OR_RETURN(const auto newest, store.ListRollouts(cluster, kRolloutsSearched));
-  return RolledBackIn(newest);
-}
 
 bool MayNeedLookup(const rollout::PlanRequest& request, const rollout::ClusterSpec& spec) {
   return request.kind == rollout::Kind::kUpgrade && !request.adopt && !request.from_files &&
@@ -304,9 +317,9 @@ bool MayNeedLookup(const rollout::PlanRequest& request, const rollout::ClusterSp
 
 StatusOr<ExactTarget> MakeTargetExact(fleet::Agents& agents, const rollout::PlanRequest& wanted,
                                       const rollout::ClusterSpec& spec, const rollout::World& world,
-                                      const std::set<rollout::Version>& rolled_back) {
+                                      const rollout::Rejections& rejected) {
   StatusOr<rollout::RunningRelease> running = rollout::FindRunningRelease(spec, world);
-  if (running.ok()) running->rolled_back = rolled_back;
+  if (running.ok()) running->rejected = rejected;
   if (running.ok()) return TargetLookup(agents, wanted, spec, world, *std::move(running)).Run();
   if (wanted.to_version.empty() || IsVersionRange(wanted.to_version)) return running.status();
   return ExactTarget{wanted};  // the checks say what does not answer
@@ -347,9 +360,9 @@ bool HasReachedTarget(fleet::Agents& agents, store::RolloutStore& store,
                       const std::string& versions, TagCache& cache) {
   const rollout::World world = ReportedWorld(agents, spec, versions);
   StatusOr<rollout::RunningRelease> running = rollout::FindRunningRelease(spec, world);
-  const auto rolled_back = FindRolledBack(store, spec.name);
-  if (!running.ok() || !rolled_back.ok()) return false;
-  running->rolled_back = *rolled_back;
+  const auto rejected = FindRejected(store, spec.name);
+  if (!running.ok() || !rejected.ok()) return false;
+  running->rejected = *rejected;
   return TargetLookup(agents, wanted, spec, world, *std::move(running)).IsReached(cache);
 }
 

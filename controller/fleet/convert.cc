@@ -195,7 +195,7 @@ rollout::ContainerView ToView(const pb::Container& container, Millis clock_offse
   view.finished_at = ByController(container.finished_at(), clock_offset);
   for (const pb::Mount& mount : container.mounts()) {
     view.mounts.push_back({mount.type(), mount.name(), mount.source(), mount.destination(),
-                           mount.anonymous(), mount.read_only()});
+                           mount.anonymous(), mount.read_only(), mount.device()});
   }
   for (const pb::PublishedPort& port : container.ports()) {
     view.ports.push_back({port.host_ip(), static_cast<int>(port.host_port()),

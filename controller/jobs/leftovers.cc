@@ -13,6 +13,7 @@
 #include "common/rpc/channel.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
+#include "controller/rollout/rollback/backup_retention.h"
 
 namespace drover::jobs {
 namespace {
@@ -106,6 +107,7 @@ void Fill(const Parts& parts, const Places& places, const std::string& host,
   out->set_restored(leftover.restored);
   if (leftover.missing) out->set_missing(true);
   if (leftover.temporary) out->set_temporary(true);
+  if (leftover.pulled) out->set_pulled(true);
 }
 
 void AddUnseen(const std::string& what, const std::string& reason,
@@ -154,7 +156,7 @@ std::set<std::string> HostsToAsk(const Parts& parts, const Places& places, bool 
 
 // All hosts at once.
 void AddFromHosts(const Parts& parts, const Places& places, bool all,
-                  pb::ListLeftoversResponse* response) {
+                  pb::ListLeftoversResponse* response, HostLeftovers* by_host) {
   std::map<std::string, Awaited<std::vector<fleet::Leftover>>> asked;
   for (const std::string& host : HostsToAsk(parts, places, all)) {
     parts.leftovers->ListLeftovers(host, kListTimeout, asked[host].Done());
@@ -165,6 +167,7 @@ void AddFromHosts(const Parts& parts, const Places& places, bool all,
       AddUnseen("host " + host, Message(leftovers.status()), response);
       continue;
     }
+    if (by_host != nullptr) (*by_host)[host] = *leftovers;
     for (const fleet::Leftover& leftover : *leftovers) {
       const bool ours = places.count({host, leftover.project, leftover.service}) > 0;
       if (all || ours) Fill(parts, places, host, leftover, response->add_leftovers());
@@ -172,11 +175,18 @@ void AddFromHosts(const Parts& parts, const Places& places, bool all,
   }
 }
 
+bool MayNeedLeftover(const Parts& parts, const rollout::Rollout& open,
+                     const pb::RemoveLeftoverRequest& request) {
+  return request.kind() == pb::LEFTOVER_KIND_KEPT_VOLUME ||
+         rollout::MayNeedBackupOf(open, RolloutOf(parts, request.name()));
+}
+
 // FAILED_PRECONDITION while a rollout that has this service as a member has not ended; also where
 // no cluster's file names the service any more.
 Status NoRolloutUses(const Parts& parts, const pb::RemoveLeftoverRequest& request) {
   DROVER_ASSIGN_OR_RETURN(const auto open, driver::OpenRollouts(*parts.rollouts, ""));
   for (const rollout::Rollout& rollout : open) {
+    if (!MayNeedLeftover(parts, rollout, request)) continue;
     Places places;
     AddPlaces(rollout.plan->spec, &places);
     for (const auto& member : rollout.plan->members) {
@@ -218,9 +228,9 @@ StatusOr<fleet::Leftover> Remove(const Parts& parts, const pb::RemoveLeftoverReq
 }  // namespace
 
 Status ListLeftovers(const Parts& parts, const std::string& cluster,
-                     pb::ListLeftoversResponse* response) {
+                     pb::ListLeftoversResponse* response, HostLeftovers* by_host) {
   DROVER_ASSIGN_OR_RETURN(const Applied applied, ReadClusters(parts, cluster, response));
-  AddFromHosts(parts, applied.places, cluster.empty(), response);
+  AddFromHosts(parts, applied.places, cluster.empty(), response, by_host);
   for (const auto& spec : applied.specs) AddSnapshots(parts, spec, response);
   const auto key = [](const pb::Leftover& leftover) {
     return std::tie(leftover.cluster(), leftover.host(), leftover.project(), leftover.service(),
@@ -241,8 +251,12 @@ grpc::Status RemoveLeftover(const Parts& parts, const std::string& by, const std
   std::unique_ptr<driver::ClusterLock> hold;
   if (place != applied->places.end()) {
     auto held = parts.coordinator->LockCluster(place->second, "the removal of a retained backup");
-    if (!held.ok()) return ClusterBusy(held.status());
-    hold = *std::move(held);
+    // An open rollout has the lock, and keeps others away. It may not need this leftover.
+    const auto open = driver::OpenRollouts(*parts.rollouts, place->second);
+    const bool is_spare =
+        open.ok() && !open->empty() && !MayNeedLeftover(parts, open->front(), request);
+    if (!held.ok() && !is_spare) return ClusterBusy(held.status());
+    if (held.ok()) hold = *std::move(held);
   }
   if (const Status free = NoRolloutUses(parts, request); !free.ok()) return ClusterBusy(free);
   const auto removed = Remove(parts, request);

@@ -2,7 +2,9 @@
 #ifndef DROVER_CONTROLLER_JOBS_LEFTOVERS_H_
 #define DROVER_CONTROLLER_JOBS_LEFTOVERS_H_
 
+#include <map>
 #include <string>
+#include <vector>
 
 #include "controller/jobs/messages.h"
 #include "controller/jobs/parts.h"
@@ -12,10 +14,13 @@ namespace drover::jobs {
 
 namespace pb = drover::control::v1;
 
+// What each host has answered, with the details that pb::Leftover lacks.
+using HostLeftovers = std::map<std::string, std::vector<fleet::Leftover>>;
+
 // Of one cluster, or of all hosts and clusters where `cluster` is empty. What cannot be looked at
 // is named in the answer and is no error. Blocks while hosts and clusters are asked.
 Status ListLeftovers(const Parts& parts, const std::string& cluster,
-                     pb::ListLeftoversResponse* response);
+                     pb::ListLeftoversResponse* response, HostLeftovers* by_host = nullptr);
 
 // Removes one from its host and records who did, and the role in which. Blocks while it is removed.
 grpc::Status RemoveLeftover(const Parts& parts, const std::string& by, const std::string& role,

@@ -159,6 +159,8 @@ drover_room(drover_rollout
     returning/return_rules.cc
     returning/saving.cc
     returning/join_rules.cc
+    rollback/backup_retention.cc
+    rollback/deleted_backups.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
 # Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.

@@ -14,6 +14,7 @@ tests:
       - {series: 'drover_attention{kind="cluster_unreachable",severity="warning",cluster="e"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="cluster_node_missing",severity="warning",cluster="a"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="cluster_unknown",severity="warning",cluster="f"}', values: '1x70 stale'}
+      - {series: 'drover_attention{kind="cluster_held_back",severity="warning",cluster="f"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="campaign_stopped",severity="warning",cluster="a"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="campaign_stopped",severity="warning",cluster="b"}', values: '1x70 stale'}
       - {series: 'drover_attention{kind="campaign_waiting",severity="warning",cluster="c"}', values: '1x70 stale'}
@@ -58,6 +59,7 @@ tests:
           - {labels: '{alertname="DroverClusterDown",cluster="e"}', value: 1}
           - {labels: '{alertname="DroverClusterDegraded",cluster="a"}', value: 1}
           - {labels: '{alertname="DroverClusterUnknown",cluster="f"}', value: 1}
+          - {labels: '{alertname="DroverClusterHeldBack",cluster="f"}', value: 1}
           - {labels: '{alertname="DroverCampaignWaiting",cluster="c"}', value: 1}
           - {labels: '{alertname="DroverHostAway",host="h1"}', value: 1}
           - {labels: '{alertname="DroverEngineDown",host="h2"}', value: 1}

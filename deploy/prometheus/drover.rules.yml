@@ -73,6 +73,14 @@ groups:
           summary: "{{ $labels.cluster }} has a missing, unhealthy or unlisted node, runs mixed versions or refuses writes"
           description: "Run drover cluster show {{ $labels.cluster }}."
           runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverclusterdegraded
+      - alert: DroverClusterHeldBack
+        expr: max without (kind, severity) (drover_attention{kind="cluster_held_back",severity!="unknown"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} lacks a patch that has failed or was rolled back"
+          description: "Run drover status."
+          runbook_url: file:///usr/share/doc/drover-controller/docs/how-to/alerts.md#droverclusterheldback
       - alert: DroverClusterUnknown
         expr: max without (kind, severity) (drover_attention{kind="cluster_unknown",severity!="unknown"})
         for: 5m

@@ -18,16 +18,19 @@ const taskOf = ({ kind, to_version, host_action }) =>
 /** @param {Api.Campaign} campaign */
 const totalOf = ({ counts }) => Object.values(counts).reduce((sum, n) => sum + n, 0);
 
+/** @param {Api.Campaign} campaign */
+const doneOf = ({ counts, held_back }) => (counts.done ?? 0) - (held_back ?? 0);
+
 /** "194 of 200 clusters at 2.19.4". @param {Api.Campaign} campaign */
 const resultOf = (campaign) =>
   campaign.host_action
-    ? `${campaign.counts.done ?? 0} of ${count(totalOf(campaign), 'host')} done`
-    : `${campaign.counts.done ?? 0} of ${count(totalOf(campaign), 'cluster')} ${campaign.to_version ? `at ${campaign.to_version}` : 'restarted'}`;
+    ? `${doneOf(campaign)} of ${count(totalOf(campaign), 'host')} done`
+    : `${doneOf(campaign)} of ${count(totalOf(campaign), 'cluster')} ${campaign.to_version ? `at ${campaign.to_version}` : 'restarted'}`;
 
 /** @param {Api.Campaign} campaign */
 function stateOf(campaign) {
   const state = word('CampaignState', campaign.state);
-  return state === 'DONE' && campaign.counts.done !== totalOf(campaign) ? 'INCOMPLETE' : state;
+  return state === 'DONE' && doneOf(campaign) !== totalOf(campaign) ? 'INCOMPLETE' : state;
 }
 
 /** @param {Api.Campaign} campaign @param {Api.AttentionItem[]} items above it; they are not repeated */

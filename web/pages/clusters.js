@@ -65,7 +65,9 @@ const row = (one) => ({
     one.name,
     badge(healthOf(one)),
     one.version,
-    one.newest_patch === undefined ? 'unknown' : one.newest_patch || 'none',
+    one.newest_patch === undefined
+      ? 'unknown'
+      : one.newest_patch || (one.held_back_patch ? 'held back' : 'none'),
     nodeCount(one),
     labelWords(one.labels),
     one.active_rollout && h('a', { href: link('rollout', one.active_rollout) }, one.active_rollout),

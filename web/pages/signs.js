@@ -39,7 +39,7 @@ look(
   'mark',
   '!',
   'warn',
-  'WARN,WAIVED,NOT CHECKED,WARNING,INCOMPLETE,SUCCEEDED WITH PROBLEMS,BUSY,cordoned,drained,yellow,impaired,stopped',
+  'WARN,WAIVED,NOT CHECKED,WARNING,INCOMPLETE,HELD BACK,SUCCEEDED WITH PROBLEMS,BUSY,cordoned,drained,yellow,impaired,stopped',
 );
 look('skip', '»', 'dim', 'LEFT');
 look('question', '?', 'dim', 'UNKNOWN,unknown');

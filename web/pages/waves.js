@@ -17,7 +17,8 @@ const LABELS = {
 export const standingLabel = (standing) => LABELS[standing] ?? standing.toLowerCase();
 
 /** @param {Api.CampaignCluster} cluster */
-export function standingOf({ standing, denied_by, paused }) {
+export function standingOf({ standing, denied_by, paused, held_back }) {
+  if (held_back) return 'HELD BACK';
   if (standing === 'CLUSTER_STANDING_ASKING' && denied_by) return 'DENIED';
   return standing === 'CLUSTER_STANDING_ROLLING' && paused
     ? 'PAUSED'

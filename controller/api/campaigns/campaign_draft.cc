@@ -112,7 +112,8 @@ Candidate Assess(const jobs::Parts& parts, const rollout::PlanRequest& wanted,
     candidate.delay = "its maintenance window " +
                       (next.from > now ? "opens " + next.opens : "closes " + next.closes);
   }
-  if (const Status idle = parts.coordinator->CheckIdle(spec.name); !idle.ok()) {
+  if (const Status idle = parts.coordinator->CheckIdle(spec.name);
+      !idle.ok() && !driver::MayEndReturnedRollout(*parts.coordinator, wanted, spec.name)) {
     candidate.readiness = kBusy;
     candidate.delay = Message(idle);
   }
@@ -181,6 +182,9 @@ Status DraftClusterCampaign(const jobs::Parts& parts, const Caller& caller,
   DROVER_ASSIGN_OR_RETURN(const std::vector<jobs::KnownCluster> known,
                           one.empty() ? jobs::ChooseClusters(parts, request.selector())
                                       : jobs::FindCluster(parts, one));
+  for (const jobs::KnownCluster& cluster : known)
+    DROVER_RETURN_IF_ERROR(
+        driver::ShareRejections(*parts.rollouts, cluster.record.name, &c->wanted));
   const std::vector<Candidate> candidates = AddClusters(parts, request, known, observe, c);
   DROVER_RETURN_IF_ERROR(FindPartners(parts, request.options(), c, warnings));
   return AssignWaves(request.options(), candidates, c, warnings);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/api/campaigns/campaign_draft.h"
+#include "controller/api/campaigns/campaign_overlap.h"
 #include "controller/api/campaigns/campaign_view.h"
 #include "controller/api/campaigns/campaign_watch.h"
 #include "controller/api/rollouts/approver.h"
@@ -54,31 +55,28 @@ StatusOr<campaign::Asked> ReadAsked(const Caller& caller, const pb::AskCampaignR
   return asked;
 }
 
-// Repeating the command of a running campaign must not take its clusters past its gates.
-Status CheckOverlap(const campaign::Campaign& draft, store::RolloutStore& history,
-                    driver::Campaigns& campaigns, std::vector<std::string>* warnings) {
-  DROVER_ASSIGN_OR_RETURN(const auto open,
-                          history.FindEntries({.kind = store::EntryKind::kCampaign, .open = true}));
+// Aborts the campaigns that `draft` replaces, if `starter` is set.
+Status ResolveOverlaps(const jobs::Parts& parts, driver::Campaigns& campaigns,
+                       const campaign::Campaign& draft, const Caller* starter,
+                       std::vector<std::string>* warnings) {
+  DROVER_ASSIGN_OR_RETURN(
+      const auto open,
+      parts.rollouts->FindEntries({.kind = store::EntryKind::kCampaign, .open = true}));
+  std::vector<std::string> replaced;
   for (const store::Entry& entry : open) {
     DROVER_ASSIGN_OR_RETURN(const campaign::Campaign other, campaigns.Get(entry.id));
-    const auto shared = std::ranges::find_if(other.clusters, [&draft](const auto& one) {
-      return !HasEnded(one.standing) &&
-             std::ranges::count(draft.clusters, one.name, &campaign::ClusterState::name) > 0;
-    });
-    if (shared == other.clusters.end()) continue;
-    const std::string text = "campaign " + other.id + " has not finished with " + shared->name;
-    const bool repeats = other.wanted.kind == draft.wanted.kind &&
-                         other.wanted.to_version == draft.wanted.to_version &&
-                         other.wanted.image == draft.wanted.image &&
-                         other.wanted.from_files == draft.wanted.from_files &&
-                         other.wanted.drain == draft.wanted.drain &&
-                         other.selector == draft.selector;
-    if (repeats && !draft.OfOne() && !other.OfOne() && !IsClosed(other.phase)) {
-      return FailedPrecondition(text +
-                                " and makes the same change; follow it with drover rollout watch " +
-                                other.id + ", or abort it first");
+    if (Supersedes(parts, draft, other)) {
+      warnings->push_back("the stopped campaign " + other.id +
+                          " ends, because there is a newer release");
+      if (starter != nullptr) replaced.push_back(other.id);
+    } else {
+      DROVER_RETURN_IF_ERROR(CheckOverlap(draft, other, warnings));
     }
-    warnings->push_back(text + "; its soaks and approvals do not apply to this campaign");
+  }
+  for (const std::string& id : replaced) {
+    const campaign::Asked abort{campaign::Request::kAbort, starter->name,
+                                "there is a newer release"};
+    DROVER_RETURN_IF_ERROR(campaigns.Ask(id, abort).status());
   }
   return OkStatus();
 }
@@ -103,7 +101,8 @@ Handler CampaignService::StartCampaign() {
         auto campaign = DraftCampaign(parts_, caller, question, observe, &warnings);
         const std::lock_guard lock(starting_);
         if (campaign.ok()) {
-          const Status alone = CheckOverlap(*campaign, *parts_.rollouts, campaigns_, &warnings);
+          const Status alone = ResolveOverlaps(
+              parts_, campaigns_, *campaign, question.only_draft() ? nullptr : &caller, &warnings);
           if (!alone.ok()) return rpc::ToGrpc(alone);
         }
         for (const std::string& warning : warnings) answer->add_warnings(warning);

@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "controller/api/convert/convert.h"
+#include "controller/api/convert/release_lookup.h"
 #include "controller/campaign/expected.h"
 #include "controller/campaign/step.h"
 
@@ -104,7 +105,8 @@ void AddWaves(const campaign::Campaign& campaign, pb::Campaign* out) {
     pb::CampaignWave* const wave = out->mutable_waves(cluster.wave);
     wave->set_clusters(wave->clusters() + 1);
     if (campaign::HasEnded(cluster.standing)) wave->set_ended(wave->ended() + 1);
-    if (cluster.standing == campaign::Standing::kDone) wave->set_at_target(wave->at_target() + 1);
+    if (cluster.standing == campaign::Standing::kDone && !StaysBehind(cluster))
+      wave->set_at_target(wave->at_target() + 1);
   }
 }
 
@@ -198,7 +200,10 @@ void ToProto(const campaign::Campaign& campaign, Time now, pb::Campaign* out) {
   }
   const int total = static_cast<int>(campaign.clusters.size());
   out->set_total(static_cast<uint32_t>(total));
-  out->set_at_target(static_cast<uint32_t>(campaign::Count(campaign, campaign::Standing::kDone)));
+  const auto held_back = std::ranges::count_if(campaign.clusters, campaign::StaysBehind);
+  if (held_back > 0) out->set_held_back(static_cast<uint32_t>(held_back));
+  out->set_at_target(
+      static_cast<uint32_t>(campaign::Count(campaign, campaign::Standing::kDone) - held_back));
   for (const std::string& name : campaign::Canaries(campaign)) out->add_canaries(name);
   out->set_wave_awaits_approval(campaign::WaveAwaitsApproval(campaign));
   out->set_most_failed(static_cast<uint32_t>(campaign.limits.failed.Of(total)));
@@ -224,6 +229,8 @@ void ToProto(const jobs::Parts& parts, const campaign::ClusterState& cluster,
   out->set_from_version(cluster.from);
   out->set_hops(static_cast<uint32_t>(cluster.hops));
   out->set_rollout_id(cluster.plan);
+  SetLookup(cluster.lookup, out);
+  if (StaysBehind(cluster)) out->set_held_back(true);
   out->set_denied_by(cluster.denied_by);
   out->set_wait(ClusterWaitOf(cluster.wait));
   if (cluster.wait == campaign::Wait::kWindow && cluster.opens_at)

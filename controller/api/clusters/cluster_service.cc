@@ -237,8 +237,10 @@ Status ClusterService::List(const pb::ListClustersRequest& request,
   const auto looks = looks_.At(wanted, jobs::Depth::kHealth, look_timeout_);
   for (size_t i = 0; i < looks.size(); ++i) {
     Merge(looks[i], shown[i]);
-    if (const auto patch = releases_.NewestPatch(wanted[i].spec, looks[i].version()))
+    std::string held_back;
+    if (const auto patch = releases_.NewestPatch(wanted[i].spec, looks[i].version(), &held_back))
       shown[i]->set_newest_patch(*patch);
+    if (!held_back.empty()) shown[i]->set_held_back_patch(held_back);
   }
   return annotate_ && !request.files_only() ? annotate_(response) : OkStatus();
 }

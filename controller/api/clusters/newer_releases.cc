@@ -1,6 +1,7 @@
 #include "controller/api/clusters/newer_releases.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "common/base/log.h"
@@ -15,22 +16,29 @@ constexpr Millis kRunningVersionTimeout{15'000};
 // Agents reconnect first.
 constexpr Millis kFirstCheckDelay{60'000};
 
-void DescribeReleases(const std::vector<rollout::Version>& available,
-                      const rollout::RunningRelease& running, const rollout::ClusterSpec& spec,
-                      const rollout::World& world, pb::ClusterVersions* out) {
-  const rollout::Version runs = running.Tag();
-  std::map<pb::NewerRelease*, std::vector<rollout::Version>> columns;
-  for (const rollout::Version& version : available) {
-    pb::NewerRelease* const column = version.major != runs.major   ? out->mutable_major()
-                                     : version.minor != runs.minor ? out->mutable_minor()
-                                                                   : out->mutable_patch();
-    columns[column].push_back(version);
+// Among the releases that first differ from the running one in their patch, minor or major number.
+std::array<rollout::ReleaseChoice, 3> ChooseByColumn(const std::vector<rollout::Version>& available,
+                                                     const rollout::RunningRelease& running,
+                                                     const rollout::ClusterSpec& spec,
+                                                     const rollout::World& world) {
+  const auto column_of = [runs = running.Tag()](const rollout::Version& version) -> size_t {
+    if (version.major != runs.major) return 2;
+    return version.minor != runs.minor ? 1 : 0;
+  };
+  std::array<rollout::ReleaseChoice, 3> choices;
+  for (size_t i = 0; i < choices.size(); ++i) {
+    std::vector<rollout::Version> candidates = available;
+    rollout::RunningRelease in_column = running;
+    std::erase_if(candidates, [&](const auto& one) { return column_of(one) != i; });
+    std::erase_if(in_column.rejected, [&](const auto& one) { return column_of(one.first) != i; });
+    choices.at(i) = ChooseRelease(candidates, in_column, {}, spec, world);
   }
-  for (const auto& [column, candidates] : columns) {
-    const rollout::ReleaseChoice choice = ChooseRelease(candidates, running, {}, spec, world);
-    if (choice.version) column->set_version(choice.version->ToString());
-    column->set_held_back(choice.held_back);
-  }
+  return choices;
+}
+
+void DescribeChoice(const rollout::ReleaseChoice& choice, pb::NewerRelease* out) {
+  if (choice.version) out->set_version(choice.version->ToString());
+  out->set_held_back(choice.held_back);
 }
 
 }  // namespace
@@ -58,19 +66,23 @@ Status NewerReleases::List(const pb::ListVersionsRequest& request,
     for (const auto& mismatch : rollout::FindDashboardsMismatches(spec, world))
       out->add_dashboards(mismatch.text + "; to fix it: " + mismatch.command);
     DROVER_ASSIGN_OR_RETURN(auto running, rollout::FindRunningRelease(spec, world));
-    DROVER_ASSIGN_OR_RETURN(running.rolled_back,
-                            driver::FindRolledBack(*parts_.rollouts, spec.name));
+    DROVER_ASSIGN_OR_RETURN(running.rejected, driver::FindRejected(*parts_.rollouts, spec.name));
     out->set_version(running.Tag().ToString());
     const std::string repository = rollout::ParseImage(running.image).repository;
     DROVER_ASSIGN_OR_RETURN(const fleet::ImageTags tags,
-                            driver::FindTags(*parts_.agents, spec, running, repository, &listed));
-    out->set_no_registry(tags.no_registry);
+                            driver::FindTags(*parts_.agents, spec, running,
+                                             repository + ":" + running.tag_pattern, listed));
+    out->set_no_registry(tags.no_registry + tags.incomplete);
     const auto available = rollout::VersionsInTags(tags.tags, running.tag_pattern);
     if (available.empty()) return NotFound("no tag of " + repository + " is a version");
-    running.missing_images = driver::FindMissingImages(*parts_.agents, spec, available, &listed);
-    DescribeReleases(available, running, spec, world, out);
+    running.missing_images =
+        driver::FindMissingImages(*parts_.agents, spec, running.opensearch, available, listed);
+    const auto [patch, minor, major] = ChooseByColumn(available, running, spec, world);
+    DescribeChoice(patch, out->mutable_patch());
+    DescribeChoice(minor, out->mutable_minor());
+    DescribeChoice(major, out->mutable_major());
     const std::lock_guard lock(mutex_);
-    if (tags.no_registry.empty())
+    if (out->no_registry().empty())
       listings_[rollout::WithTag(running.image, running.tag_pattern)] = {available,
                                                                          parts_.clock->Now()};
     return OkStatus();
@@ -85,7 +97,8 @@ Status NewerReleases::List(const pb::ListVersionsRequest& request,
 }
 
 std::optional<std::string> NewerReleases::NewestPatch(const rollout::ClusterSpec& spec,
-                                                      const std::string& version) {
+                                                      const std::string& version,
+                                                      std::string* held_back) {
   const std::lock_guard lock(mutex_);
   std::erase_if(listings_,
                 [this](const auto& one) { return parts_.clock->Now() - one.second.at > max_age_; });
@@ -95,12 +108,13 @@ std::optional<std::string> NewerReleases::NewestPatch(const rollout::ClusterSpec
   if (!running.ok()) return std::nullopt;
   const auto listing = listings_.find(rollout::WithTag(running->image, running->tag_pattern));
   if (listing == listings_.end()) return std::nullopt;
-  const auto rolled_back = driver::FindRolledBack(*parts_.rollouts, spec.name);
-  if (!rolled_back.ok()) return std::nullopt;
-  running->rolled_back = *rolled_back;
-  pb::ClusterVersions described;
-  DescribeReleases(listing->second.versions, *running, spec, world, &described);
-  return described.patch().version();
+  const auto rejected = driver::FindRejected(*parts_.rollouts, spec.name);
+  if (!rejected.ok()) return std::nullopt;
+  running->rejected = *rejected;
+  const rollout::ReleaseChoice patch =
+      ChooseByColumn(listing->second.versions, *running, spec, world).front();
+  if (held_back != nullptr && patch.newest) *held_back = patch.newest->ToString();
+  return patch.version ? patch.version->ToString() : "";
 }
 
 void NewerReleases::StartChecks(Millis interval) {

@@ -30,7 +30,8 @@ class NewerReleases {
 
   // As pb::Cluster::newest_patch, for a cluster that runs `version`. Contacts nobody.
   std::optional<std::string> NewestPatch(const rollout::ClusterSpec& spec,
-                                         const std::string& version);
+                                         const std::string& version,
+                                         std::string* held_back = nullptr);
 
   void StartChecks(Millis interval);
   void Shutdown();

@@ -114,7 +114,11 @@ std::unique_ptr<jobs::Source<pb::CheckClustersResponse>> Outlooks::Begin(
    private:
     const std::shared_ptr<Run> run_;
   };
-  const auto run = std::make_shared<Run>(clusters.size(), wanted, stream);
+  rollout::PlanRequest shared = wanted;
+  // A history that cannot be read also fails the plan of its own cluster.
+  for (const jobs::KnownCluster& cluster : clusters)
+    driver::ShareRejections(*parts_.rollouts, cluster.record.name, &shared).IgnoreError();
+  const auto run = std::make_shared<Run>(clusters.size(), shared, stream);
   for (const jobs::KnownCluster& cluster : clusters) LookAt(run, cluster);
   return std::make_unique<Reader>(run);
 }

@@ -5,6 +5,7 @@
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/drain.h"
 #include "controller/api/convert/plan_promises.h"
+#include "controller/api/convert/release_lookup.h"
 #include "controller/api/convert/rollout_view.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
@@ -325,6 +326,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   out->set_slowed_by(plan.slowed_by);
   if (plan.request.from_files || plan.HasNoWork()) out->set_changed(!plan.ChangesNothing());
   for (const std::string& note : plan.request.target_notes) out->add_target_notes(note);
+  SetLookup(plan.request.lookup, out);
   if (!plan.HasNoWork()) {
     PromisesToProto(plan, out);
     for (const auto& way : rollout::WaysBackAhead(plan)) out->add_ways_back(way);

@@ -26,7 +26,7 @@ template <typename Response>
 grpc::Status Answer(const jobs::Parts& parts, const Caller& caller,
                     const StatusOr<rollout::Rollout>& rollout, Response* response) {
   if (!rollout.ok()) return rpc::ToGrpc(rollout.status());
-  ShowTo(caller, *rollout, parts.clock->Now(), response->mutable_rollout());
+  ShowWithHistory(parts, caller, *rollout, response->mutable_rollout());
   return grpc::Status::OK;
 }
 
@@ -68,9 +68,17 @@ Status ListRolloutPage(const jobs::Parts& parts, const Caller& caller,
     if (kFinalStates.contains(state)) query.ended_as.push_back(kFinalStates.at(state));
   }
   if (!states.empty() && query.ended_as.empty()) request.set_open_only(true);
+  std::map<std::string, rollout::UpgradeHistory> histories;  // by cluster
   const auto load = [&](const std::string& id, pb::Rollout* out) -> Status {
     DROVER_ASSIGN_OR_RETURN(const auto rollout, parts.rollouts->LoadRollout(RolloutId(id)));
-    ShowTo(caller, rollout, parts.clock->Now(), out);
+    const std::string& cluster = rollout.plan->spec.name;
+    auto& history = histories.try_emplace(cluster, std::vector<rollout::Rollout>()).first->second;
+    if (const std::string start = driver::HistoryStartOf(rollout); history.Find(start) == nullptr) {
+      // Twice as far each time, so that a page costs in proportion to its length.
+      auto longer = driver::LoadHistory(*parts.rollouts, cluster, start, history.rollouts().size());
+      if (longer.ok()) history = *std::move(longer);
+    }
+    ShowTo(caller, rollout, parts.clock->Now(), out, &history);
     return states.empty() || states.contains(out->state()) ? OkStatus() : NotFound(id);
   };
   return FillPage(*parts.rollouts, query, request, load, response->mutable_rollouts(), response);

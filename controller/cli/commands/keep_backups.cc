@@ -1,6 +1,8 @@
 #include "controller/cli/commands/keep_backups.h"
 
+#include <set>
 #include <string>
+#include <tuple>
 
 #include "controller/cli/older_history.h"
 #include "controller/cli/render/text.h"
@@ -31,53 +33,111 @@ grpc::Status RemoveBackup(Session& session, const v1::Leftover& backup) {
                       request, response, kBackupRemovalTimeout);
 }
 
-// False if an old backup may remain.
-bool RemoveExpiredBackups(Session& session, const std::string& cluster, uint32_t keep) {
-  bool complete = true;
-  const auto fail = [&](const std::string& why) {
-    session.Say("error: old backups of " + Sanitize(cluster) + " may remain: " + Sanitize(why),
-                Tone::kBad);
-    complete = false;
-  };
-  v1::ListExpiredBackupsRequest request;
-  request.set_cluster(cluster);
-  request.set_keep(keep);
-  v1::ListExpiredBackupsResponse listed;
-  grpc::Status status =
-      session.Call(session.connection().fleet(), &v1::FleetService::Stub::ListExpiredBackups,
-                   request, listed, kObserveTimeout);
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
-    status = older::ListExpiredBackups(session, request, listed);
-  if (!status.ok()) fail(status.error_message());
-  for (const auto& unseen : listed.unseen()) fail(unseen.what() + ": " + unseen.reason());
-  for (const v1::JudgedBackup& expired : listed.expired()) {
+std::string DescribeJudged(const v1::JudgedBackup& judged, const std::string& cluster) {
+  const v1::Leftover& one = judged.backup();
+  std::string text = "volume backup " + one.name() + " of " + one.service() + " on " + one.host();
+  if (one.pulled()) text = "image " + one.path() + " of " + one.service() + " on " + one.host();
+  if (one.kind() == v1::LEFTOVER_KIND_SNAPSHOT) text = "snapshot " + one.name() + " of " + cluster;
+  return Sanitize(text + (judged.reason().empty() ? "" : ": " + judged.reason()));
+}
+
+class BackupRemoval {
+ public:
+  BackupRemoval(Session& session, const PlanArgs& args, const std::string& cluster)
+      : session_(session), unattended_(args.unattended) {
+    request_.set_cluster(cluster);
+    request_.set_keep(args.keep_backups);
+    request_.set_below_watermark(args.unattended);
+    if (const auto age = ParseDuration(args.max_backup_age))
+      request_.mutable_max_age()->set_seconds(age->count() / 1000);
+  }
+
+  // False if an old backup may remain.
+  bool Run() {
+    v1::ListExpiredBackupsResponse listed;
+    // Backups share files, so only the next listing shows how much space a removal has freed.
+    for (bool again = true; again && complete_;) {
+      const size_t before = tried_.size();
+      listed = List();
+      for (const v1::JudgedBackup& one : listed.expired()) {
+        if (!one.backup().pulled()) Remove(one);
+      }
+      // A backup that could not be removed still needs its image.
+      const bool backups_are_gone = complete_;
+      for (const v1::JudgedBackup& one : listed.expired()) {
+        if (one.backup().pulled() && backups_are_gone) Remove(one);
+      }
+      again = tried_.size() > before;
+    }
+    for (const v1::JudgedBackup& one : listed.kept()) {
+      if (unattended_ || session_.options().verbose)
+        session_.Say("kept " + DescribeJudged(one, request_.cluster()));
+    }
+    return complete_;
+  }
+
+ private:
+  void Fail(const std::string& why) {
+    session_.Say(
+        "error: old backups of " + Sanitize(request_.cluster()) + " may remain: " + Sanitize(why),
+        Tone::kBad);
+    complete_ = false;
+  }
+
+  v1::ListExpiredBackupsResponse List() {
+    v1::ListExpiredBackupsResponse listed;
+    grpc::Status status =
+        session_.Call(session_.connection().fleet(), &v1::FleetService::Stub::ListExpiredBackups,
+                      request_, listed, kObserveTimeout);
+    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+      if (request_.has_max_age())
+        Fail("this controller does not support --max-backup-age: upgrade drover-controller");
+      status = request_.keep() == 0 ? grpc::Status::OK
+                                    : older::ListExpiredBackups(session_, request_, listed);
+    }
+    if (!status.ok()) Fail(status.error_message());
+    for (const auto& unseen : listed.unseen()) Fail(unseen.what() + ": " + unseen.reason());
+    return listed;
+  }
+
+  void Remove(const v1::JudgedBackup& expired) {
     const v1::Leftover& one = expired.backup();
-    const bool is_snapshot = one.kind() == v1::LEFTOVER_KIND_SNAPSHOT;
-    if (const grpc::Status removed = RemoveBackup(session, one); !removed.ok()) {
-      fail(removed.error_message());
+    if (!tried_.emplace(one.kind(), one.host(), one.project(), one.service(), one.name()).second)
+      return;
+    const grpc::Status removed = RemoveBackup(session_, one);
+    if (!removed.ok() && one.pulled() && !unattended_) {
+      // A host that has only snapshots has never needed RemoveLeftover in its policy.
+      session_.Say(
+          Sanitize("warning: image " + one.path() + " remains: " + removed.error_message()),
+          Tone::kWarn);
+    } else if (!removed.ok()) {
+      Fail(removed.error_message());
     } else if (one.missing()) {
-      session.Say(Sanitize("removed only the record of " + one.name() +
-                           ": no files were found in " + one.path() + " on " + one.host()),
-                  Tone::kWarn);
+      session_.Say(Sanitize("removed only the record of " + one.name() +
+                            ": no files were found in " + one.path() + " on " + one.host()),
+                   Tone::kWarn);
     } else {
-      session.Say(Sanitize(is_snapshot ? "removed snapshot " + one.name() + " of " + cluster
-                                       : "removed volume backup " + one.name() + " of " +
-                                             one.service() + " on " + one.host()) +
-                  (expired.reason().empty() ? "" : ": " + Sanitize(expired.reason())));
+      session_.Say("removed " + DescribeJudged(expired, request_.cluster()));
     }
   }
-  return complete;
-}
+
+  Session& session_;
+  const bool unattended_;
+  v1::ListExpiredBackupsRequest request_;
+  std::set<std::tuple<int, std::string, std::string, std::string, std::string>> tried_;
+  bool complete_ = true;
+};
 
 }  // namespace
 
 Exit KeepNewestBackups(Session& session, const PlanArgs& args, Exit upgraded) {
-  // One cluster that a campaign cannot upgrade must not fill the disks of the others.
-  const bool campaign_finished =
-      !args.choice.empty() &&
-      (upgraded == Exit::kRefused || upgraded == Exit::kFailed ||
-       upgraded == Exit::kHostsUnreachable || upgraded == Exit::kPartlyUpgraded);
-  if (args.keep_backups == 0 || (upgraded != Exit::kOk && !campaign_finished)) return upgraded;
+  // The plan was declined, or refused before the question.
+  const bool unconfirmed =
+      !args.yes && !args.unattended &&
+      (upgraded == Exit::kError || (upgraded == Exit::kRefused && args.choice.empty()));
+  if ((args.keep_backups == 0 && args.max_backup_age.empty()) || unconfirmed ||
+      upgraded == Exit::kWatchEnded || !CheckCommand(args).ok())
+    return upgraded;
   v1::ListClustersResponse selected;
   if (args.choice.empty()) {
     selected.add_clusters()->set_name(args.cluster);
@@ -88,11 +148,11 @@ Exit KeepNewestBackups(Session& session, const PlanArgs& args, Exit upgraded) {
     const grpc::Status status =
         session.Call(session.connection().clusters(), &v1::ClusterService::Stub::ListClusters,
                      request, selected);
-    if (!status.ok()) return session.Fail(status);
+    if (!status.ok()) return upgraded == Exit::kOk ? session.Fail(status) : upgraded;
   }
   bool complete = true;
   for (const v1::Cluster& cluster : selected.clusters()) {
-    complete = RemoveExpiredBackups(session, cluster.name(), args.keep_backups) && complete;
+    complete = BackupRemoval(session, args, cluster.name()).Run() && complete;
   }
   return complete || upgraded != Exit::kOk ? upgraded : Exit::kError;
 }

@@ -1,4 +1,4 @@
-// `upgrade --keep-backups N`.
+// `upgrade --keep-backups N` and `--max-backup-age DURATION`.
 #ifndef DROVER_CONTROLLER_CLI_COMMANDS_KEEP_BACKUPS_H_
 #define DROVER_CONTROLLER_CLI_COMMANDS_KEEP_BACKUPS_H_
 
@@ -7,9 +7,8 @@
 
 namespace drover::cli {
 
-// After an upgrade that ended with `upgraded`, removes the volume backups and snapshots of rollouts
-// before each cluster's last N successful upgrades that have one. Retained data and other snapshots
-// stay. Returns `upgraded`, or an error if that was a success and something could not be listed or
+// After an upgrade that ended with `upgraded`, removes what the controller lists as expired.
+// Returns `upgraded`, or an error if that was a success and something could not be listed or
 // removed.
 Exit KeepNewestBackups(Session& session, const PlanArgs& args, Exit upgraded);
 

@@ -38,9 +38,11 @@ Lines RenderVersions(const v1::ListVersionsResponse& response, const View& view)
     for (const std::string& mismatch : cluster.dashboards())
       AppendWrapped(notes, cluster.name() + ": " + mismatch, 0, Tone::kWarn, view);
     if (!cluster.no_registry().empty()) {
-      AppendWrapped(
-          notes, cluster.name() + ": only the images on its hosts count: " + cluster.no_registry(),
-          0, Tone::kWarn, view);
+      AppendWrapped(notes,
+                    cluster.name() +
+                        ": only the images on its hosts and the tags that Docker found count: " +
+                        cluster.no_registry(),
+                    0, Tone::kWarn, view);
     }
     if (!cluster.problem().empty())
       AppendWrapped(notes, cluster.name() + ": " + cluster.problem(), 0, Tone::kBad, view);

@@ -353,9 +353,16 @@ void AddPlans(ArgParser& app, Command& selected) {
   AddOutsideWindow(sub, *several);
   sub->get_option("name")->required(false);
   AddSeveral(sub, *several);
+  sub->add_option("--max-backup-age", several->max_backup_age,
+                  "Afterwards, remove Drover's backups that are older than this, such as 14d")
+      ->type_name("DURATION")
+      ->check([](const std::string& text) {
+        return ParseDuration(text) >= Millis(1000) ? std::string()
+                                                   : "expected a duration such as 36h or 14d";
+      });
   sub->add_option("--keep-backups", several->keep_backups,
-                  "Afterwards, remove the volume backups and snapshots of all rollouts before the "
-                  "last N successful upgrades of each cluster UUID")
+                  "Afterwards, remove Drover's backups and pulled images from before the last N "
+                  "upgrades; with --unattended, also backups that fill a disk")
       ->type_name("N")
       ->check([](const std::string& text) {
         return text.find_first_not_of('0') == std::string::npos ? "N must be at least 1"

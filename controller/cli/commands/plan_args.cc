@@ -75,6 +75,9 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
 Status CheckCommand(const PlanArgs& args) {
   if (!args.to.empty() && !IsVersion(args.to) && !IsVersionRange(args.to))
     return InvalidArgument(NotATarget(args.to) + "; for another tag, use --image");
+  if (!args.max_backup_age.empty() && args.detach) {
+    return InvalidArgument("--max-backup-age cannot be combined with --detach: it acts at the end");
+  }
   if (args.keep_backups > 0 && args.detach) {
     return InvalidArgument("--keep-backups cannot be combined with --detach: it acts at the end");
   }

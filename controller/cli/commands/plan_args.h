@@ -47,7 +47,8 @@ struct PlanArgs {
   bool adopt = false;
   bool yes = false;
   bool detach = false;
-  uint32_t keep_backups = 0;  // of `upgrade`; 0: all
+  uint32_t keep_backups = 0;   // of `upgrade`; 0: all
+  std::string max_backup_age;  // as typed; empty: any
 };
 
 // An older controller ignores the option, and would edit the files.

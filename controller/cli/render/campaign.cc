@@ -26,6 +26,10 @@ uint32_t CountOf(const v1::Campaign& campaign, const std::string& standing) {
   return found == campaign.counts().end() ? 0 : found->second;
 }
 
+uint32_t CountAtTarget(const v1::Campaign& campaign) {
+  return CountOf(campaign, "done") - campaign.held_back();
+}
+
 uint32_t Total(const v1::Campaign& campaign) {
   uint32_t total = 0;
   for (const auto& [standing, count] : campaign.counts()) total += count;
@@ -69,7 +73,9 @@ std::string Counts(const v1::Campaign& campaign) {
     text += separator + std::to_string(count) + " " + what;
     separator = " · ";
   };
-  add(CountOf(campaign, "done"), "done");
+  const bool some_patched = campaign.held_back() > 0 && campaign.to_version() == "patch";
+  add(CountAtTarget(campaign), some_patched ? "patched" : "done");
+  add(campaign.held_back(), "held back");
   add(CountOf(campaign, "rolling") + CountOf(campaign, "starting"), "rolling");
   add(CountOf(campaign, "failed"),
       "failed (" + std::to_string(campaign.most_failed()) + " allowed)");
@@ -181,7 +187,7 @@ int Rank(const v1::CampaignCluster& cluster) {
     case v1::CLUSTER_STANDING_LEFT:
       return cluster.reason().empty() ? 0 : 7;
     default:
-      return 0;
+      return cluster.held_back() ? 7 : 0;
   }
 }
 
@@ -206,6 +212,8 @@ std::vector<const v1::CampaignCluster*> Shown(const v1::Campaign& campaign) {
 
 std::string NowOf(const v1::CampaignCluster& cluster) {
   std::string text = cluster.reason().empty() ? cluster.now() : cluster.reason();
+  if (cluster.held_back())
+    text = cluster.lookup().held_back() + " is held back: " + cluster.lookup().reason();
   constexpr const char* kByRank[] = {
       "", "", "asking: ", "", "busy: ", "unreachable: ", "blocked: ", ""};
   text = kByRank[Rank(cluster)] + text;
@@ -295,7 +303,7 @@ Line CampaignBadge(v1::CampaignState state) {
 
 Line CampaignBadge(const v1::Campaign& campaign) {
   const bool incomplete =
-      campaign.state() == v1::CAMPAIGN_STATE_DONE && CountOf(campaign, "done") < Total(campaign);
+      campaign.state() == v1::CAMPAIGN_STATE_DONE && CountAtTarget(campaign) < Total(campaign);
   return incomplete ? Line("! DONE", Tone::kWarn) : CampaignBadge(campaign.state());
 }
 
@@ -349,7 +357,7 @@ Lines RenderCampaigns(const v1::ListCampaignsResponse& response, const View& vie
               : campaign.from_files()         ? "files"
               : campaign.to_version().empty() ? "restart"
                                               : Sanitize(campaign.to_version())),
-         Line(std::to_string(CountOf(campaign, "done")) + " of " + std::to_string(Total(campaign))),
+         Line(std::to_string(CountAtTarget(campaign)) + " of " + std::to_string(Total(campaign))),
          CampaignBadge(campaign), Line(Ago(campaign.started_at(), view.now)),
          Line(LeftWords(campaign.expected_left(), view))});
   }

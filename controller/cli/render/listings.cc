@@ -178,7 +178,9 @@ Lines RenderClusters(const google::protobuf::RepeatedPtrField<v1::Cluster>& clus
         Line(Sanitize(ClusterProblems(cluster)), Tone::kBad)};
     if (labelled) row.insert(row.end() - 1, Line(LabelWords(cluster.labels())));
     if (patches) {
-      const std::string none = cluster.has_newest_patch() ? "-" : "?";
+      const std::string none = cluster.has_held_back_patch() ? "held back"
+                               : cluster.has_newest_patch()  ? "-"
+                                                             : "?";
       row.insert(row.begin() + 2,
                  Line(cluster.newest_patch().empty() ? none : Sanitize(cluster.newest_patch())));
     }
@@ -308,15 +310,18 @@ Lines RenderLeftovers(const google::protobuf::RepeatedPtrField<v1::Leftover>& le
         leftover.kind() == v1::LEFTOVER_KIND_SNAPSHOT
             ? "repository " + leftover.path()
             : leftover.host() + "/" + leftover.project() + "/" + leftover.service();
-    table.Add({Line(std::string(LeftoverWord(leftover.kind())) +
-                    (leftover.temporary() ? " (temporary)" : "")),
-               Line(leftover.cluster().empty() ? "-" : Sanitize(leftover.cluster())),
-               Line(Sanitize(where)), Line(Sanitize(leftover.name()), Tone::kBold),
-               leftover.missing()
-                   ? Line("missing", Tone::kBad)
-                   : Line(leftover.has_bytes() ? FormatBytes(leftover.bytes()) : "-"),
-               Line(Ago(leftover.created_at(), view.now)),
-               Line(leftover.rollout().empty() ? "-" : Sanitize(leftover.rollout()))});
+    table.Add(
+        {Line(std::string(LeftoverWord(leftover.kind())) +
+              (leftover.temporary() ? " (temporary)" : "") +
+              (leftover.pulled()
+                   ? " " + Sanitize(leftover.path().substr(leftover.path().rfind('/') + 1, 40))
+                   : "")),
+         Line(leftover.cluster().empty() ? "-" : Sanitize(leftover.cluster())),
+         Line(Sanitize(where)), Line(Sanitize(leftover.name()), Tone::kBold),
+         leftover.missing() ? Line("missing", Tone::kBad)
+                            : Line(leftover.has_bytes() ? FormatBytes(leftover.bytes()) : "-"),
+         Line(Ago(leftover.created_at(), view.now)),
+         Line(leftover.rollout().empty() ? "-" : Sanitize(leftover.rollout()))});
   }
   return table.Render();
 }

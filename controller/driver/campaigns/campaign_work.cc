@@ -3,9 +3,11 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/words.h"
 #include "controller/campaign/step.h"
 #include "controller/driver/campaigns/campaign_views.h"
 #include "controller/driver/open_times.h"
+#include "controller/driver/releases/rejections.h"
 #include "controller/rollout/control.h"
 
 namespace drover::driver {
@@ -36,6 +38,31 @@ std::string DiffersFromTarget(const rollout::Plan& plan,
   return "";
 }
 
+// Nothing unless the cluster's rollout is paused after a return.
+std::optional<campaign::PlanView> PlanAfterReturn(Coordinator& coordinator,
+                                                  const rollout::PlanRequest& request,
+                                                  const std::string& by) {
+  using enum campaign::PlanView::Verdict;
+  if (!MayEndReturnedRollout(coordinator, request, request.cluster)) return std::nullopt;
+  const StatusOr<rollout::Plan> plan = coordinator.Draft(request);
+  if (!plan.ok()) return ViewOf(plan.status(), request, {});
+  const rollout::ReleaseLookup& lookup = plan->request.lookup;
+  if (plan->HasNoWork() && lookup.rejected)
+    return {
+        {.verdict = kThere, .reason = Joined(plan->request.target_notes, "; "), .lookup = lookup}};
+  if (lookup.supersedes.empty())
+    return {{.verdict = kBlocked,
+             .reason = Message(coordinator.CheckIdle(request.cluster)),
+             .lookup = lookup}};
+  const std::string why = "there is a newer release, " + plan->Target();
+  const Status ended =
+      coordinator.Ask(lookup.supersedes, {rollout::Request::kAbort, by, why}).status();
+  if (!ended.ok() && !IsPassing(ended)) return {{.verdict = kBlocked, .reason = Message(ended)}};
+  return {{.verdict = kBusy,
+           .reason = "rollout " + lookup.supersedes + " ends first: " + why,
+           .wait = campaign::Wait::kSettling}};
+}
+
 }  // namespace
 
 CampaignWork::CampaignWork(Coordinator& coordinator, HostsFunction hosts, AskFunction ask,
@@ -50,6 +77,8 @@ CampaignWork::Answer CampaignWork::Do(const campaign::Action& action,
 CampaignWork::Answer CampaignWork::Do(const campaign::PlanCluster& action,
                                       const campaign::Campaign& campaign) {
   using Verdict = campaign::PlanView::Verdict;
+  if (auto returned = PlanAfterReturn(coordinator_, action.request, campaign.started_by))
+    return {campaign::Planned{action.cluster, action.attempt, *std::move(returned)}};
   campaign::PlanView view;
   Status idle = coordinator_.CheckIdle(action.request.cluster);
   if (idle.ok()) {
@@ -77,6 +106,7 @@ CampaignWork::Answer CampaignWork::Do(const campaign::PlanCluster& action,
     view.reason = "there is no cluster " + cluster;
   view.needs_downtime |= asks;
   if (plan.ok()) AwaitWindow(**plan, clock_.Now(), &view);
+  if (plan.ok()) view.lookup = (*plan)->request.lookup;
   // A job that started meanwhile may be the reason.
   if (view.verdict == Verdict::kBlocked && !coordinator_.CheckIdle(action.request.cluster).ok()) {
     view.verdict = Verdict::kBusy;

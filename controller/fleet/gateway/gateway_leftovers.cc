@@ -22,6 +22,10 @@ Leftover ToLeftover(const pb::Leftover& message, Millis clock_offset) {
   leftover.bytes = message.bytes();
   leftover.missing = message.missing();
   leftover.temporary = message.temporary();
+  leftover.pulled = message.pulled();
+  leftover.disk_total_bytes = message.disk().total_bytes();
+  leftover.disk_free_bytes = message.disk().free_bytes();
+  leftover.shared_bytes = message.shared_bytes();
   leftover.created_at = FromProto(message.created_at()) - clock_offset;
   return leftover;
 }

@@ -171,7 +171,10 @@ void Gateway::ListTags(const std::string& host, const std::string& image, bool h
       return done(Internal("host " + host + ": its agent answered without tags"));
     }
     const agent::v1::ImageTags& listed = result->image_tags();
-    done(ImageTags{{listed.tags().begin(), listed.tags().end()}, listed.no_registry()});
+    done(ImageTags{{listed.tags().begin(), listed.tags().end()},
+                   listed.no_registry(),
+                   listed.incomplete(),
+                   listed.has_patches()});
   });
 }
 

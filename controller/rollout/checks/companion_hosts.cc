@@ -1,4 +1,5 @@
 #include "controller/rollout/checks/hosts.h"
+#include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
 
@@ -22,7 +23,7 @@ Problem CompanionProblem(const CheckInput& in, const CompanionSpec& companion) {
   if (!service->error.empty()) return {where + ": " + service->error, kAsTold};
   Problem problem = in.request.from_files
                         ? LocalImageProblem(*host, *project, *service)
-                        : EditProblem(in, place, CompanionImage(companion, in.request.to_version));
+                        : EditProblem(in, place, WantedImage(in.request, companion, service));
   return problem.empty() ? DenialProblem(*project, where) : problem;
 }
 

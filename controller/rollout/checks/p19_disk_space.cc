@@ -2,37 +2,18 @@
 #include <cmath>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "controller/model/byte_size.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/checks/write_blocks.h"
+#include "controller/rollout/planning/health/watermark.h"
 
 namespace drover::rollout {
 namespace {
 
-constexpr double kDefaultPercent = 85.0;
 constexpr double kAll = 100.0;
 constexpr char kAskForDisks[] = "check that these nodes answer GET _nodes/stats/fs";
-
-// What a disk may use, or has to have free.
-struct Watermark {
-  double used_percent = kAll;
-  double free_bytes = 0;
-};
-
-// "85%", "0.85" and "80gb", in this order (OpenSearch, DiskThresholdSettings).
-Watermark ParseWatermark(const std::string& text) {
-  if (text.ends_with('%')) {
-    return {
-        ParseDecimal(std::string_view(text).substr(0, text.size() - 1)).value_or(kDefaultPercent)};
-  }
-  if (const auto ratio = ParseDecimal(text); ratio && *ratio <= 1) return {kAll * *ratio};
-  if (const auto bytes = ParseBytes(text)) return {kAll, *bytes};
-  return {kDefaultPercent};
-}
 
 std::string Percent(double value) { return std::to_string(static_cast<int>(value)) + "%"; }
 
@@ -89,14 +70,10 @@ std::optional<Finding> JudgeGrowth(const CheckInput& in, const Match& match) {
   const auto free = static_cast<double>(node->disk_free_bytes);
   const double total = free * kAll / (kAll - *node->disk_used_percent);
   const auto exceeds = [&](const std::string& text, double added) {
-    const Watermark mark = ParseWatermark(text);
-    return total > 0 && (kAll * (total - free + added) / total >= mark.used_percent ||
-                         free - added < mark.free_bytes);
+    return ParseWatermark(text).IsReached(total, free - added);
   };
-  const std::string high =
-      cluster.high_disk_watermark.empty() ? "90%" : cluster.high_disk_watermark;
-  const std::string flood =
-      cluster.flood_disk_watermark.empty() ? "95%" : cluster.flood_disk_watermark;
+  const std::string high = HighWatermarkOf(cluster);
+  const std::string flood = FloodStageOf(cluster);
   const std::string disk =
       "the disk of " + node->name + " is " + Percent(*node->disk_used_percent) + " full";
   const double pulled = PulledBytes(match, total);

@@ -124,11 +124,13 @@ bool Compare(const Need& need, std::vector<std::string>* full) {
 Finding RunP24(const CheckInput& in) {
   std::vector<std::string> full, unknown;
   uint64_t copies = 0;
+  bool in_volume = false;
   for (const auto& [host, need] : NeedsOfHosts(in)) {
     copies += need.copies;
     for (const auto& [device, backups] : need.measured) {
       copies += backups.copied_bytes;
       CompareMeasured(need, backups, &full);
+      in_volume |= !backups.directory.ends_with(kBackupDirectory);
     }
     if (!Compare(need, &full)) unknown.push_back(host);
   }
@@ -140,6 +142,11 @@ Finding RunP24(const CheckInput& in) {
     return NotChecked(
         "the free space, image size or data size on " + Join(unknown) + " is not known",
         "upgrade the agent there, or check with df and docker system df");
+  }
+  if (in_volume) {
+    return Warn(
+        "the volume backup goes into .drover-kept in the data directory, which only root can read",
+        "exclude .drover-kept from your own file backups");
   }
   return Pass(MakesCopies(in)
                   ? "every host has the new image or free space for twice the current one, and "

@@ -146,10 +146,8 @@ void AddCompanions(const World& world, Plan* plan) {
     if (plan->request.companions_only && service != nullptr &&
         RunsNewerThan(*service, plan->Target()))
       continue;
-    if (from_files) {
-      companion.to_image = service->image;
-      PlanLocalImage(*service, &companion);
-    }
+    companion.to_image = WantedImage(plan->request, spec, service);
+    if (from_files) PlanLocalImage(*service, &companion);
     if (service != nullptr) {
       const bool ahead = service->container && service->image == companion.to_image &&
                          (from_files || IsFileAhead(world, *plan, spec));

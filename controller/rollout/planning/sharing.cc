@@ -23,7 +23,7 @@ const Spec* Find(const std::vector<Spec>& specs, const ServicePlace& place) {
 std::string ImageFor(const ClusterSpec& spec, const PlanRequest& request, const World& world,
                      const ServicePlace& place) {
   if (const CompanionSpec* companion = Find(spec.companions, place)) {
-    return request.MovesCompanions() ? CompanionImage(*companion, request.to_version) : "";
+    return request.MovesCompanions() ? WantedImage(request, *companion, nullptr) : "";
   }
   const ServiceView* service = world.Service(place.host, place.project, place.service);
   const bool member = Find(spec.members, place) != nullptr;

@@ -36,8 +36,10 @@ bool FileIsAhead(const PlanRequest& request, const ServiceView& service) {
 
 std::string WantedImage(const PlanRequest& request, const CompanionSpec& companion,
                         const ServiceView* service) {
-  if (!request.from_files) return CompanionImage(companion, request.to_version);
-  return service == nullptr ? "" : service->image;
+  if (request.from_files) return service == nullptr ? "" : service->image;
+  const std::string image = CompanionImage(companion, request.to_version);
+  const auto other = request.companion_images.find(image);
+  return other == request.companion_images.end() ? image : other->second;
 }
 
 std::string SourceImage(const PlannedMember& member) {

@@ -4,7 +4,9 @@
 #include <memory>
 #include <utility>
 
+#include "controller/rollout/control.h"
 #include "controller/rollout/gate/membership.h"
+#include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/rollback/undo_refusal.h"
@@ -25,6 +27,21 @@ std::string UpgradeIdOf(const Rollout& rollout) {
   return rollout.plan->undo ? rollout.plan->undo->rollout : rollout.id.str();
 }
 
+// A vendor's patch may keep the OpenSearch version, and is then a restart.
+bool InstallsRelease(const Plan& plan) {
+  return plan.request.HasTarget() && !plan.members.empty() &&
+         (plan.ChangesVersion() ||
+          ReleaseOf(plan) != ReleaseIn(plan.members.front().from_image, plan.from_version));
+}
+
+bool HasFailedOnNode(const Rollout& rollout) {
+  const auto has_failed = [](const MemberState& node) {
+    return node.NewImageRan() && node.failure && node.failure->cause != health::Cause::kNone;
+  };
+  return rollout.phase != Phase::kSucceeded &&
+         (HasReturned(rollout) || std::ranges::any_of(rollout.members, has_failed));
+}
+
 }  // namespace
 
 std::optional<int> ExpectedTier(const Rollout& rollout) {
@@ -43,8 +60,14 @@ bool IsNeededForRollback(const Rollout& rollout) {
     return node.NewImageRan() || node.backup.taken();
   };
   return rollout.plan->undo || HasRollback(rollout) ||
+         (InstallsRelease(*rollout.plan) && HasFailedOnNode(rollout)) ||
          (rollout.plan->ChangesVersion() && (std::ranges::any_of(rollout.members, changed) ||
                                              std::ranges::any_of(rollout.companions, changed)));
+}
+
+bool IsPausedAfterReturn(const Rollout& rollout) {
+  return rollout.phase == Phase::kPaused && InstallsRelease(*rollout.plan) &&
+         !rollout.plan->request.repair && HasReturned(rollout) && !NewImageRan(rollout);
 }
 
 UpgradeHistory::UpgradeHistory(std::vector<Rollout> rollouts) : rollouts_(std::move(rollouts)) {
@@ -110,9 +133,14 @@ std::vector<const Rollout*> UpgradeHistory::ChangesAfter(const std::string& id) 
 Status UpgradeHistory::CheckOrder(const std::string& id, const World* world,
                                   const std::set<std::string>& deleted) const {
   if (const Rollout* rollback = UndoneBy(id)) {
+    const Rollout* earlier =
+        ChangesAfter(id).empty() ? LastRestorable(/*only_upgrades=*/true) : nullptr;
     return FailedPrecondition("rollout " + id + " was already rolled back by rollback " +
                               rollback->id.str() + ", to " + rollback->plan->Target() +
-                              ". To see what runs now: drover status");
+                              (earlier == nullptr
+                                   ? ". To see what runs now: drover status"
+                                   : ". To go further back, to " + earlier->plan->from_version +
+                                         ": drover rollout rollback " + earlier->id.str()));
   }
   const std::vector<const Rollout*> changes = ChangesAfter(id);
   const auto blocking = std::ranges::find_if(changes, [&](const Rollout* later) {
@@ -131,7 +159,8 @@ Status UpgradeHistory::CheckOrder(const std::string& id, const World* world,
 
 bool UpgradeHistory::CanRollBack(const std::string& id) const {
   const Rollout* rollout = Find(id);
-  return rollout != nullptr && HasRollback(*rollout) && CheckOrder(id).ok();
+  return rollout != nullptr && HasRollback(*rollout) && UndoneBy(id) == nullptr &&
+         CheckOrder(id).ok();
 }
 
 const Rollout* UpgradeHistory::LastUpgrade() const {
@@ -155,6 +184,19 @@ const Rollout* UpgradeHistory::LastRestorable(bool only_upgrades) const {
     return (!only_upgrades || one.plan->ChangesVersion()) && CanRollBack(one.id.str());
   });
   return found == rollouts_.end() ? nullptr : &*found;
+}
+
+std::map<Version, const Rollout*> UpgradeHistory::RejectedReleases() const {
+  std::map<Version, const Rollout*> rejected;
+  std::set<Version> decided;
+  for (const Rollout& one : rollouts_) {
+    if (!InstallsRelease(*one.plan)) continue;
+    const bool is_rejected = UndoneBy(one.id.str()) != nullptr || HasFailedOnNode(one);
+    if (!is_rejected && one.phase != Phase::kSucceeded) continue;
+    const std::optional<Version> release = ReleaseOf(*one.plan);
+    if (release && decided.insert(*release).second && is_rejected) rejected[*release] = &one;
+  }
+  return rejected;
 }
 
 Rollout UpgradeHistory::WithLaterChanges(Rollout upgrade) const {
@@ -196,34 +238,45 @@ Rollout UpgradeHistory::WithSnapshotInventory(Rollout upgrade) const {
 
 std::map<std::string, BackupVerdict> UpgradeHistory::JudgeBackups(
     const std::set<std::string>& owners, uint32_t keep) const {
-  const auto open = std::ranges::find_if_not(rollouts_, HasEnded, &Rollout::phase);
-  const std::string by_default = open == rollouts_.end()
-                                     ? "this controller has no record of its rollout"
-                                     : "rollout " + open->id.str() + " has not finished";
   std::map<std::string, BackupVerdict> verdicts;
-  for (const std::string& id : owners) verdicts[id].reason = by_default;
-  if (open != rollouts_.end()) return verdicts;
+  for (const std::string& id : owners)
+    verdicts[id].reason = "this controller has no record of its rollout";
   std::set<const Rollout*> finished;  // by themselves, or by a rollout that continued them
+  std::set<const Rollout*> origins;   // of the upgrades that are in effect
+  struct Newer {
+    uint32_t upgrades = 0, others = 0;
+    bool any = false;
+  };
   // By cluster UUID: after a volume was removed, backups may be all that is left of its cluster.
-  std::map<std::string, uint32_t> newer_upgrades;
+  std::map<std::string, Newer> newer_backups;
   std::string uuid;  // a repair of nodes that were all down has none
   for (const Rollout& one : rollouts_) {
     const std::string id = one.id.str();
     if (!one.plan->ClusterUuid().empty()) uuid = one.plan->ClusterUuid();
     const bool is_in_effect = HasUpgradedNodes(one) && !undone_by_.contains(id);
+    if (is_in_effect) origins.insert(&OriginOf(one));
     if (is_in_effect && one.phase == Phase::kSucceeded && one.plan->others.empty())
       finished.insert(&OriginOf(one));
     if (!owners.contains(id)) continue;
-    uint32_t& newer = newer_upgrades[uuid];
-    if (newer >= keep) {
-      verdicts[id] = {true, keep == 1 ? "a newer upgrade has a backup"
-                                      : std::to_string(keep) + " newer upgrades have backups"};
+    Newer& newer = newer_backups[uuid];
+    BackupVerdict& verdict = verdicts[id];
+    if (newer.upgrades >= keep) {
+      verdict = {true, keep == 1 ? "a newer upgrade has a backup"
+                                 : std::to_string(keep) + " newer upgrades have backups"};
     } else if (is_in_effect && HasRollback(one)) {
-      verdicts[id].reason = "a rollback to " + one.plan->from_version + " needs it";
-      if (finished.contains(&one)) ++newer;
+      verdict.reason = "a rollback to " + one.plan->from_version + " needs it";
+      if (finished.contains(&one)) ++newer.upgrades;
+    } else if (is_in_effect || origins.contains(&one) || one.plan->request.repair) {
+      verdict.reason = "too few newer upgrades have backups";
+    } else if (!HasStopped(one) && !NewImageRan(one) && !HasReturned(one)) {
+      verdict = {newer.any, newer.any ? "its rollout stopped no node, and a newer backup exists"
+                                      : "it is the newest backup"};
+    } else if (newer.others++ >= keep) {
+      verdict = {true, "no rollback needs it, and newer backups exist"};
     } else {
-      verdicts[id].reason = "too few newer upgrades have backups";
+      verdict.reason = "too few newer rollouts have backups";
     }
+    newer.any = true;
   }
   return verdicts;
 }

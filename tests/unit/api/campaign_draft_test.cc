@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/api/campaigns/campaign_overlap.h"
 #include "controller/api/campaigns/campaign_view.h"
 #include "controller/campaign/step.h"
 #include "tests/unit/api/fakes.h"
@@ -138,7 +139,7 @@ TEST_F(CampaignDraftTest, ACurrentClusterIsNoCanaryHoweverTheTargetIsNamed) {
   SetImages(2, "r/opensearch:2.19.4", "r/opensearch:2.19.1");
   request_.mutable_plan()->set_to_version("patch");
   EXPECT_THAT(Waves(), ElementsAre("2", "013456789"));
-  EXPECT_EQ(agents_.tag_lookups, 1);
+  EXPECT_EQ(agents_.tag_lookups, 2) << "one for each running tag";
   SetImages(3, "r/search:2.5.0", "r/search:2.4.0");
   request_.mutable_plan()->set_to_version("2.5.0");
   EXPECT_THAT(Waves(), ElementsAre("3", "012456789"));
@@ -257,6 +258,31 @@ TEST_F(CampaignDraftTest, AVersionIsNeeded) {
   request_.mutable_plan()->clear_to_version();
   request_.mutable_plan()->set_kind(pb::ROLLOUT_KIND_RESTART);
   EXPECT_TRUE(Draft().ok()) << Draft().status();
+}
+
+TEST_F(CampaignDraftTest, AStoppedOrPausedCampaignRefusesItsRepetition) {
+  const campaign::Campaign draft = *Draft();
+  campaign::Campaign other = draft;
+  other.selector = "spelled=otherwise";
+  for (auto& cluster : other.clusters) cluster.standing = campaign::Standing::kFailed;
+  for (const auto phase : {campaign::Phase::kStopped, campaign::Phase::kPaused}) {
+    other.phase = phase;
+    EXPECT_THAT(Message(CheckOverlap(draft, other, &warnings_)), HasSubstr("resume or abort it"));
+  }
+  other.wanted.to_version = "2.19.0";
+  EXPECT_TRUE(CheckOverlap(draft, other, &warnings_).ok());
+}
+
+TEST_F(CampaignDraftTest, AClusterThatIsHeldBackIsNotAtTheTarget) {
+  campaign::Campaign done = *Draft();
+  for (auto& cluster : done.clusters) cluster.standing = campaign::Standing::kDone;
+  done.clusters[0].lookup.held_back = done.clusters[1].lookup.held_back = "2.19.4";
+  done.clusters[1].hops = 1;
+  pb::Campaign shown;
+  ToProto(done, clock_.Now(), &shown);
+  EXPECT_EQ(shown.held_back(), 1U);
+  EXPECT_EQ(shown.at_target(), 9U);
+  EXPECT_EQ(shown.counts().at("done"), 10U) << "older clients take their exit code from it";
 }
 
 }  // namespace

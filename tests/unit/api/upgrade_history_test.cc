@@ -5,6 +5,9 @@
 
 #include <sstream>
 
+#include "controller/api/campaigns/campaign_overlap.h"
+#include "controller/driver/releases/rejections.h"
+#include "controller/rollout/rollback/backup_retention.h"
 #include "drover/control/v1/fleet.grpc.pb.h"
 #include "drover/control/v1/rollout.grpc.pb.h"
 #include "drover/control/v1/snapshot.grpc.pb.h"
@@ -98,6 +101,15 @@ Rollout ParseRollout(const std::string& id, const std::string& description) {
     plan->snapshot = "drover-" + undo.rollout;
     one.phase = Phase::kRolledBack;
   }
+  for (rollout::PlannedMember& node : plan->members) {
+    node.from_image = "os:" + plan->from_version;
+    node.to_image = "os:" + plan->request.to_version;
+  }
+  if (traits.contains("refused")) {
+    one.phase = Phase::kFailed;
+    one.refused = rollout::Refused::kCheck;
+    traits["nodes"] = "0";
+  }
   if (traits.contains("aborted")) one.phase = Phase::kAborted;
   if (traits.contains("paused")) one.phase = Phase::kPaused;
   const size_t upgraded = std::stoul(traits["nodes"]);
@@ -173,6 +185,19 @@ TEST_P(UpgradeHistoryTest, OfferedRollbacks) {
   EXPECT_EQ(offered, GetParam().can_roll_back);
 }
 
+TEST_P(UpgradeHistoryTest, ListedRollbacks) {
+  pb::ListRolloutsResponse response;
+  ASSERT_TRUE(
+      pb::RolloutService::NewStub(served_.channel)->ListRollouts(&context_, {}, &response).ok());
+  std::string offered;
+  for (const pb::Rollout& one : response.rollouts()) {
+    if (std::ranges::count(one.actions(), "drover rollout rollback " + one.id(),
+                           &pb::Action::command) > 0)
+      offered += one.id();
+  }
+  EXPECT_EQ(offered, GetParam().can_roll_back);
+}
+
 TEST_P(UpgradeHistoryTest, AdviceOfARepairAfterRetention) {
   std::erase_if(newest_, [](const Rollout& one) { return !IsNeededForRollback(one); });
   const rollout::UpgradeHistory history(newest_);
@@ -214,6 +239,143 @@ TEST_P(UpgradeHistoryTest, PrunedSnapshots) {
 
 INSTANTIATE_TEST_SUITE_P(Table, UpgradeHistoryTest, ::testing::ValuesIn(HistoryCases()),
                          ::testing::PrintToStringParamName());
+
+class BackupRetentionTest : public ::testing::Test {
+ protected:
+  // Each rollout but a rollback leaves a backup of 200 bytes, one day before the next.
+  void Add(const std::vector<std::string>& descriptions) {
+    for (const std::string& description : descriptions) {
+      const std::string id(1, static_cast<char>('a' + newest_.size()));
+      newest_.insert(newest_.begin(), ParseRollout(id, description));
+      if (!newest_.front().plan->undo)
+        stored_.items.push_back({.rollout = id, .created_at = stored_.now, .bytes = 200});
+      stored_.now += std::chrono::hours(24);
+    }
+  }
+  std::string Expired(const rollout::RetentionRules& rules) {
+    std::string names;
+    const auto verdicts = rollout::UpgradeHistory(newest_).JudgeBackups(stored_, rules);
+    for (size_t i = 0; i < verdicts.size(); ++i) {
+      EXPECT_NE(verdicts[i].reason, "");
+      if (verdicts[i].expired) names += stored_.items[i].rollout + stored_.items[i].image;
+    }
+    return names;
+  }
+  // On a disk of 1000 bytes.
+  std::string ExpiredWithFree(uint64_t bytes) {
+    for (rollout::StoredBackup& one : stored_.items) one.disks = {{"h1", 1000, bytes}};
+    return Expired({.keep = 9, .below_watermark = true});
+  }
+
+  std::vector<Rollout> newest_;
+  rollout::StoredBackups stored_{.serving = true};
+};
+
+TEST_F(BackupRetentionTest, TheCountIsBoundedWhateverTheOutcome) {
+  Add({"1 2", "2 3 refused", "2 3 refused", "2 3 refused"});
+  EXPECT_EQ(Expired({.keep = 2}), "bc");
+  Add({"2 3", "3 2 undoes=e", "2 4 aborted nodes=0 returned", "2 5 aborted nodes=0 returned"});
+  EXPECT_EQ(Expired({.keep = 2}), "bcde");
+}
+
+TEST_F(BackupRetentionTest, AgeSparesWhatMayBeNeededNowAndWhatIsNotOurs) {
+  Add({"1 2", "2 3"});
+  stored_.items.push_back({.rollout = "unknown"});
+  EXPECT_EQ(Expired({.max_age = std::chrono::hours(36)}), "a");
+  const rollout::RetentionRules all{.max_age = Millis(1)};
+  EXPECT_EQ(Expired(all), "ab");
+  stored_.uuid = "on an empty volume";
+  EXPECT_EQ(Expired(all), "");
+  stored_.uuid = "";
+  stored_.serving = false;
+  EXPECT_EQ(Expired(all), "a");
+  stored_.serving = true;
+  Add({"3 4 aborted nodes=1"});
+  EXPECT_THAT(Expired(all), ::testing::Not(::testing::HasSubstr("c")));
+}
+
+TEST_F(BackupRetentionTest, OnlyARolloutThatHasReturnedLetsOlderBackupsGo) {
+  Add({"1 2", "2 3 paused nodes=0 returned"});
+  EXPECT_EQ(ExpiredWithFree(0), "a");
+  EXPECT_EQ(Expired({.max_age = Millis(1)}), "a");
+  newest_.front().members[1].node.NewImageSeen();
+  EXPECT_EQ(ExpiredWithFree(0), "");
+}
+
+TEST_F(BackupRetentionTest, TheOldestGoesBeforeTheHighWatermarkIsReached) {
+  Add({"1 2", "2 3"});
+  EXPECT_EQ(ExpiredWithFree(150), "");
+  stored_.items[1].shared_bytes = 150;
+  EXPECT_EQ(ExpiredWithFree(150), "a") << "b grows by 50 a day";
+  EXPECT_EQ(Expired({.keep = 2}), "");
+  stored_.high_watermark = "400b";
+  EXPECT_EQ(ExpiredWithFree(150), "ab");
+}
+
+TEST_F(BackupRetentionTest, AnUnhealthyClusterLosesItsLastBackupOnlyIfThatFillsTheDisk) {
+  Add({"1 2"});
+  stored_.serving = false;
+  EXPECT_EQ(ExpiredWithFree(80), "");
+  EXPECT_EQ(ExpiredWithFree(0), "a");
+  stored_.items[0].shared_bytes = 190;
+  EXPECT_EQ(ExpiredWithFree(0), "");
+}
+
+TEST_F(BackupRetentionTest, AnImageGoesWithTheLastBackupThatNeedsIt) {
+  Add({"1 2", "2 3", "3 4 refused"});
+  for (const char* image : {"os:2.1.0", "os:2.2.0", "os:2.3.0", "os:2.4.0"})
+    stored_.items.push_back({.type = rollout::StoredBackup::Type::kPulledImage, .image = image});
+  EXPECT_EQ(Expired({.keep = 2}), "");
+  EXPECT_EQ(Expired({.keep = 1}), "aos:2.1.0");
+  EXPECT_EQ(Expired({.max_age = Millis(1)}), "abcos:2.1.0os:2.2.0");
+  stored_.complete = false;
+  EXPECT_EQ(Expired({.keep = 1}), "a");
+}
+
+TEST_F(BackupRetentionTest, ASecondRollbackNamesTheCommandThatGoesFurtherBack) {
+  Add({"1 2", "2 3", "3 2 undoes=b"});
+  EXPECT_THAT(Message(rollout::UpgradeHistory(newest_).CheckOrder("b")),
+              ::testing::EndsWith("to 2.1.0: drover rollout rollback a"));
+}
+
+TEST(RejectedReleaseTest, MonthsOfRefusedNightsDoNotHideARollback) {
+  Served served;
+  served.coordinator.Commit(ParseRollout("a", "1 2"), {});
+  served.coordinator.Commit(ParseRollout("b", "2 1 undoes=a"), {});
+  for (int i = 0; i < 120; ++i)
+    served.coordinator.Commit(ParseRollout(std::to_string(i), "1 3 refused"), {});
+  rollout::PlanRequest request;
+  request.to_version = "patch";
+  ASSERT_TRUE(driver::ShareRejections(served.store, "search-prod", &request).ok());
+  EXPECT_THAT(request.rejected_elsewhere,
+              ::testing::ElementsAre(::testing::Pair("2.2.0", "search-prod")));
+}
+
+TEST(RejectedReleaseTest, OnlyANewerReleaseSupersedesAStoppedCampaign) {
+  Served served;
+  jobs::Parts parts;
+  parts.coordinator = &served.coordinator;
+  parts.rollouts = &served.store;
+  campaign::Campaign draft;
+  draft.wanted.to_version = "2";
+  draft.wanted.unattended = true;
+  draft.clusters = {{.name = "search-prod", .standing = campaign::Standing::kFailed, .plan = "a"}};
+  campaign::Campaign other = draft;
+  other.phase = campaign::Phase::kStopped;
+  const auto supersedes = [&](const std::string& tried, const std::string& next) {
+    served.coordinator.Commit(ParseRollout("a", tried), {});
+    served.coordinator.drafts.insert_or_assign("search-prod", *ParseRollout("b", next).plan);
+    return Supersedes(parts, draft, other);
+  };
+  EXPECT_FALSE(supersedes("1 2 paused nodes=1", "1 3"));
+  EXPECT_FALSE(supersedes("1 2 paused nodes=0 returned", "1 2"));
+  EXPECT_TRUE(supersedes("1 2 paused nodes=0 returned", "1 3"));
+  other.phase = campaign::Phase::kPaused;
+  EXPECT_FALSE(Supersedes(parts, draft, other));
+  other.phase = campaign::Phase::kStopped;
+  draft.wanted.unattended = false;
+  EXPECT_FALSE(Supersedes(parts, draft, other));
+}
 
 }  // namespace
 }  // namespace drover::api

@@ -92,6 +92,18 @@ TEST_F(AttentionTest, AClusterWithoutACurrentCheckIsUnknown) {
   EXPECT_EQ(result_.list.clusters_by_health().at("unknown"), 1U);
 }
 
+TEST_F(AttentionTest, AFailedPatchIsListedForAsLongAsTheClusterIsBehind) {
+  logs_.rejected_patch = "2.17.2";
+  logs_.rejected_by = "r1";
+  EXPECT_EQ(Kinds(), "cluster_held_back");
+  DismissFirst();
+  EXPECT_EQ(Kinds(), "");
+  logs_.rejected_by = "r2";
+  EXPECT_EQ(Kinds(), "cluster_held_back");
+  Check(seconds(1), "green", 3, "2.17.3");
+  EXPECT_EQ(Kinds(), "");
+}
+
 TEST_F(AttentionTest, AWriteBlockIsListedUntilTheClusterSaysThatItIsGone) {
   const auto check = [this](const std::string& more) {
     logs_.sample = NextSample(

@@ -238,6 +238,18 @@ TEST(CampaignScreenTest, AListCountsOnlyClustersAtTheTarget) {
               HasSubstr("logs      3.1.0  0 of 1  ! DONE"));
 }
 
+TEST(CampaignScreenTest, HeldBackIsNotPatched) {
+  v1::Campaign campaign;
+  campaign.set_to_version("patch");
+  campaign.set_state(v1::CAMPAIGN_STATE_DONE);
+  (*campaign.mutable_counts())["done"] = 3;
+  campaign.set_held_back(2);
+  const View view;
+  EXPECT_THAT(Print(RenderCampaign(campaign, view), view),
+              HasSubstr("! DONE\n3 clusters: 1 patched · 2 held back"));
+  EXPECT_EQ(ExitOf(campaign), Exit::kOk);
+}
+
 TEST(CampaignScreenTest, FitsEightyColumns) {
   View view;
   view.width = 80;

@@ -173,6 +173,22 @@ TEST_F(UnattendedTest, NoBackupGoesWhileARolloutIsOpenOrWithZero) {
   EXPECT_EQ(fleet_.removal.name(), "");
 }
 
+TEST_F(UnattendedTest, BackupsGoAfterAFailureTooButNotWithoutConfirmation) {
+  AddRollout("b", v1::ROLLOUT_STATE_SUCCEEDED);
+  AddRollout("a", v1::ROLLOUT_STATE_SUCCEEDED);
+  rollouts_.create_plan = [](const auto&, auto&) {
+    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "rate limited");
+  };
+  Run({"upgrade", "logs", "--to", "patch", "--keep-backups", "1"});
+  Run({"upgrade", "logs", "--to", "pacth", "--keep-backups", "1", "--yes"});
+  EXPECT_THAT(Run({"upgrade", "logs", "--max-backup-age", "0s"}).err, HasSubstr("such as 36h"));
+  EXPECT_THAT(Run({"upgrade", "logs", "--to", "patch", "--yes", "--max-backup-age", "7d"}).err,
+              HasSubstr("upgrade drover-controller"));
+  EXPECT_EQ(fleet_.removal.name(), "");
+  EXPECT_EQ(Patch("1").exit, Exit::kError);
+  EXPECT_EQ(fleet_.removal.name(), "drover-a");
+}
+
 TEST_F(UnattendedTest, OutdatedTellsNoneFromUnknown) {
   v1::ClusterVersions& logs = *clusters_.versions.add_clusters();
   logs.set_name("logs");

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "controller/driver/live_coordinator.h"
+#include "controller/rollout/rollback/deleted_backups.h"
 #include "tests/support/memory_store.h"
 #include "tests/unit/driver/silent_hosts.h"
 #include "tests/unit/rollout/undo_runs.h"
@@ -308,6 +309,20 @@ TEST_F(SavedRollbackTest, ALaterUpgradeCountsHoweverManyRolloutsFollowIt) {
   Keep(done, "00000002");
   for (int i = 0; i < 110; ++i) Keep(unchanged, std::to_string(10'000'000 + i));
   EXPECT_THAT(WhyNot("00000001"), HasSubstr("rollout 00000002 came after"));
+}
+
+TEST_F(SavedRollbackTest, BackupsCountAsDeletedOnlyIfAllWereSeenToBeGone) {
+  Harness h = FullStop();
+  h.Run();
+  rollout::World world;
+  world.cluster_error = "down";
+  EXPECT_FALSE(HasLostItsBackups(h.rollout(), world));
+  world.hosts_with_copies_told = {"h1"};
+  EXPECT_FALSE(HasLostItsBackups(h.rollout(), world));
+  world.way_back.emplace();
+  EXPECT_TRUE(HasLostItsBackups(h.rollout(), world));
+  world.hosts_with_copies_told.clear();
+  EXPECT_FALSE(HasLostItsBackups(h.rollout(), world));
 }
 
 }  // namespace

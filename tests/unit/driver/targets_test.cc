@@ -20,7 +20,7 @@ class TagHosts final : public SilentHosts {
   void ListTags(const std::string& host, const std::string& image, bool, Millis,
                 const std::function<void(StatusOr<fleet::ImageTags>)>& done) override {
     asked.push_back(host);
-    if (image == "r/dashboards") return done(dashboards);
+    if (image.starts_with("r/dashboards:")) return done(dashboards);
     done(on_host.contains(host) ? fleet::ImageTags{on_host[host], "it is down"} : registry);
   }
   void InspectProject(const std::string&, const std::string&,
@@ -73,10 +73,25 @@ class TargetsTest : public ::testing::Test {
     request_.image = image;
     request_.follow_path = true;
     const StatusOr<ExactTarget> exact =
-        MakeTargetExact(hosts_, request_, spec_, world_, RolledBackIn(history_));
+        MakeTargetExact(hosts_, request_, spec_, world_, Rejected());
     if (!exact.ok()) return Message(exact.status());
     result_ = exact->request;
     return exact->reached ? "nothing" : result_.to_version;
+  }
+
+  rollout::Rejections Rejected() const { return RejectedIn(rollout::UpgradeHistory(history_)); }
+
+  // An upgrade whose first node has returned.
+  void AddReturn(const std::string& version, rollout::Phase phase) {
+    rollout::Plan plan = rollout::testing::HealthyPlan();
+    plan.id = PlanId("to-" + version);
+    plan.members.front().to_image = "r/opensearch:" + version;
+    rollout::Rollout& run = *history_.emplace(history_.begin());
+    run.id = RolloutId(plan.id.str());
+    run.phase = phase;
+    run.plan = std::make_shared<const rollout::Plan>(plan);
+    run.members.resize(plan.members.size());
+    run.members[0].return_step = rollout::ReturnStep::kRestored;
   }
 
   TagHosts hosts_;
@@ -97,12 +112,20 @@ TEST_F(TargetsTest, ARangeIsItsNewestRelease) {
   EXPECT_THAT(To("2", "r/opensearch:2.19.4"), HasSubstr("put {version} into the tag"));
 }
 
-TEST_F(TargetsTest, ARangeWaitsForTheImageOfDashboards) {
+TEST_F(TargetsTest, DashboardsNeedsOnlyAnImageOfTheMinorVersion) {
   spec_.companions = {{"h1", "search", "dashboards", "r/dashboards:{version}"}};
-  EXPECT_EQ(To("2"), "2.19.4");
-  EXPECT_THAT(result_.target_notes, Contains(HasSubstr("has no r/dashboards:2.19.10")));
+  hosts_.dashboards.tags.emplace_back("2.19.11");
+  for (const char* to : {"2", "2.19.10"}) {
+    EXPECT_EQ(To(to), "2.19.10");
+    const auto plan = rollout::MakePlan(PlanId("1"), result_, spec_, world_, {});
+    EXPECT_EQ(plan.value().companions.at(0).to_image, "r/dashboards:2.19.4");
+  }
   EXPECT_EQ(To("latest"), "3.2.0");
-  EXPECT_THAT(result_.via, ElementsAre("2.19.4"));
+  EXPECT_EQ(result_.companion_images.at("r/dashboards:2.19.10"), "r/dashboards:2.19.4")
+      << "its first hop";
+  hosts_.dashboards.tags = {"2.17.1"};
+  EXPECT_EQ(To("2"), "nothing");
+  EXPECT_EQ(result_.lookup.reason, "the registry has no r/dashboards:2.19.10");
   hosts_.dashboards.no_registry = "it is down";
   EXPECT_EQ(To("2"), "2.19.10");
 }
@@ -116,7 +139,9 @@ TEST_F(TargetsTest, TheRunningVersionUpgradesADashboardsThatIsBehind) {
   }
   Run("2.19.10", "r/opensearch:latest", "r/dashboards:2.19.4");
   EXPECT_EQ(To("2.19.10"), "nothing");
-  EXPECT_THAT(result_.target_notes, Contains(HasSubstr("has no r/dashboards:2.19.10")));
+  Run("2.18.0", "r/opensearch:latest", "r/dashboards:2.17.1");
+  EXPECT_EQ(To("2.18.0"), "nothing");
+  EXPECT_THAT(result_.target_notes, Contains(HasSubstr("has no r/dashboards:2.18.0")));
 }
 
 TEST_F(TargetsTest, AnExactVersionAsksNoRegistry) {
@@ -147,6 +172,7 @@ TEST_F(TargetsTest, WithoutARegistryEveryHostMustHaveTheImage) {
   hosts_.on_host = {{"h1", {"2.19.1", "2.19.4"}}, {"h2", {"2.19.1", "2.19.4"}}, {"h3", {"2.19.1"}}};
   EXPECT_EQ(To("2"), "2.19.1");
   EXPECT_THAT(result_.target_notes, Contains(HasSubstr("on the hosts (no registry: it is down)")));
+  EXPECT_EQ(result_.lookup.incomplete, "it is down");
 }
 
 TEST_F(TargetsTest, WhatWasNotObservedIsNeverUpToDate) {
@@ -234,11 +260,11 @@ TEST_F(TargetsTest, ARangeDoesNotReinstallWhatWasRolledBack) {
   hosts_.registry->tags.emplace_back("2.19.5");
   EXPECT_EQ(To("patch"), "2.19.5");
   add("d", rollout::Phase::kSucceeded, "");
-  EXPECT_TRUE(RolledBackIn(history_).empty());
+  EXPECT_TRUE(Rejected().empty());
   add("e", rollout::Phase::kAborted, "");
-  EXPECT_TRUE(RolledBackIn(history_).empty());
+  EXPECT_TRUE(Rejected().empty());
   history_.front().members.emplace_back().return_step = rollout::ReturnStep::kRestored;
-  EXPECT_EQ(RolledBackIn(history_).size(), 1U);
+  EXPECT_EQ(Rejected().size(), 1U);
 }
 
 TEST_F(TargetsTest, GraylogsDataNodeIsRefused) {
@@ -267,6 +293,69 @@ TEST_F(TargetsTest, ACampaignsClusterIsDoneAfterTheLastHopOfItsOwnTarget) {
   plan.request.final_version = "3.2.0";
   run.plan = std::make_shared<const rollout::Plan>(plan);
   EXPECT_FALSE(ViewOf(run, request_).at_last_version);
+}
+
+TEST_F(TargetsTest, AfterAFailureARangeTakesOnlyNewerReleases) {
+  Run("2.19.1", "r/opensearch:2.19.1");
+  AddReturn("3.2.0", rollout::Phase::kAborted);
+  EXPECT_EQ(To("latest"), "nothing");
+  EXPECT_EQ(To("patch"), "2.19.10") << "3.2.0 is outside this range";
+  AddReturn("2.19.10", rollout::Phase::kPaused);
+  EXPECT_EQ(To("patch"), "nothing");
+  EXPECT_TRUE(result_.lookup.rejected);
+  EXPECT_EQ(result_.lookup.supersedes, "");
+  std::erase(hosts_.registry->tags, "2.19.10");
+  EXPECT_EQ(To("patch"), "nothing");
+  EXPECT_THAT(result_.lookup.reason, HasSubstr("the upgrade to 2.19.10 failed"));
+  hosts_.registry->tags.emplace_back("2.19.11");
+  EXPECT_EQ(To("patch"), "2.19.11");
+  EXPECT_EQ(result_.lookup, rollout::ReleaseLookup{.supersedes = "to-2.19.10"});
+  history_.front().members[1].node.NewImageSeen();
+  To("patch");
+  EXPECT_EQ(result_.lookup.supersedes, "") << "a node still runs the failed release";
+}
+
+TEST_F(TargetsTest, AFailureOnAnotherSelectedClusterCounts) {
+  request_.rejected_elsewhere = {{"2.19.10", "alpha"}};
+  EXPECT_EQ(To("2"), "nothing");
+  EXPECT_THAT(result_.lookup.reason, HasSubstr("on alpha"));
+  EXPECT_EQ(To("2.19.10"), "2.19.10");
+}
+
+TEST_F(TargetsTest, TheEnginesAnswersCoverOnlyPatches) {
+  hosts_.registry = fleet::ImageTags{{"2.17.1"}, "", "no list", true};
+  for (const std::string range : {"patch", "2.17", "2", "latest"}) {
+    EXPECT_EQ(To(range), "nothing");
+    EXPECT_EQ(result_.lookup.incomplete.empty(), range == "patch" || range == "2.17") << range;
+  }
+  hosts_.registry->has_patches = false;
+  To("patch");
+  EXPECT_EQ(result_.lookup.incomplete, "no list");
+}
+
+TEST_F(TargetsTest, ARevisionMatchesAnyNumberAndAnotherFormIsNamed) {
+  Run("2.19.1", "r/opensearch:2.19.1-debian-12-r3");
+  hosts_.registry->tags = {"2.19.4-debian-12-r10", "2.19.4-debian-12-r9", "2.19.5-debian-13-r0"};
+  for (const char* to : {"patch", "2.19.4"}) {
+    for (const char* image : {"", "r/opensearch:{version}-debian-12-r3"}) {
+      EXPECT_EQ(To(to, image), "2.19.4");
+      EXPECT_EQ(result_.image, "r/opensearch:{version}-debian-12-r10");
+    }
+  }
+  To("2.19.4", "r/opensearch:{version}-debian-12-r9");
+  EXPECT_EQ(result_.image, "r/opensearch:{version}-debian-12-r9") << "it was named, and exists";
+  Run("2.19.4", "r/opensearch:2.19.4-debian-12-r9");
+  EXPECT_EQ(To("patch"), "nothing");
+  EXPECT_THAT(result_.lookup.reason, HasSubstr("--image r/opensearch:2.19.5-debian-13-r0"));
+}
+
+TEST_F(TargetsTest, ARangeStaysWithinAVendorsMajorVersionAndGraylog4Within1) {
+  Run("2.19.1", "r/wazuh-indexer:4.14.3");
+  hosts_.registry->tags = {"1.3.20", "2.15.0", "4.14.3", "5.0.0"};
+  EXPECT_EQ(To("latest"), "nothing");
+  EXPECT_EQ(result_.lookup.held_back, "5.0.0");
+  Run("1.3.2", "r/opensearch:1.3.2", "graylog/graylog:4.3");
+  EXPECT_EQ(To("latest"), "1.3.20");
 }
 
 }  // namespace

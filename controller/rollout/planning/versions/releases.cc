@@ -5,6 +5,7 @@
 #include <set>
 #include <string_view>
 
+#include "common/base/version_range.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/versions/applications.h"
 #include "controller/rollout/planning/versions/stay.h"
@@ -16,8 +17,12 @@ namespace {
 std::string WhyHeldBack(const Version& version, const RunningRelease& running,
                         const PlanRequest& request, const ClusterSpec& spec,
                         const std::vector<Application>& applications) {
-  if (running.rolled_back.contains(version))
-    return "the upgrade to it was rolled back; to install it, use --to " + version.ToString();
+  if (const auto found = running.rejected.lower_bound(version); found != running.rejected.end()) {
+    return "the upgrade to " + (found->first == version ? "it" : found->first.ToString()) + " " +
+           found->second.what + "; to install it, use --to " + version.ToString();
+  }
+  if (running.vendor && version.major != running.vendor->major)
+    return "it is another major version of the vendor's product; name the version with --to";
   // The OpenSearch version behind a vendor's tag is not known yet; the checks judge it later.
   if (!running.vendor) {
     if (!KeptFrom(spec, version.ToString()).empty())
@@ -63,7 +68,36 @@ void ReadRunningTag(const std::string& image, const ClusterObservation& cluster,
   running->prerelease = tag->IsPrerelease();
 }
 
+// Without the number of a final "-rN".
+std::string WithoutRevision(const std::string& tag) {
+  const std::string rest = tag.substr(0, tag.find_last_not_of("0123456789") + 1);
+  return rest.ends_with("-r") ? rest : tag;
+}
+
 }  // namespace
+
+std::optional<Version> ReleaseIn(const std::string& image, const std::string& version) {
+  const std::optional<VersionTag> tag = ParseVersionTag(image);
+  return tag ? std::optional(tag->version) : ParseVersion(version);
+}
+
+std::optional<Version> ReleaseOf(const Plan& plan) {
+  return ReleaseIn(plan.members.empty() ? "" : plan.members.front().to_image, plan.Target());
+}
+
+bool HasRevision(const std::string& pattern) { return WithoutRevision(pattern) != pattern; }
+
+std::string WithNewestRevision(const std::string& image, const std::vector<std::string>& tags,
+                               const Version& version) {
+  const std::string stem = WithoutRevision(FillVersion(ParseImage(image).tag, version.ToString()));
+  std::string newest;
+  for (const std::string& tag : tags) {
+    if (WithoutRevision(tag) == stem &&
+        std::pair(tag.size(), tag) > std::pair(newest.size(), newest))
+      newest = tag;
+  }
+  return newest.empty() ? image : WithoutRevision(image) + newest.substr(stem.size());
+}
 
 bool VersionTag::IsPrerelease() const {
   return suffix.starts_with("-rc") || suffix.starts_with("-alpha") || suffix.starts_with("-beta");
@@ -120,9 +154,11 @@ std::vector<Version> VersionsInTags(const std::vector<std::string>& tags,
   const size_t mark = pattern.find(kVersionMark);
   if (mark == std::string::npos) return {};
   const std::string prefix = pattern.substr(0, mark);
-  const std::string suffix = pattern.substr(mark + std::string_view(kVersionMark).size());
+  const std::string suffix =
+      WithoutRevision(pattern).substr(mark + std::string_view(kVersionMark).size());
   std::vector<Version> versions;
-  for (const std::string& tag : tags) {
+  for (const std::string& listed : tags) {
+    const std::string tag = WithoutRevision(listed);
     if (tag.size() < prefix.size() + suffix.size() || !tag.starts_with(prefix) ||
         !tag.ends_with(suffix))
       continue;
@@ -131,6 +167,7 @@ std::vector<Version> VersionsInTags(const std::vector<std::string>& tags,
     if (version && version->ToString() == text) versions.push_back(*version);
   }
   std::ranges::sort(versions);
+  versions.erase(std::ranges::unique(versions).begin(), versions.end());
   return versions;
 }
 
@@ -160,6 +197,7 @@ ReleaseChoice ChooseRelease(const std::vector<Version>& candidates, const Runnin
     }
     if (choice.newest) continue;
     choice.newest = version;
+    choice.rejected = running.rejected.lower_bound(version) != running.rejected.end();
     choice.held_back = std::move(why);
   }
   return choice;

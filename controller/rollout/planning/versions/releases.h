@@ -4,7 +4,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +22,19 @@ struct VersionTag {
 };
 std::optional<VersionTag> ParseVersionTag(const std::string& image);
 
+// The version in the image's tag, which may be a vendor's; otherwise `version`.
+std::optional<Version> ReleaseIn(const std::string& image, const std::string& version);
+// The same for the image that the plan installs.
+std::optional<Version> ReleaseOf(const Plan& plan);
+
+struct Rejection {
+  std::string what;          // follows "the upgrade to it": "was rolled back"
+  std::string rollout = {};  // empty if it was another cluster's
+  bool is_paused = false;    // after a return
+  std::string patch = {};    // its OpenSearch version, if the minor version would have stayed
+};
+using Rejections = std::map<Version, Rejection>;
+
 // What a cluster runs.
 struct RunningRelease {
   const MemberSpec* member = nullptr;  // an oldest node's, or the first whose host reported it
@@ -36,7 +48,7 @@ struct RunningRelease {
   bool maybe_vendor = false;
   // The form of its tags, such as "v{version}-s3". The plain one if the nodes' images differ in it.
   std::string tag_pattern = kVersionMark;
-  std::set<Version> rolled_back = {};  // tags that no range chooses; the caller fills it
+  Rejections rejected = {};  // only newer tags are chosen; the caller adds those in its range
   std::map<Version, std::string> missing_images = {};  // of Dashboards; likewise
 
   [[nodiscard]] Version Tag() const { return vendor.value_or(opensearch); }
@@ -48,9 +60,16 @@ StatusOr<RunningRelease> FindRunningRelease(const ClusterSpec& spec, const World
 // Whether `--to target` names a tag of the running vendor image, not an OpenSearch version.
 bool IsVendorTag(const RunningRelease& running, const Version& target);
 
-// The versions in those tags that have the form of `pattern`, such as "{version}-s3"; ascending.
+// The versions in those tags that have the form of `pattern`, such as "{version}-s3"; ascending. A
+// final revision, as in "{version}-debian-12-r3", matches any number.
 std::vector<Version> VersionsInTags(const std::vector<std::string>& tags,
                                     const std::string& pattern);
+
+bool HasRevision(const std::string& pattern);
+// `image`, whose tag is a pattern, with the highest revision of `version` in `tags`, if there is
+// one.
+std::string WithNewestRevision(const std::string& image, const std::vector<std::string>& tags,
+                               const Version& version);
 
 // The versions that "patch", "latest", "2" or "2.19" stands for, newer than `running` or not.
 std::vector<Version> VersionsInRange(std::vector<Version> versions, const std::string& range,
@@ -60,6 +79,7 @@ struct ReleaseChoice {
   std::optional<Version> version;  // nothing: no newer candidate is allowed
   std::string held_back;           // why the newest candidate is not chosen; may be empty
   std::optional<Version> newest;   // that candidate
+  bool rejected = false;           // that is why
 };
 // The newest of the ascending `candidates` that the cluster may upgrade to.
 ReleaseChoice ChooseRelease(const std::vector<Version>& candidates, const RunningRelease& running,
