@@ -70,6 +70,7 @@ drover_lab_script(lab_return_container lab-all return_container_test.py ${PROJEC
 drover_lab_script(lab_new_host lab-all new_host_test.py ${PROJECT_BINARY_DIR}/bin LongNewHostTest)
 drover_lab_script(lab_offers lab-all offers_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_released_state lab-all released_state_test.py ${PROJECT_BINARY_DIR}/bin)
+drover_lab_script(lab_releases lab-all releases_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_refusals lab-all refusals_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_versions_unattended lab-all versions_test.py ${PROJECT_BINARY_DIR}/bin LongUnattendedTest)
 drover_lab_script(lab_versions_applications lab-all versions_test.py ${PROJECT_BINARY_DIR}/bin LongApplicationsTest)

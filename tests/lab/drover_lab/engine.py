@@ -50,12 +50,14 @@ class Engine:
         """What it says."""
         return self.base / "dockerd.log"
 
-    def spawn(self, namespace: Path) -> None:
+    def spawn(self, namespace: Path, options=(), classic_store=False) -> None:
         """Starts dockerd; await_answer tells when it is usable."""
         for folder in ("run", "data"):
             (self.base / folder).mkdir(parents=True, exist_ok=True)
         release = docker_releases.of_host(self.name)
         store = {"features": {"containerd-snapshotter": True}} if release.containerd_store else {"storage-driver": "overlay2"}
+        if classic_store:
+            store = {"features": {"containerd-snapshotter": False}, "storage-driver": "overlay2"}
         write_file(self.base / "daemon.json", json.dumps(store))
         variables = {"PATH": f"{release.search_path}:{docker_releases.OLDEST.search_path}:{os.environ['PATH']}"}
         if release is docker_releases.NEWEST:
@@ -71,7 +73,7 @@ class Engine:
             "--dns", "127.0.0.1",  # otherwise containers get the machine's name servers, or public ones
             "--exec-opt", "native.cgroupdriver=cgroupfs", "--cgroup-parent", f"/{CGROUP}/{self.name}",
             "--containerd-namespace", f"drover-{self.name}",
-            "--containerd-plugins-namespace", f"drover-{self.name}-plugins"])
+            "--containerd-plugins-namespace", f"drover-{self.name}-plugins", *options])
         with open(self.log, "ab") as log:
             subprocess.Popen(argv, stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/", start_new_session=True,
                              env=closed_environment() | variables)
