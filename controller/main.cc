@@ -91,9 +91,8 @@ void RaiseOpenFiles() {
 }
 
 void Notify(const std::string& state) {
-  if (const Status status = NotifyServiceManager(state); !status.ok()) {
-    LogWarning(kRoom, Message(status));
-  }
+  const Status status = NotifyServiceManager(state);
+  if (!status.ok()) LogWarning(kRoom, Message(status));
 }
 
 // A missing CA is created, which would lock out every certificate of the old one.

@@ -2,7 +2,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
+
+#include "common/base/files.h"
+#include "controller/api/clusters/stored_passwords.h"
 #include "drover/control/v1/cluster.grpc.pb.h"
+#include "tests/support/temp_folder.h"
 #include "tests/unit/api/served.h"
 
 namespace drover::api {
@@ -32,6 +37,19 @@ TEST_F(ClusterServiceTest, ACheckIsAskedForWhatThePlanWouldBe) {
   EXPECT_TRUE(wanted.accept_downtime);
   EXPECT_EQ(wanted.strategy, rollout::Strategy::kFull);
   EXPECT_EQ(wanted.own_backup, (rollout::OwnBackup{"restic-17", "nightly", "alice"}));
+}
+
+TEST(StoredPasswordsTest, AFileIsPrivateAndStaysInItsDirectory) {
+  using std::filesystem::perms;
+  const drover::testing::TempFolder data;
+  const std::string path = StorePasswordFile(data.path(), "search", "secret").value();
+  EXPECT_EQ(ReadFile(path).value(), "secret\n");
+  EXPECT_EQ(std::filesystem::status(path).permissions(), perms::owner_read | perms::owner_write);
+  for (const char* name : {"", "..", "../ca.key", "a/b"})
+    EXPECT_EQ(StorePasswordFile(data.path(), name, "x").status().code(),
+              StatusCode::kInvalidArgument);
+  EXPECT_TRUE(StorePasswordFile(data.path(), "search", "").ok());
+  EXPECT_FALSE(IsFile(path));
 }
 
 TEST_F(ClusterServiceTest, ARemovedClusterIsForgottenAndRecorded) {
