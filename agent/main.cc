@@ -198,8 +198,25 @@ std::optional<LocalState> LocalStateToTakeOver(const Settings& settings) {
   return !is_own && IsFile(state.ClientsLock()) ? std::optional(state) : std::nullopt;
 }
 
-int RunInspect(const std::string& path) {
-  const StatusOr<std::string> report = InspectDirectory(path);
+StatusOr<std::string> InspectWithEnrollment(const Settings& settings) {
+  const auto identity = IdentityFile(settings.IdentityPath()).Load();
+  if (identity.status().code() != StatusCode::kNotFound) DROVER_RETURN_IF_ERROR(identity.status());
+  const HostIdentity own = identity.value_or(HostIdentity());
+  return InspectHost(settings.policy_path,
+                     {{"version", BuildVersion()},
+                      {"host_id", own.host_id},
+                      {"host_name", own.host_name},
+                      {"controller", own.Addresses()},
+                      {"ca_digest", crypto::CertificateDigest(own.ca).value_or("")}});
+}
+
+int RunProbe(const std::string& address, const std::string& ca_digest) {
+  const Status status = crypto::FetchPinnedAuthority(address, ca_digest, Millis(5'000)).status();
+  return status.ok() ? 0 : Fail(status, JoinExitCode(status));
+}
+
+int RunInspect(const std::optional<std::string>& path, const Settings& settings) {
+  const auto report = path ? InspectDirectory(*path) : InspectWithEnrollment(settings);
   if (!report.ok()) return Fail(report.status(), kError);
   std::cout << *report;
   return 0;
@@ -336,11 +353,17 @@ int Main(int argc, char** argv) {
   ArgParser* check_command = app.add_subcommand(
       "check-policy", "Check the contents of the host policy, and print what it allows");
   check_command->footer("Example:\n  drover-agent --policy new-agent.yaml check-policy");
-  std::string project_path;
+  std::optional<std::string> project_path;
   ArgParser* inspect_command = app.add_subcommand(
       "inspect", "Print, as JSON, what a policy must allow for the Compose project at a path");
-  inspect_command->add_option("path", project_path, "Directory or Compose file")->required();
+  inspect_command->add_option("path", project_path, "Directory or Compose file; default: all");
   inspect_command->footer("Example:\n  drover-agent inspect /srv/search");
+  std::string ca_digest;
+  ArgParser* probe_command =
+      app.add_subcommand("probe", "Check that this host reaches a controller, without joining");
+  probe_command->add_option("address", join.address, "HOST:PORT of the controller")->required();
+  probe_command->add_option("digest", ca_digest, "SHA-256 digest of its CA")->required();
+  probe_command->footer("Example:\n  drover-agent probe controller.example:7441 \"$CA_DIGEST\"");
   app.footer("Example:\n  drover-agent --policy /etc/drover/agent.yaml");
   run_command->footer("Example:\n  drover-agent run --log-level debug");
   join_command->footer(
@@ -349,7 +372,8 @@ int Main(int argc, char** argv) {
   if (const auto status = app.ParseOrExplain(argc, argv, kRefused)) return *status;
   UseLogLevel(settings.log_level);
   if (join_command->parsed()) return RunJoin(std::move(join), token_file, settings);
-  if (inspect_command->parsed()) return RunInspect(project_path);
+  if (inspect_command->parsed()) return RunInspect(project_path, settings);
+  if (probe_command->parsed()) return RunProbe(join.address, ca_digest);
   if (check_command->parsed()) return RunCheckPolicy(settings.policy_path);
   if (status_command->parsed()) return PrintStatus(settings);
   return Run(settings, BuildVersion());

@@ -187,4 +187,14 @@ DirectoryReport ReportDirectory(const std::string& path, const Containers& conta
   return report;
 }
 
+Containers ProjectsWithNodes(const Containers& containers, const std::set<std::string>& nodes) {
+  std::set<std::string> projects;
+  for (const ContainerSummary& one : containers) {
+    if (nodes.contains(one.name) || HasOpenSearchImage(one))
+      projects.insert(Label(one.labels, kProjectLabel));
+  }
+  return ProjectsWhere(containers,
+                       [&](const auto& place) { return projects.contains(place.name); });
+}
+
 }  // namespace drover::agent

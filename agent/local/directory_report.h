@@ -31,6 +31,10 @@ DirectoryReport ReportDirectory(const std::string& path,
                                 const std::vector<ContainerSummary>& containers,
                                 const std::set<std::string>& nodes);
 
+// All containers of the Compose projects that have a running or stopped OpenSearch node.
+std::vector<ContainerSummary> ProjectsWithNodes(const std::vector<ContainerSummary>& containers,
+                                                const std::set<std::string>& nodes);
+
 }  // namespace drover::agent
 
 #endif  // DROVER_AGENT_LOCAL_DIRECTORY_REPORT_H_

@@ -22,6 +22,7 @@
 #include "agent/local/directory_report.h"
 #include "agent/local/node_services.h"
 #include "agent/policy/policy.h"
+#include "agent/policy/policy_file.h"
 #include "common/base/files.h"
 
 namespace drover::agent {
@@ -49,13 +50,11 @@ struct PolicyNeeds {
   }
 };
 
-Status CheckEngine(Engine& engine, const std::string& socket) {
+Status CheckEngine(Engine& engine, const std::string& socket, const std::string& advice) {
   const StatusOr<EngineInfo> info = engine.Info();
   if (!info.ok()) {
     return Unavailable("no Docker Engine answers at " + socket + " (" + Message(info.status()) +
-                       "). Start Docker; for rootless Docker or Podman, put "
-                       "DOCKER_HOST=unix:///PATH after sudo. " +
-                       kLocalEngineOnly);
+                       "). Start Docker" + advice);
   }
   if (info->root_dir.empty() || ResolvePath(info->root_dir).ok()) return OkStatus();
   return FailedPrecondition("the Docker Engine at " + socket + " keeps its volumes in " +
@@ -150,6 +149,18 @@ struct Survey {
       AddNode(place, service, cluster.value_or("cluster "), down.value_or(DownNode()));
   }
 
+  void AddContainers(const std::vector<ContainerSummary>& containers, Engine& engine,
+                     const std::set<std::string>& running_nodes, bool none_runs) {
+    SystemClock clock;
+    NodeRuns runs({&engine, &clock, "/proc"});
+    for (const ContainerSummary& container : containers) {
+      ContainerDetail listed;
+      listed.state = container.state;
+      AddContainer(container, engine.InspectContainer(container.id).value_or(listed),
+                   running_nodes.contains(container.name), none_runs, runs);
+    }
+  }
+
   void AddRemovedNodes(const ProjectPlace& place) {
     const StatusOr<ProjectFiles> files = LoadProjectFiles(place, InheritedEnvironment());
     if (!files.ok()) return;
@@ -182,15 +193,19 @@ std::optional<ProjectPlace> UnusedPlace(const std::string& path,
   return place;
 }
 
-}  // namespace
+struct HostContainers {
+  std::unique_ptr<Engine> engine;
+  std::vector<ContainerSummary> all;
+  std::set<std::string> nodes;  // the names of those in which OpenSearch runs
+};
 
-StatusOr<std::string> InspectDirectory(const std::string& path) {
-  DROVER_ASSIGN_OR_RETURN(const std::string real_path, ResolvePath(path));
+// `advice` ends the error if no Engine answers.
+StatusOr<HostContainers> ListHostContainers(const std::string& advice) {
   const StatusOr<std::string> socket = EngineSocketPath();
   if (!socket.ok()) return InvalidArgument(Message(socket.status()) + ". " + kLocalEngineOnly);
-  const std::unique_ptr<Engine> engine = MakeEngineClient(*socket);
-  DROVER_RETURN_IF_ERROR(CheckEngine(*engine, *socket));
-  DROVER_ASSIGN_OR_RETURN(const std::vector<ContainerSummary> all, engine->ListContainers({}));
+  std::unique_ptr<Engine> engine = MakeEngineClient(*socket);
+  DROVER_RETURN_IF_ERROR(CheckEngine(*engine, *socket, advice));
+  DROVER_ASSIGN_OR_RETURN(std::vector<ContainerSummary> all, engine->ListContainers({}));
   const auto found = FindProcesses(engine.get(), "/proc", kOpenSearchClass, kProcessSearchLimit);
   if (found.status().code() == StatusCode::kFailedPrecondition) {
     return FailedPrecondition("the containers of the Docker Engine at " + *socket +
@@ -199,17 +214,35 @@ StatusOr<std::string> InspectDirectory(const std::string& path) {
   DROVER_RETURN_IF_ERROR(found.status());
   std::set<std::string> nodes;
   for (const v1::FoundProcess& process : found->processes()) nodes.insert(process.container_name());
+  return HostContainers{std::move(engine), std::move(all), std::move(nodes)};
+}
 
-  const DirectoryReport report = ReportDirectory(real_path, all, nodes);
-  SystemClock clock;
-  NodeRuns runs({engine.get(), &clock, "/proc"});
-  Survey survey;
-  for (const ContainerSummary& container : report.containers) {
-    ContainerDetail listed;
-    listed.state = container.state;
-    survey.AddContainer(container, engine->InspectContainer(container.id).value_or(listed),
-                        nodes.contains(container.name), !report.problem.empty(), runs);
+std::vector<std::string> DeniedNeeds(const Policy& policy, const PolicyNeeds& needs) {
+  std::vector<std::string> denied;
+  for (const std::string& root : needs.roots) {
+    if (!policy.AllowsPath(root).ok()) denied.push_back("project_roots: " + root);
   }
+  for (const std::string& image : needs.images) {
+    if (!policy.AllowsImage(image).ok()) denied.push_back("images: " + image);
+  }
+  for (const int port : needs.ports) {
+    if (!policy.AllowsTunnel(static_cast<uint32_t>(port)).ok())
+      denied.push_back("reach: " + std::to_string(port));
+  }
+  return denied;
+}
+
+}  // namespace
+
+StatusOr<std::string> InspectDirectory(const std::string& path) {
+  DROVER_ASSIGN_OR_RETURN(const std::string real_path, ResolvePath(path));
+  const std::string advice =
+      "; for rootless Docker or Podman, put DOCKER_HOST=unix:///PATH after sudo. ";
+  DROVER_ASSIGN_OR_RETURN(const HostContainers host, ListHostContainers(advice + kLocalEngineOnly));
+  const auto& [engine, all, nodes] = host;
+  const DirectoryReport report = ReportDirectory(real_path, all, nodes);
+  Survey survey;
+  survey.AddContainers(report.containers, *engine, nodes, !report.problem.empty());
   if (!report.containers.empty()) {
     survey.AddRemovedNodes(PlaceOfContainer(report.containers.front()));
   } else if (const auto place = UnusedPlace(real_path, all);
@@ -222,6 +255,32 @@ StatusOr<std::string> InspectDirectory(const std::string& path) {
       {"starting", survey.starting},   {"nodes", survey.nodes},
       {"problem", report.problem}};
   return document.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+}
+
+StatusOr<std::string> InspectHost(const std::string& policy_path,
+                                  const std::map<std::string, std::string>& agent) {
+  DROVER_ASSIGN_OR_RETURN(const HostContainers host, ListHostContainers(""));
+  Survey survey;
+  survey.AddContainers(ProjectsWithNodes(host.all, host.nodes), *host.engine, host.nodes, false);
+  std::map<std::string, std::string> projects;
+  for (const nlohmann::json& node : survey.nodes) {
+    const std::string project = node.at("project");
+    projects[project] = survey.projects[project];
+  }
+  const PolicyNeeds needs = projects.empty() ? PolicyNeeds{{}, {}, {}} : survey.needs;
+  nlohmann::json document = {{"agent", agent},
+                             {"projects", projects},
+                             {"images", needs.images},
+                             {"project_roots", needs.roots},
+                             {"reach", needs.ports}};
+  std::error_code ignored;
+  const auto type = std::filesystem::symlink_status(policy_path, ignored).type();
+  if (type != std::filesystem::file_type::not_found) {
+    document["policy"] =
+        type == std::filesystem::file_type::regular ? ReadFile(policy_path).value_or("") : "";
+    document["denied"] = DeniedNeeds(*PolicyFile(policy_path, 0).Current(), needs);
+  }
+  return document.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace drover::agent

@@ -66,6 +66,18 @@ class LocalAgentTest : public ::testing::Test {
   std::set<std::string> nodes_;
 };
 
+TEST_F(LocalAgentTest, AHostsProjectsAreThoseWithARunningOrStoppedNode) {
+  AddNode("vendor", Write("vendor/compose.yml")).image = "example/product:1";
+  AddNode("stopped", Write("stopped/compose.yml")).state = "exited";
+  AddNode("web", Write("web/compose.yml")).image = "nginx";
+  AddNode("plain", Write("plain/compose.yml")).labels.clear();
+  const auto named = [](const char* name) {
+    return ::testing::Field(&ContainerSummary::name, name);
+  };
+  EXPECT_THAT(ProjectsWithNodes(containers_, {"vendor-1", "plain-1"}),
+              ElementsAre(named("vendor-1"), named("stopped-1")));
+}
+
 TEST_F(LocalAgentTest, ADirectoryOrFileMeansItsOwnProject) {
   AddNode("shop", Write("shop/search.yml"));
   AddNode("copy", Write("shop/copy/compose.yaml"));
