@@ -54,9 +54,10 @@ grpc::Status AllHosts(Connection& connection, Millis timeout, bool brief,
 }
 
 grpc::Status AllClusters(Connection& connection, Millis timeout, v1::DiscoverClustersResponse& all,
-                         const std::string& name) {
+                         const std::string& name, const v1::DiscoveryLogin* login) {
   v1::StreamClustersRequest request;
   request.set_name(name);
+  if (login != nullptr) *request.mutable_login() = *login;
   const grpc::Status status = ReadAll<v1::StreamClustersRequest, v1::StreamClustersResponse>(
       connection.fleet(), &Fleet::StreamClusters, request, timeout, [&all](auto& part) {
         MoveTo(*all.mutable_clusters(), *part.mutable_clusters());

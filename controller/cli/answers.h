@@ -15,7 +15,7 @@ grpc::Status AllHosts(Connection& connection, Millis timeout, bool brief,
 
 // Every cluster that was found on the hosts.
 grpc::Status AllClusters(Connection& connection, Millis timeout, v1::DiscoverClustersResponse& all,
-                         const std::string& name = "");
+                         const std::string& name = "", const v1::DiscoveryLogin* login = nullptr);
 
 }  // namespace drover::cli
 

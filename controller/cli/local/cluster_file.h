@@ -11,6 +11,10 @@
 
 namespace drover::cli::local {
 
+// Gives YAML a first line with `advice` and a checksum, by which IsGenerated notices any edit.
+std::string MarkGenerated(const std::string& text, const std::string& advice);
+bool IsGenerated(const std::string& text);
+
 struct ServiceRef {
   std::string host, project, service;
   bool operator==(const ServiceRef&) const = default;

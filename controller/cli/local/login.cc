@@ -17,12 +17,6 @@ namespace {
 
 constexpr std::streamsize kLongestPassword = 4096;
 
-struct Login {
-  std::string user;
-  std::string password;
-  std::string source = {};  // a file that can be read again; empty if there is none
-};
-
 std::string SourceRecord(const LocalState& state, const std::string& cluster) {
   return state.Clusters() + "/" + cluster + ".password-source";
 }
@@ -35,7 +29,39 @@ std::string FirstLine(std::istream& in) {
   return line;
 }
 
-// `path` may also be a pipe, or - for standard input.
+StatusOr<std::string> StoreIfAccepted(const LocalState& state, const std::string& cluster,
+                                      const Login& login, const TryLogin& attempt) {
+  const std::string path = PasswordPath(state, cluster);
+  for (const std::string& directory : {state.Passwords(), state.Clusters()}) {
+    ::mkdir(directory.c_str(), 0700);
+  }
+  const StatusOr<std::string> before = ReadFile(path);
+  DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, login.password + "\n", 0600));
+  const StatusOr<AccessError> refusal = attempt(login.user);
+  if (refusal.ok() && refusal->text.empty()) {
+    DROVER_RETURN_IF_ERROR(WriteFileAtomically(SourceRecord(state, cluster), login.source, 0600));
+    return login.user;
+  }
+  if (before.ok()) {
+    DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, *before, 0600));
+  } else {
+    ::unlink(path.c_str());
+  }
+  DROVER_RETURN_IF_ERROR(refusal.status());
+  return ExplainRefusal(cluster, login, *refusal);
+}
+
+}  // namespace
+
+std::string AskPassword(Environment& env, const std::string& prompt) {
+  env.hide_input(true);
+  *env.err << Sanitize(prompt) << ": " << std::flush;
+  std::string password = FirstLine(*env.in);
+  env.hide_input(false);
+  *env.err << "\n";
+  return password;
+}
+
 StatusOr<Login> LoginFromFile(Session& session, const std::string& user, const std::string& path) {
   std::ifstream file;
   if (path != "-") file.open(path);
@@ -62,47 +88,23 @@ StatusOr<Login> LoginFromTerminal(Session& session, const std::string& cluster, 
              << "]: " << std::flush;
     if (const std::string typed = FirstLine(*env.in); !typed.empty()) login.user = typed;
   }
-  env.hide_input(true);
-  *env.err << "Password of " << Sanitize(login.user) << ": " << std::flush;
-  login.password = FirstLine(*env.in);
-  env.hide_input(false);
-  *env.err << "\n";
+  login.password = AskPassword(env, "Password of " + login.user);
   if (login.password.empty()) return Unauthenticated("no password was entered");
   return login;
 }
 
-StatusOr<std::string> StoreIfAccepted(const LocalState& state, const std::string& cluster,
-                                      const Login& login, const TryLogin& attempt) {
-  const std::string path = PasswordPath(state, cluster);
-  for (const std::string& directory : {state.Passwords(), state.Clusters()}) {
-    ::mkdir(directory.c_str(), 0700);
-  }
-  const StatusOr<std::string> before = ReadFile(path);
-  DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, login.password + "\n", 0600));
-  const StatusOr<AccessError> refusal = attempt(login.user);
-  if (refusal.ok() && refusal->text.empty()) {
-    DROVER_RETURN_IF_ERROR(WriteFileAtomically(SourceRecord(state, cluster), login.source, 0600));
-    return login.user;
-  }
-  if (before.ok()) {
-    DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, *before, 0600));
-  } else {
-    ::unlink(path.c_str());
-  }
-  DROVER_RETURN_IF_ERROR(refusal.status());
-  if (!refusal->IsOfLogin())
-    return Unavailable("cannot examine cluster " + cluster + ": " + refusal->text);
-  if (refusal->fault == v1::ACCESS_FAULT_PERMISSION) {
+Status ExplainRefusal(const std::string& cluster, const Login& login, const AccessError& refusal) {
+  if (!refusal.IsOfLogin())
+    return Unavailable("cannot examine cluster " + cluster + ": " + refusal.text);
+  if (refusal.fault == v1::ACCESS_FAULT_PERMISSION) {
     return PermissionDenied("user " + login.user + " lacks a permission in cluster " + cluster +
-                            ": " + refusal->text);
+                            ": " + refusal.text);
   }
   return Unauthenticated("cluster " + cluster + " refused user " + login.user +
                          " with the password " +
                          (login.source.empty() ? "given" : "in " + login.source) +
                          " (401): check both, and pass them with --user and --password-file");
 }
-
-}  // namespace
 
 std::string PasswordPath(const LocalState& state, const std::string& cluster) {
   return state.Passwords() + "/" + cluster + ".password";

@@ -28,6 +28,25 @@ struct AccessError {
   v1::AccessFault fault;
 };
 
+struct Login {
+  std::string user;
+  std::string password;
+  std::string source = {};  // a file that can be read again; empty if there is none
+};
+
+// Reads a line without echo.
+std::string AskPassword(Environment& env, const std::string& prompt);
+
+// `path` may also be a pipe, or - for standard input.
+StatusOr<Login> LoginFromFile(Session& session, const std::string& user, const std::string& path);
+// `login` has the default user.
+StatusOr<Login> LoginFromTerminal(Session& session, const std::string& cluster, Login login);
+
+Status ExplainRefusal(const std::string& cluster, const Login& login, const AccessError& refusal);
+
+// Discovery waits only briefly, and a busy node is slow to check a password for the first time.
+inline constexpr int kLoginTries = 4;
+
 // Makes a request to the cluster as this user, with the password at PasswordPath.
 using TryLogin = std::function<StatusOr<AccessError>(const std::string& user)>;
 

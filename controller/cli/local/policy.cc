@@ -32,17 +32,17 @@ std::optional<std::string> OwnersPolicy(const Environment& env) {
   return is_blank.value_or(false) ? std::nullopt : std::optional(path);
 }
 
-Status Grant(const LocalState& state, Grants grants) {
-  DROVER_ASSIGN_OR_RETURN(const FileLock lock,
-                          FileLock::Acquire(state.Path("policy.lock"), FileLock::Mode::kExclusive));
-  const std::string before = ReadFile(state.Policy()).value_or("{}");
-  DROVER_RETURN_IF_ERROR(yaml::Read(before, state.Policy(), [&](const YAML::Node& root) {
+Status AddGrantsOf(const std::string& text, const std::string& file_name, Grants& grants) {
+  return yaml::Read(text, file_name, [&](const YAML::Node& root) {
     for (const auto& one : root["project_roots"])
       grants.project_roots.insert(one.as<std::string>());
     for (const auto& one : root["images"]) grants.images.insert(one.as<std::string>());
     for (const auto& one : root["reach"]) grants.reach.insert(one.as<int>());
     return OkStatus();
-  }));
+  });
+}
+
+std::string PolicyText(const Grants& grants) {
   YAML::Emitter out;
   out << YAML::BeginMap;
   out << YAML::Key << "project_roots" << YAML::Value << grants.project_roots;
@@ -50,7 +50,15 @@ Status Grant(const LocalState& state, Grants grants) {
   out << YAML::Key << "verbs" << YAML::Value << "all";
   out << YAML::Key << "reach" << YAML::Value << YAML::Flow << grants.reach;
   out << YAML::EndMap;
-  const std::string text = std::string(out.c_str()) + "\n";
+  return std::string(out.c_str()) + "\n";
+}
+
+Status Grant(const LocalState& state, Grants grants) {
+  DROVER_ASSIGN_OR_RETURN(const FileLock lock,
+                          FileLock::Acquire(state.Path("policy.lock"), FileLock::Mode::kExclusive));
+  const std::string before = ReadFile(state.Policy()).value_or("{}");
+  DROVER_RETURN_IF_ERROR(AddGrantsOf(before, state.Policy(), grants));
+  const std::string text = PolicyText(grants);
   return text == before ? OkStatus() : WriteFileAtomically(state.Policy(), text, 0600);
 }
 

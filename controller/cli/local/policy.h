@@ -25,6 +25,11 @@ struct Grants {
 // The policy that the package installs, without any project_roots, does not count.
 std::optional<std::string> OwnersPolicy(const Environment& env);
 
+// Adds what the generated policy `text` allows.
+Status AddGrantsOf(const std::string& text, const std::string& file_name, Grants& grants);
+
+std::string PolicyText(const Grants& grants);
+
 // Adds to the generated policy. Nothing is ever removed: a rollback needs the earlier grants.
 Status Grant(const LocalState& state, Grants grants);
 

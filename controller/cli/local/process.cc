@@ -32,13 +32,15 @@ std::vector<char*> PointersTo(std::vector<std::string>& words) {
 }
 
 StatusOr<pid_t> SpawnProcess(Arguments arguments, const ProcessVariables& variables, int flags,
-                             const std::function<void(posix_spawn_file_actions_t*)>& add_actions) {
+                             const std::function<void(posix_spawn_file_actions_t*)>& add_actions,
+                             int input = -1) {
   std::vector<std::string> environment;
   for (const auto& [name, value] : variables) environment.push_back(name + "=" + value);
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
+  if (input >= 0) posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
   add_actions(&actions);
-  posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  if (input < 0) posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
   posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO);
   posix_spawn_file_actions_addclosefrom_np(&actions, kInheritedLock + 1);
   // This program blocks the signals that end a process.
@@ -84,6 +86,16 @@ StatusOr<ProcessOutput> RunProcess(const Arguments& arguments, const ProcessVari
   output.ok = status == 0;
   while (output.text.ends_with('\n')) output.text.pop_back();
   return output;
+}
+
+StatusOr<pid_t> StartPiped(const Arguments& arguments, const ProcessVariables& variables, int input,
+                           int output, bool keeps_terminal) {
+  const auto redirect = [output](auto* actions) {
+    posix_spawn_file_actions_adddup2(actions, output, STDOUT_FILENO);
+    posix_spawn_file_actions_addclose(actions, kInheritedLock);
+  };
+  return SpawnProcess(arguments, variables, keeps_terminal ? 0 : POSIX_SPAWN_SETSID, redirect,
+                      input);
 }
 
 StatusOr<pid_t> StartDaemon(const Arguments& arguments, const ProcessVariables& variables,

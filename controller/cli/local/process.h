@@ -1,4 +1,4 @@
-// Starts the other Drover programs, from an argument vector and with an explicit environment.
+// Starts other programs, from an argument vector and with an explicit environment.
 #ifndef DROVER_CONTROLLER_CLI_LOCAL_PROCESS_H_
 #define DROVER_CONTROLLER_CLI_LOCAL_PROCESS_H_
 
@@ -22,6 +22,10 @@ struct ProcessOutput {
 
 // Waits for the program.
 StatusOr<ProcessOutput> RunProcess(const Arguments& arguments, const ProcessVariables& variables);
+
+// Starts the program with `input` as its stdin, and `output` as its stdout and stderr.
+StatusOr<pid_t> StartPiped(const Arguments& arguments, const ProcessVariables& variables, int input,
+                           int output, bool keeps_terminal);
 
 inline constexpr int kInheritedLock = 3;
 

@@ -67,7 +67,7 @@ StatusOr<std::string> FindProgram(const Environment& env, const std::string& nam
   const std::string own = std::filesystem::path(env.executable).parent_path();
   std::string path = FindInPath(name, own + ":" + SearchPath(env));
   if (!path.empty()) return path;
-  return NotFound("single-host mode needs " + name + ", which is neither in " + own +
+  return NotFound("this command needs " + name + ", which is neither in " + own +
                   " nor in PATH: unpack the whole archive, or install the package " + name);
 }
 

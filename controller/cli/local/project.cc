@@ -1,7 +1,6 @@
 #include "controller/cli/local/project.h"
 
 #include <algorithm>
-#include <chrono>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "common/base/files.h"
 #include "common/base/quoting.h"
 #include "common/base/words.h"
+#include "controller/cli/answers.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/login.h"
 #include "controller/cli/local/mode.h"
@@ -24,7 +24,6 @@ using ClusterFiles = std::vector<ClusterFile>;
 
 constexpr size_t kLargestClusterFile = size_t{2} * 1024 * 1024;
 constexpr size_t kLongestNameStem = 56;
-constexpr int kLoginTries = 4;
 
 struct Found {
   ClusterFile file;  // under its local name
@@ -42,22 +41,11 @@ bool IsChosen(const ClusterFile& file, const std::string& choice) {
          std::ranges::count(file.members, choice, &ServiceRef::service) > 0;
 }
 
-const ClusterFile* SameCluster(const ClusterFiles& registered, const ClusterFile& file) {
-  const auto same = std::ranges::find_if(
-      registered, [&file](const ClusterFile& one) { return one.SharesMemberWith(file); });
-  return same == registered.end() ? nullptr : &*same;
-}
-
 StatusOr<Discovery> DiscoverIn(Session& session, const std::set<std::string>& projects,
                                const ClusterFiles& registered, const v1::DiscoveryLogin* login) {
-  v1::StreamClustersRequest request;
-  if (login != nullptr) *request.mutable_login() = *login;
-  grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + kObserveTimeout);
-  const auto reader = session.connection().fleet().StreamClusters(&context, request);
-  v1::StreamClustersResponse all;
-  for (v1::StreamClustersResponse part; reader->Read(&part);) all.MergeFrom(part);
-  DROVER_RETURN_IF_ERROR(rpc::FromGrpc(reader->Finish()));
+  v1::DiscoverClustersResponse all;
+  DROVER_RETURN_IF_ERROR(
+      rpc::FromGrpc(AllClusters(session.connection(), kObserveTimeout, all, "", login)));
   Discovery discovery;
   for (const v1::DiscoveredCluster& cluster : all.clusters()) {
     DROVER_ASSIGN_OR_RETURN(const auto file, ClusterFile::Parse(cluster.file(), cluster.name()));
@@ -127,7 +115,6 @@ StatusOr<Found> DiscoverWithLogin(Session& session, const std::set<std::string>&
         found, ChooseFound(again, again.clusters.size() > 1 ? session.options().cluster : ""));
     return AccessErrorOf(found);
   };
-  // Discovery waits only briefly, and a busy node is slow to check a password for the first time.
   const auto attempt = [&](const std::string& user) {
     StatusOr<AccessError> error = ask(user);
     for (int i = 1; i < kLoginTries && error.ok() && !error->text.empty() && !error->IsOfLogin();
@@ -179,6 +166,12 @@ std::string Inspection::DescribeDown(const std::string& path) const {
              ? ""
              : ListInWords(parts) + ". To see why, and to start it safely: drover repair " +
                    ShellWord(path);
+}
+
+const ClusterFile* SameCluster(const ClusterFiles& registered, const ClusterFile& file) {
+  const auto same = std::ranges::find_if(
+      registered, [&file](const ClusterFile& one) { return one.SharesMemberWith(file); });
+  return same == registered.end() ? nullptr : &*same;
 }
 
 // A cluster keeps its name, and with it its history. Many clusters call themselves docker-cluster.

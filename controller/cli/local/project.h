@@ -54,6 +54,9 @@ StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::s
                                          const std::string& choice,
                                          const std::vector<ServiceRef>& more_members = {});
 
+// The registered cluster that shares a node with `file`; null if there is none.
+const ClusterFile* SameCluster(const std::vector<ClusterFile>& registered, const ClusterFile& file);
+
 // The name that the cluster has in `registered`, or else one that is not taken.
 std::string LocalName(const std::vector<ClusterFile>& registered, const ClusterFile& file);
 
