@@ -116,6 +116,7 @@ set(CPACK_COMPONENT_CLI_DESCRIPTION
     "command to upgrade OpenSearch clusters on Docker Compose hosts
  Plans, starts, watches and steers the rollouts of a drover-controller.")
 set(CPACK_DEBIAN_CLI_PACKAGE_SUGGESTS "drover-agent, drover-controller") # for single-host mode
+set(CPACK_DEBIAN_CLI_PACKAGE_RECOMMENDS openssh-client) # for drover host add
 set(CPACK_DEBIAN_AGENT_PACKAGE_SUGGESTS "docker.io | docker-ce")
 set(CPACK_COMPONENT_AGENT_DESCRIPTION
     "runs Compose operations on this Docker host for Drover

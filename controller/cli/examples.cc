@@ -9,6 +9,7 @@ constexpr const char* kExamples[] = {
     "drover upgrade search --to 2.19.1",
     "drover status",
     "drover dismiss campaign 7f3c9a1e",
+    "drover host add admin@h1 admin@h2 admin@h3",
     "drover host ls",
     "drover host show h1",
     "drover host revoke h1",

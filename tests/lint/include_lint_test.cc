@@ -120,7 +120,9 @@ const std::vector<Room> kRooms = {
      {"common/", "controller/model/", "controller/rollout/", "controller/campaign/",
       "controller/store/", "controller/opensearch/", "controller/driver/", "controller/fleet/",
       "controller/jobs/", "controller/attention/", "drover/control/", "google/", "grpc"}},
-    {"controller/cli", {"common/", "drover/control/", "google/", "grpc", "nlohmann/", "yaml-cpp/"}},
+    {"controller/cli",
+     {"common/", "drover/control/", "google/", "grpc", "nlohmann/", "yaml-cpp/", "elf.h",
+      "ifaddrs.h"}},
     // Strangers reach this one: it knows nothing that would be worth reaching.
     {"web/server", {"common/base/", "boost/", "zlib.h"}},
     {"web/bridge",

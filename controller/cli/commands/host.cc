@@ -2,6 +2,7 @@
 
 #include "controller/cli/answers.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/host_add/command.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
 #include "controller/cli/render/text.h"
@@ -93,6 +94,7 @@ ArgParser* AddOne(ArgParser* group, Command& selected, const std::string& name,
 void AddHosts(ArgParser& app, Command& selected) {
   ArgParser* group = app.add_subcommand("host", "Manage enrolled hosts");
   group->require_subcommand(1);
+  host_add::AddCommand(*group, selected);
   const auto list = std::make_shared<HostArgs>();
   ArgParser* ls = group->add_subcommand("ls", "List hosts");
   ls->add_flag("--all", list->all, "Include revoked hosts in the table; JSON always has them");

@@ -1,0 +1,34 @@
+// Discovers and registers the clusters of the hosts that were added.
+#ifndef DROVER_CONTROLLER_CLI_HOST_ADD_CLUSTERS_H_
+#define DROVER_CONTROLLER_CLI_HOST_ADD_CLUSTERS_H_
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/base/status.h"
+#include "controller/cli/host_add/cluster_plan.h"
+#include "controller/cli/session.h"
+
+namespace drover::cli::host_add {
+
+struct ClusterResult {
+  std::string name;
+  Status status;
+  ClusterChange change = ClusterChange::kNone;
+  size_t nodes = 0;
+  std::string path;           // of its file, if one was written
+  std::string password_file;  // if one was stored
+  std::map<std::string, std::string>
+      missing;  // the addresses of nodes that were not found, by name
+  std::vector<std::string> notes;
+};
+
+// Writes NAME.yaml into the working directory for each cluster that it registers or updates.
+StatusOr<std::vector<ClusterResult>> RegisterClusters(Session& session,
+                                                      const std::set<std::string>& hosts);
+
+}  // namespace drover::cli::host_add
+
+#endif  // DROVER_CONTROLLER_CLI_HOST_ADD_CLUSTERS_H_
