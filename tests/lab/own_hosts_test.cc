@@ -1,4 +1,4 @@
-// The README's "on your own hosts" section, done word for word on a fresh lab.
+// The commands of docs/how-to/enroll-hosts.md, done word for word on a fresh lab.
 #include <gtest/gtest.h>
 
 #include "tests/lab/lab_fixture.h"
@@ -15,13 +15,14 @@ class OwnHostsTest : public LabTest {
   }
 };
 
-// README.md upgrades a cluster called `search`. The controller is a fresh one, no host is enrolled.
-TEST_F(OwnHostsTest, TheReadmesCommandsUpgradeACluster) {
+// The page upgrades a cluster called `search`. The controller is a fresh one, no host is enrolled.
+TEST_F(OwnHostsTest, TheManualsCommandsUpgradeACluster) {
   EnsureCluster("search", "2.17.1", {"--style", "plain"});
   MustLab({"images", "2.19.1"});
   MustLab({"evidence", "save", "search"});
 
-  const Outcome followed = Lab({"own-hosts", DROVER_SOURCE_DIR "/README.md", "search"});
+  const Outcome followed =
+      Lab({"own-hosts", DROVER_SOURCE_DIR "/docs/how-to/enroll-hosts.md", "search"});
 
   ASSERT_EQ(followed.exit_code, 0) << followed.err;
   const json found = MustLab({"evidence", "compare", "search"}).Json();

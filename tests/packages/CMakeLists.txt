@@ -4,4 +4,12 @@ if(NOT DROVER_SANITIZER)
   set_tests_properties(packages_quick packages_all PROPERTIES RUN_SERIAL TRUE FIXTURES_REQUIRED lab SKIP_RETURN_CODE 77)
   set_tests_properties(packages_quick PROPERTIES LABELS lab TIMEOUT 900)
   set_tests_properties(packages_all PROPERTIES LABELS lab-all TIMEOUT 3600)
+
+  add_test(NAME packages_build COMMAND flock ${PROJECT_BINARY_DIR}/.lock ninja -C ${PROJECT_BINARY_DIR} package)
+  set_tests_properties(packages_build PROPERTIES LABELS lab-all RUN_SERIAL TRUE FIXTURES_SETUP packages TIMEOUT 900)
+  foreach(suite ClusterTest HostsTest)
+    add_test(NAME lab_host_add_${suite} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/host_add_test.py ${PROJECT_BINARY_DIR} ${suite})
+    set_tests_properties(lab_host_add_${suite} PROPERTIES LABELS lab-all RUN_SERIAL TRUE FIXTURES_REQUIRED "lab;packages"
+                         SKIP_RETURN_CODE 77 TIMEOUT 1800 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lab)
+  endforeach()
 endif()

@@ -11,6 +11,7 @@ import cluster
 import machine
 import symbols
 from drover_lab import check, docker_releases, hosts
+from drover_lab.machines.debian import minimal_root
 from drover_lab.shell import LabError, exclusive, run, say
 from machine import DNS_NAME, copy, expect, sh, wait_for
 
@@ -183,7 +184,7 @@ def containers(options):
     # Stand-ins for the two base images, which the lab cannot pull.
     docker = docker_releases.of_host("h1")
     sh("mkdir /cli")
-    copy(machine.minimal_root(13), "/debian.tar")
+    copy(minimal_root(13), "/debian.tar")
     copy(docker.client, "/cli")
     copy(docker.compose_plugin, "/cli")
     cluster.write("/cli/Dockerfile", "FROM debian:13-slim\nCOPY docker /usr/local/bin/\n"

@@ -5,6 +5,7 @@ import json
 
 from . import (ansible, baseline, check, clusters, companion, contents, distribution, drover, drover_cli, foreign, hosts,
                images, knn, load, network, registry, secured, settings, specs)
+from .machines import cli as ssh_cli
 from .scenarios import cli as scenario_cli
 from .shell import LabError, exclusive, run, say
 from .walk import cli as walk_cli
@@ -66,6 +67,7 @@ def _parser() -> argparse.ArgumentParser:
     companion.add_commands(commands, _group, _add)
     foreign.add_commands(commands, _group, _add)
     scenario_cli.add_commands(commands, _group, _add)
+    ssh_cli.add_commands(commands, _group, _add)
     walk_cli.add_command(commands, _add)
     for name, action, text in (("baseline", _baseline, "upgrade a cluster by the plain loop; prints timings"),
                                ("ansible", _ansible, "upgrade a cluster by Ansible; prints the timing")):

@@ -1,7 +1,7 @@
-"""Does what the README's "on your own hosts" section says, line by line, on the lab.
+"""Does what docs/how-to/enroll-hosts.md says, line by line, on the lab.
 
 A block is a fence behind `<!-- own-hosts: controller -->` or `<!-- own-hosts: host -->`. A host block runs on each host, after
-the controller block before it has run once for that host (a join token is good for one). The lab stands in for what is
+the controller block before it has run once. The lab stands in for what is
 outside of the commands: packages and systemd (programs are on the PATH, a controller runs), the policy file, and the
 editor with which an operator names the snapshot repository.
 """
@@ -63,11 +63,11 @@ def _run_block(found: list, number: int, block: Block, spec, agents: list) -> No
             _on_controller(line, spec)
         return
     if block.place == "host":
+        printed = "".join(_on_controller(line, spec) for line in found[number - 1].lines)
+        token = TOKEN.search(printed)
+        if not token:
+            raise LabError(f"`{found[number - 1].lines[-1]}` printed no join token")
         for host in spec.hosts:
-            printed = "".join(_on_controller(line, spec) for line in found[number - 1].lines)
-            token = TOKEN.search(printed)
-            if not token:
-                raise LabError(f"`{found[number - 1].lines[-1]}` printed no join token")
             for line in block.lines:
                 _on_host(host, TOKEN.sub(token.group(), line.replace("DROVER-1-…", token.group())), agents)
         drover.await_connected(spec.hosts)

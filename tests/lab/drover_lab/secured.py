@@ -91,26 +91,26 @@ def make_user(client) -> None:
                 {"password": PASSWORD, "backend_roles": ["admin"]})
 
 
-def make_certificates(name: str, addresses) -> None:
+def make_certificates(name: str, addresses, days: int = 30) -> None:
     """One authority, one certificate for all nodes of the cluster, one for the administrator, and the password."""
     target = folder(name)
     shutil.rmtree(target, ignore_errors=True)
     target.mkdir(parents=True)
-    run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "30", "-subj", "/CN=lab authority",
+    run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", days, "-subj", "/CN=lab authority",
          "-keyout", target / "ca-key.pem", "-out", target / "ca.pem"])
     names = ",".join(f"IP:{a}" for a in addresses)
-    _certificate(target, "node", f"subjectAltName={names}\nextendedKeyUsage=serverAuth,clientAuth\n")
-    _certificate(target, "admin", "extendedKeyUsage=clientAuth\n")
+    _certificate(target, "node", f"subjectAltName={names}\nextendedKeyUsage=serverAuth,clientAuth\n", days)
+    _certificate(target, "admin", "extendedKeyUsage=clientAuth\n", days)
     write_file(target / "password", PASSWORD + "\n", mode=0o600)
     run(["chown", "-R", f"{NODE_USER}:{NODE_USER}", target])
 
 
-def _certificate(target: Path, name: str, extensions: str) -> None:
+def _certificate(target: Path, name: str, extensions: str, days: int) -> None:
     write_file(target / f"{name}.ext", extensions)
     run(["openssl", "req", "-newkey", "rsa:2048", "-nodes", "-subj", f"/CN={name}", "-keyout", target / f"{name}-key.pem",
          "-out", target / f"{name}.csr"])
     run(["openssl", "x509", "-req", "-in", target / f"{name}.csr", "-CA", target / "ca.pem", "-CAkey", target / "ca-key.pem",
-         "-CAcreateserial", "-days", "30", "-extfile", target / f"{name}.ext", "-out", target / f"{name}.pem"])
+         "-CAcreateserial", "-days", days, "-extfile", target / f"{name}.ext", "-out", target / f"{name}.pem"])
 
 
 def _add_rule_framework(version: str, module: Path) -> None:

@@ -44,10 +44,10 @@ def converse(host: str, argv: list[str], directory: Path, variables: dict[str, s
                 if written.endswith(b"[y/N] "):
                     os.write(master, b"y\n")
     os.close(master)
-    return command.returncode, _last_screen(written.decode())
+    return command.returncode, last_screen(written.decode())
 
 
-def _last_screen(written: str) -> str:
+def last_screen(written: str) -> str:
     """Drover moves the cursor only up, and then writes or erases everything below it."""
     text, *moves = re.split(r"\x1b\[(\d+)A", re.sub(r"\r|\x1b\[(\?25[hl]|[JK])", "", written))
     for up, more in zip(moves[::2], moves[1::2], strict=True):

@@ -1,0 +1,1 @@
+"""Debian machines with systemd, as containers on a lab host."""
