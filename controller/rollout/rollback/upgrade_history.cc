@@ -244,7 +244,8 @@ std::map<std::string, BackupVerdict> UpgradeHistory::JudgeBackups(
   std::set<const Rollout*> finished;  // by themselves, or by a rollout that continued them
   std::set<const Rollout*> origins;   // of the upgrades that are in effect
   struct Newer {
-    uint32_t upgrades = 0, others = 0;
+    uint32_t upgrades = 0;
+    std::set<const Rollout*> others;  // their origins
     bool any = false;
   };
   // By cluster UUID: after a volume was removed, backups may be all that is left of its cluster.
@@ -271,7 +272,7 @@ std::map<std::string, BackupVerdict> UpgradeHistory::JudgeBackups(
     } else if (!HasStopped(one) && !NewImageRan(one) && !HasReturned(one)) {
       verdict = {newer.any, newer.any ? "its rollout stopped no node, and a newer backup exists"
                                       : "it is the newest backup"};
-    } else if (newer.others++ >= keep) {
+    } else if (newer.others.insert(&OriginOf(one)); newer.others.size() > keep) {
       verdict = {true, "no rollback needs it, and newer backups exist"};
     } else {
       verdict.reason = "too few newer rollouts have backups";
