@@ -80,8 +80,8 @@ TEST_F(LongSameAgainTest, TheOldContainerServesWhereTheNewOneDoesNotStart) {
     ASSERT_NO_FATAL_FAILURE(
         Replace(host, "    environment:", "    ulimits: {nofile: 2000000000}\n    environment:"));
 
-    const Outcome restart =
-        Drover({"restart", name(), "--members", "os-" + host.substr(1), "--yes"});
+    const Outcome restart = Drover({"restart", name(), "--members", "os-" + host.substr(1), "--yes",
+                                    "--waive", "T1", "--reason", "it would find this fault"});
 
     EXPECT_EQ(restart.exit_code, kPaused) << restart.out << restart.err;
     EXPECT_EQ(Container(host), before) << "the very container that ran";
