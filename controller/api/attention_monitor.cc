@@ -12,6 +12,7 @@
 #include "controller/driver/find_rollout.h"
 #include "controller/driver/targets.h"
 #include "controller/jobs/controllers.h"
+#include "controller/jobs/file_downgrade.h"
 
 namespace drover::api {
 namespace {
@@ -349,6 +350,7 @@ Status AttentionMonitor::Report(const std::string& notifier,
 
 void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const jobs::Look& seen) {
   const rollout::World world = driver::ReportedWorld(*parts_.agents, cluster.spec, seen.version());
+  const std::string downgrade = jobs::ReadFileDowngrade(*parts_.agents, cluster.spec, world);
   const std::lock_guard lock(mutex_);
   const auto is_current = [&] {
     const auto known = state_.clusters.find(cluster.spec.name);
@@ -362,6 +364,7 @@ void AttentionMonitor::RecordHealth(const jobs::ClusterToLookAt& cluster, const 
   if (!is_current() && (!ReadClusters().ok() || !is_current())) return;
   attention::Cluster& known = state_.clusters.at(cluster.spec.name);
   if (changed && !ReadRollouts(cluster.spec.name, &known).ok()) return;
+  known.file_downgrade = downgrade;
   known.sample = attention::NextSample(known, seen, parts_.clock->Now());
   if (!seen.version().empty())
     known.dashboards = rollout::FindDashboardsMismatches(cluster.spec, world);

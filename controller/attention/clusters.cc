@@ -134,6 +134,17 @@ void AddWriteBlocks(const Cluster& cluster, const Sample& sample, Result* result
       .add_clusters(name);
 }
 
+// A rollback edits a shared file before it has reached every node.
+void AddFileDowngrade(const Cluster& cluster, const Sample& sample, Result* result) {
+  if (cluster.file_downgrade.empty() || sample.during_rollout) return;
+  const std::string& name = cluster.spec.name;
+  const ItemText text{"cluster " + name + " files",
+                      name + " has an older version in its Compose file", cluster.file_downgrade,
+                      DiagnosisCommand(cluster)};
+  AddItem(pb::ATTENTION_KIND_CLUSTER_FILE_DOWNGRADE, pb::SEVERITY_WARNING, text, Time(), result)
+      .add_clusters(name);
+}
+
 void AddCluster(const State& state, const std::string& name, const Cluster& cluster,
                 Result* result) {
   ItemText text{"cluster " + name, name, cluster.file_error, "drover cluster show " + name};
@@ -159,6 +170,7 @@ void AddCluster(const State& state, const std::string& name, const Cluster& clus
     AddFault(state, cluster, sample, text, result);
   }
   AddUnhealthyNodes(state, cluster, sample, result);
+  AddFileDowngrade(cluster, sample, result);
   if (!sample.unlisted.empty()) AddUnlisted(cluster, sample, result);
   if (!sample.write_blocks.empty()) AddWriteBlocks(cluster, sample, result);
 }

@@ -61,6 +61,7 @@ struct Cluster {
   // The newest patch release that has failed on it or was rolled back, and by which rollout.
   std::string rejected_patch, rejected_by;
   // At the last health check that saw a version.
+  std::string file_downgrade;  // of one of its nodes, in words; empty if there is none
   std::vector<rollout::DashboardsMismatch> dashboards;
 };
 

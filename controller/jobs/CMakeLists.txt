@@ -18,6 +18,7 @@ drover_room(drover_jobs
   SOURCES
     cluster_looks.cc
     cluster_status.cc
+    file_downgrade.cc
     discovery/cluster_survey.cc
     discovery/discover.cc
     discovery/discovery.cc

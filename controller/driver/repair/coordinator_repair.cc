@@ -11,6 +11,7 @@
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/versions/dashboards.h"
+#include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/repair/repair_plan.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
@@ -114,10 +115,12 @@ void AdviseIfNewCluster(fleet::Leftovers& leftovers, const rollout::UpgradeHisto
   AddKnownBackups(leftovers, history, report);
 }
 
-std::vector<rollout::CheckResult> HealthProblems(std::vector<rollout::CheckResult> checks) {
-  std::erase_if(checks, [](const rollout::CheckResult& check) {
+std::vector<rollout::CheckResult> HealthProblems(std::vector<rollout::CheckResult> checks,
+                                                 bool with_files) {
+  std::erase_if(checks, [with_files](const rollout::CheckResult& check) {
     const bool of_shards = check.id == "P2" || check.id == "P19";
-    const bool of_nodes = check.id == "P1" || check.id == "P4" || check.id == "P6";
+    const bool of_nodes = check.id == "P1" || check.id == "P4" || check.id == "P6" ||
+                          (with_files && check.id == "P23");
     return check.verdict == rollout::Verdict::kBlock
                ? !of_shards && !of_nodes
                : !of_shards || check.verdict != rollout::Verdict::kWarn;
@@ -166,7 +169,8 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
       if (!mismatch.only_patch) report.Advise({mismatch.text + ". To fix it:", mismatch.command});
     }
     DROVER_ASSIGN_OR_RETURN(report.checks, Check(restart));
-    report.checks = HealthProblems(std::move(report.checks));
+    report.checks = HealthProblems(std::move(report.checks),
+                                   !rollout::FindFileDowngrades(draft.spec, world).empty());
     return report;
   }
   draft.last_upgrade = LastUpgrade(history, report);

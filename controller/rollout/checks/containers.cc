@@ -5,6 +5,7 @@
 #include "controller/rollout/checks/hosts.h"
 #include "controller/rollout/planning/drain_plan.h"
 #include "controller/rollout/planning/from_files.h"
+#include "controller/rollout/planning/versions/file_downgrade.h"
 #include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::rollout {
@@ -53,6 +54,11 @@ Problem OtherImage(const CheckInput& in, const Match& match) {
   const std::string where = Place(*match.spec);
   const ImageEdit* back = match.project->Edit(service.name, runs);
   if (back != nullptr && !back->error.empty()) return {where + ": " + back->error, kAsTold};
+  if (!in.spec.service && FileNamesOlderVersion(service)) {
+    return {where + ": " + DescribeFileDowngrade(*match.project, service),
+            "before the next `docker compose up`, change the image back to " + runs +
+                "; if the file comes from Git, commit that"};
+  }
   std::string remedy = "change the image in the file back to " + runs +
                        "; if a variable was set only in a shell, add it to " +
                        match.project->working_dir + "/.env. ";

@@ -1,0 +1,42 @@
+#include "controller/rollout/planning/versions/file_downgrade.h"
+
+#include <algorithm>
+
+#include "controller/model/version.h"
+#include "controller/rollout/planning/versions/releases.h"
+
+namespace drover::rollout {
+
+bool FileNamesOlderVersion(const ServiceView& service) {
+  if (!service.container || service.container->state != "running") return false;
+  const std::string& image = service.container->image;
+  const auto named = ParseVersionTag(service.image);
+  const auto runs = ParseVersionTag(image);
+  return named && runs && named->version < runs->version &&
+         ParseImage(service.image).repository == ParseImage(image).repository;
+}
+
+std::vector<MemberSpec> FindFileDowngrades(const ClusterSpec& spec, const World& world) {
+  std::vector<MemberSpec> found;
+  if (spec.service) return found;
+  for (const MemberSpec& node : spec.members) {
+    const HostView* host = world.Host(node.host);
+    const ProjectView* project = world.Project(node.host, node.project);
+    if (project == nullptr && host != nullptr) project = host->Project(node.project);
+    const ServiceView* service = project == nullptr ? nullptr : project->Service(node.service);
+    if (service != nullptr && FileNamesOlderVersion(*service)) found.push_back(node);
+  }
+  return found;
+}
+
+std::string DescribeFileDowngrade(const ProjectView& project, const ServiceView& service) {
+  const auto edit = std::ranges::find(project.edits, service.name, &ImageEdit::service);
+  const std::string file = edit != project.edits.end() && edit->line > 0
+                               ? edit->path + ":" + std::to_string(edit->line)
+                               : "the Compose file in " + project.working_dir;
+  return file + " names " + ParseImage(service.image).tag + ", but " +
+         ParseImage(service.container.value_or(ContainerView()).image).tag +
+         " has written the data, so the node would not start with this file";
+}
+
+}  // namespace drover::rollout

@@ -1,0 +1,22 @@
+// A Compose file that names an older version than its node runs, as after `git reset`.
+#ifndef DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_FILE_DOWNGRADE_H_
+#define DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_FILE_DOWNGRADE_H_
+
+#include <string>
+#include <vector>
+
+#include "controller/rollout/planning/plan.h"
+
+namespace drover::rollout {
+
+bool FileNamesOlderVersion(const ServiceView& service);
+
+// The nodes for which that holds, by their hosts' last reports unless `world` has the project.
+std::vector<MemberSpec> FindFileDowngrades(const ClusterSpec& spec, const World& world);
+
+// It has the file and line if the agent was asked for an edit of the service.
+std::string DescribeFileDowngrade(const ProjectView& project, const ServiceView& service);
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_VERSIONS_FILE_DOWNGRADE_H_
