@@ -66,6 +66,7 @@ drover_room(drover_compose
     project/compose_environment.cc
     project/container_place.cc
     project/discovery.cc
+    project/git_index.cc
     project/operator_environment.cc
     project/outcome.cc
     project/project_catalog.cc

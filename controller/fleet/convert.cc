@@ -230,6 +230,7 @@ rollout::ImageView ToView(const pb::Image& image) {
 rollout::ImageEdit ToEdit(const pb::ImageEdit& edit) {
   rollout::ImageEdit out{edit.service(), edit.image(), edit.path(), {}, edit.error()};
   out.line = static_cast<int>(edit.line());
+  out.tracked = edit.tracked();
   out.variables.assign(edit.variables().begin(), edit.variables().end());
   for (const pb::ChangedImage& other : edit.others()) out.others[other.service()] = other.image();
   return out;

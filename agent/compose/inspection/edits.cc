@@ -3,6 +3,7 @@
 
 #include "agent/compose/editing/shared_place.h"
 #include "agent/compose/inspection/edit_preview.h"
+#include "agent/compose/project/git_index.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/image_store.h"
@@ -42,6 +43,7 @@ Status EditPreview::DescribeEdit(const HostScan& scan, const ProjectView& view,
                                         {service, edit->image(), now}));
   edit->set_path(ValidUtf8(planned.path));
   if (planned.already_set) return OkStatus();
+  edit->set_tracked(IsTrackedByGit(planned.path));
   const auto first = std::ranges::mismatch(planned.old_text, planned.new_text).in1;
   edit->set_line(static_cast<uint32_t>(1 + std::count(planned.old_text.begin(), first, '\n')));
   for (const auto& [name, value] : planned.variables) edit->add_variables(ValidUtf8(name));

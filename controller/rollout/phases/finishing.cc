@@ -158,6 +158,16 @@ void AddBackupsInVolumes(Engine& e) {
       " is inside the data volume, in .drover-kept: removing the volume removes it too");
 }
 
+void AddFilesToCommit(Engine& e) {
+  std::set<std::string> files;
+  for (const PlannedMember& node : e.plan().members) {
+    if (!node.tracked_file.empty()) files.insert(node.tracked_file + " on " + node.host);
+  }
+  if (files.empty() || !e.plan().EditsFiles()) return;
+  e.r().outcome.push_back("commit " + Join({files.begin(), files.end()}) +
+                          ": otherwise Git may bring back the previous image");
+}
+
 void AddMembershipChanges(Engine& e, const World& world) {
   const MembershipChanges& changes = e.r().membership;
   if (!changes.removed_nodes.empty()) {
@@ -201,6 +211,7 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   }
   AddMembershipChanges(e, world);
   AddBackupsInVolumes(e);
+  AddFilesToCommit(e);
   e.steps().report(e, world);
   e.r().outcome.insert(e.r().outcome.end(), repository.begin(), repository.end());
 }

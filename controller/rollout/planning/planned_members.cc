@@ -92,6 +92,9 @@ PlannedMember ToPlanned(const Match& match, const PlanRequest& request,
       member.needed_plugins = PluginsAddedByHand(*match.service, *match.node);
     }
   }
+  const ImageEdit* planned =
+      match.project == nullptr ? nullptr : match.project->Edit(member.service, member.to_image);
+  if (planned != nullptr && planned->tracked) member.tracked_file = planned->path;
   return member;
 }
 
