@@ -4,6 +4,7 @@ drover_room(drover_compose
     make_host_verbs.cc
     containers/definition.cc
     containers/dry_run_up.cc
+    containers/edited_config.cc
     containers/guarded_compose.cc
     containers/mount_identity.cc
     containers/next_container.cc

@@ -98,6 +98,11 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
     full.strategy = rollout::Strategy::kFull;
     StatusOr<rollout::Plan> plan = DraftFor(full, spec, nodes);
     if (plan.ok() && plan->Startable()) return plan;
+    if (plan.ok() && wanted.unattended) {
+      // Its one line must not ask for a repository that only the rolling upgrade needs.
+      StatusOr<rollout::Plan> rolling = DraftFor(exact.request, spec, nodes);
+      return rolling.ok() && rolling->Startable() ? rolling : plan;
+    }
   }
   return DraftFor(exact.request, spec, nodes);
 }

@@ -9,6 +9,7 @@
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/safeguards.h"
+#include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/versions/releases.h"
 #include "controller/rollout/rollback/deleted_backups.h"
 #include "controller/rollout/rollback/revert_plan.h"
@@ -118,6 +119,17 @@ Status LiveCoordinator::InspectBeforeAbort(const RolloutId& id) {
 StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
     const std::string& rollout_id, int tier, const std::string& by,
     const std::vector<rollout::Waiver>& waivers) {
+  return PlanRollback(rollout_id, tier, by, waivers, /*unattended=*/false);
+}
+
+StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUnattendedUndo(
+    const std::string& rollout_id, const std::string& by) {
+  return PlanRollback(rollout_id, 0, by, {}, /*unattended=*/true);
+}
+
+StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
+    const std::string& rollout_id, int tier, const std::string& by,
+    const std::vector<rollout::Waiver>& waivers, bool unattended) {
   DROVER_ASSIGN_OR_RETURN(const rollout::Rollout stored, Get(rollout_id));
   const std::string& cluster = stored.plan->spec.name;
   DROVER_ASSIGN_OR_RETURN(const rollout::UpgradeHistory upgrades, HistorySince(store_, stored));
@@ -132,6 +144,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   if (request.tier == 3) undone = upgrades.WithSnapshotInventory(undone);
   rollout::TakeRepositoriesOfAttempts(newest, &undone);
   DROVER_RETURN_IF_ERROR(SetRollbackWaivers(waivers, &request));
+  request.unattended = unattended;
   request.from_files = request.from_files || spec.external_files;
   const auto later = upgrades.ChangesAfter(stored.id.str());
   const auto release = rollout::ReleaseOf(later.empty() ? *undone.plan : *later.front()->plan);
@@ -155,6 +168,9 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanUndo(
   DROVER_ASSIGN_OR_RETURN(rollout::Plan plan, rollout::MakeUndoPlan(PlanId(NewId()), request,
                                                                     undone, spec, world, history));
   plan.created_by = by;
+  if (unattended)
+    plan.checks.insert(plan.checks.begin(), rollout::CheckNothingIsLost(plan, *plan.undo, world));
+  rollout::AddUnattendedChecks(plan, world, &plan.checks);
   // As they were before the look, which takes its time: what goes on meanwhile makes it stale.
   plan.undo->basis = rollout::BasisOf(stored, newest);
   plan.undo->nothing_pending = rollout::LeftNothingPending(plan.undo->rollout, newest);

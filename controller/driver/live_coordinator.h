@@ -70,6 +70,8 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanUndo(
       const std::string& rollout_id, int tier, const std::string& by,
       const std::vector<rollout::Waiver>& waivers) override;
+  StatusOr<std::shared_ptr<const rollout::Plan>> PlanUnattendedUndo(const std::string& rollout_id,
+                                                                    const std::string& by) override;
   StatusOr<std::shared_ptr<const rollout::Plan>> PlanRevert(
       const std::string& rollback_id, const std::string& by,
       const std::vector<rollout::Waiver>& waivers) override;
@@ -99,6 +101,9 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   std::string CommitProblem() const { return intake_.Problem(); }
 
  private:
+  StatusOr<std::shared_ptr<const rollout::Plan>> PlanRollback(
+      const std::string& rollout_id, int tier, const std::string& by,
+      const std::vector<rollout::Waiver>& waivers, bool unattended);
   StatusOr<rollout::Plan> DraftFor(const rollout::PlanRequest& wanted,
                                    const rollout::ClusterSpec& spec, const rollout::World& nodes);
   // `nodes` is from WorldObserver::ObserveNodes, or empty.

@@ -57,6 +57,7 @@ void ReadComparison(const agent::v1::Service& service, rollout::ServiceView* vie
                         {manual.shell_variables().begin(), manual.shell_variables().end()}};
   to.foreground_pids.assign(from.foreground_pids().begin(), from.foreground_pids().end());
   to.added_at_startup.assign(from.added_at_startup().begin(), from.added_at_startup().end());
+  to.edited_files.assign(from.edited_files().begin(), from.edited_files().end());
   to.foreground_error = from.foreground_error();
 }
 

@@ -147,6 +147,7 @@ drover_room(drover_rollout
     telling.cc
     trial/trial_starts.cc
     trial/trial_verdict.cc
+    planning/unattended/checks.cc
     planning/versions/file_downgrade.cc
     node/volumes.cc
     wait.cc

@@ -5,6 +5,7 @@
 #include <iterator>
 #include "agent/compose/containers/definition.h"
 #include "agent/compose/containers/dry_run_up.h"
+#include "agent/compose/containers/edited_config.h"
 #include "agent/compose/containers/next_container.h"
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/editing/variables_after_edit.h"
@@ -200,6 +201,8 @@ Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const Rea
   const auto processes = parts_.engine->ListProcesses(container.id);
   const TimeRange startup =
       LastStartup(parts_.proc, container, processes.value_or(std::vector<ContainerProcess>()));
+  for (const std::string& file : EditedConfigFiles(container.mounts, startup.until))
+    service->mutable_comparison()->add_edited_files(file);
   auto files =
       LayerDifferences({container, *next, rules, startup, config->services.at(name).configs,
                         options.deadline.value_or(SteadyTime::max())},

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "agent/compose/containers/edited_config.h"
 #include "agent/compose/containers/settle.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/field_differences.h"
@@ -54,25 +55,6 @@ v1::CompareVolume ComparisonOf(const v1::RestoreContainer& verb) {
   rule.set_ignore_empty_translogs(verb.ignore_empty_translogs());
   *rule.mutable_same_commit() = verb.same_commit();
   return rule;
-}
-
-// OpenSearch itself writes the keystore at a start.
-void AddEditedFiles(const std::filesystem::path& source, Time since,
-                    v1::RestoreContainerResult* result) {
-  namespace fs = std::filesystem;
-  constexpr int kMostNamed = 5;
-  const auto add = [&](const fs::path& file) {
-    std::error_code ignored;
-    if (result->edited_files_size() < kMostNamed && file.extension() != ".keystore" &&
-        fs::is_regular_file(file, ignored) &&
-        std::chrono::file_clock::to_sys(fs::last_write_time(file, ignored)) > since)
-      result->add_edited_files(ValidUtf8(file.string()));
-  };
-  add(source);
-  std::error_code error;
-  for (fs::recursive_directory_iterator it(source, error), end; !error && it != end;
-       it.increment(error))
-    add(it->path());
 }
 
 // One RestoreContainer. Any earlier one may have been cut off at any point, and the failed
@@ -206,11 +188,8 @@ class ContainerRestore {
     if (!verb_.keep_data())
       result->set_aside(ValidUtf8(kept_.Find(Aside(1)).value_or(KeptVolumes::Kept()).path));
     if (saved_.container.fields.empty()) return;  // older agents saved none
-    for (const auto& mount : restored.mounts) {
-      const std::string path = mount.destination + "/";
-      if (path.find("/config/") != std::string::npos || path.ends_with("/opensearch.yml/"))
-        AddEditedFiles(mount.source, saved_.container.started_at, result);
-    }
+    for (const std::string& file : EditedConfigFiles(restored.mounts, saved_.container.started_at))
+      result->add_edited_files(file);
     ContainerPreview now{.stand_in = restored.id, .fields = restored.fields};
     now.fields[{"Name"}] = restored.name;
     for (const v1::Difference& difference : FieldDifferences(saved_.container, now))

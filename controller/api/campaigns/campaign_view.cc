@@ -187,6 +187,7 @@ void ToProto(const campaign::Campaign& campaign, Time now, pb::Campaign* out) {
   out->set_cluster(campaign.wanted.cluster);
   out->set_to_version(campaign.wanted.to_version);
   if (campaign.wanted.from_files) out->set_from_files(true);
+  if (campaign.wanted.unattended) out->set_unattended(true);
   if (campaign.wanted.drain) out->set_host_action(campaign.wanted.drain->action);
   out->set_state(StateOf(campaign.phase));
   out->set_reason(campaign.reason);

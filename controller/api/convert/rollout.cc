@@ -273,6 +273,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   out->set_cluster(plan.spec.name);
   out->set_kind(ToProto(plan.request.kind));
   if (plan.request.repair) out->set_repair(true);
+  if (plan.request.unattended) out->set_unattended(true);
   out->set_strategy(ToProto(plan.request.strategy));
   out->set_from_version(plan.from_version);
   out->set_to_version(plan.Target());
@@ -351,6 +352,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   out->set_cluster(plan.spec.name);
   out->set_kind(ToProto(plan.request.kind));
   if (plan.request.repair) out->set_repair(true);
+  if (plan.request.unattended) out->set_unattended(true);
   if (!plan.ClusterUuid().empty()) out->set_cluster_uuid(plan.ClusterUuid());
   out->set_strategy(ToProto(plan.request.strategy));
   out->set_from_version(plan.from_version);

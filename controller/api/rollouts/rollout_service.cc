@@ -264,6 +264,10 @@ Handler RolloutService::DenyRollout() {
 Handler RolloutService::RollBackRollout() {
   return Unary<pb::RollBackRolloutRequest, pb::RollBackRolloutResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
+        if (question.unattended() &&
+            (question.revert() || question.tier() > 0 || question.waive_size() > 0))
+          return rpc::ToGrpc(
+              InvalidArgument("unattended cannot be combined with revert, tier or waive"));
         const auto undone = InspectForRollback(parts_, question);
         if (!undone.ok()) return rpc::ToGrpc(undone.status());
         ShowTo(caller, *undone, parts_.clock->Now(), answer->mutable_rollout());
@@ -275,7 +279,9 @@ Handler RolloutService::RollBackRollout() {
         if (may.ok()) may = rollout::CheckWaivers(waivers);
         if (!may.ok()) return rpc::ToGrpc(may);
         const auto plan =
-            question.revert()
+            question.unattended()
+                ? parts_.coordinator->PlanUnattendedUndo(undone->id.str(), caller.name)
+            : question.revert()
                 ? parts_.coordinator->PlanRevert(undone->id.str(), caller.name, waivers)
                 : parts_.coordinator->PlanUndo(undone->id.str(),
                                                static_cast<int>(std::min(question.tier(), 9U)),

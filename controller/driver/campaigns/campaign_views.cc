@@ -97,10 +97,12 @@ bool PassesNoReturn(const rollout::Plan& plan) {
   return false;
 }
 
-campaign::PlanView OfBlocked(const std::vector<const rollout::CheckResult*>& blocking) {
+campaign::PlanView OfBlocked(const std::vector<const rollout::CheckResult*>& blocking,
+                             bool with_remedies) {
   std::string reason;
   for (const rollout::CheckResult* check : blocking) {
     reason += (reason.empty() ? "" : "; ") + check->id + ": " + check->evidence;
+    if (with_remedies && !check->remedy.empty()) reason += "; " + check->remedy;
   }
   campaign::PlanView view = Make(PlanVerdict::kBlocked, reason);
   view.calms_down =
@@ -204,7 +206,7 @@ campaign::PlanView ViewOf(const StatusOr<std::shared_ptr<const rollout::Plan>>& 
                     (away.size() == 1 ? "" : " and " + std::to_string(away.size() - 1) + " more"));
   }
   if (!blocking.empty()) {
-    campaign::PlanView blocked = OfBlocked(blocking);
+    campaign::PlanView blocked = OfBlocked(blocking, wanted.unattended);
     const auto needs_downtime = [](const auto* check) {
       return Declares(*check, &rollout::Check::needs_downtime);
     };

@@ -4,6 +4,7 @@
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/safeguards.h"
+#include "controller/rollout/planning/unattended/checks.h"
 
 namespace drover::rollout {
 namespace {
@@ -23,7 +24,8 @@ const Check* CheckNamed(const std::string& id) {
 
 Status CheckWaiver(const Waiver& waiver) {
   static constexpr Check kUnlisted{};
-  const bool is_unlisted = waiver.check == kTrialCheck || waiver.check == "B10";
+  const bool is_unlisted = waiver.check == kTrialCheck || waiver.check == "B10" ||
+                           waiver.check == kOnlyImageCheck || waiver.check == kProvenReturnCheck;
   const Check* check = is_unlisted ? &kUnlisted : CheckNamed(waiver.check);
   if (check == nullptr) {
     return InvalidArgument("there is no check " + waiver.check +

@@ -14,6 +14,7 @@
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/repair/repair_steps.h"
+#include "controller/rollout/rollback/late_count.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/unmoved_data.h"
@@ -72,6 +73,9 @@ bool ShowsDataToReplace(const Engine& e, const World& world) {
 RuleVerdict LosesNoMoreThanPlanned(const StopGate& gate) {
   const Engine& e = gate.e;
   if (!ShowsDataToReplace(e, gate.world)) return verdict::Pass{};
+  const auto was_stopped = [](const MemberState& m) { return m.operated_at.has_value(); };
+  if (AwaitsCountOfWrites(e.plan(), gate.world) && std::ranges::none_of(e.r().members, was_stopped))
+    return verdict::Wait{{"the writes since the backup cannot be counted now"}};
   const std::string why = WhyNotLossless(e.plan(), e.r().members, gate.world);
   if (why.empty()) return verdict::Pass{};
   return verdict::Pause{why +

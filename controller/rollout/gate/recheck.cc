@@ -6,10 +6,12 @@
 #include "common/base/capabilities.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/control.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/snapshots/restore.h"
+#include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::rollout {
@@ -59,12 +61,21 @@ void RecheckContainers(Engine& e, const World& world, Rechecked* found) {
     if (!IsUntouched(e.member(i))) continue;
     const PlannedMember& member = e.planned(i);
     const std::string why = WhyNotCompared(member, world);
-    if (why.empty() || left.request.Waives("P31")) {
+    const bool is_waived = left.request.Waives("P31") &&
+                           (!left.request.unattended || left.request.Waives(kOnlyImageCheck));
+    if (why.empty() || is_waived) {
       left.members.push_back(member);
     } else {
       const bool awaited = member.batch == e.r().batch && CanBeAwaited(e, member, world);
       (awaited ? found->awaited : found->unknown)
           .push_back("the container of " + member.name + " was not compared: " + why);
+    }
+  }
+  if (left.request.unattended) {
+    const CheckResult edits = CheckOnlyImageChanges(left, world);
+    if (edits.verdict == Verdict::kBlock) {
+      found->blocks.push_back(
+          {edits.evidence, HasStopped(e.r()) ? "undo them, and resume" : edits.remedy});
     }
   }
   const CheckResult result = CheckRecreated(left, world);
@@ -172,6 +183,22 @@ void AskForRecheck(const Engine& e, ObserveWorld* look) {
       plan.undo ? plan.undo->tier == 3 : plan.ChangesVersion() && !plan.snapshot.empty();
 }
 
+RuleVerdict ContainersWereJustCompared(const StopGate& gate) {
+  const Engine& e = gate.e;
+  const PlanRequest& request = e.plan().request;
+  const auto is_untouched = [&e](int i) { return IsUntouched(e.member(i)); };
+  const auto is_due = [&](int i) {
+    const PlannedMember& node = e.planned(i);
+    const ServiceView* service = gate.world.Service(node.host, node.project, node.service);
+    const bool is_compared = service != nullptr && (service->comparison || !service->container);
+    return !is_compared && CanBeAwaited(e, node, gate.world);
+  };
+  if (!request.unattended || request.Waives(kOnlyImageCheck) ||
+      !std::ranges::all_of(gate.batch, is_untouched) || std::ranges::none_of(gate.batch, is_due))
+    return verdict::Pass{};
+  return verdict::DoFirst{RequireRecheck};
+}
+
 bool RecheckHolds(Engine& e, const World& world) {
   if (!world.cluster_error.empty()) return false;
   Rechecked found;
@@ -182,7 +209,14 @@ bool RecheckHolds(Engine& e, const World& world) {
   if (!found.blocks.empty()) {
     const Finding block = BlockOf(found.blocks);
     RecordRecheck(e, block);
-    Pause(e, "R1: changed since the start: " + block.evidence + "; " + block.remedy);
+    const std::string reason =
+        "R1: changed since the start: " + block.evidence + "; " + block.remedy;
+    if (e.plan().request.unattended && !e.plan().undo && !HasStopped(e.r())) {
+      e.r().refused = Refused::kCheck;
+      BeginRestore(e, Phase::kFailed, reason);
+    } else {
+      Pause(e, reason);
+    }
     return true;
   }
   if (!found.awaited.empty()) {

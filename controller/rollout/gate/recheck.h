@@ -21,6 +21,9 @@ bool RecheckHolds(Engine& e, const World& world);
 // other before its stop, which takes another observation.
 bool NeedsRecheckAfterAll(Engine& e, const World& world);
 
+// A rule of the stop gate: an unattended rollout repeats the checks before every stop.
+RuleVerdict ContainersWereJustCompared(const StopGate& gate);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_GATE_RECHECK_H_

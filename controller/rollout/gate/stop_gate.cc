@@ -8,6 +8,7 @@
 #include "controller/rollout/gate/external_files.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/gate/opening.h"
+#include "controller/rollout/gate/recheck.h"
 #include "controller/rollout/gate/running_tasks.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/health/watching.h"
@@ -166,7 +167,8 @@ constexpr GateRule kFirstRules[] = {
     {"endpoints", nullptr, RecordEndpoints},
     {"failed nodes", nullptr, RecordNeededRestarts}};
 
-constexpr GateRule kLastRules[] = {{"other clusters", OtherGatesAreOpen, RecordDrainGate},
+constexpr GateRule kLastRules[] = {{"pending edits", ContainersWereJustCompared},
+                                   {"other clusters", OtherGatesAreOpen, RecordDrainGate},
                                    {"hooks", HooksAllowStop}};
 
 }  // namespace

@@ -39,7 +39,8 @@ struct HealthyTime {
   auto operator<=>(const HealthyTime&) const = default;
 };
 
-// One data node has to serve for that long, and so does each node that was tried again.
+// One data node has to serve for that long, and so does each node that was tried again. An
+// unattended rollout ends only when every node has.
 std::optional<HealthyTime> PendingHealthyTime(const Engine& e) {
   if (e.plan().min_healthy_time <= Millis(0)) return std::nullopt;
   std::optional<HealthyTime> first, retried;
@@ -50,7 +51,8 @@ std::optional<HealthyTime> PendingHealthyTime(const Engine& e) {
     NodeView node;
     node.roles = e.planned(i).roles;
     if (node.HoldsData()) first = std::min(first.value_or(own), own);
-    if (watch.retried_at) retried = std::max(retried.value_or(own), own);
+    if (watch.retried_at || (e.plan().request.unattended && e.r().phase == Phase::kFinishing))
+      retried = std::max(retried.value_or(own), own);
   }
   const std::optional<HealthyTime> last = std::max(first, retried);
   return last && last->until > e.now() ? last : std::nullopt;

@@ -9,6 +9,7 @@
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/planning/snapshots/backup.h"
+#include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "controller/rollout/trial/trial_starts.h"
@@ -209,6 +210,7 @@ void OnCheckingObserved(Engine& e, const World& world) {
   if (AwaitsAgents(e, world)) return;
   const Plan& plan = e.plan();
   std::vector<CheckResult> checks = e.steps().preflight(plan, world);
+  AddUnattendedChecks(plan, world, &checks);
   const ClusterSpec schedule = WithCurrentSchedule(plan, world);
   Replace(CheckWindows(plan.request, schedule, world, plan.ExpectedInWindow()), &checks);
   Replace(CheckPin(plan.request, schedule, world), &checks);

@@ -28,12 +28,6 @@ std::string NewestInFiles(const ClusterSpec& spec, const std::vector<Match>& mat
   return newest;
 }
 
-// Recreating the container removes neither files that the node writes again, nor an override file
-// that the project was not started with.
-bool NeedsNewContainer(const Difference& difference) {
-  return difference.kind != DifferenceKind::kFile && difference.now != "not applied";
-}
-
 // A node that was not compared is not known to match, and P31 reports it.
 bool MatchesItsFiles(const Match& match, const PlanRequest& request) {
   if (match.service == nullptr || match.node == nullptr || !match.service->container) return false;
@@ -55,6 +49,10 @@ std::string DriftOf(const ServiceView& service) {
 }
 
 }  // namespace
+
+bool NeedsNewContainer(const Difference& difference) {
+  return difference.kind != DifferenceKind::kFile && difference.now != "not applied";
+}
 
 bool TargetsImages(const PlanRequest& request) {
   return !request.adopt &&

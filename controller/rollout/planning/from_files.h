@@ -38,6 +38,10 @@ void PlanLocalImage(const ServiceView& service, PlannedMember* member);
 // "files name 2.19.4, 2.17.1 runs (opensearch@h1)", from the hosts' last reports.
 std::vector<std::string> DescribeDrift(const ClusterSpec& spec, const std::vector<HostView>& hosts);
 
+// Recreating the container removes neither files that the node writes again, nor an override file
+// that the project was not started with.
+bool NeedsNewContainer(const Difference& difference);
+
 }  // namespace drover::rollout
 
 #endif  // DROVER_CONTROLLER_ROLLOUT_PLANNING_FROM_FILES_H_

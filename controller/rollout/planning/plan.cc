@@ -19,6 +19,7 @@
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/own_repository.h"
 #include "controller/rollout/planning/snapshots/snapshot_cost.h"
+#include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/windows.h"
 
 namespace drover::rollout {
@@ -231,6 +232,7 @@ void Expect(const World& world, const History& history, Plan* plan) {
   const Millis member = known ? history.member : kGuessMember;
   plan->preparation = std::max(snapshot, prefetch);
   plan->expected = plan->preparation + member * plan->batches + plan->min_healthy_time;
+  if (plan->request.unattended && plan->batches > 1) plan->expected += plan->min_healthy_time;
   plan->expected_from = known ? "earlier rollouts of this cluster"
                               : "rough estimate: this cluster has no earlier rollout";
   if (takes_snapshot && !by_size) plan->expected_from += "; the snapshot's time is unknown";
@@ -392,6 +394,7 @@ StatusOr<Plan> MakePlan(const PlanId& id, const PlanRequest& wanted, const Clust
   if (request.adopt) Adopt(world, &plan);
   CompleteDrainPlan(world, &plan);
   AddSafeguards(world, &plan);
+  AddUnattendedChecks(plan, world, &plan.checks);
   Expect(world, history, &plan);
   Replace(AsPlanned(CheckWindows(request, spec, world, plan.ExpectedInWindow())), &plan.checks);
   return plan;

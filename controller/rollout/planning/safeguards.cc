@@ -12,6 +12,8 @@
 namespace drover::rollout {
 namespace {
 
+constexpr Millis kUnattendedWatch = std::chrono::minutes(10);
+
 bool AgentHas(const World& world, const PlannedMember& member, const char* capability) {
   const HostView* host = world.Host(member.host);
   return host != nullptr && host->capabilities.contains(capability);
@@ -49,6 +51,8 @@ void AddSafeguards(const World& world, Plan* plan) {
   const bool is_rolling_upgrade = plan->ChangesImages() && !plan->undo && plan->batches > 1;
   plan->min_healthy_time = plan->request.min_healthy_time.value_or(
       is_rolling_upgrade ? plan->spec.rules.min_healthy_time : Millis(0));
+  if (plan->request.unattended && !plan->undo && !plan->request.min_healthy_time)
+    plan->min_healthy_time = std::max(plan->spec.rules.min_healthy_time, kUnattendedWatch);
   for (PlannedMember& companion : plan->companions) {
     companion.checks_start =
         AgentHas(world, companion, capability::kStartChecks) &&

@@ -10,6 +10,7 @@
 #include "controller/rollout/planning/snapshots/backup.h"
 #include "controller/rollout/planning/snapshots/restore.h"
 #include "controller/rollout/planning/windows.h"
+#include "controller/rollout/rollback/late_count.h"
 #include "controller/rollout/rollback/undo_files.h"
 #include "controller/rollout/rollback/undo_validation.h"
 
@@ -257,7 +258,7 @@ bool PromisesNoLoss(const Plan& plan) {
 
 std::string WhyNotLossless(const Plan& plan, const std::vector<MemberState>& states,
                            const World& world) {
-  if (!PromisesNoLoss(plan)) return "";
+  if (!PromisesNoLoss(plan) || (states.empty() && AwaitsCountOfWrites(plan, world))) return "";
   if (world.cluster_error.empty()) {
     const auto& operations = plan.undo->operations;
     const auto written = operations ? WrittenSince(*operations, world.cluster) : std::nullopt;

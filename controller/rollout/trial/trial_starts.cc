@@ -82,6 +82,11 @@ std::optional<CheckResult> TrialCheck(const Engine& e) {
     check.not_checked = verdict == Verdict::kNotChecked;
     check.evidence = (check.not_checked ? "inconclusive: " : "") + Joined(lines, "; ");
     if (verdict == Verdict::kBlock) check.remedy = TrialRemedy(e, check.evidence);
+    if (check.not_checked && e.plan().request.unattended && !e.plan().undo) {
+      check.verdict = Verdict::kBlock;
+      check.remedy =
+          "--unattended needs a trial that passes; to go without: --waive T1 --reason TEXT";
+    }
     return check;
   }
   return std::nullopt;

@@ -1,0 +1,109 @@
+#include "controller/rollout/planning/unattended/checks.h"
+
+#include <algorithm>
+#include <string>
+
+#include "common/base/words.h"
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/from_files.h"
+#include "controller/rollout/planning/safeguards.h"
+
+namespace drover::rollout {
+namespace {
+
+// A unit keeps its waivers for the nights that need them, so an unused one is no warning.
+CheckResult JudgeUnattended(const Check& check, Finding finding, const PlanRequest& request) {
+  if (finding.verdict == Verdict::kPass) return Judge(check, finding, {});
+  finding.remedy += std::string("; to accept it: --waive ") + check.id + " --reason TEXT";
+  return Judge(check, finding, request);
+}
+
+// The variable that holds the tag may also reach the container, through env_file.
+std::vector<std::string> PendingEdits(const ProjectView& project, const ServiceView& service) {
+  if (!service.comparison || !service.comparison->gaps.empty())
+    return {"what could not be compared (see P31)"};
+  std::vector<std::string> names = service.comparison->edited_files;
+  for (const Difference& one : service.differences) {
+    const bool is_tag = std::ranges::any_of(project.edits, [&one](const ImageEdit& edit) {
+      return std::ranges::count(edit.variables, one.name) > 0;
+    });
+    if (NeedsNewContainer(one) && one.kind != DifferenceKind::kImage && !is_tag)
+      names.push_back(one.name);
+  }
+  return names;
+}
+
+Finding FindUnprovenReturn(const Plan& plan) {
+  if (plan.request.leave_failed) return Pass("--leave-failed asks for none");
+  const std::vector<std::string> missing = DescribeMissingReturns(plan);
+  if (!missing.empty())
+    return Block(Joined(missing, "; "), "fix that, or upgrade without --unattended");
+  if (!plan.returns_to_service)
+    return Block("this rollout has no automatic return", "upgrade without --unattended");
+  return Pass("each node can get its container and data back");
+}
+
+// The count of operations covers the indexes.
+std::vector<std::string> ObjectsThatWouldBeLost(const Undo& undo, const Inventory& now) {
+  std::vector<std::string> objects;
+  for (const char* section : {kMetadataSection, kSettingSection}) {
+    const SectionChanges changes = CompareSection(section, undo.expected, now);
+    if (!changes.error.empty())
+      objects.push_back("what could not be compared (" + changes.error + ")");
+    for (const auto* names : {&changes.added, &changes.changed})
+      objects.insert(objects.end(), names->begin(), names->end());
+  }
+  for (const auto& [name, before] : undo.settings) std::erase(objects, SettingObject(name));
+  return objects;
+}
+
+}  // namespace
+
+CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
+  constexpr size_t kMostEdits = 20;
+  std::vector<Problem> edits;
+  for (const auto* list : {&plan.members, &plan.companions}) {
+    for (const PlannedMember& one : *list) {
+      const ServiceView* service = world.Service(one.host, one.project, one.service);
+      if (service == nullptr || !service->container) continue;  // P23 blocks
+      const auto names = PendingEdits(*world.Project(one.host, one.project), *service);
+      if (names.empty()) continue;
+      edits.push_back({one.name + " would also get the changes to " + Join(names, kMostEdits),
+                       "undo them, or deploy them with drover restart " + plan.spec.name});
+    }
+  }
+  return JudgeUnattended({.id = kOnlyImageCheck, .title = "Pending edits"},
+                         edits.empty() ? Pass("only the image changes") : BlockOf(edits),
+                         plan.request);
+}
+
+CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& world) {
+  std::string loss = undo.lossy ? undo.loss : "";
+  if (loss.empty() && plan.StopsAll() && world.cluster_error.empty()) {
+    const auto objects = ObjectsThatWouldBeLost(undo, TakeInventory(plan.spec, world));
+    if (!objects.empty()) loss = "loses the changes to " + Join(objects);
+  }
+  return Judge({.id = "U3", .title = "Data loss"},
+               loss.empty() ? Pass(undo.loss)
+                            : Block("a rollback " + loss,
+                                    "to accept that: drover rollout rollback " + undo.rollout),
+               {});
+}
+
+void AddUnattendedChecks(const Plan& plan, const World& world, std::vector<CheckResult>* checks) {
+  if (!plan.request.unattended) return;
+  checks->push_back(CheckOnlyImageChanges(plan, world));
+  if (plan.undo || plan.members.empty()) return;
+  checks->push_back(JudgeUnattended({.id = kProvenReturnCheck, .title = "Automatic return"},
+                                    FindUnprovenReturn(plan), plan.request));
+  const auto untried = std::ranges::find(plan.members, false, &PlannedMember::checks_start);
+  if (untried == plan.members.end()) return;
+  checks->push_back(
+      JudgeUnattended({.id = kTrialCheck, .title = "Trial start"},
+                      Block(untried->name + " would get no trial start",
+                            plan.OfService() ? "upgrade without --unattended"
+                                             : "upgrade drover-agent on " + untried->host),
+                      plan.request));
+}
+
+}  // namespace drover::rollout
