@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "controller/cli/commands/plan.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
@@ -106,13 +107,18 @@ void AddSeveral(ArgParser* sub, SeveralArgs& args) {
   sub->add_flag("--ask", args.wave.ask, "Wait for approval before each wave after the first");
 }
 
-Exit StartCampaign(Session& session, const SeveralArgs& args) {
-  StatusOr<v1::StartCampaignRequest> request = RequestFor(session, args);
-  if (!request.ok()) return session.Fail(request.status());
-  return ConfirmCampaign(session, args, *std::move(request));
+grpc::Status FetchCampaign(Session& session, const std::string& id, v1::Campaign& campaign) {
+  return Get(session, *StubOf(session), id, campaign);
 }
 
-Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaignRequest request) {
+Exit StartCampaign(Session& session, const SeveralArgs& args, std::string* id) {
+  StatusOr<v1::StartCampaignRequest> request = RequestFor(session, args);
+  if (!request.ok()) return session.Fail(request.status());
+  return ConfirmCampaign(session, args, *std::move(request), id);
+}
+
+Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaignRequest request,
+                     std::string* id) {
   const std::unique_ptr<CampaignStub> stub = StubOf(session);
   v1::StartCampaignResponse draft, started;
   request.set_only_draft(true);
@@ -120,6 +126,7 @@ Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaig
       session.Call(*stub, &CampaignStub::StartCampaign, request, draft, kObserveTimeout);
   if (!status.ok()) return FailStart(session, status);
   if (args.from_files && !draft.campaign().from_files()) return session.Fail(kNoFromFiles);
+  if (args.unattended && !draft.campaign().unattended()) return session.Fail(kNoUnattended);
   session.Say(WaveWords(draft.campaign()));
   for (const v1::CampaignCluster& host : draft.campaign().clusters()) {
     if (request.has_host_action()) session.Say("  " + Sanitize(host.name() + ": " + host.reason()));
@@ -142,6 +149,7 @@ Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaig
   *request.mutable_canaries() = draft.campaign().canaries();
   status = session.Call(*stub, &CampaignStub::StartCampaign, request, started, kObserveTimeout);
   if (!status.ok()) return session.Fail(status);
+  if (id != nullptr) *id = started.campaign().id();
   return Begun(session, *stub, started.campaign(), args.detach);
 }
 

@@ -9,6 +9,7 @@
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/commands/waves.h"
 #include "controller/cli/watch/watch.h"
+#include "drover/control/v1/campaign.pb.h"
 
 namespace drover::cli {
 
@@ -18,10 +19,13 @@ struct SeveralArgs : PlanArgs {
 // --selector, --all and what goes with them.
 void AddSeveral(ArgParser* sub, SeveralArgs& args);
 
-// Confirms, starts, watches.
-Exit StartCampaign(Session& session, const SeveralArgs& args);
+// Confirms, starts, watches. Sets `id` once it has started.
+Exit StartCampaign(Session& session, const SeveralArgs& args, std::string* id = nullptr);
 // The same with a request that the caller has made from `args`.
-Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaignRequest request);
+Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaignRequest request,
+                     std::string* id = nullptr);
+
+grpc::Status FetchCampaign(Session& session, const std::string& id, v1::Campaign& campaign);
 
 // One cluster over all the hops of its way, which was shown and confirmed.
 Exit StartWay(Session& session, const PlanArgs& args);

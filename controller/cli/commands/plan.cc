@@ -8,6 +8,7 @@
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/keep_backups.h"
+#include "controller/cli/commands/plan.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/commands/repair.h"
 #include "controller/cli/commands/several.h"
@@ -19,24 +20,13 @@
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/render/text.h"
+#include "controller/cli/unattended/unattended.h"
 #include "controller/cli/watch/watch.h"
 
 namespace drover::cli {
 namespace {
 
 using Rollouts = v1::RolloutService::Stub;
-
-grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan) {
-  const v1::CreatePlanRequest request = RequestOf(args);
-  v1::CreatePlanResponse response;
-  const grpc::Status status = session.Call(session.connection().rollouts(), &Rollouts::CreatePlan,
-                                           request, response, kPlanTimeout);
-  plan.Swap(response.mutable_plan());
-  if (status.ok() && args.from_files && !plan.has_changed()) {
-    return {grpc::StatusCode::FAILED_PRECONDITION, kNoFromFiles};
-  }
-  return status;
-}
 
 Exit MakePlan(Session& session, const PlanArgs& given) {
   const PlanArgs args = local::WithDefaults(session, given);
@@ -83,7 +73,7 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
   }
   // Of a plan from before, the controller knows better.
   if (const auto* closed = args.plan.empty() ? ClosedWindow(plan) : nullptr) {
-    session.Say("error: refused: " + closed->evidence() + "; nothing was changed", Tone::kBad);
+    session.Fail("refused: " + closed->evidence() + "; nothing was changed");
     session.Say(closed->remedy() + "; to start this plan later: drover apply " + plan.id());
     return Exit::kRefused;
   }
@@ -110,7 +100,7 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
     const bool only_events = session.options().format == Format::kNdjson;
     if (only_events) session.SayLines(lines);
     const Exit exit = only_events ? Exit::kOk : session.Show(plan, lines);
-    WarnOfUnhealthyNodes(session, plan.cluster());
+    if (!args.unattended) WarnOfUnhealthyNodes(session, plan.cluster());
     return exit;
   }
   if (const std::optional<Exit> refusal = Refusal(session, args, plan)) return *refusal;
@@ -180,16 +170,7 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   v1::Plan plan;
   const grpc::Status status = CreatePlan(session, args, plan);
   if (!status.ok()) return session.Fail(status);
-  if (plan.final_version().empty()) return Start(session, args, plan);
-  if (const std::optional<Exit> refusal = Refusal(session, args, plan)) return *refusal;
-  session.Explain({Line()});
-  const Exit exit = StartWay(session, AsConfirmed(args, plan));
-  if (exit == Exit::kPartlyUpgraded) {
-    ExplainHalfway(session, args, plan.final_version());
-  } else if (exit != Exit::kOk && exit != Exit::kPaused && exit != Exit::kWatchEnded) {
-    session.Say("to run the remaining hops once no rollout is active: " + UpgradeCommand(args));
-  }
-  return exit;
+  return RunPlan(session, args, plan);
 }
 
 // The checks of an upgrade need a running cluster.
@@ -215,6 +196,8 @@ Exit Roll(Session& session, const SeveralArgs& args) {
       args.kind == v1::ROLLOUT_KIND_RESTART ? "drover restart" : "drover upgrade";
   const Status which = CheckWhich(args, command);
   if (!which.ok()) return session.Fail(which);
+  if (args.unattended && (args.wave.empty() || !args.choice.empty()))
+    return UpgradeUnattended(session, args);
   if (!args.choice.empty()) return KeepNewestBackups(session, args, StartCampaign(session, args));
   if (args.wave.empty()) {
     return KeepNewestBackups(session, local::WithDefaults(session, args),
@@ -287,6 +270,33 @@ Exit Apply(Session& session, const PlanArgs& args) {
 }
 
 }  // namespace
+
+grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan) {
+  const v1::CreatePlanRequest request = RequestOf(args);
+  v1::CreatePlanResponse response;
+  const grpc::Status status = session.Call(session.connection().rollouts(), &Rollouts::CreatePlan,
+                                           request, response, kPlanTimeout);
+  plan.Swap(response.mutable_plan());
+  if (status.ok() && args.from_files && !plan.has_changed()) {
+    return {grpc::StatusCode::FAILED_PRECONDITION, kNoFromFiles};
+  }
+  if (status.ok() && args.unattended && !plan.unattended())
+    return {grpc::StatusCode::FAILED_PRECONDITION, kNoUnattended};
+  return status;
+}
+
+Exit RunPlan(Session& session, const PlanArgs& args, const v1::Plan& plan) {
+  if (plan.final_version().empty()) return Start(session, args, plan);
+  if (const std::optional<Exit> refusal = Refusal(session, args, plan)) return *refusal;
+  session.Explain({Line()});
+  const Exit exit = StartWay(session, AsConfirmed(args, plan));
+  if (exit == Exit::kPartlyUpgraded) {
+    ExplainHalfway(session, args, plan.final_version());
+  } else if (exit != Exit::kOk && exit != Exit::kPaused && exit != Exit::kWatchEnded) {
+    session.Say("to run the remaining hops once no rollout is active: " + UpgradeCommand(args));
+  }
+  return exit;
+}
 
 Exit RollBack(Session& session, const RollBackArgs& args) {
   if (args.tier > 3) {
@@ -369,6 +379,7 @@ void AddPlans(ArgParser& app, Command& selected) {
                                                                 : std::string();
       });
   AddStart(sub, *several);
+  AddUnattended(sub, *several);
   OnRun(sub, selected, several, &Roll);
 
   several = std::make_shared<SeveralArgs>();

@@ -47,6 +47,7 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
     request.set_strategy(args.strategy == "full" ? v1::STRATEGY_FULL : v1::STRATEGY_ROLLING);
   }
   request.set_leave_failed(args.leave_failed);
+  request.set_unattended(args.unattended);
   if (const std::optional<Millis> time = ParseDuration(args.min_healthy_time)) {
     request.mutable_min_healthy_time()->set_seconds(time->count() / 1000);
     request.mutable_min_healthy_time()->set_nanos(
@@ -122,6 +123,7 @@ std::string UpgradeCommand(const PlanArgs& args) {
   if (args.accept_no_return) command += " --accept-no-return";
   if (!args.strategy.empty()) command += " --strategy " + args.strategy;
   if (args.leave_failed) command += " --leave-failed";
+  if (args.unattended) command += " --unattended";
   if (!args.min_healthy_time.empty()) command += " --min-healthy-time " + args.min_healthy_time;
   if (args.accept_downtime) command += " --accept-downtime";
   const WaiveArgs& waive = args.waive;
@@ -141,7 +143,7 @@ void AddDowntime(ArgParser* sub, PlanArgs& args) {
 void AddMinHealthyTime(ArgParser* sub, PlanArgs& args) {
   sub->add_option("--min-healthy-time", args.min_healthy_time,
                   "How long the first data node must serve before the rollout continues (default: "
-                  "rules.min_healthy_time in a rolling upgrade, otherwise 0s)")
+                  "10m if unattended, rules.min_healthy_time in a rolling upgrade, otherwise 0s)")
       ->type_name("DURATION")
       ->check([](const std::string& text) {
         return ParseDuration(text) ? std::string() : "expected a duration such as 0s, 90s or 5m";

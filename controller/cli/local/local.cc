@@ -57,7 +57,8 @@ class Invocation {
   bool UsesHistory() const { return is_top_level_ && (name() == "status" || name() == "rollback"); }
   // A timer must not start a project that its owner has stopped.
   bool StartsNodes(const Inspection& inspection) const {
-    const bool is_scheduled = Has("--yes") && IsVersionRange(Value("--to"));
+    const bool is_scheduled =
+        Has("--unattended") || (Has("--yes") && IsVersionRange(Value("--to")));
     return name() == "upgrade" && !is_scheduled && !Has("--from-files") &&
            inspection.AllAreDown() &&
            std::ranges::none_of(inspection.nodes, &InspectedNode::failed);

@@ -68,8 +68,10 @@ CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
       if (service == nullptr || !service->container) continue;  // P23 blocks
       const auto names = PendingEdits(*world.Project(one.host, one.project), *service);
       if (names.empty()) continue;
-      edits.push_back({one.name + " would also get the changes to " + Join(names, kMostEdits),
-                       "undo them, or deploy them with drover restart " + plan.spec.name});
+      edits.push_back(
+          {one.name + " would also get the changes to " + Join(names, kMostEdits),
+           "undo them, or deploy them with " +
+               (list == &plan.members ? "drover restart " + plan.spec.name : "Compose")});
     }
   }
   return JudgeUnattended({.id = kOnlyImageCheck, .title = "Pending edits"},

@@ -1,0 +1,20 @@
+// The two halves of `drover upgrade` for one cluster.
+#ifndef DROVER_CONTROLLER_CLI_COMMANDS_PLAN_H_
+#define DROVER_CONTROLLER_CLI_COMMANDS_PLAN_H_
+
+#include "controller/cli/commands/plan_args.h"
+#include "controller/cli/session.h"
+
+namespace drover::cli {
+
+inline constexpr char kNoUnattended[] =
+    "this controller does not support --unattended: upgrade drover-controller";
+
+grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan);
+
+// Shows the plan and asks for it. Then starts and watches it, and any further hops.
+Exit RunPlan(Session& session, const PlanArgs& args, const v1::Plan& plan);
+
+}  // namespace drover::cli
+
+#endif  // DROVER_CONTROLLER_CLI_COMMANDS_PLAN_H_
