@@ -34,6 +34,15 @@ class Edits : public HostTest {
   std::string At(const std::string& name) const { return folder_.At("srv/lab/" + name); }
 };
 
+TEST_F(Edits, SaysWhetherGitTracksTheFile) {
+  using namespace std::string_literals;
+  EXPECT_FALSE(Edit().tracked());
+  folder_.Write("srv/.git/index", "DIRC\024old/lab/compose.yaml\0"s);
+  EXPECT_FALSE(Edit().tracked());
+  folder_.Write("srv/.git/index", "DIRC\020lab/compose.yaml\0"s);
+  EXPECT_TRUE(Edit().tracked());
+}
+
 TEST_F(Edits, NamesTheFile) {
   const v1::ImageEdit edit = Edit();
   EXPECT_EQ(edit.service(), "os1");

@@ -1,0 +1,35 @@
+// Judges a night by the state of the sites, the exit code and the last line.
+#ifndef DROVER_TESTS_NIGHTS_ORACLE_H_
+#define DROVER_TESTS_NIGHTS_ORACLE_H_
+
+#include "tests/nights/installation.h"
+
+namespace drover::nights {
+
+class Oracle {
+ public:
+  // Before the night's first command. `stopped_at`: the release at which an open campaign has
+  // stopped, or 0.
+  Oracle(const Fleet& all, int stopped_at);
+
+  // Each begins with its rule: exit, image, trial, return, watch, loss, memory, progress or disk.
+  std::vector<std::string> Violations(const Result& result);
+
+ private:
+  void Require(bool holds, const std::string& violation);
+  void CheckExit(const Result& result);
+  void CheckChanges(const Site& before, const Site& site);
+  void CheckDisk(const Site& before, const Site& site);
+
+  const Fleet& fleet_;
+  std::vector<Site> before_;
+  int stopped_at_;
+  int rejected_ = 0;
+  std::vector<std::string> violations_;
+};
+
+bool IsHealthy(const Site& site);
+
+}  // namespace drover::nights
+
+#endif  // DROVER_TESTS_NIGHTS_ORACLE_H_
