@@ -18,7 +18,7 @@ from single_host_test import DOCUMENTS, HOST, NEW, OLD, PAUSED
 UNIT = settings.SOURCE.parents[1] / "deploy/systemd/drover-patch@.service"
 SINGLE = "discovery.type=single-node"
 CONFIRMED = ("--yes", "--accept-downtime")
-HALFWAY = 11
+HALFWAY, NOT_CURRENT = 11, 12
 
 
 class VersionsCase(SafeguardCase):
@@ -36,7 +36,7 @@ class VersionsCase(SafeguardCase):
 class LongUnattendedTest(VersionsCase):
     def unit_command(self):
         [line] = [line for line in UNIT.read_text().splitlines() if line.startswith("ExecStart=")]
-        line = line.replace("--min-healthy-time 5m", "--min-healthy-time 2s")
+        line += " --min-healthy-time 2s"
         return [word.replace("%f", str(self.directory)) for word in shlex.split(line)[1:]]
 
     def backups(self):
@@ -78,10 +78,10 @@ class LongUnattendedTest(VersionsCase):
             wait_until("the new image in the file", lambda: patches[1] in self.file.read_text(), 300)
             command.kill()
             self.end_programs()
-        server.tags.append(patches[2])
         self.expect(self.drover(*service), 0, "attaching")
         self.assert_cluster(patches[1])
 
+        server.tags.append(patches[2])
         self.expect(self.drover(*service), 0, "removed volume backup")
         self.assert_cluster(patches[2])
         rollouts = json.loads(self.drover("--local", "rollout", "ls", "-o", "json").stdout)["rollouts"]
@@ -97,7 +97,7 @@ class LongUnattendedTest(VersionsCase):
             self.expect(self.drover(*service), PAUSED, "only with a network")
             self.assert_cluster(patches[2])
         self.expect(self.drover("rollback", ".", "--yes"), 0)
-        self.expect(self.drover(*service), 0, f"{NEW} is held back")
+        self.expect(self.drover(*service), NOT_CURRENT, f"{NEW} is held back")
         for path in self.state.rglob("*"):
             if path.is_file():
                 self.assertNotIn(server.token.encode(), path.read_bytes(), path)
