@@ -132,6 +132,13 @@ class LongTest(SafeguardCase):
         self.night(ROLLED_BACK, PATCH, faults.CRASH)
         self.unchanged_night(NOT_CURRENT, PATCH, f"{NEW} is held back")
 
+    def test_a_stopped_node_fails_the_unit_and_stays_stopped(self):
+        for verb, undo in (("pause", "unpause"), ("stop", "stop"), ("down", "down")):
+            self.shell(*self.compose, verb)
+            self.expect(self.drover(*self.service("2m")), PROBLEMS, "failed: ")
+            self.assertEqual(self.shell(*self.compose, "ps", "-q", "--status", "running"), "")
+            self.shell(*self.compose, undo)
+
 
 if __name__ == "__main__":
     if reason := check.why_not():

@@ -24,6 +24,7 @@
 #include "controller/cli/local/stopped_project.h"
 #include "controller/cli/local/supervisor.h"
 #include "controller/cli/output.h"
+#include "controller/cli/unattended/unattended.h"
 
 namespace drover::cli::local {
 namespace {
@@ -233,7 +234,7 @@ StatusOr<Inspection> InspectWhenStarted(Environment& env, const GlobalOptions& o
 // Everything that can be refused without creating a file or starting a process.
 StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
                                const LocalState& state, const ProcessVariables& variables,
-                               const Invocation& command) {
+                               const Invocation& command, bool* is_down) {
   const std::string path = command.Path();
   if (path.empty()) {
     if (IsFile(state.ClientsLock())) return Inspection();
@@ -246,6 +247,7 @@ StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
                           has_history ? Inspect(env, variables, path)
                                       : InspectWhenStarted(env, options, state, variables, path));
   if (!inspection.problem.empty() && !command.Repairs(inspection)) {
+    *is_down = !inspection.directories.empty();
     // An open rollout may have stopped the nodes.
     if ((!IsFile(state.ActiveMarker()) && !has_history) || inspection.directories.empty()) {
       return FailedPrecondition(inspection.problem);
@@ -258,12 +260,12 @@ StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
 }
 
 StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const ArgParser& app,
-                          Mode& mode, const std::function<Exit(Session&)>& run) {
+                          Mode& mode, const std::function<Exit(Session&)>& run, bool* is_down) {
   const Invocation command(app);
   const std::string path = command.Path();
   DROVER_ASSIGN_OR_RETURN(const ProcessVariables variables, ChildVariables(env, mode.state));
   DROVER_ASSIGN_OR_RETURN(const Inspection inspection,
-                          CheckHost(env, options, mode.state, variables, command));
+                          CheckHost(env, options, mode.state, variables, command, is_down));
   DROVER_ASSIGN_OR_RETURN(const FileLock client, RegisterClient(mode.state));
   // `drover-agent join` may have held the lock.
   DROVER_RETURN_IF_ERROR(CheckNotInFleet(env, command));
@@ -366,8 +368,13 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
     mode.hints.Replace("accepted: --accept-downtime",
                        "accept the downtime when asked, or add --accept-downtime");
   }
-  const StatusOr<Exit> exit = RunLocally(env, options, app, mode, run);
-  return exit.ok() ? *exit : Session(env, options, nullptr, &mode).Fail(exit.status());
+  bool is_down = false;
+  const StatusOr<Exit> exit = RunLocally(env, options, app, mode, run, &is_down);
+  if (exit.ok()) return *exit;
+  Session session(env, options, nullptr, &mode);
+  if (!command.Has("--unattended")) return session.Fail(exit.status());
+  return ReportFailures(session,
+                        {{is_down ? Exit::kProblems : Exit::kError, Message(exit.status())}});
 }
 
 }  // namespace drover::cli::local

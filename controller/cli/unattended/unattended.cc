@@ -159,6 +159,8 @@ std::string InOneLine(std::string text) {
   return Sanitize(text);
 }
 
+}  // namespace
+
 Exit ReportFailures(Session& session, const RunFailures& failures) {
   const RunFailure& worst = *std::ranges::max_element(failures, {}, Urgency);
   for (const RunFailure& other : failures) {
@@ -167,8 +169,6 @@ Exit ReportFailures(Session& session, const RunFailures& failures) {
   session.Say("failed: " + InOneLine(worst.why), Tone::kBad);
   return worst.exit;
 }
-
-}  // namespace
 
 void AddUnattended(ArgParser* sub, PlanArgs& args) {
   ArgOption* const unattended =

@@ -3,11 +3,15 @@
 #define DROVER_CONTROLLER_CLI_UNATTENDED_UNATTENDED_H_
 
 #include "controller/cli/commands/campaign.h"
+#include "controller/cli/unattended/failure.h"
 
 namespace drover::cli {
 
 // --unattended and --offline. After AddStart.
 void AddUnattended(ArgParser* sub, PlanArgs& args);
+
+// Prints a line for each, the most urgent last, and returns its exit code. Needs at least one.
+Exit ReportFailures(Session& session, const RunFailures& failures);
 
 // Succeeds only if every selected cluster is healthy, writable and current. Its last line says why.
 Exit UpgradeUnattended(Session& session, const SeveralArgs& given);
