@@ -183,7 +183,7 @@ TEST(YearTest, TheOracleNoticesEachBrokenRule) {
       {.is_fleet = true, .forgets = true, .rule = "memory: a stopped campaign"},
       {.replace = "--keep-backups 2 --max-backup-age 14d", .rule = "disk: backups fill"},
       {.seed = 2,
-       .replace = "--keep-backups 2",
+       .replace = "--keep-backups 2 --max-backup-age 14d",
        .with = "--keep-backups 9",
        .rule = "disk: too many"},
       {.seed = 2, .replace = "--max-backup-age 14d", .rule = "disk: an old"}};
