@@ -23,9 +23,11 @@ Status SqlStore::NoSuchCluster(const std::string& name) {
   std::vector<std::string> names;
   Use rows(clusters_.list);
   while (rows.Next()) names.push_back(rows.Text(0));
-  return NotFound("there is no cluster " + name + "; " +
-                  (names.empty() ? "none has been applied yet: drover cluster apply FILE"
-                                 : WhatExists(names, name)));
+  return NotFound(
+      "there is no cluster " + name + "; " +
+      (names.empty()
+           ? "none is registered yet: drover host add USER@HOST, or drover cluster apply FILE"
+           : WhatExists(names, name)));
 }
 
 StatusOr<ClusterRecord> SqlStore::GetCluster(const std::string& name) {

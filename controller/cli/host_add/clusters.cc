@@ -184,10 +184,11 @@ class ClusterRegistrar {
     }
     const std::vector<std::string> unlisted = ServicesNotIn(cluster.file.members, known->members);
     if (unlisted.empty()) return OkStatus();
-    return FailedPrecondition(
-        "cluster " + result.name + " keeps its registered file, which lacks " +
-        ListInWords(unlisted) +
-        ". Add to its members, and apply it; see: " + DiscoverCommand(cluster));
+    return FailedPrecondition("cluster " + result.name +
+                              " keeps its registered file, because that was edited or lists nodes "
+                              "that were not found. It lacks " +
+                              ListInWords(unlisted) + ". Add to its members, and apply it; see: " +
+                              DiscoverCommand(cluster));
   }
 
   std::string DiscoverCommand(const SeenCluster& cluster) {
@@ -226,6 +227,11 @@ class ClusterRegistrar {
       DROVER_RETURN_IF_ERROR(WriteFileAtomically(path, file.text));
       if (!exists) GiveToSudoUser(session_.env(), path);
       result.path = path;
+      if (path != file.name + ".yaml")
+        result.notes.push_back(file.name +
+                               ".yaml is your own or edited, and was not updated; do not apply it "
+                               "without the members of " +
+                               path);
       return OkStatus();
     }
     return AlreadyExists(file.name + ".yaml already exists");

@@ -82,7 +82,7 @@ Line MemberStateLine(const v1::ClusterMember& member) {
 
 Lines RenderHosts(const google::protobuf::RepeatedPtrField<v1::Host>& hosts, const View& view,
                   bool with_revoked) {
-  if (hosts.empty()) return {Line("no host has joined yet; start with: drover token create")};
+  if (hosts.empty()) return {Line("no host has joined yet; start with: drover host add USER@HOST")};
   Table table({"HOST", "STATE", "LAST SEEN", "AGENT", "ENGINE", "COMPOSE", "DISK", "PROJECTS"});
   Lines notes;
   size_t hidden = 0;

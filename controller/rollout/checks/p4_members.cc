@@ -51,10 +51,11 @@ Finding RunP4(const CheckInput& in) {
           Join(problems) + "; " + stopped.what,
           "if you have removed the node, correct members in the cluster file; " + stopped.remedy);
     }
-    return Block(Join(problems),
-                 any_away ? "start the agent on each host that is not connected; see drover host ls"
-                          : "correct members (node: NAME maps a service to its node) and apply the "
-                            "cluster file again");
+    return Block(
+        Join(problems),
+        any_away ? "start the agent on each host that is not connected; see drover host ls"
+                 : "correct members (node: NAME maps a service to its node) and apply the "
+                   "cluster file again; for a host without an agent: drover host add USER@HOST");
   }
   std::set<std::string> versions;
   for (const NodeView& node : in.world.cluster.nodes) versions.insert(node.version);
