@@ -91,6 +91,10 @@ std::string WhyNoNode(const std::string& path, const Containers& containers) {
   }
   std::set<std::string> stopped;
   for (const ContainerSummary& container : containers) {
+    if (container.state == "paused" && HasOpenSearchImage(container)) {
+      return "the service " + Label(container.labels, kServiceLabel) +
+             " is paused; to let it run: docker unpause " + container.id.substr(0, 12);
+    }
     if (container.state != "running") stopped.insert(Label(container.labels, kServiceLabel));
   }
   if (stopped.empty()) {
