@@ -1,5 +1,7 @@
 #include "controller/cli/session.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <memory>
 #include <vector>
@@ -52,6 +54,15 @@ std::unique_ptr<google::protobuf::Message> ForOutput(const google::protobuf::Mes
   return copy;
 }
 
+// Whoever needed sudo to reach the controller needs it for the next command too.
+std::string WithSudo(std::string text) {
+  static const RE2 kNextCommand(
+      R"((^|[\s`(])(?:sudo )?(drover (?:apply|cluster|events|host|leftovers|logs|plan|)"
+      R"(repair|restart|rollback|rollout|snapshot|status|upgrade)\b))");
+  RE2::GlobalReplace(&text, kNextCommand, R"(\1sudo \2)");
+  return text;
+}
+
 }  // namespace
 
 View Session::MakeView(bool is_terminal) const {
@@ -61,6 +72,8 @@ View Session::MakeView(bool is_terminal) const {
   view.in_fleet = local_ == nullptr;
   if (local_ != nullptr) {
     view.rewrite = [this](const std::string& text) { return local_->hints.Rewrite(text); };
+  } else if (env_.is_root && !env_.variable("SUDO_USER").empty()) {
+    view.rewrite = WithSudo;
   }
   if (!is_terminal) return view;
   view.width = std::max(20, env_.size().columns);
