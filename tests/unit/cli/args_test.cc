@@ -24,7 +24,7 @@ TEST_F(ArgsTest, UnknownCommandsGetASuggestion) {
 
 TEST_F(ArgsTest, UnknownSubcommandsAreComparedWithTheirSiblings) {
   EXPECT_TRUE(Has(Run({"rollout", "wacth", "7f3c"}).err, "did you mean `watch`?"));
-  EXPECT_TRUE(Has(Run({"host", "frobnicate"}).err, "expected one of ls, show, revoke"));
+  EXPECT_TRUE(Has(Run({"host", "frobnicate"}).err, "expected one of add, ls, show, revoke"));
 }
 
 TEST_F(ArgsTest, UnknownOptionsAreNamedAndComparedToo) {
