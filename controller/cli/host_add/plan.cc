@@ -83,7 +83,7 @@ Status PlanPolicy(const HostFacts& host, HostPlan& plan) {
 Status PlanJoin(const std::string& destination, const HostFacts& host, const FleetFacts& fleet,
                 HostPlan& plan) {
   plan.joins = true;
-  if (plan.name.empty()) plan.name = NameInDestination(destination);
+  if (const std::string typed = NameInDestination(destination); !typed.empty()) plan.name = typed;
   if (plan.name.empty()) plan.name = NameInDestination(host.hostname);
   if (plan.name.empty()) {
     return InvalidArgument("its host name `" + host.hostname + "` cannot name it in a fleet. " +
@@ -92,9 +92,10 @@ Status PlanJoin(const std::string& destination, const HostFacts& host, const Fle
   // The controller recognizes a repeated join, and refuses any other.
   if (!host.enrollment.pending &&
       std::ranges::count(fleet.hosts, plan.name, &FleetHost::name) > 0) {
-    return AlreadyExists("another machine is enrolled as " + plan.name + ". " + kNameAdvice +
-                         ". If this one replaces it, first run: drover host revoke " +
-                         ShellWord(plan.name));
+    return AlreadyExists(
+        "another machine is enrolled as " + plan.name +
+        ", or this one has lost its identity. To replace it, first run `drover host revoke " +
+        ShellWord(plan.name) + "`. " + kNameAdvice);
   }
   if (!host.enrollment.host_id.empty()) {
     plan.notes.emplace_back("the controller has revoked or forgotten this host; it enrolls again");

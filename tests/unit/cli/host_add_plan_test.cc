@@ -137,6 +137,8 @@ TEST_F(HostPlanTest, OnlyAHostOfThisControllerEnrollsAgain) {
   Install();
   fleet_.hosts.clear();
   EXPECT_THAT(Plan().Steps(), ElementsAre("join", "start"));
+  host_.enrollment.host_name = "earlier";
+  EXPECT_EQ(Plan().name, "a");
   fleet_.ca_digest = "another";
   EXPECT_THAT(Refusal(), HasSubstr("belongs to another controller"));
 }
