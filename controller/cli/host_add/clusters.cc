@@ -130,11 +130,17 @@ class ClusterRegistrar {
 
   Status LogIn(SeenCluster& cluster, const ClusterFile* known, ClusterResult& result) {
     std::string user = "admin";
-    if (known != nullptr && !known->username.empty()) {
-      user = known->username;
+    const bool has_login = known != nullptr && !known->username.empty();
+    if (has_login) user = known->username;
+    if (has_login && (session_.options().user.empty() || session_.options().user == user)) {
       DROVER_ASSIGN_OR_RETURN(const auto refusal, TryLogin(cluster, user, known->password_file));
-      if (refusal.text.empty()) return OkStatus();
+      if (refusal.text.empty()) {
+        if (!session_.options().password_file.empty())
+          session_.Say("The stored password for " + result.name + " works, and stays.");
+        return OkStatus();
+      }
       if (!refusal.IsOfLogin()) return local::ExplainRefusal(result.name, {user, ""}, refusal);
+      session_.Say(result.name + " refuses the stored password of " + user + ".", Tone::kWarn);
     }
     if (!session_.options().user.empty()) user = session_.options().user;
     // A new file, so that a wrong password never replaces one that is in use.
