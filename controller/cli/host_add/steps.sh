@@ -92,6 +92,7 @@ step_inspect() {
     [ $? = 1 ] || echo "the agent does not run there, or is too old for this command"
     exit 1
   }
+  if [ -e $policy ]; then run "$agent" --policy $policy check-policy > /dev/null; fi
   printf 'report=%s\n' "$report"
 }
 
