@@ -106,6 +106,12 @@ RunFailures FindUnhealthyClusters(Session& session, const PlanArgs& args) {
   for (const v1::Cluster& cluster : list.clusters()) {
     const std::string why = DescribeIllHealth(session, cluster, attention);
     if (!why.empty()) failures.push_back({Exit::kProblems, why});
+    // The file may have been set back since the preflight checks.
+    for (const v1::AttentionItem& item : attention.items()) {
+      if (item.kind() == v1::ATTENTION_KIND_CLUSTER_FILE_DOWNGRADE &&
+          std::ranges::count(item.clusters(), cluster.name()) > 0)
+        failures.push_back({Exit::kRefused, item.summary() + "; " + item.reason()});
+    }
   }
   return failures;
 }
