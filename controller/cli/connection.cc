@@ -73,7 +73,8 @@ std::string Connection::WhatToCheck() const {
            "status drover-controller";
   }
   if (errno == EACCES) {
-    return "Permission denied: only root and the group drover can open this socket. Join the group "
+    return "Permission denied: only root and the group drover can open this socket. Use sudo, or "
+           "join the group "
            "with: sudo usermod -aG drover $USER, then log in again.";
   }
   return "There is no such socket. Check the path, and that the controller is running on this "

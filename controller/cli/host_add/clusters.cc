@@ -193,7 +193,8 @@ class ClusterRegistrar {
     return FailedPrecondition("cluster " + result.name +
                               " keeps its registered file, because that was edited or lists nodes "
                               "that were not found. It lacks " +
-                              ListInWords(unlisted) + ". Add to its members, and apply it; see: " +
+                              ListInWords(unlisted) +
+                              ". Correct its members, and apply it; the present ones are in: " +
                               DiscoverCommand(cluster));
   }
 
