@@ -108,7 +108,11 @@ class ClusterTest(HostAddCase):
         CONTROL.sh("rm /var/lib/drover/passwords/*")  # as after a restore
         self.ended(Terminal(f"{ADD} admin@a").answer("[drover]:", "\n").answer("Password of", "wrong\n")
                    .answer("[drover]:", "\n").answer("Password of", f"{secured.PASSWORD}\n"))
-        self.script("sudo drover plan search --to 2.19")
+        self.assertIn("sudo drover apply", self.script("sudo drover plan search --to 2.19"))
+        self.script(f"echo admin | {ADD} admin@a --user admin --password-file -")
+        self.assertIn("username: admin", self.script("cat search.drover.yaml"))
+        C.sh(f"echo 'verbz: all' >> {POLICY}")
+        self.assertIn('unknown key "verbz"', self.script(f"{ADD} --yes admin@c", 1))
 
     def add_b_and_look_for_secrets(self):
         trace = "strace -f -v -s 9999 -e trace=execve -o /run/trace"
