@@ -244,6 +244,7 @@ TEST(CampaignScreenTest, HeldBackIsNotPatched) {
   campaign.set_state(v1::CAMPAIGN_STATE_DONE);
   (*campaign.mutable_counts())["done"] = 3;
   campaign.set_held_back(2);
+  campaign.add_waves()->set_clusters(3);
   const View view;
   EXPECT_THAT(Print(RenderCampaign(campaign, view), view),
               HasSubstr("! DONE\n3 clusters: 1 patched · 2 held back"));
