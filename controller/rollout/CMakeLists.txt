@@ -64,6 +64,8 @@ drover_room(drover_planning
     planning/zones.cc
     checks/config_mounts.cc
     planning/versions/dashboards.cc
+    planning/unattended/checks.cc
+    planning/versions/file_downgrade.cc
   DEPENDS drover_model drover_base)
 
 # The engine: Step.
@@ -147,8 +149,6 @@ drover_room(drover_rollout
     telling.cc
     trial/trial_starts.cc
     trial/trial_verdict.cc
-    planning/unattended/checks.cc
-    planning/versions/file_downgrade.cc
     node/volumes.cc
     wait.cc
     waits.cc
