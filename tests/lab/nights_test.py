@@ -14,7 +14,7 @@ import unittest
 from drover_lab import check, faults, hosts, images, registry
 from drover_lab.shell import LabError, exclusive, run, wait_until, write_file
 from safeguards_test import HOME, PROBLEMS, REFUSED, SafeguardCase, node
-from single_host_test import HOST, NEW, OLD
+from single_host_test import NEW, OLD
 from versions_test import NOT_CURRENT, SINGLE, UNIT
 
 PATCH = "2.19.3"

@@ -27,7 +27,8 @@ COPIES = "{ find /proc/[0-9]*/fd -lname '*.drover-new.*' -exec stat -Lc size=%s 
 def state(host):
     """Changes whenever a file is written or the agent restarts."""
     host.wait_for(f"echo copies:$({COPIES}):", "copies::")
-    return host.sh("find /etc /usr/local /tmp /var/tmp /home /root /srv ! -type d ! -name .sudo_as_admin_successful -printf '%p %C@\\n' | sort; "
+    return host.sh("find /etc /usr/local /tmp /var/tmp /home /root /srv ! -type d ! -name .sudo_as_admin_successful "
+                   "-printf '%p %C@\\n' | sort; "
                    "ls /var/lib; systemctl show -p MainPID drover-agent")
 
 
