@@ -213,15 +213,17 @@ StatusOr<std::optional<ClusterFile>> PrepareProject(Session& session, const Invo
 }
 
 // Waits for nodes that are starting, as after a reboot: a rollout that has stopped no node yet
-// would fail if it continued without them. A rollout that is running waits by itself.
+// would fail if it continued without them. A rollout that is running waits by itself. But it may be
+// another project's, so a timer waits in any case.
 StatusOr<Inspection> InspectWhenStarted(Environment& env, const GlobalOptions& options,
                                         const LocalState& state, const ProcessVariables& variables,
-                                        const std::string& path) {
+                                        const Invocation& command) {
   const auto deadline = std::chrono::steady_clock::now() + kNodeStartPatience;
   for (bool told = false;; told = true) {
-    DROVER_ASSIGN_OR_RETURN(Inspection inspection, Inspect(env, variables, path));
+    DROVER_ASSIGN_OR_RETURN(Inspection inspection, Inspect(env, variables, command.Path()));
     if (inspection.starting.empty() || std::chrono::steady_clock::now() > deadline ||
-        (IsFile(state.ActiveMarker()) && ConnectIfListening(state) != nullptr)) {
+        (!command.Has("--unattended") && IsFile(state.ActiveMarker()) &&
+         ConnectIfListening(state) != nullptr)) {
       return inspection;
     }
     if (!told)
@@ -244,8 +246,9 @@ StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
   }
   const bool has_history = command.UsesHistory() && IsFile(state.ClientsLock());
   DROVER_ASSIGN_OR_RETURN(Inspection inspection,
-                          has_history ? Inspect(env, variables, path)
-                                      : InspectWhenStarted(env, options, state, variables, path));
+                          has_history
+                              ? Inspect(env, variables, path)
+                              : InspectWhenStarted(env, options, state, variables, command));
   if (!inspection.problem.empty() && !command.Repairs(inspection)) {
     *is_down = !inspection.directories.empty();
     // An open rollout may have stopped the nodes.
