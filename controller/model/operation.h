@@ -14,6 +14,7 @@
 #include "common/base/ids.h"
 #include "common/base/time.h"
 #include "common/health/node_run.h"
+#include "controller/model/container_comparison.h"
 #include "controller/model/node_facts.h"
 
 namespace drover::rollout {
@@ -329,28 +330,6 @@ struct Difference {
   bool loss = false;      // the new container would lack something
   std::string fix = {};   // what to write in the project's files to keep it
   bool operator==(const Difference&) const = default;
-};
-
-// See drover.agent.v1.ManualRecreate.
-struct ManualRecreate {
-  std::string directory = {};
-  std::vector<std::string> command = {};  // empty: the agent does not say
-  std::string new_file = {};
-  bool new_file_is_default = false;
-  std::vector<std::string> shell_variables = {};
-};
-
-// See drover.agent.v1.Comparison.
-struct ContainerComparison {
-  std::vector<std::string> gaps = {};
-  std::vector<std::string> unverified_mounts = {};
-  std::map<std::string, std::string> unreachable_mounts = {};
-  std::set<int> lost_ports = {};
-  std::vector<int64_t> foreground_pids = {};
-  std::string foreground_error = {};
-  ManualRecreate manual_recreate = {};
-  std::vector<std::string> added_at_startup = {};
-  std::vector<std::string> edited_files = {};
 };
 
 // What a backup of a node's data would cost.

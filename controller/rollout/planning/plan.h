@@ -18,6 +18,7 @@
 #include "controller/rollout/planning/drain_request.h"
 #include "controller/rollout/planning/inventory.h"
 #include "controller/rollout/planning/paths.h"
+#include "controller/rollout/planning/versions/release_lookup.h"
 
 namespace drover::rollout {
 
@@ -124,16 +125,6 @@ enum class Backup {
   kColdCopies,  // of every volume, made while every member is down
   kElsewhere,   // the operator's own
   kNone,        // a restart changes neither image nor data, and there is no repository
-};
-
-// What the lookup of a version range found, other than the target.
-struct ReleaseLookup {
-  std::string incomplete = {};  // why a newer release may exist; empty if the registry has answered
-  std::string held_back = {};   // the newest release in the range, if it is not the target
-  std::string reason = {};      // why it is held back
-  bool rejected = false;        // because an upgrade has failed or was rolled back
-  std::string supersedes = {};  // a paused rollout that has returned from an older release
-  bool operator==(const ReleaseLookup&) const = default;
 };
 
 // What an operator asked for.

@@ -1,0 +1,37 @@
+// What an agent finds when it compares a container with its Compose file.
+#ifndef DROVER_CONTROLLER_MODEL_CONTAINER_COMPARISON_H_
+#define DROVER_CONTROLLER_MODEL_CONTAINER_COMPARISON_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace drover::rollout {
+
+// See drover.agent.v1.ManualRecreate.
+struct ManualRecreate {
+  std::string directory = {};
+  std::vector<std::string> command = {};  // empty: the agent does not say
+  std::string new_file = {};
+  bool new_file_is_default = false;
+  std::vector<std::string> shell_variables = {};
+};
+
+// See drover.agent.v1.Comparison.
+struct ContainerComparison {
+  std::vector<std::string> gaps = {};
+  std::vector<std::string> unverified_mounts = {};
+  std::map<std::string, std::string> unreachable_mounts = {};
+  std::set<int> lost_ports = {};
+  std::vector<int64_t> foreground_pids = {};
+  std::string foreground_error = {};
+  ManualRecreate manual_recreate = {};
+  std::vector<std::string> added_at_startup = {};
+  std::vector<std::string> edited_files = {};
+};
+
+}  // namespace drover::rollout
+
+#endif  // DROVER_CONTROLLER_MODEL_CONTAINER_COMPARISON_H_
