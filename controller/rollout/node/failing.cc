@@ -88,6 +88,11 @@ void OnFailedLog(Engine& e, int i, const LogSeen& seen) {
   MemberState& m = e.member(i);
   if (!m.failure) return;
   m.failure->log_lines = health::ShortenLog(seen.lines, kLogLinesKept);
+  // It has exited before Compose returned. A log with a shutdown is the previous container's.
+  const bool is_node = !e.IsCompanion(i) && !e.plan().OfService();
+  if (is_node && m.failure->step == MemberStep::kUp && m.failure->root_cause.empty() &&
+      !health::LogsStart(seen.lines) && !health::LogsShutdown(seen.lines))
+    m.failure->root_cause = health::RootCause(seen.lines);
   if (m.failure->aftermath == Aftermath::kLog) m.failure->aftermath = Aftermath::kLook;
 }
 

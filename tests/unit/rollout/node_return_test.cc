@@ -147,6 +147,21 @@ TEST_F(NodeReturnTest, AnAbortEndsIfTheClusterWentDownAfterItsSettingsWereSeenRe
   EXPECT_EQ(h.rollout().phase, Phase::kAborted);
 }
 
+TEST_F(NodeReturnTest, TheCauseIsNamedIfTheContainerExitsBeforeComposeReturns) {
+  Harness h = FailingAt(0);
+  h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
+    if (std::holds_alternative<ReadLog>(action.action))
+      return LogSeen{action.id, {"Unrecognized VM option 'X'"}};
+    if (Ordered<UpService>(action) == nullptr || h.state(node_).failure) return std::nullopt;
+    OperationEnd end;
+    end.state = OperationState::kFailed;
+    end.message = "is restarting";
+    return OperationEnded{action.id, end};
+  };
+  h.Run();
+  EXPECT_THAT(h.rollout().reason, HasSubstr("is restarting: Unrecognized VM option 'X'"));
+}
+
 TEST_F(NodeReturnTest, AnOptionLeavesTheNode) {
   request_.leave_failed = true;
   Harness h = FailingAt(0);
