@@ -360,6 +360,12 @@ TEST(Regression, ARollbackStartsTheNodeWithTheLastCopyAgain) {
     NodeKilled host=1 at=66044)");
 }
 
+TEST(Regression, AStopThatKeepsFailingIsNotRepeatedWithoutItsGate) {
+  ExpectNoViolation(R"(seed=6700019900 restart hooks
+    MessagesLate at=57087 lasts=32342
+    EngineDown at=28834 lasts=33963)");
+}
+
 TEST(Regression, ARevertNamesAFileThatOtherNodesShare) {
   ExpectNoViolation(R"(seed=4836 undo=1 revert pause_after_first shared)");
 }

@@ -279,16 +279,17 @@ void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const O
     return companion ? OnCompanionDone(e, i, verb, end) : OnDone(e, i, order, end);
   }
   NoteUnmovedData(e, i, end);
-  const bool gated = !companion && !e.plan().StopsAll();
-  if (gated && std::holds_alternative<StopService>(verb) && ReturnsToGate(e, i, end)) return;
+  const bool needs_gate =
+      !companion && !e.plan().StopsAll() && std::holds_alternative<StopService>(verb);
+  if (needs_gate && ReturnsToGate(e, i, end)) return;
   // It makes a container anew that may run meanwhile, started by somebody else.
   const auto* up = std::get_if<UpService>(&verb);
   if (up != nullptr && up->recreate && end.error == OperationErrorCode::kDeadlinePassed) {
     if (!NobodySays(e, i)) e.EnterStep(i, MemberStep::kLeft);
     return;
   }
-  if (AwaitsEngine(e, i, end)) return;
-  if (IsPassing(end) && ++e.member(i).attempts < kMaxAttempts) {
+  if (!needs_gate && AwaitsEngine(e, i, end)) return;
+  if (!needs_gate && IsPassing(end) && ++e.member(i).attempts < kMaxAttempts) {
     if (end.state == OperationState::kInterrupted) return;  // ordered again at once
     return e.RetryLater(i, kRetryDelay);
   }
