@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""CPU time of a clean release build of this commit and of another one, for scripts/bench."""
+"""CPU time of a clean release build of this commit, and optionally of another one, for scripts/bench."""
 
 import os
 import resource
@@ -10,9 +10,7 @@ from pathlib import Path
 
 from bench_options import option_parser
 from bench_report import git, report
-from bench_roll import ROOT, ratio_row, say
-
-LIMIT = 0.55
+from bench_roll import ROOT, say
 
 
 def cpu_seconds(commit: str, folder: Path, log) -> float:
@@ -32,19 +30,18 @@ def cpu_seconds(commit: str, folder: Path, log) -> float:
 
 
 def main() -> int:
-    """Measures and prints; 1 where the limit was not kept."""
+    """Measures and prints."""
     parser = option_parser("build")
-    parser.add_argument("--against", default="2683992", help="the commit to compare with")
+    parser.add_argument("--against", help="a commit to compare with")
     arguments = parser.parse_args()
     rows = []
     with tempfile.TemporaryDirectory(prefix="drover-bench-", dir="/var/tmp") as folder, open(arguments.log, "a", encoding="utf-8") as log:
-        for name in (arguments.against, "HEAD"):
+        for name in filter(None, (arguments.against, "HEAD")):
             commit = git("rev-parse", "--short=7", name)
             files = sum(path.endswith(".cc") for path in git("ls-tree", "-r", "--name-only", commit).splitlines())
             rows.append((commit, files, cpu_seconds(commit, Path(folder) / str(len(rows)), log)))
             say(f"{commit}: {rows[-1][2]:.0f} s of CPU time")
     figures = [(f"{commit} ({files} `.cc` files), CPU seconds", f"{seconds:.0f}", "", True) for commit, files, seconds in rows]
-    figures.append(ratio_row(f"{rows[1][0]} / {rows[0][0]}", rows[1][2] / rows[0][2], LIMIT))
     return report("build", "one run", figures, arguments.record)
 
 

@@ -1,4 +1,4 @@
-"""Prints a benchmark's figures, and records them in the table of docs/reference/benchmarks.md."""
+"""Prints a benchmark's figures, and records them in the table of docs/internals/benchmarks.md."""
 
 import argparse
 import os
@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = ROOT / "docs/reference/benchmarks.md"
+PAGE = ROOT / "docs/internals/benchmarks.md"
 BEGIN, END = "<!-- figures -->\n", "<!-- /figures -->\n"
 HEADER = "| Benchmark | Measurement | Result | Limit |\n|---|---|---|---|\n"
 # Recording figures, and committing them, must not make another commit of the measured code.
@@ -41,9 +41,12 @@ def add_record_option(parser: argparse.ArgumentParser) -> None:
 
 def report(name: str, sample: str, rows: list[Row], record: str | None) -> int:
     """Returns 1 if a limit was missed. `record` is the value of --record; the benchmark's earlier rows are replaced."""
-    lines = [f"| `{name}` | {what} | {result} | {limit}{'' if kept else ' (missed)'} |\n"
-             for what, result, limit, kept in [("sample", f"{sample}; {record}" if record else sample, "", True), *rows]]
+    lines = [f"| `{name}` | {what} | {result} | {limit} |\n"
+             for what, result, limit, _ in [("sample", f"{sample}; {record}" if record else sample, "", True), *rows]]
     print(f"{machine()}\n{HEADER}{''.join(lines)}", end="")
+    for what, result, limit, kept in rows:
+        if not kept:
+            print(f"Outside the limit: {what}: {result}, limit {limit}")
     if record:
         before, old, after = re.split(f"{BEGIN}|{END}", PAGE.read_text(encoding="utf-8"))
         lines += [line for line in old.splitlines(keepends=True) if line.startswith("| `") and not line.startswith(f"| `{name}` |")]

@@ -7,6 +7,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 # Comments and character literals are matched so that quotes in them do not start a string.
 TOKEN = re.compile(r"""//.*|'\\?.'|((?:"(?:[^"\\\n]|\\.)*"\s*)+)""")
+NUMBER = re.compile(r"\d+(?:\.\d+)?")
 EVENT_KIND = re.compile(r"[a-z_]+\.[a-z_]*")
 # The first argument of the functions that record an event, and the first field of a Record.
 RECORDED = re.compile(r'(?:\b(?:Say|Record|EventOf)\(|\.kind = |\.Add\(\{|\{(?="[^"]*", "", "",))([^,;]*)')
@@ -38,6 +39,13 @@ class ManualTest(unittest.TestCase):
         self.assertIn("troubleshooting.md", dict(messages))
         stale = [(page, text) for page, text in messages if any(part.strip() not in printed for part in text.split("…"))]
         self.assertEqual(stale, [])
+
+    def test_quoted_figures_are_the_recorded_ones(self) -> None:
+        recorded = re.findall(r"^\| `([^`]+)` \| (?!sample)[^|]+\|([^|]+)\|", read("docs/internals/benchmarks.md"), re.MULTILINE)
+        shown = re.findall(r"\|([^|]+)\| `([^`]+)` \|$", read("docs/reference/benchmarks.md") + read("README.md"), re.MULTILINE)
+        self.assertTrue(shown)
+        known = {(name, number) for name, result in recorded for number in NUMBER.findall(result)}
+        self.assertEqual({(name, number) for result, name in shown for number in NUMBER.findall(result)} - known, set())
 
     def test_each_alert_has_a_runbook(self) -> None:
         alerts = re.findall(r"- alert: (\w+)", read("deploy/prometheus/drover.rules.yml"))
