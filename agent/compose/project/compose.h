@@ -31,6 +31,7 @@ struct UpRequest {
   // Where Compose reaches the Engine; empty: at its own socket.
   std::string engine_socket = {};
   bool no_recreate = false;
+  bool no_start = false;
 };
 
 // Each call blocks; its RunOptions bound it. A call that ran is OK whatever its exit status;

@@ -227,6 +227,7 @@ StatusOr<CommandResult> ComposeCli::Up(const ProjectPlace& project, const UpRequ
   DROVER_ASSIGN_OR_RETURN(const ComposeSpelling spelling, Choose(project));
   std::vector<std::string> verb = UpVerb(spelling, request.pull);
   if (request.recreate) verb.push_back("--force-recreate");
+  if (request.no_start) *std::ranges::find(verb, "-d") = "--no-start";
   if (request.no_recreate) verb.push_back("--no-recreate");
   verb.push_back(request.service);
   return Run(project, spelling, verb, options, request.engine_socket);

@@ -105,6 +105,8 @@ void AddConfigs(const json& list, const json& sources, const std::string& folder
     if (!target.empty() && target[0] != '/') target.insert(0, folder);
     result->configs.insert(CleanPath(target));
     const json source = Field(sources, name.c_str());
+    if (const std::string file = Plain(Field(source, "file")); !file.empty())
+      result->config_files[CleanPath(target)] = file;
     const std::string content = Plain(Field(source, "content")),
                       variable = Plain(Field(source, "environment"));
     if (content.empty() && variable.empty()) continue;
@@ -155,7 +157,10 @@ std::map<std::string, std::string> ReadVolumes(const json& volumes, const std::s
     if (name.empty()) name = Plain(Field(external, "name"));
     if (name.empty()) name = is_external ? key : project + "_" + key;
     names[key] = name;
-    if (is_external) continue;
+    if (is_external) {
+      config->external_volumes.insert(name);
+      continue;
+    }
     VolumeDetail detail{name, Plain(Field(volume, "driver")), {}};
     if (detail.driver.empty()) detail.driver = "local";
     const json options = Map(Field(volume, "driver_opts"));
@@ -232,6 +237,9 @@ StatusOr<ResolvedConfig> ParseComposeConfig(const std::string& text, const std::
     if (!root.is_object()) return Internal("Compose printed no configuration");
     ResolvedConfig config;
     const auto names = ReadVolumes(Field(root, "volumes"), name, &config);
+    ResolvedConfig networks;  // they are declared like volumes
+    ReadVolumes(Field(root, "networks"), name, &networks);
+    config.external_networks = networks.external_volumes;
     const json services = Map(Field(root, "services"));
     for (const auto& [key, service] : services.items()) {
       ResolvedService& resolved = config.services[key] = ReadService(service, names);

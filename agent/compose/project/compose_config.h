@@ -36,12 +36,14 @@ struct ResolvedService {
   std::string host_program;
   std::string user = {};
   std::vector<InlineSource> inline_files = {};
+  std::map<std::string, std::string> config_files = {};  // those of `configs` → their host files
 };
 
 struct ResolvedConfig {
   std::map<std::string, ResolvedService> services;
   // Volumes that Compose makes where they are missing, by the names that the Engine has them under.
   std::map<std::string, VolumeDetail> volumes;
+  std::set<std::string> external_volumes = {}, external_networks = {};
 };
 
 // Reads what `config` of the project `name` printed: JSON (v2) or YAML (v1). INTERNAL where it is

@@ -18,6 +18,12 @@ struct Choice {
   bool empty() const { return selector.empty() && !all; }
 };
 
+// As typed.
+struct ResticArgs {
+  std::string repository, password_file;
+  bool given() const { return !repository.empty() || !password_file.empty(); }
+};
+
 struct PlanArgs {
   v1::RolloutKind kind = v1::ROLLOUT_KIND_UPGRADE;
   std::string cluster;
@@ -45,6 +51,8 @@ struct PlanArgs {
   bool outside_window = false;
   bool wait_for_window = false;
   bool adopt = false;
+  bool backup_only = false;
+  ResticArgs restic;
   bool yes = false;
   bool detach = false;
   uint32_t keep_backups = 0;   // of `upgrade`; 0: all

@@ -51,6 +51,7 @@ struct OpenWork {
   std::map<std::string, std::string> image_changes = {};  // of its nodes: old image → another
   std::optional<uint64_t> paused_at = {};  // the last event of a rollout that is paused
   bool paused_by_failure = false;          // and by nothing else
+  bool is_backup = false, is_restore = false;
 };
 
 // Campaigns come first.

@@ -127,6 +127,17 @@ enum class Backup {
   kNone,        // a restart changes neither image nor data, and there is no repository
 };
 
+// What a restore needs to know about the cluster in a volume backup.
+struct BackupContents {
+  Inventory inventory = {};
+  // The settings that the rollout had changed for the stop → the owner's values.
+  std::map<std::string, std::optional<std::string>> settings = {};
+  std::vector<std::string> policies = {};  // the snapshot policies that it had stopped
+  // Service → the backup's image, if the Compose file names another one on this host.
+  std::map<std::string, std::string> images = {};
+  bool operator==(const BackupContents&) const = default;
+};
+
 // What an operator asked for.
 struct PlanRequest {
   std::string cluster;
@@ -175,8 +186,12 @@ struct PlanRequest {
   std::optional<Millis> min_healthy_time = std::nullopt;  // instead of the rule
   // A restart of no node, which brings the companions to the version that the nodes run.
   bool companions_only = false;
+  bool backup_only = false;  // a full-cluster restart whose purpose is its volume backups
+  std::optional<BackupContents> restored = {};  // a repair that starts the data of this backup
 
   bool Waives(const std::string& check) const;
+  // The same containers start again, so no edit of their files takes effect.
+  bool KeepsContainers() const { return drain || backup_only; }
   // An upgrade, or a restart with another image: its `to_version` is the one that runs.
   bool HasTarget() const { return kind != Kind::kRollback && !to_version.empty(); }
   bool MovesCompanions() const {

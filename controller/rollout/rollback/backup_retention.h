@@ -15,6 +15,7 @@ struct RetentionRules {
   uint32_t keep = 0;  // upgrades; 0 is any number
   std::optional<Millis> max_age = std::nullopt;
   bool below_watermark = false;
+  bool backup_only = false;  // only those of `drover backup` expire, and `keep` counts them
 };
 
 struct BackupDisk {
