@@ -274,6 +274,10 @@ class Engine {
   virtual StatusOr<std::map<std::string, FileChange>> ListChanges(const std::string& id) = 0;
   virtual StatusOr<FileStat> StatFile(const std::string& id, const std::string& path) = 0;
   virtual StatusOr<VolumeDetail> InspectVolume(const std::string& name) = 0;
+  // The names of those that no container mounts, not even a stopped one.
+  virtual StatusOr<std::vector<std::string>> ListUnusedVolumes() {
+    return Unavailable("the Engine does not list its volumes");
+  }
   virtual StatusOr<ImageDetail> InspectImage(const std::string& reference) = 0;
   virtual StatusOr<std::vector<ImageDetail>> ListImages() = 0;
   // The references "repository:tag" of the images of `repository`, and their other tags.

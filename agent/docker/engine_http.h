@@ -16,6 +16,8 @@ struct HttpRequest {
   std::string target;
   std::map<std::string, std::string> headers;
   std::string json = {};  // its body; empty: none
+  // In place of `json`: gives the next piece of a tar archive, and an empty one at its end.
+  std::function<StatusOr<std::string>()> archive = nullptr;
 };
 
 // One connection, one request, its answer in pieces. Not thread safe.

@@ -23,10 +23,12 @@ inline constexpr char kStartChecks[] = "start-checks";
 inline constexpr char kLinkedBackups[] = "linked-backups";
 // Supports temporary backups, ReleaseBackup, `keep_data` and `same_commit`.
 inline constexpr char kNodeReturn[] = "node-return";
+// Has the command move-data, and reports unused volumes.
+inline constexpr char kMoveData[] = "move-data";
 
-inline constexpr const char* kAll[] = {kGuardedRecreate, kContainerComparison, kRetainedRestore,
-                                       kTunnels,         kLocalImages,         kHooks,
-                                       kStartChecks,     kLinkedBackups,       kNodeReturn};
+inline constexpr const char* kAll[] = {
+    kMoveData,    kGuardedRecreate, kContainerComparison, kRetainedRestore, kTunnels,
+    kLocalImages, kHooks,           kStartChecks,         kLinkedBackups,   kNodeReturn};
 
 }  // namespace drover::capability
 

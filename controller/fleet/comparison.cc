@@ -49,12 +49,8 @@ void ReadComparison(const agent::v1::Service& service, rollout::ServiceView* vie
   to.unverified_mounts.assign(from.unverified_mounts().begin(), from.unverified_mounts().end());
   to.unreachable_mounts.insert(from.unreachable_mounts().begin(), from.unreachable_mounts().end());
   for (const uint32_t port : from.lost_ports()) to.lost_ports.insert(static_cast<int>(port));
-  const auto& manual = from.manual_recreate();
-  to.manual_recreate = {manual.directory(),
-                        {manual.command().begin(), manual.command().end()},
-                        manual.new_file(),
-                        manual.new_file_is_default(),
-                        {manual.shell_variables().begin(), manual.shell_variables().end()}};
+  to.shell_password = from.shell_password();
+  to.env_file = from.env_file();
   to.foreground_pids.assign(from.foreground_pids().begin(), from.foreground_pids().end());
   to.added_at_startup.assign(from.added_at_startup().begin(), from.added_at_startup().end());
   to.edited_files.assign(from.edited_files().begin(), from.edited_files().end());

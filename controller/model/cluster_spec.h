@@ -46,6 +46,7 @@ struct RepositorySpec {
   // one (own_repository.h).
   bool shared_folder = false;
   bool auto_folder = false;  // the versions decide that: SharesRepository
+  bool is_optional = false;  // if it is unusable, a full-cluster restart does without it
   bool operator==(const RepositorySpec&) const = default;
 };
 

@@ -10,15 +10,6 @@
 
 namespace drover::rollout {
 
-// See drover.agent.v1.ManualRecreate.
-struct ManualRecreate {
-  std::string directory = {};
-  std::vector<std::string> command = {};  // empty: the agent does not say
-  std::string new_file = {};
-  bool new_file_is_default = false;
-  std::vector<std::string> shell_variables = {};
-};
-
 // See drover.agent.v1.Comparison.
 struct ContainerComparison {
   std::vector<std::string> gaps = {};
@@ -27,9 +18,9 @@ struct ContainerComparison {
   std::set<int> lost_ports = {};
   std::vector<int64_t> foreground_pids = {};
   std::string foreground_error = {};
-  ManualRecreate manual_recreate = {};
   std::vector<std::string> added_at_startup = {};
   std::vector<std::string> edited_files = {};
+  std::string shell_password = {}, env_file = {};
 };
 
 }  // namespace drover::rollout

@@ -8,7 +8,15 @@
 #include <string>
 #include <vector>
 
+#include "common/base/time.h"
+
 namespace drover::rollout {
+
+struct UnusedVolume {
+  std::string name, version;
+  std::vector<std::string> indexes;
+  Time written_at;
+};
 
 struct NodeFacts {
   std::string data_path, directory, mount, unreadable;
@@ -27,6 +35,8 @@ struct NodeFacts {
   uint64_t memory_limit_bytes = 0, heap_bytes = 0;
   std::map<std::string, std::string> locations;
   std::vector<std::string> compose;
+  std::vector<UnusedVolume> unused_volumes = {};
+  std::string unused_volumes_error = {}, env_file = {}, password_variable = {};
 };
 
 }  // namespace drover::rollout

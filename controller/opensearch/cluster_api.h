@@ -233,6 +233,11 @@ class ClusterApi {
     return {};
   }
   virtual StatusOr<RestoreProgress> LookAtRestore(const std::vector<std::string>& indices) = 0;
+  // The ingest pipelines that `indices` use and the cluster lacks, each with those indexes.
+  virtual StatusOr<std::map<std::string, std::vector<std::string>>> MissingPipelines(
+      const std::vector<std::string>& /*indices*/) {
+    return std::map<std::string, std::vector<std::string>>();
+  }
   // Documents of the primaries, after a refresh.
   virtual StatusOr<uint64_t> CountDocuments(const std::string& index) = 0;
   // NOT_FOUND where there is none.

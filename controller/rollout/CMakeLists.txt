@@ -25,7 +25,6 @@ drover_room(drover_planning
     checks/file_targets.cc
     checks/image_edits.cc
     checks/mounts.cc
-    checks/move_data.cc
     checks/recreate.cc
     checks/removed_settings.cc
     checks/repository_state.cc

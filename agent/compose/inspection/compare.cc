@@ -1,7 +1,6 @@
 // Compares a service's whole container with the one that Compose would create after Drover's edit.
 #include <unistd.h>
 #include <algorithm>
-#include <filesystem>
 #include <iterator>
 #include "agent/compose/containers/definition.h"
 #include "agent/compose/containers/dry_run_up.h"
@@ -68,35 +67,6 @@ void NoteUnusedOverride(const ProjectPlace& place, v1::Service* service) {
   difference.set_next("not applied or edited, but a plain docker compose up would apply it");
 }
 
-// The override file that Compose reads by default if that name is free; else another free name.
-std::string NewComposeFile(const ProjectPlace& place, bool* is_default) {
-  *is_default = place.files.size() == 1 && place.files == DefaultFiles(place.working_dir);
-  if (*is_default) {
-    std::filesystem::path file = place.files[0];
-    return file.replace_extension(".override" + file.extension().string());
-  }
-  std::string file = place.working_dir + "/compose.data.yaml";
-  for (int n = 2; ::access(file.c_str(), F_OK) == 0; ++n)
-    file = place.working_dir + "/compose.data-" + std::to_string(n) + ".yaml";
-  return file;
-}
-
-void DescribeManualRecreate(ProjectPlace place, Compose* compose, v1::ManualRecreate* manual) {
-  bool is_default = false;
-  place.files.push_back(NewComposeFile(place, &is_default));
-  const StatusOr<std::vector<std::string>> command = compose->UpCommand(place);
-  if (!command.ok()) return;
-  if (!place.home.empty()) {
-    manual->add_command("env");
-    manual->add_command(ValidUtf8("HOME=" + place.home));
-  }
-  for (const std::string& word : *command) manual->add_command(ValidUtf8(word));
-  manual->set_directory(ValidUtf8(place.started_in.empty() ? place.working_dir : place.started_in));
-  manual->set_new_file(ValidUtf8(place.files.back()));
-  manual->set_new_file_is_default(is_default);
-  for (const std::string& name : place.exported) manual->add_shell_variables(ValidUtf8(name));
-}
-
 // Services in the network namespace of `service` are recreated with it.
 Status CheckVariables(Engine* engine, const ReadWay& way, const ResolvedConfig& config,
                       const std::string& service) {
@@ -160,7 +130,6 @@ void ContainerComparer::Compare(const v1::InspectProject& query, const ProjectVi
   if (!compared.ok()) comparison.add_gaps(ValidUtf8(ToOperationError(compared).message()));
   ExplainMounts(*way->files, edited, before_edit, service);
   NoteUnusedOverride(way->place, service);
-  DescribeManualRecreate(way->place, parts_.compose, comparison.mutable_manual_recreate());
 }
 
 Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,

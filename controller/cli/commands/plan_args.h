@@ -43,6 +43,7 @@ struct PlanArgs {
   bool one_hop = false;
   bool accept_no_return = false;
   bool leave_failed = false;
+  bool move_data = false;
   bool unattended = false;
   bool offline = false;          // with `unattended`: the images on the hosts are all that there is
   std::string min_healthy_time;  // as typed; empty: the cluster's rule

@@ -16,12 +16,21 @@ struct RepairTrial {
   rollout::StartCheck result;
 };
 
+// See drover.control.v1.VolumeNeed.
+struct VolumeNeed {
+  size_t node = 0;  // in RepairReport::nodes
+  bool movable = false, blocks_repair = false, lacks_data = false;
+  std::vector<std::string> unused_volumes = {};
+  rollout::CheckResult check = {};
+};
+
 struct RepairReport {
   std::vector<rollout::DiagnosedNode> nodes;  // also those that run
   std::vector<rollout::Advice> advice, afterwards;
   std::vector<RepairTrial> trials;
   std::optional<rollout::Plan> plan;
   std::vector<rollout::CheckResult> checks;
+  std::vector<VolumeNeed> volume_needs;
 
   // Unless it has that already.
   void Advise(const rollout::Advice& one) {

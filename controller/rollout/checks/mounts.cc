@@ -1,5 +1,6 @@
 #include "controller/rollout/checks/mounts.h"
 
+#include <algorithm>
 #include "controller/model/version.h"
 
 namespace drover::rollout {
@@ -52,6 +53,18 @@ bool IsCopied(const PlanRequest& request, const std::string& from_version, const
   const auto from = ParseVersion(from_version);
   const auto to = ParseVersion(request.to_version);
   return from && to && from->major < to->major && node.ManagerEligible();
+}
+
+bool LacksNamedVolume(const ContainerView& container, const std::string& path) {
+  const MountView* mount = MountOf(container, path);
+  return mount == nullptr || mount->anonymous;
+}
+
+bool GetsDataVolume(const ServiceView& service, const std::string& path) {
+  return service.container && LacksNamedVolume(*service.container, path) &&
+         std::ranges::any_of(service.differences, [&path](const Difference& one) {
+           return one.kind == DifferenceKind::kMount && one.name == path && !one.next.empty();
+         });
 }
 
 }  // namespace drover::rollout

@@ -17,6 +17,11 @@ bool Covers(const std::string& folder, const std::string& path);
 // The mount that holds `path` in the container; null where it is the writable layer.
 const MountView* MountOf(const ContainerView& container, const std::string& path);
 
+// Whether the container has `path` in its writable layer or on an anonymous volume.
+bool LacksNamedVolume(const ContainerView& container, const std::string& path);
+// Whether that is so, and the Compose file has a new mount at `path`.
+bool GetsDataVolume(const ServiceView& service, const std::string& path);
+
 // The node's data paths; the image's own where the node names none.
 std::vector<std::string> DataPaths(const NodeView& node);
 // The same if `node` is not null; else path.data of the service's environment, or the image's own.

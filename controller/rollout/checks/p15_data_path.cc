@@ -5,15 +5,12 @@
 #include "common/base/capabilities.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/checks/mounts.h"
-#include "controller/rollout/checks/move_data.h"
 
 namespace drover::rollout {
 namespace {
 
 struct DataMounts {
   std::vector<Problem> lost, anonymous;
-  // What commands can move, of each of the two.
-  std::vector<DataToMove> movable_lost, movable_anonymous;
 };
 
 // A mount that was probably meant for `path`: its target ends in the same name.
@@ -27,47 +24,43 @@ std::string MisplacedMount(const ContainerView& container, const std::string& pa
   return "";
 }
 
-void LookAtDataPaths(const Match& match, DataMounts* seen) {
+std::string HowToMove(const CheckInput& in, const Match& match) {
+  const bool can_move = match.host->capabilities.contains(capability::kMoveData);
+  return (can_move ? "" : "upgrade drover-agent on " + match.spec->host + ", and then ") +
+         "move it to a named volume: drover repair " + in.spec.name + " --move-data";
+}
+
+void LookAtDataPaths(const CheckInput& in, const Match& match, DataMounts* seen) {
   if (match.service == nullptr || !match.service->container) return;
   const ContainerView& container = *match.service->container;
+  const std::string urgent = "do not run docker compose up or down yet; " + HowToMove(in, match);
   for (const std::string& path : DataPaths(*match.service, match.node)) {
     const MountView* mount = MountOf(container, path);
     const std::string what = match.Name() + ": " + path +
                              (match.node == nullptr ? " (assumed to be its data path)" : "");
+    const std::string anonymous = what + " is on an anonymous volume: ";
     if (mount == nullptr) {
       seen->lost.push_back({what + " is in the container's writable layer" +
                                 MisplacedMount(container, path) +
                                 ": recreating the container deletes its data",
-                            "do not run docker compose up or down on " + match.spec->host +
-                                " before the data is on a volume"});
-      // An assumed path may be the wrong one, and the commands end by recreating the container.
-      if (match.node != nullptr) seen->movable_lost.push_back({&match, path});
+                            urgent});
     } else if (mount->type == "tmpfs") {
       seen->lost.push_back(
           {what + " is in memory (tmpfs)",
            "stopping the container deletes its data: take a snapshot, mount a named volume at " +
                path + ", then restore the snapshot"});
-    } else if (mount->anonymous) {
-      // Only an agent with the guard verifies that the new container gets the same volume.
-      const bool guarded = match.host->capabilities.contains(capability::kGuardedRecreate);
-      (guarded ? seen->anonymous : seen->lost)
-          .push_back(
-              {what + " is on an anonymous volume: " +
-                   (guarded ? "the new container starts only with the same volume, but docker "
-                              "compose down would detach it"
-                            : "this agent is too old to verify that the new container gets it"),
-               "do not run docker compose down on " + match.spec->host +
-                   " before the data is on a named volume"});
-      if (match.node == nullptr) continue;
-      (guarded ? seen->movable_anonymous : seen->movable_lost)
-          .push_back({&match, mount->destination});
+    } else if (!mount->anonymous) {
+      continue;
+    } else if (GetsDataVolume(*match.service, path)) {
+      seen->lost.push_back({anonymous + "the Compose file now mounts another one there", urgent});
+    } else if (match.host->capabilities.contains(capability::kGuardedRecreate)) {
+      seen->anonymous.push_back(
+          {anonymous + "docker compose down would detach it", HowToMove(in, match)});
+    } else {
+      seen->lost.push_back(
+          {anonymous + "this agent is too old to verify that the new container gets it", urgent});
     }
   }
-}
-
-Finding WithCommands(Finding finding, const std::vector<DataToMove>& data) {
-  if (!data.empty()) finding.remedy += ". " + HowToMove(data);
-  return finding;
 }
 
 // Of members with several data paths: agents copy, restore and set aside one folder of a service.
@@ -101,19 +94,14 @@ Finding RunP15(const CheckInput& in) {
   DataMounts seen;
   for (const Match& match : in.matches) {
     // A node that the adopted upgrade stopped was checked by that upgrade.
-    if (match.node != nullptr || !in.request.adopt) LookAtDataPaths(match, &seen);
+    if (match.node != nullptr || !in.request.adopt) LookAtDataPaths(in, match, &seen);
   }
-  if (!seen.lost.empty()) {
-    Finding finding = WithCommands(BlockOf(seen.lost), seen.movable_lost);
-    if (seen.movable_lost.empty() && !in.world.cluster_error.empty())
-      finding.remedy += ". Once the node reports its data path, this check says how to move it";
-    return finding;
-  }
+  if (!seen.lost.empty()) return BlockOf(seen.lost);
   Finding several = OfSeveralFolders(in);
   if (seen.anonymous.empty() || several.verdict == Verdict::kBlock) return several;
   if (several.verdict == Verdict::kWarn)
     seen.anonymous.push_back({several.evidence, several.remedy});
-  return WithCommands(WarnOf(seen.anonymous), seen.movable_anonymous);
+  return WarnOf(seen.anonymous);
 }
 
 }  // namespace

@@ -91,6 +91,9 @@ class DifferenceJudge {
 
   void Mount(const Difference& difference) {
     const std::string& at = difference.name;
+    // P15 reports it, and examines the same nodes.
+    const bool has_p15 = !in_.matches.empty() && !in_.request.adopt && !in_.request.drain;
+    if (has_p15 && std::ranges::count(data_, at) > 0 && GetsDataVolume(*match_.service, at)) return;
     std::string remedy =
         difference.now.empty()
             ? "remove the mount at " + at + " from the Compose file"

@@ -46,7 +46,8 @@ DROVER_STORED(rollout::CheckResult, id, title, verdict, evidence, remedy, waived
 DROVER_STORED(rollout::Waiver, check, reason, by)
 DROVER_STORED(rollout::MemberSpec, host, project, service, node)
 DROVER_STORED(rollout::CompanionSpec, host, project, service, image)
-DROVER_STORED(rollout::RepositorySpec, repository, type, settings, shared_folder, auto_folder)
+DROVER_STORED(rollout::RepositorySpec, repository, type, settings, shared_folder, auto_folder,
+              is_optional)
 DROVER_STORED(rollout::TlsSpec, ca, client_certificate, client_key, server_name, trust_agent)
 DROVER_STORED(rollout::AuthSpec, username, password_file)
 DROVER_STORED(rollout::Rules, max_unavailable, join_timeout, recover_stall, snapshot_stall,

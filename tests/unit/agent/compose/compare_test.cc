@@ -63,21 +63,6 @@ TEST_F(CompareTest, SpellingAndAssignedValuesAreNoDifference) {
   EXPECT_THAT(Names(), IsEmpty());
 }
 
-TEST_F(CompareTest, AManualRecreateAddsAFileThatDoesNotExist) {
-  v1::ManualRecreate manual = Service().comparison().manual_recreate();
-  const std::string directory = folder_.At("srv/lab");
-  EXPECT_TRUE(manual.new_file_is_default());
-  EXPECT_THAT(manual.command(),
-              ElementsAre("docker", "compose", "--project-directory", directory, "-p", "lab", "-f",
-                          directory + "/compose.yaml", "-f", directory + "/compose.override.yaml",
-                          "up", "-d", "--no-deps", "--no-build", "--pull", "never"));
-  folder_.Write("srv/lab/compose.override.yml", "");
-  folder_.Write("srv/lab/compose.data.yaml", "");
-  manual = Service().comparison().manual_recreate();
-  EXPECT_FALSE(manual.new_file_is_default());
-  EXPECT_EQ(manual.new_file(), directory + "/compose.data-2.yaml");
-}
-
 TEST_F(CompareTest, AnyFieldIsComparedAndNoSecretLeavesTheHost) {
   Fields(R"({"Config":{"Env":["PIN=4711"],"Cmd":["hunter2"],"Labels":{"auth":"hunter2"}},
              "HostConfig":{"FutureField":"hunter2"}})",

@@ -28,70 +28,30 @@ TEST(P15Test, DataInTheContainer) {
   ExpectBlocks(RunOne("P15", world), "recreating the container deletes its data");
 }
 
-ServiceView& RemoveDataVolume(World& world, const std::string& host) {
-  ServiceView& service = Project(world, host).services[0];
-  service.container->mounts[0].destination = "/opensearch/data";
-  service.container->image_id = "sha256:1d";
-  service.comparison->manual_recreate = {
-      "/srv/it's", {"docker", "compose", "-f", "/srv/it's/new.yml", "up"}, "/srv/it's/new.yml"};
-  return service;
-}
-
-TEST(P15Test, TheCommandsVerifyTheCopyBeforeTheyRecreate) {
+TEST(P15Test, TheRemedyIsOneCommand) {
   World world = HealthyWorld();
-  RemoveDataVolume(world, "h2").comparison->manual_recreate.shell_variables = {"PASSWORD"};
+  Project(world, "h2").services[0].container->mounts[0].destination = "/opensearch/data";
+  world.hosts[1].capabilities.insert("move-data");
   const CheckResult result = RunOne("P15", world);
   ExpectBlocks(result, "search_data is mounted at /opensearch/data, which is not the data path");
-  size_t at = 0;
-  for (const char* part :
-       {"add that file with -f", "\n\n( set -ex\ncd '/srv/it'\\''s'\n", "printenv PASSWORD",
-        "docker stop", "docker cp", "test \"$original\" = \"$copy\"", "{external: true}",
-        "\ndocker compose -f '/srv/it'\\''s/new.yml' up opensearch\n)"}) {
-    at = result.remedy.find(part, at);
-    ASSERT_NE(at, std::string::npos) << part << " in " << result.remedy;
-  }
+  EXPECT_THAT(
+      result.remedy,
+      ::testing::EndsWith("yet; move it to a named volume: drover repair search-prod --move-data"));
+  world.hosts[1].capabilities.erase("move-data");
+  EXPECT_THAT(RunOne("P15", world).remedy, ::testing::HasSubstr("upgrade drover-agent on h2"));
 }
 
-TEST(P15Test, TheCommandsStopTheNodesOfOneHostOnly) {
+TEST(P15Test, NobodyIsToldToRemoveANewDataVolume) {
   World world = HealthyWorld();
-  RemoveDataVolume(world, "h2").differences = {{DifferenceKind::kImage, "after:edit", "a", "b"}};
-  RemoveDataVolume(world, "h3");
-  EXPECT_THAT(RunOne("P15", world).remedy,
-              ::testing::AllOf(::testing::HasSubstr("check again for the other nodes"),
-                               ::testing::HasSubstr("docker stop -t 120 opensearch-h2"),
-                               ::testing::Not(::testing::HasSubstr("opensearch-h3"))));
-}
-
-TEST(P15Test, APathStaysTextInTheShellAndInCompose) {
-  World world = HealthyWorld();
-  RemoveDataVolume(world, "h2");
-  Node(world, "os-2").data_paths = {"/my \"$data\""};
-  EXPECT_THAT(RunOne("P15", world).remedy,
-              ::testing::AllOf(::testing::HasSubstr(R"(-L 'opensearch-h2:/my "$data"' -)"),
-                               ::testing::HasSubstr(R"(target: "/my \"$$data\""}')")));
-}
-
-TEST(P15Test, ThereAreNoCommandsThatCouldDoHarm) {
-  const auto expect_only = [](const std::string& advice, const auto& change) {
-    World world = HealthyWorld();
-    change(world, RemoveDataVolume(world, "h2"));
-    EXPECT_THAT(
-        RunOne("P15", world).remedy,
-        ::testing::AllOf(::testing::HasSubstr(advice), ::testing::Not(::testing::HasSubstr("\n"))));
-  };
-  expect_only("make the project's files name",
-              [](World&, ServiceView& service) { service.image = "opensearch:3"; });
-  expect_only("docker tag sha256:1d", [](World&, ServiceView& service) {
-    service.differences.push_back({DifferenceKind::kImage, service.image, "old", "new"});
-  });
-  expect_only("Upgrade drover-agent on h2",
-              [](World&, ServiceView& service) { service.comparison.emplace(); });
-  expect_only("control character",
-              [](World& world, ServiceView&) { Node(world, "os-2").data_paths = {"/a\nb"}; });
-  expect_only("Once the node reports its data path", [](World& world, ServiceView&) {
-    world.cluster = {};
-    world.cluster_error = "connection refused";
-  });
+  ServiceView& service = Project(world, "h2").services[0];
+  service.differences = {{DifferenceKind::kMount, "/usr/share/opensearch/data", "", "volume new"}};
+  ExpectBlocks(RunOne("P31", world), "would be elsewhere");
+  service.container->mounts[0].anonymous = true;
+  ExpectBlocks(RunOne("P15", world), "now mounts another one");
+  EXPECT_EQ(RunOne("P31", world).verdict, Verdict::kPass);
+  service.container->mounts.erase(service.container->mounts.begin());
+  ExpectBlocks(RunOne("P15", world), "writable layer");
+  EXPECT_EQ(RunOne("P31", world).verdict, Verdict::kPass);
 }
 
 TEST(P15Test, HonoursPathData) {
