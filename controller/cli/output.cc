@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <nlohmann/json.hpp>
+#include "common/rpc/json.h"
 
 namespace drover::cli {
 namespace {
@@ -79,10 +80,8 @@ std::string EmitYaml(const Json& value) {
 }  // namespace
 
 std::string ToJson(const google::protobuf::Message& message) {
-  google::protobuf::util::JsonPrintOptions options;
+  auto options = rpc::ApiJsonOptions();
   options.add_whitespace = true;
-  options.always_print_primitive_fields = true;
-  options.preserve_proto_field_names = true;
   std::string json;
   // Fails only for messages with Any or broken timestamps, which the API has not.
   const auto status = google::protobuf::util::MessageToJsonString(message, &json, options);
@@ -103,7 +102,7 @@ Status FromJson(const std::string& json, const std::string& path,
   options.ignore_unknown_fields = true;
   const auto status = google::protobuf::util::JsonStringToMessage(json, &message, options);
   if (status.ok()) return OkStatus();
-  return InvalidArgument(path + " is not a " + message.GetDescriptor()->name() +
+  return InvalidArgument(path + " is not a " + std::string(message.GetDescriptor()->name()) +
                          " as JSON: " + status.ToString());
 }
 

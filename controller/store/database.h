@@ -186,7 +186,7 @@ class Use {
   Status Parse(int column, Message* message) const {
     const std::string_view bytes = query_.Bytes(column);
     if (message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return OkStatus();
-    return DataLoss(std::string("a stored ") + message->GetTypeName() +
+    return DataLoss("a stored " + std::string(message->GetTypeName()) +
                     " is damaged: restore the database from a backup; do not delete it");
   }
 

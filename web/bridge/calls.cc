@@ -49,8 +49,9 @@ std::vector<Call> MakeCalls() {
     for (int s = 0; s < file->service_count(); ++s) {
       for (int m = 0; m < file->service(s)->method_count(); ++m) {
         const auto* method = file->service(s)->method(m);
-        const std::string name = method->service()->name() + "/" + method->name();
-        calls.push_back({method, name, Reads(method->name()), of_page.contains(name)});
+        const std::string name =
+            std::string(method->service()->name()) + "/" + std::string(method->name());
+        calls.push_back({method, name, Reads(std::string(method->name())), of_page.contains(name)});
       }
     }
   }

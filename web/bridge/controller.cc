@@ -23,7 +23,8 @@ std::string ToBytes(const grpc::ByteBuffer& buffer) {
 }
 
 std::string PathOf(const Call& call) {
-  return "/" + call.method->service()->full_name() + "/" + call.method->name();
+  return "/" + std::string(call.method->service()->full_name()) + "/" +
+         std::string(call.method->name());
 }
 
 void SayForWhom(const std::string& as, grpc::ClientContext& context) {

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/rpc/channel.h"
+#include "common/rpc/json.h"
 #include "drover/control/v1/common.pb.h"
 
 namespace drover::web {
@@ -51,11 +52,12 @@ StatusOr<const FieldDescriptor*> FindField(const Descriptor& type, const std::st
                                            Json** json) {
   const size_t dot = path.find('.');
   const FieldDescriptor* const field = type.FindFieldByName(path.substr(0, dot));
-  if (field == nullptr) return InvalidArgument(type.name() + " has no field '" + path + "'");
-  *json = &(**json)[field->name()];
+  if (field == nullptr)
+    return InvalidArgument(std::string(type.name()) + " has no field '" + path + "'");
+  *json = &(**json)[std::string(field->name())];
   if (dot == std::string::npos) return field;
   if (field->message_type() == nullptr || field->is_repeated()) {
-    return InvalidArgument(field->name() + " has no fields of its own");
+    return InvalidArgument(std::string(field->name()) + " has no fields of its own");
   }
   return FindField(*field->message_type(), path.substr(dot + 1), json);
 }
@@ -71,9 +73,7 @@ Json ValueOf(const FieldDescriptor& field, const std::string& text) {
 }  // namespace
 
 std::string ToJson(const google::protobuf::Message& message) {
-  google::protobuf::util::JsonPrintOptions options;
-  options.always_print_primitive_fields = true;
-  options.preserve_proto_field_names = true;
+  const auto options = rpc::ApiJsonOptions();
   std::string json;
   // Fails only for messages with Any or broken times, which the API has not.
   const auto status = google::protobuf::util::MessageToJsonString(message, &json, options);
@@ -91,7 +91,8 @@ StatusOr<std::string> RequestFromJson(const Call& call, const std::string& json)
   const auto status = google::protobuf::util::JsonStringToMessage(json, message.get());
   if (status.ok()) return message->SerializeAsString();
   const auto text = status.message();
-  return InvalidArgument("the request is not a valid " + message->GetDescriptor()->name() + ": " +
+  return InvalidArgument("the request is not a valid " +
+                         std::string(message->GetDescriptor()->name()) + ": " +
                          std::string(text.data(), text.size()));
 }
 

@@ -25,18 +25,18 @@ class Schemas {
     static const std::map<std::string, Json> known = {
         {"google.protobuf.Timestamp", {{"type", "string"}, {"format", "date-time"}}},
         {"google.protobuf.Duration", {{"type", "string"}, {"example", "90s"}}}};
-    const auto found = known.find(type.full_name());
+    const auto found = known.find(std::string(type.full_name()));
     if (found != known.end()) return found->second;
-    if (!all_.contains(type.name())) {
+    if (!all_.contains(std::string(type.name()))) {
       // There before its fields are: a message may hold its own kind.
-      all_[type.name()] = Json::object();
+      all_[std::string(type.name())] = Json::object();
       Json fields = Json::object();
       for (int i = 0; i < type.field_count(); ++i) {
-        fields[type.field(i)->name()] = OfField(*type.field(i));
+        fields[std::string(type.field(i)->name())] = OfField(*type.field(i));
       }
-      all_[type.name()] = {{"type", "object"}, {"properties", fields}};
+      all_[std::string(type.name())] = {{"type", "object"}, {"properties", fields}};
     }
-    return Reference(type.name());
+    return Reference(std::string(type.name()));
   }
 
   // Of one value where the field has many.
@@ -81,8 +81,8 @@ class Schemas {
   Json OfEnum(const EnumDescriptor& type) {
     Json words = Json::array();
     for (int i = 0; i < type.value_count(); ++i) words.push_back(type.value(i)->name());
-    all_[type.name()] = {{"type", "string"}, {"enum", words}};
-    return Reference(type.name());
+    all_[std::string(type.name())] = {{"type", "string"}, {"enum", words}};
+    return Reference(std::string(type.name()));
   }
 
   std::map<std::string, Json> all_;
@@ -106,10 +106,10 @@ Json Common(const Call& call, const std::string& id, Schemas& schemas) {
 }
 
 Json Get(const Call& call, Schemas& schemas) {
-  Json operation = Common(call, "Get." + call.method->name(), schemas);
+  Json operation = Common(call, "Get." + std::string(call.method->name()), schemas);
   const Descriptor& type = *call.method->input_type();
   for (int i = 0; i < type.field_count(); ++i) {
-    operation["parameters"].push_back({{"name", type.field(i)->name()},
+    operation["parameters"].push_back({{"name", std::string(type.field(i)->name())},
                                        {"in", "query"},
                                        {"schema", schemas.OfField(*type.field(i))}});
   }
@@ -117,7 +117,7 @@ Json Get(const Call& call, Schemas& schemas) {
 }
 
 Json Post(const Call& call, Schemas& schemas) {
-  Json operation = Common(call, call.method->name(), schemas);
+  Json operation = Common(call, std::string(call.method->name()), schemas);
   operation["parameters"][0]["$ref"] = "#/components/parameters/drover-request";
   operation["requestBody"]["content"]["application/json"]["schema"] =
       schemas.Of(*call.method->input_type());

@@ -72,7 +72,7 @@ StatusOr<AdmittedCall> AdmitCall(Desk& desk, const grpc::CallbackServerContext& 
   std::shared_ptr<Handler::Proto> message(handler.request->New());
   ByteBuffer bytes = request;  // parsing consumes it
   if (!ProtoTraits::Deserialize(&bytes, message.get()).ok()) {
-    return InvalidArgument("the request is not a valid " + message->GetTypeName());
+    return InvalidArgument("the request is not a valid " + std::string(message->GetTypeName()));
   }
   return AdmittedCall{std::move(caller), std::move(message)};
 }

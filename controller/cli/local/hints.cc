@@ -81,7 +81,7 @@ void Hints::Rewrite(google::protobuf::Message& message) const {
   for (const Field* field : fields) {
     const bool nested = field->cpp_type() == Field::CPPTYPE_MESSAGE && !field->is_map();
     const bool advice =
-        field->cpp_type() == Field::CPPTYPE_STRING && kAdvice.contains(field->name());
+        field->cpp_type() == Field::CPPTYPE_STRING && kAdvice.contains(std::string(field->name()));
     if (!field->is_repeated()) {
       if (nested) Rewrite(*access.MutableMessage(&message, field));
       if (advice) access.SetString(&message, field, Rewrite(access.GetString(message, field)));

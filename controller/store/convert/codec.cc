@@ -85,7 +85,7 @@ std::vector<Field> FieldsNamed(const Proto& message, std::string_view names) {
   std::istringstream list{std::string(names)};
   for (std::string name; std::getline(list >> std::ws, name, ',');) {
     if (name.ends_with('_')) name.pop_back();
-    const auto other = kStoredAs.find(type->name() + "." + name);
+    const auto other = kStoredAs.find(std::string(type->name()) + "." + name);
     Field field = type->FindFieldByName(other == kStoredAs.end() ? name : other->second);
     fields.push_back(field != nullptr ? field : type->FindFieldByName(name + "_ms"));
   }

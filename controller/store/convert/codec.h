@@ -104,7 +104,7 @@ void Read(Source from, T* value, DecodeErrors* errors) {
     const int number = static_cast<int>(from.Number());
     *value = number == 0 && kIfUnset<T>
                  ? kIfUnset<T>.value_or(T{})
-                 : store::FromProto<T>(number, from.field->name().c_str(), errors);
+                 : store::FromProto<T>(number, std::string(from.field->name()).c_str(), errors);
   } else if constexpr (std::is_scalar_v<T> || std::is_same_v<T, Millis>) {
     *value = static_cast<T>(from.Number());
   } else if constexpr (Optional<T>) {
@@ -148,7 +148,7 @@ void LoadField(Source from, T* value, DecodeErrors* errors) {
       } else if (from.index < std::ssize(*value)) {
         Read(from, value->data() + from.index, errors);
       } else {
-        errors->Add(from.field->name() + " has too many entries");
+        errors->Add(std::string(from.field->name()) + " has too many entries");
       }
     }
   } else {

@@ -103,7 +103,7 @@ std::vector<const MethodDescriptor*> AllMethods() {
 }
 
 std::string KeyOf(const MethodDescriptor& method) {
-  return method.service()->name() + "/" + method.name();
+  return std::string(method.service()->name()) + "/" + std::string(method.name());
 }
 
 // Sends the request and returns how it ended. A stream that should let the caller in is
@@ -114,8 +114,9 @@ grpc::Status Call(grpc::GenericStub& stub, const MethodDescriptor& method, const
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(10));
   if (!role.empty()) context.AddMetadata("test-role", role);
   grpc::CompletionQueue queue;
-  const auto call =
-      stub.PrepareCall(&context, "/" + method.service()->full_name() + "/" + method.name(), &queue);
+  const auto call = stub.PrepareCall(
+      &context, "/" + std::string(method.service()->full_name()) + "/" + std::string(method.name()),
+      &queue);
   const auto next = [&queue] {
     void* tag = nullptr;
     bool ok = false;

@@ -33,7 +33,7 @@ void Unset(const google::protobuf::Message& message, std::vector<std::string>* u
     const auto* field = descriptor->field(i);
     const bool set = field->is_repeated() ? reflection->FieldSize(message, field) > 0
                                           : reflection->HasField(message, field);
-    if (!set && field->real_containing_oneof() == nullptr) unset->push_back(field->full_name());
+    if (!set && field->real_containing_oneof() == nullptr) unset->emplace_back(field->full_name());
     if (!set || field->message_type() == nullptr || field->is_map()) continue;
     if (!field->is_repeated()) {
       Unset(reflection->GetMessage(message, field), unset);
