@@ -14,6 +14,21 @@ endif()
 option(DROVER_WERROR "Treat warnings as errors" ${checked_compiler})
 option(DROVER_BUILD_TESTS "Build the tests" ON)
 set(DROVER_SANITIZER "" CACHE STRING "Value for -fsanitize=, empty for none")
+option(DROVER_STATIC "Link Debian's static archives into the programs" OFF)
+option(DROVER_PACKAGING "Add the target `package`; needs DROVER_STATIC" OFF)
+option(DROVER_LAB_TESTS "Add the tests on real Docker Engines, which need root" OFF)
+option(DROVER_BROWSER_TESTS "Add the tests of the web UI in Chromium" OFF)
+option(DROVER_LINT_TESTS "Add the linters to the tests" OFF)
+if(DROVER_PACKAGING AND NOT DROVER_STATIC)
+  message(FATAL_ERROR "Packages contain statically linked programs. Add -DDROVER_STATIC=ON, or use `cmake --preset release`.")
+endif()
+if(DROVER_SANITIZER AND DROVER_STATIC)
+  message(FATAL_ERROR "A sanitizer cannot be linked statically. Use `cmake --preset asan` or `cmake --preset tsan`.")
+endif()
+
+if(NOT CMAKE_BUILD_TYPE AND NOT DROVER_SANITIZER)
+  set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Debug, Release, RelWithDebInfo or MinSizeRel" FORCE)
+endif()
 
 # Line tables are what a stack trace needs; full debug information costs a third of the build.
 # Most code waits for a disk or a network, and compiles a quarter faster at -O1. drover_optimize() names the rest.
@@ -23,8 +38,8 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1 -DNDEBUG")
 set(DROVER_FAST_COMPILE "$<IF:$<CXX_COMPILER_ID:GNU>,-Og;-Wno-maybe-uninitialized,-O0>")
 option(DROVER_FAST_REBUILD "Compile the modules with the flags of the tests (the preset module)" OFF)
 
-# Where CMAKE_UNITY_BUILD is on (the release preset), so many files of a room are compiled as one and read their headers
-# once. -Wshadow would compare names of different files there; the other presets have it.
+# A unity build reads the headers once for many files. It omits -Wshadow, which would compare names of different files.
+option(CMAKE_UNITY_BUILD "Compile several files of a module as one" ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 24)
 
 # Paths below the source folder are cached relative to it, so that a second clone finds everything.
@@ -43,6 +58,7 @@ target_compile_options(drover_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual
   $<$<BOOL:${DROVER_WERROR}>:-Werror> $<$<BOOL:${CMAKE_UNITY_BUILD}>:-Wno-shadow>)
 target_include_directories(drover_options INTERFACE ${PROJECT_SOURCE_DIR})
+target_link_libraries(drover_options INTERFACE drover_libraries)
 
 if(DROVER_SANITIZER)
   # By default UBSan prints its finding and continues, and the test passes.

@@ -1,60 +1,41 @@
-# Third-party libraries, chosen once per program and not per room: a room compiles against headers
-# in /usr/include, the program decides how they are linked.
-#   drover_shared_runtime    Debian's shared libraries: the tests
-#   drover_static_runtime    one file that runs on any Linux: the agent and the CLI
-#   drover_portable_runtime  takes only glibc, libgcc, libcurl, OpenSSL and zlib from the system: controller and web UI
+# How third-party libraries are linked. tests/lint/include_lint_test.cc says which module may use which.
+#   drover_libraries       what every module links
+#   drover_shared_runtime  what tests link, and the programs unless DROVER_STATIC is on
+
+add_library(drover_imported INTERFACE)
+target_link_libraries(drover_imported INTERFACE
+  gRPC::grpc++ protobuf::libprotobuf
+  absl::status absl::statusor absl::synchronization absl::time absl::strings $<TARGET_NAME_IF_EXISTS:absl::log_sink_registry>
+  $<TARGET_NAME_IF_EXISTS:absl::log_globals> $<TARGET_NAME_IF_EXISTS:absl::log_initialize>
+  SQLiteCpp SQLite3::SQLite3 yaml-cpp::yaml-cpp drover::xxhash drover::re2 ZLIB::ZLIB OpenSSL::SSL OpenSSL::Crypto
+  Boost::headers nlohmann_json::nlohmann_json Threads::Threads)
 
 add_library(drover_shared_runtime INTERFACE)
-target_link_libraries(drover_shared_runtime INTERFACE
-  gRPC::grpc++ protobuf::libprotobuf
-  absl::status absl::statusor absl::synchronization absl::time absl::strings
-  SQLiteCpp SQLite::SQLite3 yaml-cpp xxhash re2 z OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
+target_link_libraries(drover_shared_runtime INTERFACE drover_imported)
 
 add_library(drover_tsan_grpc OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/support/tsan_grpc.cc)
+target_link_libraries(drover_tsan_grpc PRIVATE drover_libraries)
 if(DROVER_SANITIZER STREQUAL thread)
   target_link_libraries(drover_shared_runtime INTERFACE drover_tsan_grpc $<TARGET_OBJECTS:drover_tsan_grpc>)
 endif()
 
-function(drover_find_archives result)
-  set(paths "")
-  foreach(name IN LISTS ARGN)
-    find_library(DROVER_lib${name}.a NAMES lib${name}.a REQUIRED)
-    list(APPEND paths ${DROVER_lib${name}.a})
+add_library(drover_libraries INTERFACE)
+if(DROVER_STATIC)
+  # Static programs and tests share the modules, so these get only the compiler settings.
+  foreach(property INTERFACE_COMPILE_DEFINITIONS INTERFACE_COMPILE_OPTIONS INTERFACE_INCLUDE_DIRECTORIES)
+    set_property(TARGET drover_libraries PROPERTY ${property} $<TARGET_PROPERTY:drover_imported,${property}>)
   endforeach()
-  set(${result} ${paths} PARENT_SCOPE)
-endfunction()
-
-drover_find_archives(static_paths grpc++ grpc gpr upb address_sorting protobuf re2 cares SQLiteCpp sqlite3 yaml-cpp xxhash)
-# Debian 13's libcrypto needs zstd.
-drover_find_archives(tls_archives ssl crypto z zstd)
-get_filename_component(library_folder ${DROVER_libgrpc.a} DIRECTORY)
-file(GLOB absl_archives ${library_folder}/libabsl_*.a)
-# These bring a main() or hooks of their own.
-list(FILTER absl_archives EXCLUDE REGEX "test|flags|leak|failure_signal|scoped_mock|random_internal_distribution_test")
-
-add_library(drover_static_runtime INTERFACE)
-target_link_libraries(drover_static_runtime INTERFACE
-  -static -Wl,--gc-sections -Wl,--start-group ${static_paths} ${absl_archives} -Wl,--end-group ${tls_archives})
-
-add_library(drover_portable_runtime INTERFACE)
-target_link_libraries(drover_portable_runtime INTERFACE
-  -static-libstdc++ -Wl,--gc-sections -Wl,--start-group ${static_paths} ${absl_archives} -Wl,--end-group
-  OpenSSL::SSL OpenSSL::Crypto z -Wl,--wrap=arc4random drover_glibc_compat $<TARGET_OBJECTS:drover_glibc_compat>)
-
-if(DROVER_SANITIZER)
-  set(DROVER_GRPC_REFLECTION gRPC::grpc++_reflection)
-else()
-  drover_find_archives(DROVER_GRPC_REFLECTION grpc++_reflection)
+  include(DroverStatic)
+  return()
 endif()
 
-# Debian's libcurl has symbol versions and RHEL's has none, which the loader reports at every start. This import library has
-# libcurl's name and symbols without versions. Only the linker reads it.
-execute_process(COMMAND ${CMAKE_NM} --dynamic --defined-only ${CURL_LIBRARIES} OUTPUT_VARIABLE curl_symbols
-                COMMAND_ERROR_IS_FATAL ANY)
-string(REGEX MATCHALL "curl_[a-z_]+" curl_symbols "${curl_symbols}")
-list(TRANSFORM curl_symbols REPLACE ".+" "void \\0(void) {}\n")
-list(JOIN curl_symbols "" curl_symbols)
-file(CONFIGURE OUTPUT curl_import.c CONTENT "${curl_symbols}")
-add_library(drover_curl_import SHARED ${PROJECT_BINARY_DIR}/curl_import.c)
-set_target_properties(drover_curl_import PROPERTIES OUTPUT_NAME curl SOVERSION 4 LIBRARY_OUTPUT_DIRECTORY curl_import)
-set(CMAKE_SKIP_RPATH ON)
+target_link_libraries(drover_libraries INTERFACE drover_imported)
+set(DROVER_GRPC_REFLECTION gRPC::grpc++_reflection)
+
+# Optional, for programs that make many small allocations. A sanitizer has its own allocator.
+find_library(DROVER_TCMALLOC_LIBRARY tcmalloc_minimal)
+if(DROVER_TCMALLOC_LIBRARY AND NOT DROVER_SANITIZER)
+  set(DROVER_TCMALLOC ${DROVER_TCMALLOC_LIBRARY})
+endif()
+
+option(CMAKE_INSTALL_RPATH_USE_LINK_PATH "Let installed programs find libraries outside the system's directories" ON)

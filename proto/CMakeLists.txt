@@ -4,6 +4,7 @@ function(drover_proto_library name)
   cmake_parse_arguments(ARG "GRPC" "" "PROTOS" ${ARGN})
   add_library(${name}_messages STATIC ${ARG_PROTOS})
   target_include_directories(${name}_messages SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
+  target_link_libraries(${name}_messages PUBLIC drover_libraries)
   protobuf_generate(TARGET ${name}_messages LANGUAGE cpp IMPORT_DIRS ${CMAKE_CURRENT_SOURCE_DIR} OUT_VAR generated)
   # protoc gives each file two static arrays of the same names, so a unity build renames them.
   set_target_properties(${name}_messages PROPERTIES UNITY_BUILD_UNIQUE_ID DROVER_FILE_ID UNITY_BUILD_CODE_BEFORE_INCLUDE [[
@@ -12,6 +13,10 @@ function(drover_proto_library name)
 #define DROVER_RENAME(name, id) DROVER_PASTE(name, id)
 #define schemas DROVER_RENAME(schemas_, DROVER_FILE_ID)
 #define file_default_instances DROVER_RENAME(instances_, DROVER_FILE_ID)]])
+  # Later versions have other such names.
+  if(Protobuf_VERSION VERSION_GREATER_EQUAL 3.22)
+    set_target_properties(${name}_messages PROPERTIES UNITY_BUILD OFF)
+  endif()
   if(ARG_GRPC)
     add_library(${name} STATIC ${ARG_PROTOS})
     target_link_libraries(${name} PUBLIC ${name}_messages)

@@ -1,5 +1,3 @@
-find_package(ZLIB REQUIRED)
-
 drover_room(drover_web_server SOURCES server/http.cc server/pages.cc server/server.cc
   DEPENDS drover_base ZLIB::ZLIB)
 drover_room(drover_web_bridge

@@ -35,4 +35,5 @@ drover_room(drover_store
     vitals.cc
   DEPENDS drover_campaign drover_rollout drover_base
   PRIVATE_DEPENDS drover_crypto drover_store_proto ${CMAKE_DL_LIBS})
+target_include_directories(drover_store SYSTEM PUBLIC ${DROVER_LIBPQ_INCLUDE_DIR})
 drover_optimize(drover_store)

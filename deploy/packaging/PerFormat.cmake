@@ -4,6 +4,7 @@ set(CPACK_PACKAGE_FILE_NAME drover-${CPACK_PACKAGE_VERSION}-linux-${CPACK_DEBIAN
 
 if(CPACK_GENERATOR STREQUAL "TGZ")
   set(CPACK_INSTALL_CMAKE_PROJECTS "${CPACK_DROVER_BUILD};drover;archive;/")
+  set(ENV{DROVER_ARCHIVE_PREFIX} /usr/local) # for InstallServices.cmake
 elseif(CPACK_GENERATOR STREQUAL "DEB")
   # Minimum versions come from the symbols. dpkg-shlibdeps would give names and versions that fit only the build system.
   foreach(component controller web)

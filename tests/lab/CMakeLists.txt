@@ -2,20 +2,20 @@
 # lab and its clusters live on between them (lab_fixture.h), and `lab_down` at the end takes them away.
 #   label lab      the quick set
 #   label lab-all  the rest
-add_test(NAME lab_unit COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lab_unit_test.py)
+add_test(NAME lab_unit COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/lab_unit_test.py)
 set_tests_properties(lab_unit PROPERTIES LABELS unit TIMEOUT 60)
 
 add_test(NAME lab_down COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lab down)
 set_tests_properties(lab_down PROPERTIES LABELS "lab;lab-all" FIXTURES_CLEANUP lab RUN_SERIAL TRUE TIMEOUT 300)
 
-add_test(NAME lab_scenario_unit COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/scenario_unit_test.py)
-add_test(NAME lab_walk_unit COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/walk_unit_test.py)
-add_test(NAME lab_load_tls_unit COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/load_tls_test.py)
+add_test(NAME lab_scenario_unit COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/scenario_unit_test.py)
+add_test(NAME lab_walk_unit COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/walk_unit_test.py)
+add_test(NAME lab_load_tls_unit COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/load_tls_test.py)
 set_tests_properties(lab_scenario_unit lab_walk_unit lab_load_tls_unit PROPERTIES LABELS unit TIMEOUT 60)
 
 # drover_lab_script(NAME LABEL SCRIPT ARGUMENTS...): a lab case in Python.
 function(drover_lab_script name label script)
-  add_test(NAME ${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1800 RUN_SERIAL TRUE FIXTURES_REQUIRED lab
                                           SKIP_RETURN_CODE 77)
 endfunction()

@@ -4,8 +4,8 @@ drover_test(drover_proto_lint_test lint
   DEPENDS drover_agent_proto drover_control_proto drover_store_proto)
 drover_test(drover_tree_lint_test lint
   SOURCES docs_lint_test.cc include_lint_test.cc tree.cc tree_lint_test.cc unity_lint_test.cc)
-add_test(NAME test_script COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_script_test.py)
-add_test(NAME manual COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py)
+add_test(NAME test_script COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_script_test.py)
+add_test(NAME manual COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py)
 set_tests_properties(test_script manual PROPERTIES LABELS lint TIMEOUT 120)
 # The layout of --help depends on the version of CLI11; the page has that of Debian 12.
 if(CLI11_VERSION VERSION_LESS 2.2)
@@ -16,7 +16,7 @@ endif()
 # These need the tools of `scripts/setup lint`.
 add_test(NAME lint_new_files COMMAND ${PROJECT_SOURCE_DIR}/scripts/lint --build ${PROJECT_BINARY_DIR})
 set_tests_properties(lint_new_files PROPERTIES LABELS lint TIMEOUT 1800 RUN_SERIAL TRUE)
-add_test(NAME lint_script COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lint_script_test.py)
+add_test(NAME lint_script COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/lint_script_test.py)
 add_test(NAME prometheus_rules COMMAND promtool test rules drover.rules.test.yml
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/prometheus)
 set_tests_properties(lint_script prometheus_rules PROPERTIES LABELS lint TIMEOUT 300)

@@ -8,7 +8,7 @@ if(NOT DROVER_SANITIZER)
   add_test(NAME packages_build COMMAND flock ${PROJECT_BINARY_DIR}/.lock ninja -C ${PROJECT_BINARY_DIR} package)
   set_tests_properties(packages_build PROPERTIES LABELS lab-all RUN_SERIAL TRUE FIXTURES_SETUP packages TIMEOUT 900)
   foreach(suite ClusterTest HostsTest)
-    add_test(NAME lab_host_add_${suite} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/host_add_test.py ${PROJECT_BINARY_DIR} ${suite})
+    add_test(NAME lab_host_add_${suite} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/host_add_test.py ${PROJECT_BINARY_DIR} ${suite})
     set_tests_properties(lab_host_add_${suite} PROPERTIES LABELS lab-all RUN_SERIAL TRUE FIXTURES_REQUIRED "lab;packages"
                          SKIP_RETURN_CODE 77 TIMEOUT 1800 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lab)
   endforeach()

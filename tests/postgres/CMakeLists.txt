@@ -6,8 +6,8 @@ target_link_libraries(drover_postgres_test PRIVATE drover_options drover_lifecyc
   drover_build_version GTest::gmock GTest::gtest_main)
 
 add_test(NAME postgres_store
-  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/server.py $<TARGET_FILE:drover_postgres_test>)
-add_test(NAME postgres_programs COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${PROJECT_BINARY_DIR}/bin)
-add_test(NAME postgres_takeover COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py ${PROJECT_BINARY_DIR}/bin)
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/server.py $<TARGET_FILE:drover_postgres_test>)
+add_test(NAME postgres_programs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${PROJECT_BINARY_DIR}/bin)
+add_test(NAME postgres_takeover COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py ${PROJECT_BINARY_DIR}/bin)
 set_tests_properties(postgres_store PROPERTIES LABELS contract TIMEOUT 600)
 set_tests_properties(postgres_programs postgres_takeover PROPERTIES LABELS unit TIMEOUT 600)

@@ -28,5 +28,5 @@ endif()
 target_compile_definitions(drover_simulation_test PRIVATE DROVER_SEEDS_PER_CASE=${seeds_per_case})
 
 # Each break of mutations.json still fits the code that it breaks.
-add_test(NAME mutations_fit COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/scripts/mutate --check)
+add_test(NAME mutations_fit COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/mutate --check)
 set_tests_properties(mutations_fit PROPERTIES LABELS lint TIMEOUT 60)

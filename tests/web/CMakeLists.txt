@@ -1,7 +1,7 @@
 # The page in headless Chromium, served by drover-web, with a mock fleet.
 # Where Chromium or another of their tools is not installed they are skipped and say so.
 function(drover_page_test name label script)
-  add_test(NAME web_${name} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py)
+  add_test(NAME web_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py)
   set_tests_properties(web_${name} PROPERTIES LABELS ${label} TIMEOUT 300 SKIP_RETURN_CODE 77 RESOURCE_LOCK browser)
 endfunction()
 
@@ -20,7 +20,7 @@ endif()
 
 # The page before the lab's fleet.
 if(TARGET drover-web)
-  add_test(NAME web_lab COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lab_test.py)
+  add_test(NAME web_lab COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/lab_test.py)
   set_tests_properties(web_lab PROPERTIES LABELS lab-all TIMEOUT 900 SKIP_RETURN_CODE 77 RUN_SERIAL TRUE
                        FIXTURES_REQUIRED lab ENVIRONMENT "DROVER_BIN=$<TARGET_FILE_DIR:drover-web>")
 endif()

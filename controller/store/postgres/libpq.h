@@ -2,7 +2,7 @@
 #ifndef DROVER_CONTROLLER_STORE_POSTGRES_LIBPQ_H_
 #define DROVER_CONTROLLER_STORE_POSTGRES_LIBPQ_H_
 
-#include <postgresql/libpq-fe.h>
+#include <libpq-fe.h>
 
 #include "common/base/status.h"
 
