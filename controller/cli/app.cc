@@ -75,7 +75,8 @@ Exit PrintCompletion(Session& session, const LocalArgs& args) {
 void OnRunLocally(ArgParser* sub, Command& selected, const std::shared_ptr<LocalArgs>& args,
                   Exit (*run)(Session&, const LocalArgs&)) {
   sub->callback([&selected, args, run] {
-    selected = {[args, run](Session& session) { return run(session, *args); }, /*local=*/true};
+    selected.run = [args, run](Session& session) { return run(session, *args); };
+    selected.local = true;
   });
 }
 
@@ -190,7 +191,7 @@ std::unique_ptr<ArgParser> MakeApp(GlobalOptions& options, Command& selected,
   app->set_version_flag("--version", "drover " + version);
   AddGlobals(*app, options);
   AddCommands(*app, selected);
-  local::AddOptions(*app, options);
+  local::AddOptions(*app, options, selected.needs);
   AcceptYesEverywhere(*app);
   GroupOptions(*app);
   AddExamples(*app, "drover");
@@ -258,7 +259,8 @@ Exit Run(const std::vector<std::string>& arguments, Environment& env) {
   const Status out_file = CheckOutFile(arguments);
   if (!out_file.ok()) return offline.Fail(out_file);
   if (selected.local) return selected.run(offline);
-  if (const auto exit = local::RunIfLocal(env, options, *app, arguments, selected.run))
+  if (const auto exit =
+          local::RunIfLocal(env, options, *app, selected.needs, arguments, selected.run))
     return *exit;
   const StatusOr<Target> target = ChooseTarget(options, env.variable);
   if (!target.ok()) return offline.Fail(target.status());

@@ -298,6 +298,7 @@ void AddClusters(ArgParser& app, Command& selected) {
   sub = group->add_subcommand("ls", "List clusters");
   AddSelector(sub, args->choice.selector);
   OnRun(sub, selected, args, &List);
+  Declare(sub, selected, {.login = local::LoginTo::kNamedOrAll});
   sub = group->add_subcommand("show", "Show a cluster and its nodes");
   AddName(sub, "name", args->name, "CLUSTER", "Cluster name");
   OnRun(sub, selected, args, &ShowOne);
@@ -310,10 +311,12 @@ void AddClusters(ArgParser& app, Command& selected) {
   sub->add_flag("--list", args->list, "List the available checks instead of running them");
   AddHow(sub, *args);
   OnRun(sub, selected, args, &Check);
+  Declare(sub, selected, {.path = local::PathUse::kProject, .login = local::LoginTo::kNamedOrAll});
   sub = group->add_subcommand("remove", "Unregister a cluster without stopping it");
   AddName(sub, "name", args->name, "CLUSTER", "Cluster name");
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Remove);
+  Declare(sub, selected, {.login = local::LoginTo::kNever});
   AddAdopt(*group, selected);
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/args/arg_parser.h"
+#include "controller/cli/local/needs.h"
 #include "controller/cli/session.h"
 
 namespace drover::cli {
@@ -18,7 +19,14 @@ struct Command {
   std::function<Exit(Session&)> run;
   // Needs no controller.
   bool local = false;
+  // Of all commands, since they decide which options each one has.
+  local::NeedsByCommand needs = {};
 };
+
+// Says what single-host mode must do for `sub`.
+inline void Declare(const ArgParser* sub, Command& selected, const local::Needs& needs) {
+  selected.needs[sub] = needs;
+}
 
 // Of a command without options of its own.
 struct NoArgs {};

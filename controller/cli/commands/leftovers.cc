@@ -143,6 +143,7 @@ void AddLeftovers(ArgParser& app, Command& selected) {
     if (group->ParsedSubcommand() != nullptr) return;
     selected.run = [args](Session& session) { return List(session, *args); };
   });
+  Declare(group, selected, {.login = local::LoginTo::kNamedOrAll});
   args = std::make_shared<LeftoverArgs>();
   ArgParser* sub =
       group->add_subcommand("remove", "Remove a volume backup or retained data from a host");
@@ -155,6 +156,7 @@ void AddLeftovers(ArgParser& app, Command& selected) {
       ->type_name("KIND");
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Remove);
+  Declare(sub, selected, {.login = local::LoginTo::kNamedOrAll});
 }
 
 }  // namespace drover::cli

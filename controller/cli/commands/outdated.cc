@@ -82,6 +82,7 @@ void AddOutdated(ArgParser& app, Command& selected) {
   AddName(sub, "name", args->cluster, "CLUSTER", "Only this cluster")->required(false);
   AddSelector(sub, args->choice.selector);
   OnRun(sub, selected, args, &ListOutdated);
+  Declare(sub, selected, {.path = local::PathUse::kProject, .login = local::LoginTo::kNamedOrAll});
 }
 
 }  // namespace drover::cli

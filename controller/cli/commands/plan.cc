@@ -350,6 +350,7 @@ void AddPlans(ArgParser& app, Command& selected) {
   AddChoice(sub, args->choice);
   sub->add_option("-o,--out", args->out, "Write the plan to this file")->type_name("FILE");
   OnRun(sub, selected, args, &MakePlan);
+  Declare(sub, selected, {.path = local::PathUse::kProject, .login = local::LoginTo::kNamedOrAll});
 
   args = std::make_shared<PlanArgs>();
   sub = app.add_subcommand("apply", "Start a plan and watch it");
@@ -381,6 +382,10 @@ void AddPlans(ArgParser& app, Command& selected) {
   AddStart(sub, *several);
   AddUnattended(sub, *several);
   OnRun(sub, selected, several, &Roll);
+  Declare(sub, selected,
+          {.path = local::PathUse::kProject,
+           .down = local::WhenDown::kStart,
+           .login = local::LoginTo::kNamedOrAll});
 
   several = std::make_shared<SeveralArgs>();
   several->kind = v1::ROLLOUT_KIND_RESTART;
@@ -402,6 +407,7 @@ void AddPlans(ArgParser& app, Command& selected) {
   AddDowntime(sub, *several);
   AddStart(sub, *several);
   OnRun(sub, selected, several, &Roll);
+  Declare(sub, selected, {.path = local::PathUse::kProject, .login = local::LoginTo::kNamedOrAll});
 }
 
 void AddAdopt(ArgParser& clusters, Command& selected) {

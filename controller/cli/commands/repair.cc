@@ -184,6 +184,7 @@ void AddRepair(ArgParser& app, Command& selected) {
   sub->add_flag("--plan", args->plan_only, "Only diagnose");
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Repair);
+  Declare(sub, selected, {.path = local::PathUse::kProject, .down = local::WhenDown::kRepair});
 }
 
 }  // namespace drover::cli

@@ -63,6 +63,7 @@ void AddRollBack(ArgParser& app, Command& selected) {
   AddName(sub, "name", args->id, "CLUSTER", "Cluster name");
   AddRollBackOptions(sub, *args);
   OnRun(sub, selected, args, &RollBackLastUpgrade);
+  Declare(sub, selected, {.path = local::PathUse::kHistory});
 }
 
 }  // namespace drover::cli

@@ -242,6 +242,7 @@ void AddRevert(ArgParser* group, Command& selected) {
   AddName(sub, "id", args->id, "ROLLOUT", "Rollback ID, ID prefix or cluster name");
   AddRollBackOptions(sub, *args);
   OnRun(sub, selected, args, &RollBack);
+  Declare(sub, selected, {.login = local::LoginTo::kRollout});
 }
 
 void AddNow(ArgParser* sub, RolloutArgs& args) {
@@ -328,6 +329,7 @@ void AddRollouts(ArgParser& app, Command& selected) {
           "ID, ID prefix or cluster name of the rollout to roll back");
   AddRollBackOptions(sub, *back);
   OnRun(sub, selected, back, &RollBack);
+  Declare(sub, selected, {.login = local::LoginTo::kRollout});
   AddRevert(group, selected);
 }
 

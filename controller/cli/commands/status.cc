@@ -143,6 +143,7 @@ void AddStatus(ArgParser& app, Command& selected) {
   const auto of_status = std::make_shared<StatusArgs>();
   AddName(sub, "name", of_status->cluster, "CLUSTER", "List only this cluster")->required(false);
   OnRun(sub, selected, of_status, &RunStatus);
+  Declare(sub, selected, {.path = local::PathUse::kHistory, .login = local::LoginTo::kNamedOrAll});
   const auto args = std::make_shared<DismissArgs>();
   sub =
       app.add_subcommand("dismiss", "Accept a problem that status lists, such as a failed rollout");

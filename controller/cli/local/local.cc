@@ -32,13 +32,21 @@ namespace {
 constexpr Millis kNodeStartPatience{180'000};
 constexpr Millis kNodeStartPoll{1'000};
 
+Needs NeedsOf(const ArgParser* command, const NeedsByCommand& needs) {
+  return needs.contains(command) ? needs.at(command) : Needs();
+}
+
 // The parsed command, such as `cluster check`.
 class Invocation {
  public:
-  explicit Invocation(const ArgParser& app)
-      : command_(&app.Innermost()), is_top_level_(app.ParsedSubcommand() == command_) {}
+  Invocation(const ArgParser& app, const NeedsByCommand& needs)
+      : command_(&app.Innermost()), needs_(NeedsOf(command_, needs)) {
+    for (const ArgParser* at = app.ParsedSubcommand(); at != nullptr; at = at->ParsedSubcommand())
+      words_.push_back(at->get_name());
+  }
 
-  const std::string& name() const { return command_->get_name(); }
+  const Needs& needs() const { return needs_; }
+  std::string Words() const { return Joined(words_, " "); }
   bool Has(const std::string& option) const { return Find(option) != nullptr; }
   std::string Value(const std::string& option) const {
     return Has(option) ? Find(option)->LastValue() : "";
@@ -54,22 +62,20 @@ class Invocation {
     return "";
   }
 
-  // These work on a cluster that Drover knows, whether or not its nodes run.
-  bool UsesHistory() const { return is_top_level_ && (name() == "status" || name() == "rollback"); }
+  bool UsesHistory() const { return needs_.path == PathUse::kHistory; }
   // A timer must not start a project that its owner has stopped.
   bool StartsNodes(const Inspection& inspection) const {
     const bool is_scheduled =
         Has("--unattended") || (Has("--yes") && IsVersionRange(Value("--to")));
-    return name() == "upgrade" && !is_scheduled && !Has("--from-files") &&
+    return needs_.down == WhenDown::kStart && !is_scheduled && !Has("--from-files") &&
            inspection.AllAreDown() &&
            std::ranges::none_of(inspection.nodes, &InspectedNode::failed);
   }
   bool Repairs(const Inspection& inspection) const {
-    return (name() == "repair" && !inspection.nodes.empty()) || StartsNodes(inspection);
+    return (needs_.down == WhenDown::kRepair && !inspection.nodes.empty()) ||
+           StartsNodes(inspection);
   }
-  bool TakesPath() const {
-    return command_->get_option("--cluster-file") != nullptr || UsesHistory();
-  }
+  bool TakesPath() const { return needs_.path != PathUse::kNone; }
 
   // Empty unless a path stands in place of the cluster's name, which cannot look like one.
   std::string Path() const {
@@ -88,7 +94,8 @@ class Invocation {
   }
 
   const ArgParser* command_;
-  bool is_top_level_;
+  Needs needs_;
+  std::vector<std::string> words_;
 };
 
 Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
@@ -133,8 +140,7 @@ Status CheckNotInFleet(const Environment& env, const Invocation& command) {
   };
   std::string instead = "run the command without --local";
   if (!command.Path().empty()) {
-    instead = std::string("run: drover ") + (command.name() == "check" ? "cluster " : "") +
-              command.name() + " CLUSTER" +
+    instead = "run: drover " + command.Words() + " CLUSTER" +
               (command.Has("--to") ? " --to " + command.Value("--to") : "");
   }
   return FailedPrecondition("this host belongs to a fleet, as " + field("host_name") +
@@ -146,9 +152,8 @@ Status CheckNotInFleet(const Environment& env, const Invocation& command) {
 std::string ClusterOfCommand(Session& session, const Invocation& command) {
   using Rollouts = v1::RolloutService::Stub;
   if (const std::string id = command.Positional("ROLLOUT"); !id.empty()) {
-    // Other commands need no password, or concern an open rollout, which still has it.
     const bool given = !session.options().password_file.empty() || !session.options().user.empty();
-    if (command.name() != "rollback" && command.name() != "revert" && !given) return "";
+    if (command.needs().login != LoginTo::kRollout && !given) return "";
     v1::GetRolloutRequest request;
     request.set_id(id);
     const auto response = Ask(session.connection().rollouts(), &Rollouts::GetRollout, request);
@@ -162,7 +167,7 @@ std::string ClusterOfCommand(Session& session, const Invocation& command) {
     const auto response = Ask(session.connection().rollouts(), &Rollouts::GetPlan, request);
     return response.ok() ? response->plan().cluster() : "";
   }
-  return command.name() == "remove" ? "" : command.Positional("CLUSTER");
+  return command.needs().login == LoginTo::kNever ? "" : command.Positional("CLUSTER");
 }
 
 // Commands that ask every cluster. They run even without a password.
@@ -174,10 +179,11 @@ void LogInToAll(Session& session, const std::vector<ClusterFile>& registered) {
 }
 
 StatusOr<std::optional<ClusterFile>> PrepareNamedCluster(Session& session,
-                                                         const Invocation& command, bool asks_all) {
+                                                         const Invocation& command) {
   DROVER_ASSIGN_OR_RETURN(const std::vector<ClusterFile> registered, RegisteredClusters(session));
   const std::string name = ClusterOfCommand(session, command);
-  if (name.empty() && asks_all) LogInToAll(session, registered);
+  if (name.empty() && command.needs().login == LoginTo::kNamedOrAll)
+    LogInToAll(session, registered);
   const auto file = std::ranges::find(registered, name, &ClusterFile::name);
   // The command itself reports an unknown name.
   if (file == registered.end()) return std::optional<ClusterFile>();
@@ -262,9 +268,8 @@ StatusOr<Inspection> CheckHost(Environment& env, const GlobalOptions& options,
   return inspection;
 }
 
-StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const ArgParser& app,
+StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const Invocation& command,
                           Mode& mode, const std::function<Exit(Session&)>& run, bool* is_down) {
-  const Invocation command(app);
   const std::string path = command.Path();
   DROVER_ASSIGN_OR_RETURN(const ProcessVariables variables, ChildVariables(env, mode.state));
   DROVER_ASSIGN_OR_RETURN(const Inspection inspection,
@@ -284,11 +289,8 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   if (const std::string config = DescribeDockerConfig(env, variables); !config.empty())
     session.Say(config, Tone::kDim);
   if (owners_policy && !path.empty()) session.Say("host policy " + *owners_policy, Tone::kDim);
-  const std::string& group = app.ParsedSubcommand()->get_name();
-  const bool asks_all = group == "status" || group == "leftovers" ||
-                        (group == "cluster" && command.name() == "ls") || command.TakesPath();
   DROVER_ASSIGN_OR_RETURN(const std::optional<ClusterFile> file,
-                          path.empty() ? PrepareNamedCluster(session, command, asks_all)
+                          path.empty() ? PrepareNamedCluster(session, command)
                                        : PrepareProject(session, command, inspection));
   if (file) {
     DROVER_RETURN_IF_ERROR(GrantCluster(session, *file, command.Value("--image")));
@@ -306,9 +308,28 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   return run(session);
 }
 
+void AddPathOptions(ArgParser& command, GlobalOptions& options, const NeedsByCommand& needs) {
+  for (ArgParser* sub : command.Subcommands()) AddPathOptions(*sub, options, needs);
+  const PathUse use = NeedsOf(&command, needs).path;
+  if (use == PathUse::kNone) return;
+  command.get_option("name")->description(
+      "Cluster name, or the path of a Compose project on this host, such as .");
+  ArgOption* const cluster =
+      command
+          .add_option("--cluster", options.cluster,
+                      "With a path: the cluster or one of its services, if several run there")
+          ->type_name("NAME");
+  if (use != PathUse::kProject) return;
+  command
+      .add_option("--cluster-file", options.cluster_file,
+                  "With a path: use this cluster file instead of generating one")
+      ->type_name("FILE")
+      ->excludes(cluster);
+}
+
 }  // namespace
 
-void AddOptions(ArgParser& app, GlobalOptions& options) {
+void AddOptions(ArgParser& app, GlobalOptions& options, const NeedsByCommand& needs) {
   app.add_flag("--local", options.local,
                "Single-host mode: use this host's own controller, and start it if needed");
   app.add_option("--user", options.user, "OpenSearch user, in single-host mode (default admin)")
@@ -316,31 +337,14 @@ void AddOptions(ArgParser& app, GlobalOptions& options) {
   app.add_option("--password-file", options.password_file,
                  "File with that user's password; - is standard input")
       ->type_name("FILE");
-  for (ArgParser* command :
-       {app.get_subcommand("upgrade"), app.get_subcommand("plan"), app.get_subcommand("restart"),
-        app.get_subcommand("cluster")->get_subcommand("check"), app.get_subcommand("rollback"),
-        app.get_subcommand("status"), app.get_subcommand("outdated"),
-        app.get_subcommand("repair")}) {
-    command->get_option("name")->description(
-        "Cluster name, or the path of a Compose project on this host, such as .");
-    ArgOption* const cluster =
-        command
-            ->add_option("--cluster", options.cluster,
-                         "With a path: the cluster or one of its services, if several run there")
-            ->type_name("NAME");
-    if (command->get_name() == "rollback" || command->get_name() == "status") continue;
-    command
-        ->add_option("--cluster-file", options.cluster_file,
-                     "With a path: use this cluster file instead of generating one")
-        ->type_name("FILE")
-        ->excludes(cluster);
-  }
+  AddPathOptions(app, options, needs);
 }
 
 std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, const ArgParser& app,
+                               const NeedsByCommand& needs,
                                const std::vector<std::string>& arguments,
                                const std::function<Exit(Session&)>& run) {
-  const Invocation command(app);
+  const Invocation command(app, needs);
   Session plain(env, options, nullptr);
   if (command.Path().empty() && !(options.cluster.empty() && options.cluster_file.empty())) {
     return plain.Fail("--cluster and --cluster-file need the path of a project, such as .");
@@ -372,7 +376,7 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
                        "accept the downtime when asked, or add --accept-downtime");
   }
   bool is_down = false;
-  const StatusOr<Exit> exit = RunLocally(env, options, app, mode, run, &is_down);
+  const StatusOr<Exit> exit = RunLocally(env, options, command, mode, run, &is_down);
   if (exit.ok()) return *exit;
   Session session(env, options, nullptr, &mode);
   if (!command.Has("--unattended")) return session.Fail(exit.status());

@@ -1,0 +1,45 @@
+// What single-host mode must do before a command runs. Each command declares its own.
+#ifndef DROVER_CONTROLLER_CLI_LOCAL_NEEDS_H_
+#define DROVER_CONTROLLER_CLI_LOCAL_NEEDS_H_
+
+#include <cstdint>
+#include <map>
+
+#include "common/args/arg_parser.h"
+
+namespace drover::cli::local {
+
+// What a path means in place of the cluster's name, the positional argument "name".
+enum class PathUse : uint8_t {
+  kNone,     // it is refused
+  kHistory,  // a cluster that Drover knows, whether or not its nodes run; adds --cluster
+  kProject,  // the project as it runs now; adds --cluster and --cluster-file
+};
+
+// What happens if the nodes at that path are down.
+enum class WhenDown : uint8_t {
+  kRefuse,
+  kStart,   // they are started first, unless they have failed or a timer runs the command
+  kRepair,  // the command handles them
+};
+
+// Which clusters need their password if no path is given.
+enum class LoginTo : uint8_t {
+  kNamed,       // that of the CLUSTER or PLAN argument; an open rollout still has its password
+  kNamedOrAll,  // all of them if the command names none
+  kRollout,     // that of the ROLLOUT argument, which may have finished
+  kNever,
+};
+
+struct Needs {
+  PathUse path = PathUse::kNone;
+  WhenDown down = WhenDown::kRefuse;
+  LoginTo login = LoginTo::kNamed;
+};
+
+// A command that is not listed has the defaults.
+using NeedsByCommand = std::map<const ArgParser*, Needs>;
+
+}  // namespace drover::cli::local
+
+#endif  // DROVER_CONTROLLER_CLI_LOCAL_NEEDS_H_
