@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "agent/docker/image_reference.h"
+#include "common/base/words.h"
 #include "common/yaml/yaml_file.h"
 
 namespace drover::agent {
@@ -27,12 +28,6 @@ std::string Shown(const YAML::Node& node) {
   if (node.IsSequence()) return "a list";
   if (node.IsMap()) return "a map";
   return "nothing";
-}
-
-std::string Join(const std::vector<std::string>& words) {
-  std::string result;
-  for (const std::string& word : words) result += (result.empty() ? "" : ", ") + word;
-  return result;
 }
 
 bool IsPattern(const std::string& text) {
@@ -78,7 +73,7 @@ class Policy::Value {
   }
 
   StatusOr<std::vector<std::string>> Verbs() const {
-    const std::string known = Join(PolicyVerbs());
+    const std::string known = Joined(PolicyVerbs(), ", ");
     if (node_.IsScalar() && node_.Scalar() == "all") return PolicyVerbs();
     DROVER_ASSIGN_OR_RETURN(
         std::vector<std::string> verbs,
@@ -209,7 +204,7 @@ Status Policy::AllowsTunnel(uint32_t port) const {
   std::vector<std::string> wanted = reach_;
   wanted.push_back(number);
   return Deny("The host's policy does not allow connections to container port " + number +
-              "; set reach: [" + Join(wanted) + "] in " + path_);
+              "; set reach: [" + Joined(wanted, ", ") + "] in " + path_);
 }
 
 Status Policy::AllowsStopTime(Millis timeout) const {
@@ -243,17 +238,17 @@ std::vector<std::string> Policy::ResolvedRoots() const {
 std::vector<std::string> Policy::Summary() const {
   if (!nothing_because_.empty()) return {nothing_because_};
   const auto shown = [](const std::vector<std::string>& words) {
-    return words.empty() ? std::string("none") : Join(words);
+    return words.empty() ? std::string("none") : Joined(words, ", ");
   };
   std::vector<std::string> lines = {"project roots: " + shown(project_roots_),
                                     "images: " + shown(images_),
                                     "verbs: " + shown({verbs_.begin(), verbs_.end()}),
                                     "longest stop: " + FormatDuration(max_stop_time_)};
-  if (!reach_.empty()) lines.push_back("reach: " + Join(reach_));
+  if (!reach_.empty()) lines.push_back("reach: " + Joined(reach_, ", "));
   for (const auto& [title, hooks] : {std::pair("hooks: ", &hooks_), {"actions: ", &actions_}}) {
     std::vector<std::string> names;
     for (const auto& [name, hook] : *hooks) names.push_back(name);
-    if (!names.empty()) lines.push_back(title + Join(names));
+    if (!names.empty()) lines.push_back(title + Joined(names, ", "));
   }
   return lines;
 }

@@ -3,6 +3,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "common/rpc/identity_file.h"
 #include "common/yaml/yaml_file.h"
 #include "controller/cli/render/text.h"
@@ -74,7 +75,7 @@ StatusOr<Target> ByName(const Contexts& contexts, const std::string& name,
   for (const auto& [known, target] : contexts.targets) names.push_back(known);
   return InvalidArgument(
       "no context `" + name + "` in " + path + "; " +
-      (names.empty() ? "it defines no contexts" : "it has " + Join(names, ", ")));
+      (names.empty() ? "it defines no contexts" : "it has " + Joined(names, ", ")));
 }
 
 StatusOr<Contexts> LoadContexts(const std::string& path) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/text.h"
@@ -38,7 +39,7 @@ Lines DetailLines(const v1::ErrorDetail& detail, const View& view) {
   if (!detail.hosts().empty()) {
     AppendWrapped(
         out,
-        "hosts not reachable: " + Join({detail.hosts().begin(), detail.hosts().end()}, ", ") +
+        "hosts not reachable: " + Joined({detail.hosts().begin(), detail.hosts().end()}, ", ") +
             "; check them with: drover host ls",
         0, Tone::kPlain, view);
   }

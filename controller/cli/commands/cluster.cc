@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "controller/cli/answers.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/plan_args.h"
@@ -126,7 +127,7 @@ std::string Names(const v1::DiscoverClustersResponse& response) {
     if (names.size() < kMostNames) names.push_back(cluster.name());
   }
   const int others = response.clusters_size() - static_cast<int>(names.size());
-  return Join(names, ", ") + (others > 0 ? " and " + std::to_string(others) + " more" : "");
+  return Joined(names, ", ") + (others > 0 ? " and " + std::to_string(others) + " more" : "");
 }
 
 // The sentences about what was left out that have `name` in them as a word.
@@ -147,7 +148,7 @@ std::string CauseOf(const v1::DiscoverClustersResponse& response, const std::str
       break;
     }
   }
-  return Join(causes, "\n");
+  return Joined(causes, "\n");
 }
 
 // Why there is no file to show.

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/base/files.h"
+#include "common/base/words.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/render/listings.h"
@@ -94,7 +95,7 @@ class FileSet {
       if (!files_.contains(cluster.name())) unlisted_.push_back(cluster.name());
     }
     if (unlisted_.empty() || args_.dry_run ||
-        session_.Confirm("Unregister " + Sanitize(Join(unlisted_, ", ")) +
+        session_.Confirm("Unregister " + Sanitize(Joined(unlisted_, ", ")) +
                              ", which no file defines? Nothing is stopped or deleted.",
                          args_.yes)) {
       return Exit::kOk;

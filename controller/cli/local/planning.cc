@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/version_range.h"
+#include "common/base/words.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
@@ -181,7 +182,7 @@ void ExplainImpact(Session& session, const v1::Plan& plan) {
         Tone::kWarn);
     const StatusOr<v1::Host> host = GetLocalHost(session.connection());
     if (const auto others = OtherServices(host.value_or(v1::Host()), plan); !others.empty()) {
-      add("these services keep running, but cannot reach it meanwhile: " + Join(others, ", "),
+      add("these services keep running, but cannot reach it meanwhile: " + Joined(others, ", "),
           Tone::kWarn);
     }
   }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include <set>
+#include "common/base/words.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -80,8 +81,8 @@ void AppendNotChecked(Lines& out, const Checks& checks, const View& view) {
     }
     const bool alone = view.verbose || ids.size() == 1;
     AppendWrapped(out,
-                  "not checked " + (alone ? check.id() + " " + check.title() : Join(ids, ", ")), 2,
-                  Tone::kWarn, view);
+                  "not checked " + (alone ? check.id() + " " + check.title() : Joined(ids, ", ")),
+                  2, Tone::kWarn, view);
     AppendWrapped(out, check.evidence(), kTextColumn, Tone::kDim, view);
     if (check.remedy().empty()) continue;
     AppendWrapped(out, "remedy: " + check.remedy(), kTextColumn + 2, Tone::kPlain, view);

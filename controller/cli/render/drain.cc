@@ -1,5 +1,6 @@
 #include "controller/cli/render/drain.h"
 
+#include "common/base/words.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
 
@@ -23,14 +24,14 @@ Line DrainBadge(const v1::Drain& drain) {
 }
 
 std::string DescribeDrain(const v1::Drain& drain, const View& view) {
-  std::string text = "holds " + Join({drain.clusters().begin(), drain.clusters().end()}, ", ") +
+  std::string text = "holds " + Joined({drain.clusters().begin(), drain.clusters().end()}, ", ") +
                      " for " + drain.by();
   if (!drain.reason().empty()) text += " (" + drain.reason() + ")";
   if (!drain.campaign().empty()) text += ", campaign " + drain.campaign();
   if (drain.has_drained_at()) text += ", since " + Moment(drain.drained_at(), view.now);
   if (!drain.running().empty()) {
     text += "; started again without Drover: " +
-            Join({drain.running().begin(), drain.running().end()}, ", ");
+            Joined({drain.running().begin(), drain.running().end()}, ", ");
   }
   if (!drain.detail().empty()) return Sanitize(text + "; " + drain.detail());
   if (drain.state() == v1::DRAIN_STATE_DRAINED) {

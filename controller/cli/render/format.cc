@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -108,14 +109,14 @@ std::string RoleWords(const google::protobuf::RepeatedPtrField<std::string>& rol
   if (has("cluster_manager") || has("master") || has("manager")) words.emplace_back("manager");
   if (words.empty() && has("ingest")) words.emplace_back("ingest");
   if (words.empty() && !roles.empty()) words.push_back(Sanitize(roles.Get(0)));
-  return Join(words, ",");
+  return Joined(words, ",");
 }
 
 std::string LabelWords(const google::protobuf::Map<std::string, std::string>& labels) {
   std::vector<std::string> words;
   for (const auto& [name, value] : labels) words.push_back(Sanitize(name + "=" + value));
   std::sort(words.begin(), words.end());
-  return Join(words, ",");
+  return Joined(words, ",");
 }
 
 std::string MemberName(const v1::MemberRef& member) {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/render/attention.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
@@ -35,7 +36,7 @@ std::string Disk(const v1::Host& host) {
 }
 
 std::string Compose(const v1::Host& host) {
-  return Join({host.compose_versions().begin(), host.compose_versions().end()}, ", ");
+  return Joined({host.compose_versions().begin(), host.compose_versions().end()}, ", ");
 }
 
 Lines Projects(const v1::Host& host, const View& view) {
@@ -127,8 +128,8 @@ Lines RenderHost(const v1::Host& host, const View& view) {
   if (!host.capabilities().empty()) {
     AppendField(
         out, "supports",
-        Join(std::vector<std::string>(host.capabilities().begin(), host.capabilities().end()),
-             ", "));
+        Joined(std::vector<std::string>(host.capabilities().begin(), host.capabilities().end()),
+               ", "));
   }
   AppendField(out, "engine", host.engine_version());
   if (!host.engine_error().empty()) {
@@ -198,10 +199,10 @@ Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
   AppendField(out, "version", cluster.version());
   if (!cluster.nodes().empty()) AppendField(out, "nodes", NodeCount(cluster));
   AppendField(out, "endpoints",
-              Join({cluster.endpoints().begin(), cluster.endpoints().end()}, ", "));
+              Joined({cluster.endpoints().begin(), cluster.endpoints().end()}, ", "));
   AppendField(out, "labels", LabelWords(cluster.labels()));
   AppendField(out, "pinned to", cluster.stay());
-  AppendField(out, "windows", Join({cluster.windows().begin(), cluster.windows().end()}, "; "));
+  AppendField(out, "windows", Joined({cluster.windows().begin(), cluster.windows().end()}, "; "));
   AppendField(out, "repository", cluster.repository());
   AppendField(out, "applied", Ago(cluster.applied_at(), view.now));
   AppendField(out, "rollout", cluster.active_rollout());

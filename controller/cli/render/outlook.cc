@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/table.h"
 #include "controller/cli/render/text.h"
@@ -62,7 +63,7 @@ std::string Way(const v1::ClusterOutlook& cluster) {
   std::vector<std::string> stops = {cluster.hops(0).from_version()};
   for (const v1::Hop& hop : cluster.hops()) stops.push_back(hop.to_version());
   const std::string work = WorkOnTheWay(cluster);
-  return Join(stops, " → ") + (work.empty() ? "" : "; " + work);
+  return Joined(stops, " → ") + (work.empty() ? "" : "; " + work);
 }
 
 // Another major version: only a backup leads back, and a campaign leaves such a cluster out.
@@ -84,15 +85,15 @@ std::string Why(const v1::ClusterOutlook& cluster) {
   if (ids.empty()) {
     ids = Ids(cluster, v1::VERDICT_WARN);
     std::vector<std::string> parts;
-    if (!ids.empty()) parts.push_back("warnings: " + Join(ids, ", "));
+    if (!ids.empty()) parts.push_back("warnings: " + Joined(ids, ", "));
     ids = Ids(cluster, v1::VERDICT_NOT_CHECKED);
-    if (!ids.empty()) parts.push_back("not checked: " + Join(ids, ", "));
-    return Join(parts, "; ");
+    if (!ids.empty()) parts.push_back("not checked: " + Joined(ids, ", "));
+    return Joined(parts, "; ");
   }
   const auto first = std::find_if(
       cluster.checks().begin(), cluster.checks().end(),
       [](const v1::CheckResult& check) { return check.verdict() == v1::VERDICT_BLOCK; });
-  return Join(ids, ", ") + ": " + first->evidence();
+  return Joined(ids, ", ") + ": " + first->evidence();
 }
 
 // On one line.
@@ -158,7 +159,7 @@ std::string WhatBlocks(const v1::CheckClustersResponse& response) {
   std::vector<std::string> words;
   words.reserve(sorted.size());
   for (const auto& [id, count] : sorted) words.push_back(id + " in " + std::to_string(count));
-  return Join(words, ", ");
+  return Joined(words, ", ");
 }
 
 }  // namespace

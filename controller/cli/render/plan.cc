@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
@@ -154,7 +155,7 @@ void AppendEnd(Lines& out, const v1::Plan& plan, const View& view) {
   }
   parts.insert(parts.end(), plan.promises().begin(), plan.promises().end());
   if (plan.has_min_healthy_time()) parts.push_back(WatchInWords(plan));
-  if (!parts.empty()) AppendWrapped(out, Join(parts, " · "), 0, Tone::kPlain, view);
+  if (!parts.empty()) AppendWrapped(out, Joined(parts, " · "), 0, Tone::kPlain, view);
   Line last("plan ");
   last.Add(Sanitize(plan.id()), Tone::kBold);
   if (IsBlocked(plan)) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
@@ -39,10 +40,10 @@ void AppendHeader(Lines& out, const v1::Rollout& rollout, const View& view) {
   }
   const std::string clock = ElapsedText(rollout, view);
   if (!clock.empty()) progress.push_back(clock);
-  const std::string tail = progress.empty() ? "" : " · " + Join(progress, " · ");
+  const std::string tail = progress.empty() ? "" : " · " + Joined(progress, " · ");
   const Line badge = StateBadge(rollout);
   Line start(KindOf(rollout) + " " + Sanitize(rollout.id()), Tone::kBold);
-  start.Add(" · " + Join(what, " · "));
+  start.Add(" · " + Joined(what, " · "));
   Line line = start;
   line.Add(tail);
   // Without a width there is no right edge to stand at.

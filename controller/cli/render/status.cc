@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/cli/render/attention.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
@@ -65,7 +66,7 @@ void AppendDrift(Lines& out, const v1::ListClustersResponse& list, const View& v
   for (const v1::Cluster& cluster : list.clusters()) {
     if (cluster.drift().empty() || (++drifted > kMostRows && view.width > 0)) continue;
     name = drifted == 1 ? cluster.name() : "CLUSTER";
-    const std::string drift = Join({cluster.drift().begin(), cluster.drift().end()}, "; ");
+    const std::string drift = Joined({cluster.drift().begin(), cluster.drift().end()}, "; ");
     AppendWrapped(out, cluster.name() + ": " + drift, 0, Tone::kWarn, view);
   }
   if (drifted > kMostRows && view.width > 0) {

@@ -29,8 +29,6 @@ std::vector<std::string> Wrap(const std::string& text, int width,
 // become a space; line feeds are kept.
 std::string Sanitize(const std::string& text);
 
-std::string Join(const std::vector<std::string>& parts, const std::string& separator);
-
 // "1 member", "3 members".
 std::string Count(size_t n, const std::string& noun);
 

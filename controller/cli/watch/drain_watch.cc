@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/text.h"
 
@@ -35,7 +36,7 @@ std::string DrainProgress(const v1::Rollout& rollout, Time now) {
   // A wait that is over within seconds is no news.
   const bool lasts =
       rollout.has_wait() && now - ToTime(rollout.wait().since()) > std::chrono::seconds(5);
-  return Join(parts, ", ") + (lasts ? "; waiting for " + rollout.wait().reason() : "");
+  return Joined(parts, ", ") + (lasts ? "; waiting for " + rollout.wait().reason() : "");
 }
 
 Exit ReportCause(Session& session, const v1::Rollout& rollout) {

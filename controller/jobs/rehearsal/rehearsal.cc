@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "common/base/quoting.h"
+#include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/match.h"
 #include "controller/rollout/planning/paths.h"
@@ -28,12 +29,6 @@ constexpr char kConfigFile[] = "/usr/share/opensearch/config/opensearch.yml";
 bool LiesBelow(const std::string& folder, const std::string& path) {
   if (folder == "/") return true;
   return path == folder || path.starts_with(folder + "/");
-}
-
-std::string JoinedWords(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
-  return text;
 }
 
 std::string MiB(uint64_t bytes) { return std::to_string(bytes / kMiB) + " MiB"; }
@@ -200,11 +195,11 @@ StatusOr<Match> ChooseMember(const RehearsalRequest& request, const ClusterSpec&
                            " has no node there to use as a template for the rehearsal node");
   }
   if (good.empty() && obstacles.empty()) {
-    return Unavailable("no host that could run the rehearsal is connected (" + JoinedWords(away) +
+    return Unavailable("no host that could run the rehearsal is connected (" + Joined(away, ", ") +
                        "): check systemctl status drover-agent there");
   }
   if (good.empty())
-    return FailedPrecondition("no host can run the rehearsal: " + JoinedWords(obstacles));
+    return FailedPrecondition("no host can run the rehearsal: " + Joined(obstacles, ", "));
   return *std::max_element(good.begin(), good.end(), [](const Match& a, const Match& b) {
     const auto key = [](const Match& match) {
       const auto& disks = match.host->disks;

@@ -1,5 +1,6 @@
 #include "controller/jobs/reindex/reindex.h"
 
+#include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/rollout/planning/versions/old_indexes.h"
 
@@ -22,12 +23,6 @@ std::string Documents(const ReindexSide& side) {
   return side.documents ? std::to_string(*side.documents) : "?";
 }
 
-std::string Joined(const std::vector<std::string>& sentences) {
-  std::string text;
-  for (const std::string& sentence : sentences) text += (text.empty() ? "" : "; ") + sentence;
-  return text;
-}
-
 ReindexDecision Begin(const ReindexView& view, const ReindexMemory& memory) {
   if (view.name_is_alias)
     return Refuse(view.name + " is an alias: specify the index that it points to");
@@ -38,8 +33,8 @@ ReindexDecision Begin(const ReindexView& view, const ReindexMemory& memory) {
                                     view.version};
   }
   if (!view.obstacles.empty()) {
-    return Refuse(view.name +
-                  " cannot be copied exactly, so nothing was changed: " + Joined(view.obstacles));
+    return Refuse(view.name + " cannot be copied exactly, so nothing was changed: " +
+                  Joined(view.obstacles, "; "));
   }
   if (memory.keep_old && IsSecurityIndex(view.name)) {
     return Refuse("the Security plugin would not protect a kept copy of " + view.name +
@@ -113,7 +108,7 @@ ReindexDecision Copy(const ReindexView& view, const ReindexMemory& memory) {
   const std::string& temporary = view.temporary_name;
   if (!view.differences.empty()) {
     return Refuse("the new " + name +
-                  " would differ from the old one: " + Joined(view.differences));
+                  " would differ from the old one: " + Joined(view.differences, "; "));
   }
   if (!view.index.open) return {ReindexStep::kOpen, "opening " + name + ", which is closed"};
   if (!view.index.ready || !view.temporary.ready) {

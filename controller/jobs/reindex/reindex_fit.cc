@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/quoting.h"
+#include "common/base/words.h"
 #include "controller/jobs/reindex/reindex_body.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/rollout/planning/paths.h"
@@ -79,12 +80,6 @@ Flat SettingsOf(const json& metadata) {
   return flat;
 }
 
-std::string Joined(const json& names) {
-  std::string joined;
-  for (const std::string& name : Texts(names)) joined += (joined.empty() ? "" : ", ") + name;
-  return joined;
-}
-
 std::string Below(const std::string& field, const std::string& name) {
   return field.empty() ? name : field + "." + name;
 }
@@ -104,7 +99,7 @@ void LookAtMapping(const json& mapping, const std::string& field, std::vector<st
                    kFillAnew);
   }
   for (const char* key : {"excludes", "includes"}) {
-    const std::string names = Joined(At(source, {key}));
+    const std::string names = Joined(Texts(At(source, {key})), ", ");
     if (!names.empty()) why->push_back(KeptOut(of, key, names));
   }
   if (Text(At(mapping, {"type"})) == "semantic") {

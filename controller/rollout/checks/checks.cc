@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/planning/sharing.h"
@@ -135,13 +136,10 @@ Finding NotCheckedOf(const std::vector<Problem>& problems) {
 }
 
 std::string Join(const std::vector<std::string>& names, size_t limit) {
-  std::string out;
-  for (size_t i = 0; i < names.size() && i < limit; ++i) {
-    if (i > 0) out += i + 1 == names.size() ? " and " : ", ";
-    out += names[i];
-  }
-  if (names.size() > limit) out += " and " + std::to_string(names.size() - limit) + " more";
-  return out;
+  if (names.size() <= limit) return ListInWords(names);
+  std::vector<std::string> shown(names.begin(), names.begin() + static_cast<std::ptrdiff_t>(limit));
+  shown.push_back(std::to_string(names.size() - limit) + " more");
+  return ListInWords(shown);
 }
 
 std::string StartedWith(const CheckInput& in, const NodeView& node, const std::string& name) {

@@ -1,5 +1,6 @@
 #include "controller/rollout/rollback/undo_basis.h"
 
+#include "common/base/words.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/rollback/upgrade_history.h"
@@ -30,10 +31,8 @@ std::string StateOf(const RecordedSetting& setting) {
          (setting.ours ? ", the rollout changed it" : "");
 }
 
-std::string Joined(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text.empty() ? "none" : text;
+std::string NamesOrNone(const std::vector<std::string>& names) {
+  return names.empty() ? "none" : Joined(names, ", ");
 }
 
 // Members that the rollback has changed; empty where it has changed none.
@@ -59,7 +58,7 @@ std::map<std::string, std::string> BasisOf(const Rollout& undone,
   for (const RecordedSetting& setting : undone.cleanup.settings()) {
     basis["setting " + setting.name] = StateOf(setting);
   }
-  basis["snapshot policies that it stopped"] = Joined(undone.cleanup.policies());
+  basis["snapshot policies that it stopped"] = NamesOrNone(undone.cleanup.policies());
   if (const std::string& snapshot = undone.SnapshotName(); !snapshot.empty()) {
     const std::optional<Time>& begun = undone.snapshot.started_at;
     basis["snapshot " + snapshot] = !undone.snapshot_done ? "is not finished"

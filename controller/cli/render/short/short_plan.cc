@@ -75,7 +75,7 @@ std::string FleetBackupInWords(const v1::Plan& plan) {
 std::string ImpactInWords(const v1::Plan& plan) {
   std::vector<std::string> parts(plan.promises().begin(), plan.promises().end());
   std::erase(parts, plan.loss());
-  return Join(parts, "; ");
+  return Joined(parts, "; ");
 }
 
 std::string NewImages(const v1::Plan& plan) {
@@ -98,7 +98,7 @@ std::string BackupInWords(const v1::Plan& plan) {
                            ? "the data volume, on this host; does not survive a disk failure"
                            : "the data volume, on this host");
   }
-  return parts.empty() ? "none; the data does not change" : Join(parts, ", and ");
+  return parts.empty() ? "none; the data does not change" : Joined(parts, ", and ");
 }
 
 std::string RestoreInWords(const v1::Plan& plan) {
@@ -168,7 +168,7 @@ Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neig
   const auto row = [&](const std::string& label, const std::string& value,
                        Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
   AppendHops(out, plan, view);
-  row("Target", Join({plan.target_notes().begin(), plan.target_notes().end()}, "; "));
+  row("Target", Joined({plan.target_notes().begin(), plan.target_notes().end()}, "; "));
   if (!IsBlocked(plan)) AppendWhatChanges(out, plan, neighbors, view);
   Checks checks;
   for (const v1::CheckResult& check : plan.checks()) {
