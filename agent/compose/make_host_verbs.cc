@@ -11,7 +11,7 @@
 #include "agent/compose/project/compose_cli.h"
 #include "agent/compose/project/compose_environment.h"
 #include "agent/compose/tunnel/container_dialer.h"
-#include "agent/compose/wire_time.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -49,7 +49,7 @@ class OwningVerbs final : public HostVerbs {
   v1::HostReport Report() override {
     v1::HostReport report = verbs_.Report();
     hooks_.AddTo(&report);
-    if (booted_at_) *report.mutable_booted_at() = WireTime(*booted_at_);
+    if (booted_at_) *report.mutable_booted_at() = ToTimestamp(*booted_at_);
     return report;
   }
   void FillHello(v1::Hello* hello) override { verbs_.FillHello(hello); }

@@ -417,21 +417,7 @@ std::string FiltersJson(const std::map<std::string, std::vector<std::string>>& f
 }
 
 Time ParseEngineTime(const std::string& text) {
-  std::tm parts{};
-  const char* rest = strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  if (rest == nullptr || parts.tm_year < 70) return Time{};
-  int64_t millis = static_cast<int64_t>(timegm(&parts)) * 1000;
-  if (*rest == '.') {
-    int64_t scale = 100;
-    for (++rest; *rest >= '0' && *rest <= '9'; ++rest, scale /= 10) millis += (*rest - '0') * scale;
-  }
-  if (*rest == '+' || *rest == '-') {
-    const int64_t sign = *rest == '-' ? 1 : -1;
-    const int64_t hours = std::strtol(rest + 1, nullptr, 10);
-    const int64_t minutes = std::strlen(rest) >= 6 ? std::strtol(rest + 4, nullptr, 10) : 0;
-    millis += sign * (hours * 60 + minutes) * 60'000;
-  }
-  return FromUnixMillis(millis);
+  return std::max(ParseTime(text).value_or(Time{}), Time{});
 }
 
 }  // namespace drover::agent

@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "agent/session/proto_time.h"
 #include "common/base/log.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -22,7 +22,7 @@ v1::OperationEnd MakeEnd(v1::OperationState state, v1::OperationErrorCode code,
   end.set_state(state);
   end.mutable_error()->set_code(code);
   end.mutable_error()->set_message(message);
-  *end.mutable_ended_at() = ToProto(now);
+  *end.mutable_ended_at() = ToTimestamp(now);
   return end;
 }
 
@@ -39,8 +39,8 @@ std::string QueueOf(const v1::StartOperation& order) {
 
 // Until when the operation may begin; nothing: at any time.
 std::optional<Time> BeginBy(const v1::StartOperation& order) {
-  if (order.has_begin_by()) return FromProto(order.begin_by());
-  if (order.has_deadline()) return FromProto(order.deadline());
+  if (order.has_begin_by()) return ToTime(order.begin_by());
+  if (order.has_deadline()) return ToTime(order.deadline());
   return std::nullopt;
 }
 
@@ -93,8 +93,8 @@ Status Operations::RecoverOne(const OpenOperation& operation) {
       Follow(operation);
       return OkStatus();
     }
-    if (!end.has_started_at()) *end.mutable_started_at() = ToProto(*operation.started_at);
-    if (!end.has_ended_at()) *end.mutable_ended_at() = ToProto(clock_->Now());
+    if (!end.has_started_at()) *end.mutable_started_at() = ToTimestamp(*operation.started_at);
+    if (!end.has_ended_at()) *end.mutable_ended_at() = ToTimestamp(clock_->Now());
   } else {
     end = MakeEnd(v1::OPERATION_STATE_INTERRUPTED, v1::OPERATION_ERROR_CODE_CANCELED,
                   "not started: the agent was restarted while the operation waited; nothing was "
@@ -367,8 +367,8 @@ v1::OperationEnd Operations::RunVerb(Active& active) {
         sink_->OnProgress(id, progress);
       },
       active.stop);
-  if (!end.has_started_at()) *end.mutable_started_at() = ToProto(started);
-  if (!end.has_ended_at()) *end.mutable_ended_at() = ToProto(clock_->Now());
+  if (!end.has_started_at()) *end.mutable_started_at() = ToTimestamp(started);
+  if (!end.has_ended_at()) *end.mutable_ended_at() = ToTimestamp(clock_->Now());
   return end;
 }
 

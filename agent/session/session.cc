@@ -5,13 +5,13 @@
 
 #include "agent/session/callback_threads.h"
 #include "agent/session/failure.h"
-#include "agent/session/proto_time.h"
 #include "agent/session/renewal.h"
 #include "common/base/log.h"
 #include "common/crypto/crypto.h"
 #include "common/rpc/addresses.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/limits.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -272,8 +272,8 @@ void Session::OnStartOperation(v1::StartOperation order) {
   std::unique_lock lock(mutex_);
   const auto translate = [this, host = parts_.clock->Now(),
                           now = steady_clock::now()](google::protobuf::Timestamp* time) {
-    const auto known = controller_clock_.ToHost(FromProto(*time), host, now);
-    if (known) *time = ToProto(*known);
+    const auto known = controller_clock_.ToHost(ToTime(*time), host, now);
+    if (known) *time = ToTimestamp(*known);
     return known.has_value();
   };
   if ((order.has_deadline() && !translate(order.mutable_deadline())) ||
@@ -294,12 +294,12 @@ void Session::OnWelcome(const v1::Welcome& welcome) {
   const std::weak_ptr<ControlStream> stream = stream_;
   if (welcome.has_report_interval()) {
     report_interval_ =
-        std::clamp(FromProto(welcome.report_interval()), kMinReportInterval, kMaxReportInterval);
+        std::clamp(ToMillis(welcome.report_interval()), kMinReportInterval, kMaxReportInterval);
   }
-  window_ = std::max(FromProto(welcome.reconnect_window()), Millis(0));
+  window_ = std::max(ToMillis(welcome.reconnect_window()), Millis(0));
   next_report_ = steady_clock::now() + report_interval_;
   if (welcome.has_controller_time()) {
-    controller_clock_.Set(FromProto(welcome.controller_time()), parts_.clock->Now(),
+    controller_clock_.Set(ToTime(welcome.controller_time()), parts_.clock->Now(),
                           steady_clock::now());
   }
   announced_.emplace(welcome.controllers().begin(), welcome.controllers().end());

@@ -25,6 +25,15 @@ std::string FormatTime(Time t) {
                           absl::UTCTimeZone());
 }
 
+std::optional<Time> ParseTime(const std::string& text) {
+  absl::Time t;
+  if (!absl::ParseTime(absl::RFC3339_full, text, &t, nullptr) || t == absl::InfiniteFuture() ||
+      t == absl::InfinitePast()) {
+    return std::nullopt;
+  }
+  return FromUnixMillis(absl::ToUnixMillis(t));
+}
+
 std::string FormatDuration(Millis d) {
   const long long ms = d.count();
   if (ms < 10'000) return Print("%.1f s", static_cast<double>(ms) / 1000.0);

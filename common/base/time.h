@@ -29,6 +29,8 @@ inline Time FromUnixMillis(int64_t ms) { return Time(Millis(ms)); }
 
 // "2026-11-23T02:13:54.123Z".
 std::string FormatTime(Time t);
+// Reads RFC 3339, with any fraction and offset.
+std::optional<Time> ParseTime(const std::string& text);
 
 // "0.6 s", "41 s", "3 min 20 s", "2 h 5 min": two units at most, tenths below ten seconds.
 std::string FormatDuration(Millis d);

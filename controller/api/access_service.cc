@@ -63,7 +63,7 @@ Handler AccessService::CreateOperator() {
                                       Millis(0), caller.name};
         if (question.has_ttl()) {
           // Zero would be the default.
-          wanted.life = std::max(FromProto(question.ttl()), Millis(1));
+          wanted.life = std::max(ToMillis(question.ttl()), Millis(1));
         }
         const auto made = operators_.Create(wanted);
         if (!made.ok()) return rpc::ToGrpc(made.status());

@@ -7,18 +7,6 @@
 #include "controller/attention/rules.h"
 
 namespace drover::attention {
-namespace {
-
-void SetTime(Time time, google::protobuf::Timestamp* stamp) {
-  stamp->set_seconds(ToUnixMillis(time) / 1000);
-  stamp->set_nanos(static_cast<int32_t>(ToUnixMillis(time) % 1000 * 1'000'000));
-}
-
-}  // namespace
-
-Time ToTime(const google::protobuf::Timestamp& stamp) {
-  return FromUnixMillis(stamp.seconds() * 1000 + stamp.nanos() / 1'000'000);
-}
 
 std::string EnumWord(const std::string& name) {
   std::string word = name.substr(name.find('_', name.find('_') + 1) + 1);
@@ -35,7 +23,7 @@ pb::AttentionItem& AddItem(pb::AttentionKind kind, pb::Severity severity, const 
   item.set_summary(text.summary);
   item.set_reason(text.reason);
   item.set_command(text.command);
-  if (since > Time()) SetTime(since, item.mutable_since());
+  if (since > Time()) *item.mutable_since() = ToTimestamp(since);
   return item;
 }
 
@@ -63,7 +51,7 @@ Result Evaluate(const State& state) {
                                           : a->subject() < b->subject();
   });
   result.list.set_total(static_cast<uint32_t>(items.size()));
-  SetTime(state.now, result.list.mutable_now());
+  *result.list.mutable_now() = ToTimestamp(state.now);
   return result;
 }
 

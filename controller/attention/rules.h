@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "common/rpc/proto_time.h"
 #include "controller/attention/evaluate.h"
 
 namespace drover::attention {
@@ -44,7 +45,6 @@ bool IsDown(const pb::MemberProgress& node);
 // A repair is refused while a rollout is open.
 std::string DiagnosisCommand(const Cluster& cluster);
 
-Time ToTime(const google::protobuf::Timestamp& stamp);
 // "ROLLOUT_KIND_UPGRADE" → "upgrade": without the first two words, in lower case.
 std::string EnumWord(const std::string& name);
 // Whether a health check after `after` found all nodes at `version` or a newer one.

@@ -1,7 +1,5 @@
 #include "controller/fleet/convert.h"
 
-#include <google/protobuf/util/time_util.h>
-
 #include <utility>
 #include "common/base/capabilities.h"
 #include "controller/fleet/agents.h"
@@ -13,7 +11,6 @@ namespace drover::fleet {
 namespace {
 
 namespace pb = drover::agent::v1;
-using google::protobuf::util::TimeUtil;
 using rollout::OperationErrorCode;
 using rollout::OperationState;
 
@@ -50,7 +47,7 @@ void Fill(const rollout::RestoreFile& verb, pb::Verb* out) {
 }
 void Fill(const rollout::StopService& verb, pb::Verb* out) {
   out->mutable_stop_service()->set_service(verb.service);
-  *out->mutable_stop_service()->mutable_timeout() = ToProto(verb.timeout);
+  *out->mutable_stop_service()->mutable_timeout() = ToDuration(verb.timeout);
   out->mutable_stop_service()->set_by_engine(verb.by_engine);
   out->mutable_stop_service()->set_process(verb.process);
   if (verb.kept != rollout::Kept{}) Fill(verb.kept, out->mutable_stop_service()->mutable_kept());
@@ -79,7 +76,7 @@ void Fill(const rollout::RunHook& verb, pb::Verb* out) {
   hook->set_serving(verb.serving);
 }
 void Fill(const rollout::DownProject& verb, pb::Verb* out) {
-  *out->mutable_down_project()->mutable_timeout() = ToProto(verb.timeout);
+  *out->mutable_down_project()->mutable_timeout() = ToDuration(verb.timeout);
 }
 
 OperationState ToState(pb::OperationState state, OperationState unknown) {
@@ -134,7 +131,7 @@ void ApplyResult(const pb::OperationEnd& end, rollout::OperationEnd* out) {
       out->killed = end.stop_service().killed();
       out->passed_on = end.stop_service().passed_on();
       out->skipped_hooks = end.stop_service().skipped_hooks();
-      out->took = FromProto(end.stop_service().took());
+      out->took = ToMillis(end.stop_service().took());
       return;
     case pb::OperationEnd::kUpService:
       out->container_id = end.up_service().container_id();
@@ -175,7 +172,7 @@ void ApplyResult(const pb::OperationEnd& end, rollout::OperationEnd* out) {
 
 // A container that never started has no time of its start, and 0 stays 0.
 Time ByController(const google::protobuf::Timestamp& time, Millis clock_offset) {
-  const Time host = FromProto(time);
+  const Time host = ToTime(time);
   return host == Time{} ? host : host - clock_offset;
 }
 
@@ -253,7 +250,7 @@ rollout::ServiceView ToView(const pb::Service& service, Millis clock_offset) {
   view.running_environment.insert(service.running_environment().begin(),
                                   service.running_environment().end());
   view.hostname = service.hostname();
-  view.stop_grace_period = FromProto(service.stop_grace_period());
+  view.stop_grace_period = ToMillis(service.stop_grace_period());
   ReadComparison(service, &view);
   view.containers = static_cast<int>(service.containers());
   view.error = service.error();
@@ -291,7 +288,7 @@ StatusCode CodeOf(pb::OperationErrorCode code) {
 std::map<std::string, rollout::HookView> ToViews(const auto& hooks) {
   std::map<std::string, rollout::HookView> views;
   for (const pb::Hook& hook : hooks) {
-    views[hook.name()] = {FromProto(hook.timeout()), hook.has_undo(), hook.reboots(),
+    views[hook.name()] = {ToMillis(hook.timeout()), hook.has_undo(), hook.reboots(),
                           hook.conditional(), hook.problem()};
   }
   return views;
@@ -308,28 +305,12 @@ void ApplyVersions(const auto& message, rollout::HostView* view) {
 
 }  // namespace
 
-google::protobuf::Timestamp ToProto(Time time) {
-  return TimeUtil::MillisecondsToTimestamp(ToUnixMillis(time));
-}
-
-google::protobuf::Duration ToProto(Millis span) {
-  return TimeUtil::MillisecondsToDuration(span.count());
-}
-
-Time FromProto(const google::protobuf::Timestamp& time) {
-  return FromUnixMillis(TimeUtil::TimestampToMilliseconds(time));
-}
-
-Millis FromProto(const google::protobuf::Duration& span) {
-  return Millis(TimeUtil::DurationToMilliseconds(span));
-}
-
 pb::StartOperation ToProto(const rollout::OperationOrder& order, uint64_t epoch) {
   pb::StartOperation out;
   out.set_operation_id(order.id.str());
   out.set_epoch(epoch);
-  *out.mutable_deadline() = ToProto(order.deadline);
-  if (order.begin_by) *out.mutable_begin_by() = ToProto(*order.begin_by);
+  *out.mutable_deadline() = ToTimestamp(order.deadline);
+  if (order.begin_by) *out.mutable_begin_by() = ToTimestamp(*order.begin_by);
   out.set_project(order.project);
   std::visit([&out](const auto& verb) { Fill(verb, out.mutable_verb()); }, order.verb);
   if (out.verb().has_run_hook()) out.mutable_verb()->mutable_run_hook()->set_host(order.host);
@@ -343,8 +324,8 @@ rollout::OperationEnd FromProto(const pb::OperationEnd& end) {
   out.message = end.error().message();
   out.nothing_moved = end.error().nothing_moved();
   out.output.assign(end.error().output().begin(), end.error().output().end());
-  out.started_at = FromProto(end.started_at());
-  out.ended_at = FromProto(end.ended_at());
+  out.started_at = ToTime(end.started_at());
+  out.ended_at = ToTime(end.ended_at());
   ApplyResult(end, &out);
   return out;
 }
@@ -411,7 +392,7 @@ void ApplyHello(const pb::Hello& hello, rollout::HostView* view) {
 }
 
 void ApplyReport(const pb::HostReport& report, Time now, rollout::HostView* view) {
-  if (report.has_host_time()) view->clock_offset = FromProto(report.host_time()) - now;
+  if (report.has_host_time()) view->clock_offset = ToTime(report.host_time()) - now;
   view->projects.clear();
   for (const pb::Project& project : report.projects()) {
     view->projects.push_back(FromProto(project, view->clock_offset));
@@ -432,7 +413,7 @@ void ApplyReport(const pb::HostReport& report, Time now, rollout::HostView* view
   view->hooks = ToViews(report.hooks());
   view->actions = ToViews(report.actions());
   view->booted_at.reset();
-  if (report.has_booted_at()) view->booted_at = FromProto(report.booted_at()) - view->clock_offset;
+  if (report.has_booted_at()) view->booted_at = ToTime(report.booted_at()) - view->clock_offset;
   view->last_seen = now;
 }
 

@@ -5,16 +5,12 @@
 #include <cstdint>
 
 #include "common/base/status.h"
+#include "common/rpc/proto_time.h"
 #include "controller/fleet/agents.h"
 #include "controller/model/operation.h"
 #include "drover/agent/v1/gateway.pb.h"
 
 namespace drover::fleet {
-
-google::protobuf::Timestamp ToProto(Time time);
-google::protobuf::Duration ToProto(Millis span);
-Time FromProto(const google::protobuf::Timestamp& time);
-Millis FromProto(const google::protobuf::Duration& span);
 
 agent::v1::StartOperation ToProto(const rollout::OperationOrder& order, uint64_t epoch);
 

@@ -49,7 +49,7 @@ void Fill(const rollout::TrialStart& verb, agent::v1::Verb* out) {
   trial.set_ready_text(rollout::kNodeStartedText);
   (*trial.mutable_environment())[rollout::kInitialStateTimeout] = "0s";
   trial.set_java_options_variable(rollout::kJavaOptionsVariable);
-  *trial.mutable_timeout() = ToProto(verb.timeout);
+  *trial.mutable_timeout() = ToDuration(verb.timeout);
 }
 
 void Fill(const rollout::CompareVolume& verb, agent::v1::Verb* out) {
@@ -77,7 +77,7 @@ void Fill(const rollout::AwaitAnswer& verb, agent::v1::Verb* out) {
   await.set_service(verb.service);
   await.set_port(static_cast<uint32_t>(verb.port));
   await.set_path(verb.path);
-  *await.mutable_timeout() = ToProto(verb.timeout);
+  *await.mutable_timeout() = ToDuration(verb.timeout);
 }
 
 void ApplyStartResult(const agent::v1::OperationEnd& end, rollout::OperationEnd* out) {

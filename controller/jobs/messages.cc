@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/rpc/channel.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::jobs {
 namespace {
@@ -41,24 +42,9 @@ pb::ErrorReason ToProto(driver::RefusalReason reason) {
   return pb::ERROR_REASON_UNSPECIFIED;
 }
 
-// Seconds rounded towards the past, so that what is left over is never negative.
-std::pair<int64_t, int32_t> SplitSeconds(int64_t ms) {
-  int64_t seconds = ms / 1000;
-  int64_t rest = ms % 1000;
-  if (rest < 0) {
-    seconds -= 1;
-    rest += 1000;
-  }
-  return {seconds, static_cast<int32_t>(rest * 1'000'000)};
-}
-
 }  // namespace
 
-void ToProto(Time time, google::protobuf::Timestamp* out) {
-  const auto [seconds, nanos] = SplitSeconds(ToUnixMillis(time));
-  out->set_seconds(seconds);
-  out->set_nanos(nanos);
-}
+void ToProto(Time time, google::protobuf::Timestamp* out) { *out = ToTimestamp(time); }
 
 void ToProto(const rollout::CheckResult& check, pb::CheckResult* out) {
   out->set_id(check.id);

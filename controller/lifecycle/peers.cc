@@ -1,7 +1,5 @@
 #include "controller/lifecycle/peers.h"
 
-#include <google/protobuf/util/time_util.h>
-
 #include <algorithm>
 #include <chrono>
 
@@ -9,6 +7,7 @@
 #include "common/base/files.h"
 #include "common/base/words.h"
 #include "common/metrics/registry.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::lifecycle {
 namespace {
@@ -174,8 +173,7 @@ void Peers::Describe(pb::GetControllerResponse* response) {
     pb::ControllerStatus* const other = response->add_controllers();
     other->set_address(entry.address);
     other->set_version(entry.version);
-    *other->mutable_last_seen() =
-        google::protobuf::util::TimeUtil::MillisecondsToTimestamp(ToUnixMillis(entry.seen_at));
+    *other->mutable_last_seen() = ToTimestamp(entry.seen_at);
     if (!is_current) {
       other->set_state(pb::CONTROLLER_STATE_UNKNOWN);
     } else if (entry.silent_for >= options_.lease) {

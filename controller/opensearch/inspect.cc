@@ -25,14 +25,6 @@ nlohmann::json AskOrNull(RestClient& client, const std::string& path) {
   return answer.ok() && answer->status < 400 ? ParseJson(answer->body) : nlohmann::json();
 }
 
-// "2027-02-17T17:03:17Z".
-std::optional<Time> ParseInstant(const std::string& text) {
-  std::tm parts{};
-  const char* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts);
-  if (rest == nullptr || text.empty() || text.back() != 'Z') return std::nullopt;
-  return FromUnixMillis(int64_t{::timegm(&parts)} * 1000);
-}
-
 // GET /_plugins/_security/api/certificates, from 2.15 and for the admin certificate alone
 // (documentation-website, security/api/certificates).
 std::optional<std::vector<rollout::NodeCertificateView>> ReadCertificates(
@@ -43,7 +35,7 @@ std::optional<std::vector<rollout::NodeCertificateView>> ReadCertificates(
   for (const auto& [id, node] : nodes.items()) {
     for (const char* layer : {"http", "transport"}) {
       for (const nlohmann::json& certificate : At(node, {"certificates", layer})) {
-        const std::optional<Time> ends = ParseInstant(Text(At(certificate, {"not_after"})));
+        const std::optional<Time> ends = ParseTime(Text(At(certificate, {"not_after"})));
         if (ends) views.push_back({Text(At(node, {"name"})), layer, *ends});
       }
     }

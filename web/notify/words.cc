@@ -114,10 +114,6 @@ std::string PlaceOf(const pb::AttentionItem& item) {
 
 }  // namespace
 
-Time ToTime(const google::protobuf::Timestamp& stamp) {
-  return FromUnixMillis(stamp.seconds() * 1000 + stamp.nanos() / 1'000'000);
-}
-
 Notice NoticeOf(const pb::Rollout& rollout, Time now) {
   Notice notice = About(rollout, "rollout.runs", now);
   if (rollout.has_ended_at()) {

@@ -6,14 +6,13 @@
 #include <vector>
 
 #include "common/base/time.h"
+#include "common/rpc/proto_time.h"
 #include "drover/control/v1/attention.pb.h"
 #include "drover/control/v1/campaign.pb.h"
 #include "drover/control/v1/rollout.pb.h"
 #include "web/notify/notice.h"
 
 namespace drover::web::notify {
-
-Time ToTime(const google::protobuf::Timestamp& stamp);
 
 // The notice that a rollout is for in its present state; "rollout.runs" where it does something by
 // itself.

@@ -12,10 +12,10 @@
 #include <utility>
 
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/wire_time.h"
 #include "common/base/files.h"
 #include "common/base/log.h"
 #include "common/crypto/crypto.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -132,8 +132,8 @@ std::string DescribeUnit(const v1::StartOperation& order, const Hook& hook) {
 }
 
 v1::OperationEnd WithTimes(v1::OperationEnd end, Time started_at, Time ended_at) {
-  *end.mutable_started_at() = WireTime(started_at);
-  *end.mutable_ended_at() = WireTime(ended_at);
+  *end.mutable_started_at() = ToTimestamp(started_at);
+  *end.mutable_ended_at() = ToTimestamp(ended_at);
   return end;
 }
 
@@ -356,7 +356,7 @@ v1::QueryResult HookRunner::Answer(const v1::Query& query) const {
 void HookRunner::AddTo(v1::HostReport* report) const {
   const auto describe = [this](const std::string& name, const Hook& hook, v1::Hook* out) {
     out->set_name(name);
-    *out->mutable_timeout() = WireSpan(hook.timeout);
+    *out->mutable_timeout() = ToDuration(hook.timeout);
     out->set_has_undo(!hook.undo.empty());
     out->set_reboots(hook.reboots);
     out->set_conditional(!hook.condition.empty() || !hook.if_exists.empty());

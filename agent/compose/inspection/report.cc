@@ -8,12 +8,12 @@
 
 #include "agent/compose/inspection/host_reporter.h"
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/wire_time.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/image_store.h"
 #include "common/base/capabilities.h"
 #include "common/base/files.h"
 #include "common/rpc/limits.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -51,8 +51,8 @@ void FillContainer(const ContainerDetail& detail, v1::Container* to) {
   for (const ContainerNetwork& network : detail.networks) {
     if (!network.address.empty()) to->add_addresses(network.address);
   }
-  if (detail.started_at != Time{}) *to->mutable_started_at() = WireTime(detail.started_at);
-  if (detail.finished_at != Time{}) *to->mutable_finished_at() = WireTime(detail.finished_at);
+  if (detail.started_at != Time{}) *to->mutable_started_at() = ToTimestamp(detail.started_at);
+  if (detail.finished_at != Time{}) *to->mutable_finished_at() = ToTimestamp(detail.finished_at);
   for (const ContainerMount& mount : detail.mounts) {
     v1::Mount* entry = to->add_mounts();
     entry->set_type(mount.type);
@@ -129,7 +129,7 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
       }
       service->set_hostname(resolved.hostname);
       if (resolved.stop_grace_period) {
-        *service->mutable_stop_grace_period() = WireSpan(*resolved.stop_grace_period);
+        *service->mutable_stop_grace_period() = ToDuration(*resolved.stop_grace_period);
       }
     }
     if (const ReadWay* way = WayOf(view.ways, name); way && way->place.tag_variables.contains(name))
@@ -219,7 +219,7 @@ void HostReporter::AddVersions(auto* message) {
 
 v1::HostReport HostReporter::Report() {
   v1::HostReport report;
-  *report.mutable_host_time() = WireTime(parts_.clock->Now());
+  *report.mutable_host_time() = ToTimestamp(parts_.clock->Now());
   try {
     const HostScan scan = parts_.catalog->Scan();
     if (!scan.engine.ok()) report.set_engine_error(Message(scan.engine));

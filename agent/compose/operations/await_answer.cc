@@ -5,8 +5,8 @@
 
 #include "agent/compose/containers/dashboards_probe.h"
 #include "agent/compose/containers/temporary_container.h"
-#include "agent/compose/wire_time.h"
 #include "agent/docker/listening_ports.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -32,7 +32,7 @@ StatusOr<v1::OperationEnd> AwaitAnswer(const Job& job, Engine* engine, ProjectCa
     return FailedPrecondition("its container has no address of its own that the agent can reach");
   }
   const SteadyTime until =
-      std::min(job.deadline, std::chrono::steady_clock::now() + SpanOnWire(verb.timeout()));
+      std::min(job.deadline, std::chrono::steady_clock::now() + ToMillis(verb.timeout()));
   v1::OperationEnd end = Succeeded();
   v1::AwaitAnswerResult& result = *end.mutable_await_answer();
   for (int failures = 0; std::chrono::steady_clock::now() < until;

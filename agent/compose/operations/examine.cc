@@ -4,7 +4,7 @@
 #include "agent/compose/containers/settle.h"
 #include "agent/compose/operations/operation_runner.h"
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/wire_time.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -45,8 +45,8 @@ v1::OperationEnd OperationRunner::Examine(const v1::StartOperation& order, Time 
         "The agent or its host restarted during the operation; it had not taken effect and is safe "
         "to retry");
   }
-  *end.mutable_started_at() = WireTime(started_at);
-  *end.mutable_ended_at() = WireTime(parts_.clock->Now());
+  *end.mutable_started_at() = ToTimestamp(started_at);
+  *end.mutable_ended_at() = ToTimestamp(parts_.clock->Now());
   return end;
 }
 

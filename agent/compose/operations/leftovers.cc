@@ -8,7 +8,7 @@
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/retained_data.h"
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/wire_time.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -49,7 +49,7 @@ v1::Leftover Told(const ColdCopies::Listed& listed) {
   leftover.set_missing(listed.missing);
   leftover.set_temporary(listed.copy.temporary);
   leftover.set_bytes(listed.copy.sum.bytes);
-  *leftover.mutable_created_at() = WireTime(listed.made_at);
+  *leftover.mutable_created_at() = ToTimestamp(listed.made_at);
   if (struct statvfs disk{}; ::statvfs(listed.copy.data().c_str(), &disk) == 0) {
     leftover.mutable_disk()->set_total_bytes(uint64_t{disk.f_blocks} * disk.f_frsize);
     leftover.mutable_disk()->set_free_bytes(uint64_t{disk.f_bavail} * disk.f_frsize);
@@ -64,7 +64,7 @@ v1::Leftover Told(const KeptVolumes::Listed& listed) {
   leftover.set_path(ValidUtf8(listed.kept.path));
   leftover.set_bytes(listed.kept.bytes);
   leftover.set_restored(listed.kept.restored);
-  *leftover.mutable_created_at() = WireTime(listed.kept.created_at);
+  *leftover.mutable_created_at() = ToTimestamp(listed.kept.created_at);
   return leftover;
 }
 

@@ -5,10 +5,10 @@
 #include "agent/compose/editing/traced_image.h"
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/wire_time.h"
 #include "agent/docker/image_reference.h"
 #include "agent/docker/image_store.h"
 #include "common/base/retained_image.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -112,7 +112,7 @@ std::vector<v1::Leftover> RetainedImages(Engine* engine) {
     const StatusOr<ImageDetail> image = engine->InspectImage(tag);
     if (!ReadRetainedTag(tag, &leftover) || !image.ok()) continue;
     leftover.set_bytes(image->bytes);
-    *leftover.mutable_created_at() = WireTime(image->last_tagged);
+    *leftover.mutable_created_at() = ToTimestamp(image->last_tagged);
     leftovers.push_back(std::move(leftover));
   }
   return leftovers;

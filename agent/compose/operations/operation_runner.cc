@@ -4,8 +4,8 @@
 
 #include "agent/compose/operations/await_answer.h"
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/wire_time.h"
 #include "common/base/log.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -33,7 +33,7 @@ Status PullExtraImagesFor(const Job& job, const Prepared& prepared, ImageOperati
 
 SteadyTime OperationRunner::DeadlineOf(const v1::StartOperation& order) {
   if (!order.has_deadline()) return steady_clock::now() + kDefaultDeadline;
-  return steady_clock::now() + (TimeOnWire(order.deadline()) - parts_.clock->Now());
+  return steady_clock::now() + (ToTime(order.deadline()) - parts_.clock->Now());
 }
 
 StatusOr<v1::OperationEnd> OperationRunner::Dispatch(const Job& job, const Prepared& prepared) {
@@ -110,8 +110,8 @@ v1::OperationEnd OperationRunner::Run(const v1::StartOperation& order,
     end.mutable_error()->set_nothing_moved(parts_.volumes->HasMovedNothing(order));
     LogWarning("compose", order.operation_id() + " failed: " + end.error().message());
   }
-  *end.mutable_started_at() = WireTime(started);
-  *end.mutable_ended_at() = WireTime(parts_.clock->Now());
+  *end.mutable_started_at() = ToTimestamp(started);
+  *end.mutable_ended_at() = ToTimestamp(parts_.clock->Now());
   return end;
 }
 

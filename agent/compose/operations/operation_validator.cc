@@ -7,8 +7,8 @@
 #include "agent/compose/operations/image_operations.h"
 #include "agent/compose/operations/volume_order.h"
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/wire_time.h"
 #include "agent/docker/image_reference.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -37,7 +37,7 @@ std::optional<Named> NamedBy(const v1::Verb& verb) {
                    verb.stop_service().service(),
                    {},
                    verb.stop_service().has_timeout()
-                       ? std::optional<Millis>(SpanOnWire(verb.stop_service().timeout()))
+                       ? std::optional<Millis>(ToMillis(verb.stop_service().timeout()))
                        : std::nullopt};
     case v1::Verb::kUpService:
       return Named{"UpService", verb.up_service().service(), {}, {}};
@@ -48,7 +48,7 @@ std::optional<Named> NamedBy(const v1::Verb& verb) {
                    {},
                    {},
                    verb.down_project().has_timeout()
-                       ? std::optional<Millis>(SpanOnWire(verb.down_project().timeout()))
+                       ? std::optional<Millis>(ToMillis(verb.down_project().timeout()))
                        : std::nullopt};
     case v1::Verb::kCopyVolume:
       return Named{"CopyVolume", verb.copy_volume().service(), {}, {}};
@@ -96,7 +96,7 @@ Status OperationValidator::CheckArguments(const v1::StartOperation& order) {
     return VerbError(v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB,
                      "The agent does not support this operation; upgrade the agent on this host");
   }
-  if (order.has_deadline() && TimeOnWire(order.deadline()) <= parts_.clock->Now()) {
+  if (order.has_deadline() && ToTime(order.deadline()) <= parts_.clock->Now()) {
     return VerbError(
         v1::OPERATION_ERROR_CODE_DEADLINE_PASSED,
         "The request had expired when it arrived; check the clocks of the host and the controller");

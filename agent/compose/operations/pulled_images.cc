@@ -4,11 +4,11 @@
 #include <filesystem>
 #include <sstream>
 
-#include "agent/compose/wire_time.h"
 #include "agent/docker/image_reference.h"
 #include "common/base/files.h"
 #include "common/base/log.h"
 #include "common/crypto/crypto.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -96,7 +96,7 @@ std::vector<v1::Leftover> PulledImages::ListUnused() const {
     leftover.set_name("pulled-" + crypto::Sha256Hex(one.reference).substr(0, 8));
     leftover.set_path(one.reference);
     leftover.set_bytes(image->bytes);
-    *leftover.mutable_created_at() = WireTime(FromUnixMillis(one.pulled_at));
+    *leftover.mutable_created_at() = ToTimestamp(FromUnixMillis(one.pulled_at));
   }
   return unused;
 }

@@ -6,7 +6,7 @@
 #include "agent/compose/operations/stop_operations.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/project/service_hooks.h"
-#include "agent/compose/wire_time.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -20,7 +20,7 @@ bool Runs(const std::string& state) {
 
 // Rounded up: a process is never given less time than asked for.
 int64_t Seconds(bool given, const google::protobuf::Duration& duration) {
-  return given ? (SpanOnWire(duration).count() + 999) / 1000 : -1;
+  return given ? (ToMillis(duration).count() + 999) / 1000 : -1;
 }
 
 Status StartedAgain(const std::string& stop, const ContainerDetail& container,
@@ -49,13 +49,13 @@ v1::StopServiceResult StopOperations::StopResult(const ContainerDetail& stopped,
   }
   result.set_killed(sent.first ? sent.killed : stopped.exit_code == 137 && !stopped.oom_killed);
   const Millis took = std::max(stopped.finished_at - sent.first.value_or(since), Millis(0));
-  *result.mutable_took() = WireSpan(took);
+  *result.mutable_took() = ToDuration(took);
   return result;
 }
 
 Millis StopOperations::StopTime(const Job& job, const Prepared& prepared) {
   const v1::StopService& verb = job.order.verb().stop_service();
-  const Millis ordered = SpanOnWire(verb.timeout());
+  const Millis ordered = ToMillis(verb.timeout());
   if (!verb.has_kept()) return ordered;  // the configuration was not asked for
   const auto config = parts_.catalog->Resolve(prepared.place, prepared.files, OptionsOf(job));
   if (!config.ok() || (*config)->services.count(verb.service()) == 0) return ordered;
@@ -141,7 +141,7 @@ StatusOr<v1::OperationEnd> StopOperations::Stop(const Job& job, const Prepared& 
   const std::future<void> beside = std::async([&] { parts_.files->ForeseeImage(job, prepared); });
   SignalRelay relay(parts_.engine, found->id, verb.process(), parts_.terminate);
   const int64_t seconds =
-      verb.has_timeout() ? Seconds(true, WireSpan(StopTime(job, prepared))) : -1;
+      verb.has_timeout() ? Seconds(true, ToDuration(StopTime(job, prepared))) : -1;
   const bool has_hooks = HasHooks(prepared.files, verb.service(), "pre_stop");
   bool by_engine = verb.by_engine() || (has_hooks && CannotRunHooks(verb, found->id));
   if (!by_engine) {

@@ -8,8 +8,8 @@
 
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/wire_time.h"
 #include "common/base/log.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -220,7 +220,7 @@ void Rehearsals::Prepare(Present& present, const ContainerDetail& member) {
 StatusOr<std::shared_ptr<Rehearsals::Present>> Rehearsals::Find(const std::string& id) {
   const std::lock_guard lock(mutex_);
   if (present_ == nullptr || present_->id != id) return NotKnown(id);
-  const Millis asked = SpanOnWire(present_->order.lease());
+  const Millis asked = ToMillis(present_->order.lease());
   present_->lease_ends = parts_.now() + std::clamp(asked, kShortestLease, kLongestLease);
   return present_;
 }
@@ -285,7 +285,7 @@ StatusOr<v1::RehearsalAnswer> Rehearsals::Call(const std::string& id,
   request.method = call.method();
   request.target = call.path();
   request.json = call.body();
-  const Millis timeout = std::clamp(SpanOnWire(call.timeout()), Millis(100), kLongestCall);
+  const Millis timeout = std::clamp(ToMillis(call.timeout()), Millis(100), kLongestCall);
   DROVER_ASSIGN_OR_RETURN(
       HttpAnswer got, parts_.call(request, {steady_clock::now() + timeout, nullptr}, kMaxAnswer));
   v1::RehearsalAnswer answer;

@@ -17,11 +17,11 @@
 #include "agent/compose/project/service_hooks.h"
 #include "agent/compose/trial/trial_memory.h"
 #include "agent/compose/trial/trial_watch.h"
-#include "agent/compose/wire_time.h"
 #include "agent/docker/create_request.h"
 #include "agent/docker/image_store.h"
 #include "common/base/log.h"
 #include "common/crypto/crypto.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::agent {
 namespace {
@@ -105,7 +105,7 @@ StatusOr<ContainerPreview> Trials::NextDefinition(const Job& job, const Prepared
 
 StatusOr<v1::TrialRun> Trials::Watch(const Job& job, const std::string& id) {
   const v1::TrialStart& verb = job.order.verb().trial_start();
-  SteadyTime until = std::chrono::steady_clock::now() + SpanOnWire(verb.timeout());
+  SteadyTime until = std::chrono::steady_clock::now() + ToMillis(verb.timeout());
   // A query has no deadline, and the default one may be shorter than the timeout.
   if (job.order.has_deadline()) until = std::min(until, job.deadline);
   if (Status started = parts_.engine->StartContainer(id); !started.ok()) {

@@ -60,7 +60,7 @@ Status AddWave(const pb::WaveSpec& spec, const std::vector<Candidate>& candidate
   }
   // An empty wave is passed over, but its approval is not.
   const bool inherits = number > 1 && c->waves.back().ask && IsEmptyWave(*c, number - 1);
-  c->waves.push_back({WaveName(spec), FromProto(spec.soak()), spec.ask() || inherits});
+  c->waves.push_back({WaveName(spec), ToMillis(spec.soak()), spec.ask() || inherits});
   return OkStatus();
 }
 

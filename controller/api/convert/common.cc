@@ -2,15 +2,7 @@
 
 namespace drover::api {
 
-void ToProto(Millis span, google::protobuf::Duration* out) {
-  // Both parts of a Duration have the same sign, other than a Timestamp's.
-  out->set_seconds(span.count() / 1000);
-  out->set_nanos(static_cast<int32_t>(span.count() % 1000 * 1'000'000));
-}
-
-Millis FromProto(const google::protobuf::Duration& span) {
-  return Millis(span.seconds() * 1000 + span.nanos() / 1'000'000);
-}
+void ToProto(Millis span, google::protobuf::Duration* out) { *out = ToDuration(span); }
 
 void ToProto(const rollout::Wait& wait, pb::Wait* out) {
   out->set_reason(wait.reason);

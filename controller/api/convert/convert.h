@@ -9,6 +9,7 @@
 
 #include "common/base/status.h"
 #include "common/base/time.h"
+#include "common/rpc/proto_time.h"
 #include "controller/driver/coordinator.h"
 #include "controller/fleet/fleet_admin.h"
 #include "controller/jobs/messages.h"
@@ -32,8 +33,6 @@ using jobs::ToGrpc;
 using jobs::ToProto;
 
 void ToProto(Millis span, google::protobuf::Duration* out);
-// Rounded down to whole milliseconds.
-Millis FromProto(const google::protobuf::Duration& span);
 
 // What --waive ID … --reason TEXT asks for, in the caller's name.
 template <typename Request>

@@ -105,7 +105,7 @@ Status FindExpiredBackups(const jobs::Parts& parts, const pb::ListExpiredBackups
   if (request.cluster().empty()) return InvalidArgument("the cluster's name is missing");
   rollout::RetentionRules rules{.keep = request.keep(),
                                 .below_watermark = request.below_watermark()};
-  if (request.has_max_age()) rules.max_age = FromProto(request.max_age());
+  if (request.has_max_age()) rules.max_age = ToMillis(request.max_age());
   if (rules.keep == 0 && !rules.max_age) return InvalidArgument("keep: expected at least 1");
   if (rules.max_age && *rules.max_age <= Millis(0))
     return InvalidArgument("max_age: expected more than 0s");

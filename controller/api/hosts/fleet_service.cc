@@ -152,12 +152,12 @@ Handler FleetService::WatchHosts() {
 Handler FleetService::CreateJoinToken() {
   return Unary<pb::CreateJoinTokenRequest, pb::CreateJoinTokenResponse>(
       [this](const Caller& caller, const auto& question, auto* answer) {
-        if (question.has_ttl() && FromProto(question.ttl()) <= Millis(0)) {
+        if (question.has_ttl() && ToMillis(question.ttl()) <= Millis(0)) {
           return rpc::ToGrpc(
               InvalidArgument("the join token's lifetime is not valid: expected between one minute "
                               "and seven days"));
         }
-        const Millis ttl = question.has_ttl() ? FromProto(question.ttl()) : Millis(0);
+        const Millis ttl = question.has_ttl() ? ToMillis(question.ttl()) : Millis(0);
         const int uses = question.has_uses() ? question.uses() : 1;
         const auto token = parts_.fleet->CreateToken(ttl, uses);
         if (!token.ok()) return rpc::ToGrpc(token.status());

@@ -29,7 +29,7 @@ StatusOr<rollout::PlanRequest> ReadDrainRequest(const Caller& caller, const std:
   rollout::DrainRequest drain;
   drain.host = host;
   drain.reason = request.reason();
-  drain.duration = request.has_duration() ? FromProto(request.duration()) : kDefaultHold;
+  drain.duration = request.has_duration() ? ToMillis(request.duration()) : kDefaultHold;
   if (drain.duration <= Millis(0) || drain.duration > kLongestHold) {
     return InvalidArgument("the duration of a drain must be above zero, and at most 30 days");
   }

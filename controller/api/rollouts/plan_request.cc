@@ -38,7 +38,7 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
     if (time.seconds() < 0 || time.nanos() < 0 ||
         std::chrono::seconds(time.seconds()) > std::chrono::hours(168))
       return InvalidArgument("the minimum healthy time must be between 0s and 168h");
-    plan.min_healthy_time = FromProto(time);
+    plan.min_healthy_time = ToMillis(time);
   }
   plan.waivers = WaiversOf(request, caller.name);
   if (!request.own_backup().empty()) {

@@ -113,7 +113,7 @@ Status ListExpiredSnapshots(const jobs::Parts& parts,
   const std::set<std::string> keep = history.SnapshotsInUse();
   for (const auto& problem : all.unreadable) response->add_unreadable(problem);
   rollout::Retention retention{request.keep(), std::nullopt};
-  if (request.has_age()) retention.age = FromProto(request.age());
+  if (request.has_age()) retention.age = ToMillis(request.age());
   // A deletion would let the new version write to the repository of an upgrade.
   std::set<std::string> untouched;
   for (const auto& snapshot : all.snapshots) {

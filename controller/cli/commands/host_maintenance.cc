@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/words.h"
+#include "common/rpc/proto_time.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/render/drain.h"
@@ -190,7 +191,7 @@ Exit Drain(Session& session, const DrainArgs& args) {
     if (!duration || *duration <= Millis(0)) {
       return session.Fail("--for '" + args.duration + "': expected a duration such as 30m or 2h");
     }
-    *request.mutable_duration() = TimeUtil::MillisecondsToDuration(duration->count());
+    *request.mutable_duration() = ToDuration(*duration);
   }
   v1::Host host;
   if (const grpc::Status status = FetchHost(session, args.host, &host); !status.ok()) {

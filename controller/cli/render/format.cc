@@ -26,14 +26,6 @@ std::string Lower(std::string text) {
 
 }  // namespace
 
-Time ToTime(const google::protobuf::Timestamp& t) {
-  return FromUnixMillis(t.seconds() * 1000 + t.nanos() / 1'000'000);
-}
-
-Millis ToMillis(const google::protobuf::Duration& d) {
-  return Millis(d.seconds() * 1000 + d.nanos() / 1'000'000);
-}
-
 Millis Span(Time earlier, Time later) { return std::max(Millis(0), later - earlier); }
 
 std::string LeftWords(const google::protobuf::Duration& left, const View& view) {

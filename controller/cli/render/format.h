@@ -10,13 +10,11 @@
 #include <string>
 
 #include "common/base/time.h"
+#include "common/rpc/proto_time.h"
 #include "controller/cli/control.h"
 #include "controller/cli/render/line.h"
 
 namespace drover::cli {
-
-Time ToTime(const google::protobuf::Timestamp& t);
-Millis ToMillis(const google::protobuf::Duration& d);
 
 // `later - earlier`, never below zero: the clocks of two machines are not one.
 Millis Span(Time earlier, Time later);

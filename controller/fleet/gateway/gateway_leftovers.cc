@@ -26,7 +26,7 @@ Leftover ToLeftover(const pb::Leftover& message, Millis clock_offset) {
   leftover.disk_total_bytes = message.disk().total_bytes();
   leftover.disk_free_bytes = message.disk().free_bytes();
   leftover.shared_bytes = message.shared_bytes();
-  leftover.created_at = FromProto(message.created_at()) - clock_offset;
+  leftover.created_at = ToTime(message.created_at()) - clock_offset;
   return leftover;
 }
 

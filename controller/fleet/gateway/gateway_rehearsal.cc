@@ -68,7 +68,7 @@ void Gateway::StartRehearsal(const std::string& host, const std::string& id,
   for (const std::string& path : order.left_out_mounts) start.add_left_out_mounts(path);
   start.set_memory_bytes(order.memory_bytes);
   start.set_port(static_cast<uint32_t>(order.port));
-  *start.mutable_lease() = ToProto(order.lease);
+  *start.mutable_lease() = ToDuration(order.lease);
   AskRehearsal(host, std::move(step), std::move(done));
 }
 
@@ -92,7 +92,7 @@ void Gateway::CallRehearsal(const std::string& host, const std::string& id, cons
   out.set_method(call.method);
   out.set_path(call.path);
   out.set_body(call.body);
-  *out.mutable_timeout() = ToProto(call.timeout);
+  *out.mutable_timeout() = ToDuration(call.timeout);
   Ask(host, std::move(query), call.timeout + kCallMargin,
       [host, done = std::move(done)](StatusOr<pb::QueryResult> result) {
         if (!result.ok()) return done(result.status());

@@ -16,7 +16,7 @@ constexpr Millis kLastSeenGrain{60'000};
 
 std::optional<Time> TimeIfSet(const google::protobuf::Timestamp& time) {
   if (time.seconds() == 0) return std::nullopt;
-  return FromProto(time);
+  return ToTime(time);
 }
 
 Status SharedIdentityError(const std::string& host) {
@@ -115,10 +115,10 @@ agent::v1::ControllerMessage Gateway::Welcome() const {
   agent::v1::ControllerMessage message;
   agent::v1::Welcome* welcome = message.mutable_welcome();
   welcome->set_epoch(options_.epoch);
-  *welcome->mutable_report_interval() = ToProto(rpc::kReportInterval);
+  *welcome->mutable_report_interval() = ToDuration(rpc::kReportInterval);
   *welcome->mutable_reconnect_window() =
-      ToProto(rpc::kReconnectWindowPerAgent * static_cast<int64_t>(hosts_.CountEnrolled()));
-  *welcome->mutable_controller_time() = ToProto(clock_.Now());
+      ToDuration(rpc::kReconnectWindowPerAgent * static_cast<int64_t>(hosts_.CountEnrolled()));
+  *welcome->mutable_controller_time() = ToTimestamp(clock_.Now());
   const std::lock_guard lock(controllers_mutex_);
   welcome->mutable_controllers()->Assign(controllers_.begin(), controllers_.end());
   return message;

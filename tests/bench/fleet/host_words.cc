@@ -2,9 +2,9 @@
 
 #include <map>
 
-#include "agent/session/proto_time.h"
 #include "common/base/capabilities.h"
 #include "common/crypto/crypto.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::bench {
 namespace {
@@ -69,7 +69,7 @@ pb::Service RunningService(const std::string& host, const std::string& project,
   container->set_health("healthy");
   container->set_hostname(name);
   container->set_restart_policy("unless-stopped");
-  *container->mutable_started_at() = agent::ToProto(kStarted);
+  *container->mutable_started_at() = ToTimestamp(kStarted);
   pb::Mount* const data = container->add_mounts();
   data->set_type("volume");
   data->set_name(project + "_" + name);
@@ -85,7 +85,7 @@ pb::Service RunningService(const std::string& host, const std::string& project,
 
 pb::HostReport Machine(Time now) {
   pb::HostReport report;
-  *report.mutable_host_time() = agent::ToProto(now);
+  *report.mutable_host_time() = ToTimestamp(now);
   for (const char* path : {"/var/lib/docker", "/var/lib/drover-agent"}) {
     pb::Disk* const disk = report.add_disks();
     disk->set_path(path);

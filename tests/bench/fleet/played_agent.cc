@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/session/proto_time.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/limits.h"
+#include "common/rpc/proto_time.h"
 
 namespace drover::bench {
 namespace {
@@ -68,7 +68,7 @@ void PlayedAgent::OnWelcome(const pb::Welcome& welcome) {
   std::unique_lock lock(mutex_);
   if (std::exchange(welcome_, true)) return;
   epoch_ = welcome.epoch();
-  window_ = agent::FromProto(welcome.reconnect_window());
+  window_ = ToMillis(welcome.reconnect_window());
   const int attempt = attempt_;
   lock.unlock();
   stage_.scores.Connected();

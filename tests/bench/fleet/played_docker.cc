@@ -4,8 +4,8 @@
 #include <thread>
 #include <utility>
 
-#include "agent/session/proto_time.h"
 #include "common/crypto/crypto.h"
+#include "common/rpc/proto_time.h"
 #include "tests/bench/fleet/host_words.h"
 
 namespace drover::bench {
@@ -128,7 +128,7 @@ void PlayedDocker::Stop(const std::string& project, Member& member, pb::Operatio
   result.set_was_stopped(container.state() != "running");
   container.set_state("exited");
   container.set_exit_code(kTerminated);
-  *container.mutable_finished_at() = agent::ToProto(clock_.Now());
+  *container.mutable_finished_at() = ToTimestamp(clock_.Now());
   tell_("down " + project + " " + member.node);
 }
 
@@ -142,7 +142,7 @@ void PlayedDocker::MakeContainer(Member& member, const std::string& id, const st
 
 void PlayedDocker::Start(const std::string& project, Member& member) {
   pb::Container& container = *ServiceOf(member).mutable_container();
-  *container.mutable_started_at() = agent::ToProto(clock_.Now());
+  *container.mutable_started_at() = ToTimestamp(clock_.Now());
   container.set_restart_count(0);  // as the Engine does at a start by hand
   if (member.breaks && member.containers.size() > 1) {
     member.breaks = false;

@@ -27,7 +27,7 @@ TEST(ConvertTimeTest, DurationsKeepTheirSign) {
   for (const int64_t ms : {0, 1, 999, 61'500, -1, -1'500}) {
     google::protobuf::Duration span;
     ToProto(Millis(ms), &span);
-    EXPECT_EQ(FromProto(span), Millis(ms));
+    EXPECT_EQ(ToMillis(span), Millis(ms));
     EXPECT_GE(span.seconds() * span.nanos(), 0);
   }
 }

@@ -16,8 +16,8 @@ rollout::OperationOrder OrderOf(rollout::Verb verb) {
 }
 
 TEST(ConvertTest, TimesKeepTheirMilliseconds) {
-  EXPECT_EQ(FromProto(ToProto(kNow)), kNow);
-  EXPECT_EQ(FromProto(ToProto(Millis(-1'250))), Millis(-1'250));
+  EXPECT_EQ(ToTime(ToTimestamp(kNow)), kNow);
+  EXPECT_EQ(ToMillis(ToDuration(Millis(-1'250))), Millis(-1'250));
 }
 
 TEST(ConvertTest, OrderCarriesEpochDeadlineAndVerb) {
@@ -26,7 +26,7 @@ TEST(ConvertTest, OrderCarriesEpochDeadlineAndVerb) {
   EXPECT_EQ(out.operation_id(), "r/m/stop/1");
   EXPECT_EQ(out.epoch(), 7u);
   EXPECT_EQ(out.project(), "search");
-  EXPECT_EQ(FromProto(out.deadline()), kNow);
+  EXPECT_EQ(ToTime(out.deadline()), kNow);
   EXPECT_FALSE(out.has_begin_by());
   EXPECT_EQ(out.verb().set_image().service(), "os");
   EXPECT_EQ(out.verb().set_image().image(), "reg/os:2");
@@ -36,7 +36,7 @@ TEST(ConvertTest, OrderCarriesEpochDeadlineAndVerb) {
 TEST(ConvertTest, OrderCarriesWhenItMustHaveBegun) {
   rollout::OperationOrder order = OrderOf(rollout::StopService{"os", Millis(1'000)});
   order.begin_by = kNow + Millis(15'000);
-  EXPECT_EQ(FromProto(ToProto(order, 7).begin_by()), kNow + Millis(15'000));
+  EXPECT_EQ(ToTime(ToProto(order, 7).begin_by()), kNow + Millis(15'000));
 }
 
 TEST(ConvertTest, EveryVerbHasItsMessage) {
@@ -46,14 +46,14 @@ TEST(ConvertTest, EveryVerbHasItsMessage) {
                 .restore_file()
                 .operation_id(),
             "x");
-  EXPECT_EQ(FromProto(ToProto(OrderOf(rollout::StopService{"os", Millis(1500)}), 1)
-                          .verb()
-                          .stop_service()
-                          .timeout()),
+  EXPECT_EQ(ToMillis(ToProto(OrderOf(rollout::StopService{"os", Millis(1500)}), 1)
+                         .verb()
+                         .stop_service()
+                         .timeout()),
             Millis(1500));
   EXPECT_TRUE(ToProto(OrderOf(rollout::UpService{"os", true}), 1).verb().up_service().recreate());
   EXPECT_EQ(
-      FromProto(
+      ToMillis(
           ToProto(OrderOf(rollout::DownProject{Millis(9)}), 1).verb().down_project().timeout()),
       Millis(9));
 }
@@ -80,7 +80,7 @@ TEST(ConvertTest, EndHasErrorAndOutput) {
   end.mutable_error()->set_code(pb::OPERATION_ERROR_CODE_DISK_FULL);
   end.mutable_error()->set_message("full");
   end.mutable_error()->add_output("line");
-  *end.mutable_ended_at() = ToProto(kNow);
+  *end.mutable_ended_at() = ToTimestamp(kNow);
   const rollout::OperationEnd out = FromProto(end);
   EXPECT_EQ(out.state, OperationState::kFailed);
   EXPECT_EQ(out.error, OperationErrorCode::kDiskFull);
@@ -97,7 +97,7 @@ TEST(ConvertTest, ResultsOfEachVerb) {
   EXPECT_EQ(FromProto(end).old_sha256, "old");
   end.mutable_stop_service()->set_killed(true);
   end.mutable_stop_service()->set_exit_code(137);
-  *end.mutable_stop_service()->mutable_took() = ToProto(Millis(600));
+  *end.mutable_stop_service()->mutable_took() = ToDuration(Millis(600));
   EXPECT_TRUE(FromProto(end).killed);
   EXPECT_EQ(FromProto(end).exit_code, 137);
   EXPECT_EQ(FromProto(end).took, Millis(600));
@@ -126,12 +126,12 @@ TEST(ConvertTest, ReportReplacesTheOldOneAndMeasuresTheClock) {
   (*service->mutable_environment())["node.name"] = "os-1";
   pb::Container* container = service->mutable_container();
   container->set_state("running");
-  *container->mutable_started_at() = ToProto(kNow + Millis(1'000));
+  *container->mutable_started_at() = ToTimestamp(kNow + Millis(1'000));
   container->add_mounts()->set_destination("/data");
   container->add_ports()->set_host_port(9200);
   report.add_disks()->set_free_bytes(5);
   report.mutable_disks(0)->set_holds_copies(true);
-  *report.mutable_host_time() = ToProto(kNow + Millis(2'000));
+  *report.mutable_host_time() = ToTimestamp(kNow + Millis(2'000));
   rollout::HostView view;
   view.projects.resize(3);
   ApplyReport(report, kNow, &view);

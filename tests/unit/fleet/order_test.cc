@@ -93,15 +93,15 @@ TEST_F(OrderTest, EndsHaveTheControllersTime) {
   const auto agent = ConnectHost("h1");
   const Time ahead = clock_.Now() + Millis(3'600'000);
   pb::AgentMessage report;
-  *report.mutable_report()->mutable_host_time() = ToProto(ahead);
+  *report.mutable_report()->mutable_host_time() = ToTimestamp(ahead);
   ASSERT_TRUE(agent->Send(report));
   pb::AgentMessage event;
   event.mutable_operation_event()->set_operation_id("op");
   event.mutable_operation_event()->set_sequence(1);
   pb::OperationEnd* end = event.mutable_operation_event()->mutable_end();
   end->set_state(pb::OPERATION_STATE_SUCCEEDED);
-  *end->mutable_started_at() = ToProto(ahead - Millis(500));
-  *end->mutable_ended_at() = ToProto(ahead);
+  *end->mutable_started_at() = ToTimestamp(ahead - Millis(500));
+  *end->mutable_ended_at() = ToTimestamp(ahead);
   ASSERT_TRUE(agent->Send(event));
 
   const OperationEvent seen = listener_.events.Get();

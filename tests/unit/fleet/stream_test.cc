@@ -54,9 +54,9 @@ TEST_F(StreamTest, HelloIsAnsweredByWelcomeAndKnown) {
   const pb::ControllerMessage message = agent.Read();
   ASSERT_TRUE(message.has_welcome());
   EXPECT_EQ(message.welcome().epoch(), kEpoch);
-  EXPECT_EQ(FromProto(message.welcome().report_interval()), rpc::kReportInterval);
-  EXPECT_EQ(FromProto(message.welcome().reconnect_window()), 2 * rpc::kReconnectWindowPerAgent);
-  EXPECT_LT(clock_.Now() - FromProto(message.welcome().controller_time()), Millis(10'000));
+  EXPECT_EQ(ToMillis(message.welcome().report_interval()), rpc::kReportInterval);
+  EXPECT_EQ(ToMillis(message.welcome().reconnect_window()), 2 * rpc::kReconnectWindowPerAgent);
+  EXPECT_LT(clock_.Now() - ToTime(message.welcome().controller_time()), Millis(10'000));
   EXPECT_EQ(listener_.log.Get(), "connected h1");
   const auto hosts = gateway_->Hosts();
   ASSERT_EQ(hosts.size(), 2u);
@@ -242,7 +242,7 @@ TEST_F(StreamTest, ReportReplacesTheViewAndMeasuresTheClock) {
     if (host.view.engine_error == "no engine") offsets.Put(host.view.clock_offset);
   });
   pb::AgentMessage message;
-  *message.mutable_report()->mutable_host_time() = ToProto(clock_.Now() + Millis(3'600'000));
+  *message.mutable_report()->mutable_host_time() = ToTimestamp(clock_.Now() + Millis(3'600'000));
   message.mutable_report()->set_engine_error("no engine");
   ASSERT_TRUE(agent->Send(message));
   EXPECT_NEAR(static_cast<double>(offsets.Get().count()), 3'600'000, 10'000);

@@ -10,7 +10,7 @@
 
 #include "agent/compose/compose_verbs.h"
 #include "agent/compose/project/compose_cli.h"
-#include "agent/compose/wire_time.h"
+#include "common/rpc/proto_time.h"
 #include "tests/unit/agent/compose/fake_command_runner.h"
 #include "tests/unit/agent/compose/fake_engine.h"
 #include "tests/unit/agent/compose/temp_folder.h"
@@ -68,7 +68,7 @@ class HostTest : public testing::Test {
     v1::StartOperation order;
     order.set_operation_id(id);
     order.set_project("lab");
-    *order.mutable_deadline() = WireTime(clock_.now + Millis(60'000));
+    *order.mutable_deadline() = ToTimestamp(clock_.now + Millis(60'000));
     return order;
   }
   v1::StartOperation SetImageOrder(const std::string& image = "r:5000/os:2.19.1",
@@ -93,7 +93,7 @@ class HostTest : public testing::Test {
   v1::StartOperation StopOrder() {
     v1::StartOperation order = Order();
     order.mutable_verb()->mutable_stop_service()->set_service("os1");
-    *order.mutable_verb()->mutable_stop_service()->mutable_timeout() = WireSpan(Millis(30'000));
+    *order.mutable_verb()->mutable_stop_service()->mutable_timeout() = ToDuration(Millis(30'000));
     return order;
   }
   v1::StartOperation UpOrder(bool recreate = false) {

@@ -50,7 +50,7 @@ TEST_F(LeftoversTest, AreListedWithTheirPlaceSizeAndTime) {
   const v1::Leftover& kept = all.leftovers(1);
   EXPECT_EQ(kept.kind(), v1::LEFTOVER_KIND_KEPT_VOLUME);
   EXPECT_EQ(kept.path(), folder_.At("volume/.drover-kept/drover-2"));
-  EXPECT_EQ(TimeOnWire(kept.created_at()), clock_.now);
+  EXPECT_EQ(ToTime(kept.created_at()), clock_.now);
 }
 
 TEST_F(LeftoversTest, OneIsRemovedByItsName) {

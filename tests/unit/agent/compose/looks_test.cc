@@ -213,7 +213,7 @@ TEST_F(Looks, AStopIsTimedByTheSignalAsItWasSent) {
     return CommandResult();
   };
   const v1::OperationEnd end = Run(StopOrder());
-  EXPECT_EQ(SpanOnWire(end.stop_service().took()), Millis(20'000));
+  EXPECT_EQ(ToMillis(end.stop_service().took()), Millis(20'000));
   EXPECT_FALSE(end.stop_service().killed());
 }
 

@@ -35,7 +35,7 @@ TEST_F(Reads, ReportsProjectsServicesAndContainers) {
   EXPECT_EQ(std::count_if(report.disks().begin(), report.disks().end(),
                           [](const v1::Disk& disk) { return disk.holds_copies(); }),
             1);
-  EXPECT_EQ(TimeOnWire(report.host_time()), clock_.now);
+  EXPECT_EQ(ToTime(report.host_time()), clock_.now);
 }
 
 TEST_F(Reads, AsksComposeOnlyWhenAFileChanged) {

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "agent/compose/project/outcome.h"
-#include "agent/compose/wire_time.h"
+#include "common/rpc/proto_time.h"
 #include "tests/unit/agent/compose/fake_engine.h"
 #include "tests/unit/agent/compose/temp_folder.h"
 
@@ -79,7 +79,7 @@ class RehearsalsTest : public testing::Test {
     start.add_left_out_mounts("/usr/share/opensearch/data");
     start.set_memory_bytes(1 << 30);
     start.set_port(9200);
-    *start.mutable_lease() = WireSpan(Millis(60'000));
+    *start.mutable_lease() = ToDuration(Millis(60'000));
     return step;
   }
   StatusOr<v1::Rehearsed> Look(const std::string& id = "ab12") {
@@ -91,7 +91,7 @@ class RehearsalsTest : public testing::Test {
     v1::Rehearse step = Step(id);
     step.mutable_call()->set_method("GET");
     step.mutable_call()->set_path(path);
-    *step.mutable_call()->mutable_timeout() = WireSpan(Millis(1'000));
+    *step.mutable_call()->mutable_timeout() = ToDuration(Millis(1'000));
     return rehearsals_->Answer(step);
   }
   Status End(bool keep = false) {

@@ -28,7 +28,7 @@ TEST_F(Verbs, ChecksArgumentsAndTouchNothing) {
   order.mutable_verb()->mutable_stop_service()->set_service("-v");
   EXPECT_EQ(Refused(order), v1::OPERATION_ERROR_CODE_UNKNOWN_SERVICE);
   order = StopOrder();
-  *order.mutable_deadline() = WireTime(clock_.now - Millis(1));
+  *order.mutable_deadline() = ToTimestamp(clock_.now - Millis(1));
   EXPECT_EQ(Refused(order), v1::OPERATION_ERROR_CODE_DEADLINE_PASSED);
   EXPECT_EQ(Refused(Order()), v1::OPERATION_ERROR_CODE_UNSUPPORTED_VERB);
   EXPECT_EQ(Refused(PullOrder("not an image")), v1::OPERATION_ERROR_CODE_IMAGE_NOT_FOUND);
@@ -40,7 +40,7 @@ TEST_F(Verbs, ChecksThePolicy) {
   EXPECT_THAT(said_, HasSubstr("docker.io/evil/os"));
   EXPECT_EQ(Refused(SetImageOrder("evil/os:1")), v1::OPERATION_ERROR_CODE_POLICY_DENIED);
   v1::StartOperation order = StopOrder();
-  *order.mutable_verb()->mutable_stop_service()->mutable_timeout() = WireSpan(Millis(61'000));
+  *order.mutable_verb()->mutable_stop_service()->mutable_timeout() = ToDuration(Millis(61'000));
   EXPECT_EQ(Refused(order), v1::OPERATION_ERROR_CODE_POLICY_DENIED);
   // The image that `up` would start counts as well.
   folder_.Write("srv/lab/compose.yaml", "services:\n  os1:\n    image: evil/os:1\n");
@@ -181,7 +181,7 @@ TEST_F(Verbs, StopsWithoutAskingForTheConfiguration) {
   EXPECT_EQ(end.stop_service().exit_code(), 143);
   EXPECT_FALSE(end.stop_service().killed());
   EXPECT_FALSE(end.stop_service().was_stopped());
-  EXPECT_EQ(SpanOnWire(end.stop_service().took()), Millis(700));
+  EXPECT_EQ(ToMillis(end.stop_service().took()), Millis(700));
   EXPECT_EQ(Called("stop -t 30 os1"), 1u);
   EXPECT_EQ(Called("config"), 0u);
   // Again: nothing to stop, nothing to run.
@@ -204,7 +204,7 @@ TEST_F(Verbs, SeesThatAStopEndedInAKill) {
   };
   const v1::OperationEnd end = Run(StopOrder());
   EXPECT_TRUE(end.stop_service().killed());
-  EXPECT_EQ(SpanOnWire(end.stop_service().took()), Millis(30'000));
+  EXPECT_EQ(ToMillis(end.stop_service().took()), Millis(30'000));
 }
 
 TEST_F(Verbs, FailsWhereTheContainerStillRunsAfterTheStop) {

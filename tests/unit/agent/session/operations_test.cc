@@ -1,5 +1,5 @@
 // Orders over a real stream: once, in order, answered from the journal, fenced.
-#include "agent/session/proto_time.h"
+#include "common/rpc/proto_time.h"
 #include "tests/unit/agent/session/session_fixture.h"
 
 namespace drover::agent {
@@ -107,10 +107,10 @@ TEST_F(OperationsTest, AHostThatJoinedAnotherFleetHearsItsControllerFromTheFirst
 TEST_F(OperationsTest, ALateOrderIsRefusedForGood) {
   Connect();
   auto order = Order("a");
-  *order.mutable_deadline() = ToProto(clock_.Now());
+  *order.mutable_deadline() = ToTimestamp(clock_.Now());
   controller_.Order(order);
   EXPECT_EQ(controller_.WaitEnd("a").error().code(), v1::OPERATION_ERROR_CODE_DEADLINE_PASSED);
-  *order.mutable_deadline() = ToProto(clock_.Now() + Millis(60'000));
+  *order.mutable_deadline() = ToTimestamp(clock_.Now() + Millis(60'000));
   controller_.Order(order);
   EXPECT_EQ(controller_.WaitEnd("a").state(), v1::OPERATION_STATE_REFUSED);
   EXPECT_TRUE(verbs_.Runs().empty());
@@ -121,7 +121,7 @@ TEST_F(OperationsTest, ALateOrderIsRefusedForGood) {
 TEST_F(OperationsTest, AnOrderThatCouldNotBeginInTimeIsRefusedForGood) {
   Connect();
   auto order = Order("a");
-  *order.mutable_begin_by() = ToProto(clock_.Now());
+  *order.mutable_begin_by() = ToTimestamp(clock_.Now());
   controller_.Order(order);
   EXPECT_EQ(controller_.WaitEnd("a").error().code(), v1::OPERATION_ERROR_CODE_DEADLINE_PASSED);
   order.clear_begin_by();
@@ -230,7 +230,7 @@ TEST_F(OperationsTest, AfterARestartARunningOperationEndsAsExamined) {
   EXPECT_EQ(hello.unacknowledged_operations_size(), 2);
   const auto end = controller_.WaitEnd("a");
   EXPECT_EQ(end.state(), v1::OPERATION_STATE_SUCCEEDED);
-  EXPECT_EQ(FromProto(end.started_at()), began);
+  EXPECT_EQ(ToTime(end.started_at()), began);
   const auto not_begun = controller_.WaitEnd("b");
   EXPECT_EQ(not_begun.state(), v1::OPERATION_STATE_INTERRUPTED);
   EXPECT_FALSE(not_begun.has_started_at());

@@ -1,5 +1,5 @@
 // The connection: hello, reports, what is sent again, queries, renewal.
-#include "agent/session/proto_time.h"
+#include "common/rpc/proto_time.h"
 #include "tests/unit/agent/session/session_fixture.h"
 
 namespace drover::agent {
@@ -187,19 +187,19 @@ TEST_F(SessionTest, DeadlinesAreOfTheControllersClock) {
     const Time controller = clock_.Now() - offset;
     v1::Welcome welcome;
     welcome.set_epoch(1);
-    *welcome.mutable_controller_time() = ToProto(controller);
+    *welcome.mutable_controller_time() = ToTimestamp(controller);
     controller_.SetWelcome(welcome);
     StartSession();
     const std::string mark = std::to_string(offset.count());
     controller_.WaitHello(offset < Millis(0) ? 1 : 2);
 
     v1::StartOperation in_time = Order("in-time" + mark);
-    *in_time.mutable_deadline() = ToProto(controller + Millis(60'000));
-    *in_time.mutable_begin_by() = ToProto(controller + Millis(15'000));
+    *in_time.mutable_deadline() = ToTimestamp(controller + Millis(60'000));
+    *in_time.mutable_begin_by() = ToTimestamp(controller + Millis(15'000));
     controller_.Order(in_time);
     EXPECT_EQ(controller_.WaitEnd("in-time" + mark).state(), v1::OPERATION_STATE_SUCCEEDED) << mark;
     v1::StartOperation late = Order("late" + mark);
-    *late.mutable_deadline() = ToProto(controller - Millis(1'000));
+    *late.mutable_deadline() = ToTimestamp(controller - Millis(1'000));
     controller_.Order(late);
     EXPECT_EQ(controller_.WaitEnd("late" + mark).error().code(),
               v1::OPERATION_ERROR_CODE_DEADLINE_PASSED)
@@ -213,14 +213,14 @@ TEST_F(SessionTest, AClockThatWasSetMakesANewConnection) {
   v1::Welcome welcome;
   welcome.set_epoch(1);
   const Time controller = clock_.Now();
-  *welcome.mutable_controller_time() = ToProto(controller);
+  *welcome.mutable_controller_time() = ToTimestamp(controller);
   controller_.SetWelcome(welcome);
   StartSession();
   controller_.WaitHello(1);
   controller_.Order(Order("heard-welcome"));
   controller_.WaitEnd("heard-welcome");
   v1::StartOperation order = Order("op");
-  *order.mutable_deadline() = ToProto(controller + Millis(60'000));
+  *order.mutable_deadline() = ToTimestamp(controller + Millis(60'000));
   clock_.Set(clock_.Now() + Millis(3'600'000));
 
   controller_.Order(order);
