@@ -11,6 +11,7 @@
 
 #include "common/base/quoting.h"
 #include "common/rpc/channel.h"
+#include "controller/driver/await_agent.h"
 #include "controller/driver/find_rollout.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/rollback/backup_retention.h"
@@ -22,17 +23,6 @@ constexpr Millis kListTimeout{20'000};
 // A removal of many gigabytes is many unlinks.
 constexpr Millis kRemoveTimeout{600'000};
 constexpr char kPrefix[] = "drover-";
-
-// Called once, from any thread; whoever waits gets it.
-template <typename T>
-struct Awaited {
-  std::shared_ptr<std::promise<StatusOr<T>>> promise =
-      std::make_shared<std::promise<StatusOr<T>>>();
-  std::future<StatusOr<T>> future = promise->get_future();
-  std::function<void(StatusOr<T>)> Done() const {
-    return [promise = promise](StatusOr<T> result) { promise->set_value(std::move(result)); };
-  }
-};
 
 // (host, project, service) → cluster, of all clusters whose file still parses.
 using Places = std::map<std::tuple<std::string, std::string, std::string>, std::string>;
@@ -157,12 +147,13 @@ std::set<std::string> HostsToAsk(const Parts& parts, const Places& places, bool 
 // All hosts at once.
 void AddFromHosts(const Parts& parts, const Places& places, bool all,
                   pb::ListLeftoversResponse* response, HostLeftovers* by_host) {
-  std::map<std::string, Awaited<std::vector<fleet::Leftover>>> asked;
+  std::map<std::string, std::future<StatusOr<std::vector<fleet::Leftover>>>> asked;
   for (const std::string& host : HostsToAsk(parts, places, all)) {
-    parts.leftovers->ListLeftovers(host, kListTimeout, asked[host].Done());
+    asked[host] = driver::AskAgent<std::vector<fleet::Leftover>>(
+        [&](const auto& done) { parts.leftovers->ListLeftovers(host, kListTimeout, done); });
   }
   for (auto& [host, awaited] : asked) {
-    const auto leftovers = awaited.future.get();
+    const auto leftovers = awaited.get();
     if (!leftovers.ok()) {
       AddUnseen("host " + host, Message(leftovers.status()), response);
       continue;
@@ -220,9 +211,9 @@ StatusOr<fleet::Leftover> Remove(const Parts& parts, const pb::RemoveLeftoverReq
   which.kind = request.kind() == pb::LEFTOVER_KIND_KEPT_VOLUME ? fleet::LeftoverKind::kKeptVolume
                                                                : fleet::LeftoverKind::kColdCopy;
   if (request.kind() == pb::LEFTOVER_KIND_IMAGE) which.kind = fleet::LeftoverKind::kImage;
-  Awaited<fleet::Leftover> awaited;
-  parts.leftovers->RemoveLeftover(request.host(), which, kRemoveTimeout, awaited.Done());
-  return awaited.future.get();
+  return driver::AwaitAgent<fleet::Leftover>([&](const auto& done) {
+    parts.leftovers->RemoveLeftover(request.host(), which, kRemoveTimeout, done);
+  });
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include "common/crypto/crypto.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/snapshots/snapshots.h"
-#include "controller/jobs/await.h"
+#include "controller/driver/await_agent.h"
 #include "controller/jobs/messages.h"
 #include "controller/opensearch/snapshots/upgrade_snapshots.h"
 #include "controller/rollout/planning/snapshots/restore.h"
@@ -81,11 +81,11 @@ Status AskHost(fleet::Agents& agents, const rollout::RehearsalPlan& plan) {
   fleet::ProjectQuestion question;
   question.images = {plan.image};
   question.verbs = {"Rehearse"};
-  DROVER_ASSIGN_OR_RETURN(const rollout::ProjectView project,
-                          jobs::Await<rollout::ProjectView>(2 * kInspectTimeout, [&](auto done) {
-                            agents.InspectProject(plan.host, plan.project, question,
-                                                  kInspectTimeout, std::move(done));
-                          }));
+  DROVER_ASSIGN_OR_RETURN(
+      const rollout::ProjectView project,
+      driver::AwaitAgent<rollout::ProjectView>(2 * kInspectTimeout, [&](auto done) {
+        agents.InspectProject(plan.host, plan.project, question, kInspectTimeout, std::move(done));
+      }));
   return rollout::CheckHost(plan, project);
 }
 

@@ -1,11 +1,11 @@
 #include "controller/driver/campaigns/host_work.h"
 
 #include <algorithm>
-#include <future>
 #include <memory>
 #include <utility>
 
 #include "controller/campaign/step.h"
+#include "controller/driver/await_agent.h"
 #include "controller/driver/campaigns/campaign_views.h"
 #include "controller/driver/drains.h"
 #include "controller/driver/open_times.h"
@@ -55,12 +55,8 @@ int RankOf(DrainOutcome state) {
 
 NeedFunction AskAgentsForNeed(fleet::Agents& agents) {
   return [&agents](const std::string& host, const std::string& action) {
-    const auto answer = std::make_shared<std::promise<StatusOr<rollout::ActionNeed>>>();
-    auto future = answer->get_future();
-    agents.CheckAction(host, action, kNeedTimeout, [answer](StatusOr<rollout::ActionNeed> need) {
-      answer->set_value(std::move(need));
-    });
-    return future.get();
+    return AwaitAgent<rollout::ActionNeed>(
+        [&](const auto& done) { agents.CheckAction(host, action, kNeedTimeout, done); });
   };
 }
 

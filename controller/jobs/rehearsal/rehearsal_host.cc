@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "controller/jobs/await.h"
+#include "controller/driver/await_agent.h"
 
 namespace drover::jobs {
 namespace {
@@ -13,17 +13,17 @@ constexpr Millis kHostTimeout{120'000};
 }  // namespace
 
 StatusOr<fleet::RehearsalView> RehearsalHost::Start(const fleet::RehearsalOrder& order) {
-  return Await<fleet::RehearsalView>(
+  return driver::AwaitAgent<fleet::RehearsalView>(
       kHostTimeout, [&](auto done) { hosts_.StartRehearsal(host_, id_, order, std::move(done)); });
 }
 
 StatusOr<fleet::RehearsalView> RehearsalHost::Look() {
-  return Await<fleet::RehearsalView>(
+  return driver::AwaitAgent<fleet::RehearsalView>(
       kHostTimeout, [&](auto done) { hosts_.LookAtRehearsal(host_, id_, std::move(done)); });
 }
 
 Status RehearsalHost::End(bool keep) {
-  return Await<fleet::RehearsalView>(
+  return driver::AwaitAgent<fleet::RehearsalView>(
              kHostTimeout,
              [&](auto done) { hosts_.EndRehearsal(host_, id_, keep, std::move(done)); })
       .status();
@@ -32,7 +32,7 @@ Status RehearsalHost::End(bool keep) {
 StatusOr<opensearch::WireAnswer> RehearsalHost::Send(const opensearch::WireRequest& request) {
   const fleet::NodeCall call{request.method, request.path, request.body, request.timeout};
   DROVER_ASSIGN_OR_RETURN(fleet::NodeAnswer answer,
-                          Await<fleet::NodeAnswer>(kHostTimeout, [&](auto done) {
+                          driver::AwaitAgent<fleet::NodeAnswer>(kHostTimeout, [&](auto done) {
                             hosts_.CallRehearsal(host_, id_, call, std::move(done));
                           }));
   return opensearch::WireAnswer{answer.status, std::move(answer.body)};
