@@ -1,7 +1,6 @@
 #include "agent/registry/registry_http.h"
 
 #include <openssl/err.h>
-#include <openssl/evp.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <re2/re2.h>
@@ -16,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/quoting.h"
 #include "common/base/time.h"
 
 namespace drover::agent {
@@ -222,11 +222,7 @@ StatusOr<RegistryResponse> SendToRegistry(const RegistryRequest& request, Deadli
 }
 
 std::string BasicAuthorization(const std::string& user, const std::string& password) {
-  const std::string joined = user + ":" + password;
-  const std::vector<unsigned char> bytes(joined.begin(), joined.end());
-  std::vector<unsigned char> encoded((((bytes.size() + 2) / 3) * 4) + 1);
-  const int size = EVP_EncodeBlock(encoded.data(), bytes.data(), static_cast<int>(bytes.size()));
-  return "Basic " + std::string(encoded.begin(), encoded.begin() + size);
+  return "Basic " + ToBase64(user + ":" + password);
 }
 
 }  // namespace drover::agent

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "absl/strings/escaping.h"
 #include "common/base/words.h"
 
 namespace drover {
@@ -47,6 +48,17 @@ std::string JsonString(const std::string& text) {
     quoted += escaped ? "\\u00" + HexOfByte(c) : std::string(1, c);
   }
   return quoted + '"';
+}
+
+std::string ToBase64(const std::string& bytes) { return absl::Base64Escape(bytes); }
+
+std::optional<std::string> FromBase64(const std::string& text) {
+  std::string bytes;
+  if (!absl::Base64Unescape(text, &bytes) || ToBase64(bytes).size() != text.size() ||
+      text.find_first_of(" \t\r\n") != std::string::npos) {
+    return std::nullopt;
+  }
+  return bytes;
 }
 
 }  // namespace drover

@@ -3,6 +3,7 @@
 #ifndef DROVER_COMMON_BASE_QUOTING_H_
 #define DROVER_COMMON_BASE_QUOTING_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,10 @@ std::string UrlWord(const std::string& name);
 
 // A JSON string without an apostrophe, so that it can stand in curl -d '…'.
 std::string JsonString(const std::string& text);
+
+std::string ToBase64(const std::string& bytes);
+// Nothing unless `text` is padded Base64 without white space.
+std::optional<std::string> FromBase64(const std::string& text);
 
 }  // namespace drover
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <ctime>
 
+#include "common/base/quoting.h"
 #include "web/notify/pack.h"
 #include "web/notify/signing.h"
 

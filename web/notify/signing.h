@@ -3,17 +3,12 @@
 #ifndef DROVER_WEB_NOTIFY_SIGNING_H_
 #define DROVER_WEB_NOTIFY_SIGNING_H_
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "common/base/time.h"
 
 namespace drover::web::notify {
-
-std::string ToBase64(const std::string& bytes);
-// Nothing where the text is no base64.
-std::optional<std::string> FromBase64(const std::string& text);
 
 // "v1,… v1,…": one signature for each secret ("whsec_" and base64), over the id, the time and
 // the body.

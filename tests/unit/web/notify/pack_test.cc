@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/quoting.h"
 #include "tests/unit/web/notify/samples.h"
 #include "web/notify/signing.h"
 
