@@ -325,10 +325,11 @@ enum class DifferenceKind {
 // In what the container that Compose would make now is not the one that is there.
 struct Difference {
   DifferenceKind kind = DifferenceKind::kSetting;
-  std::string name;       // "/usr/share/opensearch/data", "path.repo"
-  std::string now, next;  // empty: it has none
-  bool loss = false;      // the new container would lack something
-  std::string fix = {};   // what to write in the project's files to keep it
+  std::string name;          // "/usr/share/opensearch/data", "path.repo"
+  std::string now, next;     // empty: it has none
+  bool loss = false;         // the new container would lack something
+  std::string fix = {};      // what to write in the project's files to keep it
+  bool unused_file = false;  // `name` is a Compose file that neither container uses
   bool operator==(const Difference&) const = default;
 };
 
@@ -378,6 +379,7 @@ struct ProjectView {
   std::vector<std::string> denials;
   std::vector<ImageView> images;      // those that were asked for
   std::vector<ImageEdit> edits = {};  // the same
+  bool denied_by_policy = false;      // the first denial can be lifted in the policy file
 
   const ServiceView* Service(const std::string& service) const;
   // Null where it was not asked for, or by an agent of before that answer.
