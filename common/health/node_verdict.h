@@ -59,6 +59,13 @@ struct NodeHealth {
 
 NodeHealth JudgeNode(const Facts& facts);
 
+// A node that has left may instead have been stopped by its owner, or have a change that the owner
+// can accept. No container frees a disk.
+inline bool IsFaultOfContainer(Cause cause) {
+  return cause != Cause::kNone && cause != Cause::kNotJoined && cause != Cause::kChanged &&
+         cause != Cause::kDiskFull;
+}
+
 // In OpenSearch's default range.
 inline bool IsHttpPort(int port) { return port >= 9200 && port < 9300; }
 

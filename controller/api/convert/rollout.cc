@@ -130,6 +130,7 @@ void ToProto(const rollout::MemberFailure& failure, pb::MemberFailure* out) {
   out->set_evidence(failure.evidence);
   out->set_cause(health::Name(failure.cause));
   out->set_root_cause(failure.root_cause);
+  if (health::IsFaultOfContainer(failure.cause)) out->set_blames_container(true);
   for (const auto& line : failure.log_lines) out->add_log_lines(line);
 }
 

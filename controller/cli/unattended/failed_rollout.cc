@@ -1,7 +1,6 @@
 #include "controller/cli/unattended/failed_rollout.h"
 
 #include <algorithm>
-#include <set>
 
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/plan.h"
@@ -15,12 +14,7 @@ namespace {
 
 using RolloutStub = v1::RolloutService::Stub;
 
-// The old version frees no disk, and a node that has left may have been stopped by its owner.
-bool BlamesNewVersion(const v1::MemberProgress& node) {
-  static const std::set<std::string> causes = {"exited",  "hangs",         "restart_loop",
-                                               "crashed", "out_of_memory", "unreachable"};
-  return causes.contains(node.failure().cause());
-}
+bool BlamesNewVersion(const v1::MemberProgress& node) { return node.failure().blames_container(); }
 
 bool WasNeverStopped(const v1::MemberProgress& node) {
   return std::ranges::none_of(node.cells(), [](const v1::Cell& cell) {

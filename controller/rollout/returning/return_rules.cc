@@ -38,13 +38,8 @@ std::string FullRestartObstacle(const Engine& e) {
   return "";
 }
 
-// A node that has joined may instead have been stopped by its owner, or have a change that the
-// owner can accept. No container frees a disk.
 bool BlamesContainer(const MemberFailure& failure) {
-  using health::Cause;
-  return failure.step <= MemberStep::kJoined ||
-         (failure.cause != Cause::kNone && failure.cause != Cause::kNotJoined &&
-          failure.cause != Cause::kChanged && failure.cause != Cause::kDiskFull);
+  return failure.step <= MemberStep::kJoined || health::IsFaultOfContainer(failure.cause);
 }
 
 bool ServesNobody(const Engine& e, int i, const World& world) {
