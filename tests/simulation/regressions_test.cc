@@ -370,5 +370,15 @@ TEST(Regression, ARevertNamesAFileThatOtherNodesShare) {
   ExpectNoViolation(R"(seed=4836 undo=1 revert pause_after_first shared)");
 }
 
+TEST(Regression, ArchivedSettingsAreClearedWhileTheClusterAnswers) {
+  ExpectNoViolation(R"(seed=6700022147 major full_stop no_repository external_files
+    StartFails at=57238
+    CallsLate at=2750 lasts=18384
+    EngineDown at=40847 lasts=21905
+    NodeKilled host=1 at=27726
+    NodeJoinsAndLeaves host=1 at=18476
+    ControllerDiesBeforeCommit count=57)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -2,6 +2,7 @@
 // (promise 6): settings and policies are as they were, members that were stopped run again. The
 // settings come first: no member and no host that does not answer keeps them from being put back.
 #include <algorithm>
+#include <utility>
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
@@ -268,12 +269,10 @@ void OnRestoringCallEnded(Engine& e, const Action& action, const CallEnded& ende
   // Asked for again where it goes on.
   if (std::holds_alternative<RegisterRepository>(action)) return;
   if (std::holds_alternative<RestoreSnapshot>(action)) return;
-  // The next request removes the cause, and an operator's pause may have little time left.
-  // Later refusals are not counted: they would use up the attempts to undo a late request.
-  if (!error.empty() && e.r().clear_archived && e.r().attempts == 0) {
-    e.r().attempts = 1;
-    return;
-  }
+  // The next request removes the cause, and the cluster may answer only briefly. So only a refusal
+  // that comes twice in a row is followed by a delay.
+  const std::string refusal = !error.empty() && e.r().clear_archived ? "archived" : "";
+  if (std::exchange(e.r().progress_mark, refusal) != refusal && !refusal.empty()) return;
   if (!error.empty()) return OnRefused(e, error);
   e.r().progress_at.reset();
   e.r().wait.reset();
