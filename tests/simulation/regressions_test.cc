@@ -380,5 +380,12 @@ TEST(Regression, ArchivedSettingsAreClearedWhileTheClusterAnswers) {
     ControllerDiesBeforeCommit count=57)");
 }
 
+TEST(Regression, ALateStopOfAReturnSparesTheOldVersion) {
+  ExpectNoViolation(R"(seed=6700039993 major full_stop no_repository watches
+    EngineDown at=11605 lasts=17145
+    RestoredBackup at=15415
+    NodeFillsDisk host=2)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "common/base/words.h"
+#include "controller/rollout/node/evidence.h"
 #include "controller/rollout/node/kept.h"
+#include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/returning/return_rules.h"
 
 namespace drover::rollout {
@@ -11,6 +13,7 @@ namespace {
 
 constexpr Millis kCompareLimit{10 * 60'000};
 constexpr Millis kRestoreLimit{4 * 3'600'000};
+constexpr Millis kComparisonHolds{10'000};
 constexpr Millis kLongestWaitForStop{60'000};
 
 // The step of the node that is furthest behind; kNone if no return has begun.
@@ -87,10 +90,32 @@ void OrderReturnStep(Engine& e, int i, bool has_manager) {
   }
 }
 
-bool NeedsClusterState(const Engine& e, ReturnStep step) {
-  return !e.plan().StopsAll() && e.r().NodeCount() > 1 &&
-         (step == ReturnStep::kStop ||
-          (step >= ReturnStep::kCompared && e.plan().ChangesVersion()));
+bool NeedsObservation(const Engine& e, int i) {
+  const ReturnStep step = e.member(i).return_step;
+  if (e.plan().StopsAll()) return step == ReturnStep::kStop && e.Expired(i, kComparisonHolds);
+  return e.r().NodeCount() > 1 && (step == ReturnStep::kStop ||
+                                   (step >= ReturnStep::kCompared && e.plan().ChangesVersion()));
+}
+
+// The stop is late, and somebody may have replaced the failed container with one of the old image.
+// Only its start shows whether the data fits that image, so it gets time for that.
+void StopUnlessOldImageStarts(Engine& e, int i, const World& world) {
+  const MemberState& m = e.member(i);
+  const PlannedMember& node = e.planned(i);
+  const auto* reported = ReportOf(world, {node.host, node.project, node.service, ""});
+  const ContainerView* container = reported != nullptr && *reported ? &**reported : nullptr;
+  const bool is_replaced = container != nullptr && container->state == "running" &&
+                           container->id != m.node.former() && HasOldImage(node, *container) &&
+                           !MayBeHalfRestored(m);
+  if (is_replaced && container->run && container->run->started) {
+    e.r().backups.NodeMayHaveRun();
+    return GiveUpReturn(e, i, "somebody else has started " + node.name + " on its old image");
+  }
+  if ((reported != nullptr && !is_replaced) || e.Expired(i, kLongestWaitForStop))
+    return OrderReturnStep(e, i, /*has_manager=*/true);
+  e.WaitFor(i, node.host + " to report whether " + node.name + " has started",
+            e.ProgressSince(i) + kLongestWaitForStop, {WaitKind::kObservation});
+  e.RetryLater(i, kRetryDelay);
 }
 
 void OnContainerRestored(Engine& e, int i, const OperationEnd& end) {
@@ -200,7 +225,7 @@ Flow AdvanceReturn(Engine& e) {
     return Flow::kProceed;
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).return_step != step || e.Busy(i)) continue;
-    if (NeedsClusterState(e, step)) {
+    if (NeedsObservation(e, i)) {
       e.Do(i, "may-return", ObserveWorld::ForGate());
     } else {
       OrderReturnStep(e, i, /*has_manager=*/true);
@@ -210,6 +235,7 @@ Flow AdvanceReturn(Engine& e) {
 }
 
 void OnReturnObserved(Engine& e, int i, const World& world) {
+  if (e.plan().StopsAll()) return StopUnlessOldImageStarts(e, i, world);
   const MemberState& m = e.member(i);
   const std::string& name = e.planned(i).name;
   if (const std::string why = ClusterObstacle(e, i, world); !why.empty() && !MayBeHalfRestored(m))
