@@ -387,5 +387,12 @@ TEST(Regression, ALateStopOfAReturnSparesTheOldVersion) {
     NodeFillsDisk host=2)");
 }
 
+TEST(Regression, ARestoredControllerCannotReturnWithoutItsBackup) {
+  ExpectNoViolation(R"(seed=6700047379 members=1 managers=1 major external_files built
+    NodeCrashLoops at=14898
+    Resume at=69872
+    RestoredBackup at=54922)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

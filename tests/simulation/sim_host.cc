@@ -187,6 +187,7 @@ struct SimHost::Verbs {
   }
   OperationEnd operator()(const rollout::CopyVolume& copy) {
     if (copy.purpose != rollout::CopyPurpose::kBackup) return h.Save(copy);
+    if (h.running_) h.safeguard_failed_at_ = h.schedule_.now();
     if (h.running_) return Failed(OperationErrorCode::kComposeFailed, "the container is running");
     if (h.disk_full_) return Failed(OperationErrorCode::kDiskFull, "no room for a copy");
     if (h.copies_.try_emplace(copy.name, h.opened_by_).second) {
