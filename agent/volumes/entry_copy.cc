@@ -22,7 +22,9 @@ constexpr size_t kPieceAmongHoles = 1024 * 1024;
 Status CopyOneAttribute(const std::string& from, const std::string& to, const char* name) {
   std::string value(64 * 1024, '\0');
   const ssize_t size = ::lgetxattr(from.c_str(), name, value.data(), value.size());
-  if (size < 0) return errno == ENODATA ? OkStatus() : FileFailure(from, "read for attributes");
+  if (size < 0)
+    return errno == ENODATA || errno == ENOENT ? OkStatus()
+                                               : FileFailure(from, "read for attributes");
   if (::lsetxattr(to.c_str(), name, value.data(), static_cast<size_t>(size), 0) == 0) {
     return OkStatus();
   }
@@ -36,7 +38,9 @@ Status CopyExtendedAttributes(const Entry& entry) {
   const std::string to = entry.to.ProcPath() + "/" + entry.name;
   std::array<char, 64 * 1024> names{};
   const ssize_t size = ::llistxattr(from.c_str(), names.data(), names.size());
-  if (size < 0) return errno == ENOTSUP ? OkStatus() : FileFailure(entry.path, "read");
+  // CopyTree decides whether the source may be gone by now.
+  if (size < 0)
+    return errno == ENOTSUP || errno == ENOENT ? OkStatus() : FileFailure(entry.path, "read");
   for (const char* name = names.data(); name < names.data() + size;
        name += std::char_traits<char>::length(name) + 1) {
     DROVER_RETURN_IF_ERROR(CopyOneAttribute(from, to, name));

@@ -52,7 +52,7 @@ struct CopyOptions {
   // Told before a copy that can take long how many bytes it has.
   std::function<void(uint64_t bytes)> total = [](uint64_t) {};
   EntryHandler handler = nullptr;
-  // The source is in use, and the copy need not be of one moment.
+  // The source is in use, and the copy need not be of one moment. What disappears is left out.
   bool may_change = false;
   std::vector<std::string> omitted = {};  // patterns as for MatchesAny
 };

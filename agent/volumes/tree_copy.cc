@@ -50,24 +50,9 @@ class Copier {
     for (const std::string& name : names) {
       if (name == without || MatchesAny(options_.omitted, folder->inside + name)) continue;
       DROVER_RETURN_IF_ERROR(options_.go_on());
-      const Entry entry{folder->from, folder->to, name, folder->path + "/" + name};
-      DROVER_RETURN_IF_ERROR(line_.Add({.text = folder->inside + name + '\0'}));
-      struct stat info {};
-      if (::fstatat(folder->from.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
-        return FileFailure(entry.path, "inspected");
-      }
-      if (options_.handler) {
-        DROVER_ASSIGN_OR_RETURN(const bool handled,
-                                options_.handler(entry, folder->inside + name, &info));
-        if (handled) continue;
-      }
-      if (S_ISREG(info.st_mode)) {
-        DROVER_ASSIGN_OR_RETURN(const auto copy, CopyFile(entry, info, folder->inside + name));
-        begun_.push_back({folder, name, info, copy});
-        DROVER_RETURN_IF_ERROR(FinishFiles());
-      } else {
-        DROVER_RETURN_IF_ERROR(CopyOther(entry, info, folder->inside + name));
-      }
+      const Status copied = CopyEntry(folder, name);
+      if (!options_.may_change || copied.code() != StatusCode::kNotFound)
+        DROVER_RETURN_IF_ERROR(copied);
     }
     return OkStatus();
   }
@@ -85,6 +70,24 @@ class Copier {
   }
 
  private:
+  Status CopyEntry(const std::shared_ptr<const Folder>& folder, const std::string& name) {
+    const Entry entry{folder->from, folder->to, name, folder->path + "/" + name};
+    const std::string inside = folder->inside + name;
+    DROVER_RETURN_IF_ERROR(line_.Add({.text = inside + '\0'}));
+    struct stat info {};
+    if (::fstatat(folder->from.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
+      return FileFailure(entry.path, "inspected");
+    }
+    if (options_.handler) {
+      DROVER_ASSIGN_OR_RETURN(const bool handled, options_.handler(entry, inside, &info));
+      if (handled) return OkStatus();
+    }
+    if (!S_ISREG(info.st_mode)) return CopyOther(entry, info, inside);
+    DROVER_ASSIGN_OR_RETURN(const auto copy, CopyFile(entry, info, inside));
+    begun_.push_back({folder, name, info, copy});
+    return FinishFiles();
+  }
+
   // Gives those that the line has let go of their attributes: a write would change their times.
   Status FinishFiles() {
     for (auto file = begun_.begin(); file != begun_.end();) {
@@ -138,7 +141,8 @@ class Copier {
                                    O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     struct stat info {};
     if (!from.open() || ::fstat(from.get(), &info) != 0) return FileFailure(entry.path, "read");
-    if (info.st_ino != seen.st_ino || info.st_dev != seen.st_dev) return Changed(entry.path);
+    const bool is_same = info.st_ino == seen.st_ino && info.st_dev == seen.st_dev;
+    if (!is_same && !(options_.may_change && S_ISREG(info.st_mode))) return Changed(entry.path);
     ++sum_.files;
     const auto [first, is_new] = names_.try_emplace({seen.st_dev, seen.st_ino}, inside);
     if (!is_new) {

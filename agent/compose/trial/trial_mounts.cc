@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 
 constexpr int64_t kSmallMountBytes = int64_t{32} << 20;
 constexpr int64_t kEntryBytes = 4096;
-constexpr int kCopyAttempts = 5;
+constexpr int kCopyAttempts = 25;
 // How much deeper than the metadata the directory of a shard is.
 constexpr int kShardDepth = 2;
 

@@ -149,6 +149,28 @@ TEST_F(TreeCopyTest, AChangeMeanwhileIsSeen) {
   }
 }
 
+TEST_F(TreeCopyTest, ASourceInUseMayLoseAndReplaceEntries) {
+  CopyOptions options;
+  options.may_change = true;
+  options.progress = [this](uint64_t) {
+    fs::remove(folder_.At("from/nodes/0/segment"));
+    fs::remove(folder_.At("from/nodes/0.lock"));
+  };
+  options.handler = [this](const Entry&, const std::string& path, struct stat*) {
+    if (path == "empty") fs::remove(folder_.At("from/empty"));
+    if (path == "z") {
+      folder_.Write("newer", "replaced");
+      fs::rename(folder_.At("newer"), folder_.At("from/z"));
+    }
+    return false;
+  };
+  const auto sum = Copy(options);
+  ASSERT_TRUE(sum.ok()) << sum.status();
+  EXPECT_EQ(Stat("to/nodes/0/segment").st_size, 3'000'000);
+  EXPECT_EQ(Stat("to/z").st_size, 8);
+  EXPECT_FALSE(fs::exists(folder_.At("to/nodes/0.lock")) || fs::exists(folder_.At("to/empty")));
+}
+
 // Sizes about those of pieces, blocks and files that go past the kernel's memory.
 TEST_F(TreeCopyTest, FilesOfAnySizeAreCopiedWhole) {
   constexpr size_t kMiB = 1 << 20;
