@@ -61,11 +61,14 @@ std::vector<std::string> ObjectsThatWouldBeLost(const Undo& undo, const Inventor
 
 CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
   constexpr size_t kMostEdits = 20;
-  std::vector<Problem> edits;
+  std::vector<Problem> edits, unseen;
   for (const auto* list : {&plan.members, &plan.companions}) {
     for (const PlannedMember& one : *list) {
       const ServiceView* service = world.Service(one.host, one.project, one.service);
-      if (service == nullptr || !service->container) continue;  // P23 blocks
+      if (service == nullptr || !service->container) {
+        unseen.push_back({"the container of " + one.name + " was not observed", "see P23"});
+        continue;
+      }
       const auto names = PendingEdits(*world.Project(one.host, one.project), *service);
       if (names.empty()) continue;
       edits.push_back(
@@ -74,8 +77,9 @@ CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
                (list == &plan.members ? "drover restart " + plan.spec.name : "Compose")});
     }
   }
-  return JudgeUnattended({.id = kOnlyImageCheck, .title = "Pending edits"},
-                         edits.empty() ? Pass("only the image changes") : BlockOf(edits),
+  const Check check{.id = kOnlyImageCheck, .title = "Pending edits"};
+  if (edits.empty() && !unseen.empty()) return Judge(check, NotCheckedOf(unseen), {});
+  return JudgeUnattended(check, edits.empty() ? Pass("only the image changes") : BlockOf(edits),
                          plan.request);
 }
 
