@@ -268,14 +268,14 @@ std::map<std::string, BackupVerdict> UpgradeHistory::JudgeBackups(
       verdict.reason = "a rollback to " + one.plan->from_version + " needs it";
       if (finished.contains(&one)) ++newer.upgrades;
     } else if (is_in_effect || origins.contains(&one) || one.plan->request.repair) {
-      verdict.reason = "too few newer upgrades have backups";
+      verdict.reason = "it stays until newer upgrades fill --keep-backups";
     } else if (!HasStopped(one) && !NewImageRan(one) && !HasReturned(one)) {
       verdict = {newer.any, newer.any ? "its rollout stopped no node, and a newer backup exists"
                                       : "it is the newest backup"};
     } else if (newer.others.insert(&OriginOf(one)); newer.others.size() > keep) {
       verdict = {true, "no rollback needs it, and newer backups exist"};
     } else {
-      verdict.reason = "too few newer rollouts have backups";
+      verdict.reason = "it is one of the newest backups that no rollback needs";
     }
     newer.any = true;
   }
