@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 
 namespace drover::rollout {
 namespace {
@@ -74,6 +75,16 @@ std::string DescribeExposure(const ClusterHealth& health) {
   return text;
 }
 
+std::string DescribeUnavailableIndexes(const ClusterObservation& cluster) {
+  std::set<std::string> names;
+  for (const ShardView& copy : cluster.shards) {
+    if (copy.primary && copy.state == ShardState::kUnassigned) names.insert(copy.index);
+  }
+  if (names.empty()) return "some indexes are unavailable";
+  if (names.size() == 1) return "the index " + *names.begin() + " is unavailable";
+  return std::to_string(names.size()) + " indexes are unavailable, such as " + *names.rbegin();
+}
+
 }  // namespace
 
 ClusterHealth JudgeCluster(const ClusterSpec& spec, const World& world, bool writes_blocked) {
@@ -101,7 +112,7 @@ ClusterHealth JudgeCluster(const ClusterSpec& spec, const World& world, bool wri
   out.state =
       all_serve && !is_red && !writes_blocked ? ClusterState::kServing : ClusterState::kImpaired;
   out.text = "is up" + DescribeExposure(out);
-  if (is_red) out.text += "; some indexes are unavailable";
+  if (is_red) out.text += "; " + DescribeUnavailableIndexes(cluster);
   if (writes_blocked) out.text += "; it refuses writes";
   return out;
 }
