@@ -196,7 +196,12 @@ Exit UpgradeUnattended(Session& session, const SeveralArgs& given) {
       upgraded == Exit::kWatchEnded && std::chrono::steady_clock::now() < session.watch_deadline();
   if (was_interrupted) return ReportFailures(session, failures);
   // Before the removal, which may end a write block that the owner has to hear of.
-  const RunFailures unhealthy = FindUnhealthyClusters(session, args);
+  RunFailures unhealthy = FindUnhealthyClusters(session, args);
+  if (upgraded == Exit::kWatchEnded && !unhealthy.empty()) {
+    // "Still running" alone would hide an outage from whoever reads only the last line.
+    failures.front().why.insert(0, unhealthy.front().why + "; ");
+    unhealthy.erase(unhealthy.begin());
+  }
   failures.insert(failures.end(), unhealthy.begin(), unhealthy.end());
   if (KeepNewestBackups(session, args, Exit::kOk) != Exit::kOk)
     failures.push_back({Exit::kError, "old backups could not be removed; next: drover leftovers"});
