@@ -79,6 +79,8 @@ Exit ShowOne(Session& session, const RolloutArgs& args) {
                              rollout.state() == v1::ROLLOUT_STATE_FAILED)) {
     const std::optional<v1::Cluster> now = FetchClusterNow(session, rollout.cluster());
     lines = RenderWhetherUp(rollout.cluster(), now ? &*now : nullptr, session.OutView());
+    AppendWrapped(lines, "The rest is what the rollout saw when it stopped.", 0, Tone::kDim,
+                  session.OutView());
   }
   v1::Rollout shown = rollout;
   shown.clear_next_commands();
