@@ -74,6 +74,16 @@ TEST_F(NightTest, ReportsAFileThatNamesTheOldVersionAgain) {
   EXPECT_THAT(drover_.Drover("status").output, Not(HasSubstr(text)));
 }
 
+TEST_F(NightTest, ReportsAFileThatIsSetBackDuringTheWatch) {
+  Publish();
+  const Result result = drover_.Drover(command_, [this] {
+    if (node_.patch == 11 && Now() - node_.started_at > 5min) node_.file_patch = kFirstPatch;
+    return true;
+  });
+  EXPECT_EQ(result.exit, 2) << result.output;
+  EXPECT_THAT(result.last_line, HasSubstr("names 2.19.10"));
+}
+
 TEST_F(NightTest, ReportsBlockedWritesAndRemovesTheBackupThatCausesThem) {
   Publish();
   Expect(0, "ok: ");
