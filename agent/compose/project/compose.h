@@ -33,7 +33,6 @@ struct UpRequest {
   bool no_recreate = false;
   bool no_start = false;
   bool renew_anonymous_volumes = false;
-  bool no_start = false;
 };
 
 // Each call blocks; its RunOptions bound it. A call that ran is OK whatever its exit status;
