@@ -3,9 +3,12 @@
 #define DROVER_CONTROLLER_CLI_LOCAL_NEEDS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 
 #include "common/args/arg_parser.h"
+#include "controller/cli/session.h"
 
 namespace drover::cli::local {
 
@@ -35,6 +38,9 @@ struct Needs {
   PathUse path = PathUse::kNone;
   WhenDown down = WhenDown::kRefuse;
   LoginTo login = LoginTo::kNamed;
+  const char* in_fleet = nullptr;  // if it is refused there: what to use instead
+  // Runs without a controller, before the path is inspected. A result ends the command.
+  std::function<std::optional<Exit>(Session&)> before = nullptr;
 };
 
 // A command that is not listed has the defaults.
