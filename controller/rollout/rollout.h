@@ -144,6 +144,7 @@ struct MemberState {
   // When the rollout last stopped or started its container. A later start was somebody else's.
   std::optional<Time> operated_at;
   std::string join_error;  // why the cluster cannot be asked whether the node has joined
+  bool booting = false;    // its host reports that it has not finished starting
   std::optional<StartCheck> start_check;
   ReturnStep return_step = ReturnStep::kNone;
   bool half_restored = false;  // a restore of that return has ended without saying otherwise

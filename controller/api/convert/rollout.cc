@@ -137,6 +137,7 @@ void ToProto(const rollout::MemberFailure& failure, pb::MemberFailure* out) {
 void ToProto(const rollout::PlannedMember& planned, const rollout::MemberState& state,
              const std::string& note, pb::MemberProgress* out) {
   ToProto(planned, out->mutable_member());
+  if (state.booting) out->set_booting(true);
   for (const auto& role : planned.roles) out->add_roles(role);
   out->set_from_image(planned.from_image);
   out->set_to_image(planned.to_image);

@@ -16,6 +16,7 @@ constexpr Millis kUsualBoot{60'000};
 constexpr Millis kRestartGap{3'000};
 
 void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
+  e.member(i).booting = false;
   if (!seen.connected || !seen.container) return;
   const ContainerView& container = *seen.container;
   if (IsFromBefore(e, i, container)) return;
@@ -25,6 +26,7 @@ void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
   health::Facts facts = FactsOfStarted(e, i, seen.container);
   facts.must_run = IsDown(container) && e.now() - container.finished_at > kRestartGap;
   const health::NodeHealth health = health::JudgeNode(facts);
+  e.member(i).booting = container.run && health.state == health::State::kStarting;
   if (health.HasFault()) FailNode(e, i, health);
 }
 
@@ -66,7 +68,7 @@ void OnJoinNodes(Engine& e, int i, const NodesSeen& seen) {
   const PlannedMember& planned = e.planned(i);
   const NodeView* node = seen.error.empty() ? NodeOf(e, i, seen.nodes) : nullptr;
   std::string& error = e.member(i).join_error;
-  error = e.now() - e.ProgressSince(i) > kUsualBoot ? seen.error : "";
+  error = !e.member(i).booting && e.now() - e.ProgressSince(i) > kUsualBoot ? seen.error : "";
   if (node == nullptr) {
     if (const auto* other = InAnotherCluster(e.r(), static_cast<size_t>(i), seen.endpoints)) {
       return OnOtherData(e, i, "formed another cluster",

@@ -109,8 +109,8 @@ DROVER_STORED(rollout::ReturnBackup, state_, name_, error_)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
               node, unclean_stop, crashed, backup, aside, container, skipped, held, restoring,
               progress_mark, progress_at, wait, failure, attempts, late_stops, step_since,
-              operated_at, join_error, start_check, return_step, half_restored, return_backup,
-              watch)
+              operated_at, join_error, booting, start_check, return_step, half_restored,
+              return_backup, watch)
 DROVER_STORED(rollout::NodeWatch, serving_since, silent_since, retried_at, needs_restart,
               endpoint_was_down)
 DROVER_STORED(rollout::StartCheck, verdict, evidence)

@@ -108,7 +108,7 @@ std::string RunningStepOf(const v1::MemberProgress& member, const View& view) {
     const std::string doing = cell.column() == v1::COLUMN_STOP      ? "Stopping "
                               : cell.column() == v1::COLUMN_RECOVER ? "Opening the shards of "
                                                                     : "Starting ";
-    const bool is_slow = elapsed >= kSlowStep && member.has_wait();
+    const bool is_slow = elapsed >= kSlowStep && member.has_wait() && !member.booting();
     return doing + service + ", " + WholeSeconds(elapsed) +
            (is_slow ? "; it " + WaitReason(member.wait()) : "");
   }
