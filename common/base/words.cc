@@ -45,6 +45,20 @@ std::string Joined(const std::vector<std::string>& parts, const std::string& bet
   return text;
 }
 
+std::string Times(int64_t count) { return count == 1 ? "once" : std::to_string(count) + " times"; }
+
+std::string Sentences(const std::string& first, const std::string& second) {
+  return first + (first.ends_with('.') ? " " : ". ") + second;
+}
+
+std::string RollbackMethod(int64_t tier) {
+  const std::string name = tier == 0   ? "abort"
+                           : tier == 1 ? "from replicas"
+                           : tier == 2 ? "from volume backups"
+                                       : "from the snapshot";
+  return name + " (tier " + std::to_string(tier) + ")";
+}
+
 std::string ListInWords(const std::vector<std::string>& parts) {
   if (parts.size() < 2) return Joined(parts, "");
   const std::vector<std::string> most(parts.begin(), parts.end() - 1);

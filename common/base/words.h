@@ -2,6 +2,7 @@
 #ifndef DROVER_COMMON_BASE_WORDS_H_
 #define DROVER_COMMON_BASE_WORDS_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,15 @@ std::string Joined(const std::vector<std::string>& parts, const std::string& bet
 
 // "a", "a and b", "a, b and c".
 std::string ListInWords(const std::vector<std::string>& parts);
+
+// "once", "3 times".
+std::string Times(int64_t count);
+
+// Two sentences, of which the first may or may not end in a period: it often quotes a log.
+std::string Sentences(const std::string& first, const std::string& second);
+
+// "from replicas (tier 1)": a rollback method, and the value of --tier that selects it.
+std::string RollbackMethod(int64_t tier);
 
 // "a, b and 3 more": those first that begin most like `wanted`. There may be thousands.
 std::string NearestInWords(std::vector<std::string> names, const std::string& wanted);

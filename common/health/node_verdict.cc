@@ -11,8 +11,6 @@ namespace {
 constexpr int kInterrupted = 130, kKilled = 137, kTerminated = 143;
 constexpr Millis kLongestBoot = std::chrono::minutes(2);
 
-std::string Times(int count) { return count == 1 ? "once" : std::to_string(count) + " times"; }
-
 bool Runs(const ContainerFacts& container) { return container.state == "running"; }
 
 // The Engine resets the exit code at each restart.

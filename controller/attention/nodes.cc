@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/words.h"
 #include "common/health/node_verdict.h"
 #include "controller/attention/rules.h"
 
@@ -82,9 +83,8 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
   if (last.kind() != pb::ROLLOUT_KIND_UPGRADE || last.state() != pb::ROLLOUT_STATE_SUCCEEDED)
     return text;
   const uint32_t crashes = node.health.restarts();
-  text.summary = who + "has crashed " +
-                 (crashes > 1 ? std::to_string(crashes) + " times" : "once") +
-                 " since the upgrade to " + last.to_version();
+  text.summary = who + "has crashed " + Times(std::max(crashes, 1U)) + " since the upgrade to " +
+                 last.to_version();
   for (const pb::Action& action : last.actions()) {
     if (action.kind() == pb::ACTION_KIND_ROLL_BACK) text.command = action.command();
   }

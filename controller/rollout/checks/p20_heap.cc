@@ -1,6 +1,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -21,7 +22,7 @@ Finding RunP20(const CheckInput& in) {
     }
     if (*node.breaker_trips > 0) {
       found.push_back(node.name + " has tripped a circuit breaker " +
-                      std::to_string(*node.breaker_trips) + " times since it started");
+                      Times(static_cast<int64_t>(*node.breaker_trips)) + " since it started");
     }
   }
   // A warning: between two collections the heap of a healthy node passes the limit as well.

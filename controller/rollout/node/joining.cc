@@ -1,5 +1,6 @@
 // ROLLING: a member whose container was made comes back into the cluster (opensearch.md M1 steps 13
 // and 14).
+#include "common/base/words.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/health/started_node.h"
 #include "controller/rollout/identity.h"
@@ -21,8 +22,7 @@ void LookAtJoining(Engine& e, int i, const ContainerSeen& seen) {
   const ContainerView& container = *seen.container;
   if (IsFromBefore(e, i, container)) return;
   // Nothing that differs from look to look: its times are corrected by a clock offset.
-  e.NoteProgress(
-      i, container.id + ", restarted " + std::to_string(container.restart_count) + " times");
+  e.NoteProgress(i, container.id + ", restarted " + Times(container.restart_count));
   health::Facts facts = FactsOfStarted(e, i, seen.container);
   facts.must_run = IsDown(container) && e.now() - container.finished_at > kRestartGap;
   const health::NodeHealth health = health::JudgeNode(facts);

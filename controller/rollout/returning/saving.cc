@@ -1,5 +1,6 @@
 #include "controller/rollout/returning/saving.h"
 
+#include "common/base/words.h"
 #include "controller/rollout/returning/return_to_service.h"
 
 namespace drover::rollout {
@@ -56,9 +57,10 @@ void OnReturnBackupEnded(Engine& e, int i, const OperationEnd& end) {
     // Somebody may have started it again.
     return e.EnterStep(i, MemberStep::kLeft);
   }
-  FailMember(e, i,
-             why + ". If that happens again after a resume, it starts without an automatic return",
-             end.message);
+  FailMember(
+      e, i,
+      Sentences(why, "If that happens again after a resume, it starts without an automatic return"),
+      end.message);
 }
 
 void ReleaseReturnBackups(Engine& e) {

@@ -85,7 +85,8 @@ StartCheck JudgeFailure(const TrialRun& run, const TrialRun& current, bool is_ru
   if (HasFailed(current) && current.omitted.empty() && IsFaultOfConfiguration(errors) &&
       IsFaultOfConfiguration(ErrorsOf(current))) {
     return {Verdict::kBlock,
-            failure + ". The running container would not start again either, so do not restart it"};
+            Sentences(failure,
+                      "The running container would not start again either, so do not restart it")};
   }
   if (!FailAlike(run, current)) return {Verdict::kBlock, failure};
   return {Verdict::kNotChecked,
