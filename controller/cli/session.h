@@ -43,8 +43,7 @@ class Session {
   // For text on stdout and on stderr.
   View OutView() const;
   View ErrView() const;
-  // Whether every screen has its short form. In a fleet, only those of a command that starts work
-  // do.
+  // Whether every screen has its short form. In a fleet, only plans and progress do.
   bool is_short() const { return local_ != nullptr && !options_.verbose; }
   bool is_table() const { return options_.format == Format::kTable; }
 

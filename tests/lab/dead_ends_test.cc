@@ -180,7 +180,7 @@ TEST_F(LongDeadEndTest, AFileAddedDuringAPauseIsKeptAndAnEndpointCorrected) {
   Expect(0, {"rollout", "resume", name()});
   AwaitShown("Connection refused");
   Apply(":92", ":92");
-  EXPECT_THAT(Expect(0, {"rollout", "watch", name()}), HasSubstr("settings: as before"));
+  EXPECT_THAT(Expect(0, {"rollout", "watch", name(), "-v"}), HasSubstr("settings: as before"));
 }
 
 TEST_F(LongDeadEndTest, TheGateWaitsForAReindex) {

@@ -96,7 +96,7 @@ class LongTest(ReturnCase):
         self.spec.client.without(node.endpoint).call("GET", "/_cluster/health?wait_for_nodes=3&timeout=90s", timeout=100)
         faults.crash(*place(node), hold=True)
         drover.start_controller()
-        self.assertIn("has joined since its backup", self.drover("rollout", "watch", NAME, status=PAUSED))
+        self.assertIn("has joined since its backup", self.drover("rollout", "watch", NAME, "-v", status=PAUSED))
         self.assertIn(NEW, faults.inspect(*place(node))["Config"]["Image"])
 
     def test_a_restart_with_a_bad_setting(self):

@@ -126,7 +126,7 @@ class LongWindowTest(RepositoryCase):
         self.write()
         self.addCleanup(self.restart_controller, 0)
         self.restart_controller(1900)
-        self.assertNotIn("not compared", cli("rollout", "watch", retry["id"]))
+        self.assertNotIn("not compared", cli("rollout", "watch", retry["id"], "-v"))
         last = self.newest()["snapshot"]
         self.assertNotEqual(last["name"], retry["snapshot"]["name"])
         self.expect_incremental(last)

@@ -112,7 +112,7 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   if (status.ok()) {
     if (args.yes || session.options().verbose) session.Explain({Line()});
     if (args.detach) return Detach(session, response.rollout());
-    const Exit exit = Watch(session, {.id = response.rollout().id(), .started_here = true});
+    const Exit exit = Watch(session, {.id = response.rollout().id()});
     // That is what was asked for; to `rollout watch` it is 6.
     return exit == Exit::kRolledBack ? Exit::kOk : exit;
   }
@@ -231,7 +231,7 @@ Exit AbortInstead(Session& session, const RollBackArgs& args, const v1::Rollout&
   if (args.detach) return Detach(session, response.rollout());
   // Scripts get every event.
   const uint64_t since = session.is_table() ? rollout.sequence() : 0;
-  const Exit exit = Watch(session, {.id = rollout.id(), .since = since, .started_here = true});
+  const Exit exit = Watch(session, {.id = rollout.id(), .since = since});
   return returned && exit == Exit::kAborted ? Exit::kOk : exit;
 }
 

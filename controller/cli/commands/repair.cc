@@ -132,8 +132,7 @@ Exit StartRepair(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   const grpc::Status status =
       session.Call(session.connection().rollouts(), &v1::RolloutService::Stub::StartRollout,
                    request, response, kObserveTimeout);
-  return status.ok() ? FollowRepair(session, {.id = plan.id(), .started_here = true})
-                     : session.Fail(status);
+  return status.ok() ? FollowRepair(session, {.id = plan.id()}) : session.Fail(status);
 }
 
 Exit Repair(Session& session, const RepairArgs& args) {

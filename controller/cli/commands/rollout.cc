@@ -127,7 +127,6 @@ Exit Control(Session& session, const RolloutArgs& args, v1::CampaignRequest what
     WatchOptions options;
     options.id = rollout.id();
     options.since = rollout.sequence();
-    options.started_here = true;
     if (rollout.state() == v1::ROLLOUT_STATE_PAUSED) options.resumed_at = rollout.sequence();
     return Watch(session, options);
   }

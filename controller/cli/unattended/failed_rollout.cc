@@ -127,9 +127,7 @@ bool AbortPausedRollout(Session& session, const std::string& id, uint64_t sequen
       session.Call(session.connection().rollouts(), &RolloutStub::AbortRollout, request, response,
                    kObserveTimeout);
   return status.ok() &&
-         Watch(session,
-               {.id = id, .since = sequence, .resumed_at = sequence, .started_here = true}) ==
-             Exit::kAborted;
+         Watch(session, {.id = id, .since = sequence, .resumed_at = sequence}) == Exit::kAborted;
 }
 
 std::optional<RunFailure> HandleFailedRollout(Session& session, const PlanArgs& args,

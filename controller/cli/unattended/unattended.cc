@@ -107,7 +107,7 @@ RunFailures FinishOpenWork(Session& session, const PlanArgs& args) {
   }
   if (!open->paused_at) {
     session.Say("rollout " + open->id + " has not finished; attaching to it");
-    Watch(session, {.id = open->id, .started_here = true});
+    Watch(session, {.id = open->id});
   } else if (v1::Plan plan;
              CreatePlan(session, args, plan).ok() && plan.lookup().supersedes() == open->id &&
              AbortPausedRollout(session, open->id, *open->paused_at,

@@ -20,7 +20,7 @@ class RolloutWatch {
   RolloutWatch(Session& session, const WatchOptions& options)
       : session_(session),
         options_(options),
-        is_short_(session.is_short() || (options.started_here && !session.options().verbose)),
+        is_short_(!session.options().verbose),
         output_(session, options.since, [this](const View& view) { return Render(view); }),
         stream_(session, [this](grpc::ClientContext* context) { return Open(context); }) {
     if (!is_short_) return;
@@ -48,6 +48,11 @@ class RolloutWatch {
 
   Lines Render(const View& view) const {
     if (rollout_.id().empty()) return {};
+    if (is_short_ && options_.through_pauses && rollout_.state() == v1::ROLLOUT_STATE_PAUSED) {
+      Lines paused;
+      AppendWrapped(paused, "Paused: " + rollout_.reason(), 2, Tone::kWarn, view);
+      return paused;
+    }
     if (is_short_) return RenderRunningStep(rollout_, view);
     Lines out = RenderHealth(view);
     Append(out, RenderRollout(rollout_, view));

@@ -19,8 +19,6 @@ struct WatchOptions {
   bool through_pauses = false;
   // A pause that the rollout was in at this sequence is over: it was just resumed.
   std::optional<uint64_t> resumed_at = {};
-  // This command has started or resumed it. Without -v, a fleet then gets the short screens too.
-  bool started_here = false;
 };
 
 // The exit code says how the rollout stands. Ctrl-C and --timeout end the watch with kWatchEnded,

@@ -84,7 +84,7 @@ TEST_F(WatchTest, TheEndGivesTheExitCode) {
       {v1::ROLLOUT_STATE_ABORTED, Exit::kAborted}};
   for (const auto& [state, exit] : wanted) {
     Send({Message(v1::ROLLOUT_STATE_ROLLING), Message(state)});
-    const Result result = Run({"rollout", "watch", "7f3c"});
+    const Result result = Run({"rollout", "watch", "7f3c", "-v"});
     EXPECT_EQ(result.exit, exit) << v1::RolloutState_Name(state);
     EXPECT_TRUE(Has(result.err, "drover host ls")) << result.err;
   }
@@ -92,7 +92,7 @@ TEST_F(WatchTest, TheEndGivesTheExitCode) {
 
 TEST_F(WatchTest, OneLineAnEventWithoutATerminal) {
   Send({Message(v1::ROLLOUT_STATE_ROLLING, {1, 2}), Message(v1::ROLLOUT_STATE_SUCCEEDED, {3})});
-  const Result result = Run({"rollout", "watch", "7f3c"});
+  const Result result = Run({"rollout", "watch", "7f3c", "-v"});
   EXPECT_EQ(std::count(result.out.begin(), result.out.end(), '\n'), 3);
   EXPECT_TRUE(Has(result.out, "event 2\n"));
   EXPECT_FALSE(Has(result.out, "\x1b"));
@@ -113,7 +113,7 @@ TEST_F(WatchTest, NdjsonIsOneObjectALineAndNothingElse) {
 TEST_F(WatchTest, TheTerminalGetsAScreenAndItsCursorBack) {
   env_.out_is_terminal = true;
   Send({Message(v1::ROLLOUT_STATE_ROLLING, {1}), Message(v1::ROLLOUT_STATE_SUCCEEDED, {2})});
-  const Result result = Run({"rollout", "watch", "7f3c"});
+  const Result result = Run({"rollout", "watch", "7f3c", "-v"});
   EXPECT_EQ(result.exit, Exit::kOk);
   EXPECT_TRUE(Has(result.out, "\x1b[?25l"));
   EXPECT_TRUE(Has(result.out, "SUCCEEDED"));
@@ -152,7 +152,7 @@ TEST_F(WatchTest, ALostStreamGoesOnWithoutAGap) {
     writer->Write(Message(v1::ROLLOUT_STATE_SUCCEEDED, {2, 3}));
     return grpc::Status::OK;
   };
-  const Result result = Run({"rollout", "watch", "7f3c"});
+  const Result result = Run({"rollout", "watch", "7f3c", "-v"});
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
   EXPECT_EQ(since, (std::vector<uint64_t>{0, 2}));
   EXPECT_EQ(std::count(result.out.begin(), result.out.end(), '\n'), 3) << result.out;
@@ -228,6 +228,30 @@ TEST_F(WatchTest, AnApprovalNamesWhereItComesFrom) {
   EXPECT_EQ(by, "CHG0042");
   EXPECT_EQ(Run({"rollout", "approve", "7f3c"}).exit, Exit::kOk);
   EXPECT_EQ(by, "");
+}
+
+TEST_F(WatchTest, ShowsTheStepsAndTheEndingOfAnUpgrade) {
+  v1::WatchRolloutResponse done = Message(v1::ROLLOUT_STATE_SUCCEEDED, {1, 2});
+  done.mutable_rollout()->set_kind(v1::ROLLOUT_KIND_UPGRADE);
+  done.mutable_rollout()->set_to_version("2.19.1");
+  done.mutable_events(0)->set_kind("snapshot.done");
+  Send({done});
+  const Result result = Run({"rollout", "watch", "7f3c"});
+  EXPECT_TRUE(Has(result.out, "✔ Took the snapshot")) << result.out;
+  EXPECT_FALSE(Has(result.out, "event 2"));
+  EXPECT_TRUE(Has(result.err, "Upgraded to 2.19.1.")) << result.err;
+}
+
+TEST_F(WatchTest, AWatchThroughPausesSaysWhyItWaits) {
+  env_.out_is_terminal = true;
+  v1::WatchRolloutResponse paused = Message(v1::ROLLOUT_STATE_PAUSED);
+  paused.mutable_rollout()->set_reason("asked by kim");
+  rollouts_.watch = [&](grpc::ServerContext*, const v1::WatchRolloutRequest&, Writer* writer) {
+    writer->Write(paused);
+    return grpc::Status(grpc::StatusCode::NOT_FOUND, "gone");
+  };
+  const Result result = Run({"rollout", "watch", "7f3c", "--through-pauses"});
+  EXPECT_TRUE(Has(result.out, "Paused: asked by kim")) << result.out;
 }
 
 TEST_F(WatchTest, AWatchCanGoThroughPauses) {
