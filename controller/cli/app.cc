@@ -255,6 +255,7 @@ Exit Run(const std::vector<std::string>& arguments, Environment& env) {
   Command selected;
   const std::unique_ptr<ArgParser> app = MakeApp(options, selected, env.version);
   if (const auto stop = app->Parse(arguments)) return ExplainParseError(*app, *stop, env);
+  for (const ArgParser* command : app->Subcommands()) env.commands.insert(command->get_name());
   Session offline(env, options, nullptr);
   const Status out_file = CheckOutFile(arguments);
   if (!out_file.ok()) return offline.Fail(out_file);

@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 
+#include <set>
 #include "common/base/time.h"
 #include "controller/cli/interrupts.h"
 
@@ -35,6 +36,8 @@ struct Environment {
   // First wait before a lost watch is connected again; it doubles up to twelve times this.
   Millis retry_first{1000};
   std::string version;
+  // The words that can follow the program's name. Run sets them.
+  std::set<std::string> commands = {};
   // The program's name as it was typed, and its absolute path.
   std::string program = "drover";
   std::string executable;

@@ -1,7 +1,5 @@
 #include "controller/cli/session.h"
 
-#include <re2/re2.h>
-
 #include <algorithm>
 #include <memory>
 #include <vector>
@@ -55,15 +53,6 @@ std::unique_ptr<google::protobuf::Message> ForOutput(const google::protobuf::Mes
   return copy;
 }
 
-// Whoever needed sudo to reach the controller needs it for the next command too.
-std::string WithSudo(std::string text) {
-  static const RE2 kNextCommand(
-      R"((^|[\s`(])(?:sudo )?(drover (?:apply|cluster|events|host|leftovers|logs|plan|)"
-      R"(repair|restart|rollback|rollout|snapshot|status|upgrade)\b))");
-  RE2::GlobalReplace(&text, kNextCommand, R"(\1sudo \2)");
-  return text;
-}
-
 }  // namespace
 
 View Session::MakeView(bool is_terminal) const {
@@ -74,7 +63,9 @@ View Session::MakeView(bool is_terminal) const {
   if (local_ != nullptr) {
     view.rewrite = [this](const std::string& text) { return local_->hints.Rewrite(text); };
   } else if (env_.is_root && !env_.variable("SUDO_USER").empty()) {
-    view.rewrite = WithSudo;
+    view.rewrite = [hints = local::Hints(env_)](const std::string& text) {
+      return hints.Rewrite(text);
+    };
   }
   if (!is_terminal) return view;
   view.width = std::max(20, env_.size().columns);

@@ -13,6 +13,7 @@
 #include "controller/cli/answers.h"
 #include "controller/cli/host_add/this_machine.h"
 #include "controller/cli/local/calls.h"
+#include "controller/cli/local/hints.h"
 #include "controller/cli/local/login.h"
 #include "controller/cli/local/project.h"
 #include "controller/cli/local/registry.h"
@@ -199,7 +200,7 @@ class ClusterRegistrar {
   }
 
   std::string DiscoverCommand(const SeenCluster& cluster) {
-    return DroverCommand(session_.env()) + " cluster discover " +
+    return local::Hints(session_.env()).Rewrite("drover cluster discover ") +
            ShellWord(cluster.discovered.name());
   }
 

@@ -176,7 +176,7 @@ class HostAddition {
       if (setup_.fleet.has_standbys && !cluster.password_file.empty())
         cluster.notes.emplace_back("copy the password file to each standby controller");
       session_.Explain(
-          RenderClusterResult(cluster, DroverCommand(session_.env()), session_.OutView()));
+          RenderClusterResult(cluster, local::Hints(session_.env()), session_.OutView()));
     }
     return Finish(*clusters);
   }

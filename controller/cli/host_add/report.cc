@@ -117,7 +117,7 @@ Line RenderHostResult(const Host& host) {
   return Line("  ✘ ", Tone::kBad).Add(host.destination + ": " + Sanitize(Message(host.status)));
 }
 
-Lines RenderClusterResult(const ClusterResult& cluster, const std::string& drover,
+Lines RenderClusterResult(const ClusterResult& cluster, const local::Hints& hints,
                           const View& view) {
   Lines lines(1);
   if (!cluster.status.ok()) {
@@ -138,7 +138,7 @@ Lines RenderClusterResult(const ClusterResult& cluster, const std::string& drove
   missing.reserve(cluster.missing.size());
   for (const auto& [node, address] : cluster.missing) missing.push_back(node + " at " + address);
   if (missing.empty()) {
-    lines.emplace_back("  To see its newer versions:  " + drover + " outdated " +
+    lines.emplace_back("  To see its newer versions:  " + hints.Rewrite("drover outdated ") +
                        ShellWord(Sanitize(cluster.name)));
   } else {
     AppendWrapped(

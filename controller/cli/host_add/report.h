@@ -10,6 +10,7 @@
 #include "controller/cli/host_add/clusters.h"
 #include "controller/cli/host_add/controller_service.h"
 #include "controller/cli/host_add/host.h"
+#include "controller/cli/local/hints.h"
 #include "controller/cli/render/line.h"
 
 namespace drover::cli::host_add {
@@ -20,8 +21,7 @@ Lines RenderHostPlans(const std::deque<Host>& hosts, const std::optional<Control
 
 Line RenderHostResult(const Host& host);
 
-// `drover` is the command as the user types it.
-Lines RenderClusterResult(const ClusterResult& cluster, const std::string& drover,
+Lines RenderClusterResult(const ClusterResult& cluster, const local::Hints& hints,
                           const View& view);
 
 std::string ReportJson(const std::deque<Host>& hosts, const std::vector<ClusterResult>& clusters);

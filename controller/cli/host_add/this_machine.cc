@@ -12,7 +12,6 @@
 
 #include "common/base/files.h"
 #include "common/crypto/crypto.h"
-#include "controller/cli/local/hints.h"
 #include "controller/cli/local/programs.h"
 
 namespace drover::cli::host_add {
@@ -98,10 +97,6 @@ void GiveToSudoUser(const Environment& env, const std::string& path) {
   if (const std::optional<SudoUser> user = SudoUserOf(env)) {
     [[maybe_unused]] const int result = ::lchown(path.c_str(), user->uid, user->gid);
   }
-}
-
-std::string DroverCommand(const Environment& env) {
-  return (SudoUserOf(env) ? "sudo " : "") + local::ProgramWord(env);
 }
 
 std::vector<std::string> OwnAddresses() {

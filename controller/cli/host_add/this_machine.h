@@ -21,9 +21,6 @@ StatusOr<SshProgram> FindSsh(const Environment& env, bool as_root);
 // Under sudo, makes that user the owner of the file.
 void GiveToSudoUser(const Environment& env, const std::string& path);
 
-// "drover" or "sudo drover", as this user has to type it.
-std::string DroverCommand(const Environment& env);
-
 // Without loopback, link-local addresses and Docker's bridges.
 std::vector<std::string> OwnAddresses();
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cctype>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "common/base/words.h"
@@ -19,17 +18,26 @@ bool IsWordCharacter(char c) {
          std::string_view("-_./").find(c) != std::string_view::npos;
 }
 
+// Whoever needed sudo for this command needs it for the next one too.
+std::string SudoIfUsed(const Environment& env) {
+  return env.is_root && !env.variable("SUDO_USER").empty() ? "sudo " : "";
+}
+
 }  // namespace
 
 std::string ProgramWord(const Environment& env) {
   return ShellWord(env.program.find('/') == std::string::npos ? env.program : env.executable);
 }
 
-Hints::Hints(const Environment& env, const LocalState& state, std::set<std::string> commands)
-    : commands_(std::move(commands)) {
+Hints::Hints(const Environment& env)
+    : prefix_(SudoIfUsed(env) + ProgramWord(env) + " "), commands_(env.commands) {
+  Replace("sudo drover ", "sudo " + ProgramWord(env) + " ");
+}
+
+Hints::Hints(const Environment& env, const LocalState& state)
+    : prefix_(SudoIfUsed(env)), mode_option_("--local "), commands_(env.commands) {
   Replace(std::string(kFleetAgentDirectory) + kBackupsDirectory,
           state.AgentDirectory() + kBackupsDirectory);
-  if (!env.variable("SUDO_USER").empty()) prefix_ = "sudo ";
   if (state.directory != kLocalDirectory) {
     prefix_ += std::string(kLocalDirectoryVariable) + "=" + ShellWord(state.directory) + " ";
   }
@@ -61,7 +69,7 @@ std::string Hints::Rewrite(const std::string& text) const {
       const std::string_view next = rest.substr(kProgramName.size());
       const size_t length = next.find_first_not_of("abcdefghijklmnopqrstuvwxyz-");
       if (commands_.contains(std::string(next.substr(0, length)))) {
-        result += prefix_ + "--local ";
+        result += prefix_ + mode_option_;
         at += kProgramName.size();
         continue;
       }

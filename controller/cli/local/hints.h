@@ -1,4 +1,4 @@
-// Makes the commands in Drover's output work when they are typed in single-host mode.
+// Makes the commands in Drover's output work when they are pasted.
 #ifndef DROVER_CONTROLLER_CLI_LOCAL_HINTS_H_
 #define DROVER_CONTROLLER_CLI_LOCAL_HINTS_H_
 
@@ -18,8 +18,9 @@ std::string ProgramWord(const Environment& env);
 
 class Hints {
  public:
-  // `commands` are the words that can follow "drover".
-  Hints(const Environment& env, const LocalState& state, std::set<std::string> commands);
+  // For a fleet: adds only sudo and the program's path, as the user has typed them.
+  explicit Hints(const Environment& env);
+  Hints(const Environment& env, const LocalState& state);
 
   // Adds a phrase for Rewrite to replace.
   void Replace(const std::string& phrase, const std::string& by) { replacements_[phrase] = by; }
@@ -37,6 +38,7 @@ class Hints {
 
  private:
   std::string prefix_;
+  std::string mode_option_;
   std::map<std::string, std::string> replacements_;
   std::set<std::string> commands_;
 };

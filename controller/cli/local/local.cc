@@ -359,13 +359,9 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
        {CheckUsage(options, command), CheckRoot(env, arguments), CheckNotInFleet(env, command)}) {
     if (!status.ok()) return plain.Fail(status);
   }
-  std::set<std::string> commands;
-  for (const ArgParser* one : app.Subcommands()) {
-    commands.insert(one->get_name());
-  }
   const LocalState state = StateOf(env);
-  Mode mode{state, Hints(env, state, std::move(commands)), command.Has("--strategy"),
-            command.Has("--accept-downtime"), command.Has("--from-files")};
+  Mode mode{state, Hints(env, state), command.Has("--strategy"), command.Has("--accept-downtime"),
+            command.Has("--from-files")};
   mode.path = command.Path();
   for (const char* name : {"rollback ", "repair "}) {
     if (!mode.path.empty()) mode.hints.KeepPathCommand(name + ShellWord(mode.path));

@@ -35,13 +35,12 @@ companions: [{host: h1, project: shop, service: ui, image: "ui:{version}"}]
 class LocalPartsTest : public CliTest {
  protected:
   LocalPartsTest() {
+    env_.commands = {"rollout", "status"};
     env_.executable = "/opt/my drover/bin/drover";
     variables_["DROVER_AGENT_POLICY"] = Path("agent.yaml");
   }
 
-  Hints MakeHints(const std::string& state = kLocalDirectory) const {
-    return {env_, {state}, {"rollout", "status"}};
-  }
+  Hints MakeHints(const std::string& state = kLocalDirectory) const { return {env_, {state}}; }
 
   const LocalState state_{Path(".")};
 };
@@ -49,6 +48,9 @@ class LocalPartsTest : public CliTest {
 TEST_F(LocalPartsTest, HintsRepeatTheWayThatTheProgramWasRun) {
   EXPECT_EQ(MakeHints().Rewrite("see: drover status"), "see: drover --local status");
   variables_["SUDO_USER"] = "ops";
+  env_.is_root = true;
+  EXPECT_EQ(Hints(env_).Rewrite("drover status, sudo drover rollout ls, the user drover can"),
+            "sudo drover status, sudo drover rollout ls, the user drover can");
   env_.program = "./bin/drover";
   const Hints hints = MakeHints("/srv/state");
   const std::string typed = hints.Rewrite("(drover rollout watch 7f)");
