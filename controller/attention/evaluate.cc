@@ -23,6 +23,7 @@ pb::AttentionItem& AddItem(pb::AttentionKind kind, pb::Severity severity, const 
   item.set_summary(text.summary);
   item.set_reason(text.reason);
   item.set_command(text.command);
+  if (text.purpose != pb::ACTION_PURPOSE_UNSPECIFIED) item.set_purpose(text.purpose);
   if (since > Time()) *item.mutable_since() = ToTimestamp(since);
   return item;
 }

@@ -75,9 +75,12 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
   const std::string who = name + ": " + NodeLabel(cluster, node) + " ";
   ItemText text{"cluster " + name + " node " + PlaceOf(node.member),
                 who + WithoutRootCause(node.health), VerdictLine(cluster, sample),
-                "drover logs " + PlaceOf(node.member) + " --tail 200"};
+                "drover logs " + PlaceOf(node.member) + " --tail 200", pb::ACTION_PURPOSE_READ_LOG};
   if (!node.health.root_cause().empty()) text.reason += "\n" + node.health.root_cause();
-  if (Is(node, health::Cause::kDiskFull)) text.command = DiagnosisCommand(cluster);
+  if (Is(node, health::Cause::kDiskFull)) {
+    text.command = DiagnosisCommand(cluster);
+    text.purpose = pb::ACTION_PURPOSE_DIAGNOSE;
+  }
   if (!WasRestartedAfterCrash(node) || ProgressOf(cluster, node) == nullptr) return text;
   const pb::Rollout& last = cluster.rollouts.front();
   if (last.kind() != pb::ROLLOUT_KIND_UPGRADE || last.state() != pb::ROLLOUT_STATE_SUCCEEDED)
@@ -86,7 +89,9 @@ ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const Ailin
   text.summary = who + "has crashed " + Times(std::max(crashes, 1U)) + " since the upgrade to " +
                  last.to_version();
   for (const pb::Action& action : last.actions()) {
-    if (action.kind() == pb::ACTION_KIND_ROLL_BACK) text.command = action.command();
+    if (action.kind() != pb::ACTION_KIND_ROLL_BACK) continue;
+    text.command = action.command();
+    text.purpose = pb::ACTION_PURPOSE_ROLL_BACK;
   }
   return text;
 }

@@ -31,6 +31,7 @@ bool IsRestartingNodes(const Cluster& cluster);
 
 struct ItemText {
   std::string subject, summary, reason, command;
+  pb::ActionPurpose purpose = pb::ACTION_PURPOSE_UNSPECIFIED;  // of `command`
 };
 pb::AttentionItem& AddItem(pb::AttentionKind kind, pb::Severity severity, const ItemText& text,
                            Time since, Result* result);

@@ -156,6 +156,7 @@ void AddFromHosts(const Parts& parts, const Places& places, bool all,
     const auto leftovers = awaited.get();
     if (!leftovers.ok()) {
       AddUnseen("host " + host, Message(leftovers.status()), response);
+      response->mutable_unseen()->rbegin()->set_host(host);
       continue;
     }
     if (by_host != nullptr) (*by_host)[host] = *leftovers;

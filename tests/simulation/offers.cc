@@ -83,6 +83,8 @@ std::string RefusalOf(const Rollout& rollout, const pb::Action& action, Time now
 
 std::string FindRefusedOffer(const Rollout& rollout, Time now, const rollout::World* world) {
   for (const pb::Action& action : api::ActionsOf(rollout)) {
+    if (action.purpose() == pb::ACTION_PURPOSE_UNSPECIFIED)
+      return "offered without a purpose: " + action.command();
     if (const std::string why = RefusalOf(rollout, action, now, world); !why.empty())
       return "offered and not accepted: " + action.command() + ": " + why;
   }

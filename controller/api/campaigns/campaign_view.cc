@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "controller/api/convert/actions.h"
 #include "controller/api/convert/convert.h"
 #include "controller/api/convert/release_lookup.h"
 #include "controller/campaign/expected.h"
@@ -120,6 +121,7 @@ void AddAction(const campaign::Campaign& campaign, pb::ActionKind kind,
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   pb::Action* const action = out->add_actions();
   action->set_kind(kind);
+  action->set_purpose(PurposeOfRequest(kind, asked.retry));
   action->set_text(text);
   action->set_command("drover rollout " + word + " " + campaign.id +
                       (asked.retry ? " --retry" : "") + (asked.now ? " --now" : "") +

@@ -49,22 +49,6 @@ std::string CallOf(Request request) {
   return "RolloutService/" + word + "Rollout";
 }
 
-// Anything that changes nothing.
-pb::Action Look(const std::string& text, const std::string& command) {
-  pb::Action action;
-  action.set_kind(pb::ACTION_KIND_OTHER);
-  action.set_text(text);
-  action.set_command(command);
-  return action;
-}
-
-pb::Action WithCost(pb::Action action, const std::string& cost) {
-  if (cost.empty()) return action;
-  action.set_cost(cost);
-  action.set_text(action.text() + " It " + cost + ".");
-  return action;
-}
-
 bool LacksAgent(const Rollout& rollout, const PlannedMember& node) {
   return !HasEnded(rollout.phase) && std::ranges::count(rollout.lost_hosts, node.host) > 0;
 }
@@ -79,35 +63,46 @@ class Offer {
   void Ask(const rollout::Asked& asked, const std::string& text, const std::string& cost = "",
            const std::string& member = "") {
     if (!rollout::CanAsk(rollout_, asked).ok()) return;
-    pb::Action action = Look(text, "drover rollout " + Name(asked.request) + " " + id_);
+    const bool retries = PauseCauseOf(rollout_) == PauseCause::kFailure;
+    pb::Action action = MakeAction(PurposeOfRequest(KindOf(asked), retries), text,
+                                   "drover rollout " + Name(asked.request) + " " + id_, cost);
     action.set_kind(KindOf(asked));
     action.set_call(CallOf(asked.request));
     action.set_member(asked.skip.empty() ? member : asked.skip);
     if (!asked.skip.empty())
       action.set_command(action.command() + " " + ShellOption("--skip", asked.skip));
-    actions_.push_back(WithCost(action, cost));
+    actions_.push_back(action);
   }
 
-  void Add(const std::string& text, const std::string& command, const std::string& cost = "") {
-    actions_.push_back(WithCost(Look(text, command), cost));
+  void Add(pb::ActionPurpose purpose, const std::string& text, const std::string& command,
+           const std::string& cost = "") {
+    actions_.push_back(MakeAction(purpose, text, command, cost));
   }
-  void Show() { Add("Shows the state of each node.", "drover rollout show " + id_); }
-  void Watch() { Add("Follows its progress.", "drover rollout watch " + id_); }
-  void Events() { Add("Lists its events.", "drover events --rollout " + id_); }
+  void Show() {
+    Add(pb::ACTION_PURPOSE_SHOW, "Shows the state of each node.", "drover rollout show " + id_);
+  }
+  void Watch() {
+    Add(pb::ACTION_PURPOSE_WATCH, "Follows its progress.", "drover rollout watch " + id_);
+  }
+  void Events() {
+    Add(pb::ACTION_PURPOSE_LIST_EVENTS, "Lists its events.", "drover events --rollout " + id_);
+  }
 
   void Revert() {
     if (!rollout::IsRevertible(rollout_) || !HasAgents()) return;
     if (history_ != nullptr &&
         !rollout::FindRollbackToRevert(rollout_.id, history_->rollouts()).ok())
       return;
-    Add("Returns to the data and version from before this rollback.",
+    Add(pb::ACTION_PURPOSE_REVERT, "Returns to the data and version from before this rollback.",
         "drover rollout revert " + id_, CostOfRevert(rollout_));
   }
 
   void Close() {
-    Add("If the cluster's endpoints or credentials have changed: correct its file.",
+    Add(pb::ACTION_PURPOSE_FIX_CLUSTER_FILE,
+        "If the cluster's endpoints or credentials have changed: correct its file.",
         "drover cluster apply FILE");
-    Add("If it cannot finish: ends it, and lists what is left to do by hand.",
+    Add(pb::ACTION_PURPOSE_CLOSE,
+        "If it cannot finish: ends it, and lists what is left to do by hand.",
         "drover rollout close " + id_);
   }
 
@@ -118,7 +113,8 @@ class Offer {
   }
 
   void RollBack() {
-    Add("Rolls back to " + rollout_.plan->from_version +
+    Add(pb::ACTION_PURPOSE_ROLL_BACK,
+        "Rolls back to " + rollout_.plan->from_version +
             "; shows what would be lost, and asks for confirmation.",
         "drover rollout rollback " + id_, CostOfRollback(rollout_, ExpectedTier(rollout_)));
     actions_.back().set_kind(pb::ACTION_KIND_ROLL_BACK);
@@ -133,7 +129,8 @@ class Offer {
         upgrade != nullptr &&
         (!history_->CanRollBack(id) || FindWayBack(*upgrade, nullptr, 3).tier != 3))
       return;
-    Add("Rolls back to the snapshot; it is restored into a new cluster.",
+    Add(pb::ACTION_PURPOSE_ROLL_BACK,
+        "Rolls back to the snapshot; it is restored into a new cluster.",
         "drover rollout rollback " + id + " --tier 3", CostOfRollback(rollout_, 3));
     actions_.back().set_kind(pb::ACTION_KIND_ROLL_BACK);
   }
@@ -141,7 +138,8 @@ class Offer {
   // The tier is unknown, because this rollout has changed the cluster since that one observed it.
   void RollBackEarlier(const std::string& text, const std::string& id) {
     if (!HasAgents() || (Known(id) != nullptr && !history_->CanRollBack(id))) return;
-    Add(text, "drover rollout rollback " + id, CostOfRollback(rollout_, std::nullopt));
+    Add(pb::ACTION_PURPOSE_ROLL_BACK, text, "drover rollout rollback " + id,
+        CostOfRollback(rollout_, std::nullopt));
   }
 
   // When a repair cannot start the version that an upgrade has installed.
@@ -227,11 +225,12 @@ bool CanGoOnWithout(const Rollout& rollout, const PlannedMember& node) {
 void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& failed, Offer* offer) {
   const rollout::Asked resume{Request::kResume, "", ""};
   if (HoldsNodes(rollout)) {
-    return offer->Add("Ends the maintenance.", "drover host undrain " + DrainOf(rollout)->host);
+    return offer->Add(pb::ACTION_PURPOSE_END_MAINTENANCE, "Ends the maintenance.",
+                      "drover host undrain " + DrainOf(rollout)->host);
   }
   if (const rollout::Hold* hold = FindHold(rollout, PauseCauseOf(rollout))) {
     if (!hold->campaign.empty()) {
-      return offer->Add("Resumes the campaign that paused it.",
+      return offer->Add(pb::ACTION_PURPOSE_CONTINUE, "Resumes the campaign that paused it.",
                         "drover rollout resume " + hold->campaign);
     }
     if (!hold->denied_by.empty()) {
@@ -302,7 +301,7 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
   for (const PlannedMember* member : failed) {
     // After a return, that would be the log of the previous container.
     if (LacksAgent(rollout, *member) || HasReturned(rollout)) continue;
-    offer->Add("Shows more of the log of " + member->name + ".",
+    offer->Add(pb::ACTION_PURPOSE_READ_LOG, "Shows more of the log of " + member->name + ".",
                "drover logs " + member->host + "/" + member->project + "/" + member->service +
                    " --tail 200");
   }
@@ -324,7 +323,8 @@ bool LeftOldNodes(const Rollout& rollout) {
 
 void AddFailed(const Rollout& rollout, Offer* offer) {
   if (rollout.plan->request.repair) {
-    offer->Add("Diagnoses the nodes again.", "drover repair " + rollout.plan->spec.name);
+    offer->Add(pb::ACTION_PURPOSE_DIAGNOSE, "Diagnoses the nodes again.",
+               "drover repair " + rollout.plan->spec.name);
     return offer->RollBackLastUpgrade();
   }
   const rollout::Plan& plan = *rollout.plan;
@@ -339,13 +339,13 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   }
   if (stale && plan.request.kind == Kind::kRestart) {
     const std::string image = plan.request.image.empty() ? "" : " --image " + plan.request.image;
-    offer->Add("Makes a new plan, and asks.", plan.request.from_files
-                                                  ? "drover upgrade " + target
-                                                  : "drover restart " + cluster + image);
+    offer->Add(
+        pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan, and asks.",
+        plan.request.from_files ? "drover upgrade " + target : "drover restart " + cluster + image);
     return offer->Show();
   }
   if (stale && upgrade && !offer->CanRollBack()) {
-    offer->Add("Makes a new plan.", "drover plan " + target);
+    offer->Add(pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan.", "drover plan " + target);
     return offer->Show();
   }
   offer->Show();
@@ -353,7 +353,7 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   offer->Revert();
   if (LeftOldNodes(rollout) && !offer->IsSuperseded()) {
     const bool adopts = !plan.snapshot.empty() && !plan.mixed_versions;
-    offer->Add("Upgrades the remaining nodes.",
+    offer->Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
                adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target);
   }
   if (plan.undo && !plan.undo->rollout.empty()) {
@@ -361,7 +361,7 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   } else if (offer->CanRollBack()) {
     offer->RollBack();
   } else if (upgrade) {
-    offer->Add("Checks " + cluster + " again, and changes nothing.",
+    offer->Add(pb::ACTION_PURPOSE_INSPECT, "Checks " + cluster + " again, and changes nothing.",
                (plan.request.from_files ? "drover plan " : "drover cluster check ") + target);
   }
 }
@@ -370,7 +370,8 @@ void AddRunning(const Rollout& rollout, Offer* offer) {
   offer->Watch();
   if (const auto* drain = DrainOf(rollout); drain != nullptr && drain->action.empty() &&
                                             rollout.drain.stage <= rollout::DrainStage::kDrained) {
-    offer->Add("Ends the maintenance.", "drover host undrain " + drain->host);
+    offer->Add(pb::ACTION_PURPOSE_END_MAINTENANCE, "Ends the maintenance.",
+               "drover host undrain " + drain->host);
   }
   // On the way to a pause.
   offer->Ask({Request::kResume, "", ""}, "Continues without waiting for nodes that are down.");
@@ -401,18 +402,19 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
       break;
     case Phase::kSucceeded:
     case Phase::kRolledBack:
-      offer.Add("Shows the cluster as it is.", "drover cluster show " + rollout.plan->spec.name);
+      offer.Add(pb::ACTION_PURPOSE_INSPECT, "Shows the cluster as it is.",
+                "drover cluster show " + rollout.plan->spec.name);
       offer.Show();
       if (rollout.phase == Phase::kSucceeded && offer.CanRollBack()) offer.RollBack();
       offer.Revert();
       // The upgrade that is back had not reached these nodes.
       if (rollout.plan->Reverts() && !rollout.plan->others.empty()) {
-        offer.Add("Upgrades the remaining nodes.",
+        offer.Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
                   "drover upgrade " + rollout.plan->spec.name + " --to " + rollout.plan->Target());
       }
       break;
     case Phase::kPlanned:
-      offer.Add("Starts it.", "drover apply " + rollout.id.str());
+      offer.Add(pb::ACTION_PURPOSE_CONTINUE, "Starts it.", "drover apply " + rollout.id.str());
       offer.Ask({Request::kAbort, "", ""}, "Ends before anything was touched.");
       break;
     default:
@@ -420,13 +422,14 @@ std::vector<pb::Action> ActionsOf(const Rollout& rollout, const rollout::Upgrade
   }
   if (HasEnded(rollout.phase)) {
     for (const auto& [node, host] : rollout::NodesLeftDrained(rollout)) {
-      offer.Add("Verifies " + node + " again, and undoes its hooks.",
+      offer.Add(pb::ACTION_PURPOSE_UNDO_HOOKS, "Verifies " + node + " again, and undoes its hooks.",
                 "drover restart " + rollout.plan->spec.name + " " + ShellOption("--members", node));
     }
   }
   const bool rests = rollout.phase == Phase::kPaused || HasEnded(rollout.phase);
   if (rests && rollout::CanAsk(rollout, Request::kWaiveUndo).ok()) {
-    offer.Add("Stops trying the undo of hooks, after you have done it by hand.",
+    offer.Add(pb::ACTION_PURPOSE_WAIVE_UNDO,
+              "Stops trying the undo of hooks, after you have done it by hand.",
               "drover rollout waive-undo " + rollout.id.str() + " --reason TEXT");
   }
   return offer.Take();

@@ -23,6 +23,13 @@ std::string CommandLine(const drover::control::v1::Action& action);
 void PossibleNow(const rollout::Rollout& rollout, const rollout::UpgradeHistory* history,
                  drover::control::v1::Rollout* out);
 
+// Its kind is OTHER.
+control::v1::Action MakeAction(control::v1::ActionPurpose purpose, const std::string& text,
+                               const std::string& command, const std::string& cost = "");
+
+// The purpose of a request to a rollout or a campaign. A resume after a failure `retries`.
+control::v1::ActionPurpose PurposeOfRequest(control::v1::ActionKind kind, bool retries);
+
 }  // namespace drover::api
 
 #endif  // DROVER_CONTROLLER_API_CONVERT_ACTIONS_H_

@@ -37,9 +37,37 @@ pb::PauseCause Shown(rollout::PauseCause cause) {
 
 }  // namespace
 
+pb::Action MakeAction(pb::ActionPurpose purpose, const std::string& text,
+                      const std::string& command, const std::string& cost) {
+  pb::Action action;
+  action.set_kind(pb::ACTION_KIND_OTHER);
+  action.set_purpose(purpose);
+  action.set_text(cost.empty() ? text : text + " It " + cost + ".");
+  action.set_command(command);
+  if (!cost.empty()) action.set_cost(cost);
+  return action;
+}
+
+pb::ActionPurpose PurposeOfRequest(pb::ActionKind kind, bool retries) {
+  switch (kind) {
+    case pb::ACTION_KIND_RESUME:
+      return retries ? pb::ACTION_PURPOSE_RETRY : pb::ACTION_PURPOSE_CONTINUE;
+    case pb::ACTION_KIND_PAUSE:
+      return pb::ACTION_PURPOSE_PAUSE;
+    case pb::ACTION_KIND_SKIP:
+      return pb::ACTION_PURPOSE_SKIP;
+    case pb::ACTION_KIND_APPROVE:
+      return pb::ACTION_PURPOSE_APPROVE;
+    case pb::ACTION_KIND_ABORT:
+      return pb::ACTION_PURPOSE_ABORT;
+    default:
+      return pb::ACTION_PURPOSE_UNSPECIFIED;
+  }
+}
+
 // A command that changes nothing needs no comment.
 std::string CommandLine(const pb::Action& action) {
-  const bool has_condition = action.command().starts_with("drover rollout waive-undo ");
+  const bool has_condition = action.purpose() == pb::ACTION_PURPOSE_WAIVE_UNDO;
   if (action.kind() == pb::ACTION_KIND_OTHER && !has_condition && !action.has_cost())
     return action.command();
   const std::string& text = action.text();
@@ -64,11 +92,9 @@ void PossibleNow(const Rollout& rollout, const rollout::UpgradeHistory* history,
   if (const Rollout* undoing = history == nullptr ? nullptr : history->UndoneBy(rollout.id.str())) {
     const std::string undone_by = undoing->id.str();
     out->set_rollback("undone by rollback " + undone_by);
-    pb::Action show;
-    show.set_kind(pb::ACTION_KIND_OTHER);
-    show.set_text("Shows the rollback that has undone it.");
-    show.set_command("drover rollout show " + undone_by);
-    AddAction(show, out);
+    AddAction(MakeAction(pb::ACTION_PURPOSE_INSPECT, "Shows the rollback that has undone it.",
+                         "drover rollout show " + undone_by),
+              out);
     return;
   }
   if (const std::string rollback = RollbackNow(rollout); !rollback.empty()) {

@@ -2,6 +2,7 @@
 
 #include "common/base/version_range.h"
 #include "controller/cli/commands/cluster_now.h"
+#include "controller/cli/facts.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/stopped_project.h"
@@ -58,9 +59,10 @@ AdviceList ApplyItems(const std::vector<v1::AttentionItem>& items,
       if (!item.subject().ends_with(" " + ref.host() + "/" + ref.project() + "/" + ref.service()))
         continue;
       node.set_summary(item.summary());
-      if (!advice.empty() || item.command().starts_with("drover repair ")) continue;
+      if (!advice.empty() || PurposeOf(item) == v1::ACTION_PURPOSE_DIAGNOSE) continue;
       v1::Advice& one = *advice.Add();
-      one.set_text(item.command().starts_with("drover logs ") ? "To read the log:" : "To go back:");
+      one.set_text(PurposeOf(item) == v1::ACTION_PURPOSE_READ_LOG ? "To read the log:"
+                                                                  : "To go back:");
       one.set_command(item.command());
     }
   }

@@ -3,6 +3,7 @@
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/rollout_list.h"
+#include "controller/cli/facts.h"
 #include "controller/cli/render/campaign.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/listings.h"
@@ -84,8 +85,11 @@ Exit ShowOne(Session& session, const RolloutArgs& args) {
   }
   v1::Rollout shown = rollout;
   shown.clear_next_commands();
-  for (const std::string& command : rollout.next_commands()) {
-    if (command != "drover rollout show " + rollout.id()) shown.add_next_commands(command);
+  shown.clear_actions();
+  for (int i = 0; i < rollout.next_commands_size(); ++i) {
+    if (PurposeOfNextCommand(rollout, i) == v1::ACTION_PURPOSE_SHOW) continue;
+    shown.add_next_commands(rollout.next_commands(i));
+    if (i < rollout.actions_size()) *shown.add_actions() = rollout.actions(i);
   }
   Append(lines, RenderRollout(shown, session.OutView()));
   return session.Show(rollout, lines);

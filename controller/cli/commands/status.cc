@@ -4,6 +4,7 @@
 #include "controller/cli/attention_list.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/commands.h"
+#include "controller/cli/facts.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/output.h"
 #include "controller/cli/render/text.h"
@@ -57,13 +58,6 @@ Exit ShowStatus(Session& session, const StatusData& data) {
                  {"campaigns", &data.campaigns}};
   if (data.attention) parts.emplace_back("attention", &*data.attention);
   return session.ShowAll(parts);
-}
-
-bool HasDatabaseFault(const v1::GetControllerResponse& controller) {
-  if (controller.fault() == v1::CONTROLLER_FAULT_UNSPECIFIED) {
-    return controller.problem().starts_with("the database ");  // an older controller
-  }
-  return controller.fault() == v1::CONTROLLER_FAULT_DATABASE;
 }
 
 // Shows what the controller knows without its database, if that is why a call failed.

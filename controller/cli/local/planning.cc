@@ -9,6 +9,7 @@
 #include "common/base/version_range.h"
 #include "common/base/words.h"
 #include "controller/cli/commands/campaign.h"
+#include "controller/cli/facts.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/render/format.h"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/words.h"
+#include "controller/cli/facts.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
@@ -261,13 +262,16 @@ Lines NextCommands(const v1::Rollout& rollout, const View& view) {
   Lines out;
   if (rollout.next_commands().empty()) return out;
   out.emplace_back("what you can do now");
-  std::vector<std::string> commands(rollout.next_commands().begin(), rollout.next_commands().end());
   const bool recommends =
       rollout.state() == v1::ROLLOUT_STATE_PAUSED || rollout.state() == v1::ROLLOUT_STATE_FAILED;
-  std::ranges::stable_partition(commands, [recommends](const std::string& command) {
-    return !recommends ||
-           !(command.starts_with("drover rollout show ") || command.starts_with("drover events "));
-  });
+  std::vector<std::string> commands, last;
+  for (int i = 0; i < rollout.next_commands_size(); ++i) {
+    const v1::ActionPurpose purpose = PurposeOfNextCommand(rollout, i);
+    const bool only_shows =
+        purpose == v1::ACTION_PURPOSE_SHOW || purpose == v1::ACTION_PURPOSE_LIST_EVENTS;
+    (recommends && only_shows ? last : commands).push_back(rollout.next_commands(i));
+  }
+  commands.insert(commands.end(), last.begin(), last.end());
   for (size_t i = 0; i < commands.size(); ++i) {
     if (recommends && i == 1) out.emplace_back("other options", Tone::kDim);
     AppendWrapped(out, commands[i], 2, recommends && i > 0 ? Tone::kDim : Tone::kBold, view);

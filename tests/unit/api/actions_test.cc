@@ -20,7 +20,10 @@ using ::testing::HasSubstr;
 
 std::vector<std::string> Commands(const Rollout& rollout) {
   std::vector<std::string> commands;
-  for (const pb::Action& action : ActionsOf(rollout)) commands.push_back(CommandLine(action));
+  for (const pb::Action& action : ActionsOf(rollout)) {
+    EXPECT_NE(action.purpose(), pb::ACTION_PURPOSE_UNSPECIFIED) << action.command();
+    commands.push_back(CommandLine(action));
+  }
   return commands;
 }
 
@@ -54,6 +57,7 @@ TEST(ActionsTest, AFailedMemberIsTriedAgainOrLeft) {
   const std::vector<pb::Action> actions = ActionsOf(Failed());
   EXPECT_EQ(actions[0].kind(), pb::ACTION_KIND_RESUME);
   EXPECT_EQ(actions[0].member(), "os-2");
+  EXPECT_EQ(actions[0].purpose(), pb::ACTION_PURPOSE_RETRY);
   EXPECT_EQ(actions[0].call(), "RolloutService/ResumeRollout");
   EXPECT_EQ(actions[1].kind(), pb::ACTION_KIND_SKIP);
   EXPECT_EQ(actions[1].member(), "os-2");

@@ -5,7 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include <map>
 #include "common/base/words.h"
+#include "controller/cli/facts.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
@@ -121,36 +123,43 @@ void AppendCause(Lines& out, const v1::Rollout& rollout, const View& view) {
 }
 
 // Empty for a command that only shows what this screen has said.
-std::string PurposeOf(const v1::Action& action, const v1::Rollout& rollout) {
-  const bool failed = rollout.pause_cause() == v1::PAUSE_CAUSE_FAILURE;
-  const std::string go_back = rollout.repair() ? "To undo the upgrade" : "To go back";
-  const std::vector<std::pair<std::string, std::string>> purposes = {
-      {"drover rollout show ", ""},
-      {"drover events ", ""},
-      {"drover snapshot ls ", ""},
-      {"drover cluster show ", ""},
-      {"drover cluster check ", ""},
-      {"drover rollout resume ", failed ? "To try again" : "To continue"},
-      {"drover rollout approve ", "To approve"},
-      {"drover rollout abort ", "To end it here"},
-      {"drover rollout rollback ", go_back},
-      {"drover rollout waive-undo ", "If you undid the hooks by hand"},
-      {"drover repair ", "To diagnose it"},
-      {"drover rollout revert ", "To undo the rollback"},
-      // That would be the log of the old container, which runs again.
-      {"drover logs ", rollout.returned_to_service() ? "" : "To read the log"}};
-  if (action.kind() == v1::ACTION_KIND_SKIP) return "To go on without it";
-  for (const auto& [start, purpose] : purposes) {
-    if (action.command().starts_with(start)) return purpose;
-  }
-  return "To continue";
+std::string LabelOfAction(const v1::Action& action, const v1::Rollout& rollout) {
+  static const std::map<v1::ActionPurpose, std::string> kLabels = {
+      {v1::ACTION_PURPOSE_SHOW, ""},
+      {v1::ACTION_PURPOSE_LIST_EVENTS, ""},
+      {v1::ACTION_PURPOSE_INSPECT, ""},
+      {v1::ACTION_PURPOSE_WATCH, "To follow it"},
+      {v1::ACTION_PURPOSE_READ_LOG, "To read the log"},
+      {v1::ACTION_PURPOSE_DIAGNOSE, "To diagnose it"},
+      {v1::ACTION_PURPOSE_CONTINUE, "To continue"},
+      {v1::ACTION_PURPOSE_RETRY, "To try again"},
+      {v1::ACTION_PURPOSE_SKIP, "To go on without it"},
+      {v1::ACTION_PURPOSE_APPROVE, "To approve"},
+      {v1::ACTION_PURPOSE_PAUSE, "To pause it"},
+      {v1::ACTION_PURPOSE_ABORT, "To end it here"},
+      {v1::ACTION_PURPOSE_CLOSE, "If it cannot finish"},
+      {v1::ACTION_PURPOSE_ROLL_BACK, "To go back"},
+      {v1::ACTION_PURPOSE_REVERT, "To undo the rollback"},
+      {v1::ACTION_PURPOSE_PLAN_AGAIN, "To plan it again"},
+      {v1::ACTION_PURPOSE_UPGRADE_REMAINING, "To upgrade the other nodes"},
+      {v1::ACTION_PURPOSE_END_MAINTENANCE, "To end the maintenance"},
+      {v1::ACTION_PURPOSE_FIX_CLUSTER_FILE, "If its endpoints have changed"},
+      {v1::ACTION_PURPOSE_UNDO_HOOKS, "To undo the hooks"},
+      {v1::ACTION_PURPOSE_WAIVE_UNDO, "If you undid the hooks by hand"}};
+  const v1::ActionPurpose purpose = PurposeOf(action, rollout);
+  if (purpose == v1::ACTION_PURPOSE_ROLL_BACK && rollout.repair()) return "To undo the upgrade";
+  // That would be the log of the old container, which runs again.
+  if (purpose == v1::ACTION_PURPOSE_READ_LOG && rollout.returned_to_service()) return "";
+  if (kLabels.contains(purpose)) return kLabels.at(purpose);
+  // A controller of another version has to explain its action itself.
+  return Sanitize(action.text().substr(0, action.text().find_last_not_of('.') + 1));
 }
 
 std::vector<NextStep> NextSteps(const v1::Rollout& rollout, const std::string& path) {
   std::vector<NextStep> steps;
   const bool done = HasReachedTarget(rollout);
   for (const v1::Action& action : rollout.actions()) {
-    const std::string purpose = PurposeOf(action, rollout);
+    const std::string purpose = LabelOfAction(action, rollout);
     const bool by_path = done && action.kind() == v1::ACTION_KIND_ROLL_BACK && !path.empty();
     if (purpose.empty()) continue;
     steps.push_back({purpose, by_path ? "drover rollback " + ShellWord(path) : action.command()});

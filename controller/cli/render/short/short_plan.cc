@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/words.h"
+#include "controller/cli/facts.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
@@ -152,13 +153,6 @@ void AppendPlanRow(Lines& out, const std::string& label, const std::string& valu
   for (const Line& part : parts) {
     out.push_back(std::exchange(first, Line()).To(kValueColumn).Add(part).KeepWhole());
   }
-}
-
-bool HasDowntime(const v1::Plan& plan) {
-  return plan.strategy() == v1::STRATEGY_FULL ||
-         std::ranges::any_of(plan.checks(), [](const v1::CheckResult& check) {
-           return check.id() == "P5" && check.verdict() == v1::VERDICT_WARN;
-         });
 }
 
 Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neighbors,

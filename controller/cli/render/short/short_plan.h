@@ -10,9 +10,6 @@
 
 namespace drover::cli {
 
-// P5 warns if the only cluster manager restarts.
-bool HasDowntime(const v1::Plan& plan);
-
 // `neighbors` are the running services of the nodes' projects, other than the nodes.
 Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neighbors,
                       const View& view);
