@@ -366,11 +366,6 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
   for (const char* name : {"rollback ", "repair "}) {
     if (!mode.path.empty()) mode.hints.KeepPathCommand(name + ShellWord(mode.path));
   }
-  // Plans are made as if it had been given.
-  if (command.TakesPath() && !mode.downtime_accepted) {
-    mode.hints.Replace("accepted: --accept-downtime",
-                       "accept the downtime when asked, or add --accept-downtime");
-  }
   bool is_down = false;
   const StatusOr<Exit> exit = RunLocally(env, options, command, mode, run, &is_down);
   if (exit.ok()) return *exit;

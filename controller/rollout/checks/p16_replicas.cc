@@ -69,7 +69,7 @@ Finding RunP16(const CheckInput& in) {
   const std::string evidence = Evidence(gaps);
   // A replica would have no node to be on: what is down is the cluster, and P5 asks for that.
   if (in.world.cluster.nodes.size() == 1 && (!in.request.adopt || in.matches.size() == 1)) {
-    if (in.request.accept_downtime) return Warn(evidence, "accepted: --accept-downtime");
+    if (in.request.accept_downtime) return Warn(evidence, "a replica needs a second node");
     return Block(evidence,
                  "this is a single-node cluster; accept the downtime: drover " +
                      std::string(in.request.kind == Kind::kRestart ? "restart " : "upgrade ") +

@@ -18,7 +18,8 @@ Finding CheckSoleManager(const CheckInput& in, const std::string& name) {
   }
   const std::string evidence =
       name + " is the only cluster-manager node: the cluster is unavailable while it restarts";
-  if (in.request.accept_downtime) return Warn(evidence, "accepted: --accept-downtime");
+  if (in.request.accept_downtime)
+    return Warn(evidence, "three cluster-manager nodes would avoid this downtime");
   return Block(evidence,
                "accept the downtime: drover " +
                    std::string(in.request.kind == Kind::kRestart ? "restart " : "upgrade ") +
