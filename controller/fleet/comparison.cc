@@ -1,4 +1,5 @@
 #include "controller/fleet/comparison.h"
+#include "controller/fleet/agent_facts.h"
 #include "controller/rollout/checks/layer_rules.h"
 
 namespace drover::fleet {
@@ -37,8 +38,8 @@ void AskForComparison(const std::vector<std::string>& services, agent::v1::Inspe
 
 void ReadComparison(const agent::v1::Service& service, rollout::ServiceView* view) {
   for (const agent::v1::Difference& one : service.differences()) {
-    view->differences.push_back(
-        {ToKind(one.kind()), one.name(), one.now(), one.next(), one.loss(), one.fix()});
+    view->differences.push_back({ToKind(one.kind()), one.name(), one.now(), one.next(), one.loss(),
+                                 one.fix(), IsUnusedFile(one)});
   }
   view->image_variable = service.image_variable();
   if (!service.has_comparison()) return;

@@ -2,6 +2,7 @@
 
 #include <utility>
 #include "common/base/capabilities.h"
+#include "controller/fleet/agent_facts.h"
 #include "controller/fleet/agents.h"
 #include "controller/fleet/comparison.h"
 #include "controller/fleet/convert_start.h"
@@ -368,6 +369,7 @@ rollout::ProjectView FromProto(const pb::Project& project, Millis clock_offset) 
   }
   view.error = project.error();
   view.denials.assign(project.denials().begin(), project.denials().end());
+  view.denied_by_policy = IsDeniedByPolicy(project);
   for (const pb::Image& image : project.images()) view.images.push_back(ToView(image));
   for (const pb::ImageEdit& edit : project.edits()) view.edits.push_back(ToEdit(edit));
   return view;

@@ -113,6 +113,7 @@ StatusOr<v1::Project> ProjectInspector::InspectProject(const v1::InspectProject&
   for (const std::string& denial : DenialsOf(*parts_.policy->Current(), query)) {
     project.add_denials(denial);
   }
+  project.set_denied_by_policy(!project.denials().empty());
   if (query.wanted_images().empty()) parts_.edits->AddEditDenials(query, view, &project);
   parts_.images->AddImages(query, &project);
   for (v1::Service& service : *project.mutable_services()) {

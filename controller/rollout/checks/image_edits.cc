@@ -93,9 +93,9 @@ Problem EditProblem(const CheckInput& in, const ServicePlace& place, const std::
 Problem DenialProblem(const ProjectView& project, const std::string& where) {
   if (project.denials.empty()) return {};
   const std::string& denial = project.denials.front();
-  const bool of_policy = denial.find("does not allow") != std::string::npos;
-  return {where + ": " + denial,
-          of_policy ? "ask the host's administrator to allow it in that file" : kAsTold};
+  return {where + ": " + denial, project.denied_by_policy
+                                     ? "ask the host's administrator to allow it in that file"
+                                     : kAsTold};
 }
 
 }  // namespace drover::rollout

@@ -51,7 +51,7 @@ std::string DriftOf(const ServiceView& service) {
 }  // namespace
 
 bool NeedsNewContainer(const Difference& difference) {
-  return difference.kind != DifferenceKind::kFile && difference.now != "not applied";
+  return difference.kind != DifferenceKind::kFile && !difference.unused_file;
 }
 
 bool TargetsImages(const PlanRequest& request) {

@@ -231,5 +231,24 @@ TEST(ConvertTest, AReportUpdatesTheVersionsIfItHasThem) {
   EXPECT_EQ(view.compose_versions, std::vector<std::string>{"docker compose 2.40.3"});
 }
 
+TEST(AgentFactsTest, OnlyTheWordsOfAnOlderAgentCount) {
+  pb::Project project;
+  project.add_denials("The host's policy does not allow the image x");
+  pb::Difference& difference = *project.add_services()->add_differences();
+  difference.set_now("not applied");
+  const auto facts = [&project] {
+    const rollout::ProjectView view = FromProto(project, Millis(0));
+    return std::pair(view.denied_by_policy, view.services.at(0).differences.at(0).unused_file);
+  };
+  EXPECT_EQ(facts(), std::pair(true, true));
+  project.set_denied_by_policy(false);
+  difference.set_now("reworded");
+  EXPECT_EQ(facts(), std::pair(false, false));
+  project.set_denials(0, "reworded");
+  project.set_denied_by_policy(true);
+  difference.set_unused_file(true);
+  EXPECT_EQ(facts(), std::pair(true, true));
+}
+
 }  // namespace
 }  // namespace drover::fleet

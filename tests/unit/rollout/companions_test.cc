@@ -280,6 +280,7 @@ TEST(Companions, OneThatCannotBeReachedBlocks) {
   EXPECT_THAT(check.evidence, HasSubstr("companion h2/ui/dash: the project has no such service"));
   world = WorldWithCompanions();
   world.projects[{"h1", "ui"}].denials = {"/etc/drover/agent.yaml does not allow the image x"};
+  world.projects[{"h1", "ui"}].denied_by_policy = true;
   EXPECT_THAT(RunOne("P23", world, Spec()).evidence, HasSubstr("does not allow"));
 }
 

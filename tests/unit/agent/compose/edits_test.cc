@@ -72,6 +72,7 @@ TEST_F(Edits, AnotherRepositoryThatThePolicyDoesNotAllowIsDenied) {
   const v1::Project project = Ask("elsewhere/os:2.19.1");
   ASSERT_EQ(project.denials_size(), 1);
   EXPECT_THAT(project.denials(0), HasSubstr("elsewhere/os"));
+  EXPECT_TRUE(project.denied_by_policy());
 }
 
 // reports/05: one variable for the node and for Dashboards.
@@ -182,6 +183,7 @@ TEST_F(Edits, WithoutWantedImagesWhatStandsInTheWayIsADenial) {
   const v1::Project project = verbs_->Answer(query).project();
   EXPECT_EQ(project.edits_size(), 0);
   ASSERT_EQ(project.denials_size(), 2);
+  EXPECT_FALSE(project.denied_by_policy());
   EXPECT_THAT(project.denials(0), HasSubstr("too: os2; give each service a tag of its own"));
 }
 

@@ -49,6 +49,7 @@ TEST(P23Test, FilesAndImages) {
 TEST(P23Test, WhatTheHostsPolicyDenies) {
   World world = HealthyWorld();
   Project(world, "h2").denials = {"/etc/drover/agent.yaml does not allow the image x"};
+  Project(world, "h2").denied_by_policy = true;
   ExpectBlocks(RunOne("P23", world), "does not allow the image x");
 }
 
@@ -189,6 +190,7 @@ TEST(P23Test, NothingIsToBeStartedBesideANodeThatRuns) {
 TEST(P23Test, EachProblemHasItsOwnRemedy) {
   World world = HealthyWorld();
   Project(world, "h1").denials = {"The host's policy does not allow the image x; add it in y"};
+  Project(world, "h1").denied_by_policy = true;
   world.hosts[1].cordoned = true;
   const CheckResult result = RunOne("P23", world);
   EXPECT_EQ(result.remedy,
