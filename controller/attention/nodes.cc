@@ -5,6 +5,7 @@
 #include "common/base/words.h"
 #include "common/health/node_verdict.h"
 #include "controller/attention/rules.h"
+#include "controller/model/display_name.h"
 
 namespace drover::attention {
 namespace {
@@ -33,13 +34,7 @@ std::string NodeLabel(const Cluster& cluster, const AilingNode& node) {
   const pb::MemberProgress* progress = ProgressOf(cluster, node);
   std::string name = node.member.name();
   if (name.empty() && progress != nullptr) name = progress->member().name();
-  const bool is_container_id =
-      name.size() == 12 && name.find_first_not_of("0123456789abcdef") == std::string::npos;
-  if (!name.empty() && !is_container_id) return name;
-  const std::string& service = node.member.service();
-  const bool is_unique =
-      std::ranges::count(cluster.spec.members, service, &rollout::MemberSpec::service) == 1;
-  return is_unique ? service : node.member.host() + "/" + service;
+  return rollout::DisplayName(cluster.spec, name, node.member.host(), node.member.service());
 }
 
 std::string WithoutRootCause(const pb::NodeHealth& health) {

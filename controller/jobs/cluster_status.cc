@@ -121,6 +121,7 @@ Look DescribeStatus(const rollout::ClusterSpec& spec, const rollout::World& worl
   const std::vector<rollout::Match> matches = rollout::MatchMembers(spec, world);
   for (const rollout::Match& match : matches) AddMember(match, world, depth, &look);
   if (spec.service) return look;
+  for (auto& member : *look.mutable_members()) AddDisplayName(spec, member.mutable_member());
   for (const auto& name : rollout::UnlistedNodes(matches, world.cluster))
     look.add_unlisted_nodes(name);
   const rollout::ClusterHealth health =

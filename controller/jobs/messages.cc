@@ -4,6 +4,7 @@
 
 #include "common/rpc/channel.h"
 #include "common/rpc/proto_time.h"
+#include "controller/model/display_name.h"
 
 namespace drover::jobs {
 namespace {
@@ -45,6 +46,11 @@ pb::ErrorReason ToProto(driver::RefusalReason reason) {
 }  // namespace
 
 void ToProto(Time time, google::protobuf::Timestamp* out) { *out = ToTimestamp(time); }
+
+void AddDisplayName(const rollout::ClusterSpec& spec, pb::MemberRef* node) {
+  const std::string name = rollout::DisplayName(spec, node->name(), node->host(), node->service());
+  if (!node->name().empty() && name != node->name()) node->set_display_name(name);
+}
 
 void ToProto(const rollout::CheckResult& check, pb::CheckResult* out) {
   out->set_id(check.id);

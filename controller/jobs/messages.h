@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/base/time.h"
 #include "controller/driver/coordinator.h"
+#include "controller/model/cluster_spec.h"
 #include "drover/control/v1/common.pb.h"
 
 namespace drover::jobs {
@@ -21,6 +22,8 @@ inline constexpr size_t kMessageIsFull = size_t{256} * 1024;
 
 void ToProto(Time time, google::protobuf::Timestamp* out);
 void ToProto(const rollout::CheckResult& check, pb::CheckResult* out);
+// Call it once the other fields of `node` are set.
+void AddDisplayName(const rollout::ClusterSpec& spec, pb::MemberRef* node);
 
 // Adds an ErrorDetail if the refusal has a reason.
 grpc::Status ToGrpc(const Status& status, const driver::Refusal& refusal);

@@ -17,16 +17,22 @@ namespace {
 using ::testing::HasSubstr;
 
 v1::Rollout OneNode(const std::string& more) {
-  return With(
-      Parse<v1::Rollout>(R"pb(
-        id: "7f3c9a1e"
-        cluster: "search"
-        kind: ROLLOUT_KIND_UPGRADE
-        strategy: STRATEGY_FULL
-        from_version: "2.19.6"
-        to_version: "3.8.0"
-        members { member { name: "697ebfc37982" host: "localhost" service: "opensearch" } })pb"),
-      more);
+  return With(Parse<v1::Rollout>(R"pb(
+                id: "7f3c9a1e"
+                cluster: "search"
+                kind: ROLLOUT_KIND_UPGRADE
+                strategy: STRATEGY_FULL
+                from_version: "2.19.6"
+                to_version: "3.8.0"
+                members {
+                  member {
+                    name: "697ebfc37982"
+                    display_name: "opensearch"
+                    host: "localhost"
+                    service: "opensearch"
+                  }
+                })pb"),
+              more);
 }
 
 std::string ShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster) {
@@ -50,7 +56,7 @@ TEST(ShortScreens, AFleetNamesItsNodesAndItsCluster) {
   const v1::MemberProgress node = rollout.members(0);
   for (int i = 1; i < 100; ++i) *rollout.add_members() = node;
   EXPECT_THAT(cli::Print(cli::RenderRunningStep(rollout, view), view),
-              HasSubstr("697ebfc37982 waits for its agent\n  ◷ and 96 more"));
+              HasSubstr("opensearch waits for its agent\n  ◷ and 96 more"));
   const v1::Cluster down;
   EXPECT_THAT(cli::Print(cli::RenderShortEnding(PausedAtCrash(), &down, "", view), view),
               HasSubstr("search-prod is DOWN"));

@@ -283,6 +283,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   for (const rollout::PlannedMember& member : plan.members) {
     pb::PlannedMember* const to = out->add_members();
     ToProto(member, to->mutable_member());
+    jobs::AddDisplayName(plan.spec, to->mutable_member());
     to->set_node_id(member.node_id);
     for (const auto& role : member.roles) to->add_roles(role);
     to->set_from_image(member.from_image);
@@ -365,6 +366,7 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   out->set_batch(Count(BatchNow(rollout)));
   out->set_batches(Count(plan.batches));
   MembersToProto(rollout, out);
+  for (auto& one : *out->mutable_members()) jobs::AddDisplayName(plan.spec, one.mutable_member());
   SnapshotToProto(rollout, out->mutable_snapshot());
   out->set_backup(rollout::DescribeBackup(plan));
   out->set_cluster_health(rollout.health);

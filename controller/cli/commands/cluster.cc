@@ -6,6 +6,7 @@
 #include "common/base/files.h"
 #include "common/base/words.h"
 #include "controller/cli/answers.h"
+#include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/commands/several.h"
@@ -13,6 +14,7 @@
 #include "controller/cli/local/planning.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/listings.h"
+#include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -104,6 +106,10 @@ Exit Check(Session& session, const ClusterArgs& args) {
                                            request, response, kPlanTimeout);
   if (!status.ok()) return session.Fail(status);
   View view = session.OutView();
+  if (session.is_table()) {
+    if (const auto cluster = FetchClusterNow(session, plan.cluster))
+      view = WithServiceNames(view, cluster->members());
+  }
   // Asked for by name, the checks are all worth a line.
   view.verbose = true;
   const Exit exit = session.Show(response, RenderChecks(response.checks(), view));

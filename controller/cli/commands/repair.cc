@@ -9,6 +9,7 @@
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/render/repair.h"
+#include "controller/cli/render/service_names.h"
 #include "controller/cli/render/verdict.h"
 #include "controller/cli/watch/watch.h"
 
@@ -79,7 +80,7 @@ Lines HealthAndDiagnosis(Session& session, const PlanArgs& args, v1::PlanRepairR
   if (!cluster || !cluster->has_verdict()) return RenderDiagnosis(response, view);
   const AdviceList advice = ApplyItems(FetchUnhealthyNodes(session, *cluster), response);
   Lines lines = RenderWhetherUp(view.in_fleet ? cluster->name() : "Search", &*cluster, view);
-  Append(lines, RenderDiagnosis(response, view));
+  Append(lines, RenderDiagnosis(response, WithServiceNames(view, cluster->members())));
   if (response.nodes().empty() && response.advice().empty())
     Append(lines, RenderAdvice(advice, view));
   return lines;

@@ -112,6 +112,7 @@ std::string LabelWords(const google::protobuf::Map<std::string, std::string>& la
 }
 
 std::string MemberName(const v1::MemberRef& member) {
+  if (member.has_display_name()) return Sanitize(member.display_name());
   if (!member.name().empty()) return Sanitize(member.name());
   return Sanitize(member.host() + "/" + member.service());
 }

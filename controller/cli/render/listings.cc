@@ -9,6 +9,7 @@
 #include "controller/cli/render/attention.h"
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
+#include "controller/cli/render/service_names.h"
 #include "controller/cli/render/table.h"
 #include "controller/cli/render/text.h"
 #include "controller/cli/render/verdict.h"
@@ -213,8 +214,9 @@ Lines RenderCluster(const v1::Cluster& cluster, const View& view) {
   Table table({"NODE", "ROLES", "HOST", "PROJECT/SERVICE", "VERSION", "IMAGE", ""});
   for (const v1::ClusterMember& member : cluster.members()) {
     const v1::MemberRef& ref = member.member();
-    table.Add({Line(MemberName(ref), Tone::kBold), Line(RoleWords(member.roles())),
-               Line(Sanitize(ref.host())), Line(Sanitize(ref.project() + "/" + ref.service())),
+    table.Add({Line(ref.name().empty() ? MemberName(ref) : Sanitize(ref.name()), Tone::kBold),
+               Line(RoleWords(member.roles())), Line(Sanitize(ref.host())),
+               Line(Sanitize(ref.project() + "/" + ref.service())),
                Line(Sanitize(member.version())), Line(Sanitize(member.image())),
                MemberStateLine(member)});
   }
@@ -255,12 +257,12 @@ Lines RenderRollouts(const google::protobuf::RepeatedPtrField<v1::Rollout>& roll
       const Time end = rollout.has_ended_at() ? ToTime(rollout.ended_at()) : view.now;
       took = FormatClock(Span(ToTime(rollout.started_at()), end));
     }
+    const std::string reason = WithServiceNames({}, rollout.members()).rewrite(rollout.reason());
     table.Add({Line(Sanitize(rollout.id()), Tone::kBold), Line(KindOf(rollout)),
                Line(Sanitize(rollout.cluster())),
                Line(Versions(rollout.from_version(), rollout.to_version())), StateBadge(rollout),
                Line(Moment(rollout.started_at(), view.now)), Line(took),
-               Line(Sanitize(rollout.started_by())),
-               Line(Truncate(Sanitize(rollout.reason()), 60))});
+               Line(Sanitize(rollout.started_by())), Line(Truncate(Sanitize(reason), 60))});
   }
   return table.Fit(view, {"BY", "KIND", "TOOK"});
 }

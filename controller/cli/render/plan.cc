@@ -9,6 +9,7 @@
 #include "common/base/words.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/format.h"
+#include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli {
@@ -215,7 +216,8 @@ bool ChangesNothing(const v1::Plan& plan) {
   return plan.has_changed() && !plan.changed() && !IsBlocked(plan);
 }
 
-Lines RenderPlan(const v1::Plan& plan, const View& view) {
+Lines RenderPlan(const v1::Plan& plan, const View& given) {
+  const View view = WithServiceNames(given, plan.members());
   if (ChangesNothing(plan)) {
     const std::string version = Sanitize(plan.from_version());
     // A rollout from files that keeps the version is planned as a restart.

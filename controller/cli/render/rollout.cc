@@ -11,6 +11,7 @@
 #include "controller/cli/render/drain.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/member_grid.h"
+#include "controller/cli/render/service_names.h"
 #include "controller/cli/render/text.h"
 #include "controller/cli/render/verdict.h"
 
@@ -309,7 +310,8 @@ Lines Below(const v1::Rollout& rollout, const View& view) {
 
 }  // namespace
 
-Lines RenderEnding(const v1::Rollout& rollout, const View& view) {
+Lines RenderEnding(const v1::Rollout& rollout, const View& given) {
+  const View view = WithServiceNames(given, rollout.members());
   Lines out;
   AppendBlock(out, Reason(rollout, view));
   std::string said = rollout.reason();
@@ -328,7 +330,8 @@ Lines RenderEnding(const v1::Rollout& rollout, const View& view) {
   return out;
 }
 
-Lines RenderRollout(const v1::Rollout& rollout, const View& view) {
+Lines RenderRollout(const v1::Rollout& rollout, const View& given) {
+  const View view = WithServiceNames(given, rollout.members());
   Lines out;
   AppendHeader(out, rollout, view);
   AppendSurroundings(out, rollout, view);

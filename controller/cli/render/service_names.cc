@@ -1,28 +1,33 @@
 #include "controller/cli/render/service_names.h"
 
+#include <algorithm>
+#include <cctype>
+
+#include "controller/cli/render/text.h"
+
 namespace drover::cli {
 namespace {
 
-bool IsContainerId(const std::string& name) {
-  return name.size() == 12 && name.find_first_not_of("0123456789abcdef") == std::string::npos;
+// Whether `length` bytes at `at` are a word of a sentence, and not something to be pasted.
+bool IsWordOfProse(const std::string& text, size_t at, size_t length) {
+  if (std::isalnum(static_cast<unsigned char>(text[at + length])) != 0) return false;
+  std::string before = text.substr(0, at);
+  before = WithCommandsAsWords(before.substr(before.rfind('\n') + 1));
+  if (before.empty()) return true;
+  if (!before.ends_with(' ') && !before.ends_with('(')) return false;
+  before.pop_back();
+  const bool follows_option = before.substr(before.rfind(' ') + 1).starts_with("--");
+  return !follows_option && std::ranges::count(before, '`') % 2 == 0;
 }
 
 }  // namespace
 
 View WithServiceNames(View view, const std::map<std::string, std::string>& services) {
-  view.rewrite = [services, in_fleet = view.in_fleet,
-                  first = view.rewrite](const std::string& given) {
+  view.rewrite = [services, first = view.rewrite](const std::string& given) {
     std::string text = first ? first(given) : given;
     for (const auto& [name, service] : services) {
-      if (in_fleet || !IsContainerId(name)) continue;
       for (size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
-        // Not the beginning of a full ID, and not the value of an option.
-        const bool is_word =
-            text.find_first_of("0123456789abcdef", at + name.size()) != at + name.size();
-        const std::string before = text.substr(0, at);
-        if (is_word && !before.ends_with("--skip ") && !before.ends_with("--members ")) {
-          text.replace(at, name.size(), service);
-        }
+        if (IsWordOfProse(text, at, name.size())) text.replace(at, name.size(), Sanitize(service));
       }
     }
     return text;

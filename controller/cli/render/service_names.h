@@ -10,14 +10,17 @@
 
 namespace drover::cli {
 
-// A view that also replaces each container ID among the keys of `services` by its value.
+// A view that also replaces each key of `services` by its value, except in commands and requests.
 View WithServiceNames(View view, const std::map<std::string, std::string>& services);
 
-// `members` are those of a plan or a rollout.
+// `members` are those of a plan, a rollout or a cluster.
 template <typename Members>
 View WithServiceNames(View view, const Members& members) {
   std::map<std::string, std::string> services;
-  for (const auto& one : members) services[one.member().name()] = one.member().service();
+  for (const auto& one : members) {
+    if (one.member().has_display_name())
+      services[one.member().name()] = one.member().display_name();
+  }
   return WithServiceNames(std::move(view), services);
 }
 

@@ -80,19 +80,6 @@ bool BeginsCommand(std::string_view word) {
          word.starts_with("DROVER_");
 }
 
-// `line` with each command as one word. A command ends with its clause; " . " is a path.
-std::string WithCommandsAsWords(std::string line) {
-  bool in_command = false;
-  for (size_t at = 0, end = 0; (end = line.find(' ', at)) != std::string::npos; at = end + 1) {
-    const std::string_view word = std::string_view(line).substr(at, end - at);
-    const bool ends_clause =
-        word.ends_with(';') || word.ends_with(',') || (word.ends_with('.') && word.size() > 1);
-    in_command = (in_command || BeginsCommand(word)) && !ends_clause;
-    if (in_command) line[end] = '\0';
-  }
-  return line;
-}
-
 void WrapLine(const std::string& line, int width, Copyable copyable,
               std::vector<std::string>& out) {
   const bool keeps = copyable == Copyable::kKeepWhole;
@@ -137,6 +124,18 @@ size_t EscapeLength(const std::string& text, size_t at) {
 }
 
 }  // namespace
+
+std::string WithCommandsAsWords(std::string line) {
+  bool in_command = false;
+  for (size_t at = 0, end = 0; (end = line.find(' ', at)) != std::string::npos; at = end + 1) {
+    const std::string_view word = std::string_view(line).substr(at, end - at);
+    const bool ends_clause =
+        word.ends_with(';') || word.ends_with(',') || (word.ends_with('.') && word.size() > 1);
+    in_command = (in_command || BeginsCommand(word)) && !ends_clause;
+    if (in_command) line[end] = '\0';
+  }
+  return line;
+}
 
 int DisplayWidth(const std::string& text) {
   int width = 0;

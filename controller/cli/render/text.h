@@ -17,6 +17,9 @@ std::string Truncate(const std::string& text, int width);
 // `text` and spaces up to `width` columns; longer text stays as it is.
 std::string PadRight(const std::string& text, int width);
 
+// `line` with NUL for each space in a command. A command ends with its clause; " . " is a path.
+std::string WithCommandsAsWords(std::string line);
+
 // What Wrap does with commands and absolute paths. One that is kept whole may exceed the width.
 enum class Copyable : uint8_t { kBreak, kKeepWhole };
 
