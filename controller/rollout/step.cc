@@ -161,7 +161,7 @@ struct Dispatch {
     const auto* start = std::get_if<StartOperation>(&o->action);
     if (start == nullptr) return;
     Heard(start->order.host);
-    SayEnd(*o, VerbName(start->order.verb), event.end);
+    SayEnd(*o, start->order.verb, event.end);
     SayDeviations(e, o->member, event.end);
     const bool operates = std::holds_alternative<StopService>(start->order.verb) ||
                           std::holds_alternative<UpService>(start->order.verb);
@@ -197,12 +197,13 @@ struct Dispatch {
     e.Say(stop != nullptr ? "policies.stopped" : "policies.started", what + Join(names));
   }
 
-  void SayEnd(const Outstanding& o, const std::string& verb, const OperationEnd& end) {
+  void SayEnd(const Outstanding& o, const Verb& verb, const OperationEnd& end) {
     const bool ok = end.state == OperationState::kSucceeded;
-    if (verb == VerbName(TrialStart{})) return;  // it has an event of its own
-    if (!ok && !IsNews(e, o.member, verb + " failed: " + end.message)) return;
-    e.Say("operation.ended", verb + (ok ? " done" : " failed: " + end.message), o.member,
-          {{"verb", verb},
+    if (std::holds_alternative<TrialStart>(verb)) return;  // it has an event of its own
+    const std::string text = OperationInWords(verb) + (ok ? " is done" : " failed: " + end.message);
+    if (!ok && !IsNews(e, o.member, text)) return;
+    e.Say("operation.ended", text, o.member,
+          {{"verb", VerbName(verb)},
            {"operation", o.id.str()},
            {"state", ok ? "SUCCEEDED" : "FAILED"},
            {"took_ms", std::to_string((end.ended_at - end.started_at).count())}});
@@ -333,8 +334,7 @@ struct Dispatch {
   }
 
   void operator()(const Recovered&) {
-    e.Say("controller.recovered",
-          "the controller restarted; the rollout continues in " + Name(e.r().phase));
+    e.Say("controller.recovered", "the controller restarted; the rollout continues where it was");
     e.RestartClocks(-1);
     ClaimRollingValues(e);
     // This state may come from a backup, and then it lacks the last requests that were sent.

@@ -66,7 +66,7 @@ TEST(TellingTest, AnEngineThatIsDownIsSaidOnceAndNotAtEachTry) {
   for (const std::string& text : Said(h, "operation.ended")) {
     if (text.find("failed") != std::string::npos) failures.push_back(text);
   }
-  EXPECT_THAT(failures, ElementsAre("UpService failed: connection refused"));
+  EXPECT_THAT(failures, ElementsAre("the start failed: connection refused"));
 }
 
 // The plugin lists 20 by itself; all of them stand still, and an operator reads how many.
