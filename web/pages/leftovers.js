@@ -7,7 +7,7 @@ import { bytes, quoted } from './words.js';
 
 /** @type {Record<string, string>} */
 const KINDS = {
-  LEFTOVER_KIND_COLD_COPY: 'offline volume backup',
+  LEFTOVER_KIND_COLD_COPY: 'volume backup',
   LEFTOVER_KIND_KEPT_VOLUME: 'retained data',
   LEFTOVER_KIND_SNAPSHOT: 'snapshot',
   LEFTOVER_KIND_IMAGE: 'previous image',

@@ -36,7 +36,7 @@ std::vector<std::string> Promises(const rollout::Plan& plan) {
   if (plan.request.companions_only) return {"no node stops"};
   if (plan.StopsAll()) {
     return {"all nodes are down at the same time",
-            "an offline backup of each volume: a rollback loses nothing until clients write again"};
+            "a backup of each volume: a rollback loses nothing until clients write again"};
   }
   const int largest = LargestBatch(plan);
   std::vector<std::string> promises = {largest == 1 ? "one node down at a time"

@@ -114,7 +114,7 @@ std::string RollbackNow(const Rollout& rollout) {
   }
   if (rollout::HasReturned(rollout) && !rollout::NewImageRan(rollout)) return "";
   if (!rollout::NewImageRan(rollout))
-    return HasEnded(rollout.phase) ? "" : "tier 0, the old image starts again, no loss";
+    return HasEnded(rollout.phase) ? "" : "abort (tier 0), the old image starts again, no loss";
   // The engine says it from what it saw of the cluster since the last member started.
   if (!rollout.rollback.empty()) return rollout.rollback;
   return "unknown until the cluster has been checked again";

@@ -13,7 +13,7 @@ namespace drover::api {
 // "allocation primaries, rebalance none (ours)"; empty while nothing is changed.
 std::string ChangedSettings(const rollout::Rollout& rollout);
 
-// What a rollback would be now: "tier 1, rebuild os-1 from its replicas, no loss". Empty where
+// What a rollback would be now: "from replicas (tier 1), rebuild os-1 …, no loss". Empty where
 // there is nothing to roll back (a restart, or it ended before a new image ran).
 std::string RollbackNow(const rollout::Rollout& rollout);
 

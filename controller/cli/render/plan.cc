@@ -239,9 +239,9 @@ Lines RenderPlan(const v1::Plan& plan, const View& given) {
   out.emplace_back();
   if (!plan.undoes().empty()) {
     AppendWrapped(out,
-                  (plan.reverts().empty() ? "rolls back rollout " + plan.undoes() + " by tier " +
-                                                std::to_string(plan.tier())
-                                          : "reverts rollback " + plan.reverts()) +
+                  (plan.reverts().empty()
+                       ? "rolls back rollout " + plan.undoes() + " " + RollbackMethod(plan.tier())
+                       : "reverts rollback " + plan.reverts()) +
                       ": " + plan.loss(),
                   0, Tone::kBold, view);
     out.emplace_back();

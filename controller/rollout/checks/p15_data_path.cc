@@ -75,16 +75,17 @@ Finding OfSeveralFolders(const CheckInput& in) {
     (IsCopied(in.request, from, *match.node) ? copied : others).push_back(std::move(folders));
   }
   if (!copied.empty()) {
-    return Block(Join(copied) +
-                     "; Drover backs up only one, so the offline volume backup would be incomplete",
-                 "move the node's data into one directory (path.data), or replace the node with "
-                 "one that has a single data path");
+    return Block(
+        Join(copied) + "; Drover backs up only one, so the volume backup would be incomplete",
+        "move the node's data into one directory (path.data), or replace the node with "
+        "one that has a single data path");
   }
   if (others.empty() || in.request.kind == Kind::kRestart) {
     return Pass("every data path is on a named volume or a bind mount");
   }
   return Warn(Join(others) +
-                  "; Drover can replace only one, so a tier 1 or tier 3 rollback is impossible "
+                  "; Drover can replace only one, so a rollback from replicas or the snapshot is "
+                  "impossible "
                   "once the new image has run there",
               "back up the volumes yourself while the node is stopped, or move the data into one "
               "directory (path.data)");

@@ -102,7 +102,7 @@ Check P17() {
               "GET _snapshot/NAME, POST _snapshot/NAME/_verify, GET _snapshot/_status; path.repo "
               "and mounts in each container and its Compose file",
           .not_waivable =
-              "an upgrade needs a backup: a snapshot, offline volume backups (--strategy full) or "
+              "an upgrade needs a backup: a snapshot, volume backups (--strategy full) or "
               "an external backup (--own-backup)",
           .run = &RunP17};
 }

@@ -20,7 +20,7 @@ Finding RunP46(const CheckInput& in) {
     const bool needed = IsCopied(in.request, match.node->version, *match.node);
     (needed ? copied : others)
         .push_back({match.Name() +
-                        (needed ? ": its offline volume backup would fail: "
+                        (needed ? ": its volume backup would fail: "
                                 : ": a rollback could not replace its data: ") +
                         unreachable.at(mount->destination),
                     kShowHostToAgent});
@@ -37,7 +37,7 @@ Check P46() {
   return {.id = "P46",
           .title = "Agent access to data directories",
           .asks = "the agent of each host: access to the directory behind each node's data path",
-          .not_waivable = "the offline volume backup would fail after the node has stopped",
+          .not_waivable = "the volume backup would fail after the node has stopped",
           .needs_target = true,
           .relies_on = {.containers = true, .nodes = true},
           .run = &RunP46};

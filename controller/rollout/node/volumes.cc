@@ -91,7 +91,7 @@ void GiveUpCopies(Engine& e, int i) {
     if (!all && k != i) continue;
     if (e.member(k).backup.taken()) {
       e.Say("member.copy_given_up",
-            e.planned(i).name + " has run again: the offline backup " + e.member(k).backup.path() +
+            e.planned(i).name + " has run again: the volume backup " + e.member(k).backup.path() +
                 " of " + e.planned(k).name + " is outdated",
             k);
     }
@@ -106,7 +106,7 @@ void OnVolumeChanged(Engine& e, int i, const OperationEnd& end) {
   e.Say("member.volume",
         e.planned(i).name +
             (e.plan().Reverts() ? ": its data from before the rollback is back"
-             : restored         ? ": its volume was restored from the offline backup " + end.copy
+             : restored         ? ": its volume was restored from the backup " + end.copy
                                 : std::string(": its volume starts empty")) +
             "; the replaced data is retained in " + end.aside + " on " + e.planned(i).host,
         i, {{"aside", end.aside}, {"bytes", std::to_string(end.bytes)}});
@@ -116,7 +116,7 @@ void OnCopied(Engine& e, int i, const OperationEnd& end) {
   e.member(i).backup.Taken(end.copy,
                            e.plan().StopsAll() ? std::optional(end.started_at) : std::nullopt);
   e.Say("member.copied",
-        e.planned(i).name + ": offline backup of its volume, " + SizeOf(end.bytes) +
+        e.planned(i).name + ": volume backup, " + SizeOf(end.bytes) +
             (end.shared_bytes > 0 ? " (" + SizeOf(end.shared_bytes) + " linked)" : "") + ", in " +
             end.copy + " on " + e.planned(i).host,
         i, {{"copy", end.copy}, {"bytes", std::to_string(end.bytes)}});

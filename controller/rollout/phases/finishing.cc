@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/model/node_files.h"
 #include "controller/rollout/checks/repository_state.h"
 #include "controller/rollout/drain/draining.h"
@@ -116,9 +117,9 @@ void NoteRepository(Engine& e, const World& world) {
 void AddUndone(Engine& e, const World& world) {
   if (!e.plan().undo) return;
   const Undo& undo = *e.plan().undo;
-  const std::string what =
-      e.plan().Reverts() ? "reverted rollback " + undo.reverts
-                         : "rollback of " + undo.rollout + ": tier " + std::to_string(undo.tier);
+  const std::string what = e.plan().Reverts()
+                               ? "reverted rollback " + undo.reverts
+                               : "rollback of " + undo.rollout + " " + RollbackMethod(undo.tier);
   const std::string line = what + ", " + undo.loss;
   const bool is_uncounted = undo.lossy && undo.tier == 2 && !e.r().backups.operations_lost();
   e.r().outcome.push_back(is_uncounted ? line : Routine(e, line));

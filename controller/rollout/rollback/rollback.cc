@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/model/version.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/services.h"
@@ -130,22 +131,22 @@ bool BacksUpAllAtOnce(const Rollout& rollout) {
 WayBack FromCopies(const Rollout& rollout, const ClusterObservation* cluster) {
   WayBack way;
   if (!BacksUpAllAtOnce(rollout)) {
-    way.because = "only a full-cluster restart makes offline backups of every node";
+    way.because = "only a full-cluster restart makes volume backups of every node";
     return way;
   }
   if (const auto& removed = rollout.membership.removed_nodes; !removed.empty()) {
-    way.because = "the offline backups need every node, and the cluster file no longer lists " +
-                  Join(removed);
+    way.because =
+        "the volume backups need every node, and the cluster file no longer lists " + Join(removed);
     return way;
   }
   const UsableBackups backups = rollout.backups.ForRollback(rollout.members);
   for (size_t i = 0; i < rollout.members.size(); ++i) {
     if (!backups.paths[i].empty() || rollout.plan->members[i].added) continue;
-    way.because = "there is no offline backup of " + rollout.plan->members[i].name;
+    way.because = "there is no volume backup of " + rollout.plan->members[i].name;
     return way;
   }
   way.tier = 2;
-  way.does = "restore the offline backup of every node";
+  way.does = "restore the volume backup of every node";
   CountLoss(rollout, backups, cluster, &way);
   return way;
 }
@@ -203,7 +204,7 @@ WayBack OfTier(const Rollout& rollout, const ClusterObservation* cluster, int ti
 
 std::string WayBack::ToString() const {
   if (tier == kNoTier) return "none: finish the upgrade (" + because + ")";
-  return "tier " + std::to_string(tier) + ", " + does + ", " + loss +
+  return RollbackMethod(tier) + ", " + does + ", " + loss +
          (because.empty() ? "" : " (" + because + ")");
 }
 
@@ -333,7 +334,7 @@ std::vector<std::string> WaysBackAhead(const Plan& plan) {
   }
   if (plan.StopsAll()) {
     ways.emplace_back(
-        "from then on: the offline backups of all nodes, no loss until a client writes (tier 2)");
+        "from then on: the volume backups of all nodes, no loss until a client writes (tier 2)");
   } else if (plan.members.size() + plan.others.size() > 1) {
     ways.push_back("while most cluster managers and a copy of every shard are on " + old +
                    ", and no index is newer: the upgraded nodes are rebuilt from the others, no "

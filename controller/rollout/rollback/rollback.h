@@ -26,7 +26,7 @@ struct WayBack {
   bool lossy = false;   // something that a client was told is stored is lost, or may be
   std::string because;  // why no better tier is open; empty where it needs no reason
 
-  std::string ToString() const;  // "tier 1, …, no loss"
+  std::string ToString() const;  // "from replicas (tier 1), …, no loss"
 };
 
 // The best way back from `rollout`, or, where `tier` is above 0, that one. `cluster` is null where

@@ -97,9 +97,7 @@ Finding HostsAllow(const Plan& plan, const World& world) {
       said.insert(member.host + ": " + edit->error);
   }
   if (said.empty()) return Pass("every host's policy allows the rollback's operations");
-  return Block(Join({said.begin(), said.end()}),
-               "tier 2 needs RestoreVolume, tiers 1 and 3 need SetAsideVolume: allow it in the "
-               "host's policy file");
+  return Block(Join({said.begin(), said.end()}), "allow it in the host's policy file");
 }
 
 Finding NoOtherRollout(const World& world) {
@@ -152,7 +150,7 @@ Finding SnapshotHolds(const Plan& plan, const World& world) {
                 "make sure that it is there: without it the fresh cluster stays empty");
   }
   const std::string remedy =
-      "restore the files of " + where + "; without the snapshot there is no tier 3";
+      "restore the files of " + where + "; without the snapshot this rollback is impossible";
   if (world.way_back->state.empty()) return Block(what + " is gone from " + where, remedy);
   if (!IsWhole(*world.way_back)) {
     return Block(what + " in " + where + " is " + DescribeState(*world.way_back) +
@@ -170,7 +168,8 @@ Finding WayHolds(const Plan& plan, const World& world) {
   if (undo.tier == 1) {
     if (!answers) {
       return Block("the cluster does not answer: " + world.cluster_error,
-                   "use another tier: drover rollout rollback " + undo.rollout + " --tier 2, or 3");
+                   "see what a rollback from a backup loses: drover rollout rollback " +
+                       undo.rollout + " --plan");
     }
     std::set<std::string> ids;
     for (const PlannedMember& member : plan.members) ids.insert(member.node_id);
@@ -180,7 +179,7 @@ Finding WayHolds(const Plan& plan, const World& world) {
                                undo.rollout);
   }
   if (const std::string missing = MissingCopies(plan, world); !missing.empty()) {
-    return Block("the offline backup " + CopiesOf(plan) + " is gone: of " + missing,
+    return Block("the volume backup " + CopiesOf(plan) + " is gone: of " + missing,
                  plan.snapshot.empty()
                      ? "put it back if you have a copy; the upgrade made no other backup"
                      : "see what a rollback from the snapshot loses: drover rollout rollback " +

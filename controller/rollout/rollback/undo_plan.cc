@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/words.h"
 #include "controller/model/ism_index.h"
 #include "controller/model/version.h"
 #include "controller/rollout/checks/calls.h"
@@ -118,7 +119,7 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
   member.batch = 0;
   member.elected_manager = false;
   member.volume = change;
-  member.note = change == VolumeChange::kRestore    ? "its offline backup is restored"
+  member.note = change == VolumeChange::kRestore    ? "its volume backup is restored"
                 : change == VolumeChange::kSetAside ? "starts on an empty volume"
                                                     : "its volume is as it was";
   const ServiceView* service = world.Service(was.host, was.project, was.service);
@@ -367,15 +368,14 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World&
   }
   const WayBack way = FindWayBack(undone, ClusterOf(world), tier);
   if (way.tier == kNoTier) {
-    return FailedPrecondition("there is no " +
-                              (tier == 0 ? "" : "tier " + std::to_string(tier) + " ") +
-                              "rollback of rollout " + id + ": " + way.because);
+    return FailedPrecondition("there is no rollback of rollout " + id +
+                              (tier == 0 ? "" : " " + RollbackMethod(tier)) + ": " + way.because);
   }
   if (UpgradedMembers(undone, ClusterOf(world)).empty() && tier == 0) {
-    return FailedPrecondition(
-        "tier 0: the new image has opened no volume, there is nothing to undo. " +
-        (HasEnded(undone.phase) ? "Every node runs " + undone.plan->from_version + " or can"
-                                : "drover rollout abort " + id + " starts the old image again"));
+    return FailedPrecondition("the new image has opened no volume, there is nothing to undo. " +
+                              (HasEnded(undone.phase)
+                                   ? "Every node runs " + undone.plan->from_version + " or can"
+                                   : "drover rollout abort " + id + " starts the old image again"));
   }
   PlanRequest request;
   request.cluster = undone.plan->spec.name;
@@ -393,7 +393,7 @@ StatusOr<Plan> MakeUndoPlan(const PlanId& id, const PlanRequest& request, const 
   const Rollout undone = WithCurrentNodes(upgrade, spec, world);
   const WayBack way = FindWayBack(undone, ClusterOf(world), request.tier);
   if (way.tier != request.tier) {
-    return FailedPrecondition("tier " + std::to_string(request.tier) +
+    return FailedPrecondition("a rollback " + RollbackMethod(request.tier) +
                               " is no longer available: " + way.because);
   }
   Plan plan;

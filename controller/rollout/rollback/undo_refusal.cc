@@ -40,7 +40,7 @@ Status CheckUndoable(const Rollout& undone) {
   }
   if (undone.plan->undo) {
     return FailedPrecondition(
-        "rollout " + id + " is itself a rollback; to use another tier: " +
+        "rollout " + id + " is itself a rollback; to use another method: " +
         "drover rollout rollback " + undone.plan->undo->rollout + " --tier N" +
         (IsRevertible(undone) ? "; to return to the state before it: drover rollout revert " + id
                               : ""));

@@ -1,5 +1,6 @@
 // How a rollback begins: what the undone rollout owes is taken over, the snapshot and the images of
 // before are there, and the cluster need not be well.
+#include "common/base/words.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/windows.h"
 #include "controller/rollout/rollback/undo_plan.h"
@@ -42,11 +43,10 @@ void OnUndoChecked(Engine& e, const World& world) {
   NoteImages(e, world);
   e.r().snapshot_done = true;
   e.r().snapshot.state = "SUCCESS";
-  e.Say("rollout.undoes",
-        (e.plan().Reverts() ? "reverts rollback " + e.plan().undo->reverts
-                            : "undoes rollout " + e.plan().undo->rollout + ", tier " +
-                                  std::to_string(e.plan().undo->tier)) +
-            ": " + e.plan().undo->loss);
+  e.Say("rollout.undoes", (e.plan().Reverts() ? "reverts rollback " + e.plan().undo->reverts
+                                              : "undoes rollout " + e.plan().undo->rollout + " " +
+                                                    RollbackMethod(e.plan().undo->tier)) +
+                              ": " + e.plan().undo->loss);
   EnterAtBoundary(e, Phase::kPrefetching);
 }
 

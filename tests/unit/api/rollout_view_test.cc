@@ -41,7 +41,7 @@ TEST(ChangedSettingsTest, NamesWhatIsOursInShortWords) {
 }
 
 TEST(RollbackNowTest, TierZeroUntilANewImageRan) {
-  EXPECT_EQ(RollbackNow(TestRollout()), "tier 0, the old image starts again, no loss");
+  EXPECT_EQ(RollbackNow(TestRollout()), "abort (tier 0), the old image starts again, no loss");
 }
 
 TEST(RollbackNowTest, SaysWhatTheEngineSawAndNothingFromCounts) {

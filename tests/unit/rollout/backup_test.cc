@@ -137,7 +137,7 @@ TEST(BackupTest, AFullStopWithARepositoryHasBoth) {
   const Plan plan = Planned(FullStop(), HealthySpec());
   EXPECT_EQ(plan.backup, Backup::kSnapshot);
   EXPECT_THAT(DescribeBackup(plan), AllOf(HasSubstr("snapshot drover-7f3c9a1e"),
-                                          HasSubstr("offline backups of every volume")));
+                                          HasSubstr("volume backups of every node")));
 }
 
 TEST(BackupTest, ABackupElsewhereIsOnRecord) {

@@ -246,7 +246,7 @@ TEST(FullStopTest, NothingIsCopiedWhereTheNewImageHasRun) {
   for (const char* name : {"os-1", "os-2", "os-3"}) {
     EXPECT_EQ(h.Count(std::string("CopyVolume ") + name), 0) << name;
   }
-  EXPECT_THAT(h.rollout().rollback, HasSubstr("there is no offline backup of os-1"));
+  EXPECT_THAT(h.rollout().rollback, HasSubstr("there is no volume backup of os-1"));
 }
 
 TEST(FullStopTest, ANewImageThatDoesNotBootStartsNoOldOneBesideIt) {

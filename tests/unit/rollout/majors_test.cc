@@ -95,8 +95,7 @@ TEST(ColdCopyTest, EachClusterManagersVolumeIsCopiedBeforeTheNewImage) {
     EXPECT_EQ(h.Count(std::string("CopyVolume ") + name), 1) << name;
     EXPECT_EQ(h.members[name].copied, h.rollout().plan->from_version) << name;
   }
-  EXPECT_THAT(Said(h, "member.copied")[0],
-              HasSubstr("os-2: offline backup of its volume, 3 MiB, in /"));
+  EXPECT_THAT(Said(h, "member.copied")[0], HasSubstr("os-2: volume backup, 3 MiB, in /"));
   EXPECT_THAT(h.rollout().members[0].backup.path(), HasSubstr(h.rollout().plan->snapshot));
 }
 

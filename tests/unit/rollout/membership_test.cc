@@ -193,7 +193,7 @@ TEST(MembershipTest, ARollbackFromTheSnapshotLeavesOutARemovedNode) {
   h.world.projects.at({removed.host, "search"}).error = "no such project";
   const auto plan = testing::UndoOf(h);
   ASSERT_TRUE(plan.ok()) << plan.status();
-  EXPECT_EQ(plan->request.tier, 3) << "the offline backups need every node";
+  EXPECT_EQ(plan->request.tier, 3) << "the volume backups need every node";
   EXPECT_EQ(plan->members.size(), 2U);
   EXPECT_EQ(Blocks(*plan), "");
 }

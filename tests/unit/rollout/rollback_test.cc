@@ -160,7 +160,7 @@ TEST(RollbackTest, TierOneIsNotOpenWhereAPrimaryIsOnANewNode) {
   const std::string id = testing::Node(undone.world, upgraded).id;
   for (ShardView& shard : undone.world.cluster.shards) shard.primary = shard.node_id == id;
   const auto plan = UndoOf(undone, 1);
-  EXPECT_THAT(Message(plan.status()), HasSubstr("there is no tier 1"));
+  EXPECT_THAT(Message(plan.status()), HasSubstr("from replicas (tier 1): "));
   const auto best = UndoOf(undone);
   ASSERT_TRUE(best.ok()) << best.status().ToString();
   EXPECT_EQ(best->undo->tier, 3);

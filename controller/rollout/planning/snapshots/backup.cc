@@ -28,7 +28,7 @@ std::string Describe(const Plan& plan) {
            ", from the campaign's first host of the cluster";
   }
   const std::string copies = plan.request.strategy == Strategy::kFull
-                                 ? "offline backups of every volume, on " + HostsOfCopies(plan)
+                                 ? "volume backups of every node, on " + HostsOfCopies(plan)
                                  : "";
   const std::string with_copies = copies.empty() ? "" : "; and " + copies;
   switch (plan.backup) {

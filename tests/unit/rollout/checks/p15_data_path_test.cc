@@ -92,7 +92,7 @@ TEST(P15Test, AMinorUpgradeClosesWaysBackAndARestartHasNone) {
   const World world = TwoFolders(HealthyWorld());
   const CheckResult result = RunOne("P15", world);
   ExpectWarns(result, kFolders);
-  ExpectWarns(result, "a tier 1 or tier 3 rollback is impossible");
+  ExpectWarns(result, "a rollback from replicas or the snapshot is impossible");
   PlanRequest restart;
   restart.cluster = "search-prod";
   restart.kind = Kind::kRestart;
