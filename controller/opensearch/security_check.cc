@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <set>
 #include "common/base/words.h"
 #include "controller/opensearch/inspect.h"
 #include "controller/opensearch/parse/json_access.h"
@@ -11,20 +12,19 @@ namespace {
 
 constexpr char kPath[] = "/_plugins/_security/api/_upgrade_check";
 
-// "roles: add a, b; mappings: modify c".
+// "24 roles". A major version changes too many to name them.
 std::string DescribeActions(const nlohmann::json& actions) {
-  std::string text;
-  if (!actions.is_object()) return text;
+  std::vector<std::string> parts;
+  if (!actions.is_object()) return "";
   for (const auto& [section, changes] : actions.items()) {
-    text += (text.empty() ? "" : "; ") + section + ":";
-    if (!changes.is_object()) continue;
-    for (const auto& [verb, names] : changes.items()) {
-      std::string listed;
-      for (const std::string& name : Texts(names)) listed += (listed.empty() ? " " : ", ") + name;
-      text += " " + verb + listed;
+    std::set<std::string> changed;
+    for (const nlohmann::json& names : changes) {
+      for (const std::string& name : Texts(names)) changed.insert(name);
     }
+    const bool is_one_role = section == "roles" && changed.size() == 1;
+    parts.push_back(std::to_string(changed.size()) + " " + (is_one_role ? "role" : section));
   }
-  return text;
+  return Joined(parts, ", ");
 }
 
 Status JudgeSecurityAnswer(const RestRequest& request, const RestAnswer& answer) {
@@ -53,8 +53,8 @@ std::string DescribeUpgradeCheck(const RestAnswer& answer) {
   if (!Truth(At(json, {"upgradeAvailable"})))
     return "its configuration is up to date for the new version";
   return "the new version changes its default configuration (" +
-         DescribeActions(At(json, {"upgradeActions"})) +
-         "): apply the changes with POST /_plugins/_security/api/_upgrade_perform";
+         DescribeActions(At(json, {"upgradeActions"})) + "): list the changes with " + ask +
+         ", and apply them with POST /_plugins/_security/api/_upgrade_perform";
 }
 
 StatusOr<std::string> CheckSecurityUpgrade(RestClient& client) {

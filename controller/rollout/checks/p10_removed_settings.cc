@@ -123,8 +123,7 @@ class Search {
   // Names without values: those of a node can be anything.
   void Add(const std::string& where, const std::string& name, const RemovedSetting& rule,
            std::string remedy) {
-    problems_.push_back({where + ": " + name + " (removed in " + rule.removed_in.ToString() + ", " +
-                             rule.source + ")",
+    problems_.push_back({where + ": " + name + " (removed in " + rule.removed_in.ToString() + ")",
                          std::move(remedy)});
   }
 

@@ -22,6 +22,7 @@ const ImageView* NewImage(const CheckInput& in, const Match& match, std::string*
 
 struct Findings {
   std::vector<std::string> missing, unknown, unreadable, installed_at_startup, added_by_hand;
+  std::set<std::string> hosts_to_pull;
 };
 
 bool IsInstalledAtStartup(const Match& match, const std::string& plugin) {
@@ -54,7 +55,7 @@ void LookAtPlugins(const CheckInput& in, const Match& match, Findings* out) {
     (image->present ? out->unreadable : out->unknown)
         .push_back(host + ": " + reference + ": " + image->error);
   } else if (!image->present) {
-    out->unknown.push_back(reference + " is not on " + host + " yet");
+    out->hosts_to_pull.insert(host);
   }
   const bool listed = image != nullptr && image->present && image->error.empty() && image->entries;
   for (const auto& [plugin, version] : *match.node->plugins) {
@@ -71,6 +72,8 @@ void LookAtPlugins(const CheckInput& in, const Match& match, Findings* out) {
 Finding RunP12(const CheckInput& in) {
   Findings seen;
   for (const Match& match : in.matches) LookAtPlugins(in, match, &seen);
+  if (const auto& hosts = seen.hosts_to_pull; !hosts.empty())
+    seen.unknown.push_back("the image is not on " + Join({hosts.begin(), hosts.end()}) + " yet");
   if (!seen.missing.empty()) {
     const bool built = std::ranges::any_of(in.matches, [](const Match& match) {
       return match.service != nullptr && match.service->built;
@@ -102,9 +105,7 @@ Finding RunP12(const CheckInput& in) {
   }
   if (!seen.unknown.empty()) {
     return NotChecked(
-        Join(seen.unknown) +
-            "; this is checked again after the image is pulled, before any node stops",
-        "nothing to do now");
+        Join(seen.unknown) + "; this is checked after the pull, before any node stops", "");
   }
   return Pass("every plugin that a node runs is in the new image");
 }

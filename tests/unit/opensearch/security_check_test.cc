@@ -23,9 +23,8 @@ RestAnswer Answer(int status, const std::string& body) {
 TEST(SecurityCheck, SaysWhatTheNewVersionWouldAdd) {
   const std::string said =
       DescribeUpgradeCheck(Answer(200, R"({"status":"OK","upgradeAvailable":true,
-               "upgradeActions":{"roles":{"add":["flow_framework_full_access","x"]}}})"));
-  EXPECT_THAT(said, AllOf(HasSubstr("roles: add flow_framework_full_access, x"),
-                          HasSubstr("_upgrade_perform")));
+               "upgradeActions":{"roles":{"add":["flow_framework_full_access","x"],"modify":["x","y"]}}})"));
+  EXPECT_THAT(said, AllOf(HasSubstr("(3 roles)"), HasSubstr("_upgrade_perform")));
 }
 
 TEST(SecurityCheck, SaysThatNothingIsToBeDone) {

@@ -28,10 +28,11 @@ TEST(P12Test, AnImageThatIsNotThereYetIsLookedAtLater) {
   ImageView& image = Project(world, "h2").images[0];
   image.present = false;
   image.entries.reset();
+  Project(world, "h3").images[0] = image;
   const CheckResult result = RunOne("P12", world);
-  ExpectNotChecked(result, "is not on h2 yet");
-  EXPECT_NE(result.evidence.find("after the image is pulled"), std::string::npos);
-  EXPECT_EQ(result.remedy, "nothing to do now");
+  ExpectNotChecked(result, "the image is not on h2 and h3 yet");
+  EXPECT_NE(result.evidence.find("after the pull"), std::string::npos);
+  EXPECT_EQ(result.remedy, "");
 }
 
 TEST(P12Test, WhatCannotBeReadIsNoPass) {
