@@ -157,7 +157,7 @@ TEST_F(FormerTest, AFileThatWasChangedGetsItsImageBack) {
   Start();
   EXPECT_TRUE(os2().running);
   EXPECT_TRUE(os2().file_image.ends_with(kOld));
-  EXPECT_THAT(h.rollout().outcome, Not(Contains(HasSubstr("could not be put back"))));
+  EXPECT_THAT(h.rollout().outcome, Not(Contains(HasSubstr("could not be restored"))));
 }
 
 // The agent itself has started it again: the rollout sees it in the cluster and says so.
