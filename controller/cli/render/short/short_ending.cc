@@ -19,6 +19,7 @@ namespace drover::cli {
 namespace {
 
 constexpr int kLastLogLines = 5;
+constexpr Millis kRecentReturn{60'000};
 
 struct NextStep {
   std::string purpose, command;
@@ -78,6 +79,16 @@ std::string StopInWords(const v1::Rollout& rollout) {
                           : rollout.refusal() != v1::ERROR_REASON_UNSPECIFIED ? " was refused: "
                                                                               : " failed: ";
   return what + how + rollout.reason();
+}
+
+// The rollout has just seen the nodes serve, and their hosts report no fault since.
+bool IsOnlySlow(const v1::Rollout& rollout, const v1::Cluster* cluster, Time now) {
+  const Time stopped = ToTime(rollout.has_ended_at() ? rollout.ended_at() : rollout.wait().since());
+  return rollout.returned_to_service() && now - stopped < kRecentReturn && cluster != nullptr &&
+         cluster->verdict().state() == "unknown" &&
+         std::ranges::none_of(cluster->members(), [](const v1::ClusterMember& node) {
+           return node.health().verdict() == "failed" || node.health().verdict() == "stopped";
+         });
 }
 
 // The reason, and of the evidence for it whatever the reason does not quote.
@@ -211,7 +222,13 @@ Lines RenderShortEnding(const v1::Rollout& rollout, const v1::Cluster* cluster,
     const Tone tone = rollout.problems().empty() ? Tone::kGood : Tone::kWarn;
     AppendWrapped(out, SuccessInWords(rollout, without_pause), 0, tone, view);
   } else {
-    out = RenderWhetherUp(view.in_fleet ? rollout.cluster() : "Search", cluster, view);
+    const std::string subject = view.in_fleet ? rollout.cluster() : "Search";
+    if (IsOnlySlow(rollout, cluster, view.now)) {
+      AppendWrapped(out, subject + " was up a moment ago, but is slow to answer.", 0, Tone::kWarn,
+                    view);
+    } else {
+      out = RenderWhetherUp(subject, cluster, view);
+    }
     AppendCause(out, rollout, view);
   }
   for (const v1::StackProblem& problem : rollout.problems()) {
