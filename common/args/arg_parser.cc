@@ -125,10 +125,11 @@ struct ArgParser::State {
   std::unique_ptr<CLI::App> root;  // null in a subcommand
   std::vector<std::unique_ptr<ArgParser>> subcommands;
   std::map<CLI::Option*, ArgOption> options;
+  std::vector<std::function<string()>> validators;
 };
 
 ArgParser::ArgParser(string_view description, string_view name)
-    : state_(new State{std::make_unique<CLI::App>(string(description), string(name)), {}, {}}),
+    : state_(new State{std::make_unique<CLI::App>(string(description), string(name)), {}, {}, {}}),
       app_(state_->root.get()) {}
 
 ArgParser::ArgParser(CLI::App* subcommand) : state_(new State), app_(subcommand) {}
@@ -202,9 +203,11 @@ void ArgParser::require_subcommand(size_t least, size_t most) {
 void ArgParser::callback(const std::function<void()>& selected) { app_->callback(selected); }
 
 void ArgParser::Validate(const std::function<string()>& problem) {
-  app_->parse_complete_callback([problem] {
-    const string text = problem();
-    if (!text.empty()) throw CLI::ValidationError(text);
+  state_->validators.push_back(problem);
+  app_->parse_complete_callback([this] {
+    for (const auto& validator : state_->validators) {
+      if (const string text = validator(); !text.empty()) throw CLI::ValidationError(text);
+    }
   });
 }
 

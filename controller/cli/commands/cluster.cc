@@ -272,7 +272,8 @@ void AddHow(ArgParser* sub, ClusterArgs& args) {
       ->OneOf({"rolling", "full"})
       ->type_name("STRATEGY");
   sub->add_flag("--accept-downtime", args.accept_downtime,
-                "Allow downtime while the only cluster manager restarts");
+                "Allow downtime while the only cluster manager restarts, or for a full-cluster "
+                "restart in single-host mode");
   ArgOption* const reason = sub->get_option("--reason");
   reason->remove_needs(sub->get_option("--waive"));
   sub->add_option("--own-backup", args.own_backup,

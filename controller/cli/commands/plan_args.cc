@@ -137,7 +137,8 @@ std::string UpgradeCommand(const PlanArgs& args) {
 
 void AddDowntime(ArgParser* sub, PlanArgs& args) {
   sub->add_flag("--accept-downtime", args.accept_downtime,
-                "Allow downtime while the only cluster manager restarts");
+                "Allow downtime while the only cluster manager restarts, or for a full-cluster "
+                "restart in single-host mode");
 }
 
 void AddMinHealthyTime(ArgParser* sub, PlanArgs& args) {
@@ -203,18 +204,16 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
       sub->add_option(
              "--to", args.to,
              "Target version, or the newest allowed release in a range: 2.19, 2, patch or latest. "
-             "Not required with --image or --from-files")
-          ->type_name("VERSION")
-          ->required();
-  sub->add_flag_callback(
-         "--from-files",
-         [&args, to] {
-           args.from_files = true;
-           to->required(false);
-         },
-         "Roll out the images that the Compose files name, and edit no file. --to is then needed "
-         "only if the tag is not a version")
-      ->trigger_on_parse();
+             "Required unless --image or --from-files is given")
+          ->type_name("VERSION");
+  sub->Validate([&args, to]() -> std::string {
+    if (to->count() > 0 || args.from_files || !args.image.empty()) return "";
+    return "--to is required, unless --image or --from-files is given";
+  });
+  sub->add_flag(
+      "--from-files", args.from_files,
+      "Roll out the images that the Compose files name, and edit no file. --to is then needed "
+      "only if the tag is not a version");
   sub->add_option("--via", args.via, "Intermediate version to upgrade to first; can be repeated")
       ->type_name("VERSION")
       ->Repeatable();
@@ -224,11 +223,7 @@ void AddTarget(ArgParser* sub, PlanArgs& args) {
   sub->add_option("--image", args.image,
                   "Full target image reference, in which {version} is replaced (default: the "
                   "current image with a new tag). Without --to, it is pulled to read its version")
-      ->type_name("REF")
-      ->check([to](const std::string& image) {
-        if (!image.empty()) to->required(false);
-        return std::string();
-      });
+      ->type_name("REF");
   AddStrategy(sub, args);
   sub->add_flag("--leave-failed", args.leave_failed,
                 "If the new version does not start, do not return to the old one");
