@@ -5,6 +5,7 @@
 
 #include "controller/rollout/control.h"
 #include "tests/simulation/offers.h"
+#include "tests/simulation/plain_words.h"
 
 namespace drover::simulation {
 namespace {
@@ -47,10 +48,14 @@ void SimController::Start() {
   around_.tell(name_ + " starts with epoch " + std::to_string(epoch_));
   driver_ = std::make_unique<driver::RolloutDriver>(
       store_, *this,
-      [this](const rollout::Rollout&, const std::vector<store::StoredRecord>& records) {
+      [this](const rollout::Rollout& rollout, const std::vector<store::StoredRecord>& records) {
+        std::string events;
         for (const store::StoredRecord& stored : records) {
           around_.tell(name_ + " " + stored.record.kind + " " + stored.record.text);
+          events += stored.record.text + "\n";
         }
+        if (const std::string line = FindInternalName(rollout, events); !line.empty())
+          around_.promises.Violated("users would read an internal name: " + line);
       });
   Guard([this] {
     const Status recovered = driver_->Recover(around_.schedule.now());

@@ -170,5 +170,23 @@ TEST(ConvertHostTest, TheFullestDiskCounts) {
   EXPECT_EQ(out.projects(0).services(0).container_state(), "running");
 }
 
+TEST(ConvertRolloutTest, APlanSaysWhetherItHasDowntimeAndWhatToCallItsNodes) {
+  rollout::Plan plan = *TestRollout().plan;
+  const auto shown = [&plan] {
+    pb::Plan out;
+    ToProto(plan, &out);
+    return out;
+  };
+  EXPECT_TRUE(shown().has_has_downtime());
+  EXPECT_FALSE(shown().has_downtime());
+  EXPECT_FALSE(shown().members(0).member().has_display_name());
+  plan.downtime_of = plan.members[0].name = "697ebfc37982";
+  EXPECT_TRUE(shown().has_downtime());
+  plan.spec.members = {{"h1", "search", "opensearch", ""}};
+  EXPECT_EQ(shown().members(0).member().display_name(), "opensearch");
+  plan.spec.members.push_back({"h2", "search", "opensearch", ""});
+  EXPECT_EQ(shown().members(0).member().display_name(), "h1/opensearch");
+}
+
 }  // namespace
 }  // namespace drover::api

@@ -155,5 +155,28 @@ TEST(InterruptingTest, AWaitForAJoinNamesTheErrorThatHidesIt) {
   EXPECT_EQ(h.state(name).step, MemberStep::kJoined);
 }
 
+TEST(InterruptingTest, ANodeThatStillBootsIsNotExpectedToAnswer) {
+  Harness h;
+  h.Ask(Request::kStart);
+  const std::string name = h.rollout().plan->members.front().name;
+  h.Run([&] { return h.state(name).step == MemberStep::kJoined; });
+  int requests = 0;
+  h.override = [&](const Outstanding& o) -> std::optional<EventBody> {
+    if (std::holds_alternative<ReadContainer>(o.action)) {
+      ContainerSeen seen{o.id, true, h.members.at(name).container};
+      seen.container->run =
+          health::NodeRun{.started = requests > 5, .listening_ports = std::set<int>()};
+      if (requests > 5) seen.container->run->listening_ports = std::set{9200};
+      return seen;
+    }
+    if (!std::holds_alternative<ReadNodes>(o.action)) return std::nullopt;
+    ++requests;
+    h.Advance(30 * kSecond);
+    return NodesSeen{o.id, {}, "connection refused"};
+  };
+  h.Run([&] { return h.state(name).wait.value_or(Wait()).reason.ends_with("refused"); });
+  EXPECT_EQ(requests, 7);
+}
+
 }  // namespace
 }  // namespace drover::rollout

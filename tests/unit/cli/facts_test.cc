@@ -1,0 +1,117 @@
+// Screens and decisions follow the controller's fields, however its sentences are worded.
+#include "controller/cli/facts.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "controller/cli/render/listings.h"
+#include "controller/cli/render/rollout.h"
+#include "controller/cli/render/service_names.h"
+#include "controller/cli/render/short/short_ending.h"
+#include "controller/cli/render/short/step_log.h"
+
+namespace drover::cli {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class FactsTest : public ::testing::Test {
+ protected:
+  FactsTest() {
+    rollout_.set_state(v1::ROLLOUT_STATE_PAUSED);
+    v1::MemberRef& node = *rollout_.add_members()->mutable_member();
+    node.set_name("697ebfc37982");
+    node.set_service("search");
+    node.set_display_name("search");
+  }
+
+  std::string Ending() const {
+    return Print(RenderShortEnding(rollout_, &cluster_, "", view_, false), view_);
+  }
+
+  v1::Rollout rollout_;
+  v1::Cluster cluster_;
+  View view_;
+};
+
+TEST_F(FactsTest, ACommandsWordsCountOnlyWithoutAPurpose) {
+  v1::Action& action = *rollout_.add_actions();
+  action.set_command("drover rollout abort 7f");
+  EXPECT_THAT(Ending(), HasSubstr("To end it here:"));
+  action.set_purpose(v1::ACTION_PURPOSE_WAIVE_UNDO);
+  EXPECT_THAT(Ending(), HasSubstr("If you undid the hooks by hand:"));
+}
+
+TEST_F(FactsTest, EveryPurposeHasALabelAndAnUnknownOneExplainsItself) {
+  v1::Action& action = *rollout_.add_actions();
+  action.set_text("Does something new.");
+  for (int purpose = 1; purpose <= v1::ActionPurpose_MAX; ++purpose) {
+    action.set_purpose(static_cast<v1::ActionPurpose>(purpose));
+    EXPECT_THAT(Ending(), Not(HasSubstr("something new"))) << purpose;
+  }
+  action.set_purpose(static_cast<v1::ActionPurpose>(v1::ActionPurpose_ARRAYSIZE));
+  EXPECT_THAT(Ending(), HasSubstr("Does something new:"));
+}
+
+TEST_F(FactsTest, AWarningMeansDowntimeOnlyForAnOlderController) {
+  v1::Plan plan;
+  v1::CheckResult& check = *plan.add_checks();
+  check.set_id("P5");
+  check.set_verdict(v1::VERDICT_WARN);
+  EXPECT_TRUE(HasDowntime(plan));
+  plan.set_has_downtime(false);
+  EXPECT_FALSE(HasDowntime(plan));
+  plan.clear_checks();
+  plan.set_has_downtime(true);
+  EXPECT_TRUE(HasDowntime(plan));
+}
+
+TEST_F(FactsTest, ANodeHasOneNameOnAllScreens) {
+  rollout_.set_reason("697ebfc37982 exited");
+  v1::ListRolloutsResponse list;
+  *list.add_rollouts() = rollout_;
+  for (const std::string& screen : {Ending(), Print(RenderRollout(rollout_, view_), view_),
+                                    Print(RenderRollouts(list.rollouts(), view_), view_)})
+    EXPECT_THAT(screen, AllOf(HasSubstr("search exited"), Not(HasSubstr("697e"))));
+}
+
+TEST_F(FactsTest, WhatIsPastedKeepsTheRealName) {
+  const View view = WithServiceNames(view_, rollout_.members());
+  for (const char* text :
+       {"add --skip 697ebfc37982", "--members a,697ebfc37982", "run: docker logs 697ebfc37982",
+        "run `docker stop 697ebfc37982`", "POST x?node_names=697ebfc37982",
+        R"({"_name": "697ebfc37982"})", "container 697ebfc37982ab"})
+    EXPECT_EQ(view.rewrite(text), text);
+  EXPECT_EQ(view.rewrite("run docker ps; 697ebfc37982 is down"), "run docker ps; search is down");
+}
+
+TEST_F(FactsTest, ASilentNodeIsSlowOnlyJustAfterItsReturn) {
+  cluster_.mutable_verdict()->set_state("unknown");
+  const auto slow = HasSubstr("slow to answer");
+  EXPECT_THAT(Ending(), Not(slow));
+  rollout_.set_returned_to_service(true);
+  EXPECT_THAT(Ending(), slow);
+  cluster_.add_members()->mutable_health()->set_verdict("failed");
+  EXPECT_THAT(Ending(), Not(slow));
+  cluster_.clear_members();
+  view_.now += Millis(600'000);
+  EXPECT_THAT(Ending(), Not(slow));
+}
+
+TEST_F(FactsTest, ALongBootIsOnlyCalledStarting) {
+  rollout_.set_state(v1::ROLLOUT_STATE_ROLLING);
+  v1::MemberProgress& node = *rollout_.mutable_members(0);
+  v1::Cell& cell = *node.add_cells();
+  cell.set_column(v1::COLUMN_JOIN);
+  cell.set_state(v1::CELL_STATE_RUNNING);
+  node.mutable_wait()->set_reason("the cluster to list it");
+  view_.now += Millis(95'000);
+  EXPECT_THAT(Print(RenderRunningStep(rollout_, view_), view_), HasSubstr("to list it"));
+  node.set_booting(true);
+  EXPECT_EQ(Print(RenderRunningStep(rollout_, view_), view_), "  ◷ Starting search, 95 s\n");
+}
+
+}  // namespace
+}  // namespace drover::cli
