@@ -119,6 +119,16 @@ MemberFailure FailureOf(const Harness& h, const std::string& node) {
 
 class WayToFailTest : public ::testing::TestWithParam<WayToFail> {};
 
+TEST(RedClusterTest, TheVerdictNamesTheIndex) {
+  World world = ListeningWorld();
+  world.cluster.health.status = "red";
+  ShardView& lost = world.cluster.shards.emplace_back();
+  lost.index = "orders";
+  lost.primary = true;
+  EXPECT_THAT(JudgeCluster(HealthySpec(), world).text,
+              HasSubstr("the index orders is unavailable"));
+}
+
 TEST_P(WayToFailTest, EveryPlaceAgrees) {
   const WayToFail& way = GetParam();
   World world = ListeningWorld();
