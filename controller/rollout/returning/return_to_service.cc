@@ -90,9 +90,16 @@ void OrderReturnStep(Engine& e, int i, bool has_manager) {
   }
 }
 
+// A restart of the controller and a new connection both reset the time of a step.
+bool IsLate(const Engine& e, int i) {
+  const std::optional<Wait>& wait = e.member(i).wait;
+  return e.Expired(i, kComparisonHolds) || e.Lost(e.planned(i).host) ||
+         WaitsFor(wait, WaitKind::kEngine) || WaitsFor(wait, WaitKind::kObservation);
+}
+
 bool NeedsObservation(const Engine& e, int i) {
   const ReturnStep step = e.member(i).return_step;
-  if (e.plan().StopsAll()) return step == ReturnStep::kStop && e.Expired(i, kComparisonHolds);
+  if (e.plan().StopsAll()) return step == ReturnStep::kStop && IsLate(e, i);
   return e.r().NodeCount() > 1 && (step == ReturnStep::kStop ||
                                    (step >= ReturnStep::kCompared && e.plan().ChangesVersion()));
 }
@@ -111,10 +118,11 @@ void StopUnlessOldImageStarts(Engine& e, int i, const World& world) {
     e.r().backups.NodeMayHaveRun();
     return GiveUpReturn(e, i, "somebody else has started " + node.name + " on its old image");
   }
-  if ((reported != nullptr && !is_replaced) || e.Expired(i, kLongestWaitForStop))
+  const Time until = e.ProgressSince(i) + kLongestWaitForStop;
+  if ((reported != nullptr && !is_replaced) || e.now() > until)
     return OrderReturnStep(e, i, /*has_manager=*/true);
-  e.WaitFor(i, node.host + " to report whether " + node.name + " has started",
-            e.ProgressSince(i) + kLongestWaitForStop, {WaitKind::kObservation});
+  e.WaitFor(i, node.host + " to report whether " + node.name + " has started", until,
+            {WaitKind::kObservation});
   e.RetryLater(i, kRetryDelay);
 }
 
