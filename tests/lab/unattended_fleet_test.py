@@ -2,7 +2,6 @@
 """Nights of an unattended campaign on three hosts, while a client writes. Usage: unattended_fleet_test.py BIN"""
 
 import json
-import uuid
 
 from drover_lab import drover, images, load, registry, three_nodes
 from drover_lab.shell import exclusive
@@ -19,7 +18,8 @@ NIGHT = ("upgrade", "--all", "--to", "patch", "--unattended", "--keep-backups", 
 
 class LongTest(ReturnCase):
     def test_a_bad_release_is_tried_once_and_the_next_one_is_installed(self):
-        repository = f"nights-{uuid.uuid4().hex[:8]}"  # the lab's registry keeps the tags of earlier runs
+        repository = "nights"
+        registry.remove(repository)
         with exclusive():
             images.ensure([OLD, BAD, NEW])
         registry.tag(OLD, repository, OLD)

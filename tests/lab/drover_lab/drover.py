@@ -30,7 +30,7 @@ POLICY = """# What Drover may do on {host}: written by `lab drover up`, root's o
 project_roots: [{projects}]
 images: [{registry}/opensearch, {registry}/opensearch-dashboards, {registry}/opensearch-old, {registry}/opensearch-security,
          {registry}/opensearch-distribution, opensearchproject/opensearch, opensearchproject/opensearch-dashboards,
-         opensearch-ik-smartcn-kuromoji-icu-sudachi-repos3-stconvert]
+         opensearch-ik-smartcn-kuromoji-icu-sudachi-repos3-stconvert, {registry}/nights]
 verbs: all
 max_stop_time: 5m
 """

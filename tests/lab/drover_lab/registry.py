@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import shutil
 import subprocess
 import urllib.error
 import urllib.request
@@ -54,6 +55,11 @@ def has(repository: str, tag: str) -> bool:
         return False
     algorithm, _, value = digest.partition(":")
     return (STORAGE / f"docker/registry/v2/blobs/{algorithm}/{value[:2]}/{value}/data").exists()
+
+
+def remove(repository: str) -> None:
+    """Forgets its tags, which would outlive the lab."""
+    shutil.rmtree(STORAGE / "docker/registry/v2/repositories" / repository, ignore_errors=True)
 
 
 def tag(existing: str, repository: str, fresh: str, variable=None, entrypoint=None, source=SOURCE) -> None:
