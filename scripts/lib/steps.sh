@@ -30,9 +30,11 @@ show_log() {
 }
 
 # hold_lab: waits until no other script uses the lab, then notes that this one does. A pid, not a lock: what the scripts leave
-# running would inherit a lock.
+# running would inherit a lock. A script that the holder runs does not wait for it.
 hold_lab() {
   local file=/run/drover-lab.pid other said=
+  [[ -z ${DROVER_LAB_HELD:-} ]] || return 0
+  export DROVER_LAB_HELD=1
   while other=$(cat "$file" 2> /dev/null) && [[ -n $other && $other != "$$" ]] &&
     grep -qs 'scripts/' "/proc/$other/cmdline"; do
     [[ -n $said ]] || say "process $other uses the lab: waiting for its end"

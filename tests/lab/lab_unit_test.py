@@ -355,6 +355,16 @@ class SummaryTest(unittest.TestCase):
     def test_all_well(self):
         self.assertTrue(self.is_good(self.found(), self.LOAD))
 
+    def test_a_return_stops_one_node_and_changes_no_file(self):
+        def is_good(stops, tags=0, failed=0):
+            found = self.found() | {"containers": {f"os-{i}": {"stops": n, "replaced": n > 0} for i, n in enumerate(stops)}}
+            found["files"][0]["tags_changed"] = tags
+            return all(good for good, _, _ in summary.verdicts(found, self.LOAD | {"failed_after_retries": failed}, "2", returned=True))
+
+        self.assertTrue(is_good([2, 0]))
+        for wrong in (([0, 0],), ([1, 0],), ([2, 1],), ([2, 0], 1), ([2, 0], 0, 1)):
+            self.assertFalse(is_good(*wrong), wrong)
+
     def test_each_part_counts(self):
         for change in ({"lost": 1}, {"acknowledged": 6}, {"failed_after_retries": 1}, {"acknowledged": 0, "verified": 0}):
             self.assertFalse(self.is_good(self.found(), self.LOAD | change), change)

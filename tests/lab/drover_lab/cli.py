@@ -3,7 +3,7 @@
 import argparse
 import json
 
-from . import (ansible, baseline, check, clusters, companion, contents, distribution, drover, drover_cli, foreign, hosts,
+from . import (ansible, baseline, check, clusters, companion, contents, distribution, drover, drover_cli, faults, foreign, hosts,
                images, knn, load, network, registry, secured, settings, specs)
 from .machines import cli as ssh_cli
 from .scenarios import cli as scenario_cli
@@ -53,6 +53,7 @@ def _parser() -> argparse.ArgumentParser:
     tag.add_argument("tag", metavar="TAG")
     tag.add_argument("--of", required=True, metavar="VERSION")
     tag.add_argument("--env", metavar="NAME=VALUE", help="the variant: one more environment variable")
+    tag.add_argument("--fault", help="the variant: its nodes fail in this way (recipe/faulty-entry.sh)")
     tag.add_argument("--official", action="store_true", help="the variant: it starts as the official image does")
     tag.add_argument("--below-a-shell", action="store_true",
                      help="the variant: its main process is a shell that passes no signal on, as up to 2.14")
@@ -108,6 +109,7 @@ def _add_cluster_commands(commands) -> None:
     hand.add_argument("name", metavar="NAME")
     hand.add_argument("host", metavar="hI")
     hand.add_argument("--to", required=True, metavar="VERSION")
+    _add(commands, "wait", _cluster_wait, "wait until it is green with all its nodes").add_argument("name", metavar="NAME")
     call = _add(commands, "call", _cluster_call, "one request to the cluster's REST interface; prints the answer")
     for argument in ("name", "method", "path"):
         call.add_argument(argument, metavar=argument.upper())
@@ -196,6 +198,9 @@ def _images(arguments) -> None:
 
 
 def _tag(arguments) -> None:
+    if arguments.fault:
+        faults.image(arguments.fault, arguments.of, arguments.repository, arguments.tag)
+        return
     registry.tag(arguments.of, arguments.repository, arguments.tag, arguments.env,
                  images.BELOW_A_SHELL if arguments.below_a_shell else foreign.OFFICIAL_START if arguments.official else None,
                  companion.REPOSITORY if arguments.repository.endswith(companion.REPOSITORY) else registry.SOURCE)
@@ -208,6 +213,10 @@ def _cluster_up(arguments) -> None:
 
 def _cluster_status(arguments) -> None:
     _print(clusters.status(arguments.name))
+
+
+def _cluster_wait(arguments) -> None:
+    clusters.wait_complete(specs.load(arguments.name), 300)
 
 
 def _cluster_call(arguments) -> None:

@@ -46,7 +46,7 @@ def _add_evidence(commands, add) -> None:
         if name == "summary":
             command.add_argument("--to", required=True, metavar="VERSION")
             command.add_argument("--load", required=True, metavar="FILE", help="what `lab load stop` printed")
-            command.add_argument("--seconds", type=float, default=0, help="how long the upgrade took")
+            command.add_argument("--returned", action="store_true", help="one node must have failed and returned to VERSION")
 
 
 def _print(data) -> None:
@@ -111,4 +111,4 @@ def _compare(arguments) -> None:
 
 
 def _summary(arguments) -> int:
-    return summary.show(arguments.name, arguments.to, arguments.load, arguments.seconds)
+    return summary.show(arguments.name, arguments.to, arguments.load, arguments.returned)

@@ -13,11 +13,12 @@ FATAL = "uncaught exception in thread [main]"
 CRASH = "OutOfMemoryError"
 
 
-def image(fault: str, version: str, repository: str = "opensearch") -> str:
+def image(fault: str, version: str, repository: str = "opensearch", tag: str = "") -> str:
     """Pushes a variant with a fault of recipe/faulty-entry.sh, and returns its name."""
     script = (RECIPE / "faulty-entry.sh").read_text(encoding="utf-8")
-    registry.tag(version, repository, f"{version}-{fault}", f"FAULT={fault}", ["/bin/bash", "-c", script], source=repository)
-    return images.reference(f"{version}-{fault}", repository)
+    tag = tag or f"{version}-{fault}"
+    registry.tag(version, repository, tag, f"FAULT={fault}", ["/bin/bash", "-c", script], source=repository)
+    return images.reference(tag, repository)
 
 
 def crash(host: str, container: str, *, hold: bool = False) -> None:

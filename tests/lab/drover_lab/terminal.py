@@ -30,11 +30,15 @@ def paste(host: str, script: str, directory: Path, variables: dict[str, str] | N
 
 
 def converse(host: str, argv: list[str], directory: Path, variables: dict[str, str], columns: int = 80) -> tuple[int, str]:
+    """on_terminal, on a host."""
+    return on_terminal(entered(network.namespace_path(host), argv), directory, hosts.environment(host) | variables, columns)
+
+
+def on_terminal(argv: list[str], directory: Path, environment: dict[str, str], columns: int) -> tuple[int, str]:
     """Runs a command on a terminal and answers yes. Returns its exit status and what the screen shows at its end."""
     master, slave = pty.openpty()
     termios.tcsetwinsize(slave, (50, columns))
-    environment = hosts.environment(host) | variables | {"TERM": "xterm", "NO_COLOR": "1"}
-    with subprocess.Popen(entered(network.namespace_path(host), argv), env=environment, cwd=directory,
+    with subprocess.Popen(argv, env=environment | {"TERM": "xterm", "NO_COLOR": "1"}, cwd=directory,
                           stdin=slave, stdout=slave, stderr=slave) as command:
         os.close(slave)
         written = b""
