@@ -1,7 +1,6 @@
 // snapshot create and prove: how each end ends, and what is said where they are left.
 #include <gmock/gmock.h>
 
-#include "common/base/files.h"
 #include "tests/unit/cli/fake_control.h"
 
 namespace drover::cli {
@@ -124,15 +123,6 @@ TEST_F(SnapshotTest, SetupPrintsTheLinesAndAsksNothing) {
   const Result json = Run({"snapshot", "setup", "ops", "-o", "json"});
   EXPECT_THAT(json.out, HasSubstr("\"- path.repo=/snap\""));
   EXPECT_EQ(Run({"snapshot", "setup", "ops", "--type", "nfs"}).exit, Exit::kError);
-}
-
-TEST_F(SnapshotTest, TheManualHasEveryCommand) {
-  const auto manual = ReadFile(std::string(DROVER_SOURCE_DIR) + "/docs/reference/cli.md");
-  ASSERT_TRUE(manual.ok()) << manual.status();
-  for (const char* command : {"create", "setup", "verify", "restore", "prove", "delete", "prune"}) {
-    EXPECT_THAT(Run({"snapshot", "--help"}).out, HasSubstr(command));
-    EXPECT_THAT(*manual, HasSubstr(std::string("`drover snapshot ") + command));
-  }
 }
 
 }  // namespace

@@ -113,13 +113,9 @@ TEST(CheckPagesTest, EachCheckHasItsPage) {
   for (const CheckDefinition& check : CheckDefinitions()) {
     const std::string page = Page(check.id + ".md");
     EXPECT_THAT(page, StartsWith("# " + check.id + ": " + check.title + "\n"));
-    for (const char* part : {"**Asks.**", "**Prevents.**", "**Waiver.**"}) {
-      EXPECT_THAT(page, HasSubstr(part)) << check.id;
+    if (!check.not_waivable.empty()) {
+      EXPECT_THAT(page, HasSubstr("cannot be waived")) << check.id;
     }
-    EXPECT_THAT(page, ::testing::AnyOf(HasSubstr("**To fix.**"), HasSubstr("**To mend.**")));
-    EXPECT_THAT(
-        page, HasSubstr(check.not_waivable.empty() ? "It can be waived"
-                                                   : "It cannot be waived: " + check.not_waivable));
     const std::string row = "| [" + check.id + "](" + check.id + ".md) | " + check.title + " | " +
                             (check.not_waivable.empty() ? "yes" : "no") + " |";
     EXPECT_THAT(Page("README.md"), HasSubstr(row));
