@@ -64,6 +64,8 @@ foreach(name each_node_in_turn a_newer_index_keeps_the_last_node_out a_node_that
              a_restart_with_a_bad_setting an_edited_file_is_named)
   drover_lab_script(lab_return_${name} lab-all return_test.py ${PROJECT_BINARY_DIR}/bin LongTest.test_${name})
 endforeach()
+drover_lab_script(lab_demo lab-all ../examples/demo_test.py ${PROJECT_BINARY_DIR}/bin)
+drover_lab_script(lab_campaign_example lab-all ../examples/campaign_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_knn lab-all knn_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_compose_5 lab-all compose_5_test.py ${PROJECT_BINARY_DIR}/bin)
 drover_lab_script(lab_return_container lab-all return_container_test.py ${PROJECT_BINARY_DIR}/bin)
