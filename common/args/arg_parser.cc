@@ -4,6 +4,8 @@
 #include <map>
 #include <sstream>
 
+#include "common/args/help_formatter.h"
+
 namespace drover {
 
 using std::string;
@@ -130,7 +132,9 @@ struct ArgParser::State {
 
 ArgParser::ArgParser(string_view description, string_view name)
     : state_(new State{std::make_unique<CLI::App>(string(description), string(name)), {}, {}, {}}),
-      app_(state_->root.get()) {}
+      app_(state_->root.get()) {
+  app_->formatter(std::make_shared<HelpFormatter>());
+}
 
 ArgParser::ArgParser(CLI::App* subcommand) : state_(new State), app_(subcommand) {}
 

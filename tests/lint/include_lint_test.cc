@@ -168,7 +168,7 @@ const std::vector<Library> kLibraries = {
      {"web/server/pages.cc", "agent/volumes/linked_tree.cc", "agent/volumes/node_metadata.cc"}},
     {"openssl/", {"agent/registry/registry_http.cc", "common/crypto/", "controller/opensearch/"}},
     {"spdlog/", {"common/base/log.cc"}},
-    {"CLI/", {"common/args/arg_parser.cc"}},
+    {"CLI/", {"common/args/arg_parser.cc", "common/args/help_formatter.h"}},
     {"agent/", {"agent/"}},
     {"controller/", {"controller/"}},
     {"drover/agent/", {"agent/", "controller/fleet/"}},
