@@ -14,7 +14,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-PROGRAM = "clang-tidy-22"
+# As in scripts/setup: the tested version, or else the newest.
+NAMES = ["clang-tidy-22", *sorted((path.name for path in Path("/usr/bin").glob("clang-tidy-[0-9][0-9]")), reverse=True)]
+PROGRAM = next(filter(shutil.which, NAMES), "clang-tidy")
 SETTINGS = Path(".clang-tidy")
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "drover/clang-tidy")
 KEEP_SECONDS = 30 * 24 * 3600

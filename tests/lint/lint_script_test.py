@@ -2,6 +2,7 @@
 
 import json
 import os
+import runpy
 import shutil
 import subprocess
 import tempfile
@@ -11,6 +12,7 @@ from pathlib import Path
 SOURCE = Path(__file__).resolve().parents[2]
 COPIED = ["scripts/lint", "scripts/lib/clang_tidy.py", "scripts/lib/mypy.ini", ".clang-tidy", "ruff.toml", "tests/web/biome.json",
           "tests/web/tsconfig.json"]
+WRAPPER = ".git/bin/" + runpy.run_path(SOURCE / "scripts/lib/clang_tidy.py")["PROGRAM"]
 LINKED = ["build/tools", "tests/web/node_modules", "tests/web/protos.py"]
 OLD_HEADER = "inline int* Old() { return 0; }\n#define HALF(x) (1.0 * ((x) / 2))\n#define SAME(x) (x)\n"
 UNTYPED_PYTHON = "def same(x):\n    return x\n"
@@ -88,7 +90,7 @@ class LintScriptTest(unittest.TestCase):
 
     def count_clang_tidy(self):
         """Puts a wrapper in front of clang-tidy, and returns a function that gives the number of checks since its last call."""
-        wrapper = self.root / ".git/bin/clang-tidy-22"
+        wrapper = self.root / WRAPPER
         calls = wrapper.with_name("calls")
         self.write({wrapper: f'#!/bin/sh\n[ "$1" = --version ] || echo >> {calls}\nexec {shutil.which(wrapper.name)} "$@"\n', calls: ""})
         wrapper.chmod(0o755)
@@ -117,7 +119,7 @@ class LintScriptTest(unittest.TestCase):
             ("common/new.cc", "p = 0", "q = 0"),
             (".clang-tidy", "misc-unused-*,", ""),
             ("build/other/compile_commands.json", "-std=c++20", "-std=c++17"),
-            (".git/bin/clang-tidy-22", "exec ", "exec  "),
+            (WRAPPER, "exec ", "exec  "),
         ]:
             with self.subTest(name):
                 self.write({name: (self.root / name).read_text().replace(old, new)})
