@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """`drover upgrade .` on a host that has only Docker. Usage: single_host_test.py BIN [TEST...]
 
-The Long… cases read public Compose projects from $DROVER_CASES, and exit with 77 without them.
+LongOfficialSampleTest reads a public Compose project from $DROVER_CASES, and exits with 77 without it.
 """
 
 import json
@@ -266,17 +266,28 @@ class LongOfficialSampleTest(SingleHostCase):
 
 
 class LongFaultTest(SingleHostCase):
-    """Only the projects' OpenSearch service is started, with the lab's version and a small heap."""
-
-    def prepare(self, name, file, replacements):
+    def prepare(self, file, tag, data):
+        """A project with a restart policy, a health check and an application that is not started."""
         for version in (OLD, NEW):
             registry.tag(version, "unsecured/opensearch", version, entrypoint=foreign.OFFICIAL_START)
-        self.copy_case(name)
-        for path in (self.directory / file, self.directory / ".env"):
-            text = path.read_text()
-            for old, new in (replacements | {f"{OFFICIAL}:": "unsecured/opensearch:"}).items():
-                text = text.replace(old, new)
-            path.write_text(text)
+        write_file(self.directory / ".env", f"VERSION={OLD}\nHEAP=256m\nDATA=./data/opensearch\n")
+        write_file(self.directory / file, f"""services:
+  opensearch:
+    image: unsecured/opensearch:{tag}
+    restart: always
+    environment: [discovery.type=single-node, "OPENSEARCH_JAVA_OPTS=-Xms${{HEAP}} -Xmx${{HEAP}}"]
+    volumes: ["{data}:/usr/share/opensearch/data"]
+    healthcheck:
+      test: [CMD, bash, -c, ": < /dev/tcp/127.0.0.1/9200"]
+      interval: 10s
+      retries: 50
+  application:
+    image: {images.reference("unused", "application")}
+    depends_on:
+      opensearch: {{condition: service_healthy}}
+volumes:
+  data:
+""")
         self.compose += ["-f", file]
 
     def upgrade_with(self, fault):
@@ -307,15 +318,15 @@ class LongFaultTest(SingleHostCase):
         self.assertEqual(rollout["state"], "ROLLOUT_STATE_SUCCEEDED")
         self.assert_joins_fleet()
 
-    def test_opencti_with_all_programs_killed_at_each_step(self):
+    def test_a_named_volume_with_all_programs_killed_at_each_step(self):
         def kill():
             pids = [int((self.state / f"{name}.pid").read_text()) for name in ("supervisor", "controller", "agent")]
             processes.end(pids, patience=0)
-        self.prepare("016-opencti", "docker-compose.opensearch.yml", {"opensearch:3.6.0": f"opensearch:{OLD}", "SIZE=4G": "SIZE=256m"})
+        self.prepare("compose.search.yml", OLD, "data")
         self.upgrade_with(kill)
 
-    def test_timesketch_with_a_reboot_at_each_step(self):
-        self.prepare("032-timesketch-config-env", "docker-compose.yml", {"=2.19.5": f"={OLD}", "${OPENSEARCH_MEM_USE_GB}g": "256m"})
+    def test_a_bind_mount_with_a_reboot_at_each_step(self):
+        self.prepare("docker-compose.yml", "${VERSION}", "${DATA}")
         run(["install", "-d", "-o", "1000", self.directory / "data/opensearch"])
         self.upgrade_with(lambda: hosts.reboot(HOST))
 
@@ -324,13 +335,13 @@ if __name__ == "__main__":
     if reason := check.why_not():
         print(f"no Docker Engine can run here: {reason}")
         sys.exit(77)
-    if any(word.startswith("Long") for word in sys.argv) and not CASES.is_dir():
+    if any(word.startswith("LongOfficial") for word in sys.argv) and not CASES.is_dir():
         print(f"{CASES} is not there")
         sys.exit(77)
     with exclusive():
         hosts.bring_up(1, "h2")
-        if any(word.startswith("Long") for word in sys.argv):
-            for other in specs.all_specs():  # the public projects publish port 9200
+        if any(word.startswith("LongOfficial") for word in sys.argv):
+            for other in specs.all_specs():  # the public project publishes port 9200
                 clusters.remove(other.name)
         images.ensure([OLD, NEW])
         companion.ensure([OLD, NEW])
