@@ -77,7 +77,9 @@ class MemberFaultTest : public FaultTest {
   }
 };
 
-TEST_F(MemberFaultTest, AnImageThatCrashesAtBootStopsTheLine) {
+class LongMemberFaultTest : public MemberFaultTest {};
+
+TEST_F(LongMemberFaultTest, AnImageThatCrashesAtBootStopsTheLine) {
   ASSERT_NO_FATAL_FAILURE(BeginWithImage("broken", to_, "no.such.setting=true"));
 
   const std::string failed = ExpectStoppedAtOne();
@@ -86,8 +88,6 @@ TEST_F(MemberFaultTest, AnImageThatCrashesAtBootStopsTheLine) {
   MendImage();
   ExpectResumedToTheEnd(failed);
 }
-
-class LongMemberFaultTest : public MemberFaultTest {};
 
 // The tag is pulled before anything stops, and the image is looked into.
 TEST_F(LongMemberFaultTest, AnImageOfAnotherVersionStopsNoMember) {
