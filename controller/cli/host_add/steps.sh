@@ -89,7 +89,11 @@ step_copy() {
 
 step_inspect() {
   report=$(run "$agent" inspect) || {
-    [ $? = 1 ] || echo "the agent does not run there, or is too old for this command"
+    case $? in
+      1) ;;
+      127) echo "the agent needs shared libraries that this host lacks. Use --agent with the drover-agent of a package or the archive" ;;
+      *) echo "the agent does not run there, or is too old for this command" ;;
+    esac
     exit 1
   }
   if [ -e $policy ]; then run "$agent" --policy $policy check-policy > /dev/null; fi
