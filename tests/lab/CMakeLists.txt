@@ -90,11 +90,9 @@ foreach(name secured-tier-1 secured-tier-2 secured-tier-3 secured-tier-3-ten-tim
   drover_lab_script(lab_scenario_${name} lab-all lab scenario run ${name} --strict --bin ${PROJECT_BINARY_DIR}/bin)
 endforeach()
 
-if(NOT DROVER_SANITIZER)
-  drover_lab_script(lab_ansible_role lab ../packages/ansible_role_test.py ${PROJECT_BINARY_DIR})
-  # packages_quick builds the packages.
-  set_tests_properties(lab_ansible_role PROPERTIES DEPENDS packages_quick ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR})
-endif()
+drover_lab_script(lab_ansible_role lab ../packages/ansible_role_test.py ${PROJECT_BINARY_DIR})
+# packages_quick builds the packages.
+set_tests_properties(lab_ansible_role PROPERTIES DEPENDS packages_quick ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR})
 
 add_library(drover_lab_fixture STATIC lab_fixture.cc fault_fixture.cc roll_fixture.cc way_back_fixture.cc)
 target_link_libraries(drover_lab_fixture PUBLIC drover_process PRIVATE drover_options)

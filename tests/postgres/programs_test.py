@@ -12,7 +12,7 @@ import unittest
 from contextlib import closing
 from pathlib import Path
 
-from server import PASSWORD, Server, wait_until
+from server import PASSWORD, Server, program, wait_until
 
 BIN = Path(sys.argv.pop(1)).resolve()
 RELEASED = Path(__file__).parent.parent / "programs/data"
@@ -394,4 +394,5 @@ class PostgresTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    program("initdb")  # skips the test if there is none
     unittest.main()

@@ -2,6 +2,7 @@
 
 import os
 import pwd
+import shutil
 import signal
 import subprocess
 import sys
@@ -16,10 +17,12 @@ SETTINGS = "listen_addresses = ''\nshared_buffers = 16MB\nautovacuum = off\njit 
 
 
 def program(name):
-    found = sorted(Path("/usr/lib/postgresql").glob(f"*/bin/{name}"))
-    if not found:
-        sys.exit("PostgreSQL is not installed: run scripts/setup build")
-    return found[-1]
+    """From the server in PATH, or else Debian's newest. Without a server, the test is skipped."""
+    initdb = shutil.which("initdb") or max(Path("/usr/lib/postgresql").glob("*/bin/initdb"), default=None)
+    if not initdb:
+        print("PostgreSQL's server is not installed: run scripts/setup build, or add its initdb to PATH")
+        sys.exit(77)
+    return Path(initdb).resolve().with_name(name)
 
 
 def wait_until(condition, what, seconds=60):

@@ -18,7 +18,7 @@ sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("bench
 import played_cluster
 from deployment import Receiver
 from operate import Stage
-from server import Server, wait_until
+from server import Server, program, wait_until
 from standbys import BIN, LEADS, FleetWithStandby, free_port
 
 TARGET = "2.19.1"
@@ -189,4 +189,5 @@ class TakeoverTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    program("initdb")  # skips the test if there is none
     unittest.main(warnings="ignore")

@@ -9,7 +9,9 @@ drover_programs_test(backup_program_test)
 drover_programs_test(open_files_test)
 
 add_test(NAME join_tokens COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/join_tokens_test.py ${PROJECT_BINARY_DIR}/bin)
-set_tests_properties(join_tokens PROPERTIES LABELS unit TIMEOUT 300)
+add_test(NAME install_into_prefix
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR})
+set_tests_properties(install_into_prefix join_tokens PROPERTIES LABELS unit TIMEOUT 300)
 
 foreach(name attention mail released_database single_host)
   add_test(NAME ${name}_programs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${PROJECT_BINARY_DIR}/bin)
