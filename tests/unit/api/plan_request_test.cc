@@ -8,6 +8,15 @@
 namespace drover::api {
 namespace {
 
+// Current versions of Protobuf vary the result of DebugString on purpose.
+std::string OneLineOf(const google::protobuf::Message& message) {
+  google::protobuf::TextFormat::Printer printer;
+  printer.SetSingleLineMode(true);
+  std::string text;
+  EXPECT_TRUE(printer.PrintToString(message, &text));
+  return text;
+}
+
 TEST(PlanRequestTest, EveryFieldSurvivesPlanningTheFirstHop) {
   pb::CreatePlanRequest request;
   ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
@@ -32,7 +41,7 @@ TEST(PlanRequestTest, EveryFieldSurvivesPlanningTheFirstHop) {
   ASSERT_EQ(plan.request.image, "opensearch:2.19.1-plugins");
   pb::GetPlanResponse response;
   WritePlanRequest(plan, &response);
-  EXPECT_EQ(response.request().DebugString(), request.DebugString());
+  EXPECT_EQ(OneLineOf(response.request()), OneLineOf(request));
 }
 
 TEST(PlanRequestTest, ARollbackKeepsItsTierAndARevertItsRollback) {
@@ -42,11 +51,11 @@ TEST(PlanRequestTest, ARollbackKeepsItsTierAndARevertItsRollback) {
   undo.tier = 2;
   pb::GetPlanResponse response;
   WritePlanRequest(plan, &response);
-  EXPECT_EQ(response.ShortDebugString(), R"(rollback { id: "7f3c9a1e" tier: 2 })");
+  EXPECT_EQ(OneLineOf(response), R"(rollback { id: "7f3c9a1e" tier: 2 } )");
   undo.reverts = "5e11ab90";
   response.Clear();
   WritePlanRequest(plan, &response);
-  EXPECT_EQ(response.ShortDebugString(), R"(rollback { id: "5e11ab90" revert: true })");
+  EXPECT_EQ(OneLineOf(response), R"(rollback { id: "5e11ab90" revert: true } )");
 }
 
 TEST(MinHealthyTimeTest, ANegativeOrHugeOneIsRefused) {
