@@ -8,7 +8,7 @@ drover_room(drover_convert
     convert/plan_promises.cc
     convert/rollout.cc
     convert/rollout_view.cc
-    convert/snapshot.cc
+    convert/snapshot.cc convert/volume_backup.cc
   DEPENDS drover_messages drover_campaign drover_rollout drover_rpc drover_control_proto drover_base)
 
 drover_room(drover_api

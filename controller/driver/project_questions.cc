@@ -30,6 +30,7 @@ std::optional<rollout::Version> PresentVersion(const std::optional<rollout::Vers
 std::vector<std::string> VerbsFor(const rollout::PlanRequest& request,
                                   const std::optional<rollout::Version>& lowest,
                                   const rollout::ServiceView* service) {
+  if (request.backup_only) return {"StopService", "CopyVolume", "UpService"};
   if (request.kind == rollout::Kind::kRestart && !request.HasTarget())
     return {"StopService", "UpService"};
   std::vector<std::string> verbs = {"PullImage", "SetImage", "StopService", "UpService"};

@@ -119,7 +119,7 @@ drover_room(drover_rollout
     repair/advice.cc
     repair/diagnosis.cc
     repair/repair_plan.cc
-    repair/repair_steps.cc
+    repair/repair_steps.cc repair/restored_backup.cc
     rollback/current_nodes.cc
     rollback/fresh_cluster.cc
     rollback/restore_check.cc

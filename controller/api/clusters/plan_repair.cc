@@ -1,6 +1,7 @@
 // ClusterService/PlanRepair.
 #include "controller/api/clusters/cluster_service.h"
 #include "controller/api/convert/convert.h"
+#include "controller/api/convert/volume_backup.h"
 #include "controller/api/server/authorize.h"
 #include "controller/api/server/unary.h"
 #include "controller/driver/coordinator.h"
@@ -73,8 +74,10 @@ Handler ClusterService::PlanRepair() {
         request.cluster = question.cluster();
         request.to_version = question.to_version();
         request.waivers = WaiversOf(question, caller.name);
-        const Status may =
-            request.waivers.empty() ? OkStatus() : Authorize(caller, "RolloutService/WaiveCheck");
+        if (question.has_restored()) request.restored = ReadBackupContents(question.restored());
+        const Status may = request.waivers.empty() && !request.restored
+                               ? OkStatus()
+                               : Authorize(caller, "RolloutService/WaiveCheck");
         if (!may.ok()) return rpc::ToGrpc(may);
         const auto report =
             parts_.coordinator->PlanRepair(request, question.diagnose_only(), caller.name);

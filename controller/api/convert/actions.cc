@@ -333,7 +333,7 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
       cluster + (plan.request.from_files ? " --from-files" : "") + " --to " + plan.Target();
   const bool stale = rollout.refused == rollout::Refused::kStale;
   const bool upgrade = plan.request.kind == Kind::kUpgrade;
-  if (plan.request.drain) {
+  if (plan.request.KeepsContainers()) {
     offer->Show();
     return offer->Events();
   }

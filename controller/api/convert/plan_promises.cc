@@ -33,6 +33,9 @@ bool KeepsCopies(const rollout::Plan& plan) {
 std::vector<std::string> Promises(const rollout::Plan& plan) {
   if (plan.undo) return UndoPromises(plan);
   if (plan.request.drain) return DrainPromises(plan);
+  if (plan.request.backup_only)
+    return {"all nodes are down at the same time (a snapshot needs no downtime)",
+            "the same containers start again"};
   if (plan.request.companions_only) return {"no node stops"};
   if (plan.StopsAll()) {
     return {"all nodes are down at the same time",

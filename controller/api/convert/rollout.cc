@@ -275,6 +275,7 @@ void ToProto(const rollout::Plan& plan, pb::Plan* out) {
   out->set_cluster(plan.spec.name);
   out->set_kind(ToProto(plan.request.kind));
   if (plan.request.repair) out->set_repair(true);
+  if (plan.request.backup_only) out->set_backup_only(true);
   if (plan.request.unattended) out->set_unattended(true);
   out->set_strategy(ToProto(plan.request.strategy));
   out->set_from_version(plan.from_version);
@@ -356,6 +357,8 @@ void ToProto(const rollout::Rollout& rollout, Time now, pb::Rollout* out,
   out->set_cluster(plan.spec.name);
   out->set_kind(ToProto(plan.request.kind));
   if (plan.request.repair) out->set_repair(true);
+  if (plan.request.backup_only) out->set_backup_only(true);
+  if (plan.request.restored) out->set_restores_backup(true);
   if (plan.request.unattended) out->set_unattended(true);
   if (!plan.ClusterUuid().empty()) out->set_cluster_uuid(plan.ClusterUuid());
   out->set_strategy(ToProto(plan.request.strategy));

@@ -104,7 +104,8 @@ Status FindExpiredBackups(const jobs::Parts& parts, const pb::ListExpiredBackups
                           pb::ListExpiredBackupsResponse* response) {
   if (request.cluster().empty()) return InvalidArgument("the cluster's name is missing");
   rollout::RetentionRules rules{.keep = request.keep(),
-                                .below_watermark = request.below_watermark()};
+                                .below_watermark = request.below_watermark(),
+                                .backup_only = request.backup_only()};
   if (request.has_max_age()) rules.max_age = ToMillis(request.max_age());
   if (rules.keep == 0 && !rules.max_age) return InvalidArgument("keep: expected at least 1");
   if (rules.max_age && *rules.max_age <= Millis(0))

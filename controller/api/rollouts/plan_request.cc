@@ -32,6 +32,7 @@ StatusOr<rollout::PlanRequest> ReadPlanRequest(const Caller& caller,
   if (request.strategy() == pb::STRATEGY_FULL) plan.strategy = rollout::Strategy::kFull;
   plan.any_strategy = request.strategy() == pb::STRATEGY_UNSPECIFIED;
   plan.leave_failed = request.leave_failed();
+  plan.backup_only = request.backup_only();
   plan.unattended = request.unattended();
   if (request.has_min_healthy_time()) {
     const auto& time = request.min_healthy_time();
@@ -93,6 +94,7 @@ void WritePlanRequest(const rollout::Plan& plan, pb::GetPlanResponse* out) {
   request->set_accept_no_return(asked.accept_no_return);
   request->set_wait_for_window(asked.wait_for_window);
   request->set_leave_failed(asked.leave_failed);
+  request->set_backup_only(asked.backup_only);
   request->set_unattended(asked.unattended);
   if (asked.min_healthy_time) ToProto(*asked.min_healthy_time, request->mutable_min_healthy_time());
   add_waivers(request);

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "controller/api/convert/volume_backup.h"
 #include "controller/api/rollouts/approver.h"
 #include "controller/api/rollouts/history_page.h"
 #include "controller/api/rollouts/plan_request.h"
@@ -177,6 +178,7 @@ Handler RolloutService::GetRollout() {
       [this](const Caller& caller, const auto& question, auto* answer) {
         const auto rollout = parts_.coordinator->Get(question.id());
         if (!rollout.ok()) return rpc::ToGrpc(rollout.status());
+        if (question.with_volume_backup()) AddVolumeBackup(*rollout, answer);
         ShowWithHistory(parts_, caller, *rollout, answer->mutable_rollout());
         return grpc::Status(grpc::Status::OK);
       });

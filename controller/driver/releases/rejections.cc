@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/version_range.h"
+#include "controller/driver/find_rollout.h"
 
 namespace drover::driver {
 
@@ -47,6 +48,12 @@ StatusOr<rollout::Rejections> FindRejected(store::RolloutStore& store, const std
     if (one.status().code() == StatusCode::kNotFound) continue;  // it has just expired
     DROVER_RETURN_IF_ERROR(one.status());
     newest.push_back(*std::move(one));
+  }
+  // Nightly backups succeed too, and would push the upgrades out.
+  if (ids.size() > kRolloutsSearched &&
+      std::ranges::any_of(newest, [](const auto& one) { return one.plan->request.backup_only; })) {
+    DROVER_ASSIGN_OR_RETURN(const auto whole, LoadHistory(store, cluster));
+    return RejectedIn(whole);
   }
   return RejectedIn(rollout::UpgradeHistory(std::move(newest)));
 }

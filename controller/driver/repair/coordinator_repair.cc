@@ -144,6 +144,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   const rollout::PlanRequest restart = draft.request;
   draft.request.waivers = request.waivers;
   draft.request.repair = true;
+  draft.request.restored = request.restored;
   const rollout::World world = observer_.Observe(draft.spec, {.gate = true,
                                                               .reconnected = true,
                                                               .images = true,
@@ -173,7 +174,7 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
                                    !rollout::FindFileDowngrades(draft.spec, world).empty());
     return report;
   }
-  draft.last_upgrade = LastUpgrade(history, report);
+  if (!request.restored) draft.last_upgrade = LastUpgrade(history, report);
   AdviseFromLogs(draft.spec, world, diagnose_only, &report);
   AdviseOnFullDisks(leftovers_, &report);
   if (!diagnose_only)

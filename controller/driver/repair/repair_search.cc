@@ -96,6 +96,9 @@ class RepairSearch {
   // The image in the files, the version as a tag, then the host's other tags: a vendor's are not
   // OpenSearch versions.
   StatusOr<rollout::ProjectView> FindImage(const DiagnosedNode& node, const RepairTarget& target) {
+    if (const auto& restored = draft_.request.restored;
+        restored && restored->images.contains(node.member.service))
+      return InspectFor(node, restored->images.at(node.member.service), target);
     const std::string& named = node.service.image;
     const std::string exact = rollout::WithTag(named, target.version.ToString());
     if (node.image_version == target.version || named == exact)

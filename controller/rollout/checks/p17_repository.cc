@@ -61,6 +61,7 @@ Finding RunP17(const CheckInput& in) {
         std::string("wait until it finishes") +
             (restart ? "; if it is stuck: --waive P17 --reason TEXT" : ""));
   }
+  if (in.request.backup_only) return Pass("no snapshot is taken");
   if (in.request.own_backup) return JudgeOwnBackup(in);
   RepositoryState state = JudgeRepository(in);
   const bool taken = ChooseBackup(in) == Backup::kSnapshot;

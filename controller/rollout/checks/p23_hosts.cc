@@ -73,7 +73,7 @@ Finding RunP23(const CheckInput& in) {
         "upgrade drover-agent on " + match.host->name);
   }
   return Pass(std::to_string(in.matches.size()) + " nodes: agents are connected, and " +
-              (in.request.drain                    ? "their containers are running"
+              (in.request.KeepsContainers()        ? "their containers are running"
                : in.request.from_files && upgrades ? "their Compose files name the target"
                                                    : "containers match their Compose files") +
               FloatingTags(in));

@@ -132,7 +132,8 @@ Finding Summarize(const PlanRequest& request, const RecreateFindings& found) {
     return Block(all, remedy + "; or accept the loss: --waive P31 --reason TEXT");
   if (!found.unknown.empty()) return NotChecked(all, remedy);
   if (!found.changes.empty()) return Warn(all, remedy);
-  if (request.drain) return Pass("the same containers start again, on the same data directories");
+  if (request.KeepsContainers())
+    return Pass("the same containers start again, on the same data directories");
   return Pass(
       "a dry run of Compose matches each container's configuration, networks and mounts, and no "
       "file in a writable layer would be lost outside the data path (see P15)");

@@ -50,7 +50,8 @@ void OrderStop(Engine& e, int i, const std::string& step, Kept kept,
                std::optional<Millis> begin_within) {
   const PlannedMember& planned = e.planned(i);
   const Millis takes = std::max(e.rules().stop_timeout, planned.stop_grace);
-  if (e.plan().request.drain) {  // the same container starts again, whatever image its file names
+  if (e.plan().request.KeepsContainers()) {  // the same container starts again, whatever image its
+                                             // file names
     kept.image = planned.from_image;
     kept.image_id.clear();
   }

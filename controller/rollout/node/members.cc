@@ -104,7 +104,8 @@ void OrderUp(Engine& e, int i) {
   m.crashed = m.watch.needs_restart = false;
   e.r().rollback.clear();  // what was seen before no longer holds
   e.r().prospects = {};
-  if (e.plan().request.drain) {  // the same container, so that no edit of its file comes in
+  if (e.plan()
+          .request.KeepsContainers()) {  // the same container, so that no edit of its file comes in
     e.Order(i, "up",
             UpService{e.planned(i).service, false, KeptOf(e, i, true), false, m.node.former()},
             kUpLimit);

@@ -89,7 +89,8 @@ void AddMissing(Engine& e, const World& world) {
 
 // The files that a restart brings in may be what the repository has waited for.
 bool OwesRepositoryLook(const Engine& e) {
-  const bool restart = !e.plan().ChangesVersion() && !e.plan().request.repair;
+  const bool restart =
+      !e.plan().ChangesVersion() && !e.plan().request.repair && !e.plan().request.backup_only;
   return restart && !e.r().finishing.repository_looked &&
          !e.plan().spec.snapshot.repository.empty();
 }

@@ -14,6 +14,7 @@
 #include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/repair/restored_backup.h"
 #include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/trial/trial_starts.h"
 
@@ -215,7 +216,8 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
   } else if (AllAt(e, batch, MemberStep::kThaw)) {
     for (int i : batch) e.StartCell(i, Cell::kRecover);
     if (AdvanceFreshCluster(e)) return;
-    if (allocation == nullptr) {  // nothing was frozen
+    RecordCleanupOfBackup(e);
+    if (e.r().cleanup.Find(kAllocation) == nullptr) {  // nothing was frozen
       EnterAll(e, batch, MemberStep::kRecovered);
       return AdvanceTogether(e, batch);
     }

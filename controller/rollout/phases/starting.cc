@@ -237,7 +237,7 @@ bool GivesUpFormer(Engine& e, int i, const Verb& verb, const OperationEnd& end) 
   if (up == nullptr || up->former.empty() || end.error == OperationErrorCode::kEngineDown) {
     return false;
   }
-  if (e.plan().request.drain && !AgentNeedsCompose(end)) return false;
+  if (e.plan().request.KeepsContainers() && !AgentNeedsCompose(end)) return false;
   // An agent of an earlier version does not know the order.
   const bool gone = end.error == OperationErrorCode::kInvalidProject ||
                     end.error == OperationErrorCode::kUnknownService ||

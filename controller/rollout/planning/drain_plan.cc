@@ -92,10 +92,6 @@ void CompleteDrainPlan(const World& world, Plan* plan) {
     member.kept_out = {};
     member.cold_copy.clear();
     member.note.clear();
-    const ServiceView* service = world.Service(member.host, member.project, member.service);
-    if (service != nullptr && service->container) {
-      member.from_image = member.to_image = service->container->image;
-    }
   }
   plan->checks.push_back(Judge({.id = kDrainCheck, .title = "Nodes on the host"},
                                JudgeDrain(*plan, world, drain), {}));
@@ -103,6 +99,7 @@ void CompleteDrainPlan(const World& world, Plan* plan) {
 
 // The agents that cannot start a container by its ID are those without the guard.
 bool KeepsContainer(const PlanRequest& request, const Match& match) {
+  if (request.backup_only) return true;
   return request.drain && match.host != nullptr &&
          (match.host->name != request.drain->host ||
           match.host->capabilities.contains(capability::kGuardedRecreate));

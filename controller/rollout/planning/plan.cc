@@ -58,7 +58,11 @@ Status CheckRequest(const PlanRequest& request) {
                            request.via.front() + " into them and roll that out first");
   }
   const bool full = request.strategy == Strategy::kFull;
-  if (full && (request.kind == Kind::kRestart || request.adopt)) {
+  if (request.backup_only &&
+      (!full || request.kind != Kind::kRestart || request.HasTarget() || request.from_files ||
+       request.adopt || request.own_backup || !request.members.empty()))
+    return InvalidArgument("a backup is a full-cluster restart of all nodes, with their images");
+  if (full && !request.backup_only && (request.kind == Kind::kRestart || request.adopt)) {
     return InvalidArgument(std::string("--strategy full applies only to new upgrades. ") +
                            (request.adopt ? "An adopted upgrade continues as a rolling upgrade"
                                           : "A restart is always rolling"));

@@ -79,6 +79,8 @@ PlannedMember ToPlanned(const Match& match, const PlanRequest& request,
   if (match.service != nullptr) {
     member.from_image = PresentImage(request, *match.service);
     member.to_image = WantedImage(request, match.service->image);
+    if (request.KeepsContainers() && match.service->container)
+      member.from_image = member.to_image = match.service->container->image;
     NoteContainer(*match.service, &member);
     if (request.from_files) PlanLocalImage(*match.service, &member);
     if (member.retains_image) {

@@ -40,8 +40,8 @@ std::string WhyNoReturn(const World& world, const Plan& plan, const PlannedMembe
 }  // namespace
 
 void AddSafeguards(const World& world, Plan* plan) {
-  // A drain starts the same containers again.
-  if (plan->OfService() || plan->request.drain) return;
+  // The same containers need no trial and no return.
+  if (plan->OfService() || plan->request.KeepsContainers()) return;
   for (PlannedMember& node : plan->members) {
     node.checks_start = AgentHas(world, node, capability::kStartChecks);
     node.baseline = plan->undo && plan->StopsAll() ? NodeBaseline() : BaselineOf(node, world);

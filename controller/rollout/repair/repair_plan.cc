@@ -146,6 +146,7 @@ std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
   if (const auto own = OwnVersionAfterFailure(nodes, world.cluster); own && own < newest)
     targets.push_back({*own});
   add(newest);
+  if (request.restored) return targets;
   // The owner may have adapted the configuration to the new version already.
   const std::optional<Version> wanted = upgrade ? upgrade : nodes.front().image_version;
   if (wanted && std::ranges::all_of(nodes, &DiagnosedNode::down) &&
@@ -207,7 +208,14 @@ void CompleteRepairPlan(const std::vector<DiagnosedNode>& nodes, const RepairTar
   plan->request.to_version = target.version.ToString();
   plan->created_at = world.at;
   plan->batches = 1;
-  plan->backup = Backup::kColdCopies;
+  plan->backup = plan->request.restored ? Backup::kNone : Backup::kColdCopies;
+  for (PlannedMember& member : plan->members) {
+    if (!plan->request.restored) break;
+    member.cold_copy.clear();
+    member.note = member.from_image == member.to_image
+                      ? "keep its image"
+                      : "set " + member.to_image + " in its Compose file";
+  }
   plan->observed_nodes = static_cast<int>(std::max(nodes.size(), world.cluster.nodes.size()));
   plan->expected = kExpectedRepair;
   plan->expected_from = "rough estimate";

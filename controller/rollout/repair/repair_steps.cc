@@ -9,6 +9,7 @@
 #include "controller/rollout/phases/stack.h"
 #include "controller/rollout/planning/gates.h"
 #include "controller/rollout/repair/repair_plan.h"
+#include "controller/rollout/repair/restored_backup.h"
 
 namespace drover::rollout {
 namespace {
@@ -74,6 +75,7 @@ void ReportRepair(Engine& e, const World& world) {
   if (!missing.empty())
     problems.push_back({"these indexes were on disk, and are not in the cluster: " + Join(missing) +
                         "; see GET _dangling"});
+  CompareWithBackup(e, world, counts);
   SummarizeDocuments(e, counts);
   const uint64_t documents = e.r().summary.documents.value_or(0);
   e.r().outcome.push_back(Routine(e, "documents: " + std::to_string(documents)));

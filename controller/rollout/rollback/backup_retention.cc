@@ -61,13 +61,19 @@ class RetentionPolicy {
   std::vector<BackupVerdict> Judge() {
     std::set<std::string> owners;
     for (const StoredBackup& backup : stored_.items) owners.insert(backup.rollout);
+    if (rules_.backup_only) return JudgeRequested(owners);
     const auto by_count =
         history_.JudgeBackups(owners, rules_.keep == 0 ? UINT32_MAX : rules_.keep);
     for (const StoredBackup& backup : stored_.items)
       items_.push_back(ByCountAndAge(backup, by_count.at(backup.rollout)));
-    for (const Rollout& oldest : std::views::reverse(history_.rollouts())) {
+    std::vector<const Rollout*> order;
+    for (const Rollout& one : std::views::reverse(history_.rollouts())) order.push_back(&one);
+    // No rollback needs the backups that were taken on request.
+    std::ranges::stable_partition(
+        order, [](const Rollout* one) { return one->plan->request.backup_only; });
+    for (const Rollout* oldest : order) {
       for (const Item& item : items_) {
-        if (rules_.below_watermark && item.may_expire && item.backup->rollout == oldest.id.str())
+        if (rules_.below_watermark && item.may_expire && item.backup->rollout == oldest->id.str())
           ExpireForSpace(item);
       }
     }
@@ -86,6 +92,29 @@ class RetentionPolicy {
     bool may_expire = false;      // to free its disk
     bool is_last_resort = false;  // the cluster may need it now
   };
+
+  // Only a backup after which the nodes have started again replaces an earlier one.
+  [[nodiscard]] std::vector<BackupVerdict> JudgeRequested(
+      const std::set<std::string>& owners) const {
+    std::map<std::string, BackupVerdict> by_owner;
+    std::map<std::string, uint32_t> newer;  // by cluster UUID
+    for (const Rollout& one : history_.rollouts()) {
+      if (!one.plan->request.backup_only || !HasEnded(one.phase) || !owners.contains(one.id.str()))
+        continue;
+      uint32_t& count = newer[one.plan->ClusterUuid()];
+      if (rules_.keep > 0 && count >= rules_.keep) {
+        by_owner[one.id.str()] = {true, "newer backups exist"};
+      } else if (one.phase == Phase::kSucceeded) {
+        ++count;
+      } else if (stored_.serving && !IsOfLostCluster(one)) {
+        by_owner[one.id.str()] = {true, "it was not completed"};
+      }
+    }
+    std::vector<BackupVerdict> verdicts;
+    verdicts.reserve(stored_.items.size());
+    for (const StoredBackup& backup : stored_.items) verdicts.push_back(by_owner[backup.rollout]);
+    return verdicts;
+  }
 
   [[nodiscard]] bool IsSettled() const {
     return stored_.serving &&

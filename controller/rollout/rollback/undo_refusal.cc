@@ -8,6 +8,10 @@ namespace drover::rollout {
 
 Status CheckUndoable(const Rollout& undone) {
   const std::string id = undone.id.str();
+  if (undone.plan->request.restored)
+    return FailedPrecondition(
+        "restore " + id +
+        " cannot be rolled back. To find the data that it has replaced: drover leftovers");
   const bool is_repair = undone.plan->request.repair;
   if (is_repair && (!undone.plan->others.empty() || undone.plan->mixed_versions)) {
     return FailedPrecondition(

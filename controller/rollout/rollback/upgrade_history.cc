@@ -259,6 +259,10 @@ std::map<std::string, BackupVerdict> UpgradeHistory::JudgeBackups(
     if (is_in_effect && one.phase == Phase::kSucceeded && one.plan->others.empty())
       finished.insert(&OriginOf(one));
     if (!owners.contains(id)) continue;
+    if (one.plan->request.backup_only) {
+      verdicts[id].reason = "it was taken on request";
+      continue;
+    }
     Newer& newer = newer_backups[uuid];
     BackupVerdict& verdict = verdicts[id];
     if (newer.upgrades >= keep) {

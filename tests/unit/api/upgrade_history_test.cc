@@ -34,6 +34,7 @@ void PrintTo(const HistoryCase& row, std::ostream* out) { *out << row.name; }
 std::vector<HistoryCase> HistoryCases() {
   return {{"OnlyARestart", {"1 1"}, "", "", "", ""},
           {"TwoUpgrades", {"1 2", "2 2", "2 3", "3 3"}, "c", "c", "ab", "c"},
+          {"BackupsOnRequest", {"1 2", "2 2 backup", "2 2 backup"}, "a", "a", "", "a"},
           {"Rollback", {"1 2", "2 3", "3 2 undoes=b"}, "b", "a", "", "a"},
           {"FailedRollback", {"1 2", "2 3", "3 2 undoes=b aborted"}, "b", "b", "a", "b"},
           {"Revert", {"1 2", "2 3", "3 2 undoes=b", "2 3 undoes=b reverts=c"}, "b", "b", "a", "b"},
@@ -84,6 +85,7 @@ Rollout ParseRollout(const std::string& id, const std::string& description) {
   plan->from_version = "2." + from + ".0";
   plan->request.to_version = "2." + to + ".0";
   plan->request.repair = traits.contains("repair");
+  plan->request.backup_only = traits.contains("backup");
   plan->mixed_versions = traits.contains("mixed");
   plan->fingerprint["cluster uuid"] = traits["uuid"];
   plan->snapshot = traits.contains("external") || plan->request.repair ? "" : "drover-" + id;
@@ -375,6 +377,22 @@ TEST(RejectedReleaseTest, OnlyANewerReleaseSupersedesAStoppedCampaign) {
   other.phase = campaign::Phase::kStopped;
   draft.wanted.unattended = false;
   EXPECT_FALSE(Supersedes(parts, draft, other));
+}
+
+TEST(RequestedBackupsTest, OnlyANewerCompleteOneOfTheSameClusterReplacesOne) {
+  std::vector<Rollout> newest;
+  rollout::StoredBackups stored{.serving = true};
+  for (const char* description : {"1 1 backup uuid=lost", "1 2", "2 3", "3 3 backup", "3 3 backup",
+                                  "3 3 backup aborted", "3 3 backup paused"}) {
+    const std::string id = std::to_string(newest.size());
+    newest.insert(newest.begin(), ParseRollout(id, description));
+    stored.items.push_back({.rollout = id});
+  }
+  std::string expired;
+  for (const auto& verdict :
+       rollout::UpgradeHistory(newest).JudgeBackups(stored, {.keep = 1, .backup_only = true}))
+    expired += verdict.expired ? "x" : "-";
+  EXPECT_EQ(expired, "---x-x-");
 }
 
 }  // namespace

@@ -70,6 +70,29 @@ TEST(FullStopTest, GoesThroughWithEveryMemberDownAtOnce) {
   }
 }
 
+TEST(FullStopTest, ABackupStartsTheSameContainersDespiteAnEditedFile) {
+  PlanRequest request;
+  request.kind = Kind::kRestart;
+  request.strategy = Strategy::kFull;
+  request.backup_only = true;
+  World world = testing::HealthyWorld();
+  testing::Project(world, "h1").services.front().image = "opensearch:3";
+  Harness h(MakePlan(PlanId("7f3c9a1e"), request, testing::HealthySpec(), world, {}).value(),
+            world);
+  h.members["os-1"].file_image = "opensearch:3";
+  const auto before = h.members;
+  h.Ask(Request::kStart);
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_FALSE(h.snapshot);
+  EXPECT_THAT(h.settings, IsEmpty());
+  ExpectAllBefore(h, "StopService", "CopyVolume");
+  for (const auto& [name, member] : h.members) {
+    EXPECT_EQ(member.copied, testing::kOld) << name;
+    EXPECT_EQ(member.container->id, before.at(name).container->id) << name;
+  }
+}
+
 TEST(FullStopTest, EachPartIsDoneEverywhereBeforeTheNextBegins) {
   Harness h = Full();
   h.Ask(Request::kStart);

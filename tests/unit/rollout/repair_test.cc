@@ -53,6 +53,7 @@ class RepairTest : public ::testing::Test {
     plan.id = PlanId("0000beef");
     plan.spec = HealthySpec();
     plan.request.repair = true;
+    plan.request.restored = restored_;
     ProjectView project;
     project.images.emplace_back().reference = WithTag(kImage, target.version.ToString());
     for (const DiagnosedNode& node : Nodes()) {
@@ -70,6 +71,7 @@ class RepairTest : public ::testing::Test {
     return h;
   }
 
+  std::optional<BackupContents> restored_;
   World world_ = HealthyWorld(), healthy_;
   std::map<std::string, std::shared_ptr<NodeFacts>> facts_;
 };
@@ -82,6 +84,26 @@ TEST_F(RepairTest, TriesTheVersionOfTheDataFirstAndNeverAnOlderOne) {
   EXPECT_THAT(Targets(kWritten), ElementsAre(RepairTarget{newer}));
   facts_["h2"]->version = "";
   EXPECT_THAT(Targets(newer), IsEmpty());
+}
+
+TEST_F(RepairTest, ARestoreUndoesTheSettingsOfTheStopAndReportsWhatIsMissing) {
+  const std::string allocation = "cluster.routing.allocation.enable",
+                    rebalance = "cluster.routing.rebalance.enable";
+  restored_ = {.settings = {{allocation, std::nullopt}, {rebalance, "replicas"}},
+               .policies = {"daily"}};
+  restored_->inventory.sections[kIndexSection].objects["index lost"] = "";
+  restored_->inventory.documents[world_.cluster.indices.front().name] = 1'000'000'000;
+  Break({"h1", "h2", "h3"}, kOld);
+  Harness h = Begin();
+  h.settings = {{allocation, "primaries"}, {rebalance, "none"}};
+  h.policies_stopped = {"daily"};
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_EQ(h.settings, (std::map<std::string, std::string>{{rebalance, "replicas"}}));
+  EXPECT_THAT(h.policies_stopped, IsEmpty());
+  ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
+  EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("index lost"));
+  EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("of the 1000000000 documents"));
 }
 
 TEST_F(RepairTest, AFailedNodeGetsTheVersionOfItsOwnDataIfThatCanJoin) {

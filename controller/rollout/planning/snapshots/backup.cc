@@ -53,6 +53,7 @@ std::string Describe(const Plan& plan) {
 
 Backup ChooseBackup(const CheckInput& in) {
   if (in.request.adopt) return Backup::kSnapshot;  // the one that is there
+  if (in.request.backup_only) return Backup::kColdCopies;
   if (in.request.own_backup) return Backup::kElsewhere;
   if (HasEarlierSnapshot(in.request)) return Backup::kNone;
   const bool restart = in.request.kind == Kind::kRestart;

@@ -1,0 +1,51 @@
+#include "controller/rollout/repair/restored_backup.h"
+
+#include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/snapshots/restore.h"
+
+namespace drover::rollout {
+
+void RecordCleanupOfBackup(Engine& e) {
+  const std::optional<BackupContents>& backup = e.plan().request.restored;
+  if (!backup || !e.r().cleanup.settings().empty()) return;
+  for (const auto& [name, value] : backup->settings)
+    e.r().cleanup.Record({name, value, RollingValue(e, name), /*changed=*/true});
+  e.r().cleanup.RecordPolicies(backup->policies, /*stopped=*/true);
+}
+
+void CompareWithBackup(Engine& e, const World& world,
+                       const std::map<std::string, uint64_t>& documents) {
+  const std::optional<BackupContents>& backup = e.plan().request.restored;
+  if (!backup) return;
+  const Inventory now = TakeInventory(e.plan().spec, world);
+  std::vector<std::string> same, missing;
+  for (const auto& [name, section] : backup->inventory.sections) {
+    SectionChanges changes = CompareSection(name, backup->inventory, now);
+    // No restart keeps these.
+    std::erase_if(changes.missing,
+                  [](const std::string& one) { return one.starts_with("transient "); });
+    missing.insert(missing.end(), changes.missing.begin(), changes.missing.end());
+    if (!changes.error.empty()) {
+      e.r().outcome.push_back("not compared with the backup: " + name + ": " + changes.error);
+    } else if (!changes.changed.empty()) {
+      e.r().outcome.push_back("changed since the backup: " + Join(changes.changed));
+    } else if (changes.missing.empty()) {
+      same.push_back(name);
+    }
+  }
+  for (const auto& [index, count] : backup->inventory.documents) {
+    const auto found = documents.find(index);
+    if (found != documents.end() && found->second < count && IsUserIndex(index))
+      missing.push_back(std::to_string(count - found->second) + " of the " + std::to_string(count) +
+                        " documents of " + index);
+  }
+  if (!missing.empty()) {
+    e.r().stack.problems.push_back(
+        {"missing, unless clients deleted them just before the backup: " + Join(missing, 20)});
+  } else if (!backup->inventory.documents.empty()) {
+    same.emplace_back("documents");
+  }
+  if (!same.empty()) e.r().outcome.push_back("as in the backup: " + Join(same, same.size()));
+}
+
+}  // namespace drover::rollout
