@@ -21,6 +21,7 @@
 #include "agent/local/inspect.h"
 #include "agent/local/takeover.h"
 #include "agent/policy/policy_file.h"
+#include "agent/restic/serve.h"
 #include "agent/session/identity.h"
 #include "agent/session/join.h"
 #include "agent/session/session.h"
@@ -309,6 +310,8 @@ int PrintStatus(const Settings& settings) {
 }
 
 int Main(int argc, char** argv) {
+  // Not for people, so it is not in the help.
+  if (argc == 3 && std::string(argv[1]) == "restic") return restic::ServeRequest(argv[2]);
   Settings settings;
   JoinRequest join;
   ArgParser app("Run Compose operations on this Docker host for a Drover controller");

@@ -44,7 +44,7 @@ drover_room(drover_compose
     operations/operation_runner.cc
     operations/operation_validator.cc
     operations/restore_container.cc
-    operations/saved_container.cc
+    operations/saved_container.cc operations/saved_project.cc
     operations/signal_relay.cc
     operations/verb_copy.cc
     operations/verb_pull.cc

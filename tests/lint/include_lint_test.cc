@@ -65,6 +65,9 @@ const std::vector<Room> kRooms = {
     {"agent/local",
      {"common/base/", "common/health/", "agent/compose/", "agent/docker/", "agent/policy/",
       "nlohmann/"}},
+    {"agent/restic",
+     {"common/base/", "agent/compose/", "agent/docker/", "agent/local/", "agent/policy/",
+      "agent/volumes/", "nlohmann/"}},
     {"agent/journal", {"common/base/", "drover/agent/", "google/", "SQLiteCpp/", "sqlite3.h"}},
     {"agent/session", {"common/", "agent/", "drover/agent/", "google/", "grpc", "nlohmann/"}},
     // Only what holds data: no file, log, thread or clock (see kNotPure). Planning does not know

@@ -1,5 +1,6 @@
 #include "agent/compose/operations/image_holder.h"
 #include "agent/compose/operations/saved_container.h"
+#include "agent/compose/operations/saved_project.h"
 #include "agent/compose/operations/volume_operations.h"
 #include "agent/compose/operations/volume_order.h"
 #include "agent/compose/project/outcome.h"
@@ -89,6 +90,13 @@ StatusOr<v1::OperationEnd> VolumeOperations::Copy(const Job& job, const Prepared
     return saved;
   }
   if (!saved.ok()) LogWarning("compose", "the container was not saved: " + Message(saved));
+  if (copy->temporary) return Told(*copy);
+  // Only an upload needs it.
+  const auto config = parts_.catalog->Resolve(prepared.place, prepared.files, OptionsOf(job));
+  const Status project = config.ok()
+                             ? SaveProject(prepared.place, prepared.files, **config, copy->path)
+                             : config.status();
+  if (!project.ok()) LogWarning("compose", "the project was not saved: " + Message(project));
   return Told(*copy);
 }
 

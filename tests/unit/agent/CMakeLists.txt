@@ -1,4 +1,4 @@
-foreach(room process docker registry volumes compose policy journal session local)
+foreach(room process docker registry volumes compose policy journal session local restic)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt)
     add_subdirectory(${room})
   endif()

@@ -1,0 +1,158 @@
+#include "agent/restic/repository.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <set>
+
+#include "agent/volumes/descriptor.h"
+#include "common/base/words.h"
+
+namespace drover::agent::restic {
+namespace {
+
+using nlohmann::json;
+
+constexpr size_t kQuotedLines = 4, kLongestQuote = 400, kShortId = 8;
+// restic itself retries for up to 15 minutes, and ssh can wait forever.
+constexpr Millis kAnswerLimit{180'000};
+
+std::vector<char*> WordPointers(std::vector<std::string>& words) {
+  std::vector<char*> pointers(words.size() + 1);
+  std::ranges::transform(words, pointers.begin(), [](std::string& word) { return word.data(); });
+  return pointers;
+}
+
+pid_t StartRestic(std::vector<std::string> arguments,
+                  const std::map<std::string, std::string>& variables, const std::string& directory,
+                  int output) {
+  std::vector<std::string> environment;
+  environment.reserve(variables.size());
+  for (const auto& [name, value] : variables) environment.emplace_back(name + "=").append(value);
+  const std::vector<char*> argv = WordPointers(arguments), envp = WordPointers(environment);
+  const pid_t pid = ::fork();
+  if (pid != 0) return pid;
+  // On SIGINT, restic removes its lock.
+  ::prctl(PR_SET_PDEATHSIG, SIGINT);
+  std::signal(SIGINT, SIG_DFL);
+  ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+  ::dup2(output, STDOUT_FILENO);
+  ::dup2(output, STDERR_FILENO);
+  if (::chdir(directory.c_str()) == 0) ::execve(argv[0], argv.data(), envp.data());
+  ::_exit(127);
+}
+
+// Returns the wait status. An ssh that restic has started may keep the pipe open for longer.
+int ReadUntilExit(pid_t pid, int output, bool is_limited,
+                  const std::function<void(const std::string&)>& on_line) {
+  const auto deadline = std::chrono::steady_clock::now() + kAnswerLimit;
+  std::array<char, 4096> buffer{};
+  std::string line;
+  int status = -1;
+  for (bool runs = true;;) {
+    runs = runs && ::waitpid(pid, &status, WNOHANG) == 0;
+    if (runs && is_limited && std::chrono::steady_clock::now() > deadline) {
+      on_line("no answer within " + FormatDuration(kAnswerLimit));
+      ::kill(pid, SIGKILL);
+    }
+    pollfd readable{output, POLLIN, 0};
+    const ssize_t count =
+        ::poll(&readable, 1, runs ? 50 : 0) > 0 ? ::read(output, buffer.data(), buffer.size()) : 0;
+    if (count <= 0 && !runs) break;
+    for (const char c :
+         std::string_view(buffer.data(), static_cast<size_t>(std::max<ssize_t>(count, 0)))) {
+      c == '\n' || c == '\r' ? on_line(std::exchange(line, "")) : line.push_back(c);
+    }
+  }
+  on_line(line);
+  return status;
+}
+
+std::string TagValue(const json& snapshot, const std::string& prefix) {
+  for (const std::string tag : snapshot.value("tags", json::array())) {
+    if (tag.starts_with(prefix)) return tag.substr(prefix.size());
+  }
+  return "";
+}
+
+}  // namespace
+
+Status Repository::Run(std::vector<std::string> arguments, const std::string& directory,
+                       const OnMessage& on_message) const {
+  const std::string command = arguments.front();
+  arguments.insert(arguments.begin(), {program_, "--json"});
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return FileFailure("a pipe", "created");
+  const Descriptor output(ends[0]), input(ends[1]);
+  // restic keeps the pipe readable itself, so that its last words do not raise SIGPIPE.
+  ::fcntl(output.get(), F_SETFD, 0);
+  const pid_t pid = StartRestic(arguments, variables_, directory, input.get());
+  if (pid < 0) return FileFailure(program_, "started");
+  std::vector<std::string> said;  // the first lines, and the last
+  const auto on_line = [&](std::string line) {
+    const json message = json::parse(line, nullptr, /*allow_exceptions=*/false);
+    if (message.contains("message")) {
+      line = message.at("message");
+    } else if (message.is_structured() && !message.contains("error")) {
+      if (on_message) on_message(message);
+      return;
+    }
+    // The lines of a stack trace have no space.
+    if (line.find(' ') == std::string::npos || std::ranges::count(said, line) > 0) return;
+    if (!said.empty() && line.find("retrying after") != std::string::npos) return;
+    if (said.size() == kQuotedLines) said.pop_back();
+    said.push_back(line.substr(0, line.find(' ', kLongestQuote)));
+  };
+  const int status =
+      ReadUntilExit(pid, output.get(), command != "backup" && command != "restore", on_line);
+  if (status == 0) return OkStatus();
+  said.insert(said.begin(),
+              "restic " + command +
+                  (WIFSIGNALED(status) ? " was killed by signal " + std::to_string(WTERMSIG(status))
+                                       : " exited with " + std::to_string(WEXITSTATUS(status))));
+  return Unavailable(Joined(said, "\n  "));
+}
+
+StatusOr<std::vector<Snapshot>> Repository::List(bool lock) const {
+  std::vector<Snapshot> all;
+  const auto add = [&all](const json& list) {
+    if (!list.is_array()) return;
+    for (const json& one : list) {
+      all.push_back({one.value("id", "").substr(0, kShortId), one.value("hostname", ""),
+                     TagValue(one, "project="), TagValue(one, "cluster="),
+                     ParseTime(one.value("time", "")).value_or(Time())});
+    }
+  };
+  DROVER_RETURN_IF_ERROR(
+      Run({"snapshots", "--tag=drover", lock ? "--no-lock=false" : "--no-lock"}, "/", add));
+  std::ranges::stable_sort(all, std::greater(), &Snapshot::time);
+  return all;
+}
+
+StatusOr<Snapshot> ChooseSnapshot(std::vector<Snapshot> all, const std::string& id,
+                                  const std::string& project) {
+  if (all.empty()) return NotFound("the repository has no backup by Drover; check its location");
+  const auto named = std::ranges::find(all, id.substr(0, kShortId), &Snapshot::id);
+  if (named != all.end()) return *named;
+  if (id.empty() && std::ranges::count(all, project, &Snapshot::project) > 0)
+    std::erase_if(all, [&project](const Snapshot& one) { return one.project != project; });
+  std::set<std::string> clusters;
+  std::string list;
+  for (const Snapshot& one : all) {
+    if (!clusters.insert(one.project + "/" + one.cluster_uuid).second) continue;
+    list += "\n  --snapshot " + one.id + "   (project " + one.project + " on " + one.host + ", " +
+            FormatTime(one.time) + ")";
+  }
+  if (id.empty() && clusters.size() == 1) return all.front();
+  return InvalidArgument((id.empty() ? "the repository has backups of several clusters"
+                                     : "the repository has no backup " + id) +
+                         ". Choose one; this is the newest of each cluster:" + list);
+}
+
+}  // namespace drover::agent::restic

@@ -1,0 +1,49 @@
+// A restic repository, through the host's restic.
+#ifndef DROVER_AGENT_RESTIC_REPOSITORY_H_
+#define DROVER_AGENT_RESTIC_REPOSITORY_H_
+
+#include <functional>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "common/base/status.h"
+#include "common/base/time.h"
+
+namespace drover::agent::restic {
+
+// One that Drover has uploaded.
+struct Snapshot {
+  std::string id, host, project, cluster_uuid;
+  Time time;  // of the stop, in whole seconds
+};
+
+// The newest, or the one with this `id`. If they are of several clusters, `project` has to single
+// one out. `all` has the newest first.
+StatusOr<Snapshot> ChooseSnapshot(std::vector<Snapshot> all, const std::string& id,
+                                  const std::string& project);
+
+class Repository {
+ public:
+  using OnMessage = std::function<void(const nlohmann::json&)>;
+
+  // `variables` are restic's whole environment, and name the repository and its password.
+  Repository(std::string program, std::map<std::string, std::string> variables)
+      : program_(std::move(program)), variables_(std::move(variables)) {}
+
+  // Runs `restic --json` in `directory`. It can use the terminal, and ends with this process.
+  [[nodiscard]] Status Run(std::vector<std::string> arguments, const std::string& directory = "/",
+                           const OnMessage& on_message = nullptr) const;
+
+  // Newest first. A lock shows that the repository can be written.
+  [[nodiscard]] StatusOr<std::vector<Snapshot>> List(bool lock) const;
+
+ private:
+  std::string program_;
+  std::map<std::string, std::string> variables_;
+};
+
+}  // namespace drover::agent::restic
+
+#endif  // DROVER_AGENT_RESTIC_REPOSITORY_H_

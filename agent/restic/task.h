@@ -1,0 +1,39 @@
+// `drover-agent restic`: the part of `drover backup` and `drover restore` that handles files. See
+// docs/adr/2026-12-29-backups-elsewhere-by-restic.md for the layout of a snapshot.
+#ifndef DROVER_AGENT_RESTIC_TASK_H_
+#define DROVER_AGENT_RESTIC_TASK_H_
+
+#include <filesystem>
+#include <nlohmann/json.hpp>
+#include <string>
+
+#include "agent/docker/engine.h"
+#include "agent/restic/repository.h"
+
+namespace drover::agent::restic {
+
+namespace fs = std::filesystem;
+
+// In this module, errors of std::filesystem and of JSON are exceptions, which ServeRequest catches.
+struct Task {
+  nlohmann::json request;
+  Repository repository;
+  Engine* engine = nullptr;
+  std::string agent_files;  // the directory with the agent's backups and retained data
+  std::string policy;       // the path of the owner's host policy; empty if there is none
+  std::string scratch;      // an empty directory for this task alone
+};
+
+// Prints one line of the answer.
+void Emit(const std::string& kind, const nlohmann::json& value);
+
+// Copies a file or a symbolic link with its owner and mode, or creates such a directory.
+Status CopyOwned(const fs::path& from, const fs::path& to);
+
+StatusOr<nlohmann::json> Upload(const Task& task);
+// Only describes it, unless the request has that description as `confirmed`.
+StatusOr<nlohmann::json> Restore(const Task& task);
+
+}  // namespace drover::agent::restic
+
+#endif  // DROVER_AGENT_RESTIC_TASK_H_
