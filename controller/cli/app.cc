@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 
+#include "controller/cli/backup/backup.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/completion.h"
 #include "controller/cli/examples.h"
@@ -93,6 +94,8 @@ void AddCommands(ArgParser& app, Command& selected) {
   AddPlans(app, selected);
   AddRollBack(app, selected);
   AddRepair(app, selected);
+  AddBackup(app, selected);
+  AddBackupRestore(app, selected);
   AddIndexes(app, selected);
   AddRollouts(app, selected);
   AddSnapshots(app, selected);

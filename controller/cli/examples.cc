@@ -37,6 +37,8 @@ constexpr const char* kExamples[] = {
     "drover cluster adopt search",
     "drover plan search --to 2.19.1 -o plan.json",
     "drover apply plan.json",
+    "drover backup . --restic-repository sftp:nas:/search --restic-password-file key",
+    "drover restore . --restic-repository sftp:nas:/search --restic-password-file key",
     "drover restart search --members os-2",
     "drover rollback search",
     "drover repair search --plan",

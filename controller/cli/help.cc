@@ -21,7 +21,8 @@ void GroupOptions(ArgParser& app) {
   PutUnder(kSingleHost, app, {"--local", "--user", "--password-file"});
   for (const char* name : {"plan", "upgrade", "restart", "rollback", "repair", "status"}) {
     ArgParser& command = *app.get_subcommand(name);
-    PutUnder(kSingleHost, command, {"--cluster", "--cluster-file"});
+    PutUnder(kSingleHost, command,
+             {"--cluster", "--cluster-file", "--restic-repository", "--restic-password-file"});
     PutUnder(kFleet, command, {"--outside-window", "--wait-for-window", "--selector", "--all"});
     PutUnder("Campaign options", command,
              {"--waves", "--soak", "--at-once", "--max-failed", "--max-unreachable", "--ask"});

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Follows docs/how-to/new-host.md: one host is lost, and its data returns on another. Usage: new_host_test.py BIN [TEST...]"""
 
-import json
 import re
 import shlex
 import shutil
@@ -10,9 +9,10 @@ import unittest
 from unittest import mock
 
 from drover_lab import check, hosts, images, settings, terminal
-from drover_lab.rest import Cluster
-from drover_lab.shell import exclusive, write_file
-from single_host_test import BIN, HOST, NEW, OLD, UPGRADE, SingleHostCase
+from drover_lab.distribution import ADMIN_PASSWORD, CERTIFICATES, REPOSITORY, ensure
+from drover_lab.rest import Access, Cluster
+from drover_lab.shell import exclusive, wait_until, write_file
+from single_host_test import BIN, HOST, OLD, SingleHostCase
 
 GUIDE = (settings.SOURCE.parents[1] / "docs/how-to/new-host.md").read_text()
 # h2 has only docker-compose 1.29.
@@ -37,7 +37,7 @@ FUNCTIONS = f"""sudo() {{ "$@"; }}
 drover() {{
   case "$*" in
     restart*) set -- "$@" --yes --accept-downtime ;;
-    repair* | *"snapshot restore"*) set -- "$@" --yes ;;
+    *"snapshot restore"*) set -- "$@" --yes ;;
   esac
   {shlex.quote(str(BIN / "drover"))} "$@"
 }}
@@ -49,6 +49,7 @@ class LongNewHostTest(SingleHostCase):
         shutil.rmtree(BACKUP, ignore_errors=True)
         BACKUP.mkdir(parents=True)
         self.addCleanup(shutil.rmtree, BACKUP)
+        write_file(BACKUP / "opensearch-password", ADMIN_PASSWORD)
         self.set_up_host(HOST, PROJECT)
         self.shell(*self.compose, "up", "-d")
         self.seed()
@@ -73,7 +74,7 @@ class LongNewHostTest(SingleHostCase):
 
     def follow(self, block, values=None):
         [script] = re.findall(rf"<!-- new-host: {block} -->\n *```\n(.*?)```", GUIDE, re.DOTALL)
-        for placeholder, value in ({"/mnt/backup": BACKUP} | (values or {})).items():
+        for placeholder, value in ({"/mnt/backup": BACKUP, "/root": BACKUP} | (values or {})).items():
             script = script.replace(placeholder, str(value))
         done = terminal.execute(self.host, ["/bin/sh", "-ec", FUNCTIONS + script], self.directory, self.variables | {"OS": self.address})
         output = self.expect(done, 0)
@@ -85,6 +86,16 @@ class LongNewHostTest(SingleHostCase):
         for key, item in re.findall(r"^(environment|volumes):\n  (- .*)$", GUIDE, re.MULTILINE):
             project = project.replace(f"    {key}:\n", f"    {key}:\n      {item.replace('/mnt/backup', str(BACKUP))}\n")
         write_file(self.file, project)
+
+    def start_and_register_secured(self):
+        self.shell(*self.compose, "up", "-d")
+        wait_until("the demo installer", lambda: "### Success" in self.shell(*self.compose, "logs"), 600, every=2)
+        for source, name in CERTIFICATES.items():
+            self.shell(*self.compose, "cp", f"opensearch:/usr/share/opensearch/config/{source}", str(BACKUP / name))
+        self.address = self.address.replace("http:", "https:")
+        self.client = Cluster([self.address], Access(str(BACKUP / "ca.pem"), "admin", ADMIN_PASSWORD, check_hostname=False))
+        self.await_cluster()
+        self.follow("register", {"curl": f"curl -k -u 'admin:{ADMIN_PASSWORD}'"})
 
     def assert_restored(self):
         self.assert_cluster(OLD)
@@ -105,16 +116,22 @@ class LongNewHostTest(SingleHostCase):
         self.assert_restored()
         self.follow("snapshot")
 
-    def test_a_volume_backup_from_before_the_last_upgrade(self):
-        self.expect(self.drover(*UPGRADE), 0)
-        [copy] = [one for one in json.loads(self.drover("--local", "leftovers", "-o", "json").stdout)["leftovers"] if "COPY" in one["kind"]]
-        place = f"single-host/opensearch/{copy['name']}"
-        self.follow("export", {"/var/lib/drover-local": self.state, "PROJECT/SERVICE/NAME": place})
+    def test_a_snapshot_of_a_secured_cluster(self):
+        self.add_repository_directory()
+        self.file.write_text(self.file.read_text().replace(images.reference(OLD), images.reference(OLD, REPOSITORY)).replace(
+            "environment:\n", f"environment:\n      - OPENSEARCH_INITIAL_ADMIN_PASSWORD={ADMIN_PASSWORD}\n"))
+        self.shell("install", "-d", "-o", "1000", str(BACKUP / "snapshots"))
+        self.start_and_register_secured()
+        self.follow("snapshot")
+        [snapshot] = [one["snapshot"] for one in self.call("GET", "/_snapshot/backups/_all")["snapshots"]]
 
         self.move_to_new_host()
-        self.assertIn(NEW, self.file.read_text())
-        self.assertIn(f"last written by {OLD}", self.follow("import", {"VOLUME": "single-host_data"}))
-        self.follow("settings")
+        self.start_and_register_secured()
+        file = self.state / "clusters/search.yaml"
+        [line] = re.findall(r"tls: .*", GUIDE.replace("/root", str(BACKUP)))
+        file.write_text(re.sub(r"tls: .*", line, file.read_text()))
+        self.expect(self.drover("--local", "cluster", "apply", str(file)), 0)
+        self.follow("restore", {"SNAPSHOT": snapshot})
         self.assert_restored()
 
 
@@ -124,5 +141,6 @@ if __name__ == "__main__":
         sys.exit(77)
     with exclusive():
         hosts.bring_up(3, "h2")
-        images.ensure([OLD, NEW])
+        images.ensure([OLD])
+        ensure([OLD])
     unittest.main()

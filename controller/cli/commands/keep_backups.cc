@@ -47,6 +47,7 @@ class BackupRemoval {
       : session_(session), unattended_(args.unattended) {
     request_.set_cluster(cluster);
     request_.set_keep(args.keep_backups);
+    request_.set_backup_only(args.backup_only);
     request_.set_below_watermark(args.unattended);
     if (const auto age = ParseDuration(args.max_backup_age))
       request_.mutable_max_age()->set_seconds(age->count() / 1000);

@@ -4,6 +4,8 @@
 
 #include "common/base/files.h"
 #include "common/base/version_range.h"
+#include "controller/cli/backup/backup.h"
+#include "controller/cli/backup/restic.h"
 #include "controller/cli/commands/campaign.h"
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/commands.h"
@@ -88,7 +90,9 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
   if (!session.Confirm("\n" + (session.is_short() && !is_way ? "Start" : what) + " now?",
                        args.yes)) {
     session.Say("not started: nothing was changed; to start it later: " +
-                (is_way ? UpgradeCommand(args) : "drover apply " + plan.id()));
+                (args.backup_only || args.restic.given() ? "run the same command again"
+                 : is_way                                ? UpgradeCommand(args)
+                                                         : "drover apply " + plan.id()));
     return Exit::kError;
   }
   return std::nullopt;
@@ -196,12 +200,16 @@ Exit Roll(Session& session, const SeveralArgs& args) {
       args.kind == v1::ROLLOUT_KIND_RESTART ? "drover restart" : "drover upgrade";
   const Status which = CheckWhich(args, command);
   if (!which.ok()) return session.Fail(which);
+  if (const Status usable = CheckUpload(session, args); !usable.ok())
+    return args.unattended ? ReportFailures(session, {{Exit::kError, Message(usable)}})
+                           : session.Fail(usable);
   if (args.unattended && (args.wave.empty() || !args.choice.empty()))
     return UpgradeUnattended(session, args);
   if (!args.choice.empty()) return KeepNewestBackups(session, args, StartCampaign(session, args));
   if (args.wave.empty()) {
+    const Exit exit = StartAndUpgrade(session, args);
     return KeepNewestBackups(session, local::WithDefaults(session, args),
-                             StartAndUpgrade(session, args));
+                             WithUpload(session, exit, UploadAfterUpgrade(session, args, exit)));
   }
   return session.Fail(
       "wave options apply to several clusters: use --selector env=prod or --all instead of " +
@@ -381,6 +389,7 @@ void AddPlans(ArgParser& app, Command& selected) {
       });
   AddStart(sub, *several);
   AddUnattended(sub, *several);
+  AddResticOptions(sub, several->restic);
   OnRun(sub, selected, several, &Roll);
   Declare(sub, selected,
           {.path = local::PathUse::kProject,

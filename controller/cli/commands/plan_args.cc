@@ -47,6 +47,7 @@ v1::CreatePlanRequest RequestOf(const PlanArgs& args) {
     request.set_strategy(args.strategy == "full" ? v1::STRATEGY_FULL : v1::STRATEGY_ROLLING);
   }
   request.set_leave_failed(args.leave_failed);
+  request.set_backup_only(args.backup_only);
   request.set_unattended(args.unattended);
   if (const std::optional<Millis> time = ParseDuration(args.min_healthy_time)) {
     request.mutable_min_healthy_time()->set_seconds(time->count() / 1000);
@@ -87,7 +88,7 @@ Status CheckCommand(const PlanArgs& args) {
     return InvalidArgument("'" + version +
                            "' is not a version: expected three numbers such as 2.19.1");
   }
-  if (args.kind == v1::ROLLOUT_KIND_RESTART && args.strategy == "full") {
+  if (args.kind == v1::ROLLOUT_KIND_RESTART && args.strategy == "full" && !args.backup_only) {
     return InvalidArgument("a restart is always rolling: --strategy full applies only to upgrades");
   }
   return OkStatus();

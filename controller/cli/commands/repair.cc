@@ -28,8 +28,7 @@ View ExplanationView(const Session& session) {
 }
 
 grpc::Status AskForRepair(Session& session, const PlanArgs& args, bool diagnose_only,
-                          v1::PlanRepairResponse& response) {
-  v1::PlanRepairRequest request;
+                          v1::PlanRepairResponse& response, v1::PlanRepairRequest request = {}) {
   request.set_cluster(local::ClusterNamed(session.local(), args.cluster));
   request.set_diagnose_only(diagnose_only);
   if (!IsVersionRange(args.to) && args.image.empty()) request.set_to_version(args.to);
@@ -175,6 +174,23 @@ Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<E
   exit = next();
   session.Explain(RenderAdvice(response.afterwards(), ExplanationView(session)));
   return exit;
+}
+
+Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::BackupContents& backup) {
+  if (const auto open = local::OpenRepair(session)) return ContinueRepair(session, args, *open);
+  session.Say("Trying whether the nodes start, on a copy of the metadata…", Tone::kDim);
+  v1::PlanRepairRequest request;
+  *request.mutable_restored() = backup;
+  v1::PlanRepairResponse response;
+  const grpc::Status status = AskForRepair(session, args, false, response, request);
+  if (status.ok()) session.Explain(RenderRepair(response, ExplanationView(session)));
+  if (response.has_plan() && !IsBlocked(response.plan()))
+    return StartRepair(session, args, response.plan());
+  if (!status.ok()) session.Fail(status);
+  session.Say(
+      "The data is restored, but Drover has not started the nodes. After a fix, run the same "
+      "command again: it also restores the cluster settings.");
+  return Exit::kFailed;
 }
 
 void AddRepair(ArgParser& app, Command& selected) {

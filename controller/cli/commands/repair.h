@@ -11,6 +11,9 @@ namespace drover::cli {
 // Repairs the nodes that are down. Once they serve, `next` is called, and gives the result.
 Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<Exit()>& next);
 
+// Starts nodes whose data was just restored from this backup.
+Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::BackupContents& backup);
+
 }  // namespace drover::cli
 
 #endif  // DROVER_CONTROLLER_CLI_COMMANDS_REPAIR_H_

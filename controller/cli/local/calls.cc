@@ -57,6 +57,8 @@ StatusOr<std::vector<OpenWork>> ListOpenWork(Connection& connection) {
         {one.id(), one.cluster(), one.kind(), one.to_version(), false, one.has_changed()});
     work.back().from_version = one.from_version();
     work.back().is_repair = one.repair();
+    work.back().is_backup = one.backup_only();
+    work.back().is_restore = one.restores_backup();
     if (one.state() == v1::ROLLOUT_STATE_PAUSED) work.back().paused_at = one.sequence();
     work.back().paused_by_failure =
         one.pause_cause() == v1::PAUSE_CAUSE_FAILURE && one.holds_size() <= 1;

@@ -62,7 +62,7 @@ class Invocation {
     return "";
   }
 
-  bool UsesHistory() const { return needs_.path == PathUse::kHistory; }
+  bool UsesHistory() const { return needs_.path == PathUse::kHistory || Has("--upload-only"); }
   // A timer must not start a project that its owner has stopped.
   bool StartsNodes(const Inspection& inspection) const {
     const bool is_scheduled =
@@ -110,7 +110,8 @@ Status CheckUsage(const GlobalOptions& options, const Invocation& command) {
         "this command takes no path; use --local and the cluster's "
         "name, which drover --local cluster ls shows");
   }
-  if (!options.password_file.empty() && options.password_file != "-" &&
+  // A restore may write the file, such as .env.
+  if (!command.needs().before && !options.password_file.empty() && options.password_file != "-" &&
       ::access(options.password_file.c_str(), F_OK) != 0) {
     return NotFound("the password file " + options.password_file + " does not exist");
   }
@@ -143,6 +144,8 @@ Status CheckNotInFleet(const Environment& env, const Invocation& command) {
     instead = "run: drover " + command.Words() + " CLUSTER" +
               (command.Has("--to") ? " --to " + command.Value("--to") : "");
   }
+  if (command.needs().in_fleet != nullptr)
+    instead = std::string("run: ") + command.needs().in_fleet;
   return FailedPrecondition("this host belongs to a fleet, as " + field("host_name") +
                             " of the controller at " + field("controller") + " (" +
                             FleetIdentityPath(env) + "). On that controller's machine, " + instead);
@@ -272,6 +275,10 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
                           Mode& mode, const std::function<Exit(Session&)>& run, bool* is_down) {
   const std::string path = command.Path();
   DROVER_ASSIGN_OR_RETURN(const ProcessVariables variables, ChildVariables(env, mode.state));
+  if (command.needs().before) {
+    Session offline(env, options, nullptr, &mode);
+    if (const std::optional<Exit> exit = command.needs().before(offline)) return *exit;
+  }
   DROVER_ASSIGN_OR_RETURN(const Inspection inspection,
                           CheckHost(env, options, mode.state, variables, command, is_down));
   DROVER_ASSIGN_OR_RETURN(const FileLock client, RegisterClient(mode.state));
@@ -313,7 +320,9 @@ void AddPathOptions(ArgParser& command, GlobalOptions& options, const NeedsByCom
   const PathUse use = NeedsOf(&command, needs).path;
   if (use == PathUse::kNone) return;
   command.get_option("name")->description(
-      "Cluster name, or the path of a Compose project on this host, such as .");
+      NeedsOf(&command, needs).in_fleet != nullptr
+          ? "Directory of a Compose project on this host, such as ."
+          : "Cluster name, or the path of a Compose project on this host, such as .");
   ArgOption* const cluster =
       command
           .add_option("--cluster", options.cluster,
@@ -350,6 +359,10 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
     return plain.Fail("--cluster and --cluster-file need the path of a project, such as .");
   }
   if (command.Path().empty() && !options.local) {
+    if (const char* instead = command.needs().in_fleet)
+      return plain.Fail(
+          "this command needs the path of a project on this host, such as . In a fleet, run: " +
+          std::string(instead));
     if (options.user.empty() && options.password_file.empty()) return std::nullopt;
     return plain.Fail(
         "--user and --password-file need a path or --local; in a fleet, set auth in "

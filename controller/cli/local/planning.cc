@@ -96,6 +96,7 @@ std::optional<Exit> ReportFinishedUpgrade(Session& session, const PlanArgs& args
 }  // namespace
 
 bool IsSameRequest(const OpenWork& open, const PlanArgs& args, bool from_files) {
+  if (open.is_backup != args.backup_only) return false;
   // From the files, an upgrade to the running version is a restart.
   // So is one to another image of that version.
   const bool new_image =
@@ -118,6 +119,7 @@ PlanArgs WithDefaults(Session& session, PlanArgs args) {
   if (mode == nullptr || mode->cluster.empty() || args.adopt) return args;
   args.cluster = mode->cluster;
   args.accept_downtime = true;
+  if (args.restic.given()) args.strategy = "full";
   if (args.kind == v1::ROLLOUT_KIND_UPGRADE && !mode->strategy_given && !mode->can_snapshot &&
       args.own_backup.empty()) {
     args.strategy = "full";
@@ -135,7 +137,8 @@ std::optional<Exit> Attach(Session& session, const PlanArgs& args) {
     // Another image can have the same version.
     return args.image.empty() && !from_files ? ReportFinishedUpgrade(session, args) : std::nullopt;
   }
-  const std::string what = KindWord(open->kind) + " " + open->id + " of " + args.cluster +
+  const std::string what = (open->is_backup ? "backup" : KindWord(open->kind)) + " " + open->id +
+                           " of " + args.cluster +
                            (open->to_version.empty() ? "" : " to " + open->to_version);
   if (!IsSameRequest(*open, args, from_files)) {
     session.Fail("refused: " + what +

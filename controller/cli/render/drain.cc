@@ -42,6 +42,8 @@ std::string DescribeDrain(const v1::Drain& drain, const View& view) {
 }
 
 std::string KindOf(const v1::Rollout& rollout) {
+  if (rollout.backup_only()) return "backup";
+  if (rollout.restores_backup()) return "restore";
   if (rollout.repair()) return "repair";
   if (!rollout.has_drain()) return KindWord(rollout.kind());
   const v1::Drain& drain = rollout.drain();

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 
+#include "controller/cli/backup/backup.h"
 #include "controller/cli/commands/keep_backups.h"
 #include "controller/cli/commands/plan.h"
 #include "controller/cli/local/calls.h"
@@ -203,6 +204,8 @@ Exit UpgradeUnattended(Session& session, const SeveralArgs& given) {
     unhealthy.erase(unhealthy.begin());
   }
   failures.insert(failures.end(), unhealthy.begin(), unhealthy.end());
+  if (const Status upload = UploadAfterUpgrade(session, args, upgraded); !upload.ok())
+    failures.push_back({Exit::kProblems, Message(upload)});
   if (KeepNewestBackups(session, args, Exit::kOk) != Exit::kOk)
     failures.push_back({Exit::kError, "old backups could not be removed; next: drover leftovers"});
   if (!failures.empty()) return ReportFailures(session, failures);

@@ -59,7 +59,8 @@ std::string SuccessInWords(const v1::Rollout& rollout, bool without_pause) {
                      : rollout.kind() == v1::ROLLOUT_KIND_UPGRADE  ? "Upgraded to " + version
                      : rollout.members().empty() && !rollout.companions().empty()
                          ? "Upgraded the other services to " + version
-                         : "Restarted";
+                     : rollout.backup_only() ? "Backed up"
+                                             : "Restarted";
   text += rollout.problems().empty() ? "." : ", but not everything works.";
   if (const std::optional<Millis> down = DowntimeOf(rollout); down && without_pause) {
     text += " Search was down for " + Brief(std::chrono::ceil<std::chrono::seconds>(*down)) + ".";

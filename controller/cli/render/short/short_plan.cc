@@ -24,6 +24,7 @@ constexpr Millis kLongRollout{120'000};
 std::string PlanTitle(const v1::Plan& plan) {
   if (plan.members().empty() && !plan.companions().empty() && plan.undoes().empty())
     return "Upgrade the companions of " + Sanitize(plan.cluster());
+  if (plan.backup_only()) return "Back up " + Sanitize(plan.cluster());
   const std::string verb = plan.repair()                              ? "Repair "
                            : !plan.reverts().empty()                  ? "Revert the rollback of "
                            : plan.kind() == v1::ROLLOUT_KIND_ROLLBACK ? "Roll back "
@@ -91,6 +92,7 @@ std::string NewImages(const v1::Plan& plan) {
 }
 
 std::string BackupInWords(const v1::Plan& plan) {
+  if (plan.backup_only()) return "the data volume; then the same containers start again";
   std::vector<std::string> parts;
   if (!plan.own_backup().empty()) parts.push_back(plan.own_backup() + ", which you restore");
   if (!plan.snapshot().empty()) parts.push_back("a snapshot in repository " + plan.repository());
@@ -133,6 +135,9 @@ void AppendWhatChanges(Lines& out, const v1::Plan& plan, const std::vector<std::
   }
   view.in_fleet ? row("Impact", ImpactInWords(plan))
                 : row("Downtime", DowntimeInWords(plan, neighbors));
+  if (plan.backup_only())
+    row("", "about " + Brief(ToMillis(plan.expected())) +
+                "; only snapshots need none: drover snapshot setup " + plan.cluster());
   if (plan.has_min_healthy_time()) row("Watch", WatchInWords(plan));
   for (const std::string& line : plan.no_return()) row("Warning", line, Tone::kWarn);
   if (const Millis expected = ToMillis(plan.expected()); expected >= kLongRollout) {

@@ -1,0 +1,30 @@
+// The restic options, and the calls to `drover-agent restic`.
+#ifndef DROVER_CONTROLLER_CLI_BACKUP_RESTIC_H_
+#define DROVER_CONTROLLER_CLI_BACKUP_RESTIC_H_
+
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+
+#include "common/base/local_state.h"
+#include "controller/cli/commands/plan_args.h"
+
+namespace drover::cli {
+
+void AddResticOptions(ArgParser* sub, ResticArgs& args);
+
+// By an option, or by restic's own variables.
+bool NamesRepository(const Environment& env, const ResticArgs& args);
+
+// Hides the password of the URL `repository` wherever `text` has it.
+std::string WithoutUrlPassword(std::string text, const std::string& repository);
+
+// Held while a backup of the project is taken, uploaded or restored.
+StatusOr<FileLock> LockBackups(const LocalState& state, const std::string& project);
+
+// Runs the `step` of the request in the directory named `scratch`, and shows its progress.
+StatusOr<nlohmann::json> CallRestic(Session& session, const ResticArgs& args,
+                                    const std::string& scratch, nlohmann::json request);
+
+}  // namespace drover::cli
+
+#endif  // DROVER_CONTROLLER_CLI_BACKUP_RESTIC_H_
