@@ -17,6 +17,7 @@
 #include <string>
 
 #include "agent/compose/make_host_verbs.h"
+#include "agent/compose/move/move_command.h"
 #include "agent/journal/journal.h"
 #include "agent/local/inspect.h"
 #include "agent/local/takeover.h"
@@ -216,11 +217,21 @@ int RunProbe(const std::string& address, const std::string& ca_digest) {
   return status.ok() ? 0 : Fail(status, JoinExitCode(status));
 }
 
-int RunInspect(const std::optional<std::string>& path, const Settings& settings) {
-  const auto report = path ? InspectDirectory(*path) : InspectWithEnrollment(settings);
+int Print(const StatusOr<std::string>& report) {
   if (!report.ok()) return Fail(report.status(), kError);
   std::cout << *report;
   return 0;
+}
+
+ArgParser* AddMoveData(ArgParser& app, MoveCommand& move) {
+  ArgParser* command = app.add_subcommand(
+      "move-data", "Move the data of nodes to named volumes, or mount unused volumes");
+  command->add_option("nodes", move.nodes, "PROJECT/SERVICE, or PROJECT/SERVICE=VOLUME")
+      ->required();
+  command->add_option("--confirm", move.confirm, "ID of the plan to run; default: only show it");
+  command->add_flag("--json", move.json, "Show the plan as JSON");
+  command->footer("Example:\n  drover-agent move-data search/opensearch");
+  return command;
 }
 
 int RunCheckPolicy(const std::string& path) {
@@ -361,6 +372,10 @@ int Main(int argc, char** argv) {
       "inspect", "Print, as JSON, what a policy must allow for the Compose project at a path");
   inspect_command->add_option("path", project_path, "Directory or Compose file; default: all");
   inspect_command->footer("Example:\n  drover-agent inspect /srv/search");
+  bool with_passwords = false;
+  inspect_command->add_flag("--passwords", with_passwords, "Add the initial admin passwords");
+  MoveCommand move;
+  const ArgParser* move_command = AddMoveData(app, move);
   std::string ca_digest;
   ArgParser* probe_command =
       app.add_subcommand("probe", "Check that this host reaches a controller, without joining");
@@ -375,7 +390,11 @@ int Main(int argc, char** argv) {
   if (const auto status = app.ParseOrExplain(argc, argv, kRefused)) return *status;
   UseLogLevel(settings.log_level);
   if (join_command->parsed()) return RunJoin(std::move(join), token_file, settings);
-  if (inspect_command->parsed()) return RunInspect(project_path, settings);
+  if (inspect_command->parsed())
+    return Print(project_path ? InspectDirectory(*project_path, with_passwords)
+                              : InspectWithEnrollment(settings));
+  if (move_command->parsed())
+    return Print(RunMoveCommand(move, settings.policy_path, settings.state_folder));
   if (probe_command->parsed()) return RunProbe(join.address, ca_digest);
   if (check_command->parsed()) return RunCheckPolicy(settings.policy_path);
   if (status_command->parsed()) return PrintStatus(settings);

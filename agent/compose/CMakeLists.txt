@@ -79,4 +79,11 @@ drover_room(drover_compose
     project/yaml_lookup.cc
     containers/dashboards_probe.cc
     operations/pulled_images.cc
+    editing/mount_editor.cc
+    editing/yaml_text.cc
+    inspection/unused_volumes.cc
+    move/move_command.cc
+    move/move_plan.cc
+    move/move_run.cc
+    move/staged_copy.cc
   DEPENDS drover_base drover_crypto drover_health drover_process drover_docker drover_registry drover_volumes drover_policy drover_agent_proto)

@@ -13,6 +13,7 @@
 #include "agent/docker/process_tree.h"
 #include "agent/docker/registry_config.h"
 #include "agent/docker/tar_names.h"
+#include "agent/docker/volumes/volume_calls.h"
 
 namespace drover::agent {
 namespace {
@@ -127,6 +128,10 @@ class EngineClient final : public Engine {
   StatusOr<VolumeDetail> InspectVolume(const std::string& name) override {
     DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/volumes/" + Escaped(name)));
     return ParseVolume(text);
+  }
+
+  StatusOr<std::vector<std::string>> ListUnusedVolumes() override {
+    return ListDanglingVolumes(&api_);
   }
 
   StatusOr<ImageDetail> InspectImage(const std::string& reference) override {

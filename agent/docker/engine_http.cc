@@ -3,11 +3,13 @@
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http.hpp>
 #include <cstdint>
 #include <limits>
 #include <optional>
+#include <sstream>
 
 namespace drover::agent {
 namespace {
@@ -94,6 +96,10 @@ Status HttpExchange::Begin(const std::string& socket_path, const HttpRequest& re
     message.body() = request.json;
   }
   message.prepare_payload();
+  if (request.archive) {
+    message.set(http::field::content_type, "application/x-tar");
+    message.chunked(true);
+  }
 
   std::optional<beast::error_code> result;
   const auto take = [&result](beast::error_code error, auto...) { result = error; };
@@ -117,8 +123,23 @@ Status HttpExchange::Begin(const std::string& socket_path, const HttpRequest& re
   }
   s.socket.async_connect(asio::local::stream_protocol::endpoint(socket_path), take);
   DROVER_RETURN_IF_ERROR(step("connect"));
-  http::async_write(s.socket, message, take);
+  http::request_serializer<http::string_body> serializer(message);
+  request.archive ? http::async_write_header(s.socket, serializer, take)
+                  : http::async_write(s.socket, serializer, take);
   DROVER_RETURN_IF_ERROR(step("send"));
+  for (bool more = request.archive != nullptr; more;) {
+    DROVER_ASSIGN_OR_RETURN(const std::string piece, request.archive());
+    more = !piece.empty();
+    const std::string chunk =
+        (std::ostringstream() << std::hex << piece.size()).str() + "\r\n" + piece + "\r\n";
+    asio::async_write(s.socket, asio::buffer(chunk), take);
+    Status sent = step("send");
+    if (sent.ok()) continue;
+    if (sent.code() != StatusCode::kUnavailable) return sent;
+    // The Engine stops reading when it fails, and its answer says why.
+    result.reset();
+    break;
+  }
   http::async_read_header(s.socket, s.buffer, s.parser, take);
   return step("receive");
 }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <system_error>
 
+#include "agent/compose/project/compose_environment.h"
 #include "agent/compose/project/container_place.h"
 #include "agent/compose/project/discovery.h"
 #include "agent/docker/image_reference.h"
@@ -131,6 +132,28 @@ std::string WhyMoved(const std::string& folder, const std::string& missing) {
          ShellWord(missing);
 }
 
+// Empty unless Compose would take the containers of another directory for those of `path`.
+std::string WhyNameIsTaken(const std::string& path, const std::string& folder,
+                           const Containers& all) {
+  const ProjectPlace place = DefaultPlace(folder, InheritedEnvironment());
+  const std::string name =
+      place.files.empty() ? NormalizeProjectName(fs::path(folder).filename()) : place.name;
+  for (const ContainerSummary& container : all) {
+    const std::string other = Label(container.labels, kWorkingDirLabel);
+    if (Label(container.labels, kProjectLabel) != name || other.empty() ||
+        RealPath(other) == folder)
+      continue;
+    return path + " has the same Compose project name, " + name + ", as the project in " + other +
+           ". Any docker compose up or down here replaces or removes that project's containers. To "
+           "work on that project, run Drover in its directory. To run a copy, first set another "
+           "COMPOSE_PROJECT_NAME in " +
+           folder +
+           "/.env, and give it other ports. Also change any container_name, volume name or "
+           "absolute data path";
+  }
+  return "";
+}
+
 std::string WhereNodesRun(const Containers& all, const std::set<std::string>& nodes) {
   std::set<std::string> places;
   for (const ContainerSummary& container : all) {
@@ -180,6 +203,10 @@ DirectoryReport ReportDirectory(const std::string& path, const Containers& conta
     report.problem = report.missing_directory.empty()
                          ? WhyNoNode(path, chosen) + WhereNodesRun(containers, nodes)
                          : WhyMoved(folder, report.missing_directory);
+    if (chosen.empty() && HasComposeFile(path) && report.missing_directory.empty()) {
+      if (std::string taken = WhyNameIsTaken(path, folder, containers); !taken.empty())
+        report.problem = std::move(taken);
+    }
   }
   const auto is_data_node = [](const ContainerSummary& one) {
     const StatusOr<ImageReference> image = ParseImageReference(one.image);

@@ -11,6 +11,7 @@
 #include <sstream>
 #include <vector>
 
+#include "agent/compose/containers/container_variable.h"
 #include "agent/compose/editing/traced_image.h"
 #include "agent/compose/inspection/find_processes.h"
 #include "agent/compose/inspection/node_runs.h"
@@ -18,6 +19,7 @@
 #include "agent/compose/project/container_place.h"
 #include "agent/compose/project/discovery.h"
 #include "agent/compose/project/service_hooks.h"
+#include "agent/compose/project/service_settings.h"
 #include "agent/docker/image_reference.h"
 #include "agent/local/directory_report.h"
 #include "agent/local/node_services.h"
@@ -114,6 +116,7 @@ void AddNeeds(const ProjectPlace& place, const std::string& service, const Conta
 struct Survey {
   PolicyNeeds needs;
   std::map<std::string, std::string> projects;
+  std::map<std::string, std::string> passwords;
   std::set<std::string> starting;
   std::set<std::string> with_container;  // "PROJECT/SERVICE"
   nlohmann::json nodes = nlohmann::json::array();
@@ -137,6 +140,8 @@ struct Survey {
     const auto cluster = files.ok() ? ClusterOfService(*files, service) : std::nullopt;
     const bool is_node = runs_node || cluster || (!files.ok() && HasOpenSearchImage(container));
     AddNeeds(place, service, detail, is_node, needs);
+    if (runs_node)
+      passwords[place.name + "/" + service] = ContainerVariable(detail, kInitialAdminPassword);
     const bool is_starting = IsStarting(detail, needs.ports);
     health::NodeRun run = is_node ? runs.Read(detail, /*fresh=*/true) : health::NodeRun();
     // On the host's network and without INFO logs, nothing else shows the end of a start.
@@ -234,7 +239,7 @@ std::vector<std::string> DeniedNeeds(const Policy& policy, const PolicyNeeds& ne
 
 }  // namespace
 
-StatusOr<std::string> InspectDirectory(const std::string& path) {
+StatusOr<std::string> InspectDirectory(const std::string& path, bool with_passwords) {
   DROVER_ASSIGN_OR_RETURN(const std::string real_path, ResolvePath(path));
   const std::string advice =
       "; for rootless Docker or Podman, put DOCKER_HOST=unix:///PATH after sudo. ";
@@ -249,11 +254,11 @@ StatusOr<std::string> InspectDirectory(const std::string& path) {
              place && report.missing_directory.empty()) {
     survey.AddRemovedNodes(*place);
   }
-  const nlohmann::json document = {
-      {"projects", survey.projects},   {"project_roots", survey.needs.roots},
-      {"images", survey.needs.images}, {"reach", survey.needs.ports},
-      {"starting", survey.starting},   {"nodes", survey.nodes},
-      {"problem", report.problem}};
+  nlohmann::json document = {{"projects", survey.projects},   {"project_roots", survey.needs.roots},
+                             {"images", survey.needs.images}, {"reach", survey.needs.ports},
+                             {"starting", survey.starting},   {"nodes", survey.nodes},
+                             {"problem", report.problem}};
+  if (with_passwords) document["passwords"] = survey.passwords;
   return document.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 

@@ -14,8 +14,9 @@ namespace drover::agent {
 //   project_roots, images, reach   what a host policy must allow for them
 //   starting       containers of nodes that were just started and do not listen yet
 //   problem        why OpenSearch runs in none of them; empty if it does
+//   passwords      if wanted: OPENSEARCH_INITIAL_ADMIN_PASSWORD by "PROJECT/SERVICE"
 // Fails if the path does not exist, or no Docker Engine runs on this host.
-StatusOr<std::string> InspectDirectory(const std::string& path);
+StatusOr<std::string> InspectDirectory(const std::string& path, bool with_passwords = false);
 
 // Describes all projects with an OpenSearch node, as one line of JSON. Changes nothing.
 //   projects, project_roots, images, reach   as above

@@ -14,7 +14,7 @@ drover_room(drover_driver
     open_times.cc
     project_questions.cc
     reactions.cc
-    repair/repair_search.cc
+    repair/repair_search.cc repair/volume_advice.cc
     retention.cc
     rollout_driver.cc rollout_driver_drain.cc
     service_api.cc

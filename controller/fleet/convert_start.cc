@@ -1,5 +1,6 @@
 #include "controller/fleet/convert_start.h"
 
+#include "common/rpc/proto_time.h"
 #include "controller/fleet/convert.h"
 #include "controller/model/agent_endpoint.h"
 #include "controller/model/node_files.h"
@@ -129,6 +130,15 @@ std::shared_ptr<const rollout::NodeFacts> ToNodeFacts(const agent::v1::NodeFacts
   out->log = {facts.log().begin(), facts.log().end()};
   out->locations = {facts.locations().begin(), facts.locations().end()};
   out->compose = {facts.compose().begin(), facts.compose().end()};
+  out->env_file = facts.env_file();
+  out->password_variable = facts.password_variable();
+  out->unused_volumes_error = facts.unused_volumes_error();
+  for (const agent::v1::UnusedVolume& one : facts.unused_volumes()) {
+    out->unused_volumes.push_back({one.name(),
+                                   rollout::DecodeVersionId(one.version()),
+                                   {one.indexes().begin(), one.indexes().end()},
+                                   ToTime(one.written_at())});
+  }
   out->version = rollout::DecodeVersionId(facts.version());
   for (const auto& index : facts.indexes())
     out->indexes[index.first] = rollout::DecodeVersionId(index.second);

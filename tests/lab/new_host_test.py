@@ -8,7 +8,8 @@ import sys
 import unittest
 from unittest import mock
 
-from drover_lab import check, hosts, images, settings, terminal
+from admin_password_test import ENV_FILE, SecuredCase
+from drover_lab import check, hosts, images, local, settings, terminal
 from drover_lab.distribution import ADMIN_PASSWORD, CERTIFICATES, REPOSITORY, ensure
 from drover_lab.rest import Access, Cluster
 from drover_lab.shell import exclusive, wait_until, write_file
@@ -133,6 +134,33 @@ class LongNewHostTest(SingleHostCase):
         self.expect(self.drover("--local", "cluster", "apply", str(file)), 0)
         self.follow("restore", {"SNAPSHOT": snapshot})
         self.assert_restored()
+
+
+class LongSecuredSnapshotTest(SecuredCase):
+    def start_with_repository(self):
+        self.start_secured()
+        self.call("PUT", "/_snapshot/backups", {"type": "fs", "settings": {"location": "/snapshots"}})
+        write_file(self.directory / ".env", ENV_FILE)
+        self.expect(self.drover("cluster", "check", ".", "--password-file", ".env"), 0)
+
+    def test_a_data_stream_and_a_pipeline_with_only_a_password(self):
+        self.start_with_repository()
+        self.seed()
+        self.call("PUT", "/_index_template/logs", {"index_patterns": ["logs-*"], "data_stream": {}})
+        self.call("POST", "/logs-app/_doc?refresh", {"@timestamp": "2026-01-01"})
+        self.call("PUT", "/books/_settings", {"default_pipeline": "stamp", "final_pipeline": "present"})
+        self.call("PUT", "/_snapshot/backups/nightly?wait_for_completion=true")
+
+        self.shell(*self.compose, "down", "--volumes")
+        local.remove(HOST)
+        self.start_with_repository()
+        self.call("PUT", "/_ingest/pipeline/present", {"processors": []})
+        output = self.expect(self.drover("--local", "snapshot", "restore", "single-host", "nightly", "--yes"), 0,
+                             "writes to books fail until you create the ingest pipeline stamp")
+        self.assertNotIn("pipeline present", output)
+        self.assert_cluster(OLD)
+        self.call("POST", "/logs-app/_doc?refresh", {"@timestamp": "2026-01-02"})
+        self.assertEqual(self.call("GET", "/logs-app/_count")["count"], 2)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,6 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from drover_lab import terminal
 from drover_lab.shell import LabError, write_file
 from drover_lab.walk import cli, project, running, stand_ins, upgrade
 
@@ -78,9 +77,6 @@ class VerdictTest(unittest.TestCase):
         self.assertFalse(passes(8, remedy))
         self.assertFalse(passes(99, cli.Result(cli.FAILED)))
         self.assertFalse(passes(0, cli.Result(cli.NOT_STARTED)))
-
-    def test_only_the_script_is_pasted(self):
-        self.assertEqual(terminal.printed_script("remedy\n\n( set -ex\na=$( (b))\n)\n\nwarn (x)\n"), "( set -ex\na=$( (b))\n)")
 
 
 class NewestTest(unittest.TestCase):

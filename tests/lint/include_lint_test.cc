@@ -36,7 +36,7 @@ const std::vector<Room> kRooms = {
     {"common/tunnel", {"common/base/", "boost/"}},
     {"common/yaml", {"common/base/", "yaml-cpp/"}},
     {"agent/process", {"common/base/"}},
-    {"agent/docker", {"common/base/", "boost/", "nlohmann/", "re2/"}},
+    {"agent/docker", {"common/base/", "common/crypto/", "boost/", "nlohmann/", "re2/"}},
     {"agent/registry",
      {"common/base/", "agent/docker/", "boost/", "nlohmann/", "openssl/", "re2/"}},
     {"agent/volumes", {"common/base/", "common/crypto/", "nlohmann/", "xxhash.h", "zlib.h"}},

@@ -69,10 +69,8 @@ StatusOr<std::string> FolderAt(Engine* engine, const ContainerDetail& container,
   const ContainerMount* mount = MountAt(container.mounts, path);
   const bool outlives = mount != nullptr && (mount->type == "volume" || !mount->source.empty());
   if (!outlives) {
-    return InvalidVolume(
-        container.name + " has no volume at " + path + ": data there is lost with the container" +
-        (container.id.empty() ? ""
-                              : ". Copy it with docker cp before you remove or recreate that"));
+    return InvalidVolume(container.name + " has no volume at " + path +
+                         ": data there is lost with the container");
   }
   if (to_change && !mount->writable) {
     return InvalidVolume(container.name + " mounts " + mount->source + " read-only at " +

@@ -15,6 +15,7 @@
 #include "agent/compose/project/operator_environment.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/project/service_hooks.h"
+#include "agent/compose/project/service_settings.h"
 #include "agent/compose/project/shell_variables.h"
 #include "agent/docker/container_fields.h"
 #include "agent/docker/image_store.h"
@@ -131,6 +132,11 @@ void ContainerComparer::Compare(const v1::InspectProject& query, const ProjectVi
   if (!compared.ok()) comparison.add_gaps(ValidUtf8(ToOperationError(compared).message()));
   ExplainMounts(*way->files, edited, before_edit, service);
   NoteUnusedOverride(way->place, service);
+  for (const std::string& name :
+       {std::string(kInitialAdminPassword), AdminPasswordVariable(*way->files, service->name())}) {
+    if (way->place.exported.contains(name)) comparison.set_shell_password(name);
+  }
+  comparison.set_env_file(ValidUtf8(way->files->env_file));
 }
 
 Status ContainerComparer::CompareByDryRun(const v1::LayerRules& rules, const ReadWay& way,

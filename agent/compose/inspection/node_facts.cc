@@ -9,6 +9,7 @@
 #include "agent/compose/containers/stopped_folder.h"
 #include "agent/compose/containers/temporary_container.h"
 #include "agent/compose/inspection/node_runs.h"
+#include "agent/compose/inspection/unused_volumes.h"
 #include "agent/compose/project/outcome.h"
 #include "agent/compose/project/service_settings.h"
 #include "agent/compose/trial/trial_memory.h"
@@ -113,6 +114,9 @@ v1::NodeFacts ReadNodeFacts(Engine* engine, const std::string& proc, const NodeS
   }
   facts.set_unreadable(
       ValidUtf8(Message(AddDataDirectory(engine, node, settings["path.data"].value, &facts))));
+  AddUnusedVolumes(engine, &facts);
+  facts.set_env_file(ValidUtf8(node.files.env_file));
+  facts.set_password_variable(AdminPasswordVariable(node.files, node.name));
   facts.set_heap_bytes(HeapIn(settings["OPENSEARCH_JAVA_OPTS"].value));
   const ImageDetail image = engine->InspectImage(node.config.image).value_or(ImageDetail());
   facts.set_user(ValidUtf8(node.config.user.empty() ? image.user : node.config.user));

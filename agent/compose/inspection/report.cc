@@ -143,6 +143,13 @@ v1::Project DescribeProject(Engine* engine, const HostScan& scan, const ProjectP
     const auto detail = engine->InspectContainer(container->id);
     if (!detail.ok()) continue;
     FillContainer(*detail, service->mutable_container());
+    // The files may mount a formerly anonymous volume by its name.
+    for (v1::Mount& mount : *service->mutable_container()->mutable_mounts()) {
+      if (view.services.contains(name) &&
+          std::ranges::count(view.services.at(name)->services.at(name).mounts, mount.name(),
+                             &ContainerMount::name) > 0)
+        mount.set_anonymous(false);
+    }
     if (service->image_id() != detail->image_id)
       service->mutable_container()->set_image_id(LocalImageId(engine, *detail));
     if (LooksLikeNode(*detail))

@@ -228,6 +228,7 @@ StatusOr<CommandResult> ComposeCli::Up(const ProjectPlace& project, const UpRequ
   std::vector<std::string> verb = UpVerb(spelling, request.pull);
   if (request.recreate) verb.push_back("--force-recreate");
   if (request.no_start) *std::ranges::find(verb, "-d") = "--no-start";
+  if (request.renew_anonymous_volumes) verb.push_back("--renew-anon-volumes");
   if (request.no_recreate) verb.push_back("--no-recreate");
   verb.push_back(request.service);
   return Run(project, spelling, verb, options, request.engine_socket);

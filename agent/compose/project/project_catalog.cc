@@ -51,6 +51,8 @@ bool BetterSummary(const ContainerSummary& a, const ContainerSummary& b) {
   const bool a_runs = a.state == "running";
   const bool b_runs = b.state == "running";
   if (a_runs != b_runs) return a_runs;
+  // As in SettleContainers: its replacement counts only once it has run.
+  if ((a.state == "created") != (b.state == "created")) return b.state == "created";
   return std::atoi(Label(a.labels, kNumberLabel).c_str()) <
          std::atoi(Label(b.labels, kNumberLabel).c_str());
 }

@@ -1,5 +1,7 @@
 #include "agent/compose/project/service_settings.h"
 
+#include <re2/re2.h>
+
 #include <filesystem>
 #include <sstream>
 
@@ -83,6 +85,15 @@ WrittenSettings SettingsOfService(const ProjectFiles& files, const std::string& 
       AddEnvFileSettings(file, &settings);
   }
   return settings;
+}
+
+std::string AdminPasswordVariable(const ProjectFiles& files, const std::string& service) {
+  const WrittenSetting setting = SettingsOfService(files, service)[kInitialAdminPassword];
+  // A name without a value.
+  if (setting.value == kInitialAdminPassword) return kInitialAdminPassword;
+  std::string braced, bare;
+  RE2::FullMatch(setting.value, R"(\$(?:\{(\w+).*\}|([A-Z_][A-Z0-9_]*)))", &braced, &bare);
+  return braced + bare;
 }
 
 WrittenSettings SettingsOfYamlFile(const std::string& path) {

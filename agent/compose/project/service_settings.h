@@ -19,6 +19,10 @@ using WrittenSettings = std::map<std::string, WrittenSetting>;
 // "deploy.resources.limits.memory".
 WrittenSettings SettingsOfService(const ProjectFiles& files, const std::string& service);
 
+inline constexpr char kInitialAdminPassword[] = "OPENSEARCH_INITIAL_ADMIN_PASSWORD";
+// The variable from which the service takes that password; empty if it takes it from none.
+std::string AdminPasswordVariable(const ProjectFiles& files, const std::string& service);
+
 // The keys of a YAML file, joined with dots. Empty if it cannot be read.
 WrittenSettings SettingsOfYamlFile(const std::string& path);
 

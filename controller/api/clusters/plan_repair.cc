@@ -10,12 +10,16 @@
 namespace drover::api {
 namespace {
 
+void DiagnosedToRef(const rollout::DiagnosedNode& node, pb::MemberRef* out) {
+  out->set_name(node.name);
+  out->set_host(node.member.host);
+  out->set_project(node.member.project);
+  out->set_service(node.member.service);
+}
+
 void DiagnosisToProto(const rollout::DiagnosedNode& node, pb::NodeDiagnosis* out) {
   const rollout::NodeFacts& facts = node.facts();
-  out->mutable_member()->set_name(node.name);
-  out->mutable_member()->set_host(node.member.host);
-  out->mutable_member()->set_project(node.member.project);
-  out->mutable_member()->set_service(node.member.service);
+  DiagnosedToRef(node, out->mutable_member());
   if (const auto& container = node.service.container) {
     out->set_state(container->state);
     out->set_restarts(static_cast<uint32_t>(container->restart_count));
@@ -61,6 +65,15 @@ void RepairToProto(const driver::RepairReport& report, pb::PlanRepairResponse* o
     shown.set_verdict(trial.result.verdict == rollout::Verdict::kPass    ? pb::VERDICT_PASS
                       : trial.result.verdict == rollout::Verdict::kBlock ? pb::VERDICT_BLOCK
                                                                          : pb::VERDICT_WARN);
+  }
+  for (const driver::VolumeNeed& need : report.volume_needs) {
+    pb::VolumeNeed& shown = *out->add_volume_needs();
+    DiagnosedToRef(report.nodes[need.node], shown.mutable_member());
+    shown.set_movable(need.movable);
+    shown.set_blocks_repair(need.blocks_repair);
+    shown.set_lacks_data(need.lacks_data);
+    shown.mutable_unused_volumes()->Add(need.unused_volumes.begin(), need.unused_volumes.end());
+    ToProto(need.check, shown.mutable_check());
   }
   if (report.plan) ToProto(*report.plan, out->mutable_plan());
 }

@@ -10,6 +10,7 @@
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/commands/commands.h"
 #include "controller/cli/commands/keep_backups.h"
+#include "controller/cli/commands/move_first.h"
 #include "controller/cli/commands/plan.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/commands/repair.h"
@@ -45,8 +46,11 @@ Exit MakePlan(Session& session, const PlanArgs& given) {
     const Status written = WriteFileAtomically(args.out, ToJson(plan));
     if (!written.ok()) return session.Fail(written);
   }
-  const Exit exit = session.Show(plan, local::PlanLines(session, plan, session.OutView()));
+  const auto move = PlanMoveFirst(session, args, plan);
+  const Exit exit = session.Show(plan, move ? RenderMoveFirst(session, *move, plan)
+                                            : local::PlanLines(session, plan, session.OutView()));
   if (exit != Exit::kOk) return exit;
+  if (move) session.Say("nothing was changed; to run both steps: " + UpgradeCommand(args));
   if (IsBlocked(plan)) return Exit::kRefused;
   if (ChangesNothing(plan)) return Exit::kOk;
   local::ExplainImpact(session, plan);
@@ -98,7 +102,8 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
   return std::nullopt;
 }
 
-Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
+Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan,
+           bool is_confirmed = false) {
   if (ChangesNothing(plan)) {
     const Lines lines = RenderPlan(plan, session.ErrView());
     const bool only_events = session.options().format == Format::kNdjson;
@@ -107,7 +112,7 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan) {
     if (!args.unattended) WarnOfUnhealthyNodes(session, plan.cluster());
     return exit;
   }
-  if (const std::optional<Exit> refusal = Refusal(session, args, plan)) return *refusal;
+  if (auto exit = is_confirmed ? std::nullopt : Refusal(session, args, plan)) return *exit;
   v1::StartRolloutRequest request;
   request.set_plan_id(plan.id());
   v1::StartRolloutResponse response;
@@ -174,7 +179,8 @@ Exit Upgrade(Session& session, const PlanArgs& given) {
   v1::Plan plan;
   const grpc::Status status = CreatePlan(session, args, plan);
   if (!status.ok()) return session.Fail(status);
-  return RunPlan(session, args, plan);
+  const auto move = PlanMoveFirst(session, args, plan);
+  return move ? MoveAndUpgrade(session, args, *move, plan) : RunPlan(session, args, plan);
 }
 
 // The checks of an upgrade need a running cluster.
@@ -293,9 +299,9 @@ grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan) 
   return status;
 }
 
-Exit RunPlan(Session& session, const PlanArgs& args, const v1::Plan& plan) {
-  if (plan.final_version().empty()) return Start(session, args, plan);
-  if (const std::optional<Exit> refusal = Refusal(session, args, plan)) return *refusal;
+Exit RunPlan(Session& session, const PlanArgs& args, const v1::Plan& plan, bool is_confirmed) {
+  if (plan.final_version().empty()) return Start(session, args, plan, is_confirmed);
+  if (auto exit = is_confirmed ? std::nullopt : Refusal(session, args, plan)) return *exit;
   session.Explain({Line()});
   const Exit exit = StartWay(session, AsConfirmed(args, plan));
   if (exit == Exit::kPartlyUpgraded) {
@@ -390,6 +396,7 @@ void AddPlans(ArgParser& app, Command& selected) {
   AddStart(sub, *several);
   AddUnattended(sub, *several);
   AddResticOptions(sub, several->restic);
+  AddMoveData(sub, *several);
   OnRun(sub, selected, several, &Roll);
   Declare(sub, selected,
           {.path = local::PathUse::kProject,

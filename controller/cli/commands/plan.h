@@ -12,8 +12,10 @@ inline constexpr char kNoUnattended[] =
 
 grpc::Status CreatePlan(Session& session, const PlanArgs& args, v1::Plan& plan);
 
-// Shows the plan and asks for it. Then starts and watches it, and any further hops.
-Exit RunPlan(Session& session, const PlanArgs& args, const v1::Plan& plan);
+// Shows the plan and asks for it, unless `is_confirmed`. Then starts and watches it, and any
+// further hops.
+Exit RunPlan(Session& session, const PlanArgs& args, const v1::Plan& plan,
+             bool is_confirmed = false);
 
 }  // namespace drover::cli
 

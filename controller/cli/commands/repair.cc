@@ -1,11 +1,13 @@
 #include "controller/cli/commands/repair.h"
 
 #include "common/base/version_range.h"
+#include "common/base/words.h"
 #include "controller/cli/commands/cluster_now.h"
 #include "controller/cli/facts.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/mode.h"
 #include "controller/cli/local/stopped_project.h"
+#include "controller/cli/render/checks.h"
 #include "controller/cli/render/format.h"
 #include "controller/cli/render/plan.h"
 #include "controller/cli/render/repair.h"
@@ -18,6 +20,9 @@ namespace {
 
 struct RepairArgs : PlanArgs {
   bool plan_only = false;
+  std::vector<std::string> mount_volumes = {};
+  bool has_moved = false;      // the confirmation of the move includes the start
+  bool is_discovered = false;  // the same cluster was running when this command began
 };
 
 // A pull and a trial for each node, and for up to two versions.
@@ -88,6 +93,7 @@ Lines HealthAndDiagnosis(Session& session, const PlanArgs& args, v1::PlanRepairR
 Exit ShowDiagnosis(Session& session, const PlanArgs& args, const v1::PlanRepairResponse& response) {
   Lines lines = HealthAndDiagnosis(session, args, response);
   Append(lines, RenderAdvice(response.advice(), session.OutView()));
+  Append(lines, RenderAdvice(response.afterwards(), session.OutView()));
   return session.Show(response, lines);
 }
 
@@ -123,9 +129,10 @@ Exit ContinueRepair(Session& session, const PlanArgs& args, const local::OpenWor
                       {.id = open.id, .since = *open.paused_at, .resumed_at = open.paused_at});
 }
 
-Exit StartRepair(Session& session, const PlanArgs& args, const v1::Plan& plan) {
-  if (!session.Confirm("\nStart " + plan.to_version() + " now?", args.yes)) {
-    session.Say("not started: nothing was changed");
+Exit StartRepair(Session& session, const RepairArgs& args, const v1::Plan& plan) {
+  const bool is_confirmed = args.yes || (args.has_moved && plan.kind() == v1::ROLLOUT_KIND_RESTART);
+  if (!session.Confirm("\nStart " + plan.to_version() + " now?", is_confirmed)) {
+    session.Say(args.has_moved ? "not started" : "not started: nothing was changed");
     return Exit::kError;
   }
   v1::StartRolloutRequest request;
@@ -134,46 +141,143 @@ Exit StartRepair(Session& session, const PlanArgs& args, const v1::Plan& plan) {
   const grpc::Status status =
       session.Call(session.connection().rollouts(), &v1::RolloutService::Stub::StartRollout,
                    request, response, kObserveTimeout);
-  return status.ok() ? FollowRepair(session, {.id = plan.id()}) : session.Fail(status);
-}
-
-Exit Repair(Session& session, const RepairArgs& args) {
-  if (!args.plan_only) return RepairAndThen(session, args, [] { return Exit::kOk; });
-  v1::PlanRepairResponse diagnosis;
-  const grpc::Status status = AskForRepair(session, args, true, diagnosis);
-  return status.ok() ? ShowDiagnosis(session, args, diagnosis) : session.Fail(status);
-}
-
-}  // namespace
-
-Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<Exit()>& next) {
-  if (const auto open = local::OpenRepair(session)) {
-    const Exit exit = ContinueRepair(session, args, *open);
-    return exit == Exit::kOk ? next() : exit;
-  }
-  v1::PlanRepairResponse response;
-  grpc::Status status = AskForRepair(session, args, true, response);
   if (!status.ok()) return session.Fail(status);
-  if (response.nodes().empty()) {
-    if (const Exit shown = ShowDiagnosis(session, args, response); shown != Exit::kOk) return shown;
-    return response.checks().empty() && response.advice().empty() ? next() : Exit::kRefused;
-  }
-  session.Explain(HealthAndDiagnosis(session, args, response));
+  const WatchOptions options{.id = plan.id()};
+  return args.is_discovered ? Watch(session, options) : FollowRepair(session, options);
+}
+
+Exit StartDownNodes(Session& session, const RepairArgs& args, const std::function<Exit()>& next) {
   session.Say("Trying which version starts, on a copy of the metadata…", Tone::kDim);
-  status = AskForRepair(session, args, false, response);
+  v1::PlanRepairResponse response;
+  const grpc::Status status = AskForRepair(session, args, false, response);
   if (!status.ok()) return session.Fail(status);
   if (response.nodes().empty()) return ShowDiagnosis(session, args, response);
   if (!response.has_plan() || IsBlocked(response.plan())) {
     session.Show(response, RenderRepair(response, session.OutView()));
-    session.Say("Nothing was changed. After a fix, run the same command again.");
-    return Exit::kRefused;
+    session.Say(
+        args.has_moved
+            ? "The data is on its volume, but OpenSearch is stopped. After a fix: drover repair " +
+                  session.local()->cluster
+            : "Nothing was changed. After a fix, run the same command again.");
+    return args.has_moved ? Exit::kError : Exit::kRefused;
   }
   session.Explain(RenderRepair(response, ExplanationView(session)));
   Exit exit = StartRepair(session, args, response.plan());
   if (exit != Exit::kOk) return exit;
   exit = next();
-  session.Explain(RenderAdvice(response.afterwards(), ExplanationView(session)));
+  // They would be the project's setup jobs.
+  if (!args.is_discovered)
+    session.Explain(RenderAdvice(response.afterwards(), ExplanationView(session)));
   return exit;
+}
+
+Exit RunMoveAndThen(Session& session, RepairArgs args, const local::DataMove& move,
+                    const std::function<Exit()>& next) {
+  if (const Status moved = local::RunDataMove(session, move); !moved.ok())
+    return session.Fail(moved);
+  args.has_moved = true;
+  args.to.clear();
+  return StartDownNodes(session, args, next);
+}
+
+// The controller cannot have a host's files edited, except for the image.
+Exit ShowMoveCommands(Session& session, const RepairArgs& args,
+                      const local::VolumeChoices& choices) {
+  v1::PlanRepairResponse shown;
+  for (const local::VolumeChoice& choice : choices) {
+    v1::Advice& one = *shown.add_advice();
+    one.set_text("For " + choice.need.member().name() + ", run on " + choice.need.member().host() +
+                 ":");
+    one.set_command("sudo drover-agent move-data " + ShellWord(choice.Argument()));
+  }
+  v1::Advice& last = *shown.add_advice();
+  last.set_text(
+      "That shows its plan first, and leaves the node stopped. In a cluster that serves, start "
+      "each node before you move the next:");
+  last.set_command("drover repair " + args.cluster);
+  session.Show(shown, RenderAdvice(shown.advice(), session.OutView()));
+  return args.plan_only ? Exit::kOk : Exit::kRefused;
+}
+
+// Nothing if the owner declines, or only wants the plan.
+std::optional<Exit> ChangeVolumes(Session& session, const RepairArgs& args,
+                                  const local::VolumeChoices& choices,
+                                  const std::function<Exit()>& next) {
+  Checks checks;
+  for (const local::VolumeChoice& choice : choices) *checks.Add() = choice.need.check();
+  session.Explain(RenderFindings(checks, ExplanationView(session)));
+  if (!AnyBlocks(checks) && session.local() == nullptr)
+    return ShowMoveCommands(session, args, choices);
+  const StatusOr<local::DataMove> move =
+      AnyBlocks(checks) ? FailedPrecondition("refused: a check blocks; nothing was changed")
+                        : local::PlanDataMove(session, choices);
+  if (!move.ok()) {
+    session.Fail(move.status());
+    return Exit::kRefused;
+  }
+  const std::string what = choices.front().volume.empty() ? "Move the data" : "Mount the volume";
+  session.Explain({Line(), Line(what, Tone::kBold), Line()});
+  session.Explain(move->lines);
+  if (args.plan_only || !session.Confirm("\n" + what + " now?", args.yes)) return std::nullopt;
+  return RunMoveAndThen(session, args, *move, next);
+}
+
+Exit RepairNodes(Session& session, RepairArgs args, const std::function<Exit()>& next) {
+  if (const auto open = local::OpenRepair(session); open && !args.plan_only) {
+    const Exit exit = ContinueRepair(session, args, *open);
+    return exit == Exit::kOk ? next() : exit;
+  }
+  v1::PlanRepairResponse response;
+  const grpc::Status status = DiagnoseNodes(session, args, response);
+  if (!status.ok()) return session.Fail(status);
+  const bool all_run = response.nodes().empty();
+  const StatusOr<local::VolumeChoices> named =
+      args.move_data ? local::MovableNodes(response)
+                     : local::NamedVolumes(response, args.mount_volumes);
+  if (!named.ok()) return session.Fail(named.status());
+  if (!named->empty()) {
+    args.is_discovered = all_run && args.move_data;
+    return ChangeVolumes(session, args, *named, next)
+        .value_or(args.plan_only ? Exit::kOk : Exit::kError);
+  }
+  if (args.move_data && all_run)
+    session.Say("Drover has found no data that it can move; see check P15.");
+  if (all_run || args.plan_only) {
+    const Exit shown = ShowDiagnosis(session, args, response);
+    if (shown != Exit::kOk || args.plan_only) return shown;
+  } else {
+    session.Explain(HealthAndDiagnosis(session, args, response));
+  }
+  const local::VolumeChoices offer = local::SuggestedVolumes(response);
+  if (!offer.empty() && session.local() != nullptr && !args.yes && session.env().CanAsk()) {
+    if (!all_run) session.Explain(RenderAdvice(response.advice(), ExplanationView(session)));
+    if (const std::optional<Exit> exit = ChangeVolumes(session, args, offer, next)) return *exit;
+  }
+  if (!all_run) return StartDownNodes(session, args, next);
+  return response.checks().empty() && response.advice().empty() ? next() : Exit::kRefused;
+}
+
+Exit Repair(Session& session, const RepairArgs& args) {
+  return RepairNodes(session, args, [] { return Exit::kOk; });
+}
+
+}  // namespace
+
+Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<Exit()>& next) {
+  return RepairNodes(session, {args}, next);
+}
+
+grpc::Status DiagnoseNodes(Session& session, const PlanArgs& args,
+                           v1::PlanRepairResponse& response) {
+  return AskForRepair(session, args, true, response);
+}
+
+Exit MoveAndStart(Session& session, const PlanArgs& args, const local::DataMove& move) {
+  RepairArgs repair{args};
+  repair.is_discovered = true;
+  // A start of another version would skip the checks of the upgrade.
+  repair.yes = false;
+  return RunMoveAndThen(session, repair, move, [] { return Exit::kOk; });
 }
 
 Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::BackupContents& backup) {
@@ -185,7 +289,7 @@ Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::Backup
   const grpc::Status status = AskForRepair(session, args, false, response, request);
   if (status.ok()) session.Explain(RenderRepair(response, ExplanationView(session)));
   if (response.has_plan() && !IsBlocked(response.plan()))
-    return StartRepair(session, args, response.plan());
+    return StartRepair(session, {args}, response.plan());
   if (!status.ok()) session.Fail(status);
   session.Say(
       "The data is restored, but Drover has not started the nodes. After a fix, run the same "
@@ -199,6 +303,14 @@ void AddRepair(ArgParser& app, Command& selected) {
       app.add_subcommand("repair", "Say why a node is down, and start it on a version that works");
   AddName(sub, "name", args->cluster, "CLUSTER", "Cluster name");
   AddWaive(sub, args->waive);
+  ArgOption* const move =
+      sub->add_flag("--move-data", args->move_data,
+                    "Move data from containers and anonymous volumes to named volumes");
+  sub->add_option("--mount-volume", args->mount_volumes,
+                  "Give a node this unused volume as its data; can be repeated")
+      ->type_name("[NODE=]VOLUME")
+      ->Repeatable()
+      ->excludes(move);
   sub->add_flag("--plan", args->plan_only, "Only diagnose");
   sub->add_flag("-y,--yes", args->yes, "Do not ask for confirmation");
   OnRun(sub, selected, args, &Repair);

@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "controller/cli/commands/plan_args.h"
+#include "controller/cli/local/data_move.h"
 
 namespace drover::cli {
 
@@ -13,6 +14,12 @@ Exit RepairAndThen(Session& session, const PlanArgs& args, const std::function<E
 
 // Starts nodes whose data was just restored from this backup.
 Exit StartRestoredNodes(Session& session, const PlanArgs& args, const v1::BackupContents& backup);
+
+grpc::Status DiagnoseNodes(Session& session, const PlanArgs& args,
+                           v1::PlanRepairResponse& response);
+
+// Runs a confirmed move of running nodes, and starts them on the same version.
+Exit MoveAndStart(Session& session, const PlanArgs& args, const local::DataMove& move);
 
 }  // namespace drover::cli
 

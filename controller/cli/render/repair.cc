@@ -1,5 +1,6 @@
 #include "controller/cli/render/repair.h"
 
+#include <algorithm>
 #include "common/base/words.h"
 #include "controller/cli/render/checks.h"
 #include "controller/cli/render/format.h"
@@ -9,7 +10,8 @@ namespace drover::cli {
 namespace {
 
 std::string DataInWords(const v1::NodeDiagnosis& node) {
-  if (node.data_directory().empty()) return "not found";
+  if (node.data_directory().empty())
+    return node.state().empty() ? "no volume is mounted" : "not on a volume that Drover can read";
   return (node.data_version().empty() ? "version unknown"
                                       : "last written by " + node.data_version()) +
          ", in " + node.data_directory();
@@ -80,7 +82,10 @@ Lines RenderRepair(const v1::PlanRepairResponse& response, const View& view) {
   }
   if (!response.has_plan() && response.advice().empty())
     out.emplace_back("Drover has no command that fixes this.");
-  if (!response.has_plan() || response.plan().kind() == v1::ROLLOUT_KIND_UPGRADE)
+  const bool has_other_data =
+      std::any_of(response.volume_needs().begin(), response.volume_needs().end(),
+                  [](const v1::VolumeNeed& need) { return need.lacks_data(); });
+  if (!response.has_plan() || response.plan().kind() == v1::ROLLOUT_KIND_UPGRADE || has_other_data)
     Append(out, RenderAdvice(response.advice(), view));
   for (const v1::PlannedMember& one : response.plan().members())
     AppendWrapped(out, "Plan for " + one.member().name() + ": " + one.note() + "; start it.", 0,

@@ -8,6 +8,7 @@
 #include "controller/driver/new_id.h"
 #include "controller/driver/repair/disk_advice.h"
 #include "controller/driver/repair/repair_search.h"
+#include "controller/driver/repair/volume_advice.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/identity.h"
 #include "controller/rollout/planning/versions/dashboards.h"
@@ -92,6 +93,11 @@ void AdviseFromLogs(const rollout::ClusterSpec& spec, const rollout::World& worl
        "drover repair " + spec.name});
 }
 
+bool HasLostData(const rollout::DiagnosedNode& node) {
+  return node.down && !node.facts().has_data &&
+         (!node.service.container || !node.facts().directory.empty());
+}
+
 void AdviseOnPausedNodes(RepairReport* report) {
   for (const rollout::DiagnosedNode& node : report->nodes) {
     const std::optional<rollout::ContainerView>& container = node.service.container;
@@ -102,17 +108,16 @@ void AdviseOnPausedNodes(RepairReport* report) {
 }
 
 // A node that has started on an empty volume is healthy, as a new cluster.
-void AdviseIfNewCluster(fleet::Leftovers& leftovers, const rollout::UpgradeHistory& history,
-                        const rollout::World& world, RepairReport* report) {
+bool AdviseIfNewCluster(const rollout::UpgradeHistory& history, const rollout::World& world,
+                        RepairReport* report) {
   const std::vector<rollout::Rollout>& newest = history.rollouts();
   const auto last = std::ranges::find_if(
       newest, [](const rollout::Rollout& one) { return !one.plan->ClusterUuid().empty(); });
-  if (last == newest.end() || rollout::CheckKnownCluster(*last, newest, world).ok()) return;
+  if (last == newest.end() || rollout::CheckKnownCluster(*last, newest, world).ok()) return false;
   report->Advise({"The nodes have formed a new cluster since rollout " + last->id.str() +
-                      ". If its data is missing, check whether the project, a volume or a "
-                      "directory was renamed. This lists the volumes:",
-                  "docker volume ls"});
-  AddKnownBackups(leftovers, history, report);
+                  ". If its data is missing, check whether the project, a volume or a "
+                  "directory was renamed."});
+  return true;
 }
 
 std::vector<rollout::CheckResult> HealthProblems(std::vector<rollout::CheckResult> checks,
@@ -145,11 +150,12 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   draft.request.waivers = request.waivers;
   draft.request.repair = true;
   draft.request.restored = request.restored;
-  const rollout::World world = observer_.Observe(draft.spec, {.gate = true,
-                                                              .reconnected = true,
-                                                              .images = true,
-                                                              .preflight = !diagnose_only,
-                                                              .request = draft.request});
+  ObserveOptions options{.gate = true,
+                         .reconnected = true,
+                         .images = true,
+                         .preflight = !diagnose_only,
+                         .request = draft.request};
+  const rollout::World world = observer_.Observe(draft.spec, options);
   RepairReport report;
   DROVER_ASSIGN_OR_RETURN(report.nodes, rollout::Diagnose(draft.spec, world));
   AdviseOnPausedNodes(&report);
@@ -161,11 +167,21 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
     return report;
   }
   DROVER_ASSIGN_OR_RETURN(const auto history, LoadHistory(store_, request.cluster));
+  const auto advise_on_volumes = [&](bool is_new_cluster) {
+    AdviseOnVolumes(request.cluster, world, is_new_cluster, &report);
+    if (report.volume_needs.empty()) return;
+    options.preflight = true;
+    const rollout::World compared = diagnose_only ? observer_.Observe(draft.spec, options) : world;
+    for (VolumeNeed& need : report.volume_needs)
+      need.check = rollout::CheckBeforeMove(report.nodes[need.node], draft, compared);
+  };
   if (std::ranges::none_of(report.nodes, &rollout::DiagnosedNode::down)) {
     if (!world.cluster_error.empty()) AdviseOnSilentNodes(&report);
     // The checks would only wait for the same silent cluster.
     if (AdviseOnFullDisks(leftovers_, &report) && !world.cluster_error.empty()) return report;
-    AdviseIfNewCluster(leftovers_, history, world, &report);
+    const bool is_new_cluster = AdviseIfNewCluster(history, world, &report);
+    advise_on_volumes(is_new_cluster);
+    if (is_new_cluster) AddKnownBackups(leftovers_, history, &report);
     for (const auto& mismatch : rollout::FindDashboardsMismatches(draft.spec, world)) {
       if (!mismatch.only_patch) report.Advise({mismatch.text + ". To fix it:", mismatch.command});
     }
@@ -176,13 +192,15 @@ StatusOr<RepairReport> LiveCoordinator::PlanRepair(const rollout::PlanRequest& r
   }
   if (!request.restored) draft.last_upgrade = LastUpgrade(history, report);
   AdviseFromLogs(draft.spec, world, diagnose_only, &report);
+  advise_on_volumes(false);
   AdviseOnFullDisks(leftovers_, &report);
   if (!diagnose_only)
     DROVER_RETURN_IF_ERROR(
         SearchRepair(agents_, draft, world, rollout::ParseVersion(request.to_version), &report));
   if (report.plan) {
     DROVER_RETURN_IF_ERROR(store_.SavePlan(*report.plan));
-  } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable)) {
+  } else if (std::ranges::any_of(report.advice, &rollout::Advice::data_is_unusable) ||
+             std::ranges::any_of(report.nodes, HasLostData)) {
     AddKnownBackups(leftovers_, history, &report);
   } else if (report.advice.empty() && !draft.last_upgrade.empty()) {
     report.Advise(

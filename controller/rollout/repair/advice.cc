@@ -78,14 +78,10 @@ std::string SettingNamedIn(const std::string& cause, const DiagnosedNode& node) 
 std::optional<Advice> DataObstacle(const DiagnosedNode& node) {
   const NodeFacts& facts = node.facts();
   if (!facts.unreadable.empty()) {
-    return Advice{
-        "Drover cannot back up the data of " + node.name + ": " + facts.unreadable + "." +
-        (node.service.container
-             ? ""
-             : " If the volume had another name, restore that in the Compose file; docker volume "
-               "ls "
-               "lists them. If the project had, run Compose with that -p and up --no-start, which "
-               "starts nothing.")};
+    return Advice{"Drover cannot back up the data of " + node.name + ": " + facts.unreadable + "." +
+                  (node.service.container ? ""
+                                          : " If you run Compose with -p or -f, run it with those "
+                                            "options and up --no-start, which starts nothing.")};
   }
   if (facts.free_bytes.value_or(kLeastFreeBytes) < kLeastFreeBytes) {
     return Advice{"The disk of " + facts.directory +

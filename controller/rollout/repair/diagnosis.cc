@@ -15,7 +15,7 @@ std::string ConfiguredName(const Match& match) {
   if (match.node != nullptr) return match.node->name;
   if (!match.spec->node.empty() || match.service == nullptr) return match.spec->node;
   const auto name = match.service->environment.find("node.name");
-  return name == match.service->environment.end() ? "" : name->second;
+  return name == match.service->environment.end() ? match.service->hostname : name->second;
 }
 
 std::string NameInRepair(const Match& match, const std::vector<Match>& all) {
@@ -86,6 +86,7 @@ StatusOr<std::vector<DiagnosedNode>> Diagnose(const ClusterSpec& spec, const Wor
     DiagnosedNode& node = nodes.emplace_back();
     node.member = *match.spec;
     node.name = NameInRepair(match, matches);
+    node.node_name = ConfiguredName(match);
     node.service = *match.service;
     node.service.container = ContainerWithFacts(node.service);
     match.service = &node.service;

@@ -19,6 +19,7 @@ struct DiagnosedNode {
   health::NodeHealth health;
   bool down = false;  // also if it runs a version that cannot join the others
   std::optional<Version> data_version, image_version;
+  std::string node_name = {};  // in OpenSearch; empty if only the node itself could say
 
   [[nodiscard]] const NodeFacts& facts() const { return *service.node; }
   // "PATH:LINE" of a setting; empty if it is unknown.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/checks/mounts.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/sharing.h"
 #include "controller/rollout/planning/versions/applications.h"
@@ -127,6 +128,11 @@ Finding KeepsContainerFiles(const Plan& plan, const World& world) {
                          : WarnOf(unknown);
 }
 
+CheckResult CheckContainerFiles(const Plan& plan, const World& world) {
+  const Check& recreated = *std::ranges::find(AllChecks(), std::string("P31"), &Check::id);
+  return Judge(recreated, KeepsContainerFiles(plan, world), plan.request);
+}
+
 }  // namespace
 
 std::vector<RepairTarget> RepairTargets(const std::vector<DiagnosedNode>& nodes,
@@ -171,10 +177,7 @@ PlannedMember PlanRepairOf(const DiagnosedNode& node, const RepairTarget& target
   if (target.rebuilds) {
     member.volume = VolumeChange::kSetAside;
     // It gets a new ID, so the rollout finds it by its name.
-    const auto name = node.service.environment.find("node.name");
-    if (!node.service.hostname.empty()) member.name = node.service.hostname;
-    if (name != node.service.environment.end()) member.name = name->second;
-    if (!node.member.node.empty()) member.name = node.member.node;
+    if (!node.node_name.empty()) member.name = node.node_name;
     AddNote("keep its data aside, and recover its shards from the other nodes", &member);
   } else {
     member.cold_copy = member.data_path;
@@ -238,11 +241,23 @@ std::string WhyRepairDoesNotFit(const Plan& plan, const PlannedMember& member, c
   return facts.version + " has written the data of " + member.name + " since the plan was made";
 }
 
+CheckResult CheckBeforeMove(const DiagnosedNode& node, Plan draft, World world) {
+  draft.members = {Identified(node)};
+  // The move keeps the data, and the repair after it chooses the image.
+  const auto is_handled = [&node](const Difference& one) {
+    return one.kind == DifferenceKind::kImage || Covers(node.facts().data_path, one.name);
+  };
+  for (HostView& host : world.hosts) {
+    for (ProjectView& project : host.projects) {
+      for (ServiceView& service : project.services) std::erase_if(service.differences, is_handled);
+    }
+  }
+  return node.down ? CheckContainerFiles(draft, world) : CheckRecreated(draft, world);
+}
+
 std::vector<CheckResult> RunRepairChecks(const Plan& plan, const World& world) {
-  const Check& recreated = *std::ranges::find(AllChecks(), std::string("P31"), &Check::id);
   return {Judge(kRepairedData, DataFits(plan, world), plan.request),
-          Judge(recreated, KeepsContainerFiles(plan, world), plan.request),
-          CheckFilesAndSpace(plan, world)};
+          CheckContainerFiles(plan, world), CheckFilesAndSpace(plan, world)};
 }
 
 }  // namespace drover::rollout

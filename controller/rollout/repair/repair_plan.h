@@ -35,6 +35,9 @@ void CompleteRepairPlan(const std::vector<DiagnosedNode>& nodes, const RepairTar
 // Guarantee 4, by the node's data directory as it is now. Empty if the plan may start it.
 std::string WhyRepairDoesNotFit(const Plan& plan, const PlannedMember& member, const World& world);
 
+// P31 for a node whose container is recreated on another data volume.
+CheckResult CheckBeforeMove(const DiagnosedNode& node, Plan draft, World world);
+
 std::vector<CheckResult> RunRepairChecks(const Plan& plan, const World& world);
 
 }  // namespace drover::rollout

@@ -53,7 +53,9 @@ std::vector<Problem> UnreachableData(const Plan& plan, const World& world) {
           {member.name + " has no container, so Drover cannot tell where its data is",
            "create one without starting it: run " + ComposeCommand(world.Host(member.host)) +
                " up --no-start " + ShellWord(member.service) + " in " + project->working_dir +
-               " on " + member.host});
+               " on " + member.host +
+               ". If its volume was anonymous, mount that again instead: drover repair " +
+               plan.spec.name});
     }
     if (!service->container || !service->comparison) continue;
     const MountView* mount = MountOf(*service->container, member.data_path);

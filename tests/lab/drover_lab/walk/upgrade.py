@@ -1,12 +1,11 @@
 """Runs the one command on a project, and does what a refusal says."""
 
-import itertools
 import re
 import shlex
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from .. import hosts, local, terminal
+from .. import hosts, local
 from ..shell import LabError, write_file
 from . import stand_ins
 from .project import NEW, NEWEST, OFFICIAL, OLD, split_image
