@@ -158,10 +158,10 @@ bool NamesError(const LogLine& line) {
   if (line.level != LogLevel::kNone) return line.level == LogLevel::kError && !line.text.empty();
   const bool is_bootstrap_check = line.text.starts_with('[') && line.text.find("]: ") < 4;
   return is_bootstrap_check ||
-         ContainsAny(line.text,
-                     {"Exception", "Error", "ERROR", "Unrecognized", "Invalid", "failed", "denied",
-                      "not found", "No such file", "No space left", "insufficient memory",
-                      "A fatal error has", "Could not ", "Network is unreachable"});
+         ContainsAny(line.text, {"Exception", "Error", "ERROR", "Unrecognized", "Invalid", "failed",
+                                 "denied", "not found", "No such file", "No space left",
+                                 "insufficient memory", "A fatal error has", "Could not ",
+                                 "Network is unreachable", "No custom admin password"});
 }
 
 // The position after the last line that matches; 0 if none does.

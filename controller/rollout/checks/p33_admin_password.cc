@@ -51,6 +51,23 @@ std::string FileOf(const CheckInput& in, const Match& match) {
   return "the Compose file";
 }
 
+// Drover takes the value from the old container. The owner's next shell does not.
+std::vector<Problem> PasswordsFromShell(const CheckInput& in) {
+  std::vector<Problem> problems;
+  for (const Match& match : in.matches) {
+    if (match.service == nullptr || !match.service->comparison) continue;
+    const ContainerComparison& seen = *match.service->comparison;
+    if (seen.shell_password.empty() || IsTrue(*match.service, "DISABLE_SECURITY_PLUGIN") ||
+        IsTrue(*match.service, "DISABLE_INSTALL_DEMO_CONFIG"))
+      continue;
+    problems.push_back(
+        {match.Name() + ": only a shell has set " + seen.shell_password +
+             ", so the node would not start after docker compose up in another shell",
+         "add it to " + seen.env_file});
+  }
+  return problems;
+}
+
 Finding RunP33(const CheckInput& in) {
   const std::optional<Version> to = ParseVersion(in.request.to_version);
   std::vector<std::string> missing, unknown;
@@ -76,6 +93,7 @@ Finding RunP33(const CheckInput& in) {
                           Join(unknown) + ", and images since 2.12 exit at startup without it",
                       "upgrade the agent there; or " + remedy);
   }
+  if (const auto problems = PasswordsFromShell(in); !problems.empty()) return WarnOf(problems);
   return Pass("no new container would lack " + std::string(kAdminPassword));
 }
 

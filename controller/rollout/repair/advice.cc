@@ -7,6 +7,7 @@
 #include "common/health/node_log.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/sharing.h"
+#include "controller/rollout/planning/wanted_image.h"
 #include "controller/rollout/trial/trial_verdict.h"
 
 namespace drover::rollout {
@@ -57,6 +58,29 @@ Advice TooLittleMemory(const DiagnosedNode& node, const TrialRun& run) {
     return {"The host has too little memory for " + node.name + ". Free some, or " + lower};
   return {node.name + " needs more memory: " + HeapAndLimit(run) + ". Raise the limit" +
           (limit.empty() ? "" : " in " + limit) + ", or " + lower};
+}
+
+// The image's demo installer checks it at the first start of each container.
+Advice BadAdminPassword(const DiagnosedNode& node, bool is_empty) {
+  const NodeFacts& facts = node.facts();
+  const std::string line = node.LocationOf(kAdminPassword);
+  std::string where = line.empty() ? "under environment of " + node.member.service : "in " + line;
+  if (!facts.password_variable.empty())
+    where = "for " + facts.password_variable + " in " + facts.env_file;
+  return {std::string(kAdminPassword) + (is_empty ? " is empty" : " is too weak") +
+          ". Put a strong value " + where +
+          ": hard to guess, and at least 8 characters with both cases, a digit and a symbol. Your "
+          "existing admin password does not change."};
+}
+
+Advice MemoryNotLocked(const DiagnosedNode& node) {
+  const auto place = [&node](const std::string& name) {
+    return node.LocationOf(name).empty() ? "" : " in " + node.LocationOf(name);
+  };
+  return {"bootstrap.memory_lock is set" + place("bootstrap.memory_lock") +
+          ", but the memlock limit" + place("ulimits.memlock") +
+          " is too low. Set ulimits: {memlock: -1} for " + node.member.service +
+          ", or remove that setting."};
 }
 
 // The first one: OpenSearch suggests other settings after an unknown one.
@@ -116,6 +140,11 @@ TrialRun LastRun(const DiagnosedNode& node) {
 std::optional<Advice> AdviceForExit(const DiagnosedNode& node, const TrialRun& run) {
   if (IsOutOfMemory(run)) return TooLittleMemory(node, run);
   const std::string cause = health::RootCause(run.log);
+  const bool lacks_password = ContainsAny(cause, {"No custom admin password found"});
+  if (lacks_password ||
+      (ContainsAny(cause, {"Password "}) && ContainsAny(cause, {" failed validation"})))
+    return BadAdminPassword(node, lacks_password);
+  if (ContainsAny(cause, {"memory locking requested"})) return MemoryNotLocked(node);
   // DataObstacle explains a data directory that the agent could not examine.
   const bool has_directory = !node.facts().directory.empty();
   if (has_directory && ContainsAny(cause, {"AccessDeniedException: " + node.facts().data_path,

@@ -259,5 +259,36 @@ TEST_F(RepairTest, NamesTheUnknownSettingAndNotTheSuggestedOne) {
   EXPECT_EQ(AdviceForExit(Nodes().front(), run), Advice{"cluster.nmae is set in a.yml:2."});
 }
 
+TEST_F(RepairTest, APasswordOrAMemoryLockIsNamedWithItsPlace) {
+  Break({"h1"}, kOld);
+  NodeFacts& facts = *facts_["h1"];
+  facts.locations = {{"OPENSEARCH_INITIAL_ADMIN_PASSWORD", "c.yml:8"},
+                     {"bootstrap.memory_lock", "c.yml:9"}};
+  facts.env_file = "/srv/.env";
+  const auto advice = [&](const std::string& line) {
+    // The next start of the restart loop has begun.
+    facts.log = {line, "Detected OpenSearch Security Version: 2.19.4.0"};
+    return AdviceForExit(Nodes()[0], LastRun(Nodes()[0])).value_or(Advice()).text;
+  };
+  EXPECT_THAT(advice("Password *** failed validation: \"Password is too short\""),
+              HasSubstr("is too weak. Put a strong value in c.yml:8"));
+  facts.password_variable = "PASSWORD";
+  EXPECT_THAT(advice("No custom admin password found. Please provide a password"),
+              HasSubstr("is empty. Put a strong value for PASSWORD in /srv/.env"));
+  EXPECT_THAT(
+      advice("[1]: memory locking requested for opensearch process but memory is not locked"),
+      HasSubstr("bootstrap.memory_lock is set in c.yml:9, but the memlock limit"));
+}
+
+TEST_F(RepairTest, AMoveIsRefusedIfItLosesOtherFiles) {
+  const auto verdict = [&] { return CheckBeforeMove(Nodes()[0], Plan(), world_).verdict; };
+  Service("h1").differences = {{DifferenceKind::kMount, "/data", "volume a", "volume b", true}};
+  EXPECT_EQ(verdict(), Verdict::kPass);
+  Service("h1").differences.push_back({DifferenceKind::kFile, "/config/keys", "added", "", true});
+  EXPECT_EQ(verdict(), Verdict::kBlock);
+  Break({"h1"}, kOld);
+  EXPECT_EQ(verdict(), Verdict::kBlock);
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing
