@@ -184,6 +184,8 @@ class Reader {
             ReadText(entry.value, what, "a repository type such as fs or s3", problems_);
       } else if (entry.key == "upgrade_folder") {
         ReadUpgradeFolder(entry.value);
+      } else if (entry.key == "use") {
+        ReadSnapshotUse(entry.value);
       } else if (entry.key == "settings") {
         for (const Entry& setting : ReadMap(entry.value, what, problems_)) AddSetting(setting);
       } else {
@@ -211,6 +213,13 @@ class Reader {
     spec_.snapshot.shared_folder = folder == "shared";
     if (folder.empty() || folder == "auto" || folder == "own" || folder == "shared") return;
     problems_.Add(value.Mark(), what + " is \"" + folder + "\"; expected auto, own or shared");
+  }
+
+  void ReadSnapshotUse(const YAML::Node& value) {
+    const std::string use = ReadText(value, "snapshot.use", "required or optional", problems_);
+    spec_.snapshot.is_optional = use == "optional";
+    if (use.empty() || use == "required" || use == "optional") return;
+    problems_.Add(value.Mark(), "snapshot.use is \"" + use + "\"; expected required or optional");
   }
 
   void AddSetting(const Entry& entry) {

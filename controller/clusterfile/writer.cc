@@ -148,6 +148,7 @@ void WriteSnapshot(const ClusterSpec& spec, YAML::Emitter& out) {
   for (const auto& [key, value] : repository.settings) line.Add(key, value);
   if (repository.shared_folder) line.Add("upgrade_folder", "shared");
   if (repository.auto_folder) line.Add("upgrade_folder", "auto");
+  if (repository.is_optional) line.Add("use", "optional");
 }
 
 void WriteService(const rollout::ServiceSpec& service, YAML::Emitter& out) {

@@ -98,8 +98,8 @@ StatusOr<rollout::Plan> LiveCoordinator::Draft(const rollout::PlanRequest& wante
     full.strategy = rollout::Strategy::kFull;
     StatusOr<rollout::Plan> plan = DraftFor(full, spec, nodes);
     if (plan.ok() && plan->Startable()) return plan;
-    if (plan.ok() && wanted.unattended) {
-      // Its one line must not ask for a repository that only the rolling upgrade needs.
+    if (plan.ok() && (wanted.unattended || spec.snapshot.is_optional)) {
+      // The refusal must not ask for a repository that only the rolling upgrade needs.
       StatusOr<rollout::Plan> rolling = DraftFor(exact.request, spec, nodes);
       return rolling.ok() && rolling->Startable() ? rolling : plan;
     }

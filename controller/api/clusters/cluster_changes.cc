@@ -47,6 +47,7 @@ Flat Flatten(const rollout::ClusterSpec& spec) {
   flat["auth.password_file"] = spec.auth.password_file;
   flat["snapshot.repository"] = spec.snapshot.repository;
   flat["snapshot.type"] = spec.snapshot.type;
+  flat["snapshot.use"] = spec.snapshot.is_optional ? "optional" : "required";
   flat["snapshot.upgrade_folder"] = rollout::UpgradeFolderName(spec.snapshot);
   for (const auto& [key, value] : spec.snapshot.settings) {
     flat["snapshot.settings." + key] = value;

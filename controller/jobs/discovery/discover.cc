@@ -283,6 +283,7 @@ class Draft {
     if (names.size() == 1) {
       proposal_.spec.snapshot.repository = names.front();
       proposal_.spec.snapshot.auto_folder = true;
+      proposal_.spec.snapshot.is_optional = true;
     } else if (names.empty()) {
       Note(
           "snapshot.repository: the cluster has no writable repository yet; apply this file, then "

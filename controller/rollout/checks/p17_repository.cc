@@ -14,7 +14,8 @@ std::string OtherBackups(const CheckInput& in) {
   if (in.request.adopt) return "";
   const std::string own = "--own-backup NAME --reason TEXT relies on an external backup";
   if (in.request.strategy == Strategy::kFull) {
-    return ". Alternatively, remove snapshot from the cluster file to rely on the offline volume "
+    return ". Alternatively, set snapshot.use: optional in the cluster file to rely on the offline "
+           "volume "
            "backups; " +
            own;
   }
@@ -27,7 +28,9 @@ Finding JudgeOwnBackup(const CheckInput& in) {
   const rollout::OwnBackup& own = *in.request.own_backup;
   const std::string text =
       "no snapshot is taken: " + own.by + " relies on the external backup '" + own.name + "'";
-  if (in.request.kind == Kind::kRestart) return Pass(text);
+  // A full-cluster restart also backs up the volumes.
+  if (in.request.kind == Kind::kRestart || in.request.strategy == Strategy::kFull)
+    return Pass(text);
   return Warn(text,
               "make sure that the backup is complete and recent: once every node is upgraded, "
               "restoring it is the only way to roll back");
@@ -63,6 +66,10 @@ Finding RunP17(const CheckInput& in) {
   }
   if (in.request.backup_only) return Pass("no snapshot is taken");
   if (in.request.own_backup) return JudgeOwnBackup(in);
+  if (const std::string why = WhyRepositoryIsSkipped(in); !why.empty()) {
+    return Warn("repository " + in.spec.snapshot.repository + " is not used: " + why,
+                "the volume backup is enough to roll back");
+  }
   RepositoryState state = JudgeRepository(in);
   const bool taken = ChooseBackup(in) == Backup::kSnapshot;
   if (state.Usable() && taken) return JudgeStoredSettings(in, state.finding);

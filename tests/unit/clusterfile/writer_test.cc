@@ -38,6 +38,7 @@ rollout::ClusterSpec Large() {
                  {"since", "2.10"}, {"example.com/a", "b"}, {"null-like", "null"}};
   spec.stay = "2.10";
   spec.snapshot.auto_folder = true;
+  spec.snapshot.is_optional = true;
   spec.rules.request_timeout = Millis(90'000);
   spec.rules.min_healthy_time = Millis(0);
   spec.rules.connect_timeout = Millis(10'000);

@@ -51,6 +51,21 @@ std::string Describe(const Plan& plan) {
 
 }  // namespace
 
+std::string WhyRepositoryIsSkipped(const CheckInput& in) {
+  if (!in.spec.snapshot.is_optional || in.request.kind != Kind::kUpgrade ||
+      in.request.strategy != Strategy::kFull || in.request.adopt)
+    return "";
+  if (const RepositoryState state = JudgeRepository(in); !state.Usable())
+    return state.finding.evidence;
+  if (const auto indexes = SearchOnlyIndices(in.world.cluster); !indexes.empty())
+    return "index " + Join(indexes) + " is search-only";
+  for (const PermissionView& one : in.world.permissions) {
+    if (one.denied && one.use == PermissionUse::kSnapshot) return one.action + " is denied";
+  }
+  const Status probed = in.world.restore_validation.value_or(OkStatus());
+  return probed.code() == StatusCode::kFailedPrecondition ? Message(probed) : "";
+}
+
 Backup ChooseBackup(const CheckInput& in) {
   if (in.request.adopt) return Backup::kSnapshot;  // the one that is there
   if (in.request.backup_only) return Backup::kColdCopies;
@@ -62,6 +77,7 @@ Backup ChooseBackup(const CheckInput& in) {
     if (restart) return Backup::kNone;
     if (in.request.strategy == Strategy::kFull) return Backup::kColdCopies;
   }
+  if (!WhyRepositoryIsSkipped(in).empty()) return Backup::kColdCopies;
   const bool usable = JudgeRepository(in).Usable();
   // Of some indexes there can be no snapshot (P35): a restart does without.
   if (usable && (!restart || SearchOnlyIndices(in.world.cluster).empty())) return Backup::kSnapshot;

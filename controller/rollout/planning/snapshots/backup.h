@@ -14,6 +14,9 @@ namespace drover::rollout {
 // be taken: then P17 blocks.
 Backup ChooseBackup(const CheckInput& in);
 
+// Why a full-cluster restart does without its optional repository; empty if it does not.
+std::string WhyRepositoryIsSkipped(const CheckInput& in);
+
 // P17 says it.
 std::string WhyNoSnapshot(const std::vector<CheckResult>& checks);
 

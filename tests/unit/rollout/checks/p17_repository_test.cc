@@ -221,7 +221,20 @@ TEST(P17Test, AFullStopRestsOnItsColdCopiesWhereNoRepositoryIsThere) {
   broken.repository.verify_error = "not accessible on the node [os-2]";
   const CheckResult result = RunOne("P17", broken, HealthySpec(), request);
   ExpectBlocks(result, "not accessible");
-  EXPECT_THAT(result.remedy, HasSubstr("remove snapshot from the cluster file"));
+  EXPECT_THAT(result.remedy, HasSubstr("snapshot.use: optional"));
+}
+
+TEST(P17Test, AnOptionalRepositoryBlocksNoVolumeBackup) {
+  World world = HealthyWorld();
+  ClusterSpec spec = HealthySpec();
+  spec.snapshot.is_optional = true;
+  PlanRequest full = testing::UpgradeRequest();
+  full.strategy = Strategy::kFull;
+  ExpectPasses(RunOne("P17", world, spec, full), "verified by");
+  world.repository.settings["location"] = "/usr/share/opensearch/data/backups";
+  ExpectWarns(RunOne("P17", world, spec, full), "is not used: os-1");
+  ExpectBlocks(RunOne("P17", world, spec), "own data volume");
+  ExpectBlocks(RunOne("P17", world, HealthySpec(), full), "own data volume");
 }
 
 }  // namespace
