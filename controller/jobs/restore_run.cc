@@ -20,6 +20,18 @@ std::string Number(size_t count, const std::string& thing) {
   return std::to_string(count) + " " + thing + (count == 1 ? "" : "es");
 }
 
+void AddMissingPipelines(opensearch::ClusterApi& api, const std::vector<std::string>& indices,
+                         std::vector<std::string>* sentences) {
+  const auto missing = api.MissingPipelines(indices);
+  if (!missing.ok())
+    return sentences->push_back("ingest pipelines were not checked: " + Message(missing.status()));
+  for (const auto& [pipeline, users] : *missing) {
+    sentences->push_back("warning: writes to " + NearestInWords(users, "") +
+                         " fail until you create the ingest pipeline " + pipeline +
+                         ", which the cluster lacks");
+  }
+}
+
 }  // namespace
 
 RestoreRun::RestoreRun(std::shared_ptr<opensearch::ClusterApi> api, Order order,
@@ -145,7 +157,8 @@ std::vector<std::string> RestoreRun::AttachPolicies() {
 
 Found RestoreRun::Attach(pb::RestoreProgress* message) {
   step_ = Step::kCount;
-  const std::vector<std::string> sentences = AttachPolicies();
+  std::vector<std::string> sentences = AttachPolicies();
+  if (!order_.proof) AddMissingPipelines(*api_, Targets(), &sentences);
   if (sentences.empty()) return Do(message);
   message->set_text(Joined(sentences, "; "));
   return Found::Message();

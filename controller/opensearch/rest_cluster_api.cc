@@ -344,6 +344,10 @@ class RestClusterApi final : public ClusterApi {
                                         const std::vector<std::string>& indices) override {
     return opensearch::KeptForAdmin(client_, repository, snapshot, indices);
   }
+  StatusOr<std::map<std::string, std::vector<std::string>>> MissingPipelines(
+      const std::vector<std::string>& indices) override {
+    return opensearch::MissingPipelines(client_, indices);
+  }
   StatusOr<uint64_t> CountDocuments(const std::string& index) override {
     return opensearch::CountDocuments(client_, index);
   }

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/words.h"
 #include "controller/opensearch/observe.h"
 #include "controller/opensearch/parse/json_access.h"
 #include "controller/opensearch/parse/parse_cluster.h"
@@ -90,23 +91,12 @@ StatusOr<std::vector<std::string>> MissingStreams(RestClient& client,
   return missing;
 }
 
-// What the request asks for: a stream by its own name, which stands for its backing indexes.
-std::string NamesOf(const rollout::RestorePlan& plan, const std::vector<std::string>& streams) {
-  std::vector<std::string> planned;
-  for (const rollout::RestoredIndex& index : plan.indices) planned.push_back(index.name);
-  std::set<std::string> of_streams;
-  for (const std::string& stream : streams) {
-    for (const std::string& index : rollout::BackingIndices(stream, planned)) {
-      of_streams.insert(index);
-    }
-  }
-  std::string names;
-  for (const std::string& stream : streams) names += (names.empty() ? "" : ",") + stream;
-  for (const std::string& index : planned) {
-    if (!of_streams.contains(index)) names += (names.empty() ? "" : ",") + index;
-  }
+// A stream comes back only by its own name. The Security plugin looks that up among the snapshot's
+// indexes, so the request must also name the backing indexes, and ignore unavailable names.
+std::string NamesOf(const rollout::RestorePlan& plan, std::vector<std::string> names) {
+  for (const rollout::RestoredIndex& index : plan.indices) names.push_back(index.name);
   // An empty list would be every index.
-  return names.empty() ? "-*" : names;
+  return names.empty() ? "-*" : Joined(names, ",");
 }
 
 // Whether the security plugin refuses a restore of these: it judges before the cluster does. The
@@ -176,7 +166,7 @@ Status BeginRestore(RestClient& client, const rollout::RestorePlan& plan, bool s
   DROVER_ASSIGN_OR_RETURN(const std::vector<std::string> streams, MissingStreams(client, plan));
   const bool renamed = !plan.prefix.empty();
   json body = {{"indices", NamesOf(plan, streams)},
-               {"ignore_unavailable", false},
+               {"ignore_unavailable", !streams.empty()},
                {"include_global_state", plan.global_state && !plan.separate_state},
                {"include_aliases", !renamed},
                {"partial", false}};
@@ -215,7 +205,7 @@ Status ValidateRestore(RestClient& client, const rollout::RestorePlan& plan) {
   // Without an index nothing would keep the global state from being restored.
   if (plan.indices.empty()) return OkStatus();
   const json body = {{"indices", NamesOf(plan, plan.streams)},
-                     {"ignore_unavailable", false},
+                     {"ignore_unavailable", !plan.streams.empty()},
                      {"include_global_state", plan.global_state && !plan.separate_state},
                      {"partial", false},
                      {"ignore_index_settings", {"index.number_of_shards"}}};
@@ -247,6 +237,25 @@ StatusOr<RestoreProgress> LookAtRestore(RestClient& client,
     AddBytes(At(recovery, {index.c_str()}), &progress);
   }
   return progress;
+}
+
+StatusOr<std::map<std::string, std::vector<std::string>>> MissingPipelines(
+    RestClient& client, const std::vector<std::string>& indices) {
+  DROVER_ASSIGN_OR_RETURN(
+      const json state, AskJson(client, {.path = "/_cluster/state/"
+                                                 "metadata?filter_path=metadata.ingest.pipeline.id,"
+                                                 "metadata.indices.*.settings.index.*_pipeline",
+                                         .timeout = kCountTimeout}));
+  std::map<std::string, std::vector<std::string>> missing;
+  for (const std::string& index : indices) {
+    for (const char* setting : {"default_pipeline", "final_pipeline"})
+      missing[Text(At(state, {"metadata", "indices", index.c_str(), "settings", "index", setting}))]
+          .push_back(index);
+  }
+  for (const char* none : {"", "_none"}) missing.erase(none);
+  for (const json& pipeline : At(state, {"metadata", "ingest", "pipeline"}))
+    missing.erase(Text(At(pipeline, {"id"})));
+  return missing;
 }
 
 StatusOr<uint64_t> CountDocuments(RestClient& client, const std::string& index) {

@@ -20,6 +20,8 @@ StatusOr<RestoreProgress> LookAtRestore(RestClient& client,
 std::vector<std::string> KeptForAdmin(RestClient& client, const std::string& repository,
                                       const std::string& snapshot,
                                       const std::vector<std::string>& indices);
+StatusOr<std::map<std::string, std::vector<std::string>>> MissingPipelines(
+    RestClient& client, const std::vector<std::string>& indices);
 StatusOr<uint64_t> CountDocuments(RestClient& client, const std::string& index);
 
 Status ValidateRestore(RestClient& client, const rollout::RestorePlan& plan);

@@ -72,10 +72,11 @@ TEST_F(RestoreCalls, ADataStreamIsAskedForByItsName) {
       {".ds-web-000001", ".ds-web-000001"}, {".ds-api-000003", ".ds-api-000003"}, {"logs", "logs"}};
   plan.streams = {"web", "api"};
   answers_["GET /_data_stream"] = {200, R"({"data_streams":[{"name":"api"}]})"};
-  EXPECT_EQ(Sent(plan, false).value("indices", ""), "web,.ds-api-000003,logs")
+  EXPECT_EQ(Sent(plan, false).value("indices", ""), "web,.ds-web-000001,.ds-api-000003,logs")
       << "one that is there is not replaced";
   answers_["GET /_data_stream"] = {200, "{}"};
-  EXPECT_EQ(Sent(plan, false).value("indices", ""), "web,api,logs");
+  EXPECT_EQ(Sent(plan, false).value("indices", ""), "web,api,.ds-web-000001,.ds-api-000003,logs");
+  EXPECT_TRUE(Sent(plan, false).value("ignore_unavailable", false));
   // Whether it would be replaced is not known.
   answers_["GET /_data_stream"] = {503, "{}"};
   EXPECT_FALSE(api_->BeginRestore(plan, false).ok());
