@@ -2,12 +2,17 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/words.h"
+#include "controller/driver/await_agent.h"
 #include "controller/driver/targets.h"
 #include "controller/jobs/selection.h"
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/planning/versions/dashboards.h"
+#include "controller/rollout/planning/wanted_image.h"
 
 namespace drover::api {
 namespace {
@@ -36,6 +41,32 @@ std::array<rollout::ReleaseChoice, 3> ChooseByColumn(const std::vector<rollout::
   return choices;
 }
 
+// For a cluster that does not say, in the form of a look. Empty unless every node's container runs.
+std::string VersionsInImages(fleet::Agents& agents, const rollout::ClusterSpec& spec) {
+  const rollout::World world = driver::ReportedWorld(agents, spec, "");
+  std::set<std::string> images, versions;
+  for (const rollout::MemberSpec& node : spec.members) {
+    const rollout::ServiceView* service = world.Service(node.host, node.project, node.service);
+    if (service == nullptr || !service->container || service->container->state != "running")
+      return "";
+    if (!images.insert(service->container->image_id).second) continue;
+    fleet::ProjectQuestion question;
+    question.images = {service->container->image};
+    question.image_paths = rollout::VersionPatterns("");
+    const auto project = driver::AwaitAgent<rollout::ProjectView>([&](const auto& done) {
+      agents.InspectProject(node.host, node.project, question, kRunningVersionTimeout, done);
+    });
+    // The tag may have moved.
+    if (!project.ok() || project->images.empty() ||
+        project->images.front().id != service->container->image_id)
+      return "";
+    const auto version = rollout::VersionInImage(project->images.front());
+    if (!version) return "";
+    versions.insert(version->ToString());
+  }
+  return Joined({versions.begin(), versions.end()}, ", ");
+}
+
 void DescribeChoice(const rollout::ReleaseChoice& choice, pb::NewerRelease* out) {
   if (choice.version) out->set_version(choice.version->ToString());
   out->set_held_back(choice.held_back);
@@ -60,9 +91,10 @@ Status NewerReleases::List(const pb::ListVersionsRequest& request,
   driver::TagCache listed;
   const auto describe = [&](const rollout::ClusterSpec& spec, const jobs::Look& look,
                             pb::ClusterVersions* out) -> Status {
-    out->set_version(look.version());
-    if (look.version().empty()) return Unavailable(look.problem());
-    const rollout::World world = driver::ReportedWorld(*parts_.agents, spec, look.version());
+    out->set_version(look.version().empty() ? VersionsInImages(*parts_.agents, spec)
+                                            : look.version());
+    if (out->version().empty()) return Unavailable(look.problem());
+    const rollout::World world = driver::ReportedWorld(*parts_.agents, spec, out->version());
     for (const auto& mismatch : rollout::FindDashboardsMismatches(spec, world))
       out->add_dashboards(mismatch.text + "; to fix it: " + mismatch.command);
     DROVER_ASSIGN_OR_RETURN(auto running, rollout::FindRunningRelease(spec, world));

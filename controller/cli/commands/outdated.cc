@@ -82,7 +82,10 @@ void AddOutdated(ArgParser& app, Command& selected) {
   AddName(sub, "name", args->cluster, "CLUSTER", "Only this cluster")->required(false);
   AddSelector(sub, args->choice.selector);
   OnRun(sub, selected, args, &ListOutdated);
-  Declare(sub, selected, {.path = local::PathUse::kProject, .login = local::LoginTo::kNamedOrAll});
+  Declare(sub, selected,
+          {.path = local::PathUse::kProject,
+           .login = local::LoginTo::kNamedOrAll,
+           .asks_for_password = false});
 }
 
 }  // namespace drover::cli

@@ -376,6 +376,7 @@ std::optional<Exit> RunIfLocal(Environment& env, const GlobalOptions& options, c
   Mode mode{state, Hints(env, state), command.Has("--strategy"), command.Has("--accept-downtime"),
             command.Has("--from-files")};
   mode.path = command.Path();
+  mode.asks_for_password = command.needs().asks_for_password;
   for (const char* name : {"rollback ", "repair "}) {
     if (!mode.path.empty()) mode.hints.KeepPathCommand(name + ShellWord(mode.path));
   }

@@ -6,16 +6,19 @@
 #include <filesystem>
 #include <fstream>
 #include <istream>
+#include <nlohmann/json.hpp>
 #include <system_error>
 
 #include "common/base/files.h"
 #include "controller/cli/local/mode.h"
+#include "controller/cli/local/programs.h"
 #include "controller/cli/render/text.h"
 
 namespace drover::cli::local {
 namespace {
 
 constexpr std::streamsize kLongestPassword = 4096;
+constexpr char kPasswordVariable[] = "OPENSEARCH_INITIAL_ADMIN_PASSWORD";
 
 std::string SourceRecord(const LocalState& state, const std::string& cluster) {
   return state.Clusters() + "/" + cluster + ".password-source";
@@ -27,6 +30,56 @@ std::string FirstLine(std::istream& in) {
   line.erase(line.find('\0'));
   if (line.ends_with('\r')) line.pop_back();
   return line;
+}
+
+// As Compose reads it, except that no variable is expanded.
+std::string EnvFileValue(std::string text) {
+  text.erase(0, text.find_first_not_of(" \t"));
+  if (text.starts_with('\'')) return text.substr(1, text.find('\'', 1) - 1);
+  const bool is_quoted = text.starts_with('"');
+  if (!is_quoted) text.erase(text.find_last_not_of(" \t", text.find(" #")) + 1);
+  std::string value;
+  for (size_t i = is_quoted ? 1 : 0; i < text.size() && !(is_quoted && text[i] == '"'); ++i) {
+    const std::string two = text.substr(i, 2);
+    if (two == "$$" || (is_quoted && (two == "\\\"" || two == "\\\\" || two == "\\$"))) ++i;
+    value += text[i];
+  }
+  return value;
+}
+
+// The variables of an env file that may have the cluster's password. Those of other programs must
+// not be sent to it.
+std::map<std::string, std::string> PasswordVariables(std::string line, std::istream& in) {
+  std::map<std::string, std::string> found;
+  for (; in; line = FirstLine(in)) {
+    if (line.starts_with("export ")) line.erase(0, line.find(' ') + 1);
+    const size_t end = line.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+    if (end == std::string::npos || line[end] != '=') continue;
+    const std::string name = line.substr(0, end);
+    const std::string word = name.substr(0, name.find('_'));
+    const bool is_ours = word == "OPENSEARCH" || word == "OS" || word == "INDEXER" ||
+                         word == "ADMIN" || word == "PASSWORD";
+    if (!is_ours || name.find("PASS") == std::string::npos) continue;
+    if (name == kPasswordVariable) return {{name, EnvFileValue(line.substr(end + 1))}};
+    found[name] = EnvFileValue(line.substr(end + 1));
+  }
+  return found;
+}
+
+// Empty if no running node of the cluster has one.
+std::string PasswordInContainer(Session& session, const ClusterFile& file) {
+  const Mode& mode = *session.local();
+  const auto agent = FindProgram(session.env(), "drover-agent");
+  const auto variables = ChildVariables(session.env(), mode.state);
+  if (mode.path.empty() || !agent.ok() || !variables.ok()) return "";
+  const auto output = RunProcess({*agent, "inspect", "--passwords", "--", mode.path}, *variables);
+  const auto report = nlohmann::json::parse(output.value_or(ProcessOutput()).text, nullptr, false);
+  if (!report.contains("passwords")) return "";
+  for (const ServiceRef& node : file.members) {
+    std::string password = report["passwords"].value(node.project + "/" + node.service, "");
+    if (!password.empty()) return password;
+  }
+  return "";
 }
 
 StatusOr<std::string> StoreIfAccepted(const LocalState& state, const std::string& cluster,
@@ -67,6 +120,15 @@ StatusOr<Login> LoginFromFile(Session& session, const std::string& user, const s
   if (path != "-") file.open(path);
   if (path != "-" && !file) return NotFound("cannot read the password file " + path);
   Login login{user, FirstLine(path == "-" ? *session.env().in : file)};
+  if (path != "-" && IsFile(path)) {
+    const auto variables = PasswordVariables(login.password, file);
+    if (variables.size() > 1 || (variables.empty() && path.ends_with(".env") &&
+                                 ReadFile(path).value_or("").find('=') != std::string::npos)) {
+      return InvalidArgument("cannot tell which line of " + path + " has the password: name it " +
+                             kPasswordVariable + ", or use a file with only the password");
+    }
+    if (!variables.empty()) login.password = variables.begin()->second;
+  }
   if (login.password.empty()) {
     return InvalidArgument("the password file " + path + " has no password on its first line");
   }
@@ -117,9 +179,17 @@ AccessError::AccessError(std::string message, v1::AccessFault kind)
   if (text.find("(401)") != std::string::npos) fault = v1::ACCESS_FAULT_LOGIN;
 }
 
-StatusOr<std::string> LogIn(Session& session, const std::string& cluster,
-                            const std::string& last_user, const TryLogin& attempt) {
+bool SkipsLogin(Session& session, const std::string& cluster) {
+  const Mode& mode = *session.local();
+  return !mode.asks_for_password && session.options().user.empty() &&
+         session.options().password_file.empty() &&
+         !IsFile(ReadFile(SourceRecord(mode.state, cluster)).value_or(""));
+}
+
+StatusOr<std::string> LogIn(Session& session, const ClusterFile& file, const std::string& last_user,
+                            const TryLogin& attempt) {
   const LocalState& state = session.local()->state;
+  const std::string& cluster = file.name;
   const GlobalOptions& options = session.options();
   const std::string user = !options.user.empty() ? options.user
                            : !last_user.empty()  ? last_user
@@ -135,6 +205,15 @@ StatusOr<std::string> LogIn(Session& session, const std::string& cluster,
         login.ok() ? StoreIfAccepted(state, cluster, *login, attempt) : login.status();
     if (stored.ok() || !session.env().CanAsk()) return stored;
     session.Say(Message(stored.status()), Tone::kWarn);
+  }
+  const std::string initial =
+      user == "admin" && session.env().CanAsk() ? PasswordInContainer(session, file) : "";
+  if (!initial.empty() &&
+      session.Confirm(
+          std::string("Log in as admin with the container's ") + kPasswordVariable + "?", false)) {
+    StatusOr<std::string> stored = StoreIfAccepted(state, cluster, {user, initial}, attempt);
+    if (stored.status().code() != StatusCode::kUnauthenticated) return stored;
+    session.Say("The cluster has refused it: admin has another password.", Tone::kWarn);
   }
   DROVER_ASSIGN_OR_RETURN(const Login login, LoginFromTerminal(session, cluster, {user, ""}));
   return StoreIfAccepted(state, cluster, login, attempt);

@@ -8,6 +8,7 @@
 
 #include "common/base/local_state.h"
 #include "common/base/status.h"
+#include "controller/cli/local/cluster_file.h"
 #include "controller/cli/session.h"
 #include "drover/control/v1/cluster.pb.h"
 
@@ -37,7 +38,8 @@ struct Login {
 // Reads a line without echo.
 std::string AskPassword(Environment& env, const std::string& prompt);
 
-// `path` may also be a pipe, or - for standard input.
+// `path` may also be a pipe, or - for standard input. It has the password on its first line, or is
+// an env file.
 StatusOr<Login> LoginFromFile(Session& session, const std::string& user, const std::string& path);
 // `login` has the default user.
 StatusOr<Login> LoginFromTerminal(Session& session, const std::string& cluster, Login login);
@@ -50,11 +52,15 @@ inline constexpr int kLoginTries = 4;
 // Makes a request to the cluster as this user, with the password at PasswordPath.
 using TryLogin = std::function<StatusOr<AccessError>(const std::string& user)>;
 
+// Whether the command continues without logging in.
+bool SkipsLogin(Session& session, const std::string& cluster);
+
 // Stores a password that `attempt` accepts, and returns the user's name. The password comes from
-// --password-file, the file that this option named the last time, or the terminal. After an error
-// the stored password is as it was. `last_user` may be empty.
-StatusOr<std::string> LogIn(Session& session, const std::string& cluster,
-                            const std::string& last_user, const TryLogin& attempt);
+// --password-file, the file that this option named the last time, a node's container if the user
+// agrees, or the terminal. After an error the stored password is as it was. `last_user` may be
+// empty.
+StatusOr<std::string> LogIn(Session& session, const ClusterFile& file, const std::string& last_user,
+                            const TryLogin& attempt);
 
 }  // namespace drover::cli::local
 

@@ -18,8 +18,9 @@ struct Mode {
   // Set once the controller runs: the registered cluster that the command is about, if any.
   std::string cluster = {};
   bool can_snapshot = false;
-  std::string path = {};      // as it was typed in place of the cluster's name, if it was
-  bool starts_nodes = false;  // an upgrade has found the project stopped
+  std::string path = {};          // as it was typed in place of the cluster's name, if it was
+  bool starts_nodes = false;      // an upgrade has found the project stopped
+  bool asks_for_password = true;  // see Needs
 };
 
 // The cluster that the argument `typed` means; `mode` may be null.

@@ -41,6 +41,7 @@ struct Needs {
   const char* in_fleet = nullptr;  // if it is refused there: what to use instead
   // Runs without a controller, before the path is inspected. A result ends the command.
   std::function<std::optional<Exit>(Session&)> before = nullptr;
+  bool asks_for_password = true;  // false: it uses one only if a file has it
 };
 
 // A command that is not listed has the defaults.

@@ -48,8 +48,11 @@ StatusOr<Discovery> DiscoverIn(Session& session, const std::set<std::string>& pr
       rpc::FromGrpc(AllClusters(session.connection(), kObserveTimeout, all, "", login)));
   Discovery discovery;
   for (const v1::DiscoveredCluster& cluster : all.clusters()) {
-    DROVER_ASSIGN_OR_RETURN(const auto file, ClusterFile::Parse(cluster.file(), cluster.name()));
+    DROVER_ASSIGN_OR_RETURN(auto file, ClusterFile::Parse(cluster.file(), cluster.name()));
     if (!file.HasMemberIn(projects)) continue;
+    // The image's default, perhaps with a suffix from the discovery.
+    if (file.name.starts_with("docker-cluster"))
+      file.name = file.members.front().project.substr(0, kLongestNameStem);
     DROVER_ASSIGN_OR_RETURN(ClusterFile named, file.AsGenerated(LocalName(registered, file)));
     discovery.clusters.push_back({std::move(named), cluster});
   }
@@ -124,9 +127,8 @@ StatusOr<Found> DiscoverWithLogin(Session& session, const std::set<std::string>&
     return error;
   };
   const ClusterFile* known = SameCluster(registered, first);
-  DROVER_ASSIGN_OR_RETURN(
-      const std::string user,
-      LogIn(session, first.name, known == nullptr ? "" : known->username, attempt));
+  DROVER_ASSIGN_OR_RETURN(const std::string user,
+                          LogIn(session, first, known == nullptr ? "" : known->username, attempt));
   DROVER_ASSIGN_OR_RETURN(const ClusterFile named, found.file.AsGenerated(first.name));
   DROVER_ASSIGN_OR_RETURN(found.file, named.WithLogin(user, login.password_file()));
   return found;
@@ -174,7 +176,7 @@ const ClusterFile* SameCluster(const ClusterFiles& registered, const ClusterFile
   return same == registered.end() ? nullptr : &*same;
 }
 
-// A cluster keeps its name, and with it its history. Many clusters call themselves docker-cluster.
+// A cluster keeps its name, and with it its history.
 std::string LocalName(const ClusterFiles& registered, const ClusterFile& file) {
   if (const ClusterFile* same = SameCluster(registered, file)) return same->name;
   std::string name = file.name;
@@ -200,7 +202,10 @@ StatusOr<ClusterFile> RegisterDiscovered(Session& session, const std::set<std::s
     DROVER_RETURN_IF_ERROR(EnsureLogin(session, *known, true));
     return *known;
   }
-  if (AccessErrorOf(found).IsOfLogin()) {
+  if (AccessErrorOf(found).IsOfLogin() && SkipsLogin(session, found.file.name)) {
+    if (known != nullptr) return *known;
+    found.discovered.clear_access_error();
+  } else if (AccessErrorOf(found).IsOfLogin()) {
     DROVER_ASSIGN_OR_RETURN(found, DiscoverWithLogin(session, projects, registered, found));
   }
   for (const std::string& sentence : discovery.left_out) {

@@ -59,6 +59,7 @@ Status Register(Session& session, const ClusterFile& file, const std::string& fi
 }
 
 Status EnsureLogin(Session& session, const ClusterFile& file, bool probe) {
+  if (SkipsLogin(session, file.name)) return OkStatus();
   const std::string path = PasswordPath(session.local()->state, file.name);
   const bool given = !session.options().user.empty() || !session.options().password_file.empty();
   const bool is_ours = file.password_file == path;
@@ -77,7 +78,7 @@ Status EnsureLogin(Session& session, const ClusterFile& file, bool probe) {
     }
     return LoginRefusal(session, file.name);
   };
-  Status status = LogIn(session, file.name, file.username, attempt).status();
+  Status status = LogIn(session, file, file.username, attempt).status();
   if (!status.ok() && applied) Register(session, file, "cluster " + file.name).IgnoreError();
   return status;
 }
