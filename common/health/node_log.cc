@@ -208,6 +208,17 @@ std::vector<size_t> CausePositions(const LogLines& lines) {
   return errors_from(started, false);
 }
 
+// Of "Exception: MESSAGE", or of "Exception[MESSAGE]" as OpenSearch writes its own.
+std::string_view ExceptionMessage(std::string_view line) {
+  constexpr std::string_view kBracket = "Exception[";
+  if (const size_t at = line.find(kBracket); at != kNowhere) {
+    const std::string_view rest = line.substr(at + kBracket.size());
+    return rest.substr(0, rest.rfind(']'));
+  }
+  const size_t colon = line.find(": ");
+  return line.substr(colon == kNowhere ? 0 : colon + 2);
+}
+
 std::string CutCauseLine(const std::string& line) {
   if (line.size() <= kLongestCauseLine) return line;
   size_t end = line.rfind(' ', kLongestCauseLine);
@@ -267,9 +278,7 @@ std::string RootCause(const std::vector<std::string>& log) {
       if (line.starts_with(prefix)) line.erase(0, prefix.size());
     }
     const auto repeats = [&line](const std::string& other) {
-      const size_t message = other.find(": ");
-      return line.find(other.substr(message == kNowhere ? 0 : message + 2, kComparedCharacters)) !=
-             kNowhere;
+      return line.find(ExceptionMessage(other).substr(0, kComparedCharacters)) != kNowhere;
     };
     if (std::ranges::none_of(chosen, repeats)) chosen.insert(chosen.begin(), CutCauseLine(line));
   }

@@ -204,5 +204,15 @@ TEST_F(LocalAgentTest, JoinMovesBackupsNextToThoseOfTheFleetAgent) {
   EXPECT_EQ(*ReadFile(root_.File("local/agent/files/copies/shop/search/taken/copy.json")), "local");
 }
 
+TEST(WhyDownTest, OneExitIsEnoughWhileTheNextStartIsUnderWay) {
+  ContainerDetail container;
+  container.state = "running";
+  const health::NodeRun run{.listening_ports = std::set<int>(), .last_exit_code = 1};
+  const Time now = container.started_at + std::chrono::seconds(150);
+  EXPECT_FALSE(WhyDown(container, {}, now));
+  container.restart_count = 1;
+  EXPECT_TRUE(WhyDown(container, run, now).value_or(DownNode()).failed);
+}
+
 }  // namespace
 }  // namespace drover::agent

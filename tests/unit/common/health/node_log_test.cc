@@ -114,5 +114,14 @@ TEST(NodeLogTest, ListsPlugins) {
   EXPECT_EQ(LoadedPlugins({Info("started")}), std::nullopt);
 }
 
+TEST(RootCauseOfVersion3Test, BothFormsOfAnExceptionAreOneCause) {
+  const std::string bracketed = "SettingsException[unknown setting [a] please check]";
+  EXPECT_EQ(RootCause({"org.opensearch.bootstrap.StartupException: " + bracketed,
+                       "Caused by: org.opensearch.common.settings.SettingsException: unknown "
+                       "setting [a] please check",
+                       bracketed}),
+            bracketed);
+}
+
 }  // namespace
 }  // namespace drover::health
