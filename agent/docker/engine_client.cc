@@ -129,15 +129,13 @@ class EngineClient final : public Engine {
     DROVER_ASSIGN_OR_RETURN(const std::string text, api_.Get("/volumes/" + Escaped(name)));
     return ParseVolume(text);
   }
-
   StatusOr<std::vector<std::string>> ListUnusedVolumes() override {
     return ListDanglingVolumes(&api_);
   }
 
   StatusOr<ImageDetail> InspectImage(const std::string& reference) override {
     // The path keeps its slashes and colons; the reference's grammar has nothing else to escape.
-    DROVER_ASSIGN_OR_RETURN(const ImageReference checked, ParseReferenceOrId(reference));
-    (void)checked;
+    DROVER_RETURN_IF_ERROR(ParseReferenceOrId(reference).status());
     DROVER_ASSIGN_OR_RETURN(
         const std::string text,
         api_.Get("/images/" + reference + "/json?manifests=1", ApiVersion::kOwn));

@@ -1,134 +1,250 @@
 #!/usr/bin/python3
-"""The script that P15 prints, pasted as it is on each generation of Docker. Usage: move_data_test.py BIN [TEST...]"""
+"""Data that is not where the Compose file has it. Each remedy is followed by the owner's usual `up -d`.
+
+Usage: move_data_test.py BIN [TEST...]
+"""
 
 import os
+import re
 import shlex
-import shutil
+import signal
+import subprocess
 import sys
 import unittest
-from pathlib import Path
+from unittest import mock
 
-from drover_lab import check, clusters, drover, hosts, images, registry, specs, terminal
-from drover_lab.shell import exclusive, run, write_file
+from drover_lab import check, drover, hosts, images, processes, registry, settings, terminal
+from drover_lab.rest import Cluster
+from drover_lab.shell import exclusive, run, wait_until, write_file
+from single_host_test import BIN, NEW, OLD, UPGRADE, SingleHostCase
 
-NAME = "move"
-OLD, NEW = "2.17.1", "2.19.1"
 DATA = "/usr/share/opensearch/data"
-PORT_OFFSET = 80
-DOCUMENTS = 500
-COMPOSE = """services:
-  node:
-    image: {image}
-    container_name: move-node
-    restart: always
-    environment: [node.name=os-1, discovery.type=single-node, DISABLE_SECURITY_PLUGIN=true, "TEAM=${{TEAM}}"]
-    ports: ["{port}:9200"]
-    volumes: [{mount}]
-volumes:
-  data: {{}}
+PORT = 9290
+REFUSED = 2
+MOVE = ("repair", ".", "--move-data", "--yes")
+ONE_NODE = f"""services:
+  opensearch:
+    image: {images.reference(OLD)}
+    restart: unless-stopped
+    environment:
+      - discovery.type=single-node
+      - OPENSEARCH_JAVA_OPTS=-Xms256m -Xmx256m
+      - TEAM=${{TEAM}}
+    ports:
+      - "{PORT}:9200"
+"""
+ANONYMOUS = f"{ONE_NODE}    volumes:\n      - {DATA}\n"
+NAMED = f"{ONE_NODE}    volumes:\n      - data:{DATA}\nvolumes:\n  data:\n"
+TWO_NODES = f"""services:
+  opensearch: &node
+    image: {images.reference(OLD)}
+    hostname: opensearch
+    environment:
+      - discovery.seed_hosts=opensearch,second
+      - cluster.initial_cluster_manager_nodes=opensearch,second
+      - OPENSEARCH_JAVA_OPTS=-Xms256m -Xmx256m
+    ports: ["{PORT}:9200"]
+    volumes:
+      - ./docker-compose.yml:/tmp/shared:ro
+  second:
+    <<: *node
+    hostname: second
+    ports: []
 """
 
 
-class MoveDataTest(unittest.TestCase):
-    def start(self, host, mount="", options=(), repository="opensearch", file="docker-compose.yml"):
-        self.host, self.shell = host, {"TEAM": "search"}
-        self.spec = specs.plan(NAME, OLD, [host], 1, "", "plain", PORT_OFFSET)
-        self.directory = hosts.folder(host) / "projects" / "it's a $project"
-        self.compose = ["docker-compose"] if host == "h2" else ["docker", "compose"]
-        self.compose += ["-p", NAME, *options]
-        self.addCleanup(self.remove)
-        write_file(self.directory / file, COMPOSE.format(image=images.reference(OLD, repository), port=9200 + PORT_OFFSET, mount=mount))
-        write_file(self.directory / "the.env", "UNUSED=1\n")
-        self.type(*self.compose, "up", "-d")
-        specs.save(self.spec)
-        clusters.wait_complete(self.spec, 300)
-        clusters.seed(NAME, 1, 2, 0, DOCUMENTS)
-        self.spec.client.call("PUT", "/seed-01/_doc/only-in-the-translog", {"n": 0})
-        write_file(drover.HOME / "move.yaml", f"name: {NAME}-{host}\nendpoints: [{self.spec.endpoints[0]}]\n"
-                                              f"members: [{{host: {host}, project: {NAME}, service: node}}]\n")
+class MoveCase(SingleHostCase):
+    def setUp(self):
+        """The host is chosen by `start`."""
+
+    def start(self, project, host="h1", nodes=1):
+        self.enterContext(mock.patch("single_host_test.HOST", host))
+        self.host, self.nodes = host, nodes
+        super().setUp()
+        self.compose = [*(["docker-compose"] if host == "h2" else ["docker", "compose"]), "-f", "docker-compose.yml"]
+        self.file = self.directory / "docker-compose.yml"
+        self.client = Cluster([f"http://{settings.host_address(host)}:{PORT}"])
+        write_file(self.file, project)
+        self.up()
+        self.seed(nodes)
+
+    def clean(self):
+        for container in hosts.docker(self.host, "ps", "-aq", "--filter", "name=single-host").split():
+            hosts.docker(self.host, "rm", "-f", container)
+        super().clean()
+        for volume in self.unused_volumes():
+            hosts.docker(self.host, "volume", "rm", volume)
+
+    def unused_volumes(self):
+        return hosts.docker(self.host, "volume", "ls", "-q", "--filter", "dangling=true").split()
+
+    def up(self):
+        return self.shell(*self.compose, "up", "-d", TEAM="search")
+
+    def assert_survives_compose(self, version):
+        self.assertNotRegex(self.up(), "(?i)warn")
+        self.assert_cluster(version, self.nodes)
+        self.shell(*self.compose, "down")
+        self.up()
+        self.assert_cluster(version, self.nodes)
+
+    def confirm(self, *arguments):
+        status, screen = terminal.converse(self.host, [str(BIN / "drover"), *arguments], self.directory, self.variables, 100)
+        print(screen, file=sys.stderr)
+        self.assertEqual((status, screen.count("[y/N]")), (0, 1), screen)
+        return screen
+
+    def refuse(self, command, *texts):
+        before = self.snapshot()
+        output = self.expect(self.drover(*command), REFUSED, *texts)
+        self.assertEqual(self.snapshot(), before)
+        return output
+
+    def inside(self, *argv):
+        return self.shell("docker", "exec", "-u", "0", self.containers()["opensearch"]["Id"], *argv)
+
+
+class MoveTest(MoveCase):
+    def test_an_upgrade_moves_the_data_first(self):
+        self.start(ONE_NODE)
+        self.inside("install", "-o", "7", "-g", "8", "-m", "604", "/dev/null", f"{DATA}/a b")
+        self.refuse(("plan", ".", "--to", NEW), f"+      - opensearch-data:{DATA}", "Upgrade single-host")
+        self.refuse(UPGRADE, "add --move-data")
+        self.confirm("upgrade", ".", "--to", NEW)
+        self.assertEqual(self.file.read_text(), NAMED.replace(" data:", " opensearch-data:").replace(OLD, NEW))
+        self.assertEqual(self.inside("stat", "-c", "%u:%g %a", DATA, f"{DATA}/a b"), "1000:1000 755\n7:8 604\n")
+        self.assertEqual(self.inside("printenv", "TEAM"), "search\n")
+        self.assert_survives_compose(NEW)
+        self.expect(self.drover("rollback", ".", "--yes"), 0)
+        self.up()
+        self.assert_cluster(OLD)
+
+    def test_the_owners_new_volume_and_tag_with_compose_1(self):
+        self.start(ANONYMOUS, "h2")
+        write_file(self.file, NAMED.replace(OLD, NEW))
+        self.assertNotIn("P31", self.expect(self.drover(*UPGRADE, "--move-data"), 0, "the volume single-host_data"))
+        self.assertEqual(self.file.read_text(), NAMED.replace(OLD, NEW))
+        self.assert_survives_compose(NEW)
+
+    def test_two_stopped_nodes_that_share_an_anchor(self):
+        self.start(TWO_NODES, "h3", nodes=2)
+        self.shell(*self.compose, "stop")
+        self.expect(self.type_hint(self.refuse(("repair", ".", "--yes")), r"repair \. --move-data", "--yes"), 0)
+        self.assert_survives_compose(OLD)
+
+    def test_a_fleet_with_a_shell_that_keeps_sigterm(self):
+        registry.tag(OLD, "opensearch-old", OLD, entrypoint=images.BELOW_A_SHELL)
+        self.start(ONE_NODE.replace(images.reference(OLD), images.reference(OLD, "opensearch-old")))
+        drover.up(BIN, [self.host])
+        write_file(drover.HOME / "move.yaml", f"name: move\nendpoints: [http://{settings.host_address(self.host)}:{PORT}]\n"
+                                              "members: [{host: h1, project: single-host, service: opensearch}]\n")
         drover.cli("cluster", "apply", str(drover.HOME / "move.yaml"))
+        output = self.expect(drover.cli("repair", "move", "--move-data", check=False), REFUSED)
+        agent = [str(BIN / "drover-agent"), "--state-dir", str(drover.state_folder(self.host)),
+                 "--policy", str(drover.policy_path(self.host)), *shlex.split(re.search(r"sudo drover-agent (.*)", output)[1])]
+        self.expect(terminal.execute(self.host, [*agent, "--confirm", "0"], self.directory), 1, "nothing was moved")
+        self.shell(*agent, *self.shell(*agent).split()[-2:])
+        self.expect(drover.cli("repair", "move", "--yes", check=False), 0)
+        self.assert_survives_compose(OLD)
 
-    def remove(self):
-        for command in (["rm", "-fv", "move-node", "move_node-data-copy"], ["volume", "rm", "move_data", "move_node-data"],
-                        ["network", "rm", "move_default"]):
-            hosts.docker(self.host, *command, check=False)
-        shutil.rmtree(self.directory)
-        specs.forget(NAME)
-        drover.cli("cluster", "remove", f"{NAME}-{self.host}", "--yes", check=False)
 
-    def type(self, *words):
-        done = terminal.paste(self.host, shlex.join(words), self.directory, self.shell)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done.stdout
+class BadDayTest(MoveCase):
+    def interrupt(self, condition, number):
+        with self.start_drover(*MOVE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as command:
+            def agents():
+                self.assertIsNone(command.poll())
+                return processes.find(lambda argv: "move-data" in argv and str(self.state / "agent") in argv and "--json" not in argv)
+            wait_until("the move", agents, 300, every=0.05)
+            [agent] = agents()
+            wait_until("the moment", condition, 300, every=0.002)
+            os.kill(agent, number)
+            output = command.communicate()[0]
+        self.assertEqual(command.returncode, 1, output)
+        return output
 
-    def drover(self, command, *options):
-        argv = [drover.program("drover"), "--address", drover.TARGET, command, f"{NAME}-{self.host}", "--to", NEW,
-                "--strategy", "full", "--accept-downtime", *options]
-        return run(argv, check=False, timeout=900)
+    def test_signals(self):
+        self.start(ONE_NODE)
+        self.inside("dd", "if=/dev/zero", f"of={DATA}/ballast", "bs=1M", "count=100")
+        volume = self.directory / self.shell("docker", "info", "-f", "{{.DockerRootDir}}").strip() / "volumes/single-host_opensearch-data/_data"
+        copying = (volume / ".drover-move/copy/data").exists
 
-    def script(self, blocks=True):
-        plan = self.drover("upgrade", "--yes") if blocks else self.drover("plan")
-        self.assertEqual(plan.returncode, 2 if blocks else 0, plan.stdout + plan.stderr)
-        script = terminal.printed_script(plan.stdout + plan.stderr)
-        self.assertTrue(script, plan.stdout + plan.stderr)
-        return script
+        self.assertIn("started again", self.interrupt(lambda: self.file.read_text() != ONE_NODE, signal.SIGINT))
+        self.assertEqual((self.file.read_text(), list(volume.iterdir())), (ONE_NODE, []))
+        self.assert_cluster(OLD)
 
-    def container(self):
-        return self.type("docker", "inspect", "-f", "{{.Id}} {{.State.Status}} {{.State.ExitCode}}", "move-node").split()
+        self.interrupt(copying, signal.SIGKILL)
+        self.up()
+        self.assert_cluster(OLD)
 
-    def assert_documents(self, version):
-        clusters.wait_complete(self.spec, 300)
-        status = clusters.status(NAME)
-        self.assertEqual((status["nodes"][0]["version"], status["indices"]), (version, {"seed-01": DOCUMENTS + 1}))
+        # The copy is mounted in the file, and then the old container takes another write.
+        old = self.containers()["opensearch"]["Id"]
+        self.interrupt(lambda: self.file.read_text() != ONE_NODE, signal.SIGKILL)
+        self.shell("docker", "start", old)
+        self.await_cluster()
+        self.call("PUT", "/books/_doc/0", {"title": "later"})
 
-    def move_and_upgrade(self, script):
-        self.type("docker", "exec", "-u", "0", "move-node", "install", "-o", "7", "-g", "8", "-m", "604", "/dev/null", f"{DATA}/a b")
-        done = terminal.paste(self.host, script, Path("/"), self.shell)
-        self.assertEqual(done.returncode, 0, script + done.stderr)
-        self.assert_documents(OLD)
-        self.assertEqual(self.type("docker", "exec", "move-node", "stat", "-c", "%u:%g %a", DATA, f"{DATA}/a b"),
-                         "1000:1000 755\n7:8 604\n")
-        self.assertNotEqual(terminal.paste(self.host, script, Path("/"), self.shell).returncode, 0, "it ran twice")
-        upgrade = self.drover("upgrade", "--yes")
-        self.assertEqual(upgrade.returncode, 0, upgrade.stdout + upgrade.stderr)
-        self.assertNotIn("P15", upgrade.stdout + upgrade.stderr)
-        self.assert_documents(NEW)
+        # Compose has created the second container.
+        containers = volume.parents[2] / "containers"
+        self.interrupt(lambda: ".former" in (containers / old / "config.v2.json").read_text(), signal.SIGKILL)
+        self.expect(self.drover(*MOVE), 0)
+        self.assertEqual(self.shell("docker", "ps", "-a", "--filter", "name=single-host", "--format", "{{.Names}}"), "single-host-opensearch-1\n")
+        self.assert_survives_compose(OLD)
+        self.assertEqual(self.call("GET", "/books/_source/0"), {"title": "later"})
 
-    def test_writable_layer_with_own_files_and_a_shell_that_keeps_sigterm(self):
-        for version in (OLD, NEW):
-            registry.tag(version, "opensearch-old", version, entrypoint=images.BELOW_A_SHELL)
-        self.start("h1", options=["-f", "my stack.yml", "--env-file", "the.env"], file="my stack.yml",
-                   repository="opensearch-old")
-        script, before = self.script(), self.container()
-        self.assertNotEqual(terminal.paste("h1", script, Path("/")).returncode, 0, "the shell lacks a variable")
-        self.assertEqual(self.container(), before)
+    def test_a_target_that_is_full_or_has_files(self):
+        self.start(ONE_NODE)
+        disk = self.directory / "data"
+        disk.mkdir()
+        run(["mount", "-t", "tmpfs", "-o", "size=8m,nr_inodes=12", "none", disk])
+        self.addCleanup(run, ["umount", "-l", disk])
+        write_file(self.file, f"{ONE_NODE}    volumes: [./data:{DATA}]\n")
+        write_file(disk / "theirs", "")
+        self.refuse(MOVE, "which is not empty")
+        (disk / "theirs").unlink()
+        self.refuse(MOVE, "has 8 MiB free")
+        run(["mount", "-o", "remount,size=300m", disk])
+        self.expect(self.drover(*MOVE), 1, "no space left on device", "started again")
+        self.assert_cluster(OLD)
+        run(["mount", "-o", "remount,nr_inodes=10000", disk])
+        self.expect(self.drover(*MOVE), 0)
+        self.assert_survives_compose(OLD)
 
-        # A copy that goes wrong without an error.
-        faulty = self.directory / "faulty"
-        write_file(faulty / "docker", f'#!/bin/sh\n[ "$1 $2" = "cp -" ] && exec cat > /dev/null\n'
-                                      f'exec {hosts.folder("h1")}/bin/docker "$@"\n', mode=0o755)
-        done = terminal.paste("h1", script, Path("/"), self.shell | {"PATH": f"{faulty}:{os.defpath}"})
-        self.assertRegex(done.stderr.splitlines()[-1], r"^\+ test [0-9a-f]{64} .* = [0-9a-f]{64}")
-        self.assertEqual(self.container(), [before[0], "exited", "143"])
-        self.assertFalse((self.directory / "compose.data.yaml").exists())
-        for command in (["start", "move-node"], ["rm", "move_node-data-copy"], ["volume", "rm", "move_node-data"]):
-            self.type("docker", *command)
-        self.assert_documents(OLD)
-        self.move_and_upgrade(script)
 
-    def test_wrong_mount_target_with_compose_1(self):
-        self.start("h2", mount="'data:/opensearch/data'")
-        self.move_and_upgrade(self.script())
-        self.type(*self.compose, "down", "--volumes")
-        self.type(*self.compose, "up", "-d")
-        self.assert_documents(NEW)
+class UnusedVolumeTest(MoveCase):
+    def test_an_anonymous_volume_after_down(self):
+        self.start(ANONYMOUS)
+        self.expect(self.drover(*UPGRADE), 0, "repair . --move-data (P15)")
+        self.shell(*self.compose, "down")
+        [volume] = self.unused_volumes()
+        self.expect(self.drover("repair", ".", "--yes"), REFUSED, f"{volume} holds books, last written by {NEW}", "A backup of")
+        self.confirm("repair", ".")
+        self.assert_survives_compose(NEW)
+        self.assertNotIn("P15", self.drover("cluster", "check", ".").stdout)
+        self.expect(self.drover("rollback", ".", "--yes"), 0)
+        self.up()
+        self.assert_cluster(OLD)
 
-    def test_anonymous_volume(self):
-        self.start("h3", mount=DATA)
-        self.move_and_upgrade(self.script(blocks=False))
-        self.type(*self.compose, "down", "--volumes")
-        self.type(*self.compose, "up", "-d")
-        self.assert_documents(NEW)
+    def test_a_node_that_runs_empty_on_an_older_version(self):
+        self.start(NAMED.replace(OLD, NEW))
+        self.shell(*self.compose, "down")
+        write_file(self.file, ONE_NODE)
+        self.up()
+        self.await_cluster()
+        self.refuse(("repair", ".", "--yes"), "--mount-volume single-host_data")
+        self.expect(self.drover("repair", ".", "--mount-volume", "typo"), 1, "no unused volume")
+        self.confirm("repair", ".")
+        self.assert_survives_compose(NEW)
+        self.assertEqual(self.unused_volumes(), ["single-host_opensearch-replaced"])
+        self.expect(self.drover("repair", "."), 0, "nothing to repair")
+
+
+class RepositoryTest(MoveCase):
+    def test_a_discovered_repository_in_the_data_volume(self):
+        self.start(NAMED.replace("    ports:", f"      - path.repo={DATA}/backups\n    ports:"))
+        self.call("PUT", "/_snapshot/mine", {"type": "fs", "settings": {"location": f"{DATA}/backups"}})
+        self.expect(self.drover(*UPGRADE), 0, "repository mine is not used")
+        self.up()
+        self.assert_cluster(NEW)
 
 
 if __name__ == "__main__":
@@ -138,5 +254,4 @@ if __name__ == "__main__":
     with exclusive():
         hosts.bring_up(3, "h2")
         images.ensure([OLD, NEW])
-        drover.up(Path(sys.argv.pop(1)), ["h1", "h2", "h3"])
     unittest.main()

@@ -57,9 +57,3 @@ def last_screen(written: str) -> str:
     for up, more in zip(moves[::2], moves[1::2], strict=True):
         text = "".join(text.splitlines(keepends=True)[:-int(up)]) + more
     return text
-
-
-def printed_script(output: str) -> str:
-    """The first script in what `drover` printed; empty if there is none."""
-    found = re.search(r"^\( set -ex$.*?^\)$", output, re.MULTILINE | re.DOTALL)
-    return found[0] if found else ""

@@ -102,16 +102,8 @@ class Upgrade:
         service = cluster.nodes[0].service
         if (choice := re.search(rf"--cluster (\S+) .* {re.escape(service)}[,)]", output)) and "--cluster" not in command:
             return ["--cluster", choice[1]]
-        if script := terminal.printed_script(output) if re.search(r"block +P15", output) else "":
-            done = terminal.paste(running.host, script, Path("/"), project.shell)
-            running.log += done.stdout + done.stderr
-            if done.returncode:
-                raise LabError(f"the printed script failed: {done.stderr.strip().splitlines()[-1]}")
-            if "add that file with -f" in output:
-                files = [path for option, path in itertools.pairwise(shlex.split(script.splitlines()[-2])) if option == "-f"]
-                project.options += [word for path in (files[-1:] if "-f" in project.options else files) for word in ("-f", path)]
-            running.clusters()
-            return self._done("pasted the script that moves the data")
+        if "add --move-data" in output and "--move-data" not in command:
+            return ["--move-data"]
         if reindex := re.search(r"first \(P9\): .*?(index reindex [^;\n]*)", output):
             if running.type([command[0], "--local", *shlex.split(reindex[1]), "--yes"], local.variables(running.host)).returncode:
                 raise LabError(f"the printed command failed: {reindex[1]}")

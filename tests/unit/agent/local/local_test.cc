@@ -214,5 +214,16 @@ TEST(WhyDownTest, OneExitIsEnoughWhileTheNextStartIsUnderWay) {
   EXPECT_TRUE(WhyDown(container, run, now).value_or(DownNode()).failed);
 }
 
+TEST_F(LocalAgentTest, ACopyWithTheSameProjectNameIsNotToldToRunCompose) {
+  AddNode("search", Write("search/compose.yaml"));
+  for (const std::string& copy : {Write("staging/search/compose.yaml"),
+                                  Write("named/compose.yaml", "name: search\nservices: {}\n"),
+                                  Write("other/search/stack.yml")}) {
+    EXPECT_THAT(ReportDirectory(fs::path(copy).parent_path(), containers_, nodes_).problem,
+                AllOf(HasSubstr("same Compose project name, search,"),
+                      ::testing::Not(HasSubstr("--no-start"))));
+  }
+}
+
 }  // namespace
 }  // namespace drover::agent
