@@ -196,7 +196,8 @@ void Promises::OnVerb(const OperationId& id, const rollout::Verb& verb) {
   if (std::holds_alternative<rollout::StopService>(verb) && !MayStop() && undo_ == 0) {
     Violated("1: " + id.str() + " acts and no snapshot has ended as SUCCESS");
   }
-  const bool images = TouchesImageOrData(verb);
+  const bool is_backup = full_stop_ && std::holds_alternative<rollout::CopyVolume>(verb);
+  const bool images = TouchesImageOrData(verb) && !is_backup;
   if (images_forbidden_ && images) Violated("a restart orders " + VerbName(verb) + ": " + id.str());
   if (const auto* copy = std::get_if<rollout::CopyVolume>(&verb)) {
     copying_ = id;

@@ -235,7 +235,12 @@ void Simulation::CheckSuccess() {
         scenario_.restart && !each->made_again() && each->changes().starts > 1;
     if (has_returned && promises_.Exempt(Exemption::kNodeTwoControllers, Restored())) continue;
     const bool asked = scenario_.restart && (!scenario_.restart_one || each->index() == 1);
-    if (asked && !each->made_again()) {
+    if (asked && scenario_.full_stop) {
+      if (each->made_again()) promises_.Violated("a backup has recreated " + each->node());
+      const auto& nodes = Active().rollout().members;
+      if (!std::ranges::all_of(nodes, &rollout::NodeBackup::taken, &rollout::MemberState::backup))
+        promises_.Violated("a backup ended as SUCCEEDED without every volume");
+    } else if (asked && !each->made_again()) {
       promises_.Violated("ended as SUCCEEDED and " + each->name() + " was not restarted");
     }
     // Another tool may change its file at any time.

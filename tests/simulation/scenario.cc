@@ -199,6 +199,7 @@ void ChooseImageMode(Scenario* scenario) {
   Random random(scenario->seed * 0xd1342543de82ef95ULL + 19);
   scenario->revert = scenario->set_back = scenario->damaged = false;
   scenario->same_version = scenario->restart;
+  if (scenario->restart) scenario->full_stop = false;
   scenario->restart_one = false;
   scenario->external_files = !scenario->restart || random.Chance(50);
   if (!scenario->external_files) return;
@@ -329,6 +330,8 @@ Scenario MakeScenario(uint64_t seed) {
   if (seed % 16 == 3 || seed % 16 == 6) ChooseImageMode(&scenario);
   if (seed % 16 == 1 || seed % 16 == 12) ChooseHooks(&scenario);
   ChooseRevertOrRepair(&scenario);
+  if (scenario.restart && !scenario.restart_one && !scenario.same_version && seed % 5 == 0)
+    scenario.full_stop = true;
   return scenario;
 }
 

@@ -116,7 +116,7 @@ struct Scenario {
   bool major = false;
   // Calls to the cluster go through agents, and kCallsLate holds them in a frozen one.
   bool via_agents = false;
-  bool full_stop = false;  // every member down at the same time
+  bool full_stop = false;  // every member down at the same time; with `restart`, `drover backup`
   // The members are services of one project, and one place in its file is the version of all.
   bool shared = false;
   // The cluster file names none: a restart takes no snapshot, a full stop rests on its cold copies,

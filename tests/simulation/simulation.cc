@@ -142,6 +142,7 @@ void Simulation::Plan() {
   } else if (scenario_.restart) {
     request.kind = rollout::Kind::kRestart;
     if (scenario_.restart_one) request.members = {"os-2"};
+    request.backup_only = scenario_.full_stop;
     promises_.ForbidImages();
   } else {
     if (!scenario_.external_files || scenario_.built) request.to_version = NewVersion();
@@ -154,10 +155,11 @@ void Simulation::Plan() {
   if (scenario_.no_repository && !scenario_.restart && !scenario_.full_stop) {
     request.own_backup = rollout::OwnBackup{"restic", "restored last week", "operator"};
   }
-  promises_.RestOn(!scenario_.no_repository ? rollout::Backup::kSnapshot
-                   : scenario_.restart      ? rollout::Backup::kNone
-                   : scenario_.full_stop    ? rollout::Backup::kColdCopies
-                                            : rollout::Backup::kElsewhere);
+  promises_.RestOn(request.backup_only        ? rollout::Backup::kColdCopies
+                   : !scenario_.no_repository ? rollout::Backup::kSnapshot
+                   : scenario_.restart        ? rollout::Backup::kNone
+                   : scenario_.full_stop      ? rollout::Backup::kColdCopies
+                                              : rollout::Backup::kElsewhere);
   if (scenario_.managers == 1) {
     request.accept_downtime = true;
     promises_.AcceptDowntimeOf("os-1");
