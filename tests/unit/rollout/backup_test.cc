@@ -117,7 +117,7 @@ TEST(BackupTest, AFullStopRestsOnItsColdCopies) {
   const Plan plan = Planned(FullStop());
   EXPECT_EQ(plan.backup, Backup::kColdCopies);
   EXPECT_EQ(plan.snapshot, "");
-  EXPECT_THAT(DescribeBackup(plan), HasSubstr("every volume, on h1, h2 and h3"));
+  EXPECT_THAT(DescribeBackup(plan), HasSubstr("every node, on h1, h2 and h3"));
   EXPECT_THAT(WaysBackAhead(plan), ElementsAre(HasSubstr("tier 0"), HasSubstr("tier 2")));
   Harness h(plan);
   RunWithoutSnapshot(h);
