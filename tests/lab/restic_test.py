@@ -197,6 +197,8 @@ class LongSameHostTest(ResticCase):
         self.addCleanup(network.set_speed, receiver, "full")
         with self.start_drover(*arguments, *self.options) as command:
             wait_until("the transfer", lambda: command.poll() is not None or has_begun(), 600, every=0.1)
+            if arguments == RESTORE:
+                self.ends(1, UPGRADE, "another command is restoring")
             self.assertIsNone(command.poll())
             command.kill()
         network.set_speed(receiver, "full")

@@ -105,6 +105,10 @@ StatusOr<json> ReadResticAnswer(Session& session, std::istream& lines,
   return result;
 }
 
+std::string RestoreLockPath(const LocalState& state, const std::string& project) {
+  return state.directory + "/restore-" + project + ".lock";
+}
+
 }  // namespace
 
 void AddResticOptions(ArgParser* sub, ResticArgs& args) {
@@ -142,6 +146,19 @@ StatusOr<FileLock> LockBackups(const LocalState& state, const std::string& proje
                                 FileLock::Mode::kExclusiveNoWait);
   if (lock.status().code() != StatusCode::kAlreadyExists) return lock;
   return AlreadyExists("another command is backing up or restoring project " + project +
+                       "; wait for it to finish");
+}
+
+StatusOr<FileLock> LockForRestore(const LocalState& state, const std::string& project) {
+  return FileLock::Acquire(RestoreLockPath(state, project), FileLock::Mode::kExclusive);
+}
+
+Status CheckNoRestoreRuns(const LocalState& state, const std::string& project) {
+  const std::string path = RestoreLockPath(state, project);
+  if (!IsFile(path)) return OkStatus();
+  Status status = FileLock::Acquire(path, FileLock::Mode::kExclusiveNoWait).status();
+  if (status.code() != StatusCode::kAlreadyExists) return status;
+  return AlreadyExists("another command is restoring project " + project +
                        "; wait for it to finish");
 }
 

@@ -21,6 +21,10 @@ std::string WithoutUrlPassword(std::string text, const std::string& repository);
 // Held while a backup of the project is taken, uploaded or restored.
 StatusOr<FileLock> LockBackups(const LocalState& state, const std::string& project);
 
+// Held while a restore downloads and replaces the project's data, which is not part of a rollout.
+StatusOr<FileLock> LockForRestore(const LocalState& state, const std::string& project);
+Status CheckNoRestoreRuns(const LocalState& state, const std::string& project);
+
 // Runs the `step` of the request in the directory named `scratch`, and shows its progress.
 StatusOr<nlohmann::json> CallRestic(Session& session, const ResticArgs& args,
                                     const std::string& scratch, nlohmann::json request);

@@ -59,8 +59,10 @@ class BackupRestore {
                     {"keep_files", keep_files_}};
     DROVER_ASSIGN_OR_RETURN(plan_, CallRestic(session, args_.restic, scratch, request));
     DROVER_RETURN_IF_ERROR(FromJson(plan_.at("backup").dump(), "drover.json", backup_));
+    std::optional<FileLock> restoring;
     if (!plan_only_) {
       DROVER_ASSIGN_OR_RETURN(lock_, LockBackups(mode.state, plan_.at("project")));
+      DROVER_ASSIGN_OR_RETURN(restoring, LockForRestore(mode.state, plan_.at("project")));
       DROVER_ASSIGN_OR_RETURN(const bool is_starting, IsAlreadyStarting(session));
       if (is_starting) return std::nullopt;
     }

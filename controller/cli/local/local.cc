@@ -13,6 +13,7 @@
 #include "common/base/files.h"
 #include "common/base/version_range.h"
 #include "common/base/words.h"
+#include "controller/cli/backup/restic.h"
 #include "controller/cli/commands/plan_args.h"
 #include "controller/cli/local/calls.h"
 #include "controller/cli/local/login.h"
@@ -281,6 +282,8 @@ StatusOr<Exit> RunLocally(Environment& env, const GlobalOptions& options, const 
   }
   DROVER_ASSIGN_OR_RETURN(const Inspection inspection,
                           CheckHost(env, options, mode.state, variables, command, is_down));
+  for (const std::string& project : inspection.Projects())
+    DROVER_RETURN_IF_ERROR(CheckNoRestoreRuns(mode.state, project));
   DROVER_ASSIGN_OR_RETURN(const FileLock client, RegisterClient(mode.state));
   // `drover-agent join` may have held the lock.
   DROVER_RETURN_IF_ERROR(CheckNotInFleet(env, command));
