@@ -11,6 +11,7 @@ import signal
 import subprocess
 import sys
 import unittest
+from pathlib import Path
 from unittest import mock
 
 from drover_lab import check, drover, hosts, images, processes, registry, settings, terminal
@@ -165,7 +166,8 @@ class BadDayTest(MoveCase):
     def test_signals(self):
         self.start(ONE_NODE)
         self.inside("dd", "if=/dev/zero", f"of={DATA}/ballast", "bs=1M", "count=100")
-        volume = self.directory / self.shell("docker", "info", "-f", "{{.DockerRootDir}}").strip() / "volumes/single-host_opensearch-data/_data"
+        root = Path(self.shell("docker", "info", "-f", "{{.DockerRootDir}}").strip())
+        volume = root / "volumes/single-host_opensearch-data/_data"
         copying = (volume / ".drover-move/copy/data").exists
 
         self.assertIn("started again", self.interrupt(lambda: self.file.read_text() != ONE_NODE, signal.SIGINT))
@@ -184,10 +186,11 @@ class BadDayTest(MoveCase):
         self.call("PUT", "/books/_doc/0", {"title": "later"})
 
         # Compose has created the second container.
-        containers = volume.parents[2] / "containers"
+        containers = root / "containers"
         self.interrupt(lambda: ".former" in (containers / old / "config.v2.json").read_text(), signal.SIGKILL)
         self.expect(self.drover(*MOVE), 0)
-        self.assertEqual(self.shell("docker", "ps", "-a", "--filter", "name=single-host", "--format", "{{.Names}}"), "single-host-opensearch-1\n")
+        self.assertEqual(self.shell("docker", "ps", "-a", "--filter", "name=single-host", "--format", "{{.Names}}"),
+                         "single-host-opensearch-1\n")
         self.assert_survives_compose(OLD)
         self.assertEqual(self.call("GET", "/books/_source/0"), {"title": "later"})
 
