@@ -235,7 +235,7 @@ class UnusedVolumeTest(MoveCase):
         self.await_cluster()
         self.refuse(("repair", ".", "--yes"), "--mount-volume single-host_data")
         self.expect(self.drover("repair", ".", "--mount-volume", "typo"), 1, "no unused volume")
-        self.confirm("repair", ".")
+        self.assertNotIn("P31", self.confirm("repair", "."))
         self.assert_survives_compose(NEW)
         self.assertEqual(self.unused_volumes(), ["single-host_opensearch-replaced"])
         self.expect(self.drover("repair", "."), 0, "nothing to repair")

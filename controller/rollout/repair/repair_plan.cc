@@ -247,10 +247,8 @@ CheckResult CheckBeforeMove(const DiagnosedNode& node, Plan draft, World world) 
   const auto is_handled = [&node](const Difference& one) {
     return one.kind == DifferenceKind::kImage || Covers(node.facts().data_path, one.name);
   };
-  for (HostView& host : world.hosts) {
-    for (ProjectView& project : host.projects) {
-      for (ServiceView& service : project.services) std::erase_if(service.differences, is_handled);
-    }
+  for (auto& [place, project] : world.projects) {
+    for (ServiceView& service : project.services) std::erase_if(service.differences, is_handled);
   }
   return node.down ? CheckContainerFiles(draft, world) : CheckRecreated(draft, world);
 }
