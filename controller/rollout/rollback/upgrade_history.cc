@@ -42,6 +42,11 @@ bool HasFailedOnNode(const Rollout& rollout) {
          (HasReturned(rollout) || std::ranges::any_of(rollout.members, has_failed));
 }
 
+bool RestoresOlderVersion(const Rollout& restore, const Rollout& upgrade) {
+  return restore.phase == Phase::kSucceeded && HasUpgradedNodes(upgrade) &&
+         ParseVersion(restore.plan->Target()) < ParseVersion(upgrade.plan->Target());
+}
+
 }  // namespace
 
 std::optional<int> ExpectedTier(const Rollout& rollout) {
@@ -75,6 +80,10 @@ UpgradeHistory::UpgradeHistory(std::vector<Rollout> rollouts) : rollouts_(std::m
   std::set<std::string> decided;  // by their newest rollback or revert
   for (size_t i = 0; i < rollouts_.size(); ++i) {
     const Rollout& rollback = rollouts_[i];
+    for (size_t k = i + 1; rollback.plan->request.restored && k < rollouts_.size(); ++k) {
+      if (RestoresOlderVersion(rollback, rollouts_[k]))
+        undone_by_[rollouts_[k].id.str()] = rollback.id.str();
+    }
     // Even an unfinished revert has brought data of the upgrade back.
     const bool has_reverted = rollback.plan->Reverts() && NewImageRan(rollback);
     if (!rollback.plan->undo || (rollback.phase != Phase::kRolledBack && !has_reverted)) continue;
@@ -133,6 +142,8 @@ std::vector<const Rollout*> UpgradeHistory::ChangesAfter(const std::string& id) 
 Status UpgradeHistory::CheckOrder(const std::string& id, const World* world,
                                   const std::set<std::string>& deleted) const {
   if (const Rollout* rollback = UndoneBy(id)) {
+    if (rollback->plan->request.restored)
+      return Annotate(CheckUndoable(*rollback), "a restore has already undone upgrade " + id);
     const Rollout* earlier =
         ChangesAfter(id).empty() ? LastRestorable(/*only_upgrades=*/true) : nullptr;
     return FailedPrecondition("rollout " + id + " was already rolled back by rollback " +

@@ -86,6 +86,7 @@ Rollout ParseRollout(const std::string& id, const std::string& description) {
   plan->request.to_version = "2." + to + ".0";
   plan->request.repair = traits.contains("repair");
   plan->request.backup_only = traits.contains("backup");
+  if (traits.contains("restore")) plan->request.restored.emplace();
   plan->mixed_versions = traits.contains("mixed");
   plan->fingerprint["cluster uuid"] = traits["uuid"];
   plan->snapshot = traits.contains("external") || plan->request.repair ? "" : "drover-" + id;
@@ -393,6 +394,15 @@ TEST(RequestedBackupsTest, OnlyANewerCompleteOneOfTheSameClusterReplacesOne) {
        rollout::UpgradeHistory(newest).JudgeBackups(stored, {.keep = 1, .backup_only = true}))
     expired += verdict.expired ? "x" : "-";
   EXPECT_EQ(expired, "---x-x-");
+}
+
+TEST(RestoreHistoryTest, UndoesOnlyTheUpgradesBeyondItsVersion) {
+  const rollout::UpgradeHistory history({ParseRollout("c", "2 2 repair restore"),
+                                         ParseRollout("b", "2 3"), ParseRollout("a", "1 2")});
+  EXPECT_THAT(Message(history.CheckOrder("b")),
+              ::testing::HasSubstr("a restore has already undone"));
+  EXPECT_EQ(history.UndoneBy("a"), nullptr);
+  EXPECT_EQ(history.RejectedReleases().size(), 1U);
 }
 
 }  // namespace
