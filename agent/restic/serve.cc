@@ -13,13 +13,25 @@
 namespace drover::agent::restic {
 namespace {
 
+bool IsOnSameFileSystem(const std::string& one, const std::string& other) {
+  struct stat first {
+  }, second{};
+  return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 &&
+         first.st_dev == second.st_dev;
+}
+
 // A repository that was used before is not created again: its disk may just not be mounted.
 StatusOr<nlohmann::json> CheckRepository(const Task& task) {
   const std::string marker = task.request.at("used_marker");
+  const std::string location = task.request.at("variables").at("RESTIC_REPOSITORY");
   if (const Status listed = task.repository.List(/*lock=*/true).status(); !listed.ok()) {
     if (IsFile(marker) || !task.repository.Run({"init"}).ok()) return listed;
-    Emit("say", "Created the restic repository. Keep a copy of its password on another machine.");
+    Emit("say", "Created the restic repository " + location +
+                    ". Keep a copy of its password on another machine.");
   }
+  if (IsOnSameFileSystem(location, task.scratch) || IsOnSameFileSystem(location, "/"))
+    Emit("warning",
+         "the repository " + location + " is on this host's own disk, and is lost with it");
   DROVER_RETURN_IF_ERROR(WriteFileAtomically(marker, "", 0600));
   return nlohmann::json::object();
 }

@@ -211,6 +211,8 @@ class LongSameHostTest(ResticCase):
             self.ends(1, [*command, *wrong], "wrong password")
         with mock.patch.dict(self.variables, PATH=hosts.environment(self.host)["PATH"]):
             self.ends(1, [*BACKUP, *self.options], "restic is not installed")
+        for typo in ("backup@nas/search", "~/repository"):
+            self.ends(1, [*BACKUP, f"--restic-repository={typo}", *self.options[2:]], "use an absolute path")
         network.set_link(STORAGE, "down")
         self.addCleanup(network.set_link, STORAGE, "up")
         self.ends(1, [*BACKUP, *self.options], "ssh: connect to host", "No node was stopped")

@@ -50,7 +50,12 @@ StatusOr<std::string> RepositoryLocation(const Environment& env, const ResticArg
     return InvalidArgument(
         "the repository is missing: add --restic-repository, such as sftp:USER@HOST:/PATH");
   if (location.starts_with("local:")) return AbsolutePath(location.substr(location.find(':') + 1));
-  return location.find(':') == std::string::npos ? AbsolutePath(location) : location;
+  if (location.find(':') != std::string::npos) return location;
+  if (location.starts_with('~') || location.find('@') < location.find('/'))
+    return InvalidArgument("the repository " + location + " would be the directory " +
+                           AbsolutePath(location) +
+                           " on this host; use an absolute path, or sftp:USER@HOST:/PATH");
+  return AbsolutePath(location);
 }
 
 // All of this shell's, because each of restic's backends has its own.
@@ -93,7 +98,7 @@ StatusOr<json> ReadResticAnswer(Session& session, std::istream& lines,
   Progress progress(session);
   for (std::string line; std::getline(lines, line);) {
     const json answer = json::parse(line, nullptr, /*allow_exceptions=*/false);
-    if (answer.contains("say")) session.Say(answer.at("say"));
+    if (answer.contains("say")) session.Say(WithoutUrlPassword(answer.at("say"), repository));
     if (answer.contains("warning"))
       session.Say("warning: " + answer.value("warning", ""), Tone::kWarn);
     if (answer.contains("progress"))
