@@ -138,21 +138,25 @@ StatusOr<std::vector<Snapshot>> Repository::List(bool lock) const {
 StatusOr<Snapshot> ChooseSnapshot(std::vector<Snapshot> all, const std::string& id,
                                   const std::string& project) {
   if (all.empty()) return NotFound("the repository has no backup by Drover; check its location");
+  const bool wants_newest = id.empty() || id == "latest";
   const auto named = std::ranges::find(all, id.substr(0, kShortId), &Snapshot::id);
   if (named != all.end()) return *named;
-  if (id.empty() && std::ranges::count(all, project, &Snapshot::project) > 0)
+  if (wants_newest && std::ranges::count(all, project, &Snapshot::project) > 0)
     std::erase_if(all, [&project](const Snapshot& one) { return one.project != project; });
   std::set<std::string> clusters;
   std::string list;
   for (const Snapshot& one : all) {
     if (!clusters.insert(one.project + "/" + one.cluster_uuid).second) continue;
+    const auto count = std::ranges::count(all, one.cluster_uuid, &Snapshot::cluster_uuid);
     list += "\n  --snapshot " + one.id + "   (project " + one.project + " on " + one.host + ", " +
-            FormatTime(one.time) + ")";
+            FormatTime(one.time) + "; backed up " + Times(count) + ")";
   }
-  if (id.empty() && clusters.size() == 1) return all.front();
-  return InvalidArgument((id.empty() ? "the repository has backups of several clusters"
-                                     : "the repository has no backup " + id) +
-                         ". Choose one; this is the newest of each cluster:" + list);
+  if (wants_newest && clusters.size() == 1) return all.front();
+  return InvalidArgument((wants_newest ? "the repository has backups of several clusters"
+                                       : "the repository has no backup " + id) +
+                         ". Choose one; this is the newest of each cluster:" + list +
+                         "\nA node that starts without its data forms a new cluster. restic "
+                         "snapshots lists every backup.");
 }
 
 }  // namespace drover::agent::restic

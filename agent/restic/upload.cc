@@ -227,6 +227,11 @@ StatusOr<json> Upload(const Task& task) {
       "", "", backup.at("nodes").at(0).at("member").at("project"), backup.at("cluster_uuid"),
       std::chrono::floor<std::chrono::seconds>(ParseTime(backup.at("taken_at")).value_or(Time()))};
   DROVER_ASSIGN_OR_RETURN(std::vector<Snapshot> earlier, task.repository.List(/*lock=*/false));
+  if (const auto last = std::ranges::find(earlier, wanted.project, &Snapshot::project);
+      last != earlier.end() && last->cluster_uuid != wanted.cluster_uuid)
+    Emit("warning", "this is not the cluster that project " + wanted.project +
+                        " had in its last backup, from " + last->host +
+                        ". If its data was lost, restic snapshot " + last->id + " has it");
   std::erase_if(earlier, [&wanted](const Snapshot& one) {
     return one.project != wanted.project || one.cluster_uuid != wanted.cluster_uuid;
   });

@@ -99,7 +99,8 @@ void AdviseOnVolumes(const std::string& cluster, const rollout::World& world, bo
       auto& list = is_missing ? report->advice : report->afterwards;
       if (std::ranges::count(list, note) == 0) list.push_back(note);
     } else if (need.unused_volumes.empty() && (is_missing || is_new_cluster)) {
-      report->Advise({"No unused volume of " + node.member.host + " holds an index."});
+      report->Advise({"No unused volume of " + node.member.host +
+                      " holds an index. Restore a snapshot or a restic backup, if you have one."});
     }
   }
   if (report->nodes.size() > 1 && !empty_nodes.empty())

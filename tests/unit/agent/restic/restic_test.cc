@@ -41,6 +41,7 @@ TEST_F(ResticTest, NeverGuessesAmongClusters) {
                     Not(HasSubstr("00000001"))));
   all.erase(all.begin());
   EXPECT_EQ(ChooseSnapshot(all, "", "new").value().id, "00000002");
+  EXPECT_EQ(ChooseSnapshot(all, "latest", "new").value().id, "00000002");
   EXPECT_FALSE(ChooseSnapshot(all, "typo", "shop").ok());
   all.front().cluster_uuid = "formed on an empty volume";
   EXPECT_FALSE(ChooseSnapshot(all, "", "shop").ok());
