@@ -141,6 +141,10 @@ class Restorer {
   void DescribeProject(json& shown) {
     const ProjectPlace& place = plan_.place;
     shown["exported"] = place.exported;
+    const auto original =
+        ContainerOfService(engine_, snapshot_.project, plan_.nodes.front().service);
+    shown["shares_ports"] = place.name != snapshot_.project && original.ok() &&
+                            original->state == "running" && !original->ports.empty();
     for (const std::string& file : DefaultFiles(place.working_dir)) {
       if (std::ranges::count(place.files, file) == 0) shown["unused"].push_back(file);
     }

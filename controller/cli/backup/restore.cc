@@ -159,8 +159,20 @@ class BackupRestore {
         Tone::kWarn);
     row("Creates", Joined(TextsAt(plan_, "created"), ", "));
     if (stops) row("Downtime", "running nodes stop once the download is verified", Tone::kWarn);
+    if (stops)
+      row("Warning", "rollback does not undo a restore; to be able to return, take a backup first",
+          Tone::kWarn);
+    if (plan_.at("was_installed") && !plan_.at("nodes").at(0).at("is_installed"))
+      row("Warning",
+          "this snapshot was already restored here; what was written since is kept aside",
+          Tone::kWarn);
+    if (plan_.value("shares_ports", false))
+      row("Warning",
+          "project " + backup_.nodes(0).member().project() +
+              " runs on this host, and its copy cannot start on the same ports",
+          Tone::kWarn);
     row("Warning",
-        PathsInWords("unused", " is not part of the backup, but Compose reads it by default"),
+        PathsInWords("unused", " is not part of the backup; check which files Compose then reads"),
         Tone::kWarn);
     if (const auto names = TextsAt(plan_, "exported"); !names.empty())
       row("Warning",
