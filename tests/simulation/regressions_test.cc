@@ -394,5 +394,10 @@ TEST(Regression, ARestoredControllerCannotReturnWithoutItsBackup) {
     RestoredBackup at=54922)");
 }
 
+TEST(Regression, ABackupStartsANodeAgainThatWasKilledWhileStarting) {
+  ExpectNoViolation(R"(seed=6800002345 companions=2 restart full_stop no_repository homeless_replica
+    NodeKilled host=1 at=5282)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

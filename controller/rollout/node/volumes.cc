@@ -86,6 +86,11 @@ void PassCopies(Engine& e, const std::vector<int>& batch) {
 void GiveUpCopies(Engine& e, int i) {
   e.member(i).return_backup.NodeMayHaveRun();
   if (e.plan().undo || e.r().backups.name().empty()) return;
+  // A backup on demand is complete before its first start, and no later write outdates it.
+  const auto was_started = [](const MemberState& m) {
+    return m.node.renewed() && m.backup.taken();
+  };
+  if (e.plan().request.backup_only && std::ranges::any_of(e.r().members, was_started)) return;
   const bool all = e.plan().StopsAll();
   for (int k = 0; k < e.members(); ++k) {
     if (!all && k != i) continue;
