@@ -46,8 +46,12 @@ VolumeNeed VolumeNeedOf(const DiagnosedNode& node, const rollout::World& world, 
   return need;
 }
 
-void ListUnusedVolumes(const std::string& repair, const DiagnosedNode& node, RepairReport* report) {
-  const bool is_alone = report->nodes.size() == 1;
+void AddOnce(const rollout::Advice& advice, std::vector<rollout::Advice>* list) {
+  if (std::ranges::count(*list, advice) == 0) list->push_back(advice);
+}
+
+void ListUnusedVolumes(const std::string& repair, const DiagnosedNode& node, bool is_alone,
+                       std::vector<rollout::Advice>* list) {
   for (const rollout::UnusedVolume& volume : node.facts().unused_volumes) {
     const std::vector<std::string> indexes = UserIndexesOf(volume);
     if (indexes.empty()) continue;
@@ -56,9 +60,10 @@ void ListUnusedVolumes(const std::string& repair, const DiagnosedNode& node, Rep
                              NearestInWords(indexes, "") + ", last written by " +
                              (volume.version.empty() ? "an unknown version" : volume.version) +
                              " at " + FormatTime(volume.written_at) + ".";
-    report->Advise(is_alone ? rollout::Advice{text + " To mount it:",
-                                              repair + " --mount-volume " + ShellWord(volume.name)}
-                            : rollout::Advice{text});
+    AddOnce(is_alone ? rollout::Advice{text + " To mount it:",
+                                       repair + " --mount-volume " + ShellWord(volume.name)}
+                     : rollout::Advice{text},
+            list);
   }
 }
 
@@ -76,6 +81,7 @@ void AdviseOnVolumes(const std::string& cluster, const rollout::World& world, bo
                      RepairReport* report) {
   const std::string repair = "drover repair " + cluster;
   const bool has_index = !is_new_cluster && HasUserIndex(report->nodes, world);
+  const bool is_alone = report->nodes.size() == 1;
   std::vector<std::string> empty_nodes;
   for (size_t i = 0; i < report->nodes.size(); ++i) {
     const DiagnosedNode& node = report->nodes[i];
@@ -87,23 +93,34 @@ void AdviseOnVolumes(const std::string& cluster, const rollout::World& world, bo
           {"Do not run docker compose up or down yet. To move the data to a named volume, and "
            "start it there:",
            repair + " --move-data"});
+    if (!need.lacks_data && !node.down) {
+      if (need.movable)
+        AddOnce(
+            {"The data is not on a named volume, so a new container can start empty. To move it:",
+             repair + " --move-data"},
+            &report->afterwards);
+      // A client may have created its index again on an empty volume.
+      if (!need.unused_volumes.empty())
+        AddOnce({"If you miss data, it may be in a volume that no container uses."},
+                &report->afterwards);
+      ListUnusedVolumes(repair, node, is_alone, &report->afterwards);
+    }
     if (!need.lacks_data) continue;
     if (!need.unused_volumes.empty()) empty_nodes.push_back(node.name);
     if (!need.unused_volumes.empty() && !has_index && !is_new_cluster && !node.down)
       report->Advise({"The cluster has none of your indexes."});
-    ListUnusedVolumes(repair, node, report);
+    ListUnusedVolumes(repair, node, is_alone, &report->advice);
     const bool is_missing = node.down && !node.facts().has_data;
     if (const std::string why = WhyNotSearched(node, world); !why.empty()) {
       const rollout::Advice note{"Drover could not look for data in all unused volumes of " +
                                  node.member.host + ": " + why + "."};
-      auto& list = is_missing ? report->advice : report->afterwards;
-      if (std::ranges::count(list, note) == 0) list.push_back(note);
+      AddOnce(note, is_missing ? &report->advice : &report->afterwards);
     } else if (need.unused_volumes.empty() && (is_missing || is_new_cluster)) {
       report->Advise({"No unused volume of " + node.member.host +
                       " holds an index. Restore a snapshot or a restic backup, if you have one."});
     }
   }
-  if (report->nodes.size() > 1 && !empty_nodes.empty())
+  if (!is_alone && !empty_nodes.empty())
     report->Advise(
         {"To mount them, run the repair with one --mount-volume NODE=VOLUME for each of " +
          ListInWords(empty_nodes) + "."});
