@@ -46,7 +46,9 @@ std::string VersionsInImages(fleet::Agents& agents, const rollout::ClusterSpec& 
   const rollout::World world = driver::ReportedWorld(agents, spec, "");
   std::set<std::string> images, versions;
   for (const rollout::MemberSpec& node : spec.members) {
-    const rollout::ServiceView* service = world.Service(node.host, node.project, node.service);
+    const rollout::HostView* host = world.Host(node.host);
+    const auto* reported = host == nullptr ? nullptr : host->Project(node.project);
+    const auto* service = reported == nullptr ? nullptr : reported->Service(node.service);
     if (service == nullptr || !service->container || service->container->state != "running")
       return "";
     if (!images.insert(service->container->image_id).second) continue;
