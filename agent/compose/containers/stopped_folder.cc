@@ -68,6 +68,7 @@ StatusOr<std::string> FolderAt(Engine* engine, const ContainerDetail& container,
                                const std::string& path, bool to_change) {
   const ContainerMount* mount = MountAt(container.mounts, path);
   const bool outlives = mount != nullptr && (mount->type == "volume" || !mount->source.empty());
+  if (!outlives && container.id.empty()) return InvalidVolume("it names no volume for " + path);
   if (!outlives) {
     return InvalidVolume(container.name + " has no volume at " + path +
                          ": data there is lost with the container");

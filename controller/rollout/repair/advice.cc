@@ -101,12 +101,13 @@ std::string SettingNamedIn(const std::string& cause, const DiagnosedNode& node) 
 
 std::optional<Advice> DataObstacle(const DiagnosedNode& node) {
   const NodeFacts& facts = node.facts();
-  if (!facts.unreadable.empty()) {
-    return Advice{"Drover cannot back up the data of " + node.name + ": " + facts.unreadable + "." +
-                  (node.service.container ? ""
-                                          : " If you run Compose with -p or -f, run it with those "
-                                            "options and up --no-start, which starts nothing.")};
+  if (!facts.unreadable.empty() && !node.service.container && !facts.data_path.empty()) {
+    return Advice{"The Compose file leads to no data of " + node.name + " (" + facts.unreadable +
+                  "). If you run Compose with -p or -f, run it with those options and up "
+                  "--no-start, which starts nothing."};
   }
+  if (!facts.unreadable.empty())
+    return Advice{"Drover cannot back up the data of " + node.name + ": " + facts.unreadable + "."};
   if (facts.free_bytes.value_or(kLeastFreeBytes) < kLeastFreeBytes) {
     return Advice{"The disk of " + facts.directory +
                       " is full. Enlarge it, or free space outside of that directory. "
