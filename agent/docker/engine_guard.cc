@@ -95,7 +95,9 @@ class Gate {
       case GuardedCall::Kind::kRemoveVolume:
         return Reply(403, ErrorJson("Drover blocks volume removal"));
       case GuardedCall::Kind::kDisconnect:
-        return IsKept(ParseConnected(body).value_or(rules_.keep)) ? KeepNetwork() : "";
+        return IsKept(ParseConnected(body).value_or(rules_.keep)) && !IsFirstStartByV1()
+                   ? KeepNetwork()
+                   : "";
       case GuardedCall::Kind::kRemoveNetwork:
         return KeepNetwork();
       case GuardedCall::Kind::kUseContainer:
@@ -132,6 +134,13 @@ class Gate {
     if (!kept.ok()) return Reply(500, ErrorJson(Message(kept.status())));
     body = WithImage(body, LocalImageId(engine_, *kept), rules_.configured_image).value_or(body);
     return "";
+  }
+
+  // docker-compose 1.x reconnects a container before its first start, to add its aliases.
+  bool IsFirstStartByV1() {
+    StatusOr<ContainerDetail> kept = engine_->InspectContainer(rules_.keep);
+    return kept.ok() && kept->state == "created" &&
+           kept->labels["com.docker.compose.version"].starts_with("1.");
   }
 
   std::string KeepNetwork() {

@@ -147,6 +147,17 @@ class LongLostHostTest(ResticCase):
         self.survive(f"services:\n{services}volumes:\n  restic-external: {{external: true}}\n", 2, "single-host",
                      "directory data", "external volume restic-external")
 
+    def test_a_new_host_with_docker_compose_1(self):
+        self.start_one_node()
+        self.ends(0, [*BACKUP, *self.options])
+        self.clean()
+        self.enter(STORAGE, "single-host")
+        self.compose = ["docker-compose"]
+        self.addCleanup(self.shell, *self.compose, "down", "--volumes", "--timeout", "0")
+        self.ends(0, [*RESTORE, *self.options], "as in the backup")
+        self.shell(*self.compose, "up", "-d")
+        self.assert_cluster(OLD)
+
     def test_a_moved_tag_an_anonymous_volume_and_files_outside_the_project(self):
         registry.tag(OLD, "moving/opensearch", "2")
         image, shared = images.reference("2", "moving/opensearch"), self.tools.parent / "shared.env"
