@@ -80,13 +80,17 @@ class DifferenceJudge {
   void Image(const Difference& difference) {
     // The rollout names another image anyway.
     if (in_.request.kind != Kind::kRestart || in_.request.HasTarget()) return;
+    const std::string keep =
+        container_.image != match_.service->image
+            ? "name " + container_.image + " in the Compose file again"
+            : "tag the running image again: docker tag " +
+                  (container_.image_id.empty() ? "IMAGE-ID" : container_.image_id) + " " +
+                  match_.service->image;
     Add(&found_.harms,
         "a restart would be an upgrade, because " + difference.name +
             " now refers to a different image on its host" + BothSides(difference),
-        "tag the running image again: docker tag " +
-            (container_.image_id.empty() ? "IMAGE-ID" : container_.image_id) + " " +
-            match_.service->image + " on " + match_.spec->host +
-            "; or roll out the new one: drover upgrade " + in_.spec.name + " --from-files");
+        keep + " on " + match_.spec->host + "; or roll out the new one: drover upgrade " +
+            in_.spec.name + " --from-files");
   }
 
   void Mount(const Difference& difference) {
