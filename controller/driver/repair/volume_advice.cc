@@ -59,7 +59,10 @@ void ListUnusedVolumes(const std::string& repair, const DiagnosedNode& node, boo
                              (is_alone ? "" : " on " + node.member.host) + " holds " +
                              NearestInWords(indexes, "") + ", last written by " +
                              (volume.version.empty() ? "an unknown version" : volume.version) +
-                             " at " + FormatTime(volume.written_at) + ".";
+                             " at " + FormatTime(volume.written_at) + "." +
+                             (volume.name.starts_with(node.member.project + "_")
+                                  ? ""
+                                  : " It may belong to another project that is down.");
     AddOnce(is_alone ? rollout::Advice{text + " To mount it:",
                                        repair + " --mount-volume " + ShellWord(volume.name)}
                      : rollout::Advice{text},
