@@ -159,6 +159,11 @@ Exit RunBackup(Session& session, const BackupArgs& given) {
         session, exit,
         ExplainFailedUpload(session, args.restic,
                             SendNewestBackup(session, args.restic, /*must_exist=*/true)));
+  } else if (exit == Exit::kWatchEnded && uploads) {
+    session.Say(
+        "The backup will not be uploaded. Once it has finished, run the command again with "
+        "--upload-only.",
+        Tone::kWarn);
   } else if (is_taken) {
     session.Say(
         "The backup stays on this host, and is lost with its disk. To keep one elsewhere, add "
