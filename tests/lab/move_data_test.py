@@ -145,7 +145,7 @@ class MoveTest(MoveCase):
                  "--policy", str(drover.policy_path(self.host)), *shlex.split(re.search(r"sudo drover-agent (.*)", output)[1])]
         self.expect(terminal.execute(self.host, [*agent, "--confirm", "0"], self.directory), 1, "nothing was moved")
         self.shell(*agent, *self.shell(*agent).split()[-2:])
-        self.expect(drover.cli("repair", "move", "--yes", check=False), 0)
+        run([BIN / "drover", "--address", drover.TARGET, "repair", "move", "--yes"], timeout=900)
         self.assert_survives_compose(OLD)
 
 
