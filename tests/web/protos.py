@@ -42,6 +42,16 @@ class Protos:
                 at = tokens.index(";", at) + 1
                 continue
             end = tokens.index("}", at)
+            if "{" in tokens[at + 3 : end]:
+                # A nested definition moves before its parent, whose name it gets as a prefix.
+                start = tokens.index("{", at + 3) - 2
+                inner = tokens[start + 1]
+                stop = end + 1
+                while tokens[at:stop].count("{") > tokens[at:stop].count("}"):
+                    stop += 1
+                moved = tokens[start : end + 1] + tokens[at:start] + tokens[end + 1 : stop]
+                tokens[at:stop] = [tokens[at + 1] + word if word == inner else word for word in moved]
+                continue
             kind, name, body = tokens[at], tokens[at + 1], tokens[at + 3 : end]
             if kind == "enum":
                 self.enums[name] = [word for word, then in zip(body, body[1:]) if then == "="]
