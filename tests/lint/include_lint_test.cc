@@ -153,7 +153,7 @@ struct Library {
 const std::vector<Library> kLibraries = {
     {"nlohmann/",
      {"agent/docker/", "agent/compose/", "agent/volumes/", "agent/session/", "agent/local/",
-      "agent/registry/", "controller/opensearch/", "controller/jobs/reindex/",
+      "agent/registry/", "agent/restic/", "controller/opensearch/", "controller/jobs/reindex/",
       "controller/jobs/rehearsal/", "controller/cli/", "web/bridge/", "web/notify/"}},
     {"yaml-cpp/",
      {"agent/policy/", "agent/compose/", "controller/clusterfile/", "controller/config/",

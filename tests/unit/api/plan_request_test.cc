@@ -28,8 +28,8 @@ TEST(PlanRequestTest, EveryFieldSurvivesPlanningTheFirstHop) {
       &request));
   std::vector<const google::protobuf::FieldDescriptor*> set;
   pb::CreatePlanRequest::GetReflection()->ListFields(request, &set);
-  // All except `adopt` and `from_files`, which have no hops.
-  ASSERT_EQ(static_cast<int>(set.size()), pb::CreatePlanRequest::descriptor()->field_count() - 2);
+  // All except `adopt`, `from_files` and `backup_only`, which have no hops.
+  ASSERT_EQ(static_cast<int>(set.size()), pb::CreatePlanRequest::descriptor()->field_count() - 3);
 
   rollout::World world;
   world.cluster.nodes.emplace_back().version = "2.17.1";

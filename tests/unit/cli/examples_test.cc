@@ -43,7 +43,8 @@ TEST_F(ExamplesTest, EveryCommandHasAnExampleThatParses) {
     std::vector<std::string> arguments = ShellWords(examples.front());
     arguments.front() = "--context=unknown";
     const Result result = Run(arguments);
-    EXPECT_TRUE(result.exit == Exit::kOk || result.err.starts_with("error: no context `unknown`"))
+    EXPECT_TRUE(result.exit == Exit::kOk || result.err.starts_with("error: no context `unknown`") ||
+                result.err.starts_with("error: the path . selects single-host mode"))
         << result.err;
   }
   EXPECT_GT(commands.size(), 60U);
