@@ -148,7 +148,8 @@ class PlainTest(ClosedPortsCase):
 
         set_reach(True)
         found = self.discover()
-        for text in ("endpoints: {via: agents, scheme: http, port: 9200}", "snapshot: {repository: backups, upgrade_folder: auto, use: optional}"):
+        for text in ("endpoints: {via: agents, scheme: http, port: 9200}",
+                     "snapshot: {repository: backups, upgrade_folder: auto, use: optional}"):
             self.assertIn(text, found)
         self.apply(found)
         cli("upgrade", self.name, "--to", NEW, "--accept-downtime", "--yes")

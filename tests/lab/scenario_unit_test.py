@@ -264,7 +264,8 @@ class LedgerTest(unittest.TestCase):
         for document, at in zip("abc", (10, 20, 30), strict=True):
             ledger.acknowledge(document, at)
         for loss in losses:
-            ledger.confirm(f"rollback\n\nrolls back rollout 79cdd571 from volume backups (tier 2): {loss}\n\nchecks: loses 9 operations", 40)
+            ledger.confirm(f"rollback\n\nrolls back rollout 79cdd571 from volume backups (tier 2): {loss}\n\nchecks: loses 9 operations",
+                           40)
         return ledger
 
     def test_only_the_loss_in_the_plan_is_allowed(self):

@@ -142,7 +142,7 @@ class HopsTest : public PlanTest {
 
 TEST_F(HopsTest, TheControllerGoesThroughAllOfThem) {
   const Result result = Run({"upgrade", "search-prod", "--to", "3.8.0", "--via", "2.19.4", "--yes",
-                             "--own-backup", "anna's restic", "--reason", "restored"});
+                             "--own-backup", "anna's restic", "--reason", "restored", "-v"});
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
   ASSERT_EQ(campaigns_.started.size(), 1U);
   const v1::CreatePlanRequest& wanted = campaigns_.started[0].plan();

@@ -63,9 +63,9 @@ TEST(ConvertTest, PlanWritesEveryFieldOfItsMessage) {
   ToProto(plan, &message);
   std::vector<std::string> unset;
   Unset(message, &unset);
-  // One of the recorded settings had no value, of what is adopted and of what is undone.
+  // One of the recorded settings had no value, of what is adopted, undone and restored.
   const std::string value = "drover.store.v1.SnapshotOrigin.Setting.value";
-  EXPECT_THAT(unset, ElementsAre(value, value));
+  EXPECT_THAT(unset, ElementsAre(value, value, value));
 }
 
 TEST(ConvertTest, RolloutRoundTrip) {
@@ -103,8 +103,10 @@ TEST(ConvertTest, CampaignRoundTrip) {
        {"Cluster.approved", "Cluster.needs", "Cluster.held_at", "State.soak_until_ms"}) {
     std::erase(unset, "drover.store.v1.Campaign" + field);
   }
-  // Of the unreachable: a share by default, so that Fill made it none.
-  EXPECT_THAT(unset, ElementsAre("drover.store.v1.Amount.percent"));
+  // Of the unreachable: a share by default, so that Fill made it none. A restored setting has no
+  // value.
+  EXPECT_THAT(unset, ElementsAre("drover.store.v1.SnapshotOrigin.Setting.value",
+                                 "drover.store.v1.Amount.percent"));
   DecodeErrors errors;
   EXPECT_TRUE(Same(FromProto(ThroughBytes(message), &errors), campaign)) << message.DebugString();
   EXPECT_TRUE(errors.status().ok()) << errors.status();
