@@ -50,6 +50,7 @@ TEST(LateStop, KeepsThePromisesAmongFaultsAroundTheWindowsStart) {
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     Scenario scenario = MakeScenario(seed);
     if (scenario.undo > 0) continue;
+    if (scenario.restart) scenario.full_stop = false;  // `drover backup` takes no snapshot
     scenario.waits_for_window = true;
     for (Fault& fault : scenario.faults) {
       if (seed % 4 != 0 && fault.at > Millis(0)) fault.at += kLongWait - Millis(5'000);
