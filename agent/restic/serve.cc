@@ -24,7 +24,7 @@ bool IsOnSameFileSystem(const std::string& one, const std::string& other) {
 StatusOr<nlohmann::json> CheckRepository(const Task& task) {
   const std::string marker = task.request.at("used_marker");
   const std::string location = task.request.at("variables").at("RESTIC_REPOSITORY");
-  if (const Status listed = task.repository.List(/*lock=*/true).status(); !listed.ok()) {
+  if (Status listed = task.repository.List(/*lock=*/true).status(); !listed.ok()) {
     if (IsFile(marker) || !task.repository.Run({"init"}).ok()) return listed;
     Emit("say", "Created the restic repository " + location +
                     ". Keep a copy of its password on another machine.");

@@ -43,7 +43,7 @@ Status CheckResticRepository(Session& session, const ResticArgs& args) {
   if (projects.size() > 1)
     return FailedPrecondition("a restic backup holds one project, but the nodes are in " +
                               ListInWords({projects.begin(), projects.end()}) + "; use snapshots");
-  const Status status =
+  Status status =
       CallRestic(session, args, "backup-" + session.local()->cluster, {{"step", "check"}}).status();
   if (status.ok())
     session.Say("The restic repository works. The backup is uploaded while the nodes serve.",

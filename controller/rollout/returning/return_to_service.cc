@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/base/words.h"
-#include "controller/rollout/node/evidence.h"
+#include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/kept.h"
 #include "controller/rollout/planning/health/node_health.h"
 #include "controller/rollout/returning/return_rules.h"
