@@ -399,5 +399,11 @@ TEST(Regression, ABackupStartsANodeAgainThatWasKilledWhileStarting) {
     NodeKilled host=1 at=5282)");
 }
 
+TEST(Regression, NoHookIsUndoneWhileItsNodeReturns) {
+  ExpectNoViolation(R"(seed=6900003788 restart shared hooks
+    AgentDiesAfterWrite host=1 count=14
+    NodeCrashesLater at=28110)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -31,6 +31,9 @@ bool IsWorkedOn(const Engine& e, int i) {
   const MemberState& m = e.member(i);
   if (e.r().phase == Phase::kRestoring)
     return e.Busy(i) || m.restoring.awaited || StartsAgain(e, m);
+  // A node that was done can fail and return, outside its batch.
+  const bool runs = e.r().phase == Phase::kRolling || e.r().phase == Phase::kFinishing;
+  if (runs && m.return_step != ReturnStep::kNone) return true;
   if (e.r().phase != Phase::kRolling || std::ranges::count(e.Batch(), i) == 0) return false;
   if (m.step != MemberStep::kPending) return true;
   const std::vector<MemberHooks>& all = e.r().hooks.members;
