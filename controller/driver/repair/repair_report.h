@@ -32,9 +32,11 @@ struct RepairReport {
   std::vector<rollout::CheckResult> checks;
   std::vector<VolumeNeed> volume_needs;
 
-  // Unless it has that already.
-  void Advise(const rollout::Advice& one) {
-    if (std::ranges::count(advice, one) == 0) advice.push_back(one);
+  // Adds it to `advice` or to `afterwards`, unless that list has it already.
+  enum class When { kNow, kAfterwards };
+  void Advise(const rollout::Advice& one, When when = When::kNow) {
+    std::vector<rollout::Advice>& list = when == When::kNow ? advice : afterwards;
+    if (std::ranges::count(list, one) == 0) list.push_back(one);
   }
 };
 

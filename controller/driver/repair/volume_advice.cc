@@ -11,6 +11,7 @@ namespace drover::driver {
 namespace {
 
 using rollout::DiagnosedNode;
+using When = RepairReport::When;
 
 std::vector<std::string> UserIndexesOf(const rollout::UnusedVolume& volume) {
   std::vector<std::string> names;
@@ -46,12 +47,8 @@ VolumeNeed VolumeNeedOf(const DiagnosedNode& node, const rollout::World& world, 
   return need;
 }
 
-void AddOnce(const rollout::Advice& advice, std::vector<rollout::Advice>* list) {
-  if (std::ranges::count(*list, advice) == 0) list->push_back(advice);
-}
-
 void ListUnusedVolumes(const std::string& repair, const DiagnosedNode& node, bool is_alone,
-                       std::vector<rollout::Advice>* list) {
+                       When when, RepairReport* report) {
   for (const rollout::UnusedVolume& volume : node.facts().unused_volumes) {
     const std::vector<std::string> indexes = UserIndexesOf(volume);
     if (indexes.empty()) continue;
@@ -63,10 +60,10 @@ void ListUnusedVolumes(const std::string& repair, const DiagnosedNode& node, boo
                              (volume.name.starts_with(node.member.project + "_")
                                   ? ""
                                   : " It may belong to another project that is down.");
-    AddOnce(is_alone ? rollout::Advice{text + " To mount it:",
-                                       repair + " --mount-volume " + ShellWord(volume.name)}
-                     : rollout::Advice{text},
-            list);
+    report->Advise(is_alone ? rollout::Advice{text + " To mount it:",
+                                              repair + " --mount-volume " + ShellWord(volume.name)}
+                            : rollout::Advice{text},
+                   when);
   }
 }
 
@@ -98,26 +95,26 @@ void AdviseOnVolumes(const std::string& cluster, const rollout::World& world, bo
            repair + " --move-data"});
     if (!need.lacks_data && !node.down) {
       if (need.movable)
-        AddOnce(
+        report->Advise(
             {"The data is not on a named volume, so a new container can start empty. To move it:",
              repair + " --move-data"},
-            &report->afterwards);
+            When::kAfterwards);
       // A client may have created its index again on an empty volume.
       if (!need.unused_volumes.empty())
-        AddOnce({"If you miss data, it may be in a volume that no container uses."},
-                &report->afterwards);
-      ListUnusedVolumes(repair, node, is_alone, &report->afterwards);
+        report->Advise({"If you miss data, it may be in a volume that no container uses."},
+                       When::kAfterwards);
+      ListUnusedVolumes(repair, node, is_alone, When::kAfterwards, report);
     }
     if (!need.lacks_data) continue;
     if (!need.unused_volumes.empty()) empty_nodes.push_back(node.name);
     if (!need.unused_volumes.empty() && !has_index && !is_new_cluster && !node.down)
       report->Advise({"The cluster has none of your indexes."});
-    ListUnusedVolumes(repair, node, is_alone, &report->advice);
+    ListUnusedVolumes(repair, node, is_alone, When::kNow, report);
     const bool is_missing = node.down && !node.facts().has_data;
     if (const std::string why = WhyNotSearched(node, world); !why.empty()) {
       const rollout::Advice note{"Drover could not look for data in all unused volumes of " +
                                  node.member.host + ": " + why + "."};
-      AddOnce(note, is_missing ? &report->advice : &report->afterwards);
+      report->Advise(note, is_missing ? When::kNow : When::kAfterwards);
     } else if (need.unused_volumes.empty() && (is_missing || is_new_cluster)) {
       report->Advise({"No unused volume of " + node.member.host +
                       " holds an index. Restore a snapshot or a restic backup, if you have one."});
