@@ -5,6 +5,7 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/proto_time.h"
 #include "controller/model/display_name.h"
+#include "controller/rollout/checks/checks.h"
 
 namespace drover::jobs {
 namespace {
@@ -61,6 +62,8 @@ void ToProto(const rollout::CheckResult& check, pb::CheckResult* out) {
   out->set_waived_by(check.waived_by);
   out->set_waived_reason(check.waived_reason);
   out->set_not_checked(check.not_checked || check.verdict == rollout::Verdict::kNotChecked);
+  if (check.verdict != rollout::Verdict::kPass && Declares(check, &rollout::Check::needs_data_move))
+    out->set_needs_data_move(true);
 }
 
 grpc::Status ToGrpc(const Status& status, const driver::Refusal& refusal) {

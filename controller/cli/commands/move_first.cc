@@ -12,13 +12,11 @@
 namespace drover::cli {
 namespace {
 
-constexpr char kDataVolumesCheck[] = "P15";
-
 bool WantsMove(const PlanArgs& args, const v1::Plan& plan) {
   bool wanted = args.move_data;
   for (const v1::CheckResult& check : plan.checks()) {
     if (check.verdict() != v1::VERDICT_BLOCK) continue;
-    if (check.id() != kDataVolumesCheck) return false;
+    if (!check.needs_data_move()) return false;
     wanted = true;
   }
   // A plan with `changed` is from files, and edits none.
@@ -44,7 +42,7 @@ std::optional<local::DataMove> PlanMoveFirst(Session& session, const PlanArgs& a
 
 Lines RenderMoveFirst(Session& session, const local::DataMove& move, v1::Plan plan) {
   for (v1::CheckResult& check : *plan.mutable_checks()) {
-    if (check.id() != kDataVolumesCheck) continue;
+    if (!check.needs_data_move()) continue;
     check.set_verdict(v1::VERDICT_WARN);
     check.set_remedy("the first step moves it");
   }

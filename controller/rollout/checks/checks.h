@@ -64,6 +64,7 @@ struct Check {
   // What others conclude from its result; see Declares.
   bool transient = false;         // a block can end by itself within minutes
   bool needs_downtime = false;    // a block may end if the operator accepts downtime
+  bool needs_data_move = false;   // a block may end if the data moves to a named volume
   bool last_in_wave = false;      // unless it passes, a campaign upgrades other clusters first
   bool of_other_rollout = false;  // blocks while another rollout has the cluster
   bool of_copies = false;         // unless it passes, a shard may be without a started copy

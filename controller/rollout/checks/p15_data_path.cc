@@ -116,6 +116,7 @@ Check P15() {
               "incomplete",
           .needs_cluster = false,
           .relies_on = {.containers = true, .nodes = true},
+          .needs_data_move = true,
           .run = &RunP15};
 }
 
