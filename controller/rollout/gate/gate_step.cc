@@ -114,7 +114,7 @@ std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster
 bool IsDone(const Engine& e, int i, const NodeView& node) {
   if (e.member(i).watch.needs_restart) return false;
   const bool shows = e.plan().ChangesVersion() && !e.plan().undo;
-  if (!shows && !e.r().members[static_cast<size_t>(i)].node.renewed()) return false;
+  if (!shows && !e.member(i).node.StartedSinceStop()) return false;
   if (node.version != e.plan().TargetOf(e.planned(i))) return false;
   const bool begins_anew = e.planned(i).volume == VolumeChange::kSetAside;
   return (node.id == e.planned(i).node_id) != begins_anew;

@@ -13,7 +13,8 @@ void RetryUnhealthyNodes(Engine& e) {
   for (int i = 0; i < e.members(); ++i) {
     MemberState& m = e.member(i);
     m.watch.silent_since.reset();
-    const bool was_started = m.node.renewed() || m.step == MemberStep::kDone || is_unhealthy(m);
+    const bool was_started =
+        m.node.StartedSinceStop() || m.step == MemberStep::kDone || is_unhealthy(m);
     if (!retries || m.skipped || !was_started) continue;
     m.watch.retried_at = e.now();
     m.watch.serving_since.reset();

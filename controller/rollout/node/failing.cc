@@ -113,8 +113,7 @@ void OnFailedContainer(Engine& e, int i, const ContainerSeen& seen) {
   if (!e.IsCompanion(i)) DecideWhetherItRan(e, i, seen.container);
   // What RESTORING starts again. A container of a restart that was made and does not serve would
   // only do the same once more: it waits for the operator's fix.
-  const bool restarted =
-      !e.plan().ChangesImages() && m.node.renewed() && !e.plan().request.backup_only;
+  const bool restarted = !e.plan().ChangesImages() && m.node.renewed();
   if (!m.NewImageRan() && !restarted && !e.IsCompanion(i)) return Settle(e, i, "");
   if (seen.container && seen.container->state != "created" &&
       HealthOf(seen.container, e.now()).needs_start) {

@@ -156,7 +156,7 @@ void OnDone(Engine& e, int i, const OperationOrder& order, const OperationEnd& e
     EnterIfStillDown(e, i, MemberStep::kUp, end);
   } else if (std::holds_alternative<UpService>(verb)) {
     m.node.StartConfirmed();
-    m.node.Recreated();
+    e.plan().request.backup_only ? m.node.Restarted() : m.node.Recreated();
     m.container = end.container_id;
     SayFollowed(e, i, end);
     e.EndCell(i, Cell::kUp);

@@ -6,7 +6,7 @@ namespace drover::rollout {
 
 void NodeState::StopOrdered() {
   stopped_ = true;
-  renewed_ = false;
+  renewed_ = restarted_ = false;
   former_.clear();
 }
 

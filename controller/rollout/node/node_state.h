@@ -23,6 +23,9 @@ class NodeState {
   bool stopped() const { return stopped_; }
   // Its container was recreated since the last stop.
   bool renewed() const { return renewed_; }
+  // A backup on demand has started the same container again.
+  bool restarted() const { return restarted_; }
+  bool StartedSinceStop() const { return renewed_ || restarted_; }
   // The ID of the container that was stopped; empty if unknown.
   const std::string& former() const { return former_; }
   // Its Compose file may name either image.
@@ -52,6 +55,7 @@ class NodeState {
   // Guarantee 4. Call it before any order that starts the old image.
   void OldImageOrdered() const;
   void Recreated() { renewed_ = true; }
+  void Restarted() { restarted_ = true; }
   // The node is in the cluster with the target version.
   void Joined(bool has_new_image);
 
@@ -83,6 +87,7 @@ class NodeState {
 
   bool stopped_ = false;
   bool renewed_ = false;
+  bool restarted_ = false;
   std::string former_;
   bool file_uncertain_ = false;
   bool volume_changed_ = false;

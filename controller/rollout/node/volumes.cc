@@ -88,9 +88,9 @@ void GiveUpCopies(Engine& e, int i) {
   if (e.plan().undo || e.r().backups.name().empty()) return;
   // A backup on demand is complete before its first start, and no later write outdates it.
   const auto was_started = [](const MemberState& m) {
-    return m.node.renewed() && m.backup.taken();
+    return m.node.restarted() && m.backup.taken();
   };
-  if (e.plan().request.backup_only && std::ranges::any_of(e.r().members, was_started)) return;
+  if (std::ranges::any_of(e.r().members, was_started)) return;
   const bool all = e.plan().StopsAll();
   for (int k = 0; k < e.members(); ++k) {
     if (!all && k != i) continue;

@@ -38,8 +38,7 @@ std::string WrongVersions(const Engine& e, const ClusterObservation& cluster) {
     const NodeView* node = NodeOf(e, i, cluster.nodes);
     judged.insert(node);
     const bool there = node != nullptr && node->version == e.plan().TargetOf(member);
-    const bool renewed = e.r().members[static_cast<size_t>(i)].node.renewed();
-    if (there && (e.plan().ChangesVersion() || renewed)) continue;
+    if (there && (e.plan().ChangesVersion() || e.member(i).node.StartedSinceStop())) continue;
     wrong += (wrong.empty() ? "" : ", ") + member.name + " " +
              (node == nullptr ? "is not in the cluster"
               : there         ? "was not restarted"

@@ -115,7 +115,7 @@ void OrderStart(Engine& e, int i) {
     return;
   }
   if (InspectAllNodes(e) == Flow::kWait) return;
-  if (m.node.CanStartFormer() || (e.plan().request.backup_only && !m.node.former().empty())) {
+  if (m.node.CanStartFormer()) {
     GiveUpCopies(e, i);
     e.Order(i, "start-former", UpService{planned.service, false, kept, false, m.node.former()},
             kStartLimit);
@@ -276,7 +276,7 @@ bool StartsAgain(const Engine& e, const MemberState& m) {
   if (e.plan().request.repair || (e.plan().undo && !m.NewImageRan())) return StartsAsFound(e, m);
   if (e.r().after_restore != Phase::kPaused) return true;
   if (m.step == MemberStep::kHeld) return false;
-  if (!e.plan().ChangesImages()) return !m.node.renewed() || e.plan().request.backup_only;
+  if (!e.plan().ChangesImages()) return !m.node.renewed();
   return m.node.new_image() != NewImage::kYes;
 }
 

@@ -103,7 +103,7 @@ DROVER_STORED(rollout::MemberFailure, step, reason, evidence, log_lines, afterma
               cause, root_cause)
 DROVER_STORED(rollout::MemberRestoring, examined, awaited, fate)
 DROVER_STORED(rollout::NodeState, stopped_, renewed_, former_, file_uncertain_, volume_changed_,
-              new_image_, ran_before_stop_)
+              new_image_, ran_before_stop_, restarted_)
 DROVER_STORED(rollout::NodeBackup, cold_copy_, copied_at_)
 DROVER_STORED(rollout::ReturnBackup, state_, name_, error_)
 DROVER_STORED(rollout::MemberState, step, cells, prefetched, digest, image_id, version, set_image,
