@@ -83,6 +83,16 @@ void WaitForHook(Engine& e, const PendingUndo& hook, HookPart part) {
   e.WaitFor(kOwnSlot, reason, until, {WaitKind::kHook, what});
 }
 
+Flow AwaitHookBeforeStop(Engine& e, int i) {
+  const PlannedMember& node = e.planned(i);
+  const OperationOrder* order = HookOrderOf(e.r(), UndoFor(node, ""));
+  if (order == nullptr || e.Lost(node.host)) return Flow::kProceed;
+  const RunHook& hook = std::get<RunHook>(order->verb);
+  const std::string what = DescribeHook(UndoFor(node, hook.name), hook.part);
+  e.WaitFor(i, what, order->deadline, {WaitKind::kHook, what});
+  return Flow::kWait;
+}
+
 void EndHookWait(Engine& e) {
   if (WaitsFor(e.r().wait, WaitKind::kHook)) e.r().wait.reset();
 }

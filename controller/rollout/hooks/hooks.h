@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/flow.h"
 
 namespace drover::rollout {
 
@@ -53,6 +54,8 @@ OperationId OrderHook(Engine& e, const PendingUndo& hook, HookPart part);
 // "the undo of hook lb for os-2 on h2".
 std::string DescribeHook(const PendingUndo& hook, HookPart part);
 void WaitForHook(Engine& e, const PendingUndo& hook, HookPart part);
+// For a stop without a gate. An undo that is under way may still say that the node serves.
+Flow AwaitHookBeforeStop(Engine& e, int i);
 void EndHookWait(Engine& e);
 void SayHookEnded(Engine& e, const OperationOrder& order, const OperationEnd& end);
 

@@ -7,6 +7,7 @@
 
 #include "common/health/node_log.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/kept.h"
@@ -77,6 +78,7 @@ void AdvanceFailed(Engine& e, int i) {
       InspectNode(e, i);
       return;
     case Aftermath::kStop:
+      if (AwaitHookBeforeStop(e, i) == Flow::kWait) return;
       // It serves nobody: nothing has to be kept for it to be stopped.
       return OrderStop(e, i, "stop-crashing", {});
     case Aftermath::kSettled:

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/words.h"
+#include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/kept.h"
 #include "controller/rollout/planning/health/node_health.h"
@@ -233,6 +234,7 @@ Flow AdvanceReturn(Engine& e) {
     return Flow::kProceed;
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).return_step != step || e.Busy(i)) continue;
+    if (step == ReturnStep::kStop && AwaitHookBeforeStop(e, i) == Flow::kWait) continue;
     if (NeedsObservation(e, i)) {
       e.Do(i, "may-return", ObserveWorld::ForGate());
     } else {

@@ -5,6 +5,9 @@
 #include "common/base/capabilities.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/hooks/hook_undo.h"
+#include "controller/rollout/hooks/hooks.h"
+#include "controller/rollout/node/failing.h"
+#include "controller/rollout/returning/return_to_service.h"
 #include "tests/unit/rollout/service_runs.h"
 #include "tests/unit/rollout/undo_runs.h"
 
@@ -113,6 +116,27 @@ TEST_F(HooksTest, RunBeforeTheStopAndAreUndoneInReverseAfterVerification) {
                                   "lb undo yes", "silence undo yes"));
   }
   EXPECT_THAT(h_.rollout().outstanding, IsEmpty());
+}
+
+TEST_F(HooksTest, AFailedNodeIsNotStoppedWhileAnUndoSaysThatItServes) {
+  h_.Ask(Request::kStart);
+  const PendingUndo node = UndoFor(h_.rollout().plan->members[0], "lb");
+  h_.Run([&] {
+    return h_.state(first_).step == MemberStep::kDone && HookOrderOf(h_.rollout(), node) != nullptr;
+  });
+  for (const bool returns : {false, true}) {
+    Engine e(h_.rollout(), h_.now());
+    e.member(0).failure = MemberFailure{MemberStep::kDone, "crashed", "", {}, Aftermath::kStop};
+    if (returns) e.member(0).return_step = ReturnStep::kStop;
+    const auto acts = [&] {
+      returns ? static_cast<void>(AdvanceReturn(e)) : AdvanceFailed(e, 0);
+      return e.Busy(0);
+    };
+    EXPECT_FALSE(acts());
+    EXPECT_TRUE(WaitsFor(e.member(0).wait, WaitKind::kHook));
+    e.Drop(kHookSlot);
+    EXPECT_TRUE(acts());
+  }
 }
 
 TEST_F(HooksTest, AFailedRunIsUndoneAndOnlyAResumeRepeatsIt) {
