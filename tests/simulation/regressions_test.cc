@@ -405,5 +405,13 @@ TEST(Regression, NoHookIsUndoneWhileItsNodeReturns) {
     NodeCrashesLater at=28110)");
 }
 
+TEST(Regression, ACrashLoopIsNotStoppedAsItJoinsWithALastCopy) {
+  ExpectNoViolation(R"(seed=6900004856 allocation_was_set
+    Resume at=57952
+    NodeOutOfMemory
+    NodeOutOfMemory host=1
+    NodeOutOfMemory host=2)");
+}
+
 }  // namespace
 }  // namespace drover::simulation
