@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/base/words.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/undo_validation.h"
 
 namespace drover::api {
@@ -33,7 +34,16 @@ bool IsDownOnNewImage(const MemberState& node) {
 }  // namespace
 
 std::string CostOfRetry(const Rollout& rollout) {
-  if (!HasReturned(rollout)) return "fails again unless the cause is fixed";
+  if (!HasReturned(rollout)) {
+    std::string cost = "fails again unless the cause is fixed";
+    // The nodes are backed up together, and only while none has the new version's data.
+    if (rollout.plan->StopsAll() && !rollout.plan->undo && rollout.backups.outdated() &&
+        NewImageRan(rollout)) {
+      cost += "; takes no new backups unless every node serves " + rollout.plan->from_version +
+              " again, so a rollback may lose recent writes";
+    }
+    return cost;
+  }
   const std::string nodes =
       rollout.plan->StopsAll() ? "the cluster" : NodesThat(rollout, [](const MemberState& node) {
         return node.return_step == rollout::ReturnStep::kRestored;

@@ -89,6 +89,16 @@ TEST_F(OffersTest, ALostClusterManagerNeedsAReplacement) {
   EXPECT_THAT(Offers(h_.rollout()), Not(Contains(HasSubstr("ROLL_BACK"))));
 }
 
+TEST_F(OffersTest, AResumeThatKeepsOutdatedBackupsSaysSo) {
+  h_ = FullStop();
+  for (auto& [name, member] : h_.members) member.boot = Harness::Member::Boot::kCrashes;
+  h_.Run([&] { return h_.rollout().phase == Phase::kPaused; });
+  Rollout paused = h_.rollout();
+  EXPECT_THAT(Offers(paused), Not(Contains(HasSubstr("no new backups"))));
+  paused.backups.NodeMayHaveRun();
+  EXPECT_THAT(Offers(paused), Contains(HasSubstr("no new backups")));
+}
+
 TEST_F(OffersTest, TheLastNodeNeedsNoReplacement) {
   LoseHostOf(2);
   EXPECT_THAT(h_.rollout().outcome, Contains(HasSubstr("for good: remove " + Planned(2).name)));

@@ -29,9 +29,10 @@ class EvidenceTest : public ::testing::Test {
     h_.Run([this] { return h_.rollout().phase == Phase::kPaused; });
     ASSERT_EQ(h_.rollout().phase, Phase::kPaused) << h_.rollout().reason;
   }
-  void StartByHand(const std::string& version) {
+  void StartByHand(const std::string& version, const std::string& except = "") {
     h_.Advance(Millis(60'000));
     for (auto& [name, member] : h_.members) {
+      if (name == except) continue;
       member.file_image = std::string(testing::kImage) + ":" + version;
       member.container = ContainerView();
       member.container->id = "new-by-hand";
@@ -87,6 +88,14 @@ TEST_F(EvidenceTest, NodesThatServeOnTheOldVersionAreCheckedAgainBeforeTheirStop
   RunToPause();
   EXPECT_THAT(h_.rollout().reason, HasSubstr("os-1 would not discover other nodes"));
   EXPECT_EQ(h_.Count("StopService os-1"), stops);
+}
+
+TEST_F(EvidenceTest, IfOnlySomeNodesHaveServedTheRollbackAdmitsItsLoss) {
+  StartByHand(testing::kOld, /*except=*/"os-3");
+  Write(50);
+  Finish();
+  EXPECT_EQ(h_.Count("CopyVolume os-1"), 1);
+  EXPECT_THAT(Loss(), HasSubstr("loses 50 operations"));
 }
 
 TEST_F(EvidenceTest, SoIsTheSnapshot) {
