@@ -2,6 +2,7 @@
 #ifndef DROVER_CONTROLLER_CLI_INTERRUPTS_H_
 #define DROVER_CONTROLLER_CLI_INTERRUPTS_H_
 
+#include <atomic>
 #include <functional>
 #include <mutex>
 
@@ -13,6 +14,10 @@ class Interrupts {
   // Calls the handler, from the caller's thread. False where there is none, or where it was called
   // before: then the program should end.
   bool Trigger();
+
+  // The controller goes on with such work after this program has ended.
+  void NoteWorkRequested() { work_requested_ = true; }
+  bool work_requested() const { return work_requested_; }
 
   // While it lives, `handler` is called by Trigger(). The handler must not block.
   class Scope {
@@ -27,6 +32,7 @@ class Interrupts {
   };
 
  private:
+  std::atomic<bool> work_requested_ = false;
   std::mutex mutex_;
   std::function<void()> handler_;
 };

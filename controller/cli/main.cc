@@ -50,8 +50,10 @@ void TakeSignals(sigset_t signals, drover::cli::Interrupts& interrupts) {
       const char kShowCursor[] = "\x1b[?25h";
       [[maybe_unused]] const ssize_t n = write(STDOUT_FILENO, kShowCursor, sizeof(kShowCursor) - 1);
     }
-    const char kGoesOn[] = "\ninterrupted; if a rollout has already started, it keeps running\n";
-    [[maybe_unused]] const ssize_t written = write(STDERR_FILENO, kGoesOn, sizeof(kGoesOn) - 1);
+    if (interrupts.work_requested()) {
+      const char kGoesOn[] = "\ninterrupted; if a rollout has already started, it keeps running\n";
+      [[maybe_unused]] const ssize_t n = write(STDERR_FILENO, kGoesOn, sizeof(kGoesOn) - 1);
+    }
     std::signal(number, SIG_DFL);
     pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
     std::raise(number);

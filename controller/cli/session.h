@@ -57,12 +57,19 @@ class Session {
     return (stub.*method)(&context, request, &response);
   }
 
+  // A call that starts or resumes a rollout, so that an interruption says that it keeps running.
+  template <typename... Arguments>
+  grpc::Status CallToStart(Arguments&&... arguments) {
+    env().interrupts->NoteWorkRequested();
+    return Call(std::forward<Arguments>(arguments)...);
+  }
+
   // --timeout, else `timeout`.
   Millis Patience(Millis timeout = kCallTimeout) const {
     return options_.timeout.value_or(timeout);
   }
 
-  // Every watch ends at this time, in addition to --timeout.
+  // Every watch and upload ends at this time, in addition to --timeout.
   void set_watch_deadline(std::chrono::steady_clock::time_point at) { watch_deadline_ = at; }
   std::chrono::steady_clock::time_point watch_deadline() const { return watch_deadline_; }
 

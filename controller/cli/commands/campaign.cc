@@ -147,7 +147,8 @@ Exit ConfirmCampaign(Session& session, const SeveralArgs& args, v1::StartCampaig
   }
   request.set_only_draft(false);
   *request.mutable_canaries() = draft.campaign().canaries();
-  status = session.Call(*stub, &CampaignStub::StartCampaign, request, started, kObserveTimeout);
+  status =
+      session.CallToStart(*stub, &CampaignStub::StartCampaign, request, started, kObserveTimeout);
   if (!status.ok()) return session.Fail(status);
   if (id != nullptr) *id = started.campaign().id();
   return Begun(session, *stub, started.campaign(), args.detach);
@@ -159,7 +160,7 @@ Exit StartWay(Session& session, const PlanArgs& args) {
   *request.mutable_plan() = RequestOf(args);
   v1::StartCampaignResponse started;
   const grpc::Status status =
-      session.Call(*stub, &CampaignStub::StartCampaign, request, started, kObserveTimeout);
+      session.CallToStart(*stub, &CampaignStub::StartCampaign, request, started, kObserveTimeout);
   if (!status.ok()) return FailStart(session, status);
   return Begun(session, *stub, started.campaign(), args.detach);
 }

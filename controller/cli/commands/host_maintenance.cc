@@ -157,8 +157,8 @@ Exit StartDrain(Session& session, const DrainArgs& args, v1::DrainHostRequest re
   for (bool explained = false;; explained = true) {
     v1::DrainHostResponse response;
     const grpc::Status status =
-        session.Call(session.connection().fleet(), &v1::FleetService::Stub::DrainHost, request,
-                     response, kDrainPlanTimeout);
+        session.CallToStart(session.connection().fleet(), &v1::FleetService::Stub::DrainHost,
+                            request, response, kDrainPlanTimeout);
     if (!status.ok()) return FailMaintenance(session, status);
     const bool blocked = std::ranges::any_of(response.plans(), IsBlocked);
     if (!explained || blocked) ExplainDrain(session, response);

@@ -116,8 +116,8 @@ Exit Start(Session& session, const PlanArgs& args, const v1::Plan& plan,
   v1::StartRolloutRequest request;
   request.set_plan_id(plan.id());
   v1::StartRolloutResponse response;
-  const grpc::Status status = session.Call(session.connection().rollouts(), &Rollouts::StartRollout,
-                                           request, response, kObserveTimeout);
+  const grpc::Status status = session.CallToStart(
+      session.connection().rollouts(), &Rollouts::StartRollout, request, response, kObserveTimeout);
   if (status.ok()) {
     if (args.yes || session.options().verbose) session.Explain({Line()});
     if (args.detach) return Detach(session, response.rollout());

@@ -122,8 +122,8 @@ Exit ContinueRepair(Session& session, const PlanArgs& args, const local::OpenWor
   request.set_id(open.id);
   v1::ResumeRolloutResponse response;
   const grpc::Status status =
-      session.Call(session.connection().rollouts(), &v1::RolloutService::Stub::ResumeRollout,
-                   request, response, kObserveTimeout);
+      session.CallToStart(session.connection().rollouts(), &v1::RolloutService::Stub::ResumeRollout,
+                          request, response, kObserveTimeout);
   if (!status.ok()) return session.Fail(status);
   return FollowRepair(session,
                       {.id = open.id, .since = *open.paused_at, .resumed_at = open.paused_at});
@@ -139,8 +139,8 @@ Exit StartRepair(Session& session, const RepairArgs& args, const v1::Plan& plan)
   request.set_plan_id(plan.id());
   v1::StartRolloutResponse response;
   const grpc::Status status =
-      session.Call(session.connection().rollouts(), &v1::RolloutService::Stub::StartRollout,
-                   request, response, kObserveTimeout);
+      session.CallToStart(session.connection().rollouts(), &v1::RolloutService::Stub::StartRollout,
+                          request, response, kObserveTimeout);
   if (!status.ok()) return session.Fail(status);
   const WatchOptions options{.id = plan.id()};
   return args.is_discovered ? Watch(session, options) : FollowRepair(session, options);

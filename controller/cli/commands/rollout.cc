@@ -121,7 +121,7 @@ Exit Control(Session& session, const RolloutArgs& args, v1::CampaignRequest what
   request.set_id(args.id);
   Response response;
   const grpc::Status status =
-      session.Call(session.connection().rollouts(), method, request, response);
+      session.CallToStart(session.connection().rollouts(), method, request, response);
   if (IsMissing(status)) {
     if (const auto exit = AskOfCampaign(session, args, what)) return *exit;
   }

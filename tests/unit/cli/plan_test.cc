@@ -87,6 +87,13 @@ TEST_F(PlanTest, FromFilesStartsNothingIfNothingDiffersOrTheControllerIsOlder) {
   EXPECT_EQ(started_, "");
 }
 
+TEST_F(PlanTest, OnlyAStartLeavesWorkThatOutlivesAnInterruption) {
+  EXPECT_EQ(Run({"plan", "search-prod", "--to", "2.19.1"}).exit, Exit::kOk);
+  EXPECT_FALSE(interrupts_.work_requested());
+  EXPECT_EQ(Run({"upgrade", "search-prod", "--to", "2.19.1", "--yes"}).exit, Exit::kOk);
+  EXPECT_TRUE(interrupts_.work_requested());
+}
+
 TEST_F(PlanTest, RestartOfSomeMembers) {
   const Result result = Run({"restart", "search-prod", "--members", "os-1,os-2", "--yes"});
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
