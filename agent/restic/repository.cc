@@ -22,6 +22,7 @@ using nlohmann::json;
 constexpr size_t kQuotedLines = 4, kLongestQuote = 400, kShortId = 8;
 // restic itself retries for up to 15 minutes, and ssh can wait forever.
 constexpr Millis kAnswerLimit{180'000};
+constexpr Millis kTimeToUnlock{10'000};
 
 std::vector<char*> WordPointers(std::vector<std::string>& words) {
   std::vector<char*> pointers(words.size() + 1);
@@ -48,19 +49,21 @@ pid_t StartRestic(std::vector<std::string> arguments,
   ::_exit(127);
 }
 
-// Returns the wait status. An ssh that restic has started may keep the pipe open for longer.
-int ReadUntilExit(pid_t pid, int output, bool is_limited,
-                  const std::function<void(const std::string&)>& on_line) {
-  const auto deadline = std::chrono::steady_clock::now() + kAnswerLimit;
+// Returns the wait status, or nothing if `limit` has ended it. An ssh that restic has started may
+// keep the pipe open for longer.
+std::optional<int> ReadUntilExit(pid_t pid, int output, std::optional<Millis> limit,
+                                 const std::function<void(const std::string&)>& on_line) {
+  const auto start = std::chrono::steady_clock::now();
+  bool was_interrupted = false;
   std::array<char, 4096> buffer{};
   std::string line;
   int status = -1;
   for (bool runs = true;;) {
     runs = runs && ::waitpid(pid, &status, WNOHANG) == 0;
-    if (runs && is_limited && std::chrono::steady_clock::now() > deadline) {
-      on_line("no answer within " + FormatDuration(kAnswerLimit));
-      ::kill(pid, SIGKILL);
-    }
+    const auto elapsed = std::chrono::steady_clock::now() - start;
+    if (runs && limit && elapsed > *limit && !std::exchange(was_interrupted, true))
+      ::kill(pid, SIGINT);
+    if (runs && limit && elapsed > *limit + kTimeToUnlock) ::kill(pid, SIGKILL);
     pollfd readable{output, POLLIN, 0};
     const ssize_t count =
         ::poll(&readable, 1, runs ? 50 : 0) > 0 ? ::read(output, buffer.data(), buffer.size()) : 0;
@@ -71,7 +74,12 @@ int ReadUntilExit(pid_t pid, int output, bool is_limited,
     }
   }
   on_line(line);
-  return status;
+  return was_interrupted && status != 0 ? std::nullopt : std::optional(status);
+}
+
+std::string DescribeExit(int status) {
+  return WIFSIGNALED(status) ? " was killed by signal " + std::to_string(WTERMSIG(status))
+                             : " exited with " + std::to_string(WEXITSTATUS(status));
 }
 
 std::string TagValue(const json& snapshot, const std::string& prefix) {
@@ -109,13 +117,14 @@ Status Repository::Run(std::vector<std::string> arguments, const std::string& di
     if (said.size() == kQuotedLines) said.pop_back();
     said.push_back(line.substr(0, line.find(' ', kLongestQuote)));
   };
-  const int status =
-      ReadUntilExit(pid, output.get(), command != "backup" && command != "restore", on_line);
+  const bool is_transfer = command == "backup" || command == "restore";
+  const std::optional<Millis> limit = is_transfer ? transfer_limit_ : kAnswerLimit;
+  const std::optional<int> status = ReadUntilExit(pid, output.get(), limit, on_line);
   if (status == 0) return OkStatus();
   said.insert(said.begin(),
               "restic " + command +
-                  (WIFSIGNALED(status) ? " was killed by signal " + std::to_string(WTERMSIG(status))
-                                       : " exited with " + std::to_string(WEXITSTATUS(status))));
+                  (status ? DescribeExit(*status)
+                          : " did not finish within " + FormatDuration(limit.value_or(Millis()))));
   return Unavailable(Joined(said, "\n  "));
 }
 

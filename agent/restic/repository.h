@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,8 +30,12 @@ class Repository {
   using OnMessage = std::function<void(const nlohmann::json&)>;
 
   // `variables` are restic's whole environment, and name the repository and its password.
-  Repository(std::string program, std::map<std::string, std::string> variables)
-      : program_(std::move(program)), variables_(std::move(variables)) {}
+  // `transfer_limit` is the longest that a backup or a restore may take.
+  Repository(std::string program, std::map<std::string, std::string> variables,
+             std::optional<Millis> transfer_limit = std::nullopt)
+      : program_(std::move(program)),
+        variables_(std::move(variables)),
+        transfer_limit_(transfer_limit) {}
 
   // Runs `restic --json` in `directory`. It can use the terminal, and ends with this process.
   [[nodiscard]] Status Run(std::vector<std::string> arguments, const std::string& directory = "/",
@@ -42,6 +47,7 @@ class Repository {
  private:
   std::string program_;
   std::map<std::string, std::string> variables_;
+  std::optional<Millis> transfer_limit_;
 };
 
 }  // namespace drover::agent::restic

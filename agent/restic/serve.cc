@@ -47,8 +47,10 @@ StatusOr<nlohmann::json> AnswerRequest(const std::string& agent_files) try {
   const std::unique_ptr<Engine> engine = MakeEngineClient(socket);
   fs::remove_all(scratch);
   fs::create_directories(scratch);
+  std::optional<Millis> limit;
+  if (request.contains("limit_ms")) limit = Millis(request.at("limit_ms").get<int64_t>());
   const Task task{request,
-                  Repository(request.at("program"), request.at("variables")),
+                  Repository(request.at("program"), request.at("variables"), limit),
                   engine.get(),
                   agent_files,
                   request.at("policy"),

@@ -186,6 +186,11 @@ StatusOr<json> CallRestic(Session& session, const ResticArgs& args, const std::s
                   {"policy", local::OwnersPolicy(env).value_or("")},
                   {"used_marker", ResticPath(state, "used-" + crypto::Sha256Hex(WithoutUrlPassword(
                                                                   repository, repository)))}});
+  if (const auto deadline = session.watch_deadline(); deadline != decltype(deadline)::max()) {
+    const auto left =
+        std::chrono::ceil<std::chrono::seconds>(deadline - std::chrono::steady_clock::now());
+    request["limit_ms"] = std::max<Millis>(left, Millis()).count();
+  }
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return Unavailable("cannot create a pipe");
   // It holds secrets, so it is neither an argument nor a file on disk.

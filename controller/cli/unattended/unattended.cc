@@ -196,7 +196,9 @@ Exit UpgradeUnattended(Session& session, const SeveralArgs& given) {
   const bool was_interrupted =
       upgraded == Exit::kWatchEnded && std::chrono::steady_clock::now() < session.watch_deadline();
   if (was_interrupted) return ReportFailures(session, failures);
-  // Before the removal, which may end a write block that the owner has to hear of.
+  const Status upload = UploadAfterUpgrade(session, args, upgraded);
+  // After the upload, which can take hours. Before the removal, which may end a write block that
+  // the owner has to hear of.
   RunFailures unhealthy = FindUnhealthyClusters(session, args);
   if (upgraded == Exit::kWatchEnded && !unhealthy.empty()) {
     // "Still running" alone would hide an outage from whoever reads only the last line.
@@ -204,8 +206,7 @@ Exit UpgradeUnattended(Session& session, const SeveralArgs& given) {
     unhealthy.erase(unhealthy.begin());
   }
   failures.insert(failures.end(), unhealthy.begin(), unhealthy.end());
-  if (const Status upload = UploadAfterUpgrade(session, args, upgraded); !upload.ok())
-    failures.push_back({Exit::kProblems, Message(upload)});
+  if (!upload.ok()) failures.push_back({Exit::kProblems, Message(upload)});
   if (KeepNewestBackups(session, args, Exit::kOk) != Exit::kOk)
     failures.push_back({Exit::kError, "old backups could not be removed; next: drover leftovers"});
   if (!failures.empty()) return ReportFailures(session, failures);

@@ -62,6 +62,11 @@ TEST_F(ResticTest, QuotesErrorsInTextAndInJson) {
   EXPECT_THAT(Message(Fake("kill -9 $$").Run({"backup"})), HasSubstr("killed by signal 9"));
 }
 
+TEST_F(ResticTest, InterruptsATransferAtItsLimit) {
+  const Repository slow(Write("restic", "#!/bin/sh\nexec /bin/sleep 600"), {}, Millis(100));
+  EXPECT_THAT(Message(slow.Run({"backup"})), HasSubstr("restic backup did not finish within"));
+}
+
 TEST_F(ResticTest, PlansOnlyFilesThatDifferAndShowsWhereALinkLeads) {
   for (const char* name : {"from/same", "to/same", "from/new", "from/linked"}) Write(name, "one");
   const std::string outside = Write("outside", "two");
