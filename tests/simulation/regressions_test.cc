@@ -413,5 +413,12 @@ TEST(Regression, ACrashLoopIsNotStoppedAsItJoinsWithALastCopy) {
     NodeOutOfMemory host=2)");
 }
 
+TEST(Regression, AReturnSaysThatItWaitsForAnUndo) {
+  ExpectNoViolation(R"(seed=7100006908 companions=1 restart watches hooks
+    NoManager at=2269 lasts=15461
+    NodeJoinsAndLeaves at=23016
+    RepliesLost at=45070 lasts=17161)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

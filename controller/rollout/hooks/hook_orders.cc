@@ -86,10 +86,12 @@ void WaitForHook(Engine& e, const PendingUndo& hook, HookPart part) {
 Flow AwaitHookBeforeStop(Engine& e, int i) {
   const PlannedMember& node = e.planned(i);
   const OperationOrder* order = HookOrderOf(e.r(), UndoFor(node, ""));
-  if (order == nullptr || e.Lost(node.host)) return Flow::kProceed;
+  if (order == nullptr || e.Lost(node.host)) {
+    EndHookWait(e);
+    return Flow::kProceed;
+  }
   const RunHook& hook = std::get<RunHook>(order->verb);
-  const std::string what = DescribeHook(UndoFor(node, hook.name), hook.part);
-  e.WaitFor(i, what, order->deadline, {WaitKind::kHook, what});
+  WaitForHook(e, UndoFor(node, hook.name), hook.part);
   return Flow::kWait;
 }
 

@@ -133,7 +133,7 @@ TEST_F(HooksTest, AFailedNodeIsNotStoppedWhileAnUndoSaysThatItServes) {
       return e.Busy(0);
     };
     EXPECT_FALSE(acts());
-    EXPECT_TRUE(WaitsFor(e.member(0).wait, WaitKind::kHook));
+    EXPECT_TRUE(WaitsFor(e.r().wait, WaitKind::kHook));
     e.Drop(kHookSlot);
     EXPECT_TRUE(acts());
   }
