@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 import unittest
+from pathlib import Path
 from unittest import mock
 
 from drover_lab import check, distribution, hosts, images, network, processes, registry, settings, sftp, terminal
@@ -203,6 +204,29 @@ class LongSameHostTest(ResticCase):
         self.ends(0, ["rollback", ".", "--yes"])
         self.assert_cluster(OLD)
 
+    def test_a_restore_is_undone_as_the_manual_says(self):
+        self.start_one_node()
+        self.ends(0, [*BACKUP, *self.options])
+        self.call("PUT", "/books/_doc/later?refresh", {})
+        copy = self.tools.parent / "copy"
+        copy.mkdir()
+        self.expect(self.drover("restore", ".", "--plan", *self.options, directory=copy), 0, "cannot start on the same ports")
+        self.ends(0, [*RESTORE, *self.options], "rollback does not undo a restore")
+        self.assert_cluster(OLD)
+        self.ends(0, ["restore", ".", "--plan", *self.options], "already restored here")
+
+        self.shell(*self.compose, "stop")
+        data = Path(self.containers()["opensearch"]["Mounts"][0]["Source"])
+        [kept] = data.glob(".drover-kept/before-restore-*")
+        (data / "nodes").rename(kept / "restored")
+        (kept / "nodes").rename(data / "nodes")
+        (kept / "restored").rename(kept / "nodes")
+        self.ends(0, ["repair", ".", "--yes"])
+        self.shell(*self.compose, "up", "-d")
+        self.await_cluster()
+        self.assertEqual(self.call("GET", "/books/_count")["count"], DOCUMENTS + 1)
+        self.assertEqual(self.call("GET", "/_cluster/settings")["persistent"], {})
+
     def kill_in_transfer(self, receiver, arguments, has_begun):
         network.set_speed(receiver, "4mbit")
         self.addCleanup(network.set_speed, receiver, "full")
@@ -239,7 +263,8 @@ class LongSameHostTest(ResticCase):
         run(["mount", "-o", "remount,size=200m", self.disk])
         before, used = self.snapshot(), shutil.disk_usage(self.disk).used
         self.kill_in_transfer(STORAGE, ["backup", ".", "--upload-only"], lambda: shutil.disk_usage(self.disk).used > used + 500_000)
-        linked = next(path for path in self.state.glob("agent/files/copies/**/index/_*") if path.stat().st_nlink > 1)
+        [backup] = self.leftovers("COPY")
+        linked = next(path for path in Path(backup["path"]).glob("**/index/_*") if path.stat().st_nlink > 1)
         times = (linked.stat().st_atime_ns, linked.stat().st_mtime_ns)
         linked.touch()
         self.ends(PROBLEMS, ["backup", ".", "--upload-only", *self.options], "has changed since the backup")
