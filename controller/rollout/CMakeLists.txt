@@ -162,6 +162,7 @@ drover_room(drover_rollout
     returning/join_rules.cc
     rollback/backup_retention.cc
     rollback/deleted_backups.cc
+    gate/booting_node.cc
   DEPENDS drover_planning drover_base)
 drover_optimize(drover_planning drover_rollout)
 # Its headers are cheap to parse, and scripts/mutate recompiles one unit for each mutation.

@@ -420,5 +420,12 @@ TEST(Regression, AReturnSaysThatItWaitsForAnUndo) {
     RepliesLost at=45070 lasts=17161)");
 }
 
+TEST(Regression, AReturnDoesNotStopANodeAsItJoinsWithALastCopy) {
+  ExpectNoViolation(R"(seed=7100047409 restart watches hooks
+    MessagesLate host=1 at=13823 lasts=33516
+    NodeOutOfMemory host=1
+    NodeOutOfMemory host=2)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "controller/rollout/engine.h"
+#include "controller/rollout/gate/booting_node.h"
 #include "controller/rollout/gate/running_tasks.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/health/started_node.h"
@@ -12,7 +13,6 @@
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/planning/gates.h"
-#include "controller/rollout/rollback/rollback.h"
 
 namespace drover::rollout {
 namespace {
@@ -21,8 +21,6 @@ namespace {
 constexpr Millis kPatience{60'000};
 // Of the agents of a cluster one in so many may be away while members of other hosts stop.
 constexpr size_t kOneIn = 10;
-// A container that is younger than this gets its stop before its node can join.
-constexpr Millis kJustStarted{2'000};
 
 struct GateGroups {
   std::vector<int> upgraded, down, up;
@@ -63,25 +61,6 @@ void PassDown(Engine& e, const std::vector<int>& group) {
     e.Say("member.down", e.planned(i).name + " is already down and is started first", i);
     e.EnterStep(i, ours(i) ? StepAfterStop(e, i) : MemberStep::kStop);
   }
-}
-
-// A node that is booting may join, with the copy that the cluster lacks, before its stop arrives.
-// So it gets a while to join or to fail. A crash loop is stopped at the start of its next run.
-std::optional<verdict::Wait> WaitForBootingNode(const StopGate& gate,
-                                                const std::vector<int>& down) {
-  const Engine& e = gate.e;
-  const std::string shard = ShardWithoutCopy(gate.world.cluster);
-  if (shard.empty() || HasWaitedLong(e)) return std::nullopt;
-  for (const int i : down) {
-    const PlannedMember& node = e.planned(i);
-    const auto* reported = ReportOf(gate.world, {node.host, node.project, node.service, ""});
-    if (reported == nullptr) continue;
-    const health::ContainerFacts container = FactsOf(*reported, e.now());
-    if (container.state == "running" && container.age > kJustStarted &&
-        HealthOf(*reported, e.now()).cause != health::Cause::kHangs)
-      return verdict::Wait{{node.name + " is starting, and may have the only copy of " + shard}};
-  }
-  return std::nullopt;
 }
 
 bool IsLeft(const MemberState& member) {
@@ -291,8 +270,11 @@ RuleVerdict AgentsAreConnected(const StopGate& gate) {
 RuleVerdict NodesNeedAStop(const StopGate& gate) {
   const GateGroups groups = GroupBy(gate.e, gate.batch, gate.world.cluster);
   if (!gate.first_pass || groups.up.size() == gate.batch.size()) return verdict::Pass{};
-  if (const auto wait = WaitForBootingNode(gate, groups.down); wait && groups.upgraded.empty())
-    return *wait;
+  for (const int i : groups.down) {
+    if (!groups.upgraded.empty() || HasWaitedLong(gate.e)) break;
+    if (const std::string why = WhyAwaitBoot(gate.e, i, gate.world); !why.empty())
+      return verdict::Wait{{why}};
+  }
   return verdict::DoFirst{[groups, &gate](Engine& e) {
     WorkOnlyOn(e, gate.batch, groups.upgraded.empty() ? groups.down : groups.upgraded);
     e.r().progress_at.reset();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/words.h"
+#include "controller/rollout/gate/booting_node.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/kept.h"
@@ -250,9 +251,12 @@ void OnReturnObserved(Engine& e, int i, const World& world) {
   const std::string& name = e.planned(i).name;
   if (const std::string why = ClusterObstacle(e, i, world); !why.empty() && !MayBeHalfRestored(m))
     return GiveUpReturn(e, i, why);
-  const std::string unsafe = StopObstacle(e, i, world);
-  if (unsafe.empty()) return OrderReturnStep(e, i, !world.cluster.manager_node_id.empty());
   const Time until = e.ProgressSince(i) + kLongestWaitForStop;
+  std::string unsafe = StopObstacle(e, i, world);
+  // In an upgrade, a node that joins ends its return.
+  if (unsafe.empty() && !e.plan().ChangesVersion() && e.now() <= until)
+    unsafe = WhyAwaitBoot(e, i, world);
+  if (unsafe.empty()) return OrderReturnStep(e, i, !world.cluster.manager_node_id.empty());
   if (e.now() > until) return GiveUpReturn(e, i, name + " may not stop: " + unsafe);
   e.WaitFor(i, "the gate: " + name + " may not stop yet: " + unsafe, until, {WaitKind::kGate});
   e.RetryLater(i, kRetryDelay);
