@@ -250,7 +250,7 @@ class LongSameHostTest(ResticCase):
             self.ends(1, [*BACKUP, f"--restic-repository={typo}", *self.options[2:]], "use an absolute path")
         network.set_link(STORAGE, "down")
         self.addCleanup(network.set_link, STORAGE, "up")
-        self.ends(1, [*BACKUP, *self.options], "ssh: connect to host", "No node was stopped")
+        self.ends(1, [*BACKUP, *self.options], "unable to start the sftp session", "No node was stopped")
         network.set_link(STORAGE, "up")
         url = f"rest:http://ann:hunter2@{settings.host_address(STORAGE)}:8000/"
         self.assertNotIn("hunter2", self.ends(1, [*BACKUP, "--restic-repository", url, *self.options[2:]], "connection refused"))
