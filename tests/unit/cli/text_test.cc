@@ -31,6 +31,8 @@ TEST(Wrap, KeepsCommandsAndPathsWholeSoThatTheyCanBePasted) {
   const auto wrap = [](const std::string& text) { return Wrap(text, 20, Copyable::kKeepWhole); };
   EXPECT_EQ(wrap("then run: sudo drover repair . --plan; it changes nothing at all"),
             (Parts{"then run:", "sudo drover repair . --plan;", "it changes nothing", "at all"}));
+  EXPECT_EQ(wrap("check that (sudo drover host ls), or not"),
+            (Parts{"check that", "(sudo drover host ls),", "or not"}));
   EXPECT_EQ(wrap("see /opt/bin/drover rollout show 1234"),
             (Parts{"see", "/opt/bin/drover rollout show 1234"}));
   EXPECT_EQ(wrap("it is in /var/lib/drover/failed.log on h1"),
