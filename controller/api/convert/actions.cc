@@ -329,6 +329,8 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   }
   const rollout::Plan& plan = *rollout.plan;
   const std::string& cluster = plan.spec.name;
+  const std::string image =
+      plan.request.image.empty() ? "" : " --image " + ShellWord(plan.request.image);
   const std::string target =
       cluster + (plan.request.from_files ? " --from-files" : "") + " --to " + plan.Target();
   const bool stale = rollout.refused == rollout::Refused::kStale;
@@ -338,14 +340,13 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
     return offer->Events();
   }
   if (stale && plan.request.kind == Kind::kRestart) {
-    const std::string image = plan.request.image.empty() ? "" : " --image " + plan.request.image;
     offer->Add(
         pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan, and asks.",
         plan.request.from_files ? "drover upgrade " + target : "drover restart " + cluster + image);
     return offer->Show();
   }
   if (stale && upgrade && !offer->CanRollBack()) {
-    offer->Add(pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan.", "drover plan " + target);
+    offer->Add(pb::ACTION_PURPOSE_PLAN_AGAIN, "Makes a new plan.", "drover plan " + target + image);
     return offer->Show();
   }
   offer->Show();
@@ -354,7 +355,8 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   if (LeftOldNodes(rollout) && !offer->IsSuperseded()) {
     const bool adopts = !plan.snapshot.empty() && !plan.mixed_versions;
     offer->Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
-               adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target);
+               (adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target) + image,
+               image.empty() ? "" : "uses the same image; if that is at fault, name a fixed one");
   }
   if (plan.undo && !plan.undo->rollout.empty()) {
     offer->RollBackEarlier("Creates a new rollback plan.", plan.undo->rollout);

@@ -429,8 +429,8 @@ void AddPlans(ArgParser& app, Command& selected) {
 void AddAdopt(ArgParser& clusters, Command& selected) {
   auto args = std::make_shared<PlanArgs>();
   args->adopt = true;
-  ArgParser* sub =
-      clusters.add_subcommand("adopt", "Continue an upgrade whose controller is permanently lost");
+  ArgParser* sub = clusters.add_subcommand(
+      "adopt", "Finish an upgrade that was aborted, or whose controller is lost");
   AddName(sub, "name", args->cluster, "CLUSTER", "Cluster name");
   sub->add_option("--to", args->to,
                   "Target version (default: the one recorded in the upgrade's snapshot)")

@@ -66,6 +66,17 @@ TEST(ActionsTest, AFailedMemberIsTriedAgainOrLeft) {
   EXPECT_EQ(actions[3].call(), "") << "its cost is to be read first";
 }
 
+TEST(ActionsTest, TheRemainingNodesGetTheImageThatWasNamed) {
+  Rollout rollout = Failed();
+  rollout.phase = Phase::kAborted;
+  auto plan = std::make_shared<rollout::Plan>(*rollout.plan);
+  plan->request.image = "vendor/search:2.19.1-b";
+  rollout.plan = plan;
+  EXPECT_THAT(Commands(rollout),
+              ::testing::Contains(::testing::HasSubstr(
+                  " --image vendor/search:2.19.1-b   # upgrades the remaining")));
+}
+
 TEST(ActionsTest, APointOfNoReturnIsApprovedWithWhatItMeans) {
   Rollout rollout = TestRollout();
   rollout.phase = Phase::kPaused;
