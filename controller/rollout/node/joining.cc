@@ -110,10 +110,14 @@ void AwaitJoin(Engine& e, int i) {
                      until, {WaitKind::kNodeOrAgent});
   }
   const std::string& error = e.member(i).join_error;
-  e.WaitFor(i,
-            "the cluster to list it" +
-                (error.empty() ? "" : "; the cluster cannot be asked for its nodes: " + error),
-            until, {WaitKind::kNodeJoins, e.plan().TargetOf(planned)});
+  std::string reason = "the cluster to list it";
+  if (!error.empty()) {
+    reason += "; the cluster cannot be asked for its nodes: " + error;
+  } else if (e.now() - e.ProgressSince(i) > kUsualBoot) {
+    reason += "; to see why it has not joined: drover logs " +
+              ShellWord(planned.host + "/" + planned.project + "/" + planned.service);
+  }
+  e.WaitFor(i, reason, until, {WaitKind::kNodeJoins, e.plan().TargetOf(planned)});
 }
 
 void OnJoinContainer(Engine& e, int i, const ContainerSeen& seen) {

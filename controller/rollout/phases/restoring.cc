@@ -51,6 +51,18 @@ bool AnyStarting(const Engine& e) {
   return false;
 }
 
+// An abort keeps the container that the rollout has created, and that may never join.
+std::string AdviceOnLateNode(const Engine& e) {
+  for (int i = 0; i < e.members(); ++i) {
+    const MemberState& m = e.member(i);
+    if (!m.restoring.awaited || !m.node.renewed() || e.plan().ChangesImages()) continue;
+    return "; " + e.planned(i).name +
+           " keeps its new container, so if an edit keeps it out, correct that and recreate " +
+           e.planned(i).service + " with Compose on " + e.planned(i).host;
+  }
+  return "";
+}
+
 void AwaitMembers(Engine& e) {
   if (e.plan().OfService()) return AwaitServingAgain(e);
   std::string names;
@@ -62,7 +74,8 @@ void AwaitMembers(Engine& e) {
   for (const MemberState& m : e.r().members) {
     if (m.node.stopped() && !m.restoring.awaited) --*condition.nodes;
   }
-  e.WaitFor(kOwnSlot, names + " in the cluster again", OverdueAt(e), {WaitKind::kNodeRejoins});
+  e.WaitFor(kOwnSlot, names + " in the cluster again" + AdviceOnLateNode(e), OverdueAt(e),
+            {WaitKind::kNodeRejoins});
   e.Do(kOwnSlot, "rejoin", AwaitHealth{condition, kRejoinWait, {}});
 }
 

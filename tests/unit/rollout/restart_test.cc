@@ -53,6 +53,17 @@ TEST(Restart, EachMemberIsMadeAgainFromTheImageThatItHas) {
   EXPECT_TRUE(h.settings.empty());
 }
 
+TEST(Restart, TheWaitsForANodeThatDoesNotJoinSayWhatToDo) {
+  Harness h(RestartPlan());
+  h.members["os-2"].boot = Boot::kHangs;
+  h.Ask(Request::kStart);
+  h.Run([&] { return h.now() > testing::kStart + std::chrono::minutes(2); });
+  EXPECT_THAT(h.state("os-2").wait.value().reason, HasSubstr("drover logs h2/"));
+  h.Ask(Request::kAbort);
+  h.Run([&] { return WaitsFor(h.rollout().wait, WaitKind::kNodeRejoins); });
+  EXPECT_THAT(h.rollout().wait.value().reason, HasSubstr("os-2 keeps its new container"));
+}
+
 // Compose keeps a container whose configuration is the same: it has to be told.
 TEST(Restart, TheContainerIsMadeAgainAlsoWhereNothingChanged) {
   Harness h(RestartPlan());
