@@ -73,8 +73,11 @@ void CheckQuorum(const ClusterObservation& cluster, const std::set<std::string>&
   }
   if (left < voters.size() / 2 + 1) {
     verdict->loses_quorum = true;
-    verdict->reasons.push_back("only " + std::to_string(left) + " of " +
-                               std::to_string(voters.size()) + " voters would be left: no quorum");
+    std::string reason = "only " + std::to_string(left) + " of " + std::to_string(voters.size()) +
+                         " voters would be left: no quorum";
+    const auto away = std::ranges::find_if(missing, &NodeView::ManagerEligible);
+    if (away != missing.end()) reason += " while " + away->name + " is not in the cluster";
+    verdict->reasons.push_back(reason);
   }
   int eligible = 0;
   for (const std::string& id : stopping) {

@@ -358,6 +358,15 @@ TEST(Homeless, DoesNotHoldTheGateAndHidesNoOtherCopy) {
   EXPECT_FALSE(MayStop(world.cluster, {"id-1"}, {}, allowed).holds);
 }
 
+TEST(MayStop, NamesTheVoterThatIsMissing) {
+  World world = testing::HealthyWorld();
+  const NodeView away = world.cluster.nodes.back();
+  world.cluster.nodes.pop_back();
+  EXPECT_THAT(
+      MayStop(world.cluster, {"id-1"}, {away}, {}).reasons,
+      ::testing::Contains(HasSubstr("no quorum while " + away.name + " is not in the cluster")));
+}
+
 // Downtime that is accepted is the manager's: a data node that others could replace keeps R1.
 TEST(MayStop, AcceptedDowntimeIsNoLeaveToLoseACopy) {
   World world = WorldOf(1);
