@@ -227,8 +227,8 @@ Finding JoinsTheOldCluster(const Plan& plan, const World& world) {
 
 std::string HowToAddAdminCertificate(const Plan& plan, const World& world) {
   std::string remedy =
-      "set tls.client_certificate and tls.client_key in the cluster file, with absolute paths, "
-      "then run drover cluster apply FILE";
+      "set tls.client_certificate and tls.client_key in the cluster file, with absolute paths "
+      "that the controller's user can read, then run drover cluster apply FILE";
   for (const PlannedMember& member : plan.members) {
     const ServiceView* service = world.Service(member.host, member.project, member.service);
     if (service == nullptr || !service->container) continue;

@@ -135,9 +135,10 @@ StatusOr<PlannedMember> Returning(const PlannedMember& was, VolumeChange change,
     member.node_id = node->id;
   }
   if (member.data_path.empty() && change != VolumeChange::kNone) {
-    return FailedPrecondition(
-        "where " + was.name +
-        " keeps its data is not known: its node says so once it is in the cluster");
+    return FailedPrecondition("where " + was.name + " keeps its data is not known: " +
+                              (world.cluster_error.empty()
+                                   ? "its node says so once it is in the cluster"
+                                   : "the cluster cannot be asked: " + world.cluster_error));
   }
   const std::string folders = SeveralFoldersOf(was, world);
   if (!folders.empty() && change != VolumeChange::kNone) {
