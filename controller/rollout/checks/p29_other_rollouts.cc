@@ -13,8 +13,8 @@ Finding RunP29(const CheckInput& in) {
                  "wait until that is over; drover host show " + host + " says who drained it");
   }
   return Block("rollout " + other + " of " + in.spec.name + " is still active",
-               "wait for it (drover rollout watch " + other +
-                   ") or abort it (drover rollout abort " + other +
+               "follow it, or see your choices if it is paused (drover rollout watch " + other +
+                   "), or abort it (drover rollout abort " + other +
                    "); if an abort cannot finish: drover rollout close " + other);
 }
 
