@@ -72,6 +72,7 @@ TEST_F(PlanTest, UpgradeRunsToItsEnd) {
   EXPECT_EQ(started_, "7f3c9a1e");
   EXPECT_TRUE(Has(result.out, "  Checks  "));
   EXPECT_TRUE(Has(result.err, "Upgraded to"));
+  EXPECT_TRUE(interrupts_.work_requested());
 }
 
 TEST_F(PlanTest, FromFilesStartsNothingIfNothingDiffersOrTheControllerIsOlder) {
@@ -85,13 +86,7 @@ TEST_F(PlanTest, FromFilesStartsNothingIfNothingDiffersOrTheControllerIsOlder) {
   EXPECT_EQ(result.exit, Exit::kOk) << result.err;
   EXPECT_TRUE(Has(result.out, "\"changed\": false")) << result.out;
   EXPECT_EQ(started_, "");
-}
-
-TEST_F(PlanTest, OnlyAStartLeavesWorkThatOutlivesAnInterruption) {
-  EXPECT_EQ(Run({"plan", "search-prod", "--to", "2.19.1"}).exit, Exit::kOk);
   EXPECT_FALSE(interrupts_.work_requested());
-  EXPECT_EQ(Run({"upgrade", "search-prod", "--to", "2.19.1", "--yes"}).exit, Exit::kOk);
-  EXPECT_TRUE(interrupts_.work_requested());
 }
 
 TEST_F(PlanTest, RestartOfSomeMembers) {
