@@ -53,6 +53,8 @@ bool IsFromBefore(const Engine& e, int i, const ContainerView& container) {
     return IsDown(container) && container.finished_at != Time{} &&
            container.finished_at < StartOrderedAt(m);
   }
+  // After a resume, this may be the container that had failed, which is not `former`.
+  if (container.started_at != Time{} && container.started_at < StartOrderedAt(m)) return true;
   // Any other one was created since, by somebody who corrected its file.
   return m.node.former().empty() ? m.step == MemberStep::kJoined : container.id == m.node.former();
 }

@@ -162,6 +162,26 @@ TEST_F(NodeReturnTest, TheCauseIsNamedIfTheContainerExitsBeforeComposeReturns) {
   EXPECT_THAT(h.rollout().reason, HasSubstr("is restarting: Unrecognized VM option 'X'"));
 }
 
+TEST_F(NodeReturnTest, ALateReportOfTheFailedContainerDoesNotFailItsSuccessor) {
+  request_.leave_failed = true;
+  Harness h = FailingAt(0);
+  h.Run();
+  const std::optional<ContainerView> failed = h.members[node_].container;
+  h.Advance(Millis(60'000));
+  h.members[node_].boot = Harness::Member::Boot::kHangs;
+  h.Ask(Request::kResume);
+  h.Run([&] { return h.state(node_).step == MemberStep::kJoined; });
+  ASSERT_NE(h.state(node_).container, failed.value().id);
+  int late = 0;
+  h.override = [&](const Outstanding& action) -> std::optional<EventBody> {
+    if (!std::holds_alternative<ReadContainer>(action.action)) return std::nullopt;
+    ++late;
+    return ContainerSeen{action.id, true, failed};
+  };
+  h.Run([&] { return late == 2; });
+  EXPECT_EQ(h.state(node_).step, MemberStep::kJoined) << h.rollout().reason;
+}
+
 TEST_F(NodeReturnTest, AnOptionLeavesTheNode) {
   request_.leave_failed = true;
   Harness h = FailingAt(0);
