@@ -242,7 +242,8 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
     return offer->Ask({Request::kApprove, "", ""}, "Goes past " + rollout.reason + ".");
   }
   if (MustGoOnOrBack(rollout)) {
-    return offer->Ask(resume, "Continues after your fix; the cluster cannot stay as it is.");
+    return offer->Ask(resume, "Continues after your fix; the cluster cannot stay as it is.",
+                      CostOfOutdatedBackups(rollout));
   }
   if (failed.empty()) {
     const PauseCause cause = PauseCauseOf(rollout);

@@ -33,16 +33,19 @@ bool IsDownOnNewImage(const MemberState& node) {
 
 }  // namespace
 
+// The nodes are backed up together, and only while none has the new version's data.
+std::string CostOfOutdatedBackups(const Rollout& rollout) {
+  const rollout::Plan& plan = *rollout.plan;
+  if (!plan.StopsAll() || plan.undo || !rollout.backups.outdated() || !NewImageRan(rollout))
+    return "";
+  return "takes no new backups unless every node serves " + plan.from_version +
+         " again, so a rollback may lose recent writes";
+}
+
 std::string CostOfRetry(const Rollout& rollout) {
   if (!HasReturned(rollout)) {
-    std::string cost = "fails again unless the cause is fixed";
-    // The nodes are backed up together, and only while none has the new version's data.
-    if (rollout.plan->StopsAll() && !rollout.plan->undo && rollout.backups.outdated() &&
-        NewImageRan(rollout)) {
-      cost += "; takes no new backups unless every node serves " + rollout.plan->from_version +
-              " again, so a rollback may lose recent writes";
-    }
-    return cost;
+    const std::string backups = CostOfOutdatedBackups(rollout);
+    return "fails again unless the cause is fixed" + (backups.empty() ? "" : "; it " + backups);
   }
   const std::string nodes =
       rollout.plan->StopsAll() ? "the cluster" : NodesThat(rollout, [](const MemberState& node) {

@@ -9,6 +9,7 @@
 
 namespace drover::api {
 
+std::string CostOfOutdatedBackups(const rollout::Rollout& rollout);  // of a resume
 std::string CostOfRetry(const rollout::Rollout& rollout);
 std::string CostOfAbort(const rollout::Rollout& rollout);
 // `tier` has no value if it is unknown.
