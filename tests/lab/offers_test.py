@@ -49,6 +49,8 @@ class LongTest(HealthCase):
         self.assertRegex(output, "about 2 documents.*index after-adoption, index before-adoption.*setting cluster.max_shards_per_node")
         self.assertIn("not restored: about 2", output)
         self.assertNotRegex(output, "missing:|clients deleted")
+        self.assertIn(f"is held back on {OLD}", self.drover("status", NAME, status=None))
+        self.drover("dismiss", "cluster", NAME, "patch")
         self.assert_all_run(OLD)
 
 
