@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/ioctl.h>
+#include <sys/resource.h>
 
 #include <filesystem>
 #include <fstream>
@@ -249,6 +250,11 @@ TEST_F(TunnelTest, AControllerThatHasJustStartedWaitsForTheAgent) {
 }
 
 TEST_F(TunnelTest, IdleTunnelsGiveWayAndBusyOnesAreLimited) {
+  // This process has every end of each tunnel, which exceeds an ordinary user's 1,024 files.
+  rlimit files{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &files), 0);
+  files.rlim_cur = files.rlim_max;
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &files), 0);
   HttpServer node(&Empty);
   AddAgent("h1", node.url());
   std::vector<OpenFile> sockets_in_use;
