@@ -57,7 +57,10 @@ TEST(Restart, TheWaitsForANodeThatDoesNotJoinSayWhatToDo) {
   Harness h(RestartPlan());
   h.members["os-2"].boot = Boot::kHangs;
   h.Ask(Request::kStart);
-  h.Run([&] { return h.now() > testing::kStart + std::chrono::minutes(2); });
+  h.Run([&] { return h.state("os-2").step == MemberStep::kJoined; });
+  h.Advance(std::chrono::minutes(2));
+  int answers = 0;
+  h.Run([&] { return ++answers > 10; });
   EXPECT_THAT(h.state("os-2").wait.value().reason, HasSubstr("drover logs h2/"));
   h.Ask(Request::kAbort);
   h.Run([&] { return WaitsFor(h.rollout().wait, WaitKind::kNodeRejoins); });
