@@ -9,6 +9,7 @@ from pathlib import Path
 
 import machine
 from drover_lab import check, hosts, mirror, settings
+from drover_lab.machines import debian
 from drover_lab.shell import exclusive, run
 from machine import copy, sh, wait_for
 
@@ -20,7 +21,7 @@ def ansible_archive():
     archive = settings.CACHE / "ansible-core.tar"
     if not archive.exists():
         with tempfile.TemporaryDirectory(dir=settings.CACHE) as work:
-            mirror.download(machine.SUITES[13], ("ansible-core", "python3-apt", "xz-utils"), Path(work), with_dependencies=True)
+            mirror.download(debian.SUITES[13], ("ansible-core", "python3-apt", "xz-utils"), Path(work), with_dependencies=True)
             run(["tar", "-cf", "tar", "usr"], cwd=work)
             Path(work, "tar").rename(archive)
     return archive
