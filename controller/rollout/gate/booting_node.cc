@@ -8,7 +8,7 @@ namespace drover::rollout {
 std::string WhyAwaitBoot(const Engine& e, int i, const World& world) {
   constexpr Millis kShortestBoot{2'000};
   const PlannedMember& node = e.planned(i);
-  const auto* reported = ReportOf(world, {node.host, node.project, node.service, ""});
+  const auto* reported = ReportOf(world, node);
   if (reported == nullptr || NodeOf(e, i, world.cluster.nodes) != nullptr) return "";
   const health::ContainerFacts container = FactsOf(*reported, e.now());
   const bool boots = container.state == "running" && container.age > kShortestBoot &&

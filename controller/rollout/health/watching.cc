@@ -268,7 +268,7 @@ void ReportHealth(Engine& e, const World& world) {
       e.plan().ChangesImages() ? e.r().stack.problems.push_back({line})
                                : e.r().outcome.push_back(line);
     }
-    const auto* reported = ReportOf(world, {planned.host, planned.project, planned.service, ""});
+    const auto* reported = ReportOf(world, planned);
     const bool has_ports = reported != nullptr && *reported && IsPortOpen(**reported).has_value();
     if (!has_ports && planned.baseline.endpoint.empty() && !e.plan().undo &&
         !e.plan().request.repair)

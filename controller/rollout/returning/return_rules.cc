@@ -44,7 +44,7 @@ bool BlamesContainer(const MemberFailure& failure) {
 
 bool ServesNobody(const Engine& e, int i, const World& world) {
   const PlannedMember& node = e.planned(i);
-  const auto* reported = ReportOf(world, {node.host, node.project, node.service, ""});
+  const auto* reported = ReportOf(world, node);
   return reported != nullptr && HealthOf(*reported, e.now()).needs_start;
 }
 

@@ -111,7 +111,7 @@ bool NeedsObservation(const Engine& e, int i) {
 void StopUnlessOldImageStarts(Engine& e, int i, const World& world) {
   const MemberState& m = e.member(i);
   const PlannedMember& node = e.planned(i);
-  const auto* reported = ReportOf(world, {node.host, node.project, node.service, ""});
+  const auto* reported = ReportOf(world, node);
   const ContainerView* container = reported != nullptr && *reported ? &**reported : nullptr;
   const bool is_replaced = container != nullptr && container->state == "running" &&
                            container->id != m.node.former() && HasOldImage(node, *container) &&

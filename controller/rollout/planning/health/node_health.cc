@@ -47,6 +47,10 @@ const std::optional<ContainerView>* ReportOf(const World& world, const MemberSpe
   return found == world.reports.end() ? nullptr : &found->second;
 }
 
+const std::optional<ContainerView>* ReportOf(const World& world, const PlannedMember& node) {
+  return ReportOf(world, MemberSpec{node.host, node.project, node.service, ""});
+}
+
 health::ContainerFacts FactsOf(const std::optional<ContainerView>& container, Time now) {
   if (!container) return {};
   return {.state = container->state,

@@ -15,6 +15,7 @@ namespace drover::rollout {
 void AddReports(const ClusterSpec& spec, const HostView& host, ContainerReports* reports);
 // Null if its agent has not reported the service; no value if it has no container.
 const std::optional<ContainerView>* ReportOf(const World& world, const MemberSpec& node);
+const std::optional<ContainerView>* ReportOf(const World& world, const PlannedMember& node);
 
 health::ContainerFacts FactsOf(const std::optional<ContainerView>& container, Time now);
 // Whether it listens where clients connect. No value if its agent cannot see that.
