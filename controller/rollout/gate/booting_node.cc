@@ -5,8 +5,10 @@
 
 namespace drover::rollout {
 
-std::string WhyAwaitBoot(const Engine& e, int i, const World& world) {
+std::string WhyAwaitBoot(const Engine& e, int i, const World& world, Time waiting_since) {
   constexpr Millis kShortestBoot{2'000};
+  constexpr Millis kLongestWait{60'000};
+  if (e.now() - waiting_since >= kLongestWait) return "";
   const PlannedMember& node = e.planned(i);
   const auto* reported = ReportOf(world, node);
   if (reported == nullptr || NodeOf(e, i, world.cluster.nodes) != nullptr) return "";

@@ -270,9 +270,10 @@ RuleVerdict AgentsAreConnected(const StopGate& gate) {
 RuleVerdict NodesNeedAStop(const StopGate& gate) {
   const GateGroups groups = GroupBy(gate.e, gate.batch, gate.world.cluster);
   if (!gate.first_pass || groups.up.size() == gate.batch.size()) return verdict::Pass{};
+  const Time since = gate.e.r().wait ? gate.e.r().wait->since : gate.e.now();
   for (const int i : groups.down) {
-    if (!groups.upgraded.empty() || HasWaitedLong(gate.e)) break;
-    if (const std::string why = WhyAwaitBoot(gate.e, i, gate.world); !why.empty())
+    if (!groups.upgraded.empty()) break;
+    if (const std::string why = WhyAwaitBoot(gate.e, i, gate.world, since); !why.empty())
       return verdict::Wait{{why}};
   }
   return verdict::DoFirst{[groups, &gate](Engine& e) {

@@ -253,11 +253,12 @@ void OnReturnObserved(Engine& e, int i, const World& world) {
     return GiveUpReturn(e, i, why);
   const Time until = e.ProgressSince(i) + kLongestWaitForStop;
   std::string unsafe = StopObstacle(e, i, world);
+  if (!unsafe.empty() && e.now() > until)
+    return GiveUpReturn(e, i, name + " may not stop: " + unsafe);
   // In an upgrade, a node that joins ends its return.
-  if (unsafe.empty() && !e.plan().ChangesVersion() && e.now() <= until)
-    unsafe = WhyAwaitBoot(e, i, world);
+  if (unsafe.empty() && !e.plan().ChangesVersion())
+    unsafe = WhyAwaitBoot(e, i, world, e.ProgressSince(i));
   if (unsafe.empty()) return OrderReturnStep(e, i, !world.cluster.manager_node_id.empty());
-  if (e.now() > until) return GiveUpReturn(e, i, name + " may not stop: " + unsafe);
   e.WaitFor(i, "the gate: " + name + " may not stop yet: " + unsafe, until, {WaitKind::kGate});
   e.RetryLater(i, kRetryDelay);
 }
