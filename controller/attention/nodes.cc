@@ -6,6 +6,7 @@
 #include "common/health/node_verdict.h"
 #include "controller/attention/rules.h"
 #include "controller/model/display_name.h"
+#include "controller/model/log_command.h"
 
 namespace drover::attention {
 namespace {
@@ -68,9 +69,11 @@ std::string VerdictLine(const Cluster& cluster, const Sample& sample) {
 ItemText UnhealthyText(const Cluster& cluster, const Sample& sample, const AilingNode& node) {
   const std::string& name = cluster.spec.name;
   const std::string who = name + ": " + NodeLabel(cluster, node) + " ";
-  ItemText text{"cluster " + name + " node " + PlaceOf(node.member),
-                who + WithoutRootCause(node.health), VerdictLine(cluster, sample),
-                "drover logs " + PlaceOf(node.member) + " --tail 200", pb::ACTION_PURPOSE_READ_LOG};
+  ItemText text{
+      "cluster " + name + " node " + PlaceOf(node.member), who + WithoutRootCause(node.health),
+      VerdictLine(cluster, sample),
+      rollout::LogCommand(node.member.host(), node.member.project(), node.member.service()),
+      pb::ACTION_PURPOSE_READ_LOG};
   if (!node.health.root_cause().empty()) text.reason += "\n" + node.health.root_cause();
   if (Is(node, health::Cause::kDiskFull)) {
     text.command = DiagnosisCommand(cluster);

@@ -6,6 +6,7 @@
 #include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/api/convert/costs.h"
+#include "controller/model/log_command.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/drain/drain_peers.h"
 #include "controller/rollout/gate/opening.h"
@@ -303,8 +304,7 @@ void AddPaused(const Rollout& rollout, Offer* offer) {
     // After a return, that would be the log of the previous container.
     if (LacksAgent(rollout, *member) || HasReturned(rollout)) continue;
     offer->Add(pb::ACTION_PURPOSE_READ_LOG, "Shows more of the log of " + member->name + ".",
-               "drover logs " + member->host + "/" + member->project + "/" + member->service +
-                   " --tail 200");
+               rollout::LogCommand(member->host, member->project, member->service));
   }
   if (failed.empty()) offer->Show();
 }
