@@ -10,6 +10,9 @@
 
 namespace drover::rollout {
 
+// Until then it is no news that a starting node has not joined, or does not answer.
+inline constexpr Millis kUsualBoot{60'000};
+
 // What one event shows of the nodes. It points into that event.
 struct NodeObservation {
   explicit NodeObservation(const World& world);

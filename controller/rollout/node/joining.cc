@@ -11,9 +11,6 @@
 namespace drover::rollout {
 namespace {
 
-// Until then it is no news that the endpoint of a starting node does not answer.
-constexpr Millis kUsualBoot{60'000};
-
 // `docker restart` leaves a container stopped for a moment.
 constexpr Millis kRestartGap{3'000};
 

@@ -6,6 +6,7 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/health/started_node.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/snapshotting.h"
@@ -52,15 +53,17 @@ bool AnyStarting(const Engine& e) {
 }
 
 // An abort keeps the container that the rollout has created, and that may never join.
-std::string AdviceOnLateNode(const Engine& e) {
-  for (int i = 0; i < e.members(); ++i) {
+std::string AdviceOnLateNodes(const Engine& e) {
+  std::string advice;
+  for (int i = 0; i < e.members() && !e.plan().ChangesImages(); ++i) {
     const MemberState& m = e.member(i);
-    if (!m.restoring.awaited || !m.node.renewed() || e.plan().ChangesImages()) continue;
-    return "; " + e.planned(i).name +
-           " keeps its new container, so if an edit keeps it out, correct that and recreate " +
-           e.planned(i).service + " with Compose on " + e.planned(i).host;
+    const bool is_late = m.cells[static_cast<size_t>(Cell::kUp)].started_at < e.now() - kUsualBoot;
+    if (!m.restoring.awaited || !m.node.renewed() || !is_late) continue;
+    advice += "; " + e.planned(i).name +
+              " keeps its new container, so if an edit keeps it out, correct that and recreate " +
+              e.planned(i).service + " with Compose on " + e.planned(i).host;
   }
-  return "";
+  return advice;
 }
 
 void AwaitMembers(Engine& e) {
@@ -74,7 +77,7 @@ void AwaitMembers(Engine& e) {
   for (const MemberState& m : e.r().members) {
     if (m.node.stopped() && !m.restoring.awaited) --*condition.nodes;
   }
-  e.WaitFor(kOwnSlot, names + " in the cluster again" + AdviceOnLateNode(e), OverdueAt(e),
+  e.WaitFor(kOwnSlot, names + " in the cluster again" + AdviceOnLateNodes(e), OverdueAt(e),
             {WaitKind::kNodeRejoins});
   e.Do(kOwnSlot, "rejoin", AwaitHealth{condition, kRejoinWait, {}});
 }

@@ -67,6 +67,16 @@ TEST(Restart, TheWaitsForANodeThatDoesNotJoinSayWhatToDo) {
   EXPECT_THAT(h.rollout().wait.value().reason, HasSubstr("os-2 keeps its new container"));
 }
 
+TEST(Restart, AnAbortGivesNoAdviceOnANodeThatHasJustStarted) {
+  Harness h(RestartPlan());
+  h.members["os-2"].boot = Boot::kHangs;
+  h.Ask(Request::kStart);
+  h.Run([&] { return h.state("os-2").step == MemberStep::kJoined; });
+  h.Ask(Request::kAbort);
+  h.Run([&] { return WaitsFor(h.rollout().wait, WaitKind::kNodeRejoins); });
+  EXPECT_EQ(h.rollout().wait.value().reason, "os-2 in the cluster again");
+}
+
 // Compose keeps a container whose configuration is the same: it has to be told.
 TEST(Restart, TheContainerIsMadeAgainAlsoWhereNothingChanged) {
   Harness h(RestartPlan());
