@@ -250,9 +250,9 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
     const PauseCause cause = PauseCauseOf(rollout);
     const bool broken = cause == PauseCause::kFailure;
     const bool needs_window = !rollout.plan->spec.windows.empty() && ResumesOnlyInWindow(rollout);
-    offer->Ask(
-        resume, broken ? "Tries again, after your fix." : "Continues the rollout.",
-        needs_window ? "needs an open maintenance window, or --outside-window --reason TEXT" : "");
+    offer->Ask(resume, broken ? "Tries again, after your fix." : "Continues the rollout.",
+               needs_window ? "needs an open maintenance window, or --outside-window --reason TEXT"
+                            : CostOfOutdatedBackups(rollout));
     if (cause != PauseCause::kRule) return;
     return offer->Ask({Request::kApprove, "", ""},
                       "Approves it: the rollout continues, and the approval is recorded.");

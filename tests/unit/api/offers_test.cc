@@ -97,6 +97,8 @@ TEST_F(OffersTest, AResumeThatKeepsOutdatedBackupsSaysSo) {
   EXPECT_THAT(Offers(paused), Not(Contains(HasSubstr("no new backups"))));
   paused.backups.NodeMayHaveRun();
   EXPECT_THAT(Offers(paused), Contains(HasSubstr("no new backups")));
+  for (auto& member : paused.members) member.failure.reset();
+  EXPECT_THAT(Offers(paused), Contains(HasSubstr("no new backups")));
 }
 
 TEST_F(OffersTest, TheLastNodeNeedsNoReplacement) {
