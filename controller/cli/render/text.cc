@@ -76,7 +76,8 @@ size_t Fit(const std::string& text, size_t from, int width) {
 bool BeginsCommand(std::string_view word) {
   constexpr std::array<std::string_view, 6> kPrograms = {"sudo",   "drover",         "drover-agent",
                                                          "docker", "docker-compose", "curl"};
-  return std::ranges::count(kPrograms, word.substr(word.rfind('/') + 1)) > 0 || word == "(sudo" ||
+  if (word.starts_with('(')) word.remove_prefix(1);
+  return std::ranges::count(kPrograms, word.substr(word.rfind('/') + 1)) > 0 ||
          word.starts_with("DROVER_");
 }
 

@@ -33,6 +33,8 @@ TEST(Wrap, KeepsCommandsAndPathsWholeSoThatTheyCanBePasted) {
             (Parts{"then run:", "sudo drover repair . --plan;", "it changes nothing", "at all"}));
   EXPECT_EQ(wrap("check that (sudo drover host ls), or not"),
             (Parts{"check that", "(sudo drover host ls),", "or not"}));
+  EXPECT_EQ(wrap("abort it (drover rollout abort 7f), or not"),
+            (Parts{"abort it", "(drover rollout abort 7f),", "or not"}));
   EXPECT_EQ(wrap("see /opt/bin/drover rollout show 1234"),
             (Parts{"see", "/opt/bin/drover rollout show 1234"}));
   EXPECT_EQ(wrap("it is in /var/lib/drover/failed.log on h1"),
