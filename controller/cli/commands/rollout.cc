@@ -120,8 +120,10 @@ Exit Control(Session& session, const RolloutArgs& args, v1::CampaignRequest what
   }
   request.set_id(args.id);
   Response response;
-  const grpc::Status status =
-      session.CallToStart(session.connection().rollouts(), method, request, response);
+  Rollouts& stub = session.connection().rollouts();
+  const bool stops = what == v1::CAMPAIGN_REQUEST_PAUSE || what == v1::CAMPAIGN_REQUEST_ABORT;
+  const grpc::Status status = stops ? session.Call(stub, method, request, response)
+                                    : session.CallToStart(stub, method, request, response);
   if (IsMissing(status)) {
     if (const auto exit = AskOfCampaign(session, args, what)) return *exit;
   }
