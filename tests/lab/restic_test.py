@@ -6,6 +6,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import unittest
@@ -227,17 +228,25 @@ class LongSameHostTest(ResticCase):
         self.assertEqual(self.call("GET", "/books/_count")["count"], DOCUMENTS + 1)
         self.assertEqual(self.call("GET", "/_cluster/settings")["persistent"], {})
 
-    def kill_in_transfer(self, receiver, arguments, has_begun):
+    def kill_in_transfer(self, receiver, arguments, has_begun, number=signal.SIGKILL):
+        """Returns what the command wrote to stderr."""
         network.set_speed(receiver, "4mbit")
         self.addCleanup(network.set_speed, receiver, "full")
-        with self.start_drover(*arguments, *self.options) as command:
+        with self.start_drover(*arguments, *self.options, stderr=subprocess.PIPE) as command:
             wait_until("the transfer", lambda: command.poll() is not None or has_begun(), 600, every=0.1)
             if arguments == RESTORE:
                 self.ends(1, UPGRADE, "another command is restoring")
             self.assertIsNone(command.poll())
-            command.kill()
-        network.set_speed(receiver, "full")
+            command.send_signal(number)
+            network.set_speed(receiver, "full")
+            said = command.communicate(timeout=60)[1]
         wait_until("restic to end", lambda: not processes.find(lambda argv: argv[0] == str(self.tools / "restic")), 60)
+        return said
+
+    def kill_upload(self, number):
+        used = shutil.disk_usage(self.disk).used
+        arguments = ["backup", ".", "--upload-only"]
+        return self.kill_in_transfer(STORAGE, arguments, lambda: shutil.disk_usage(self.disk).used > used + 500_000, number)
 
     def refuse_before_the_stop(self):
         before = self.snapshot()
@@ -261,8 +270,9 @@ class LongSameHostTest(ResticCase):
         run(["mount", "-o", "remount,size=2m", self.disk])
         output = self.ends(PROBLEMS, [*BACKUP, *self.options], "only on this host", "may be full")
         run(["mount", "-o", "remount,size=200m", self.disk])
-        before, used = self.snapshot(), shutil.disk_usage(self.disk).used
-        self.kill_in_transfer(STORAGE, ["backup", ".", "--upload-only"], lambda: shutil.disk_usage(self.disk).used > used + 500_000)
+        before = self.snapshot()
+        self.kill_upload(signal.SIGKILL)
+        self.assertRegex(self.kill_upload(signal.SIGINT), r"(?s)only on this host.*interrupted.*without another stop")
         [backup] = self.leftovers("COPY")
         linked = next(path for path in Path(backup["path"]).glob("**/index/_*") if path.stat().st_nlink > 1)
         times = (linked.stat().st_atime_ns, linked.stat().st_mtime_ns)

@@ -6,6 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <atomic>
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
@@ -110,6 +112,20 @@ StatusOr<json> ReadResticAnswer(Session& session, std::istream& lines,
   return result;
 }
 
+// Ctrl-C becomes an error, so that the caller can say what is left to do. When the agent ends,
+// restic gets SIGINT and removes its lock.
+StatusOr<json> AwaitResticAnswer(Session& session, pid_t agent, std::istream& lines,
+                                 const std::string& repository) {
+  std::atomic<bool> interrupted = false;
+  const Interrupts::Scope scope(*session.env().interrupts, [&] {
+    interrupted = true;
+    ::kill(agent, SIGKILL);
+  });
+  StatusOr<json> result = ReadResticAnswer(session, lines, repository);
+  if (interrupted) return Aborted("interrupted");
+  return result;
+}
+
 std::string RestoreLockPath(const LocalState& state, const std::string& project) {
   return state.directory + "/restore-" + project + ".lock";
 }
@@ -203,7 +219,7 @@ StatusOr<json> CallRestic(Session& session, const ResticArgs& args, const std::s
                         ends[1], /*keeps_terminal=*/true);
   for (const int descriptor : {input, ends[0], ends[1]}) ::close(descriptor);
   DROVER_RETURN_IF_ERROR(pid.status());
-  StatusOr<json> result = ReadResticAnswer(session, lines, repository);
+  StatusOr<json> result = AwaitResticAnswer(session, *pid, lines, repository);
   ::waitpid(*pid, nullptr, 0);
   return result;
 }

@@ -72,8 +72,11 @@ class BackupRestore {
       return plan_only_ ? Exit::kOk : Exit::kError;
     }
     request.update({{"snapshot", plan_.at("snapshot")}, {"confirmed", plan_}});
-    DROVER_ASSIGN_OR_RETURN(const json images, CallRestic(session, args_.restic, scratch, request));
-    for (const auto& [service, image] : images.items())
+    const StatusOr<json> images = CallRestic(session, args_.restic, scratch, request);
+    if (images.status().code() == StatusCode::kAborted)
+      return Aborted(Message(images.status()) + "; to finish the restore, run the command again");
+    DROVER_RETURN_IF_ERROR(images.status());
+    for (const auto& [service, image] : images->items())
       (*backup_.mutable_contents()->mutable_images())[service] = image.get<std::string>();
     return std::nullopt;
   }
