@@ -119,7 +119,7 @@ StatusOr<std::string> RequestFromQuery(
 Problem ToProblem(const grpc::Status& status) {
   const Code code = CodeOf(status.error_code());
   drover::control::v1::ErrorDetail detail;
-  detail.ParseFromString(status.error_details());
+  if (!detail.ParseFromString(status.error_details())) detail.Clear();
   const Json json = {{"code", code.word},
                      {"message", status.error_message()},
                      {"detail", Json::parse(ToJson(detail), nullptr, false)}};

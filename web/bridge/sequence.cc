@@ -39,7 +39,7 @@ std::string BeginAfter(const Call& call, const std::string& request, const std::
   const auto [stop, error] = std::from_chars(sequence.data(), end, number);
   if (field == nullptr || sequence.empty() || error != std::errc() || stop != end) return request;
   const auto message = NewMessage(*call.method->input_type());
-  message->ParseFromString(request);
+  if (!message->ParseFromString(request)) return request;
   message->GetReflection()->SetUInt64(message.get(), field, number);
   return message->SerializeAsString();
 }
