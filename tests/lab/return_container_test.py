@@ -6,7 +6,7 @@ import subprocess
 import sys
 import unittest
 
-from drover_lab import check, compose_5, hosts, images, registry
+from drover_lab import check, compose_5, hosts, images, registry, terminal
 from drover_lab.shell import exclusive, run, wait_until, write_file
 from safeguards_test import FAILS_LATER, HOME, SafeguardCase, node
 from single_host_test import HOST, NEW, OLD, PAUSED, UPGRADE
@@ -83,7 +83,10 @@ volumes: {{shared: {{driver_opts: {{type: none, o: bind, device: {self.directory
     def fail_after(self, cleanup, *options):
         with self.start_drover(*UPGRADE, *options, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as command:
             def has_replaced():
-                return (self.directory / "opensearch-data/waiting").exists() and len(self.shell(*self.compose, "ps", "-aq").split()) == 1
+                if not (self.directory / "opensearch-data/waiting").exists():
+                    return False
+                # Compose fails, and lists nothing, if a container is removed meanwhile.
+                return len(terminal.execute(HOST, [*self.compose, "ps", "-aq"], self.directory).stdout.split()) == 1
             try:
                 wait_until("the new container", lambda: command.poll() is not None or has_replaced(), 300)
                 self.shell(*cleanup)
