@@ -16,6 +16,13 @@ bool Contains(const std::string& text, const char* part) {
 
 bool IsTls(const Transfer& transfer) { return transfer.url.rfind("https://", 0) == 0; }
 
+// Newer versions of libcurl call an unusable client key a bad argument.
+int CurlCodeOf(const Transfer& transfer) {
+  const bool is_bad_key = transfer.curl_code == CURLE_BAD_FUNCTION_ARGUMENT &&
+                          Contains(transfer.curl_detail, "private key");
+  return is_bad_key ? CURLE_SSL_CERTPROBLEM : transfer.curl_code;
+}
+
 std::string Authority(const rollout::ClusterSpec& spec) {
   if (spec.tls.ca.empty()) {
     return std::string("set tls.ca to the CA certificate") +
@@ -25,7 +32,7 @@ std::string Authority(const rollout::ClusterSpec& spec) {
 }
 
 std::string DescribeCertificate(const Transfer& transfer, const rollout::ClusterSpec& spec) {
-  // libcurl compares names itself, after OpenSSL has accepted the certificate.
+  // libcurl compares names itself; newer versions do so before they report OpenSSL's result.
   if (Contains(transfer.curl_detail, "subject name")) {
     return "its certificate is for another name or address (" + transfer.curl_detail +
            "); it has " + transfer.certificate_names +
@@ -114,7 +121,7 @@ bool WasCutOff(const Transfer& transfer) {
 
 rollout::AccessFault FaultOfTransfer(const Transfer& transfer, const rollout::ClusterSpec& spec) {
   using enum rollout::AccessFault;
-  switch (transfer.curl_code) {
+  switch (CurlCodeOf(transfer)) {
     case kNotByCurl:
       return transfer.tunnel_fault;
     case CURLE_COULDNT_CONNECT:
@@ -131,7 +138,7 @@ rollout::AccessFault FaultOfTransfer(const Transfer& transfer, const rollout::Cl
 }
 
 std::string DescribeTransferFailure(const Transfer& transfer, const rollout::ClusterSpec& spec) {
-  switch (transfer.curl_code) {
+  switch (CurlCodeOf(transfer)) {
     case kNotByCurl:
       return transfer.curl_detail;
     case CURLE_URL_MALFORMAT:

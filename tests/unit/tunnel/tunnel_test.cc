@@ -111,7 +111,10 @@ TEST_F(TunnelTest, TlsRunsFromTheControllerToTheNode) {
   rollout::ClusterSpec spec = SpecOn({"h1"}, "https");
   const auto ask = [&] { return Message(ClientOf(spec)->Call({.path = "/"}).status()); };
 
+  // One fault at a time: which of two comes first depends on libcurl's version.
+  spec.tls.server_name = "os.h1.invalid";
   EXPECT_THAT(ask(), HasSubstr("or set tls: {trust: agent}"));
+  spec.tls.server_name = "";
   spec.tls.ca = folder_.path() + "/search-ca.pem";
   std::ofstream(spec.tls.ca) << ca;
   EXPECT_THAT(ask(), HasSubstr("DNS:os.h1.invalid: set tls.server_name"));
@@ -124,6 +127,7 @@ TEST_F(TunnelTest, TlsRunsFromTheControllerToTheNode) {
   EXPECT_TRUE(client->Call({.path = "/"}).ok());
   EXPECT_TRUE(client->CertificateEnds(0).has_value());
   spec.endpoints = {node.url()};
+  spec.tls.server_name = "os.h1.invalid";
   EXPECT_THAT(ask(), HasSubstr("untrusted certificate authority"));
 }
 
