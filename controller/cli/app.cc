@@ -172,7 +172,7 @@ Exit ExplainParseError(ArgParser& app, const ParseStop& stop, Environment& env) 
   // `drover`, or `drover cluster`: what there is below it is the question.
   const bool lacks_something = stop.kind == ParseStop::Kind::kMissingArgument;
   if (suggestion.empty() && lacks_something && at->RequiresSubcommand()) {
-    *env.err << at->help();
+    *env.err << app.help();
     return Exit::kError;
   }
   std::string command = "drover";

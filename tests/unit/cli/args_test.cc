@@ -38,7 +38,8 @@ TEST_F(ArgsTest, AGroupOfCommandsAloneShowsThem) {
   EXPECT_TRUE(Has(Run({}).err, "Plan, confirm, start and watch"));
   const Result result = Run({"host"});
   EXPECT_TRUE(Has(result.err, "uncordon")) << result.err;
-  EXPECT_FALSE(Has(result.err, "error")) << result.err;
+  EXPECT_TRUE(Has(result.err, "Usage: drover host")) << result.err;
+  EXPECT_FALSE(Has(result.err, "error:")) << result.err;
   EXPECT_TRUE(Has(Run({"--timeout", "soon"}).err, "`soon` is not a duration"));
 }
 
