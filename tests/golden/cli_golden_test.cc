@@ -1,4 +1,5 @@
 // Every screen and listing of the CLI, as an operator sees it.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "controller/cli/output.h"
@@ -201,8 +202,26 @@ TEST(Output, EventLine) {
 }
 
 TEST(Output, EventJson) { Expect("cli/event.ndjson", cli::EventJson(OneEvent()) + "\n"); }
-TEST(Output, Json) { Expect("cli/snapshot.json", cli::ToJson(OneSnapshot())); }
-TEST(Output, Yaml) { Expect("cli/snapshot.yaml", cli::ToYaml(OneSnapshot())); }
+
+// Where a time stands among the other keys depends on Protobuf's version.
+auto SnapshotWithoutTimes() {
+  auto snapshot = OneSnapshot();
+  snapshot.clear_started_at();
+  snapshot.clear_ended_at();
+  return snapshot;
+}
+
+TEST(Output, Json) {
+  Expect("cli/snapshot.json", cli::ToJson(SnapshotWithoutTimes()));
+  EXPECT_THAT(cli::ToJson(OneSnapshot()),
+              ::testing::HasSubstr(R"("started_at": "2026-11-21T22:27:25Z")"));
+}
+
+TEST(Output, Yaml) {
+  Expect("cli/snapshot.yaml", cli::ToYaml(SnapshotWithoutTimes()));
+  EXPECT_THAT(cli::ToYaml(OneSnapshot()),
+              ::testing::HasSubstr(R"(started_at: "2026-11-21T22:27:25Z")"));
+}
 
 }  // namespace
 }  // namespace drover::golden

@@ -10,5 +10,3 @@ bytes_done: "0"
 bytes_total: "0"
 failures:
   - "index logs shard 2: node os-2 left"
-started_at: "2026-11-21T22:27:25Z"
-ended_at: "2026-11-21T22:28:26Z"
