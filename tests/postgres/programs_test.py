@@ -196,6 +196,10 @@ class PostgresTest(unittest.TestCase):
         self.assertNotIn("libpq", Path(f"/proc/{controller.process.pid}/maps").read_text())
         self.expect(controller.cli("controller", "hand-over"), 1, "runs on SQLite")
         controller.stop()
+        version = [BIN / "drover-controller", "--version"]
+        search = subprocess.run(version, env={"LD_DEBUG": "libs"}, capture_output=True, text=True, check=True)
+        if f"(RPATH from file {BIN}" in search.stderr:
+            self.skipTest("the program's RPATH comes before LD_LIBRARY_PATH, so libpq cannot be hidden")
         # The loader finds this file first, and cannot use it.
         (self.home / "libpq.so.5").write_text("")
         argv = [BIN / "drover-controller", "--config", Controller(self, "other", **self.database).home / "config"]

@@ -13,7 +13,7 @@ sys.path += [str(ROOT / "tests/postgres"), str(ROOT / "scripts/lib")]
 from bench_fleet import BIN, Fleet, free_port  # noqa: E402
 from server import Server, wait_until  # noqa: E402
 
-PIDFD_GETFD = 438
+PIDFD_OPEN, PIDFD_GETFD = 434, 438
 LEADS = "serves agents"
 
 
@@ -42,8 +42,9 @@ class Controller:
 
     def lose_machine(self):
         """Kills it, but keeps its sockets open here, so that no peer gets a FIN or RST."""
-        process = os.pidfd_open(self.process.pid)
         libc = ctypes.CDLL(None, use_errno=True)
+        # Not every build of Python has os.pidfd_open.
+        process = libc.syscall(PIDFD_OPEN, self.process.pid, 0)
         for name in os.listdir(f"/proc/{self.process.pid}/fd"):
             try:
                 if os.readlink(f"/proc/{self.process.pid}/fd/{name}").startswith("socket:"):
