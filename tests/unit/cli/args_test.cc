@@ -40,7 +40,7 @@ TEST_F(ArgsTest, AGroupOfCommandsAloneShowsThem) {
   EXPECT_TRUE(Has(result.err, "uncordon")) << result.err;
   EXPECT_TRUE(Has(result.err, "Usage: drover host")) << result.err;
   EXPECT_FALSE(Has(result.err, "error:")) << result.err;
-  EXPECT_TRUE(Has(Run({"--timeout", "soon"}).err, "`soon` is not a duration"));
+  EXPECT_TRUE(Has(Run({"status", "--timeout", "soon"}).err, "`soon` is not a duration"));
 }
 
 TEST_F(ArgsTest, WrongUseIsExitOneWithAHint) {
