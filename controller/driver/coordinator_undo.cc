@@ -140,6 +140,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   const auto deleted = FindDeletedBackups(observer_, spec, upgrades, stored.id.str());
   DROVER_RETURN_IF_ERROR(upgrades.CheckOrder(stored.id.str(), &seen, deleted));
   rollout::Rollout undone = upgrades.WithLaterChanges(stored);
+  DROVER_ASSIGN_OR_RETURN(tier, rollout::TierAfterAttempts(undone, tier, newest));
   DROVER_ASSIGN_OR_RETURN(rollout::PlanRequest request, rollout::UndoRequest(undone, tier, seen));
   if (request.tier == 3) undone = upgrades.WithSnapshotInventory(undone);
   rollout::TakeRepositoriesOfAttempts(newest, &undone);

@@ -145,7 +145,8 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
     if (file.path().filename().string().starts_with("__")) std::filesystem::resize_file(file, 10);
   }
   EXPECT_THAT(Expect(5, {"rollout", "rollback", name(), "--yes"}),
-              HasSubstr("drover rollout revert"));
+              AllOf(HasSubstr("drover rollout revert"), HasSubstr("the cluster lacks data")));
+  EXPECT_THAT(Drover({"rollback", name(), "--plan"}).Text(), HasSubstr("snapshot drover-"));
   EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes"}), HasSubstr("It has 200 documents"));
   EXPECT_EQ(Call("GET", "/"), upgraded);
   EXPECT_EQ(Call("GET", "/seed-*/_count")["count"], 200);

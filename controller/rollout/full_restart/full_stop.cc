@@ -256,9 +256,9 @@ std::string StandsBetween(const Rollout& rollout) {
   if (!is_between && !LacksSnapshotData(rollout)) return "";
   const std::string id = rollout.id.str();
   std::string text =
-      is_between
-          ? "the cluster is down between two versions, whose nodes would not form one cluster. "
-          : "the nodes run on empty volumes, and the snapshot has not been restored yet. ";
+      LacksSnapshotData(rollout)
+          ? "the nodes run on empty volumes, and the snapshot has not been restored yet. "
+          : "the cluster is down between two versions, whose nodes would not form one cluster. ";
   if (rollout.phase != Phase::kPaused && rollout.phase != Phase::kRestoring) {
     return text + "To stop the rollout and choose how to go on: drover rollout pause " + id;
   }

@@ -7,6 +7,7 @@
 #include "controller/rollout/phases/closing.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/stack.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rolling/skipping.h"
 
 namespace drover::rollout {
@@ -81,6 +82,11 @@ std::string SnapshotLine(const std::string& name, const World& world) {
 }
 
 void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
+  if (LacksSnapshotData(e.r())) {
+    lines.insert(lines.begin(),
+                 "the cluster lacks data, because the snapshot is not restored yet; the data from "
+                 "before the rollback is retained");
+  }
   AddRestartResults(e, &lines);
   for (int i = 0; i < e.members() && e.r().after_restore != Phase::kPaused; ++i) {
     if (!e.member(i).node.stopped() || !e.Lost(e.planned(i).host)) continue;

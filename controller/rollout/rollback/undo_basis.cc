@@ -1,8 +1,11 @@
 #include "controller/rollout/rollback/undo_basis.h"
 
+#include <algorithm>
+
 #include "common/base/words.h"
 #include "controller/rollout/control.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/rollback/rollback.h"
 #include "controller/rollout/rollback/upgrade_history.h"
 
 namespace drover::rollout {
@@ -95,6 +98,20 @@ std::vector<std::string> ChangedSince(const Plan& plan, const Rollout& undone,
     changes.push_back("setting " + name + " is changed again and the plan does not restore it");
   }
   return changes;
+}
+
+StatusOr<int> TierAfterAttempts(const Rollout& undone, int asked,
+                                const std::vector<Rollout>& rollbacks) {
+  const std::string id = undone.id.str();
+  const auto last = std::ranges::find_if(rollbacks, [&id](const Rollout& one) {
+    return one.plan->undo && one.plan->undo->rollout == id && NewImageRan(one);
+  });
+  if (last == rollbacks.end() || last->plan->Reverts() || !LacksSnapshotData(*last)) return asked;
+  if (asked != 1) return asked == 0 ? 3 : asked;
+  return FailedPrecondition("rollback " + last->id.str() +
+                            " has started the nodes on empty volumes, so there are no replicas. "
+                            "To restore the snapshot: drover rollout rollback " +
+                            id);
 }
 
 }  // namespace drover::rollout

@@ -6,6 +6,7 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/planning/windows.h"
+#include "controller/rollout/rollback/undo_basis.h"
 #include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/undo_runs.h"
@@ -325,6 +326,20 @@ TEST_F(FreshClusterTest, ARefusalThatLastsIsSaidOnceAndNotAtEachTry) {
   EXPECT_EQ(said, 1);
 }
 
+TEST_F(FreshClusterTest, OnceTheNodesAreEmptyTheNextAttemptRestoresTheSnapshotToo) {
+  Harness h = Back(undone, PlanBack());
+  h.Ask(Request::kStart);
+  EXPECT_EQ(*TierAfterAttempts(undone.rollout(), 0, {h.rollout()}), 0);
+  const Rollout unmoved = h.rollout();
+  h.Run([&] { return h.rollout().refill.repository_registered; });
+  const std::vector<Rollout> attempts = {unmoved, h.rollout()};
+  EXPECT_EQ(*TierAfterAttempts(undone.rollout(), 0, attempts), 3);
+  EXPECT_THAT(Message(TierAfterAttempts(undone.rollout(), 1, attempts).status()),
+              HasSubstr("there are no replicas"));
+  h.Run();
+  EXPECT_EQ(*TierAfterAttempts(undone.rollout(), 0, {h.rollout()}), 0);
+}
+
 // Somebody has made an index in the new cluster: an operator takes it away and resumes.
 TEST_F(FreshClusterTest, ARefusedRestorePausesAndGoesOnAfterAResume) {
   bool refused = true;
@@ -339,6 +354,7 @@ TEST_F(FreshClusterTest, ARefusedRestorePausesAndGoesOnAfterAResume) {
   ASSERT_EQ(h.rollout().phase, Phase::kPaused);
   EXPECT_THAT(h.rollout().reason, HasSubstr("index logs was created in the new cluster"));
   EXPECT_THAT(h.restored, IsEmpty());
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("the cluster lacks data")));
   refused = false;
   h.Ask(Request::kResume);
   h.Run();
