@@ -113,5 +113,15 @@ TEST_F(FactsTest, ALongBootIsOnlyCalledStarting) {
   EXPECT_EQ(Print(RenderRunningStep(rollout_, view_), view_), "  ◷ Starting search, 95 s\n");
 }
 
+TEST_F(FactsTest, ShardsThatStayClosedNameWhatTheRolloutWaitsFor) {
+  rollout_.set_state(v1::ROLLOUT_STATE_ROLLING);
+  v1::Cell& cell = *rollout_.mutable_members(0)->add_cells();
+  cell.set_column(v1::COLUMN_RECOVER);
+  cell.set_state(v1::CELL_STATE_RUNNING);
+  rollout_.mutable_wait()->set_reason("index logs to be deleted");
+  view_.now += Millis(95'000);
+  EXPECT_THAT(Print(RenderRunningStep(rollout_, view_), view_), HasSubstr("index logs"));
+}
+
 }  // namespace
 }  // namespace drover::cli

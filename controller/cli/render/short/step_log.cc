@@ -92,7 +92,8 @@ std::string BytesAndTimeLeft(uint64_t done, uint64_t total, Millis elapsed) {
   return text + ", about " + WholeSeconds(Millis(static_cast<int64_t>(left))) + " left";
 }
 
-std::string RunningStepOf(const v1::MemberProgress& member, const View& view) {
+std::string RunningStepOf(const v1::MemberProgress& member, const v1::Rollout& rollout,
+                          const View& view) {
   const std::string service = ShownName(member.member(), view);
   for (const v1::Cell& cell : member.cells()) {
     if (cell.state() != v1::CELL_STATE_RUNNING) continue;
@@ -108,9 +109,13 @@ std::string RunningStepOf(const v1::MemberProgress& member, const View& view) {
     const std::string doing = cell.column() == v1::COLUMN_STOP      ? "Stopping "
                               : cell.column() == v1::COLUMN_RECOVER ? "Opening the shards of "
                                                                     : "Starting ";
-    const bool is_slow = elapsed >= kSlowStep && member.has_wait() && !member.booting();
+    // Shards may wait for the rollout's own step, such as the restore of a snapshot.
+    const bool recovers = cell.column() == v1::COLUMN_RECOVER;
+    const v1::Wait& wait = recovers && !member.has_wait() ? rollout.wait() : member.wait();
+    const bool is_slow =
+        elapsed >= kSlowStep && !wait.reason().empty() && (recovers || !member.booting());
     return doing + service + ", " + WholeSeconds(elapsed) +
-           (is_slow ? "; it " + WaitReason(member.wait()) : "");
+           (is_slow ? "; it " + WaitReason(wait) : "");
   }
   return member.has_wait() ? service + " " + WaitReason(member.wait()) : "";
 }
@@ -151,7 +156,8 @@ Lines RenderRunningStep(const v1::Rollout& rollout, const View& given) {
                                      Span(ToTime(snapshot.started_at()), view.now)));
   }
   for (const auto* list : {&rollout.members(), &rollout.companions()}) {
-    for (const v1::MemberProgress& member : *list) steps.push_back(RunningStepOf(member, view));
+    for (const v1::MemberProgress& member : *list)
+      steps.push_back(RunningStepOf(member, rollout, view));
   }
   std::erase(steps, "");
   if (const v1::Wait& wait = rollout.wait(); wait.fixed_length()) {
