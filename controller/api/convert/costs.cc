@@ -77,7 +77,7 @@ std::string CostOfRollback(const Rollout& upgrade, std::optional<int> tier) {
   std::string cost = "may stop the cluster, and lose the writes since the backup";
   if (tier == 1) {
     cost = "rebuilds " + NodesThat(upgrade, &MemberState::NewImageRan) +
-           " from replicas, and loses nothing";
+           " from replicas, and loses nothing, if the other nodes are up";
   } else if (tier == 2) {
     cost = "stops the cluster, and loses any writes since the volume backups";
   } else if (tier == 3) {

@@ -52,7 +52,7 @@ TEST(ActionsTest, AFailedMemberIsTriedAgainOrLeft) {
                           "drover rollout abort 7f3c9a1e   # starts stopped nodes, then aborts; it "
                           "leaves os-1 on 2.19.1",
                           "drover rollout rollback 7f3c9a1e   # rolls back to 2.17.1; it rebuilds "
-                          "os-1 from replicas, and loses nothing",
+                          "os-1 from replicas, and loses nothing, if the other nodes are up",
                           "drover logs h2/search/opensearch --tail 200"));
   const std::vector<pb::Action> actions = ActionsOf(Failed());
   EXPECT_EQ(actions[0].kind(), pb::ACTION_KIND_RESUME);
@@ -222,7 +222,8 @@ TEST(ActionsTest, ANodeThatHasReturnedLeavesTheRollbackOfTheOthers) {
   EXPECT_THAT(shown.rollback(), HasSubstr("tier 1"));
   EXPECT_EQ(shown.actions(0).kind(), pb::ACTION_KIND_RESUME);
   EXPECT_EQ(shown.actions(2).cost(), "leaves os-1 on 2.19.1");
-  EXPECT_EQ(shown.actions(3).cost(), "rebuilds os-1 from replicas, and loses nothing");
+  EXPECT_EQ(shown.actions(3).cost(),
+            "rebuilds os-1 from replicas, and loses nothing, if the other nodes are up");
 }
 
 TEST(ActionsTest, TheRollbackIsRecommendedForACrashingRelease) {
