@@ -101,7 +101,7 @@ TEST_F(RefusalTest, ATagThatDoesNotExist) {
 
 TEST_F(RefusalTest, ADowngrade) {
   EXPECT_THAT(Upgrade({"--to", "2.16.0"}, kRefused).Text(),
-              AllOf(HasSubstr("P8"), HasSubstr("2.16.0")));
+              AllOf(HasSubstr("P8"), HasSubstr("2.16.0"), HasSubstr("drover rollback")));
 }
 
 TEST_F(RefusalTest, TheSameVersion) {

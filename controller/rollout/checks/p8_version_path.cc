@@ -46,10 +46,11 @@ Finding RunP8(const CheckInput& in) {
                     in.spec.name + " --to " + last.ToString());
   }
   if (path.allowed) return Pass(path.reason);
-  if (in.request.from_files && path.kind == PathKind::kDowngrade) {
-    return Block(path.reason, "to undo an upgrade: drover rollout rollback " + in.spec.name +
-                                  "; otherwise make the files name " + from->ToString() +
-                                  " or newer");
+  if (path.kind == PathKind::kDowngrade) {
+    return Block(path.reason, "to undo an upgrade: drover rollback " + in.spec.name +
+                                  "; otherwise " +
+                                  (in.request.from_files ? "make the files name " : "choose ") +
+                                  from->ToString() + " or newer");
   }
   const auto hops = PlanHops(*from, *to, IsSecured(in.spec), {});
   if (in.request.from_files && hops.ok() && hops->size() > 1) {
