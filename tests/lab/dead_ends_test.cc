@@ -147,7 +147,8 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
   EXPECT_THAT(Expect(5, {"rollout", "rollback", name(), "--yes"}),
               AllOf(HasSubstr("drover rollout revert"), HasSubstr("the cluster lacks data")));
   EXPECT_THAT(Drover({"rollback", name(), "--plan"}).Text(), HasSubstr("snapshot drover-"));
-  EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes"}), HasSubstr("It has 200 documents"));
+  EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes"}),
+              AllOf(HasSubstr("It has 200 documents"), ::testing::Not(HasSubstr("patch timer"))));
   EXPECT_EQ(Call("GET", "/"), upgraded);
   EXPECT_EQ(Call("GET", "/seed-*/_count")["count"], 200);
 }

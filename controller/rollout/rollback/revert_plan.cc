@@ -113,6 +113,7 @@ Plan DraftRevert(const PlanId& id, const Rollout& rollback, const Rollout& upgra
   plan.spec = spec;
   plan.undo = ReversedUndo(rollback);
   plan.request.tier = plan.undo->tier;
+  plan.request.target_notes.clear();
   std::swap(plan.from_version, plan.request.to_version);
   plan.fingerprint["cluster uuid"] = UuidAtStart(*rollback.plan);
   plan.members.clear();
