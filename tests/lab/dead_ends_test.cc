@@ -145,8 +145,8 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
     if (file.path().filename().string().starts_with("__")) std::filesystem::resize_file(file, 10);
   }
   EXPECT_THAT(Expect(5, {"rollout", "rollback", name(), "--yes"}),
-              AllOf(HasSubstr("drover rollout revert"), HasSubstr("the cluster lacks data")));
-  EXPECT_THAT(Drover({"rollback", name(), "--plan"}).Text(), HasSubstr("snapshot drover-"));
+              HasSubstr("drover rollout revert"));
+  EXPECT_THAT(Drover({"rollback", name(), "--plan"}).Text(), HasSubstr("snapshot is paused"));
   EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes"}),
               AllOf(HasSubstr("It has 200 documents"), ::testing::Not(HasSubstr("patch timer"))));
   EXPECT_EQ(Call("GET", "/"), upgraded);

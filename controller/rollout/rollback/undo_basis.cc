@@ -106,9 +106,18 @@ StatusOr<int> TierAfterAttempts(const Rollout& undone, int asked,
   const auto last = std::ranges::find_if(rollbacks, [&id](const Rollout& one) {
     return one.plan->undo && one.plan->undo->rollout == id && NewImageRan(one);
   });
-  if (last == rollbacks.end() || last->plan->Reverts() || !LacksSnapshotData(*last)) return asked;
-  if (asked != 1) return asked == 0 ? 3 : asked;
-  return FailedPrecondition("rollback " + last->id.str() +
+  if (last == rollbacks.end() || last->plan->Reverts() || asked > 1) return asked;
+  const std::string attempt = last->id.str();
+  if (!LacksSnapshotData(*last)) {
+    if (last->plan->undo->tier != 3 || last->phase != Phase::kPaused) return asked;
+    // Clients may have written to the restored indexes, so starting over is the owner's choice.
+    return FailedPrecondition("rollback " + attempt +
+                              " from the snapshot is paused. To see your choices: drover rollout "
+                              "show " +
+                              attempt);
+  }
+  if (asked == 0) return 3;
+  return FailedPrecondition("rollback " + attempt +
                             " has started the nodes on empty volumes, so there are no replicas. "
                             "To restore the snapshot: drover rollout rollback " +
                             id);

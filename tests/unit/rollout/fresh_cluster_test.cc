@@ -338,6 +338,10 @@ TEST_F(FreshClusterTest, OnceTheNodesAreEmptyTheNextAttemptRestoresTheSnapshotTo
               HasSubstr("there are no replicas"));
   h.Run();
   EXPECT_EQ(*TierAfterAttempts(undone.rollout(), 0, {h.rollout()}), 0);
+  Rollout restored = h.rollout();
+  restored.phase = Phase::kPaused;
+  EXPECT_FALSE(TierAfterAttempts(undone.rollout(), 0, {restored}).ok());
+  EXPECT_EQ(*TierAfterAttempts(undone.rollout(), 3, {restored}), 3);
 }
 
 // Somebody has made an index in the new cluster: an operator takes it away and resumes.
