@@ -427,5 +427,10 @@ TEST(Regression, AReturnDoesNotStopANodeAsItJoinsWithALastCopy) {
     NodeOutOfMemory host=2)");
 }
 
+TEST(Regression, ARevertThatBeginsDuringAnElectionKeepsTheSettings) {
+  ExpectNoViolation(R"(seed=7300011655 undo=1 revert pause_after_first allocation_was_set
+    ElectionMoves at=496)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -37,8 +37,9 @@ void OnRollbackImagesSeen(Engine& e, const World& world) {
 }
 
 void OnUndoChecked(Engine& e, const World& world) {
-  // Only a cluster that goes on serving is frozen member by member.
-  if (!e.plan().StopsAll()) RecordSettings(e, world.cluster);
+  // Only a cluster that goes on serving is frozen member by member. If it does not answer now, the
+  // first gate records its settings.
+  if (!e.plan().StopsAll() && world.cluster_error.empty()) RecordSettings(e, world.cluster);
   NoteWhoIsDown(e, world);
   NoteImages(e, world);
   e.r().snapshot_done = true;

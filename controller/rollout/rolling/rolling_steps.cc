@@ -110,7 +110,12 @@ RuleVerdict KeepsCopiesAndQuorum(const StopGate& gate) {
   return verdict::DoFirst{[node](Engine& engine) { MoveVote(engine, node); }};
 }
 
+void RecordSettingsOfRollback(Engine& e, const StopGate& gate) {
+  if (e.plan().undo) RecordSettings(e, gate.world.cluster);
+}
+
 constexpr GateRule kRollingGate[] = {{"cluster", ClusterAnswers},
+                                     {"settings", nullptr, RecordSettingsOfRollback},
                                      {"agents", AgentsAreConnected},
                                      {"node state", NodesNeedAStop},
                                      {"started nodes", StartedNodesAreHealthy},
