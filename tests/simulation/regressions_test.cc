@@ -432,5 +432,14 @@ TEST(Regression, ARevertThatBeginsDuringAnElectionKeepsTheSettings) {
     ElectionMoves at=496)");
 }
 
+TEST(Regression, BackupsAreCheckedAgainAfterAWaitForAnAgent) {
+  ExpectNoViolation(R"(seed=7300040736 members=5 managers=2 full_stop watches
+    ControllerDiesBeforeAction count=32
+    LinkDown host=2 at=26390 lasts=92296
+    HostReboots host=1 at=11646 lasts=93081
+    AgentDiesAfterWrite count=16
+    RestoredBackup at=60089)");
+}
+
 }  // namespace
 }  // namespace drover::simulation

@@ -1,6 +1,10 @@
 // What is done with the volume of a member that is down: a cold copy before a new image opens it,
 // or the change that a rollback makes (opensearch.md M2 d, M3 step 5, M4).
 #include "controller/rollout/node/volumes.h"
+
+#include <algorithm>
+#include <utility>
+
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/full_stop.h"
 #include "controller/rollout/node/container_requests.h"
@@ -40,6 +44,17 @@ void OrderVolume(Engine& e, int i) {
             kCopyLimit);
   } else {
     e.Order(i, "set-aside", SetAsideVolume{planned.service, planned.data_path, aside}, kCopyLimit);
+  }
+}
+
+// The nodes that were checked before the wait for an agent may have run during it.
+void CheckOtherBackupsAgain(Engine& e, int i) {
+  for (const int other : e.Batch()) {
+    MemberState& m = e.member(other);
+    const bool awaits_start = other != i && m.step == MemberStep::kUp && !e.Busy(other);
+    if (!awaits_start || !m.backup.taken() || m.backup.unchecked_since()) continue;
+    const std::optional<Time>& stopped = m.cells[static_cast<size_t>(Cell::kStop)].ended_at;
+    m.backup.Taken(m.backup.path(), std::max(stopped, e.r().backups.taken_at()));
   }
 }
 
@@ -140,7 +155,10 @@ void OnSeenSinceCopy(Engine& e, int i, const ContainerSeen& seen) {
   const bool has_run = seen.container && seen.container->started_at > m.backup.unchecked_since();
   m.backup.Checked();
   NoteNewImage(e, i, seen.container);
-  if (!has_run || MixesVersions(e)) return;
+  const bool was_awaited = WaitsFor(std::exchange(m.wait, {}), WaitKind::kAgentConnects);
+  if (MixesVersions(e)) return;
+  if (was_awaited) CheckOtherBackupsAgain(e, i);
+  if (!has_run) return;
   if (++m.late_stops >= kMostCopies) {
     return FailMember(e, i, "was started by somebody else each time its volume had been copied",
                       "container " + seen.container->name + " was started at " +
