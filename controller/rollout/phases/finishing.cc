@@ -45,8 +45,8 @@ std::string WrongVersions(const Engine& e, const ClusterObservation& cluster) {
                               : "is at " + node->version);
     if (e.r().members[static_cast<size_t>(i)].skipped) wrong += " (skipped)";
   }
-  // A revert may return to mixed versions.
-  if (!e.plan().ChangesVersion() || e.plan().Reverts()) return wrong;
+  // A revert may return to mixed versions, and a repair reports them as a problem of the cluster.
+  if (!e.plan().ChangesVersion() || e.plan().Reverts() || e.plan().request.repair) return wrong;
   for (const NodeView& node : cluster.nodes) {
     if (judged.contains(&node) || node.version == e.plan().Target()) continue;
     wrong += (wrong.empty() ? "" : ", ") + node.name + " is at " + node.version;
@@ -198,7 +198,10 @@ void AddRedIndexes(Engine& e, const ClusterObservation& cluster) {
 void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   // What the repository's look has said, which is not repeated.
   const std::vector<std::string> repository = std::exchange(e.r().outcome, {});
-  if (versions.empty() && !e.plan().Reverts()) {
+  const bool is_mixed = std::ranges::any_of(world.cluster.nodes, [&e](const NodeView& node) {
+    return e.plan().ChangesVersion() && node.version != e.plan().Target();
+  });
+  if (versions.empty() && !is_mixed && !e.plan().Reverts()) {
     const auto is_left = [&e](const PlannedMember& one) { return !e.r().WasRemoved(one); };
     const auto count = e.plan().ChangesVersion() ? std::ssize(world.cluster.nodes)
                                                  : std::ranges::count_if(e.plan().members, is_left);

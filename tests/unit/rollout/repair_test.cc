@@ -150,6 +150,18 @@ TEST_F(RepairTest, BacksUpAndStartsOnlyTheNodeThatIsDown) {
               HasSubstr("cannot be rolled back"));
 }
 
+TEST_F(RepairTest, SucceedsBesideANodeOfAnotherVersionAndSaysSo) {
+  facts_["h1"]->version = Node(world_, "os-1").version = kNew;
+  Break({"h3"}, kNew);
+  Harness h = Begin({{2, 19, 1}});
+  h.members["os-1"].running_version = kNew;
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kSucceeded) << h.rollout().reason;
+  EXPECT_THAT(h.rollout().outcome, ::testing::Each(::testing::Not(HasSubstr("all 3 nodes"))));
+  ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
+  EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("the nodes run different versions"));
+}
+
 TEST_F(RepairTest, StopsNothingWithoutSpaceForTheBackup) {
   Break({"h3"}, kOld);
   Project(healthy_, "h3").services[0].backup = {.copied_bytes = 100 << 20, .free_bytes = 99 << 20};
