@@ -103,7 +103,9 @@ Status CanAnswer(const Rollout& rollout) {
 }
 
 void SayAsked(Engine& e, const Asked& asked) {
-  std::string text = asked.by + " asked to " + Name(asked.request);
+  std::string text = asked.by + (asked.request == Request::kHandOver
+                                     ? " started a rollback or revert, which ends this rollout"
+                                     : " asked to " + Name(asked.request));
   std::map<std::string, std::string> fields = {{"by", asked.by}, {"reason", asked.reason}};
   if (!asked.approved_by.empty()) {
     const std::string verb = asked.request == Request::kDeny ? "denied" : "approved";
@@ -352,6 +354,7 @@ void OnAsked(Engine& e, const Asked& asked) {
     case Request::kClose:
       e.r().reason = "closed by " + asked.by + (asked.reason.empty() ? "" : ": " + asked.reason);
       e.r().outcome = CleanupLeft(e.r());
+      e.r().stack.problems = ProblemsLeft(e.r());
       LeaveWhatCanBeLeft(e);
       return e.Enter(Phase::kAborted);
   }

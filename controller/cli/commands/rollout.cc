@@ -208,6 +208,8 @@ Exit CloseOne(Session& session, const RolloutArgs& args) {
   Lines lines{Line("rollout " + Sanitize(rollout.id()) + " of " + Sanitize(rollout.cluster()) +
                    " is closed")};
   for (const std::string& line : response.rollout().outcome()) lines.emplace_back(Sanitize(line));
+  for (const v1::StackProblem& problem : response.rollout().problems())
+    lines.emplace_back(Sanitize(problem.text()), Tone::kWarn);
   return session.Show(response.rollout(), lines);
 }
 

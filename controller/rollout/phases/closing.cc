@@ -83,13 +83,6 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
     lines.push_back(ContainerLeft(plan.companions[i], rollout.companions[i]));
   }
   std::erase(lines, "");
-  if (IsRevertible(rollout)) {
-    lines.push_back(
-        "the rollback has replaced data and is not finished, so indexes may be missing. Finish it "
-        "with drover rollout rollback " +
-        plan.undo->rollout + ", or get the retained data back with drover rollout revert " +
-        rollout.id.str());
-  }
   if (const std::vector<std::string> requests = RequestsLeft(rollout); !requests.empty()) {
     const std::string uuid = IdentityOf(rollout).uuid;
     lines.push_back("send these requests to " + plan.spec.name +
@@ -101,6 +94,15 @@ std::vector<std::string> CleanupLeft(const Rollout& rollout) {
     lines.emplace_back("the rollout has no setting to restore and no node to start");
   lines.emplace_back("not compared: the cluster was not contacted");
   return lines;
+}
+
+std::vector<StackProblem> ProblemsLeft(const Rollout& rollout) {
+  if (!IsRevertible(rollout)) return rollout.stack.problems;
+  return {
+      {"the rollback has replaced data and is not finished, so indexes may be missing. To "
+       "finish it: drover rollout rollback " +
+       rollout.plan->undo->rollout + "; to get the retained data back: drover rollout revert " +
+       rollout.id.str()}};
 }
 
 }  // namespace drover::rollout

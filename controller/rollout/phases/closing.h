@@ -11,6 +11,9 @@ namespace drover::rollout {
 // One line for each request to send and each container to look at.
 std::vector<std::string> CleanupLeft(const Rollout& rollout);
 
+// What still needs attention once it is closed.
+std::vector<StackProblem> ProblemsLeft(const Rollout& rollout);
+
 // What to do by hand about one node; empty if its container and its file need nothing.
 std::string ContainerLeft(const PlannedMember& planned, const MemberState& m);
 

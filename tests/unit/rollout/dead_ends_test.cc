@@ -230,8 +230,9 @@ TEST(CloseTest, Issue32EndsAnAbortAndListsWhatIsLeft) {
 TEST(CloseTest, AnUnfinishedRollbackSaysHowToGetTheDataBack) {
   Harness h = FailedRollback(Finished(Harness()));
   h.Ask(Request::kClose);
-  EXPECT_THAT(Joined(h.rollout().outcome, "\n"),
-              AllOf(HasSubstr("may be down"), HasSubstr("drover rollout revert b0b0b0b0")));
+  EXPECT_THAT(Joined(h.rollout().outcome, "\n"), HasSubstr("may be down"));
+  ASSERT_EQ(h.rollout().stack.problems.size(), 1U);
+  EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr("drover rollout revert b0b0b0b0"));
 }
 
 TEST(IdentityTest, ANewClusterIsKnownByItsNodesUntilItHasAUuid) {
