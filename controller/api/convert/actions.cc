@@ -15,6 +15,8 @@
 #include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rollback/revert_plan.h"
 #include "controller/rollout/rollback/rollback.h"
+#include "controller/rollout/rollback/undo_basis.h"
+#include "controller/rollout/rolling/skipping.h"
 
 namespace drover::api {
 namespace {
@@ -117,7 +119,8 @@ class Offer {
     Add(pb::ACTION_PURPOSE_ROLL_BACK,
         "Rolls back to " + rollout_.plan->from_version +
             "; shows what would be lost, and asks for confirmation.",
-        "drover rollout rollback " + id_, CostOfRollback(rollout_, ExpectedTier(rollout_)));
+        "drover rollout rollback " + id_,
+        CostOfRollback(rollout_, TierAfter(id_, ExpectedTier(rollout_))));
     actions_.back().set_kind(pb::ACTION_KIND_ROLL_BACK);
   }
 
@@ -140,7 +143,7 @@ class Offer {
   void RollBackEarlier(const std::string& text, const std::string& id) {
     if (!HasAgents() || (Known(id) != nullptr && !history_->CanRollBack(id))) return;
     Add(pb::ACTION_PURPOSE_ROLL_BACK, text, "drover rollout rollback " + id,
-        CostOfRollback(rollout_, std::nullopt));
+        CostOfRollback(rollout_, TierAfter(id, std::nullopt)));
   }
 
   // When a repair cannot start the version that an upgrade has installed.
@@ -166,6 +169,14 @@ class Offer {
  private:
   const Rollout* Known(const std::string& id) const {
     return history_ == nullptr ? nullptr : history_->Find(id);
+  }
+
+  // `otherwise`, unless an earlier attempt to roll `id` back leaves no choice.
+  std::optional<int> TierAfter(const std::string& id, std::optional<int> otherwise) const {
+    const Rollout* upgrade = Known(id);
+    const int tier =
+        upgrade == nullptr ? 0 : TierAfterAttempts(*upgrade, 0, history_->rollouts()).value_or(0);
+    return tier == 0 ? otherwise : tier;
   }
 
   // A rollback's check B1 blocks without them.
@@ -198,31 +209,6 @@ std::vector<const PlannedMember*> FailedOf(const Rollout& rollout) {
   return failed;
 }
 
-bool QuorumNeeds(const Rollout& rollout, const PlannedMember& node) {
-  const auto votes = [](const PlannedMember& one) {
-    return std::ranges::count(one.roles, "cluster_manager") +
-               std::ranges::count(one.roles, "master") >
-           0;
-  };
-  const rollout::Plan& plan = *rollout.plan;
-  const auto all =
-      std::ranges::count_if(plan.members, votes) + std::ranges::count_if(plan.others, votes);
-  auto left = all - 1;
-  for (size_t i = 0; i < std::min(rollout.members.size(), plan.members.size()); ++i) {
-    if (rollout.members[i].skipped && votes(plan.members[i])) --left;
-  }
-  return votes(node) && 2 * left <= all;
-}
-
-// A full-cluster restart has no further gate, and only needs to form a cluster.
-bool CanGoOnWithout(const Rollout& rollout, const PlannedMember& node) {
-  const rollout::Plan& plan = *rollout.plan;
-  if (plan.OfService() || std::ranges::count(plan.companions, node) > 0) return true;
-  if (plan.StopsAll()) return !QuorumNeeds(rollout, node);
-  const auto& obstacles = rollout.prospects.skip_obstacles;
-  return obstacles.contains(node.name) && obstacles.at(node.name).empty();
-}
-
 void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& failed, Offer* offer) {
   const rollout::Asked resume{Request::kResume, "", ""};
   if (HoldsNodes(rollout)) {
@@ -249,10 +235,12 @@ void GoOn(const Rollout& rollout, const std::vector<const PlannedMember*>& faile
   if (failed.empty()) {
     const PauseCause cause = PauseCauseOf(rollout);
     const bool broken = cause == PauseCause::kFailure;
-    const bool needs_window = !rollout.plan->spec.windows.empty() && ResumesOnlyInWindow(rollout);
+    std::vector<std::string> costs = {CostOfOutdatedBackups(rollout)};
+    if (!rollout.plan->spec.windows.empty() && ResumesOnlyInWindow(rollout))
+      costs.emplace_back("needs an open maintenance window, or --outside-window --reason TEXT");
+    std::erase(costs, "");
     offer->Ask(resume, broken ? "Tries again, after your fix." : "Continues the rollout.",
-               needs_window ? "needs an open maintenance window, or --outside-window --reason TEXT"
-                            : CostOfOutdatedBackups(rollout));
+               Joined(costs, "; it "));
     if (cause != PauseCause::kRule) return;
     return offer->Ask({Request::kApprove, "", ""},
                       "Approves it: the rollout continues, and the approval is recorded.");

@@ -41,7 +41,27 @@ std::string ObstacleWithout(const Engine& e, int left_out, const ClusterObservat
   return "";
 }
 
+bool QuorumNeeds(const Rollout& rollout, const PlannedMember& node) {
+  const Plan& plan = *rollout.plan;
+  const auto all = std::ranges::count_if(plan.members, IsManager) +
+                   std::ranges::count_if(plan.others, IsManager);
+  auto left = all - 1;
+  for (size_t i = 0; i < std::min(rollout.members.size(), plan.members.size()); ++i) {
+    if (rollout.members[i].skipped && IsManager(plan.members[i])) --left;
+  }
+  return IsManager(node) && 2 * left <= all;
+}
+
 }  // namespace
+
+// A full-cluster restart has no further gate, and only needs to form a cluster.
+bool CanGoOnWithout(const Rollout& rollout, const PlannedMember& node) {
+  const Plan& plan = *rollout.plan;
+  if (plan.OfService() || std::ranges::count(plan.companions, node) > 0) return true;
+  if (plan.StopsAll()) return !QuorumNeeds(rollout, node);
+  const auto& obstacles = rollout.prospects.skip_obstacles;
+  return obstacles.contains(node.name) && obstacles.at(node.name).empty();
+}
 
 void NoteSkipObstacles(Engine& e, const ClusterObservation& cluster,
                        std::vector<std::string>* outcome) {

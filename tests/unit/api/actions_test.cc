@@ -226,6 +226,23 @@ TEST(ActionsTest, ANodeThatHasReturnedLeavesTheRollbackOfTheOthers) {
             "rebuilds os-1 from replicas, and loses nothing, if the other nodes are up");
 }
 
+TEST(ActionsTest, AfterAnAttemptHasEmptiedTheNodesTheRollbackNeedsTheSnapshot) {
+  Rollout upgrade = Failed();
+  upgrade.phase = Phase::kAborted;
+  Rollout attempt = upgrade;
+  attempt.id = RolloutId("b0b0b0b0");
+  auto plan = std::make_shared<rollout::Plan>(*upgrade.plan);
+  plan->undo.emplace().rollout = upgrade.id.str();
+  plan->undo->tier = 3;
+  attempt.plan = plan;
+  const rollout::UpgradeHistory history({attempt, upgrade});
+  for (const Rollout& one : history.rollouts()) {
+    const pb::Action action = ActionsOf(one, &history).back();
+    EXPECT_EQ(action.purpose(), pb::ACTION_PURPOSE_ROLL_BACK);
+    EXPECT_THAT(action.cost(), HasSubstr("loses all writes since the snapshot"));
+  }
+}
+
 TEST(ActionsTest, TheRollbackIsRecommendedForACrashingRelease) {
   Rollout rollout = Failed();
   rollout.members[1].failure->cause = health::Cause::kCrashed;
