@@ -151,7 +151,7 @@ StatusOr<std::shared_ptr<const rollout::Plan>> LiveCoordinator::PlanRollback(
   const auto release = rollout::ReleaseOf(later.empty() ? *undone.plan : *later.front()->plan);
   if (release && undone.plan->ChangesVersion() && !spec.service && !spec.external_files) {
     request.target_notes.push_back(
-        "afterwards, the patch timer and other version ranges wait for a release newer than " +
+        "afterwards, automatic upgrades and version ranges wait for a release newer than " +
         release->ToString());
   }
   ObserveOptions options = RollbackOptions(request, rollout::ReturningMembers(undone, seen));

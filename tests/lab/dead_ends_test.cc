@@ -147,8 +147,9 @@ TEST_F(LongDeadEndTest, AFailedRollbackIsReverted) {
   EXPECT_THAT(Expect(5, {"rollout", "rollback", name(), "--yes"}),
               HasSubstr("drover rollout revert"));
   EXPECT_THAT(Drover({"rollback", name(), "--plan"}).Text(), HasSubstr("snapshot is paused"));
-  EXPECT_THAT(Expect(0, {"rollout", "revert", name(), "--yes"}),
-              AllOf(HasSubstr("It has 200 documents"), ::testing::Not(HasSubstr("patch timer"))));
+  EXPECT_THAT(
+      Expect(0, {"rollout", "revert", name(), "--yes"}),
+      AllOf(HasSubstr("It has 200 documents"), ::testing::Not(HasSubstr("automatic upgrades"))));
   EXPECT_EQ(Call("GET", "/"), upgraded);
   EXPECT_EQ(Call("GET", "/seed-*/_count")["count"], 200);
 }

@@ -375,7 +375,7 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World&
   if (UpgradedMembers(undone, ClusterOf(world)).empty() && tier == 0) {
     return FailedPrecondition("the new image has opened no volume, there is nothing to undo. " +
                               (HasEnded(undone.phase)
-                                   ? "Every node runs " + undone.plan->from_version + " or can"
+                                   ? "The data is still that of " + undone.plan->from_version
                                    : "drover rollout abort " + id + " starts the old image again"));
   }
   PlanRequest request;
@@ -385,6 +385,8 @@ StatusOr<PlanRequest> UndoRequest(const Rollout& upgrade, int tier, const World&
   request.to_version = undone.plan->from_version;
   request.undoes = id;
   request.tier = way.tier;
+  if (!way.because.empty())
+    request.target_notes = {"it needs the snapshot, because " + way.because};
   request.from_files = undone.plan->request.from_files;
   return request;
 }

@@ -326,6 +326,12 @@ TEST_F(FreshClusterTest, ARefusalThatLastsIsSaidOnceAndNotAtEachTry) {
   EXPECT_EQ(said, 1);
 }
 
+TEST_F(FreshClusterTest, ThePlanSaysWhyItChoseTheSnapshot) {
+  EXPECT_THAT(UndoRequest(undone.rollout(), 0, undone.Now())->target_notes,
+              ElementsAre(HasSubstr("it needs the snapshot, because ")));
+  EXPECT_THAT(UndoRequest(undone.rollout(), 3, undone.Now())->target_notes, IsEmpty());
+}
+
 TEST_F(FreshClusterTest, OnceTheNodesAreEmptyTheNextAttemptRestoresTheSnapshotToo) {
   Harness h = Back(undone, PlanBack());
   h.Ask(Request::kStart);
