@@ -45,6 +45,7 @@ std::string KindOf(const v1::Rollout& rollout) {
   if (rollout.backup_only()) return "backup";
   if (rollout.restores_backup()) return "restore";
   if (rollout.repair()) return "repair";
+  if (!rollout.reverts().empty()) return "revert";
   if (!rollout.has_drain()) return KindWord(rollout.kind());
   const v1::Drain& drain = rollout.drain();
   return Sanitize((drain.action().empty() ? "drain" : drain.action()) + " of " + drain.host());

@@ -55,6 +55,16 @@ TEST_F(FactsTest, EveryPurposeHasALabelAndAnUnknownOneExplainsItself) {
   EXPECT_THAT(Ending(), HasSubstr("Does something new:"));
 }
 
+TEST_F(FactsTest, AStalePlanNamesItsFirstChangesAndNoCheck) {
+  rollout_.set_state(v1::ROLLOUT_STATE_FAILED);
+  rollout_.set_refusal(v1::ERROR_REASON_PLAN_STALE);
+  for (int i = 1; i <= 9; ++i) rollout_.add_changes("change " + std::to_string(i));
+  v1::CheckResult& check = *rollout_.add_checks();
+  check.set_verdict(v1::VERDICT_BLOCK);
+  check.set_evidence("every node runs it already");
+  EXPECT_THAT(Ending(), AllOf(HasSubstr("change 4\n  and 5 more"), Not(HasSubstr("already"))));
+}
+
 TEST_F(FactsTest, AWarningMeansDowntimeOnlyForAnOlderController) {
   v1::Plan plan;
   v1::CheckResult& check = *plan.add_checks();

@@ -19,6 +19,7 @@ namespace drover::cli {
 namespace {
 
 constexpr int kLastLogLines = 5;
+constexpr int kMostChanges = 4;
 constexpr Millis kRecentReturn{60'000};
 
 struct NextStep {
@@ -74,7 +75,7 @@ std::string SuccessInWords(const v1::Rollout& rollout, bool without_pause) {
 }
 
 std::string StopInWords(const v1::Rollout& rollout) {
-  const std::string what = "The " + (rollout.reverts().empty() ? KindOf(rollout) : "revert");
+  const std::string what = "The " + KindOf(rollout);
   if (rollout.state() == v1::ROLLOUT_STATE_ABORTED) return what + " was " + rollout.reason();
   const std::string how = rollout.state() == v1::ROLLOUT_STATE_PAUSED         ? " is paused: "
                           : rollout.refusal() != v1::ERROR_REASON_UNSPECIFIED ? " was refused: "
@@ -99,9 +100,14 @@ void AppendCause(Lines& out, const v1::Rollout& rollout, const View& view) {
     return said.find(text) == std::string::npos;
   };
   AppendWrapped(out, said, 0, Tone::kPlain, view);
-  for (const std::string& change : rollout.changes()) {
-    if (is_new(change)) AppendWrapped(out, change, 2, Tone::kPlain, view);
+  const int listed = std::min(kMostChanges, rollout.changes_size());
+  for (int i = 0; i < listed; ++i) {
+    if (is_new(rollout.changes(i))) AppendWrapped(out, rollout.changes(i), 2, Tone::kPlain, view);
   }
+  if (const int more = rollout.changes_size() - listed; more > 0)
+    AppendWrapped(out, "and " + std::to_string(more) + " more", 2, Tone::kPlain, view);
+  // Its checks have judged a plan that no longer fits, and a new plan repeats them.
+  if (rollout.refusal() == v1::ERROR_REASON_PLAN_STALE) return;
   for (const v1::CheckResult& check : rollout.checks()) {
     if (check.verdict() != v1::VERDICT_BLOCK) continue;
     if (is_new(check.evidence()))
