@@ -92,8 +92,7 @@ std::string BytesAndTimeLeft(uint64_t done, uint64_t total, Millis elapsed) {
   return text + ", about " + WholeSeconds(Millis(static_cast<int64_t>(left))) + " left";
 }
 
-std::string RunningStepOf(const v1::MemberProgress& member, const v1::Rollout& rollout,
-                          const View& view) {
+std::string RunningStepOf(const v1::MemberProgress& member, const View& view) {
   const std::string service = ShownName(member.member(), view);
   for (const v1::Cell& cell : member.cells()) {
     if (cell.state() != v1::CELL_STATE_RUNNING) continue;
@@ -109,15 +108,23 @@ std::string RunningStepOf(const v1::MemberProgress& member, const v1::Rollout& r
     const std::string doing = cell.column() == v1::COLUMN_STOP      ? "Stopping "
                               : cell.column() == v1::COLUMN_RECOVER ? "Opening the shards of "
                                                                     : "Starting ";
-    // Shards may wait for the rollout's own step, such as the restore of a snapshot.
-    const bool recovers = cell.column() == v1::COLUMN_RECOVER;
-    const v1::Wait& wait = recovers && !member.has_wait() ? rollout.wait() : member.wait();
-    const bool is_slow =
-        elapsed >= kSlowStep && !wait.reason().empty() && (recovers || !member.booting());
+    const bool is_slow = elapsed >= kSlowStep && member.has_wait() &&
+                         (cell.column() == v1::COLUMN_RECOVER || !member.booting());
     return doing + service + ", " + WholeSeconds(elapsed) +
-           (is_slow ? "; it " + WaitReason(wait) : "");
+           (is_slow ? "; it " + WaitReason(member.wait()) : "");
   }
   return member.has_wait() ? service + " " + WaitReason(member.wait()) : "";
+}
+
+// Shards may wait for the rollout's own step, such as the restore of a snapshot.
+bool HoldsUpShards(const v1::Rollout& rollout, Time now) {
+  const auto is_slow = [now](const v1::Cell& cell) {
+    return cell.column() == v1::COLUMN_RECOVER && cell.state() == v1::CELL_STATE_RUNNING &&
+           Span(ToTime(cell.started_at()), now) >= kSlowStep;
+  };
+  return rollout.has_wait() && std::ranges::any_of(rollout.members(), [&](const auto& member) {
+           return !member.has_wait() && std::ranges::any_of(member.cells(), is_slow);
+         });
 }
 
 }  // namespace
@@ -156,15 +163,14 @@ Lines RenderRunningStep(const v1::Rollout& rollout, const View& given) {
                                      Span(ToTime(snapshot.started_at()), view.now)));
   }
   for (const auto* list : {&rollout.members(), &rollout.companions()}) {
-    for (const v1::MemberProgress& member : *list)
-      steps.push_back(RunningStepOf(member, rollout, view));
+    for (const v1::MemberProgress& member : *list) steps.push_back(RunningStepOf(member, view));
   }
   std::erase(steps, "");
   if (const v1::Wait& wait = rollout.wait(); wait.fixed_length()) {
     steps = {"Drover " + WaitReason(wait) + "; " +
              WholeSeconds(Span(view.now, ToTime(wait.until()))) + " left"};
-  } else if (steps.empty()) {
-    steps.push_back(rollout.has_wait() ? "Drover " + WaitReason(rollout.wait()) : "Working");
+  } else if (steps.empty() || HoldsUpShards(rollout, view.now)) {
+    steps.insert(steps.begin(), rollout.has_wait() ? "Drover " + WaitReason(wait) : "Working");
   }
   if (const size_t count = steps.size(); count > kMostRunningSteps) {
     steps.resize(kMostRunningSteps);
