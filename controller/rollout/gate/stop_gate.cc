@@ -54,7 +54,7 @@ struct VerdictEffect {
       return Pause(e, why + "; nothing changed for " + FormatDuration(limit));
     }
     ReturnToPending();
-    e.WaitFor(kOwnSlot, "the gate: " + why + " (rule: " + rule + ")", RecoverUntil(e),
+    e.WaitFor(kOwnSlot, "a safe stop: " + why + " (rule: " + rule + ")", RecoverUntil(e),
               {WaitKind::kGate});
     e.RetryLater(kOwnSlot, GateInterval(e));
   }

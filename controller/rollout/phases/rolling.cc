@@ -146,7 +146,7 @@ void AwaitGate(Engine& e, const std::string& what) {
     if (WaitsFor(e.r().wait, kind)) return;
   }
   if (WaitsFor(e.r().wait, WaitKind::kHosts)) return;  // it keeps its turn
-  e.WaitFor(kOwnSlot, "the gate: " + what, since + e.rules().recover_stall, {WaitKind::kGate});
+  e.WaitFor(kOwnSlot, "a safe stop: " + what, since + e.rules().recover_stall, {WaitKind::kGate});
 }
 
 // For what a rollback from offline backups loses.

@@ -259,7 +259,7 @@ void OnReturnObserved(Engine& e, int i, const World& world) {
   if (unsafe.empty() && !e.plan().ChangesVersion())
     unsafe = WhyAwaitBoot(e, i, world, e.ProgressSince(i));
   if (unsafe.empty()) return OrderReturnStep(e, i, !world.cluster.manager_node_id.empty());
-  e.WaitFor(i, "the gate: " + name + " may not stop yet: " + unsafe, until, {WaitKind::kGate});
+  e.WaitFor(i, "a safe stop: " + name + " may not stop yet: " + unsafe, until, {WaitKind::kGate});
   e.RetryLater(i, kRetryDelay);
 }
 

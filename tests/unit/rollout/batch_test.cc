@@ -109,7 +109,7 @@ TEST(BatchTest, OneAgentInTenThatIsAwayHoldsUpItsOwnMemberAlone) {
     return std::count_if(all.begin(), all.end(),
                          [](const MemberState& m) { return m.step == MemberStep::kDone; });
   };
-  const std::string waits = "the gate: " + away->name + " may not stop yet: the agent of";
+  const std::string waits = "a safe stop: " + away->name + " may not stop yet: the agent of";
   h.Run([&] {
     return done() == 8 && h.rollout().wait && h.rollout().wait->reason.starts_with(waits);
   });

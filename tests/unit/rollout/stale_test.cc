@@ -107,7 +107,9 @@ TEST(StaleTest, NothingIsFrozenWhileTheAgentOfTheNextMemberIsAway) {
   h.Ask(Request::kStart);
   h.Run([&] { return h.rollout().phase == Phase::kRolling; });
   h.Give(AgentLost{"h2", "link down"});
-  h.Run([&] { return h.rollout().wait && h.rollout().wait->reason.starts_with("the gate: os-2"); });
+  h.Run([&] {
+    return h.rollout().wait && h.rollout().wait->reason.starts_with("a safe stop: os-2");
+  });
   EXPECT_THAT(h.rollout().wait->reason, HasSubstr("the agent of h2 is not connected"));
   EXPECT_TRUE(h.settings.empty());
   EXPECT_TRUE(h.rollout().wait->until.has_value());
