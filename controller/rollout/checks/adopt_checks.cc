@@ -7,7 +7,8 @@
 namespace drover::rollout {
 namespace {
 
-constexpr char kRemedy[] = "the interrupted upgrade caused this, and adopting it fixes it";
+constexpr char kRemedy[] =
+    "an interrupted upgrade can cause this; adopting it starts the stopped nodes and finishes it";
 
 Finding Explained(const Finding& finding) { return Warn(finding.evidence, kRemedy); }
 
