@@ -9,8 +9,9 @@
 namespace drover::rollout {
 
 inline std::string LogCommand(const std::string& host, const std::string& project,
-                              const std::string& service) {
-  return "drover logs " + ShellWord(host + "/" + project + "/" + service) + " --tail 200";
+                              const std::string& service, int lines = 200) {
+  return "drover logs " + ShellWord(host + "/" + project + "/" + service) + " --tail " +
+         std::to_string(lines);
 }
 
 }  // namespace drover::rollout

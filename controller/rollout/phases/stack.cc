@@ -4,6 +4,7 @@
 #include <set>
 
 #include "common/base/words.h"
+#include "controller/model/log_command.h"
 #include "controller/rollout/checks/write_blocks.h"
 #include "controller/rollout/node/failing.h"
 
@@ -86,7 +87,7 @@ StackProblem ProblemOf(const StoppedService& service, const std::string& what) {
         (container->state == "restarting"
              ? "; Docker keeps restarting it"
              : "; once it is fixed, run there: docker start " + ShellWord(container->name));
-    problem.command = "drover logs " + ShellWord(service.Path()) + " --tail 20";
+    problem.command = LogCommand(service.host, service.project, service.name, /*lines=*/20);
   }
   return problem;
 }
