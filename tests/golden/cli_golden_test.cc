@@ -215,12 +215,16 @@ TEST(Output, Json) {
   Expect("cli/snapshot.json", cli::ToJson(SnapshotWithoutTimes()));
   EXPECT_THAT(cli::ToJson(OneSnapshot()),
               ::testing::HasSubstr(R"("started_at": "2026-11-21T22:27:25Z")"));
+  EXPECT_THAT(cli::ToJson(OneSnapshot()),
+              ::testing::HasSubstr(R"("ended_at": "2026-11-21T22:28:26Z")"));
 }
 
 TEST(Output, Yaml) {
   Expect("cli/snapshot.yaml", cli::ToYaml(SnapshotWithoutTimes()));
   EXPECT_THAT(cli::ToYaml(OneSnapshot()),
               ::testing::HasSubstr(R"(started_at: "2026-11-21T22:27:25Z")"));
+  EXPECT_THAT(cli::ToYaml(OneSnapshot()),
+              ::testing::HasSubstr(R"(ended_at: "2026-11-21T22:28:26Z")"));
 }
 
 }  // namespace
