@@ -258,8 +258,10 @@ class RestClusterApi final : public ClusterApi {
     }
     DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(request, answer));
     view.verified_node_ids = ParseVerifiedNodes(json);
-    view.verified = !view.verified_node_ids.empty();
-    if (!view.verified) view.verify_error = "no node verified it";
+    // A disabled repository passes OpenSearch's verification.
+    view.verify_error =
+        view.verified_node_ids.empty() ? "no node verified it" : WhyDisabled(*this, name);
+    view.verified = view.verify_error.empty();
     return view;
   }
 

@@ -19,6 +19,10 @@ Status FindSnapshotIn(ClusterApi& api, const std::string& repository, const std:
   return FailedPrecondition("it does not contain snapshot " + snapshot);
 }
 
+bool IsDisabled(ClusterApi& api, const std::string& repository) {
+  return IsRepositoryDisabled(FindSnapshotIn(api, repository, ""));
+}
+
 bool HasStoredSettings(const rollout::RepositoryView& now, const rollout::RepositorySpec& stored) {
   return now.exists && now.type == stored.type && now.settings == stored.settings;
 }
@@ -31,6 +35,13 @@ Status WithRegistrationAdvice(const Status& status, const rollout::RepositorySpe
       rollout::PutRepository(stored.repository, stored.type,
                              {stored.settings.begin(), stored.settings.end()}));
 }
+
+constexpr char kWhyDisabled[] =
+    "OpenSearch has disabled the repository, because it differs from what the cluster last wrote. "
+    "If the nodes' data was restored from a backup, that is expected. Otherwise another cluster "
+    "may "
+    "be writing to it: give each its own location or base_path. Then unregister the repository, "
+    "which deletes no snapshot, and register it again";
 
 }  // namespace
 
@@ -89,8 +100,11 @@ Status EnsureReadableRepository(ClusterApi& api, const rollout::RepositorySpec& 
 
 Status RestoreRegistration(ClusterApi& api, const rollout::RepositorySpec& stored) {
   DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView now, api.GetRepository(stored.repository));
-  if (HasStoredSettings(now, stored)) return OkStatus();
+  // Restored volumes know nothing of later snapshots. The same request again would change nothing.
+  const bool is_disabled = now.exists && IsDisabled(api, stored.repository);
+  if (HasStoredSettings(now, stored) && !is_disabled) return OkStatus();
   Status status = now.exists && stored.type != "fs" ? api.ProbeRepository(stored, "") : OkStatus();
+  if (status.ok() && is_disabled) status = api.DeleteRepository(stored.repository);
   if (status.ok()) status = api.RegisterRepository(stored);
   return WithRegistrationAdvice(status, stored);
 }
@@ -106,11 +120,12 @@ std::optional<rollout::SnapshotView> AsFailedSnapshot(const Status& status) {
   if (!IsRepositoryDisabled(status)) return std::nullopt;
   rollout::SnapshotView view;
   view.state = "FAILED";
-  view.failures = {
-      "another cluster may be writing to the repository. Give each cluster its own location or "
-      "base_path, then unregister the repository and register it again (" +
-      Message(status) + ")"};
+  view.failures = {kWhyDisabled + (" (" + Message(status) + ")")};
   return view;
+}
+
+std::string WhyDisabled(ClusterApi& api, const std::string& repository) {
+  return IsDisabled(api, repository) ? kWhyDisabled : "";
 }
 
 }  // namespace drover::opensearch

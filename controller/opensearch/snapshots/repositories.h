@@ -30,12 +30,15 @@ Status ProbeRepository(ClusterApi& api, const rollout::RepositorySpec& stored,
 Status EnsureReadableRepository(ClusterApi& api, const rollout::RepositorySpec& stored,
                                 const std::string& snapshot);
 
-// Registers the repository as it was, unless that would replace a registration with one that does
-// not work.
+// Registers the repository as it was, and anew if it is disabled, unless that would replace a
+// registration with one that does not work.
 Status RestoreRegistration(ClusterApi& api, const rollout::RepositorySpec& stored);
 
 // Whether OpenSearch has disabled the repository because something else changed its contents.
 bool IsRepositoryDisabled(const Status& status);
+
+// The explanation and the remedy; empty unless the repository is known to be disabled.
+std::string WhyDisabled(ClusterApi& api, const std::string& repository);
 
 // The failed snapshot that an error stands for, if no retry can succeed.
 std::optional<rollout::SnapshotView> AsFailedSnapshot(const Status& status);

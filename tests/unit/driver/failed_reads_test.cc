@@ -32,6 +32,9 @@ std::set<std::string> HarmlessFailures() {
       "GET /_stats/docs,store",
       // Only for the space of volume backups, which this plan has none of. Else P24 is not checked.
       "GET /_nodes/stats/indices/store",
+      // Only to notice a disabled repository early. Its snapshot fails before any node stops.
+      "GET /_snapshot/backups/_status",
+      "GET /_snapshot/backups/drover-probe",
   };
 }
 

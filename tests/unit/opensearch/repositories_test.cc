@@ -45,6 +45,7 @@ class S3RepositoryTest : public ::testing::Test {
     json shown = registered[name];
     shown["settings"].erase("access_key");
     if (seen.method == "DELETE") registered.erase(name);
+    if (seen.method == "DELETE" && name == "r") disabled = false;
     return {200, json{{name, shown}}.dump()};
   }
 
@@ -58,7 +59,8 @@ class S3RepositoryTest : public ::testing::Test {
     if (rest == name) return AnswerForRepository(seen, name);
     if (!registered.contains(name)) return Missing("repository_missing_exception");
     if (rest.ends_with("/_status")) return {200, R"({"snapshots":[]})"};
-    if (disabled) return {500, kDisabled};
+    if (rest.ends_with("/_verify")) return {200, R"({"nodes":{"n1":{"name":"os-1"}}})"};
+    if (disabled && name == "r") return {500, kDisabled};
     if (!HasKeys(name)) return {500, kNotListed};
     if (!rest.ends_with("/drover-1") || registered[name]["settings"]["bucket"] != "backups") {
       return Missing("snapshot_missing_exception");
@@ -154,6 +156,19 @@ TEST_F(S3RepositoryTest, ARegistrationWithoutTheSnapshotIsReplaced) {
   stored.settings["compress"] = "true";
   EXPECT_TRUE(RestoreRegistration(*api, stored).ok());
   EXPECT_EQ(registered["r"]["settings"]["compress"], "true");
+}
+
+TEST_F(S3RepositoryTest, ADisabledRepositoryIsRegisteredAnewUnlessThatLosesItsKeys) {
+  RegisterWithKeys();
+  const json owners = registered;
+  disabled = true;
+  EXPECT_THAT(Message(RestoreRegistration(*api, stored)), HasSubstr("PUT _snapshot/r"));
+  EXPECT_EQ(registered, owners);
+  EXPECT_THAT(api->VerifyRepository("r")->verify_error, HasSubstr("has disabled the repository"));
+
+  keys_in_keystore = true;
+  EXPECT_TRUE(RestoreRegistration(*api, stored).ok());
+  EXPECT_TRUE(api->VerifyRepository("r")->verified);
 }
 
 TEST_F(S3RepositoryTest, OnlyADisabledRepositoryFailsTheSnapshotAtOnce) {
