@@ -234,6 +234,35 @@ Status LiveCoordinator::CheckStillFits(const rollout::Plan& plan, Refusal* refus
       (plan.Reverts() ? "revert " + plan.undo->reverts : "rollback " + id.str()));
 }
 
+// A rollback that its checks refuse must leave the paused upgrade as it is.
+Status LiveCoordinator::CheckBeforeHandOver(const rollout::Plan& plan, Refusal* refusal) {
+  DROVER_ASSIGN_OR_RETURN(const auto open, OpenRollouts(store_, plan.spec.name));
+  const auto ends = [&plan](const auto& one) { return IsEndedByRollback(one, plan.undo->rollout); };
+  if (std::ranges::none_of(open, ends)) return OkStatus();
+  DROVER_RETURN_IF_ERROR(loop_.Call<Status>([&] { return CheckStillFits(plan, refusal); },
+                                            Unavailable("the controller is stopping")));
+  ObserveOptions options = RollbackOptions(plan.request, plan.members);
+  options.backup = rollout::CopiesOf(plan);
+  if (plan.undo->tier == 3)
+    options.way_back = {plan.repository.name, plan.snapshot, plan.repository};
+  const rollout::World world =
+      observer_.Observe(AppliedFile(plan.spec.name).value_or(plan.spec), options);
+  const std::vector<rollout::CheckResult> checks = rollout::RunUndoChecks(plan, world);
+  const auto block =
+      std::ranges::find(checks, rollout::Verdict::kBlock, &rollout::CheckResult::verdict);
+  if (block == checks.end()) return OkStatus();
+  std::set<std::string> lost;
+  for (const rollout::PlannedMember& member : plan.members) {
+    const rollout::HostView* host = world.Host(member.host);
+    if (host == nullptr || !host->connected) lost.insert(member.host);
+  }
+  *refusal = {.reason = lost.empty() ? RefusalReason::kCheck : RefusalReason::kHostsUnreachable,
+              .checks = checks,
+              .changes = {},
+              .hosts = {lost.begin(), lost.end()}};
+  return FailedPrecondition(block->id + " " + block->title + ": " + block->evidence);
+}
+
 // A rollback first ends what it undoes: what that still owes is in the plan.
 Status LiveCoordinator::HandOver(const rollout::Plan& plan, const std::string& by) {
   const std::string& undone = plan.undo->rollout;

@@ -134,6 +134,7 @@ class LiveCoordinator final : public Coordinator, public fleet::AgentListener {
   Status BeginOnLoop(const std::shared_ptr<const rollout::Plan>& plan, const std::string& by,
                      Refusal* refusal);
   Status CheckStillFits(const rollout::Plan& plan, Refusal* refusal);
+  Status CheckBeforeHandOver(const rollout::Plan& plan, Refusal* refusal);
   Status HandOver(const rollout::Plan& plan, const std::string& by);
 
   store::RolloutStore& store_;

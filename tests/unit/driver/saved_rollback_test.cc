@@ -47,6 +47,10 @@ class IdleAgents final : public SilentHosts {
     done(world_.projects.at({host, project}));
   }
 
+  void RemoveServices() {
+    for (auto& [place, project] : world_.projects) project.services.clear();
+  }
+
   int looks_without_agents = 0;  // so many find no agent connected yet
 
  private:
@@ -149,6 +153,16 @@ TEST_F(SavedRollbackTest, APlanOfAPausedRolloutStarts) {
   EXPECT_EQ(started->phase, Phase::kPrefetching) << started->reason;
   EXPECT_EQ(coordinator_->Get("7f3c9a1e")->phase, Phase::kAborted);
   EXPECT_TRUE(coordinator_->Start(plan, "tester", &refusal).ok()) << "it runs already";
+}
+
+TEST_F(SavedRollbackTest, APlanThatACheckRefusesLeavesTheUpgradePaused) {
+  Keep(PausedStop().rollout());
+  const std::string plan = Plan("7f3c9a1e");
+  agents_.RemoveServices();
+  Refusal refusal;
+  EXPECT_FALSE(coordinator_->Start(plan, "tester", &refusal).ok());
+  EXPECT_EQ(refusal.reason, RefusalReason::kCheck);
+  EXPECT_FALSE(rollout::HasEnded(coordinator_->Get("7f3c9a1e")->phase));
 }
 
 // A switch that fails takes thousands of hosts: each commit for a rollout holds up the others.
