@@ -4,6 +4,7 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/planning/shard_copies.h"
+#include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rolling/rolling_steps.h"
 
 namespace drover::rollout {
@@ -54,11 +55,12 @@ bool QuorumNeeds(const Rollout& rollout, const PlannedMember& node) {
 
 }  // namespace
 
-// A full-cluster restart has no further gate, and only needs to form a cluster.
+// A full-cluster restart has no further gate, and only needs to form a cluster. After a return, the
+// skipped node would serve the old version beside the new one, and without a current backup.
 bool CanGoOnWithout(const Rollout& rollout, const PlannedMember& node) {
   const Plan& plan = *rollout.plan;
   if (plan.OfService() || std::ranges::count(plan.companions, node) > 0) return true;
-  if (plan.StopsAll()) return !QuorumNeeds(rollout, node);
+  if (plan.StopsAll()) return !HasReturned(rollout) && !QuorumNeeds(rollout, node);
   const auto& obstacles = rollout.prospects.skip_obstacles;
   return obstacles.contains(node.name) && obstacles.at(node.name).empty();
 }

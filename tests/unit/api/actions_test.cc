@@ -210,6 +210,10 @@ TEST(ActionsTest, ANodeThatTheQuorumNeedsIsNotOfferedForSkipping) {
   EXPECT_EQ(ActionsOf(rollout)[1].kind(), pb::ACTION_KIND_ABORT);
   plan->others.emplace_back().roles = {"master"};
   EXPECT_EQ(ActionsOf(rollout)[1].kind(), pb::ACTION_KIND_SKIP);
+  rollout.members[0].node = {};
+  rollout.members[1].return_step = rollout::ReturnStep::kRestored;
+  EXPECT_THAT(Commands(rollout), ::testing::Each(::testing::Not(HasSubstr("--skip"))))
+      << "it serves the old version again";
 }
 
 TEST(ActionsTest, ANodeThatHasReturnedLeavesTheRollbackOfTheOthers) {
