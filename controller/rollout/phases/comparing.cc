@@ -209,10 +209,7 @@ std::vector<std::string> CompareDocuments(Engine& e, const World& world) {
   }
   const std::string sums =
       "documents: " + std::to_string(sum_before) + " before, " + std::to_string(sum_now) + " now";
-  if (lines.empty()) {
-    std::erase_if(now, [&before](const auto& index) { return !before.contains(index.first); });
-    SummarizeDocuments(e, now);
-  }
+  if (lines.empty()) SummarizeDocuments(e, now);
   lines.push_back(lines.empty() ? Routine(e, sums) : sums);
   return lines;
 }
