@@ -234,7 +234,11 @@ struct SimHost::Verbs {
     return end;
   }
   OperationEnd operator()(const rollout::TrialStart&) { return h.Try(); }
-  OperationEnd operator()(const rollout::CompareVolume& compare) { return h.Compare(compare); }
+  OperationEnd operator()(const rollout::CompareVolume& compare) {
+    // The return is decided now. That the others lose their quorum later does not reopen it.
+    if (h.IsReturnImpossible()) h.safeguard_failed_at_ = h.schedule_.now();
+    return h.Compare(compare);
+  }
   OperationEnd operator()(const rollout::RestoreContainer& restore) { return h.Return(restore); }
   OperationEnd operator()(const rollout::ReleaseBackup& release) {
     h.Release(release.name);
