@@ -18,7 +18,8 @@ target_link_libraries(drover_simulate PRIVATE drover_options drover_simulation
 
 drover_test(drover_simulation_test simulation TIMEOUT 300
   SOURCES campaigns_test.cc crash_points_test.cc external_files_test.cc found_test.cc hooks_test.cc
-    hosts_test.cc late_stop_test.cc owner_test.cc promises_test.cc regressions_test.cc simulation_test.cc standbys_test.cc
+    hosts_test.cc late_stop_test.cc owner_test.cc promises_test.cc regressions_takeover_test.cc regressions_test.cc
+    simulation_test.cc standbys_test.cc
   DEPENDS drover_simulation)
 # Sanitized builds are not optimized, and simulate many times slower.
 set(seeds_per_case 1000)

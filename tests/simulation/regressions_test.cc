@@ -1,18 +1,8 @@
 // Runs that once failed, as the simulator prints them (scenario_text.h).
-#include <gtest/gtest.h>
-
-#include <string>
-
-#include "tests/simulation/simulation.h"
+#include "tests/simulation/regression.h"
 
 namespace drover::simulation {
 namespace {
-
-void ExpectNoViolation(const std::string& text) {
-  const StatusOr<Scenario> scenario = ParseScenario(text);
-  ASSERT_TRUE(scenario.ok()) << scenario.status();
-  EXPECT_EQ(Simulate(*scenario).violation, "") << Report(*scenario);
-}
 
 TEST(Regression, AnElectionBetweenTheGateAndTheStop) {
   ExpectNoViolation(R"(
@@ -63,21 +53,6 @@ TEST(Regression, AnAbortAfterAFailedTrialStartsWhatTheOwnerStopped) {
     NodeRejectsOptions)");
 }
 
-TEST(Regression, ABackupFromBeforeTheFirstChangeOfSettings) {
-  ExpectNoViolation(R"(
-    seed=3100014463 companions=1 no_repository
-    AgentDiesAfterWrite count=7
-    Resume at=3083
-    CallsSlow at=20373 lasts=16027
-    RepliesLost at=44851 lasts=13610
-    RepliesLost at=4963 lasts=8009
-    NoManager at=37375 lasts=14202
-    NodeKilled host=2 at=43380
-    EngineDown host=2 at=6798 lasts=34911
-    ElectionMoves at=13523
-    RestoredBackup at=16995)");
-}
-
 TEST(Regression, ACrashedNodeRestartsOnItsEmptiedVolume) {
   ExpectNoViolation(R"(
     seed=6100004880 undo=1 pause_after_first
@@ -85,26 +60,6 @@ TEST(Regression, ACrashedNodeRestartsOnItsEmptiedVolume) {
     SettingsRefused at=12322 lasts=1156
     AgentDiesBeforeWrite host=1 count=5
     NodeKilled host=1 at=4536)");
-}
-
-TEST(Regression, ALateRequestThatTheBackupDoesNotKnow) {
-  ExpectNoViolation(R"(
-    seed=6700070037
-    CallsLate at=19528 lasts=16026
-    IndexRed at=56115 lasts=35215
-    NodeEndsAtBoot host=1 at=57734
-    HostSlow at=1320 lasts=8145
-    RestoredBackup at=15003)");
-}
-
-TEST(Regression, AResumeWhileAnAgentIsAway) {
-  ExpectNoViolation(R"(
-    seed=6700086580 members=5 max_unavailable=2 managers=2 allocation_was_set homeless_replica search_replica
-    EngineDown host=3 at=8274 lasts=18038
-    StartFails host=1 at=7857
-    MessagesLate host=3 at=32896 lasts=5087
-    SecondController at=9255
-    ComposeFails host=2 at=67419 lasts=22267)");
 }
 
 TEST(Regression, AnAbortWhileTheEngineOfASharedFileIsDown) {
@@ -117,42 +72,6 @@ TEST(Regression, AnAbortWhileTheEngineOfASharedFileIsDown) {
     AgentDies at=31877
     ControllerDiesBeforeCommit count=91
     EngineDown host=1 at=32695 lasts=25825)");
-}
-
-TEST(Regression, AnotherControllerHasUpgradedNodesSinceTheirBackup) {
-  ExpectNoViolation(R"(
-    seed=6800180509 members=5 full_stop
-    Abort at=12377
-    NodeKilled at=19798
-    Pause at=63790
-    ComposeFails at=23026 lasts=115195
-    ElectionMoves at=19091
-    RestoredBackup at=6188)");
-  ExpectNoViolation(R"(
-    seed=6800218180 managers=2 companions=2 full_stop no_repository
-    Approve at=36900
-    AgentDiesAfterWrite host=1 count=12
-    HostReboots host=2 at=42912 lasts=69993
-    ComposeFails host=2 at=13924 lasts=93738
-    RestoredBackup at=6322)");
-}
-
-TEST(Regression, AJournalRepeatsAStopOfANodeThatRunsAgain) {
-  ExpectNoViolation(R"(
-    seed=7000087927 managers=2 companions=2 full_stop no_repository
-    Abort at=59134
-    ControllerDiesBeforeCommit count=12
-    RegistryDown at=2907 lasts=19052
-    ComposeFails host=1 at=23804 lasts=27007
-    RestoredBackup at=15063)");
-  ExpectNoViolation(R"(
-    seed=7000180346 major full_stop no_repository homeless_replica
-    SnapshotPartial at=57934
-    RegistryDown at=8778 lasts=35517
-    DiskFull at=50013 lasts=43124
-    ComposeFails at=3180 lasts=33831
-    ElectionMoves at=29165
-    RestoredBackup at=3596)");
 }
 
 TEST(Regression, ANodeThatWasDownServesWhenItsStopArrives) {
@@ -189,14 +108,6 @@ TEST(Regression, TheImageCheckWaitsForAgentsInTheNextPhaseToo) {
   ExpectNoViolation(R"(
     seed=24310 restart via_agents external_files same_version controllers=3
     lease DatabaseDown at=1511 lasts=50989)");
-}
-
-TEST(Regression, ANodeThatAnotherControllerHasReturnedIsNotDone) {
-  ExpectNoViolation(R"(
-    seed=6400039559 companions=1 allocation_was_set full_stop shared homeless_replica
-    SecondController at=9422
-    AgentDiesAfterWrite count=12
-    NodeUnreachable host=1)");
 }
 
 TEST(Regression, AStoppedNodeStartsAgainAfterADockerEngineOutage) {
@@ -263,15 +174,6 @@ TEST(Regression, AVolumeThatWasSetAsideDuringAnAbortIsNotTakenForHalfMoved) {
     Abort at=4666)");
 }
 
-TEST(Regression, ASuccessNamesACompanionThatItCannotSeeAtTheEnd) {
-  ExpectNoViolation(R"(
-    seed=5730028804 companions=2 allocation_was_set no_repository
-    ControllerDiesAfterCommit count=90
-    ControllerDiesAfterCommit count=26
-    AgentDiesAfterWrite count=6
-    SecondController at=33641)");
-}
-
 TEST(Regression, ABrokenLinkCutsOffEveryNodeOfASharedHost) {
   ExpectNoViolation(R"(
     seed=5729036794 companions=1 allocation_was_set shared
@@ -309,25 +211,6 @@ TEST(Regression, APauseRestoresTheSettingsWhenOneIsArchivedAgainDuringAnOutage) 
     NodeJoinsAndLeaves host=3 at=17006)");
 }
 
-TEST(Regression, APauseStartsNoOldNodeAfterAnotherControllerHasStartedNewOnes) {
-  ExpectNoViolation(R"(
-    seed=5938037460 members=5 max_unavailable=2 companions=2 full_stop search_replica
-    SecondController at=6245
-    HostReboots host=3 at=14346 lasts=143929)");
-  // The agents of the new nodes are disconnected.
-  ExpectNoViolation(R"(
-    seed=107048296 members=5 full_stop
-    SecondController at=5732
-    HostReboots host=1 at=11230 lasts=143929)");
-}
-
-TEST(Regression, ARestoredControllerComparesAgainBeforeItStopsANodeThatHasReturned) {
-  ExpectNoViolation(R"(
-    seed=5939116641 members=5 full_stop hooks
-    StartFails at=4113
-    RestoredBackup at=11092)");
-}
-
 TEST(Regression, ABackupWhoseResultWasLostIsNotReusedAfterTheNodeHasServed) {
   ExpectNoViolation(R"(
     seed=5940120624 members=1 managers=1 full_stop no_repository owner
@@ -338,13 +221,6 @@ TEST(Regression, AnAbortedRepairNamesTheNodesThatAreDown) {
   ExpectNoViolation(R"(seed=153 managers=2 set_back
     Abort at=20624
     StartFails host=1 at=7638)");
-}
-
-TEST(Regression, AnOldResultOfABackupDoesNotShowThatItsNodeIsDown) {
-  ExpectNoViolation(
-      R"(seed=6500014134 companions=1 unreplicated_index restart via_agents same_version
-    AgentDiesAfterWrite host=2 count=4
-    SecondController at=7468)");
 }
 
 TEST(Regression, ARequestThatHasTimedOutIsNoObservation) {
@@ -378,20 +254,6 @@ TEST(Regression, ArchivedSettingsAreClearedWhileTheClusterAnswers) {
     NodeKilled host=1 at=27726
     NodeJoinsAndLeaves host=1 at=18476
     ControllerDiesBeforeCommit count=57)");
-}
-
-TEST(Regression, ALateStopOfAReturnSparesTheOldVersion) {
-  ExpectNoViolation(R"(seed=6700039993 major full_stop no_repository watches
-    EngineDown at=11605 lasts=17145
-    RestoredBackup at=15415
-    NodeFillsDisk host=2)");
-}
-
-TEST(Regression, ARestoredControllerCannotReturnWithoutItsBackup) {
-  ExpectNoViolation(R"(seed=6700047379 members=1 managers=1 major external_files built
-    NodeCrashLoops at=14898
-    Resume at=69872
-    RestoredBackup at=54922)");
 }
 
 TEST(Regression, ABackupStartsANodeAgainThatWasKilledWhileStarting) {
@@ -432,13 +294,12 @@ TEST(Regression, ARevertThatBeginsDuringAnElectionKeepsTheSettings) {
     ElectionMoves at=496)");
 }
 
-TEST(Regression, BackupsAreCheckedAgainAfterAWaitForAnAgent) {
-  ExpectNoViolation(R"(seed=7300040736 members=5 managers=2 full_stop watches
-    ControllerDiesBeforeAction count=32
-    LinkDown host=2 at=26390 lasts=92296
-    HostReboots host=1 at=11646 lasts=93081
-    AgentDiesAfterWrite count=16
-    RestoredBackup at=60089)");
+TEST(Regression, AReturnThatTheClusterRefusedStaysImpossible) {
+  ExpectNoViolation(R"(seed=7400011945 managers=2 companions=1 major shared
+    NodeCrashLoops at=30636
+    Resume at=42476
+    AgentDiesAfterWrite host=2 count=15
+    NodeCrashesLater host=1 at=7203)");
 }
 
 }  // namespace

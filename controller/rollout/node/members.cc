@@ -118,11 +118,16 @@ void OrderUp(Engine& e, int i) {
           kUpLimit, recreate ? std::optional<Millis>(kGateHolds) : std::nullopt);
 }
 
-// An old result may come from the agent's journal. UP would recreate a node that serves again.
+// Whether the cluster is asked once more before a restart's UP, which would recreate a node that
+// serves again. It counts each time.
+bool ChecksAgainIfDown(Engine& e, int i) {
+  return !e.plan().ChangesVersion() && !e.plan().StopsAll() && !NobodySays(e, i) &&
+         ++e.member(i).late_stops <= kMaxAttempts;
+}
+
+// An old result may come from the agent's journal.
 void EnterIfStillDown(Engine& e, int i, MemberStep next, const OperationEnd& end) {
-  const bool may_serve = !e.plan().ChangesVersion() && !e.plan().StopsAll() && !NobodySays(e, i) &&
-                         e.now() - end.ended_at > kGateHolds &&
-                         ++e.member(i).late_stops <= kMaxAttempts;
+  const bool may_serve = e.now() - end.ended_at > kGateHolds && ChecksAgainIfDown(e, i);
   e.EnterStep(i, may_serve ? MemberStep::kLeft : next);
 }
 
@@ -289,6 +294,9 @@ void OnMemberOperationEnded(Engine& e, int i, const Outstanding& action, const O
     if (!NobodySays(e, i)) e.EnterStep(i, MemberStep::kLeft);
     return;
   }
+  // The same holds for the order that replaces an interrupted one.
+  if (up != nullptr && up->recreate && IsPassing(end) && !companion && ChecksAgainIfDown(e, i))
+    return e.EnterStep(i, MemberStep::kLeft);
   if (!needs_gate && AwaitsEngine(e, i, end)) return;
   if (!needs_gate && IsPassing(end) && ++e.member(i).attempts < kMaxAttempts) {
     if (end.state == OperationState::kInterrupted) return;  // ordered again at once
