@@ -7,10 +7,11 @@
 namespace drover::cli {
 namespace {
 
-// A paused one is replaced by a new plan instead.
+// One that is paused, or cleans up for a pause or an abort, is replaced by a new plan instead.
 bool IsRunningRollback(const v1::Rollout& rollout) {
   return !rollout.undoes().empty() && rollout.reverts().empty() && !HasEnded(rollout.state()) &&
-         rollout.state() != v1::ROLLOUT_STATE_PAUSED;
+         rollout.state() != v1::ROLLOUT_STATE_PAUSED &&
+         rollout.state() != v1::ROLLOUT_STATE_RESTORING;
 }
 
 Exit AttachToRollback(Session& session, const std::string& id) {
