@@ -259,8 +259,8 @@ class RestClusterApi final : public ClusterApi {
     DROVER_ASSIGN_OR_RETURN(const nlohmann::json json, SuccessJson(request, answer));
     view.verified_node_ids = ParseVerifiedNodes(json);
     // A disabled repository passes OpenSearch's verification.
-    view.verify_error =
-        view.verified_node_ids.empty() ? "no node verified it" : WhyDisabled(*this, name);
+    DROVER_ASSIGN_OR_RETURN(view.verify_error, WhyUnreadable(*this, name));
+    if (view.verified_node_ids.empty()) view.verify_error = "no node verified it";
     view.verified = view.verify_error.empty();
     return view;
   }

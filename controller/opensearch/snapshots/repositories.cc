@@ -19,10 +19,6 @@ Status FindSnapshotIn(ClusterApi& api, const std::string& repository, const std:
   return FailedPrecondition("it does not contain snapshot " + snapshot);
 }
 
-bool IsDisabled(ClusterApi& api, const std::string& repository) {
-  return IsRepositoryDisabled(FindSnapshotIn(api, repository, ""));
-}
-
 bool HasStoredSettings(const rollout::RepositoryView& now, const rollout::RepositorySpec& stored) {
   return now.exists && now.type == stored.type && now.settings == stored.settings;
 }
@@ -39,9 +35,8 @@ Status WithRegistrationAdvice(const Status& status, const rollout::RepositorySpe
 constexpr char kWhyDisabled[] =
     "OpenSearch has disabled the repository, because it differs from what the cluster last wrote. "
     "If the nodes' data was restored from a backup, that is expected. Otherwise another cluster "
-    "may "
-    "be writing to it: give each its own location or base_path. Then unregister the repository, "
-    "which deletes no snapshot, and register it again";
+    "may be writing to it: give each its own location or base_path. Then unregister the "
+    "repository, which deletes no snapshot, and register it again";
 
 }  // namespace
 
@@ -100,9 +95,13 @@ Status EnsureReadableRepository(ClusterApi& api, const rollout::RepositorySpec& 
 
 Status RestoreRegistration(ClusterApi& api, const rollout::RepositorySpec& stored) {
   DROVER_ASSIGN_OR_RETURN(const rollout::RepositoryView now, api.GetRepository(stored.repository));
+  const Status read = now.exists ? FindSnapshotIn(api, stored.repository, "") : OkStatus();
   // Restored volumes know nothing of later snapshots. The same request again would change nothing.
-  const bool is_disabled = now.exists && IsDisabled(api, stored.repository);
-  if (HasStoredSettings(now, stored) && !is_disabled) return OkStatus();
+  const bool is_disabled = IsRepositoryDisabled(read);
+  if (HasStoredSettings(now, stored) && !is_disabled) {
+    // Not retried: a repository that is unreachable must not hold up a rollback.
+    return read.ok() ? read : FailedPrecondition("it exists, but cannot be read: " + Message(read));
+  }
   Status status = now.exists && stored.type != "fs" ? api.ProbeRepository(stored, "") : OkStatus();
   if (status.ok() && is_disabled) status = api.DeleteRepository(stored.repository);
   if (status.ok()) status = api.RegisterRepository(stored);
@@ -124,8 +123,12 @@ std::optional<rollout::SnapshotView> AsFailedSnapshot(const Status& status) {
   return view;
 }
 
-std::string WhyDisabled(ClusterApi& api, const std::string& repository) {
-  return IsDisabled(api, repository) ? kWhyDisabled : "";
+StatusOr<std::string> WhyUnreadable(ClusterApi& api, const std::string& repository) {
+  const Status read = FindSnapshotIn(api, repository, "");
+  if (read.ok()) return std::string();
+  if (IsRepositoryDisabled(read)) return std::string(kWhyDisabled);
+  if (read.code() != StatusCode::kFailedPrecondition) return read;
+  return "its snapshots cannot be read: " + Message(read);
 }
 
 }  // namespace drover::opensearch

@@ -37,8 +37,8 @@ Status RestoreRegistration(ClusterApi& api, const rollout::RepositorySpec& store
 // Whether OpenSearch has disabled the repository because something else changed its contents.
 bool IsRepositoryDisabled(const Status& status);
 
-// The explanation and the remedy; empty unless the repository is known to be disabled.
-std::string WhyDisabled(ClusterApi& api, const std::string& repository);
+// Empty if the repository's snapshots can be read. An error if the cluster does not answer.
+StatusOr<std::string> WhyUnreadable(ClusterApi& api, const std::string& repository);
 
 // The failed snapshot that an error stands for, if no retry can succeed.
 std::optional<rollout::SnapshotView> AsFailedSnapshot(const Status& status);

@@ -32,9 +32,6 @@ std::set<std::string> HarmlessFailures() {
       "GET /_stats/docs,store",
       // Only for the space of volume backups, which this plan has none of. Else P24 is not checked.
       "GET /_nodes/stats/indices/store",
-      // Only to notice a disabled repository early. Its snapshot fails before any node stops.
-      "GET /_snapshot/backups/_status",
-      "GET /_snapshot/backups/drover-probe",
   };
 }
 
@@ -64,6 +61,7 @@ Reply HealthyReply(const std::string& line) {
       {"GET /_cluster/settings", "settings"},
       {"GET /_stats/docs,store", "index_stats"},
       {"GET /_snapshot/_status", "snapshots_running"},
+      {"GET /_snapshot/backups/drover-probe", "snapshot_missing"},
   };
   if (const auto found = recordings.find(line); found != recordings.end()) {
     return opensearch::Replay("2.19.1", found->second);

@@ -171,6 +171,16 @@ TEST_F(S3RepositoryTest, ADisabledRepositoryIsRegisteredAnewUnlessThatLosesItsKe
   EXPECT_TRUE(api->VerifyRepository("r")->verified);
 }
 
+TEST_F(S3RepositoryTest, ARepositoryThatCannotBeReadIsNeitherVerifiedNorRestored) {
+  registered["r"] = {{"type", "s3"}, {"settings", {{"bucket", "backups"}}}};
+  const auto view = api->VerifyRepository("r");
+  EXPECT_FALSE(view->verified);
+  EXPECT_THAT(view->verify_error, HasSubstr("Could not determine repository generation"));
+  const Status restored = RestoreRegistration(*api, stored);
+  EXPECT_EQ(restored.code(), StatusCode::kFailedPrecondition);
+  EXPECT_THAT(Message(restored), HasSubstr("cannot be read"));
+}
+
 TEST_F(S3RepositoryTest, OnlyADisabledRepositoryFailsTheSnapshotAtOnce) {
   registered["r"] = {{"type", "s3"}, {"settings", json::object()}};
   EXPECT_FALSE(AsFailedSnapshot(api->BeginSnapshot("r", "drover-2")));

@@ -52,6 +52,8 @@ TEST_P(Snapshots, KnowsARepositoryThatIsNotThere) {
 TEST_P(Snapshots, VerifiesOnEveryNode) {
   On("GET /_snapshot/backups", "repository");
   On("POST /_snapshot/backups/_verify", "verified");
+  On("GET /_snapshot/backups/_status", "snapshots_running");
+  On("GET /_snapshot/backups/drover-probe", "snapshot_missing");
   const auto repository = api_->VerifyRepository("backups");
   ASSERT_TRUE(repository.ok()) << repository.status();
   EXPECT_TRUE(repository->verified);
