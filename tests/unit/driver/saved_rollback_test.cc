@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <future>
 #include <memory>
 
 #include "controller/driver/live_coordinator.h"
@@ -153,6 +154,18 @@ TEST_F(SavedRollbackTest, APlanOfAPausedRolloutStarts) {
   EXPECT_EQ(started->phase, Phase::kPrefetching) << started->reason;
   EXPECT_EQ(coordinator_->Get("7f3c9a1e")->phase, Phase::kAborted);
   EXPECT_TRUE(coordinator_->Start(plan, "tester", &refusal).ok()) << "it runs already";
+}
+
+TEST_F(SavedRollbackTest, TwoCallersMayStartOnePlanAtOnce) {
+  Keep(PausedStop().rollout());
+  const std::string plan = Plan("7f3c9a1e");
+  const auto start = [&] {
+    Refusal refusal;
+    return Message(coordinator_->Start(plan, "tester", &refusal).status());
+  };
+  auto other = std::async(std::launch::async, start);
+  EXPECT_THAT(start(), IsEmpty());
+  EXPECT_THAT(other.get(), IsEmpty());
 }
 
 TEST_F(SavedRollbackTest, APlanThatACheckRefusesLeavesTheUpgradePaused) {
