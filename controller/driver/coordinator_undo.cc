@@ -8,6 +8,7 @@
 #include "controller/rollout/identity.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/phases/comparing.h"
+#include "controller/rollout/phases/preparing.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/unattended/checks.h"
 #include "controller/rollout/planning/versions/releases.h"
@@ -241,25 +242,22 @@ Status LiveCoordinator::CheckBeforeHandOver(const rollout::Plan& plan, Refusal* 
   if (std::ranges::none_of(open, ends)) return OkStatus();
   DROVER_RETURN_IF_ERROR(loop_.Call<Status>([&] { return CheckStillFits(plan, refusal); },
                                             Unavailable("the controller is stopping")));
-  ObserveOptions options = RollbackOptions(plan.request, plan.members);
-  options.backup = rollout::CopiesOf(plan);
-  if (plan.undo->tier == 3)
-    options.way_back = {plan.repository.name, plan.snapshot, plan.repository};
+  rollout::Rollout checking;
+  checking.plan = std::make_shared<const rollout::Plan>(plan);
+  checking.phase = rollout::Phase::kChecking;
+  ObserveOptions options = rollout::OptionsFor(rollout::ObservationForChecks(plan), checking);
+  options.reconnected = true;
   const rollout::World world =
       observer_.Observe(AppliedFile(plan.spec.name).value_or(plan.spec), options);
   const std::vector<rollout::CheckResult> checks = rollout::RunUndoChecks(plan, world);
   const auto block =
       std::ranges::find(checks, rollout::Verdict::kBlock, &rollout::CheckResult::verdict);
   if (block == checks.end()) return OkStatus();
-  std::set<std::string> lost;
-  for (const rollout::PlannedMember& member : plan.members) {
-    const rollout::HostView* host = world.Host(member.host);
-    if (host == nullptr || !host->connected) lost.insert(member.host);
-  }
+  const std::vector<std::string> lost = rollout::LostHosts(plan, world);
   *refusal = {.reason = lost.empty() ? RefusalReason::kCheck : RefusalReason::kHostsUnreachable,
               .checks = checks,
               .changes = {},
-              .hosts = {lost.begin(), lost.end()}};
+              .hosts = lost};
   return FailedPrecondition(block->id + " " + block->title + ": " + block->evidence);
 }
 

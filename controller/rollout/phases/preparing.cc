@@ -1,5 +1,7 @@
 // CHECKING and PREFETCHING: with SNAPSHOTTING everything before a member is touched (opensearch.md
 // M1 steps 0–4).
+#include "controller/rollout/phases/preparing.h"
+
 #include <algorithm>
 
 #include "controller/rollout/engine.h"
@@ -39,25 +41,10 @@ void Refuse(Engine& e, Refused refused, const World& world, const std::string& r
   e.Enter(Phase::kFailed);
 }
 
-// Those of the containers that the rollout works on; `with_others`: of the other nodes too.
-std::vector<std::string> LostHosts(const Engine& e, const World& world, bool with_others = false) {
-  const Plan& plan = e.plan();
-  std::vector<std::string> lost;
-  for (const auto* list : {&plan.members, &plan.companions, &plan.others}) {
-    if (list == &plan.others && !with_others) continue;
-    for (const PlannedMember& member : *list) {
-      const HostView* host = world.Host(member.host);
-      if (host != nullptr && host->connected) continue;
-      if (std::ranges::count(lost, member.host) == 0) lost.push_back(member.host);
-    }
-  }
-  return lost;
-}
-
 // After a start of the controller its agents need a moment to connect; that is no refusal. The
 // checks also need the hosts of nodes that this rollout does not restart.
 bool AwaitsAgents(Engine& e, const World& world) {
-  const auto lost = LostHosts(e, world, true);
+  const auto lost = LostHosts(e.plan(), world, true);
   if (lost.empty() || !e.r().progress_at || e.now() - *e.r().progress_at > kReconnect) return false;
   e.WaitFor(kOwnSlot, "the agent of " + lost.front() + " to connect to the controller again",
             *e.r().progress_at + kReconnect, {WaitKind::kAgentConnects, lost.front()});
@@ -139,6 +126,28 @@ void BeginAdopted(Engine& e, const World& world) {
 
 }  // namespace
 
+ObserveWorld ObservationForChecks(const Plan& plan) {
+  ObserveWorld look = ObserveWorld::ForPreflight();
+  look.with_repository = false;
+  look.with_operations = plan.undo ? plan.undo->tier == 2 : plan.StopsAll();
+  look.with_way_back = plan.undo && plan.undo->tier == 3;
+  look.with_images = plan.undo.has_value();
+  return look;
+}
+
+std::vector<std::string> LostHosts(const Plan& plan, const World& world, bool with_others) {
+  std::vector<std::string> lost;
+  for (const auto* list : {&plan.members, &plan.companions, &plan.others}) {
+    if (list == &plan.others && !with_others) continue;
+    for (const PlannedMember& member : *list) {
+      const HostView* host = world.Host(member.host);
+      if (host != nullptr && host->connected) continue;
+      if (std::ranges::count(lost, member.host) == 0) lost.push_back(member.host);
+    }
+  }
+  return lost;
+}
+
 void SayWaived(Engine& e, const std::vector<CheckResult>& checks) {
   for (const CheckResult& check : checks) {
     if (check.verdict != Verdict::kWaived) continue;
@@ -198,11 +207,8 @@ void AdvanceChecking(Engine& e) {
   if (!e.r().wait) {
     e.WaitFor(kOwnSlot, "the preflight checks", std::nullopt, {WaitKind::kObservation});
   }
-  ObserveWorld look = ObserveWorld::ForPreflight();
+  ObserveWorld look = ObservationForChecks(e.plan());
   look.with_repository = e.steps().needs_planned_state;
-  look.with_operations = e.plan().undo ? e.plan().undo->tier == 2 : e.plan().StopsAll();
-  look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
-  look.with_images = e.plan().undo.has_value();
   e.Do(kOwnSlot, "check", look);
 }
 
@@ -215,7 +221,7 @@ void OnCheckingObserved(Engine& e, const World& world) {
   Replace(CheckWindows(plan.request, schedule, world, plan.ExpectedInWindow()), &checks);
   Replace(CheckPin(plan.request, schedule, world), &checks);
   e.r().checks = checks;
-  if (const auto lost = LostHosts(e, world); !lost.empty()) {
+  if (const auto lost = LostHosts(plan, world); !lost.empty()) {
     e.r().changes = lost;
     return Refuse(e, Refused::kHosts, world, "the agent of " + lost.front() + " is not connected");
   }
