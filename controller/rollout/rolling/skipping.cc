@@ -4,7 +4,6 @@
 
 #include "controller/rollout/control.h"
 #include "controller/rollout/planning/shard_copies.h"
-#include "controller/rollout/returning/return_to_service.h"
 #include "controller/rollout/rolling/rolling_steps.h"
 
 namespace drover::rollout {

@@ -167,10 +167,10 @@ Lines RenderShortPlan(const v1::Plan& plan, const std::vector<std::string>& neig
   const auto row = [&](const std::string& label, const std::string& value,
                        Tone tone = Tone::kPlain) { AppendPlanRow(out, label, value, tone, view); };
   AppendHops(out, plan, view);
-  const std::vector<std::string> notes(plan.target_notes().begin(), plan.target_notes().end());
-  if (plan.undoes().empty()) row("Target", Joined(notes, "; "));
+  std::vector<std::string> notes(plan.target_notes().begin(), plan.target_notes().end());
+  if (plan.undoes().empty()) row("Target", Joined(std::exchange(notes, {}), "; "));
   if (!IsBlocked(plan)) AppendWhatChanges(out, plan, neighbors, view);
-  for (const std::string& note : notes) row("Note", plan.undoes().empty() ? "" : note);
+  for (const std::string& note : notes) row("Note", note);
   Checks checks;
   for (const v1::CheckResult& check : plan.checks()) {
     const bool repeats_loss =
