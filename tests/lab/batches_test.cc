@@ -85,7 +85,7 @@ TEST_F(LongZonesTest, AMemberThatDoesNotBootStopsTheLineBehindItsBatch) {
       {"upgrade", name(), "--to", kNext, "--leave-failed", "--yes", "--detach", "-o", "json"});
   ASSERT_EQ(begun.exit_code, 0) << begun.out << begun.err;
   const std::string id = begun.Json()["id"];
-  const json up = feed.Await("UP", Step("UP"));
+  const json up = feed.Await("UP", Step("UP"), Millis(360'000));  // after nine trial starts
   ASSERT_FALSE(up.is_null());
   const std::string failed = up["member"], host = up["host"];
   WaitUntil("the new container of " + failed + ", to end it", [&] {
