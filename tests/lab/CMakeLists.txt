@@ -95,6 +95,8 @@ foreach(name secured-tier-1 secured-tier-2 secured-tier-3 secured-tier-3-ten-tim
              unlisted-node-rollback removed-node-rollback waiting-rollback)
   drover_lab_script(lab_scenario_${name} lab-all lab scenario run ${name} --strict --bin ${PROJECT_BINARY_DIR}/bin)
 endforeach()
+# A round takes about five minutes on two cores.
+set_tests_properties(lab_scenario_secured-tier-3-ten-times PROPERTIES TIMEOUT 7200)
 
 drover_lab_script(lab_ansible_role lab ../packages/ansible_role_test.py ${PROJECT_BINARY_DIR})
 # packages_quick builds the packages.
