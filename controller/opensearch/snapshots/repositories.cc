@@ -124,7 +124,7 @@ std::optional<rollout::SnapshotView> AsFailedSnapshot(const Status& status) {
 }
 
 StatusOr<std::string> WhyUnreadable(ClusterApi& api, const std::string& repository) {
-  const Status read = FindSnapshotIn(api, repository, "");
+  Status read = FindSnapshotIn(api, repository, "");
   if (read.ok()) return std::string();
   if (IsRepositoryDisabled(read)) return std::string(kWhyDisabled);
   if (read.code() != StatusCode::kFailedPrecondition) return read;
