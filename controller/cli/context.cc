@@ -86,12 +86,11 @@ StatusOr<Contexts> LoadContexts(const std::string& path) {
   return ParseContexts(*text, path);
 }
 
-// Empty where the file does not say it, or is not there: what reads it next says so.
-std::string AddressIn(const std::string& certificate) {
-  if (certificate.empty()) return "";
-  const StatusOr<std::string> text = ReadFile(certificate);
-  if (!text.ok()) return "";
-  const StatusOr<rpc::IdentityFile> file = rpc::ParseIdentityFile(*text);
+// Empty if the file contains no address.
+StatusOr<std::string> AddressIn(const std::string& certificate) {
+  if (certificate.empty()) return std::string();
+  DROVER_ASSIGN_OR_RETURN(const std::string text, ReadFile(certificate));
+  const StatusOr<rpc::IdentityFile> file = rpc::ParseIdentityFile(text);
   return file.ok() ? file->address : "";
 }
 
@@ -108,8 +107,9 @@ StatusOr<Target> Base(const GlobalOptions& options, const Variables& variable) {
   }
   target.address = variable("DROVER_ADDRESS");
   if (!target.address.empty()) return target;
-  target.address =
-      AddressIn(options.certificate.empty() ? variable("DROVER_CERTIFICATE") : options.certificate);
+  const std::string certificate =
+      options.certificate.empty() ? variable("DROVER_CERTIFICATE") : options.certificate;
+  DROVER_ASSIGN_OR_RETURN(target.address, AddressIn(certificate));
   if (!target.address.empty()) return target;
   DROVER_ASSIGN_OR_RETURN(const Contexts contexts, LoadContexts(path));
   if (!contexts.current.empty()) return ByName(contexts, contexts.current, path);
@@ -146,9 +146,10 @@ StatusOr<Target> ChooseTarget(const GlobalOptions& options, const Variables& var
   set(target.ca, options.ca, "DROVER_CA");
   set(target.certificate, options.certificate, "DROVER_CERTIFICATE");
   set(target.key, options.key, "DROVER_KEY");
-  if (target.address.empty()) target.address = AddressIn(target.certificate);
   if (target.address.empty()) {
-    DROVER_RETURN_IF_ERROR(ReadFile(target.certificate).status());
+    DROVER_ASSIGN_OR_RETURN(target.address, AddressIn(target.certificate));
+  }
+  if (target.address.empty()) {
     return InvalidArgument(target.certificate +
                            " does not contain the controller's address: add a line `Address: "
                            "HOST:PORT`, or use --address");

@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <utility>
 
 #include "common/base/files.h"
 #include "common/base/time.h"
@@ -110,6 +111,14 @@ TEST_F(ContextTest, OneFileIsEnough) {
   ASSERT_TRUE(WriteFileAtomically(file, rpc::FormatIdentityFile({"", identity}, "alice")).ok());
   EXPECT_NE(Message(Choose().status()).find("Address: HOST:PORT"), std::string::npos);
   std::filesystem::remove(file);
+  EXPECT_EQ(Choose().status().code(), StatusCode::kNotFound);
+}
+
+TEST_F(ContextTest, AnUnreadableCertificateDoesNotLeadToAnotherController) {
+  WriteContexts(kTwo);
+  options_.certificate = folder_ + "/mistyped.pem";
+  EXPECT_NE(Message(Choose().status()).find(options_.certificate), std::string::npos);
+  variables_["DROVER_CERTIFICATE"] = std::exchange(options_.certificate, "");
   EXPECT_EQ(Choose().status().code(), StatusCode::kNotFound);
 }
 
