@@ -87,7 +87,6 @@ Lines Controller(const StatusData& data, const View& view) {
   if (!controller.agent_address().empty())
     text += " · agents connect to " + controller.agent_address();
   if (!controller.fleet().empty()) text += " · fleet " + controller.fleet();
-  text += " · epoch " + std::to_string(controller.epoch());
   Lines lines;
   for (const std::string& part : Wrap(Sanitize(text), view.width)) {
     if (lines.empty() && part.starts_with(word)) {
