@@ -4,6 +4,7 @@
 #include "controller/rollout/engine.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/planning/services.h"
+#include "controller/rollout/rollback/undo_plan.h"
 
 namespace drover::rollout {
 namespace {
@@ -47,7 +48,14 @@ bool HasMovedTag(const PlannedMember& planned) {
 
 bool HasTargetImage(const PlannedMember& planned, const ContainerView& container) {
   return container.image == planned.to_image && !HasOldImage(planned, container) &&
-         (planned.from_image != planned.to_image || HasMovedTag(planned));
+         GetsOtherImage(planned);
+}
+
+// The plan continues an upgrade that had given the node this image.
+bool HasImageOfEarlierUpgrade(const Plan& plan, const PlannedMember& planned,
+                              const ContainerView& container) {
+  return plan.ChangesVersion() && !plan.undo && container.image == planned.from_image &&
+         OriginalImage(planned, plan) != planned.from_image;
 }
 
 // The owner has started an image that the upgrade does not know. Unless the old version serves in
@@ -110,6 +118,10 @@ const ServiceView* InspectedService(const PlannedMember& node, const World& worl
 
 }  // namespace
 
+bool GetsOtherImage(const PlannedMember& planned) {
+  return planned.from_image != planned.to_image || HasMovedTag(planned);
+}
+
 bool HasOldImage(const PlannedMember& planned, const ContainerView& container) {
   if (planned.from_image != planned.to_image) return container.image == planned.from_image;
   return HasMovedTag(planned) && container.image_id == planned.image_id;
@@ -128,7 +140,9 @@ void NoteNewImage(Engine& e, int i, const std::optional<ContainerView>& containe
       container->image_id != planned.to_image_id && container->started_at < e.plan().created_at)
     return;
   const bool is_target = HasTargetImage(planned, *container);
-  if (!is_target && !HasUnplannedImage(e.plan(), planned, *container, cluster)) return;
+  if (!is_target && !HasImageOfEarlierUpgrade(e.plan(), planned, *container) &&
+      !HasUnplannedImage(e.plan(), planned, *container, cluster))
+    return;
   e.member(i).node.NewImageSeen();
   e.Say("member.new_volume",
         planned.name + ": a container of " + (is_target ? "the new image" : container->image) +

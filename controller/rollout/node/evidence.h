@@ -16,6 +16,9 @@ bool ApplyEvidence(Engine& e, const World& world);
 // The same on a copy, for planning.
 Rollout WithEvidence(const Rollout& rollout, const World& world);
 
+// Whether the plan replaces the image that it found on the node.
+bool GetsOtherImage(const PlannedMember& planned);
+
 // Whether the rollout has ordered a stop of the node at some time.
 inline bool WasStoppedOnce(const MemberState& member) {
   return member.cells[static_cast<size_t>(Cell::kStop)].started_at.has_value();

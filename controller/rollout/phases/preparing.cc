@@ -99,10 +99,10 @@ void TakeOver(Engine& e, const ClusterObservation& cluster) {
 
 // Nodes that somebody else has upgraded count for a rollback from the start.
 void NoteUpgradedNodes(Engine& e, const ClusterObservation& cluster) {
-  if (e.plan().request.kind != Kind::kUpgrade) return;
+  if (e.plan().request.kind != Kind::kUpgrade || !e.plan().ChangesVersion()) return;
   for (int i = 0; i < e.members(); ++i) {
-    const NodeView* node = NodeOf(e, i, cluster.nodes);
-    if (node != nullptr && IsDone(e, i, *node)) MarkUpgraded(e, i);
+    const NodeView* node = cluster.NodeWithId(e.planned(i).node_id);
+    if (node != nullptr && node->version == e.plan().TargetOf(e.planned(i))) MarkUpgraded(e, i);
   }
 }
 

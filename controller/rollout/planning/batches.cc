@@ -269,7 +269,10 @@ int AssignAdoptedBatches(const ClusterObservation& cluster, const Rules& rules,
   first += away.empty() ? 0 : 1;
   for (PlannedMember& member : done) {
     member.batch = first++;
-    AddNote("runs " + done_version + " already", &member);
+    AddNote(member.from_image == member.to_image
+                ? "runs " + done_version + " already"
+                : "runs another image of " + done_version + ", which is replaced",
+            &member);
   }
   int last = first - 1;
   for (PlannedMember& member : rest) {

@@ -336,8 +336,9 @@ std::string OriginalImage(const PlannedMember& member, const Plan& plan) {
     if (plan.adopted && plan.adopted->images.contains(key)) return plan.adopted->images.at(key);
   }
   if (!plan.adopted && !plan.mixed_versions) return member.from_image;
-  const bool upgraded =
-      member.from_image == member.to_image || ParseImage(member.from_image).tag == plan.Target();
+  const std::string tag = ParseImage(member.from_image).tag;
+  const bool upgraded = member.from_image == member.to_image || tag == plan.Target() ||
+                        tag.starts_with(plan.Target() + "-");
   return upgraded ? WithTag(member.from_image, plan.from_version) : member.from_image;
 }
 

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/rollout/rollback/undo_plan.h"
 #include "tests/unit/rollout/harness.h"
 #include "tests/unit/rollout/undo_runs.h"
 
@@ -247,6 +248,78 @@ TEST(AdoptTest, ARollbackStartsTheNodeThatWasDownWithTheClusterManagers) {
   back.Ask(Request::kStart);
   back.Run([&back] { return back.Count("UpService os-3") > 0; });
   EXPECT_EQ(back.Count("UpService os-3"), 1);
+}
+
+// os-2 and os-3 have run a faulty build of the new version. os-3 is down.
+class FaultyBuildTest : public ::testing::Test {
+ protected:
+  FaultyBuildTest() : h_(Resumed(*PlanOf(Observed(), WithFixedImage()))) {
+    for (const char* name : {"os-2", "os-3"}) {
+      Harness::Member& node = h_.members.at(name);
+      node.file_image = node.container->image = Faulty();
+      node.container->started_at = kStart;
+      node.running_version = node.opened = kNew;
+    }
+    h_.Ask(Request::kStart);
+  }
+
+  static std::string Faulty() { return Image(std::string(kNew) + "-faulty"); }
+
+  static PlanRequest WithFixedImage() {
+    PlanRequest request = AdoptRequest();
+    request.image = Image(kNew);
+    return request;
+  }
+
+  static World Observed() {
+    World world = Interrupted();
+    world.adoptable->origin->images = {{Faulty(), Image(kOld)}};
+    SetMember(&world, 2, ParseImage(Faulty()).tag, "running");
+    SetMember(&world, 3, ParseImage(Faulty()).tag, "exited");
+    return world;
+  }
+
+  void ExpectReplaced() {
+    h_.Run();
+    EXPECT_EQ(h_.rollout().phase, Phase::kSucceeded) << h_.rollout().reason;
+    for (const auto& [name, node] : h_.members) {
+      EXPECT_EQ(node.container->image, Image(kNew)) << name;
+      EXPECT_EQ(h_.Count("UpService " + name), 1) << name;
+    }
+    EXPECT_EQ(h_.most_down, 1U);
+  }
+
+  Harness h_;
+};
+
+TEST_F(FaultyBuildTest, IsReplacedBeforeTheOldVersion) {
+  const auto& nodes = h_.rollout().plan->members;
+  EXPECT_THAT(nodes[1].note, HasSubstr("another image of 2.19.1"));
+  EXPECT_EQ(nodes[2].name, "os-1");
+  ExpectReplaced();
+}
+
+TEST_F(FaultyBuildTest, IsReplacedOnANodeThatRejoinsAfterTheChecks) {
+  h_.Run([this] { return h_.rollout().phase == Phase::kRolling; });
+  h_.members.at("os-3").running = true;
+  h_.members.at("os-3").container->state = "running";
+  ExpectReplaced();
+}
+
+// Otherwise a backup of the upgraded data would pass for one of the old version.
+TEST_F(FaultyBuildTest, HasOpenedTheDataOfBothNodes) {
+  h_.Run([this] { return h_.Count("SetImage os-3") > 0; });
+  EXPECT_TRUE(h_.rollout().members[0].NewImageRan());
+  EXPECT_TRUE(h_.rollout().members[1].NewImageRan());
+  EXPECT_FALSE(h_.rollout().members[2].NewImageRan());
+}
+
+TEST(AdoptPlanTest, ARollbackDoesNotTakeASecondFaultyBuildForTheOldImage) {
+  World world = Interrupted();
+  SetMember(&world, 2, std::string(kNew) + "-second", "running");
+  const auto plan = PlanOf(world);
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  EXPECT_EQ(OriginalImage(plan->members[1], *plan), Image(kOld));
 }
 
 TEST(AdoptTest, ANewerSnapshotMakesThePlanStale) {
