@@ -64,7 +64,7 @@ foreach(name misspelt_setting crash_while_opening_shards crash_after_the_upgrade
 endforeach()
 drover_lab_script(lab_return lab return_test.py ${PROJECT_BINARY_DIR}/bin FirstNodeTest)
 foreach(name each_node_in_turn a_newer_index_keeps_the_last_node_out a_node_that_joined_unseen_keeps_its_data
-             a_restart_with_a_bad_setting an_edited_file_is_named)
+             a_restart_with_a_bad_setting an_edited_file_is_named a_fixed_build_replaces_one_that_has_joined)
   drover_lab_script(lab_return_${name} lab-all return_test.py ${PROJECT_BINARY_DIR}/bin LongTest.test_${name})
 endforeach()
 drover_lab_script(lab_demo lab-all ../examples/demo_test.py ${PROJECT_BINARY_DIR}/bin)

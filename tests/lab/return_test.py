@@ -3,7 +3,7 @@
 
 import json
 
-from drover_lab import drover, faults, load, settings, three_nodes
+from drover_lab import clusters, drover, faults, images, load, settings, three_nodes
 from drover_lab.shell import wait_until, write_file
 from drover_lab.three_nodes import HOSTS, NAME, place
 from health_test import LAST_SETTING, UPGRADE, HealthCase, main
@@ -69,6 +69,24 @@ class LongTest(ReturnCase):
             self.set_fault([node], "")
         self.assert_completes(NEW)
         self.assertNotRegex(self.drover("leftovers", NAME), r"-return-\d+ ")
+
+    def test_a_fixed_build_replaces_one_that_has_joined(self):
+        self.start(rules=RULES)
+        self.set_fault(self.spec.members, "crash-on-request")
+        upgrade = self.begin(*UPGRADE, "--image", faults.image("per-node", NEW), "--min-healthy-time", "10m")
+        node = three_nodes.await_first_upgraded(self.spec, NEW, upgrade)
+        faults.crash(*place(node), hold=True)
+        self.finish(upgrade, PAUSED)
+        faults.release(*place(node))
+        self.assertIn("--image IMAGE", self.drover("rollout", "abort", NAME, "--watch", status=None))
+        clusters.wait_complete(self.spec, 180, wanted="yellow")
+        load.start(NAME, 10, None)
+        fixed = images.reference(NEW)
+        self.drover("cluster", "adopt", NAME, "--image", fixed, "--yes")
+        counts = load.stop(NAME)
+        self.assertEqual((counts["failed_after_retries"], counts["lost"]), (0, 0), counts)
+        self.assertEqual([faults.inspect(*place(one))["Config"]["Image"] for one in self.spec.members], [fixed] * 3)
+        self.assert_all_serve(NEW)
 
     def test_a_newer_index_keeps_the_last_node_out(self):
         self.start(rules=RULES)

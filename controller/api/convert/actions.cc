@@ -343,9 +343,12 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   offer->Revert();
   if (LeftOldNodes(rollout) && !offer->IsSuperseded()) {
     const bool adopts = !plan.snapshot.empty() && !plan.mixed_versions;
-    offer->Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
-               (adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target) + image,
-               image.empty() ? "" : "uses the same image; if that is at fault, name a fixed one");
+    const bool needs_fix = !image.empty() && HasFailedOnNode(rollout);
+    offer->Add(
+        pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
+        (adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target) +
+            (needs_fix ? " --image IMAGE" : image),
+        needs_fix ? "needs a fixed image, because a node has failed on " + plan.request.image : "");
   }
   if (plan.undo && !plan.undo->rollout.empty()) {
     offer->RollBackEarlier("Creates a new rollback plan.", plan.undo->rollout);

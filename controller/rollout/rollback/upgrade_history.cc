@@ -34,6 +34,13 @@ bool InstallsRelease(const Plan& plan) {
           ReleaseOf(plan) != ReleaseIn(plan.members.front().from_image, plan.from_version));
 }
 
+bool RestoresOlderVersion(const Rollout& restore, const Rollout& upgrade) {
+  return restore.phase == Phase::kSucceeded && HasUpgradedNodes(upgrade) &&
+         ParseVersion(restore.plan->Target()) < ParseVersion(upgrade.plan->Target());
+}
+
+}  // namespace
+
 bool HasFailedOnNode(const Rollout& rollout) {
   const auto has_failed = [](const MemberState& node) {
     return node.NewImageRan() && node.failure && node.failure->cause != health::Cause::kNone;
@@ -41,13 +48,6 @@ bool HasFailedOnNode(const Rollout& rollout) {
   return rollout.phase != Phase::kSucceeded &&
          (HasReturned(rollout) || std::ranges::any_of(rollout.members, has_failed));
 }
-
-bool RestoresOlderVersion(const Rollout& restore, const Rollout& upgrade) {
-  return restore.phase == Phase::kSucceeded && HasUpgradedNodes(upgrade) &&
-         ParseVersion(restore.plan->Target()) < ParseVersion(upgrade.plan->Target());
-}
-
-}  // namespace
 
 std::optional<int> ExpectedTier(const Rollout& rollout) {
   if (!CheckUndoable(rollout).ok() || !NewImageRan(rollout)) return kNoTier;

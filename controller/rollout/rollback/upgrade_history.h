@@ -15,6 +15,9 @@
 
 namespace drover::rollout {
 
+// Whether a node has failed on the new image, and no retry has succeeded.
+bool HasFailedOnNode(const Rollout& rollout);
+
 // The tier that a rollback would use, or kNoTier, by the rollout's last observation. No value if
 // that depends on shards that were not observed.
 std::optional<int> ExpectedTier(const Rollout& rollout);
