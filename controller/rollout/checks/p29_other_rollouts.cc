@@ -12,8 +12,13 @@ Finding RunP29(const CheckInput& in) {
     return Block("host " + host + " is in maintenance (rollout " + other + ")",
                  "wait until that is over; drover host show " + host + " says who drained it");
   }
-  return Block("rollout " + other + " of " + in.spec.name + " is still active",
-               "follow it, or see your choices if it is paused (drover rollout watch " + other +
+  const std::string rollout = "rollout " + other + " of " + in.spec.name;
+  if (!in.world.other_works) {
+    return Block(rollout + " is paused",
+                 "see why, and how to resume, abort or roll back: drover rollout watch " + other);
+  }
+  return Block(rollout + " is still active",
+               "follow it (drover rollout watch " + other +
                    "), or abort it (drover rollout abort " + other +
                    "); if an abort cannot finish: drover rollout close " + other);
 }

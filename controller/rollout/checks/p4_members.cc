@@ -17,20 +17,25 @@ Finding JudgeMixedVersions(const CheckInput& in, std::vector<std::string> versio
   const bool adoptable = versions.size() == 2 && snapshot && snapshot->origin &&
                          snapshot->origin->from_version == versions.front() &&
                          snapshot->origin->to_version == newest;
-  const std::string adopt = "drover cluster adopt " + in.spec.name +
-                            " finishes the earlier upgrade and keeps its snapshot for a rollback";
+  std::string remedy;
+  if (!in.world.other_rollout.empty()) {
+    remedy = "finish the open rollout first: drover rollout watch " + in.world.other_rollout;
+  } else if (adoptable) {
+    remedy = "drover cluster adopt " + in.spec.name +
+             " finishes the earlier upgrade and keeps its snapshot for a rollback";
+  }
   const bool finishes = !in.request.adopt && in.request.to_version == newest &&
                         in.request.strategy == Strategy::kRolling;
   if (finishes) {
     return Warn(evidence + "; the others are upgraded to " + newest,
-                adoptable
-                    ? adopt
+                !remedy.empty()
+                    ? remedy
                     : "keep a backup from before the first node was upgraded: " + versions.front() +
                           " may be unable to read a snapshot that is taken now");
   }
-  return Block(evidence, adoptable ? adopt
-                                   : "finish with a rolling upgrade first: drover upgrade " +
-                                         in.spec.name + " --to " + newest);
+  return Block(evidence, !remedy.empty() ? remedy
+                                         : "finish with a rolling upgrade first: drover upgrade " +
+                                               in.spec.name + " --to " + newest);
 }
 
 Finding RunP4(const CheckInput& in) {

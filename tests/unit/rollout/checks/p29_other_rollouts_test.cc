@@ -12,6 +12,8 @@ using testing::RunOne;
 TEST(P29Test, ASecondRolloutOfTheCluster) {
   World world = HealthyWorld();
   world.other_rollout = "1b2c3d4e";
+  ExpectBlocks(RunOne("P29", world), "rollout 1b2c3d4e of search-prod is paused");
+  world.other_works = true;
   const CheckResult result = RunOne("P29", world);
   ExpectBlocks(result, "rollout 1b2c3d4e of search-prod is still active");
   EXPECT_NE(result.remedy.find("drover rollout watch 1b2c3d4e"), std::string::npos);

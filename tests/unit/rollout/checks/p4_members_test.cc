@@ -36,6 +36,14 @@ TEST(P4Test, MixedVersions) {
   ExpectBlocks(RunOne("P4", world), "2.18.0");
 }
 
+TEST(P4Test, MixedVersionsOfAPausedRolloutAreLeftToIt) {
+  World world = HealthyWorld();
+  Node(world, "os-2").version = testing::kNew;
+  world.other_rollout = "1b2c3d4e";
+  EXPECT_EQ(RunOne("P4", world).remedy,
+            "finish the open rollout first: drover rollout watch 1b2c3d4e");
+}
+
 TEST(P4Test, MatchesByClusterFileThenHostNameThenAddress) {
   World world = HealthyWorld();
   ClusterSpec spec = HealthySpec();
