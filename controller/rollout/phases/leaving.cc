@@ -1,6 +1,8 @@
 // What a rollout leaves behind, said from what is seen at its end and not from memory.
 #include <map>
 
+#include "common/base/quoting.h"
+#include "common/base/words.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/node/evidence.h"
@@ -81,6 +83,26 @@ std::string SnapshotLine(const std::string& name, const World& world) {
   return start + " is not a usable backup: its state is " + DescribeState(*world.way_back);
 }
 
+// A restart that ends early leaves the nodes with two configurations, which no version shows.
+void AddNodesNotRestarted(const Engine& e, std::vector<std::string>* lines) {
+  const PlanRequest& request = e.plan().request;
+  if (request.kind != Kind::kRestart || request.KeepsContainers() || request.repair ||
+      e.r().after_restore == Phase::kPaused)
+    return;
+  std::vector<std::string> names;
+  for (int i = 0; i < e.members(); ++i) {
+    if (!e.member(i).node.renewed()) names.push_back(e.planned(i).name);
+  }
+  if (names.empty() || std::ssize(names) == e.members()) return;
+  std::string line = "the restart has not finished on " + NearestInWords(names, "");
+  if (!request.from_files) {
+    line += "; to finish it: drover restart " + e.plan().spec.name + " " +
+            ShellOption("--members", Joined(names, ",")) +
+            (request.image.empty() ? "" : " " + ShellOption("--image", request.image));
+  }
+  lines->push_back(line);
+}
+
 void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
   if (LacksSnapshotData(e.r())) {
     lines.insert(lines.begin(),
@@ -88,6 +110,7 @@ void Conclude(Engine& e, const World& world, std::vector<std::string> lines) {
                  "before the rollback is retained");
   }
   AddRestartResults(e, &lines);
+  AddNodesNotRestarted(e, &lines);
   for (int i = 0; i < e.members() && e.r().after_restore != Phase::kPaused; ++i) {
     if (!e.member(i).node.stopped() || !e.Lost(e.planned(i).host)) continue;
     lines.push_back(ContainerLeft(e.planned(i), e.member(i)));

@@ -77,6 +77,17 @@ TEST(Restart, AnAbortGivesNoAdviceOnANodeThatHasJustStarted) {
   EXPECT_EQ(h.rollout().wait.value().reason, "os-2 in the cluster again");
 }
 
+TEST(Restart, AnAbortNamesTheNodesThatAreLeft) {
+  Harness h(RestartPlan());
+  h.Ask(Request::kStart);
+  h.Run([&] { return h.state("os-2").step == MemberStep::kDone; });
+  h.Ask(Request::kAbort);
+  h.Run();
+  EXPECT_THAT(h.rollout().outcome,
+              Contains("the restart has not finished on os-3 and os-1; to finish it: drover "
+                       "restart search-prod --members 'os-3,os-1'"));
+}
+
 // Compose keeps a container whose configuration is the same: it has to be told.
 TEST(Restart, TheContainerIsMadeAgainAlsoWhereNothingChanged) {
   Harness h(RestartPlan());
