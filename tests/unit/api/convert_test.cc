@@ -98,6 +98,15 @@ TEST(ConvertRolloutTest, WhatTheWatchScreenShows) {
   EXPECT_EQ(out.members(2).note(), "next: last, it is the elected manager");
 }
 
+TEST(ConvertRolloutTest, NoStepRunsAfterTheEnd) {
+  rollout::Rollout rollout = TestRollout();
+  rollout.members[0].cells[static_cast<size_t>(Cell::kStop)].started_at = kNow;
+  rollout.phase = rollout::Phase::kAborted;
+  pb::Rollout out;
+  ToProto(rollout, kNow, &out);
+  EXPECT_EQ(out.members(0).cells(1).state(), pb::CELL_STATE_PENDING);
+}
+
 TEST(ConvertRolloutTest, ARolloutWithoutMemberStatesIsShownPending) {
   rollout::Rollout rollout = TestRollout();
   rollout.members.clear();
