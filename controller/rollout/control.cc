@@ -158,6 +158,10 @@ Status CanRelease(const Rollout& rollout, const Asked& asked) {
     return FailedPrecondition("campaign " + asked.campaign + " has not paused rollout " + id);
   }
   if (rollout.phase != Phase::kPaused && !WaitsForWhoIsDown(rollout)) {
+    if (!rollout.holds.empty()) {
+      return FailedPrecondition("rollout " + id + " is about to pause; repeat this command when " +
+                                "it has. To wait for that: drover rollout watch " + id);
+    }
     return FailedPrecondition("rollout " + id + " is " + Name(rollout.phase) +
                               ", not paused; see drover rollout watch " + id);
   }

@@ -260,7 +260,7 @@ std::string StandsBetween(const Rollout& rollout) {
           ? "the nodes run on empty volumes, and the snapshot has not been restored yet. "
           : "the cluster is down between two versions, whose nodes would not form one cluster. ";
   if (rollout.phase != Phase::kPaused && rollout.phase != Phase::kRestoring) {
-    return text + "To stop the rollout and choose how to go on: drover rollout pause " + id;
+    return text + "To pause it, if it has a safe step before its end: drover rollout pause " + id;
   }
   text += "To continue: drover rollout resume " + id;
   if (!rollout.plan->undo) text += "; or roll back: drover rollout rollback " + id;

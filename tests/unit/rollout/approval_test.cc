@@ -284,6 +284,14 @@ TEST(Holds, AHoldThatIsReleasedOnTheWayToThePauseStopsNothing) {
   EXPECT_EQ(h.rollout().phase, Phase::kSucceeded);
 }
 
+TEST(Holds, AResumeBeforeThePauseIsToldThatItComes) {
+  Harness h;
+  h.Ask(Request::kStart);
+  h.Run([&h] { return HasStopped(h.rollout()); });
+  h.Ask(Request::kPause);
+  EXPECT_THAT(Message(CanAsk(h.rollout(), Request::kResume)), HasSubstr("is about to pause"));
+}
+
 TEST(Holds, AFailedNodeCanBeRetriedInAPausedCampaign) {
   Harness h;
   const Boot works = std::exchange(h.members["os-2"].boot, Boot::kCrashes);
