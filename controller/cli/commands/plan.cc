@@ -89,8 +89,9 @@ std::optional<Exit> Refusal(Session& session, const PlanArgs& args, const v1::Pl
   const std::string versions =
       Versions(plan.from_version(), is_way ? plan.final_version() : plan.to_version());
   const std::string hops = is_way ? ", in " + std::to_string(plan.hops_size()) + " hops," : "";
-  const std::string what = KindWord(plan.kind()) + " " + plan.cluster() +
-                           (versions.empty() ? "" : " " + versions) + hops;
+  const std::string verb = plan.reverts().empty() ? KindWord(plan.kind()) : "revert";
+  const std::string what =
+      verb + " " + plan.cluster() + (versions.empty() ? "" : " " + versions) + hops;
   if (!session.Confirm("\n" + (session.is_short() && !is_way ? "Start" : what) + " now?",
                        args.yes)) {
     session.Say("not started: nothing was changed; to start it later: " +
