@@ -72,6 +72,7 @@ class LongTest(ReturnCase):
 
     def test_a_fixed_build_replaces_one_that_has_joined(self):
         self.start(rules=RULES)
+        load.start(NAME, 10, None)
         self.set_fault(self.spec.members, "crash-on-request")
         upgrade = self.begin(*UPGRADE, "--image", faults.image("per-node", NEW), "--min-healthy-time", "10m")
         node = three_nodes.await_first_upgraded(self.spec, NEW, upgrade)
@@ -80,7 +81,6 @@ class LongTest(ReturnCase):
         faults.release(*place(node))
         self.assertIn("--image IMAGE", self.drover("rollout", "abort", NAME, "--watch", status=None))
         clusters.wait_complete(self.spec, 180, wanted="yellow")
-        load.start(NAME, 10, None)
         fixed = images.reference(NEW)
         self.drover("cluster", "adopt", NAME, "--image", fixed, "--yes")
         counts = load.stop(NAME)
