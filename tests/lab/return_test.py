@@ -82,7 +82,7 @@ class LongTest(ReturnCase):
         self.assertIn("--image IMAGE", self.drover("rollout", "abort", NAME, "--watch", status=None))
         clusters.wait_complete(self.spec, 180, wanted="yellow")
         fixed = images.reference(NEW)
-        self.drover("cluster", "adopt", NAME, "--image", fixed, "--yes")
+        self.assertIn(f"Trial start of {node.name}", self.drover("cluster", "adopt", NAME, "--image", fixed, "--yes"))
         counts = load.stop(NAME)
         self.assertEqual((counts["failed_after_retries"], counts["lost"]), (0, 0), counts)
         self.assertEqual([faults.inspect(*place(one))["Config"]["Image"] for one in self.spec.members], [fixed] * 3)

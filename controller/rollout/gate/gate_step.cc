@@ -113,12 +113,9 @@ std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster
 // By what the cluster shows, not by memory. A node with the right version and another node id is
 // none of ours: it goes the whole way, unless its volume was to start empty. Whether a container
 // was made again is not to be seen in the cluster: of a restart and a rollback it is remembered.
-// So it is in a partial upgrade, where a node may run the target version from another image.
 bool IsDone(const Engine& e, int i, const NodeView& node) {
-  if (e.member(i).watch.needs_restart) return false;
-  const bool is_partial = e.plan().adopted || e.plan().mixed_versions;
-  const bool shows =
-      e.plan().ChangesVersion() && !e.plan().undo && !(is_partial && GetsOtherImage(e.planned(i)));
+  if (e.member(i).watch.needs_restart || AwaitsPlannedImage(e, i)) return false;
+  const bool shows = e.plan().ChangesVersion() && !e.plan().undo;
   if (!shows && !e.member(i).node.StartedSinceStop()) return false;
   if (node.version != e.plan().TargetOf(e.planned(i))) return false;
   const bool begins_anew = e.planned(i).volume == VolumeChange::kSetAside;

@@ -46,6 +46,10 @@ bool HasMovedTag(const PlannedMember& planned) {
   return !planned.to_image_id.empty() && planned.to_image_id != planned.image_id;
 }
 
+bool GetsOtherImage(const PlannedMember& planned) {
+  return planned.from_image != planned.to_image || HasMovedTag(planned);
+}
+
 bool HasTargetImage(const PlannedMember& planned, const ContainerView& container) {
   return container.image == planned.to_image && !HasOldImage(planned, container) &&
          GetsOtherImage(planned);
@@ -118,8 +122,11 @@ const ServiceView* InspectedService(const PlannedMember& node, const World& worl
 
 }  // namespace
 
-bool GetsOtherImage(const PlannedMember& planned) {
-  return planned.from_image != planned.to_image || HasMovedTag(planned);
+bool AwaitsPlannedImage(const Engine& e, int i) {
+  const Plan& plan = e.plan();
+  return (plan.adopted || plan.mixed_versions) && plan.ChangesVersion() && !plan.undo &&
+         !plan.request.repair && GetsOtherImage(e.planned(i)) &&
+         !e.member(i).node.StartedSinceStop();
 }
 
 bool HasOldImage(const PlannedMember& planned, const ContainerView& container) {

@@ -16,8 +16,9 @@ bool ApplyEvidence(Engine& e, const World& world);
 // The same on a copy, for planning.
 Rollout WithEvidence(const Rollout& rollout, const World& world);
 
-// Whether the plan replaces the image that it found on the node.
-bool GetsOtherImage(const PlannedMember& planned);
+// Whether a rollout that finishes a partial upgrade has yet to give the node its image. The node's
+// version does not show that, because it may run another image of the target version.
+bool AwaitsPlannedImage(const Engine& e, int i);
 
 // Whether the rollout has ordered a stop of the node at some time.
 inline bool WasStoppedOnce(const MemberState& member) {

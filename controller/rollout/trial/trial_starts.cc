@@ -5,6 +5,7 @@
 
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/node/evidence.h"
 #include "controller/rollout/node/kept.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/windows.h"
@@ -25,7 +26,8 @@ Millis TrialOrderLimit(const Engine& e, int i) {
 bool NeedsTrial(const Engine& e, int i) {
   const MemberState& m = e.member(i);
   return e.planned(i).checks_start && !m.start_check && m.step == MemberStep::kPending &&
-         !m.skipped && !m.node.stopped() && !m.NewImageRan() && !e.plan().Reverts();
+         !m.skipped && !m.node.stopped() && (!m.NewImageRan() || AwaitsPlannedImage(e, i)) &&
+         !e.plan().Reverts();
 }
 
 // Waits while node `i` has no result.
