@@ -344,11 +344,14 @@ void AddFailed(const Rollout& rollout, Offer* offer) {
   if (LeftOldNodes(rollout) && !offer->IsSuperseded()) {
     const bool adopts = !plan.snapshot.empty() && !plan.mixed_versions;
     const bool needs_fix = !image.empty() && HasFailedOnNode(rollout);
-    offer->Add(
-        pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
-        (adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target) +
-            (needs_fix ? " --image IMAGE" : image),
-        needs_fix ? "needs a fixed image, because a node has failed on " + plan.request.image : "");
+    const std::string cost =
+        needs_fix       ? "needs a fixed image, because a node has failed on " + plan.request.image
+        : image.empty() ? ""
+                        : "uses the same image; if that is at fault, name a fixed one";
+    offer->Add(pb::ACTION_PURPOSE_UPGRADE_REMAINING, "Upgrades the remaining nodes.",
+               (adopts ? "drover cluster adopt " + cluster : "drover upgrade " + target) +
+                   (needs_fix ? " --image IMAGE" : image),
+               cost);
   }
   if (plan.undo && !plan.undo->rollout.empty()) {
     offer->RollBackEarlier("Creates a new rollback plan.", plan.undo->rollout);

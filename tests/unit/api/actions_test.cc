@@ -66,7 +66,7 @@ TEST(ActionsTest, AFailedMemberIsTriedAgainOrLeft) {
   EXPECT_EQ(actions[3].call(), "") << "its cost is to be read first";
 }
 
-TEST(ActionsTest, TheRemainingNodesGetTheImageThatWasNamed) {
+TEST(ActionsTest, TheRemainingNodesGetTheNamedImageUnlessItHasFailed) {
   Rollout rollout = Failed();
   rollout.phase = Phase::kAborted;
   auto plan = std::make_shared<rollout::Plan>(*rollout.plan);
@@ -75,6 +75,9 @@ TEST(ActionsTest, TheRemainingNodesGetTheImageThatWasNamed) {
   EXPECT_THAT(Commands(rollout),
               ::testing::Contains(::testing::HasSubstr(
                   " --image vendor/search:2.19.1-b   # upgrades the remaining")));
+  rollout.members[1].node.StartOrdered(true);
+  rollout.members[1].failure->cause = health::Cause::kCrashed;
+  EXPECT_THAT(Commands(rollout), ::testing::Contains(HasSubstr(" --image IMAGE   # upgrades")));
 }
 
 TEST(ActionsTest, APointOfNoReturnIsApprovedWithWhatItMeans) {
