@@ -95,7 +95,10 @@ void AddNodesNotRestarted(const Engine& e, std::vector<std::string>* lines) {
   }
   if (names.empty() || std::ssize(names) == e.members()) return;
   std::string line = "the restart has not finished on " + NearestInWords(names, "");
-  if (!request.from_files) {
+  // After a failure, the same image or configuration may break the other nodes too.
+  const bool has_failed = std::ranges::any_of(
+      e.r().members, [](const MemberState& m) { return m.failure.has_value(); });
+  if (!request.from_files && !has_failed) {
     line += "; to finish it: drover restart " + e.plan().spec.name + " " +
             ShellOption("--members", Joined(names, ",")) +
             (request.image.empty() ? "" : " " + ShellOption("--image", request.image));

@@ -77,6 +77,18 @@ TEST(Restart, AnAbortGivesNoAdviceOnANodeThatHasJustStarted) {
   EXPECT_EQ(h.rollout().wait.value().reason, "os-2 in the cluster again");
 }
 
+TEST(Restart, AnAbortAfterAFailureDoesNotAdviseToFinish) {
+  Harness h(RestartPlan());
+  h.members["os-3"].boot = Boot::kCrashes;
+  h.Ask(Request::kStart);
+  h.Run();
+  h.members["os-3"].boot = Boot::kJoins;
+  h.Ask(Request::kAbort);
+  h.Run();
+  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("the restart has not finished on")));
+  EXPECT_THAT(h.rollout().outcome, ::testing::Not(Contains(HasSubstr("to finish it"))));
+}
+
 TEST(Restart, AnAbortNamesTheNodesThatAreLeft) {
   Harness h(RestartPlan());
   h.Ask(Request::kStart);
