@@ -158,7 +158,7 @@ Status CanRelease(const Rollout& rollout, const Asked& asked) {
     return FailedPrecondition("campaign " + asked.campaign + " has not paused rollout " + id);
   }
   if (rollout.phase != Phase::kPaused && !WaitsForWhoIsDown(rollout)) {
-    if (!rollout.holds.empty()) {
+    if (!rollout.holds.empty() && (rollout.phase != Phase::kRestoring || IsPausing(rollout))) {
       return FailedPrecondition("rollout " + id + " is about to pause; repeat this command when " +
                                 "it has. To wait for that: drover rollout watch " + id);
     }

@@ -290,6 +290,8 @@ TEST(Holds, AResumeBeforeThePauseIsToldThatItComes) {
   h.Run([&h] { return HasStopped(h.rollout()); });
   h.Ask(Request::kPause);
   EXPECT_THAT(Message(CanAsk(h.rollout(), Request::kResume)), HasSubstr("is about to pause"));
+  h.Ask(Request::kAbort);
+  EXPECT_THAT(Message(CanAsk(h.rollout(), Request::kResume)), HasSubstr("not paused"));
 }
 
 TEST(Holds, AFailedNodeCanBeRetriedInAPausedCampaign) {
