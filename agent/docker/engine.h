@@ -245,6 +245,8 @@ struct GuardRules {
   // If set, `keep` only starts: no file is copied into it, and a hook that would run in this image
   // runs in the container's.
   std::string configured_image = {};
+  // If set, a new container gets the image of `keep` instead of this one, and kMovedLabel.
+  std::string replaced_image = {};
 };
 
 // The socket is there for as long as this lives.

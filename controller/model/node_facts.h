@@ -37,6 +37,7 @@ struct NodeFacts {
   std::vector<std::string> compose;
   std::vector<UnusedVolume> unused_volumes = {};
   std::string unused_volumes_error = {}, env_file = {}, password_variable = {};
+  bool moved = false;
 };
 
 }  // namespace drover::rollout

@@ -105,6 +105,8 @@ struct PlannedMember {
   std::string no_return = {};  // why it would not get its previous container back after a failure
   std::vector<std::string> needed_plugins = {};  // in a rollback: those it ran before the upgrade
   std::string tracked_file = {};  // the file that gets its new image, if Git tracks that
+  // A repair starts this container, because Compose would replace it with one of another image.
+  std::string container = {};
   bool operator==(const PlannedMember&) const = default;
 };
 

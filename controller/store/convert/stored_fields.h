@@ -81,7 +81,7 @@ DROVER_STORED(rollout::PlannedMember, name, host, project, service, node_id, rol
               to_image, elected_manager, batch, note, cold_copy, data_path, volume, more_data_paths,
               image_id, stop_grace, along, kept_out, to_version, to_image_id, retains_image,
               restores_image, added, checks_start, home, baseline, no_return, needed_plugins,
-              tracked_file)
+              tracked_file, container)
 DROVER_STORED(rollout::NodeBaseline, endpoint, port_open, cluster_name, certificate_issuer, plugins)
 DROVER_STORED(rollout::KeptOut, rule, other, reason)
 DROVER_STORED(rollout::RepositoryView, name, type, exists, settings, verified, verified_node_ids,
