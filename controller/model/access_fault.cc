@@ -12,6 +12,10 @@ constexpr const char* kCausePayload = "drover/cause";
 
 }  // namespace
 
+bool IsOwnFault(AccessFault fault) {
+  return fault == AccessFault::kCertificate || fault >= AccessFault::kPermission;
+}
+
 Status WithFault(Status status, AccessFault fault) {
   return WithPayload(std::move(status), kFaultPayload, std::string(1, static_cast<char>(fault)));
 }

@@ -12,13 +12,17 @@ namespace drover::rollout {
 // If several endpoints fail, the highest value stands for all of them.
 enum class AccessFault : uint8_t {
   kOther,  // also if nothing failed
-  kCertificate,
   kNoConnection,
   kAgentUnreachable,  // so it is not known whether its policy allows a tunnel
-  kNoTunnel,          // refused by the host's policy, an old agent or a missing route
-  kPermission,        // 403
-  kLogin,             // 401
+  kCertificate,
+  kNoTunnel,    // refused by the host's policy, an old agent or a missing route
+  kPermission,  // 403
+  kLogin,       // 401
+  kLocalFile,   // the controller cannot read a certificate, key or password
 };
+
+// Whether the fault is in Drover's own files or credentials, so the cluster may well be running.
+bool IsOwnFault(AccessFault fault);
 
 Status WithFault(Status status, AccessFault fault);
 AccessFault FaultOf(const Status& status);

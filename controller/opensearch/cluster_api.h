@@ -223,6 +223,16 @@ class ClusterApi {
   virtual Status ValidateRestore(const rollout::RestorePlan& /*plan*/) {
     return Unimplemented("this client cannot validate a restore");
   }
+  // The data streams that rolled over while the snapshot was taken. Restores nothing.
+  virtual StatusOr<std::vector<std::string>> RolledOverStreams(
+      const rollout::SnapshotView& /*snapshot*/) {
+    return std::vector<std::string>();
+  }
+  // Gives the streams that were restored with placeholders a write index, and deletes the
+  // placeholders. May be repeated. Returns a sentence for each refusal.
+  virtual StatusOr<std::vector<std::string>> RemovePlaceholders() {
+    return std::vector<std::string>();
+  }
   // Those of the snapshot's indexes that the security plugin lets only the admin certificate
   // restore (plugins.security.system_indices, and what plugins have registered). The cluster does
   // not tell its list, so the user's right to each is tried, which restores nothing. Empty where

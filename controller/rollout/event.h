@@ -70,6 +70,9 @@ struct SnapshotSeen {
   std::string error;
   // Once it has finished: planned indexes that it lacks, and the cluster too.
   std::vector<std::string> deleted = {};
+  // Once it has succeeded: why the cluster would not restore it, or else what the trial has shown.
+  std::string defect = {};
+  RestoreTrial trial = {};
 };
 struct CallEnded {
   ActionId id;

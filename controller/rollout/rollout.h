@@ -163,7 +163,9 @@ struct SnapshotProgress {
   Time progress_at{};  // last time a number moved
   // Set for a snapshot that replaces the planned one, which was too old by the first stop.
   std::string name = {};
-  bool outdated = false;  // the old version serves again after a failure, so another one is due
+  bool outdated = false;    // the old version serves again after a failure, so another one is due
+  int discarded = 0;        // earlier ones of this name that failed their trial restore
+  std::string caveat = {};  // what the trial restore has shown, for the outcome
   bool operator==(const SnapshotProgress&) const = default;
 };
 

@@ -40,6 +40,8 @@ struct Inventory {
   std::vector<RepositorySpec> repositories = {};
   // By index, counted after a refresh; empty if the refresh failed.
   std::map<std::string, uint64_t> documents = {};
+  // When each of those indexes was created, in Unix milliseconds. A restore keeps that time.
+  std::map<std::string, uint64_t> created = {};
   bool operator==(const Inventory&) const = default;
 };
 

@@ -233,6 +233,10 @@ struct Undo {
   std::string reverts = {};
   // No rollout has left `settings` or `policies` changed, so only restored data can need them.
   bool nothing_pending = false;
+  // If an earlier rollback has replaced the data already: the first one, whose retained data a
+  // revert returns, and how many documents that data has beyond the snapshot's.
+  std::string first_attempt = {};
+  uint64_t documents_of_first_attempt = 0;
   bool operator==(const Undo&) const = default;
 };
 
@@ -308,6 +312,8 @@ struct Plan {
   std::string last_upgrade = {};
   // How long the first data node serves before the next stop, or else before the end.
   Millis min_healthy_time{};
+  // Why a rollback from its snapshot would have been refused when the plan was made.
+  std::vector<std::string> restore_obstacles = {};
 
   // What has to fit into a maintenance window.
   Millis ExpectedInWindow() const {

@@ -197,6 +197,17 @@ const Rollout* UpgradeHistory::LastRestorable(bool only_upgrades) const {
   return found == rollouts_.end() ? nullptr : &*found;
 }
 
+std::optional<UnfinishedRestore> UpgradeHistory::FindUnfinishedRestore() const {
+  const auto last = std::ranges::find_if(rollouts_, [](const Rollout& one) {
+    if (one.plan->request.repair)
+      return one.plan->request.restored && one.phase == Phase::kSucceeded;
+    return HasChangedVersion(one);
+  });
+  if (last == rollouts_.end() || !LacksSnapshotData(*last)) return std::nullopt;
+  return UnfinishedRestore{last->id.str(), last->plan->undo->rollout, HasEnded(last->phase),
+                           last->refill.restored_groups > 0};
+}
+
 std::map<Version, const Rollout*> UpgradeHistory::RejectedReleases() const {
   std::map<Version, const Rollout*> rejected;
   std::set<Version> decided;

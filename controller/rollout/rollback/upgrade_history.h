@@ -66,6 +66,10 @@ class UpgradeHistory {
   // The newest one that can be rolled back. A repair that kept the version has backups too.
   [[nodiscard]] const Rollout* LastRestorable(bool only_upgrades) const;
 
+  // The rollback that has emptied the cluster, unless a later rollout has given it data or has
+  // upgraded it as it is.
+  [[nodiscard]] std::optional<UnfinishedRestore> FindUnfinishedRestore() const;
+
   // The tags whose last upgrade has failed on a node or was rolled back, with that upgrade. A
   // failed trial start does not count: it stops no node, and its cause is often the host's.
   [[nodiscard]] std::map<Version, const Rollout*> RejectedReleases() const;

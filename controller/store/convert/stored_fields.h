@@ -70,9 +70,10 @@ DROVER_STORED(rollout::PlanRequest, cluster, kind, strategy, to_version, image, 
 DROVER_STORED(rollout::ReleaseLookup, incomplete, held_back, reason, rejected, supersedes)
 DROVER_STORED(rollout::OwnBackup, name, reason, by)
 DROVER_STORED(rollout::InventorySection, objects, error)
-DROVER_STORED(rollout::Inventory, at, sections, repositories, documents)
+DROVER_STORED(rollout::Inventory, at, sections, repositories, documents, created)
 DROVER_STORED(rollout::Undo, rollout, tier, loss, lossy, settings, policies, exclusions, operations,
-              copies, restore, basis, start_uuid, expected, reverts, nothing_pending)
+              copies, restore, basis, start_uuid, expected, reverts, nothing_pending, first_attempt,
+              documents_of_first_attempt)
 DROVER_STORED(rollout::HopNeed, kind, text, names)
 DROVER_STORED(rollout::Hop, from, to, needs)
 DROVER_STORED(rollout::SnapshotOrigin, rollout, cluster_uuid, from_version, to_version, settings,
@@ -91,7 +92,7 @@ DROVER_STORED(rollout::Plan, id, request, spec, from_version, members, companion
               observed_nodes, documents, expected, expected_from, created_at, created_by,
               fingerprint, adopted, downtime_of, downtime, homeless, hops, undo, managers_answer,
               slowed_by, mixed_versions, snapshot_cost, preparation, observed_shards,
-              returns_to_service, stored_indexes, last_upgrade, min_healthy_time)
+              returns_to_service, stored_indexes, last_upgrade, min_healthy_time, restore_obstacles)
 DROVER_STORED(rollout::SnapshotCost, total_bytes, copy_bytes, expected, basis)
 DROVER_STORED(rollout::HomelessReplicas, index, shard, replicas)
 
@@ -117,7 +118,8 @@ DROVER_STORED(rollout::StartCheck, verdict, evidence)
 DROVER_STORED(rollout::RecordedSetting, name, before, now, changed, ours)
 DROVER_STORED(rollout::VotingExclusion, node, set)
 DROVER_STORED(rollout::SnapshotProgress, state, shards_done, shards_total, shards_failed,
-              bytes_done, bytes_total, started_at, ended_at, progress_at, name, outdated)
+              bytes_done, bytes_total, started_at, ended_at, progress_at, name, outdated, discarded,
+              caveat)
 DROVER_STORED(rollout::PullImage, service, image, local, retain_as, restore)
 DROVER_STORED(rollout::SetImage, service, image, expect, along, or_leave)
 DROVER_STORED(rollout::RestoreFile, operation_id)

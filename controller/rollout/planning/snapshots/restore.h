@@ -39,6 +39,20 @@ bool IsUserIndex(const std::string& index);
 std::vector<std::string> BackingIndices(const std::string& stream,
                                         const std::vector<std::string>& indices);
 
+// A snapshot lists its indexes when it begins, and saves the definitions of data streams when it
+// ends. A stream that has rolled over in between names backing indexes that the snapshot lacks, and
+// OpenSearch restores it only if indexes of those names exist. Drover creates empty placeholders
+// for that, and marks them with this allocation filter, which matches no node.
+inline constexpr char kPlaceholderSetting[] = "index.routing.allocation.exclude.drover_placeholder";
+
+// What the trial requests have shown of a snapshot in which they found no defect.
+struct RestoreTrial {
+  std::vector<std::string> rolled_over = {};  // data streams
+  // Why Drover's user may not send the requests of a rollback; empty if it may.
+  std::string denied = {};
+  bool indexes_tried = true;  // if denied: it could still try the users' indexes
+};
+
 struct RestoreRequest {
   // Empty: every index of the snapshot that the cluster lacks. A data stream of the snapshot stands
   // for all its backing indexes.
@@ -52,6 +66,7 @@ struct RestoreRequest {
   bool state_only = false;  // no index, only the global state
   // Others that the security plugin keeps for the admin certificate.
   std::set<std::string> kept_for_admin = {};
+  std::vector<std::string> rolled_over = {};  // data streams; see kPlaceholderSetting
 };
 
 struct RestoredIndex {
@@ -76,6 +91,7 @@ struct RestorePlan {
   // The global state needs a request of its own. OpenSearch fails a request that has the global
   // state and some indexes, but not the backing indexes of every data stream.
   bool separate_state = false;
+  std::vector<std::string> rolled_over = {};  // those of `streams` that need placeholders
 };
 
 // FAILED_PRECONDITION where the snapshot is no backup (partial, failed, running), was taken by a

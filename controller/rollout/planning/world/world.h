@@ -31,6 +31,13 @@ struct OpenTimes {
   std::string error = {};            // why they are not known; empty: they are
 };
 
+// A rollback that has started the nodes on empty volumes, and has not restored the snapshot.
+struct UnfinishedRestore {
+  std::string rollback, upgrade;  // their IDs
+  bool has_ended = false;
+  bool has_some_data = false;
+};
+
 // Everything that was observed for a plan or a check, at one time.
 struct World {
   Time at{};
@@ -59,6 +66,9 @@ struct World {
   // What the cluster says to the requests that would restore `way_back`, or before an upgrade to
   // a registration of `repository` with its visible settings; nothing if it was not asked.
   std::optional<Status> restore_validation = std::nullopt;
+  std::vector<std::string> rolled_over = {};  // data streams, while `way_back` was taken
+  // If the observation is for checks, and no operator has dismissed it.
+  std::optional<UnfinishedRestore> unfinished_restore = std::nullopt;
   // A rollout of the cluster that has not ended, beside the one that looks; empty: none.
   std::string other_rollout;
   bool other_works = false;       // it is not paused: what is seen of the cluster may be its work
