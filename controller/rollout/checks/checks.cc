@@ -120,7 +120,18 @@ Finding BlockOf(const std::vector<Problem>& problems) {
   }
   std::string remedy;
   for (const std::string& one : remedies) remedy += (remedy.empty() ? "" : "; ") + one;
-  return Block(Join(evidence), remedy);
+  Finding finding = Block(Join(evidence), remedy);
+  finding.problems = problems;
+  return finding;
+}
+
+std::string SubjectOf(const IndexView& index) {
+  constexpr size_t kRolloverDigits = 6;
+  const std::string& name = index.name;
+  const size_t last = name.find_last_not_of("0123456789");
+  const bool is_numbered =
+      last != std::string::npos && name[last] == '-' && name.size() - last - 1 == kRolloverDigits;
+  return "index " + (is_numbered ? name.substr(0, last + 1) + "*" : name);
 }
 
 Finding WarnOf(const std::vector<Problem>& problems) {

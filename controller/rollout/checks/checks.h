@@ -4,6 +4,7 @@
 #define DROVER_CONTROLLER_ROLLOUT_CHECKS_CHECKS_H_
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,12 +14,42 @@
 
 namespace drover::rollout {
 
+// The stop before which a check is repeated.
+struct PendingStop {
+  std::set<std::string> node_ids;
+  std::set<std::string> indexes;  // that have a shard copy on one of those nodes
+  bool downtime = false;          // the cluster does not serve during it, which was accepted
+  // As in Places (planning/shard_copies.h).
+  std::vector<NodeView> away;
+  std::vector<HomelessReplicas> homeless;
+};
+
 struct CheckInput {
   const PlanRequest& request;
   const ClusterSpec& spec;
   const World& world;
   const std::vector<Match>& matches;
   Millis expected{};  // that the rollout takes, once that is known
+  // Set if the check is repeated for Repeat::kEachStop. `matches` then has only the nodes that
+  // stop, and neither it nor `world` describes the hosts.
+  const PendingStop* stop = nullptr;
+
+  // Before the rollout, every index and node is.
+  bool IsAffected(const IndexView& index) const {
+    return stop == nullptr || stop->indexes.contains(index.name);
+  }
+  bool IsAffected(const NodeView& node) const {
+    return stop == nullptr || stop->node_ids.contains(node.id);
+  }
+};
+
+// One thing that is wrong, and what to do about that one.
+struct Problem {
+  std::string what, remedy;
+  // Identifies what has the problem, such as an index or a task, for as long as it lasts. A waiver
+  // covers the subjects that its plan found, and every problem without one.
+  std::string subject = {};
+  bool empty() const { return what.empty(); }
 };
 
 // Made by Pass, Warn, Block or NotChecked.
@@ -27,6 +58,18 @@ struct Finding {
   std::string evidence, remedy;
   // Of a kBlock that no waiver lifts although the check can be waived: why not.
   std::string final_because;
+  std::vector<Problem> problems = {};  // of a kBlock, if it consists of several
+};
+
+// Whether a check's pass still holds when a node stops.
+enum class Repeat {
+  kNeverChanges,  // nothing that it reads can change during a rollout
+  kOnce,          // deliberately; its page in docs/checks says why
+  kEachStop,      // it runs again before each stop (gate/repeated_checks.h)
+  kAfterDelay,    // the same, but only after a pause or some minutes: it is slow (gate/recheck.h)
+  // The rollout itself changes what it reads, so a rule of the stop gate or of the agent takes its
+  // place before each stop.
+  kByStopGate,
 };
 
 // What a check's pass relies on, for every node. If it is missing, the result is "not checked".
@@ -69,6 +112,7 @@ struct Check {
   bool of_other_rollout = false;  // blocks while another rollout has the cluster
   bool of_copies = false;         // unless it passes, a shard may be without a started copy
   bool without_work = false;      // also applies to a plan that changes nothing
+  Repeat repeat;                  // no default: every check has to decide
   Finding (*run)(const CheckInput&) = nullptr;
 };
 
@@ -93,11 +137,9 @@ inline Finding Block(std::string evidence, std::string remedy, std::string final
   return {Verdict::kBlock, std::move(evidence), std::move(remedy), std::move(final_because)};
 }
 
-// One thing that is wrong, and what to do about that one.
-struct Problem {
-  std::string what, remedy;
-  bool empty() const { return what.empty(); }
-};
+// The subject for a problem of this index. Indexes that rollovers make from it have the same one.
+std::string SubjectOf(const IndexView& index);
+
 // Blocks with all of them, each with its remedy.
 Finding BlockOf(const std::vector<Problem>& problems);
 Finding WarnOf(const std::vector<Problem>& problems);

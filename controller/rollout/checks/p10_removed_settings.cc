@@ -177,6 +177,7 @@ Check P10() {
               "_nodes/settings, the environment in Compose",
           .needs_target = true,
           .relies_on = {.containers = true, .nodes = true, .settings = true},
+          .repeat = Repeat::kEachStop,
           .run = &RunP10};
 }
 

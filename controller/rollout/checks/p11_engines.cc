@@ -144,6 +144,7 @@ Check P11() {
               "GET _cluster/state/metadata: codec, store, replication, remote_store and knn of "
               "every index, and the k-NN engines of templates; GET INDEX/_mapping of k-NN indexes",
           .needs_target = true,
+          .repeat = Repeat::kEachStop,
           .run = &RunP11};
 }
 

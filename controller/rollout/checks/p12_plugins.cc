@@ -121,6 +121,7 @@ Check P12() {
           .needs_target = true,
           .of_image = true,
           .relies_on = {.containers = true, .nodes = true},
+          .repeat = Repeat::kNeverChanges,
           .run = &RunP12};
 }
 

@@ -71,6 +71,7 @@ Check P13() {
           .title = "Security plugin compatibility",
           .asks = "GET _nodes/plugins: the security plugin; the two versions",
           .needs_target = true,
+          .repeat = Repeat::kNeverChanges,
           .run = &RunP13};
 }
 

@@ -81,6 +81,7 @@ Check P14() {
           "companions in the cluster file; the images of the other services in the nodes' projects",
       .needs_target = true,
       .relies_on = {.containers = true},
+      .repeat = Repeat::kOnce,
       .run = &RunP14};
 }
 

@@ -117,6 +117,7 @@ Check P15() {
           .needs_cluster = false,
           .relies_on = {.containers = true, .nodes = true},
           .needs_data_move = true,
+          .repeat = Repeat::kByStopGate,
           .run = &RunP15};
 }
 

@@ -91,6 +91,7 @@ Check P16() {
               "are",
           .needs_downtime = true,
           .of_copies = true,
+          .repeat = Repeat::kEachStop,
           .run = &RunP16};
 }
 

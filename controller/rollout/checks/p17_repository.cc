@@ -112,6 +112,7 @@ Check P17() {
           .not_waivable =
               "an upgrade needs a backup: a snapshot, volume backups (--strategy full) or "
               "an external backup (--own-backup)",
+          .repeat = Repeat::kEachStop,
           .run = &RunP17};
 }
 

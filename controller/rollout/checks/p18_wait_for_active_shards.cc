@@ -39,6 +39,7 @@ Check P18() {
       .title = "Active shards required for writes",
       .asks =
           "GET _cluster/state/metadata: index.write.wait_for_active_shards and number_of_replicas",
+      .repeat = Repeat::kEachStop,
       .run = &RunP18};
 }
 

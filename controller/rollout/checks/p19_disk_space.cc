@@ -166,6 +166,7 @@ Check P19() {
           .asks =
               "GET _nodes/stats/fs; cluster.routing.allocation.disk.watermark.* and "
               "threshold_enabled; disk blocks",
+          .repeat = Repeat::kEachStop,
           .run = &RunP19};
 }
 

@@ -126,6 +126,7 @@ Check P1() {
           .not_waivable = "Drover must know that all endpoints reach the same cluster",
           .needs_cluster = false,
           .without_work = true,
+          .repeat = Repeat::kByStopGate,
           .run = &RunP1};
 }
 

@@ -44,6 +44,7 @@ Check P20() {
   return {.id = "P20",
           .title = "Heap usage",
           .asks = "GET _nodes/stats/jvm,breaker: heap_used_percent, tripped",
+          .repeat = Repeat::kOnce,
           .run = &RunP20};
 }
 

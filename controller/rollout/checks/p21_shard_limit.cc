@@ -104,6 +104,7 @@ Check P21() {
           .asks =
               "the shards of all open indexes, cluster.max_shards_per_node, data nodes; of "
               "searchable snapshots cluster.max_remote_capable_shards_per_node, warm nodes",
+          .repeat = Repeat::kOnce,
           .run = &RunP21};
 }
 

@@ -52,6 +52,7 @@ Check P22() {
       .title = "Cross-cluster replication",
       .asks = "index.plugins.replication of every index, GET _plugins/_replication/leader_stats",
       .last_in_wave = true,
+      .repeat = Repeat::kOnce,
       .run = &RunP22};
 }
 

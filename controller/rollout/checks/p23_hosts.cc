@@ -94,6 +94,7 @@ Check P23() {
       .needs_cluster = false,
       .of_services = true,
       .without_work = true,
+      .repeat = Repeat::kByStopGate,
       .run = &RunP23};
 }
 

@@ -168,6 +168,7 @@ Check P24() {
           .of_pull = true,
           .of_services = true,
           .relies_on = {.containers = true},
+          .repeat = Repeat::kOnce,
           .run = &RunP24};
 }
 

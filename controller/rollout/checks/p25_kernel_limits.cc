@@ -95,6 +95,7 @@ Check P25() {
               "the agent of each host: vm.max_map_count; GET _nodes/stats/process: "
               "max_file_descriptors; discovery.type and the addresses that each node is bound to",
           .relies_on = {.containers = true, .nodes = true},
+          .repeat = Repeat::kOnce,
           .run = &RunP25};
 }
 

@@ -88,6 +88,7 @@ Check P26() {
               "certificate; with an admin certificate GET _plugins/_security/api/certificates",
           .needs_cluster = false,
           .relies_on = {.containers = true, .nodes = true},
+          .repeat = Repeat::kOnce,
           .run = &RunP26};
 }
 

@@ -76,6 +76,7 @@ Check P27() {
           .title = "Graceful shutdown",
           .asks = "the process list of each container (GET /containers/ID/top)",
           .relies_on = {.containers = true, .nodes = true},
+          .repeat = Repeat::kNeverChanges,
           .run = &RunP27};
 }
 

@@ -97,6 +97,7 @@ Check P28() {
       .needs_cluster = false,
       .of_services = true,
       .relies_on = {.containers = true},
+      .repeat = Repeat::kOnce,
       .run = &RunP28};
 }
 

@@ -34,6 +34,7 @@ Check P29() {
           .of_services = true,
           .of_other_rollout = true,
           .without_work = true,
+          .repeat = Repeat::kNeverChanges,
           .run = &RunP29};
 }
 

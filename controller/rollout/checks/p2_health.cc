@@ -123,6 +123,7 @@ Check P2() {
               "GET _cluster/health?wait_for_events=languid; if it is not green, "
               "_cluster/allocation/explain",
           .transient = true,
+          .repeat = Repeat::kByStopGate,
           .run = &RunP2};
 }
 

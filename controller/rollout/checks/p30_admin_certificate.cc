@@ -75,6 +75,7 @@ Check P30() {
               "the security index in the cluster state, tls in the cluster file, GET "
               "_plugins/_security/whoami",
           .needs_target = true,
+          .repeat = Repeat::kOnce,
           .run = &RunP30};
 }
 

@@ -168,6 +168,7 @@ Check P31() {
           .needs_cluster = false,
           .of_services = true,
           .protects_data = true,
+          .repeat = Repeat::kAfterDelay,
           .run = &RunP31};
 }
 

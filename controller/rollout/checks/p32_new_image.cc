@@ -115,6 +115,7 @@ Check P32() {
           .of_image = true,
           .of_services = true,
           .relies_on = {.containers = true},
+          .repeat = Repeat::kByStopGate,
           .run = &RunP32};
 }
 

@@ -107,6 +107,7 @@ Check P33() {
               "is set (never its value), and its mounts",
           .needs_target = true,
           .relies_on = {.containers = true, .nodes = true},
+          .repeat = Repeat::kOnce,
           .run = &RunP33};
 }
 

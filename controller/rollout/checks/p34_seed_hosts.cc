@@ -127,6 +127,7 @@ Check P34() {
               "discovery.seed_hosts in the resolved configuration of each node, or in GET "
               "_nodes/settings",
           .relies_on = {.containers = true, .nodes = true, .settings = true},
+          .repeat = Repeat::kAfterDelay,
           .run = &RunP34};
 }
 

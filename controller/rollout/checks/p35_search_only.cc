@@ -53,6 +53,7 @@ Check P35() {
           .title = "Search-only indexes",
           .asks = "GET _cluster/state/metadata: index.blocks.search_only",
           .not_waivable = "the pre-upgrade snapshot would fail",
+          .repeat = Repeat::kOnce,
           .run = &RunP35};
 }
 

@@ -116,6 +116,7 @@ Check P36() {
           .title = "Node roles",
           .asks = "GET _nodes: the roles of each node; node.roles in the environment in Compose",
           .relies_on = {.containers = true, .nodes = true},
+          .repeat = Repeat::kOnce,
           .run = &RunP36};
 }
 

@@ -74,6 +74,7 @@ Check P37() {
           .asks = "the agent of each host: the version of its Engine",
           .needs_target = true,
           .relies_on = {.containers = true, .nodes = true},
+          .repeat = Repeat::kOnce,
           .run = &RunP37};
 }
 

@@ -94,6 +94,7 @@ Check P38() {
           .asks = "GET _snapshot/NAME: its settings; s3.client.* in GET _nodes/settings",
           .needs_target = true,
           .relies_on = {.settings = true},
+          .repeat = Repeat::kNeverChanges,
           .run = &RunP38};
 }
 

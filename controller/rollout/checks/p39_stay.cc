@@ -28,6 +28,7 @@ Check P39() {
           .needs_cluster = false,
           .needs_target = true,
           .of_services = true,
+          .repeat = Repeat::kOnce,
           .run = &RunP39};
 }
 

@@ -24,6 +24,7 @@ Check P3() {
           .title = "Shard movement and pending tasks",
           .asks = "GET _cluster/health: initializing and relocating shards, fetches, pending tasks",
           .transient = true,
+          .repeat = Repeat::kByStopGate,
           .run = &RunP3};
 }
 

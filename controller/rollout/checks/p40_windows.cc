@@ -68,6 +68,7 @@ Check P40() {
           .needs_cluster = false,
           .of_services = true,
           .of_time = true,
+          .repeat = Repeat::kByStopGate,
           .run = &RunP40};
 }
 

@@ -74,6 +74,7 @@ Check P41() {
       .title = "Forced zone awareness",
       .asks =
           "rules.max_unavailable; the shard allocation awareness attribute and its forced values",
+      .repeat = Repeat::kOnce,
       .run = &RunP41};
 }
 

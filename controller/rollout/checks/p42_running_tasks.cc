@@ -37,6 +37,7 @@ Check P42() {
           .title = "Long-running tasks",
           .asks = "GET _tasks: reindex, update by query and delete by query on all nodes",
           .protects_data = true,
+          .repeat = Repeat::kEachStop,
           .run = &RunP42};
 }
 

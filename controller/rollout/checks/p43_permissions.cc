@@ -55,6 +55,7 @@ Check P43() {
   return {.id = "P43",
           .title = "OpenSearch permissions",
           .asks = "for each permission, a request that cannot take effect",
+          .repeat = Repeat::kOnce,
           .run = &RunP43};
 }
 

@@ -38,6 +38,7 @@ Check P44() {
           .needs_cluster = false,
           .of_services = true,
           .relies_on = {.containers = true},
+          .repeat = Repeat::kAfterDelay,
           .run = &RunP44};
 }
 

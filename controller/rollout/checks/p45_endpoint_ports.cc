@@ -87,6 +87,7 @@ Check P45() {
               "the endpoints of the cluster file; the published ports of each container and of its "
               "replacement",
           .relies_on = {.containers = true, .nodes = true},
+          .repeat = Repeat::kAfterDelay,
           .run = &RunP45};
 }
 

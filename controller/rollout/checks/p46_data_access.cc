@@ -40,6 +40,7 @@ Check P46() {
           .not_waivable = "the volume backup would fail after the node has stopped",
           .needs_target = true,
           .relies_on = {.containers = true, .nodes = true},
+          .repeat = Repeat::kOnce,
           .run = &RunP46};
 }
 

@@ -40,6 +40,7 @@ Check P47() {
           .of_files = true,
           .of_services = true,
           .relies_on = {.containers = true},
+          .repeat = Repeat::kOnce,
           .run = &RunP47};
 }
 

@@ -87,6 +87,7 @@ Check P48() {
       .not_waivable = "the hook would fail, or two nodes would be drained at once",
       .needs_cluster = false,
       .of_services = true,
+      .repeat = Repeat::kOnce,
       .run = &RunP48};
 }
 

@@ -29,6 +29,7 @@ Check P49() {
   return {.id = "P49",
           .title = "Open search contexts",
           .asks = "GET _nodes/stats/indices/search: scroll_current and point_in_time_current",
+          .repeat = Repeat::kOnce,
           .run = &RunP49};
 }
 

@@ -79,6 +79,7 @@ Check P4() {
               "a node cannot be stopped safely unless its container is known, and a cluster must "
               "not run three versions",
           .without_work = true,
+          .repeat = Repeat::kByStopGate,
           .run = &RunP4};
 }
 

@@ -110,6 +110,7 @@ Check P50() {
       // A vendor's new image may contain the running version.
       .of_pull = true,
       .relies_on = {.containers = true},
+      .repeat = Repeat::kOnce,
       .run = &RunP50};
 }
 

@@ -84,6 +84,7 @@ Check P5() {
       .asks = "GET _cluster/state/metadata: cluster_coordination",
       .not_waivable = "without a quorum, the cluster is unavailable until the voting nodes return",
       .needs_downtime = true,
+      .repeat = Repeat::kByStopGate,
       .run = &RunP5};
 }
 

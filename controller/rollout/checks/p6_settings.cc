@@ -115,6 +115,7 @@ Check P6() {
   return {.id = "P6",
           .title = "Cluster settings",
           .asks = "GET _cluster/settings?flat_settings=true: persistent and transient",
+          .repeat = Repeat::kByStopGate,
           .run = &RunP6};
 }
 

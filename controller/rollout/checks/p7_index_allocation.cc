@@ -166,6 +166,7 @@ Check P7() {
               "GET _cluster/state/metadata: index.routing.allocation.* of every index; names, "
               "addresses and attributes of the nodes",
           .relies_on = {.nodes = true},
+          .repeat = Repeat::kEachStop,
           .run = &RunP7};
 }
 

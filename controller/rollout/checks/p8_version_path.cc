@@ -76,6 +76,7 @@ Check P8() {
           "a node cannot open data from a newer version, or join nodes of an incompatible version",
       .needs_target = true,
       .of_services = true,
+      .repeat = Repeat::kNeverChanges,
       .run = &RunP8};
 }
 

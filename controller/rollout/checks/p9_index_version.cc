@@ -85,6 +85,7 @@ Check P9() {
               "a node with an unreadable index fails to start, after it has already modified its "
               "data directory",
           .needs_target = true,
+          .repeat = Repeat::kEachStop,
           .run = &RunP9};
 }
 

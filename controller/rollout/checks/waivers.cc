@@ -85,6 +85,9 @@ CheckResult Judge(const Check& check, const Finding& finding, const PlanRequest&
     result.verdict = Verdict::kWaived;
     result.waived_by = waiver->by;
     result.waived_reason = waiver->reason;
+    std::set<std::string> subjects;
+    for (const Problem& problem : finding.problems) subjects.insert(problem.subject);
+    if (check.repeat == Repeat::kEachStop) result.subjects.assign(subjects.begin(), subjects.end());
   }
   return result;
 }

@@ -18,7 +18,8 @@ namespace drover::rollout {
 namespace {
 
 constexpr Millis kPreflightValidFor{5 * 60'000};
-constexpr Check kRecheck{.id = "R1", .title = "Changes since the preflight checks"};
+constexpr Check kRecheck{
+    .id = "R1", .title = "Changes since the preflight checks", .repeat = Repeat::kAfterDelay};
 
 bool IsUntouched(const MemberState& m) {
   return m.step == MemberStep::kPending && !m.skipped && !m.node.stopped() && !m.NewImageRan();

@@ -93,8 +93,9 @@ void CompleteDrainPlan(const World& world, Plan* plan) {
     member.cold_copy.clear();
     member.note.clear();
   }
-  plan->checks.push_back(Judge({.id = kDrainCheck, .title = "Nodes on the host"},
-                               JudgeDrain(*plan, world, drain), {}));
+  plan->checks.push_back(
+      Judge({.id = kDrainCheck, .title = "Nodes on the host", .repeat = Repeat::kByStopGate},
+            JudgeDrain(*plan, world, drain), {}));
 }
 
 // The agents that cannot start a container by its ID are those without the guard.

@@ -34,6 +34,8 @@ struct CheckResult {
   std::string evidence, remedy;
   std::string waived_by = {}, waived_reason = {};  // of kWaived
   bool not_checked = false;  // it could not run; also set if that blocks or was waived
+  // Of kWaived: the subjects of the problems that the waiver covers. Empty: it covers all.
+  std::vector<std::string> subjects = {};
   bool operator==(const CheckResult&) const = default;
 };
 

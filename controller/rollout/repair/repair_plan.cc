@@ -19,7 +19,8 @@ namespace {
 
 constexpr Check kRepairedData{.id = "D1",
                               .title = "Data directories",
-                              .not_waivable = "an older version must not open the data"};
+                              .not_waivable = "an older version must not open the data",
+                              .repeat = Repeat::kByStopGate};
 constexpr Millis kExpectedRepair{60'000};
 
 bool MayOpen(const DiagnosedNode& node, const Version& version) {

@@ -69,7 +69,7 @@ Finding JudgeFilesAndSpace(const Plan& plan, const World& world) {
 }  // namespace
 
 CheckResult CheckFilesAndSpace(const Plan& plan, const World& world) {
-  return Judge({.id = "B10", .title = "Backup files and disk space"},
+  return Judge({.id = "B10", .title = "Backup files and disk space", .repeat = Repeat::kByStopGate},
                JudgeFilesAndSpace(plan, world), plan.request);
 }
 

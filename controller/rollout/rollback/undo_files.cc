@@ -60,7 +60,8 @@ CheckResult CheckRevertedFiles(const Plan& plan, const World& world) {
   return Judge(
       {.id = "B8",
        .title = "Compose files",
-       .not_waivable = "Compose starts the image that the files name"},
+       .not_waivable = "Compose starts the image that the files name",
+       .repeat = Repeat::kByStopGate},
       problems.empty() ? Pass("the files name the images to return to") : BlockOf(problems), {});
 }
 

@@ -138,21 +138,25 @@ RepositoryView StoredRepository(const Plan& undone) {
 CheckResult CheckRollbackImages(const Plan& plan, const World& world) {
   return Judge({.id = "B6",
                 .title = "Rollback images",
-                .not_waivable = "another version cannot use the restored data"},
+                .not_waivable = "another version cannot use the restored data",
+                .repeat = Repeat::kNeverChanges},
                JudgeRollbackImages(plan, world), plan.request);
 }
 
 std::optional<CheckResult> CheckRollbackPlugins(const Plan& plan, const World& world) {
   const auto needs_none = [](const PlannedMember& one) { return one.needed_plugins.empty(); };
   if (plan.Reverts() || std::ranges::all_of(plan.members, needs_none)) return std::nullopt;
-  return Judge({.id = "P12", .title = "Plugins in the previous image"},
-               JudgeRollbackPlugins(plan, world), plan.request);
+  return Judge(
+      {.id = "P12", .title = "Plugins in the previous image", .repeat = Repeat::kNeverChanges},
+      JudgeRollbackPlugins(plan, world), plan.request);
 }
 
 CheckResult CheckRestoreRequests(const Plan& plan, const World& world) {
-  return Judge(
-      {.id = "B7", .title = "Restore requests", .not_waivable = "the cluster would be left empty"},
-      JudgeRestoreRequests(plan, world), {});
+  return Judge({.id = "B7",
+                .title = "Restore requests",
+                .not_waivable = "the cluster would be left empty",
+                .repeat = Repeat::kOnce},
+               JudgeRestoreRequests(plan, world), {});
 }
 
 }  // namespace drover::rollout

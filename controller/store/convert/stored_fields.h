@@ -42,7 +42,7 @@ concept HasFields = requires {
 // NOLINTEND(bugprone-macro-parentheses)
 
 DROVER_STORED(rollout::CheckResult, id, title, verdict, evidence, remedy, waived_by, waived_reason,
-              not_checked)
+              not_checked, subjects)
 DROVER_STORED(rollout::Waiver, check, reason, by)
 DROVER_STORED(rollout::MemberSpec, host, project, service, node)
 DROVER_STORED(rollout::CompanionSpec, host, project, service, image)

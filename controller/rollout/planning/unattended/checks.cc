@@ -77,7 +77,7 @@ CheckResult CheckOnlyImageChanges(const Plan& plan, const World& world) {
                (list == &plan.members ? "drover restart " + plan.spec.name : "Compose")});
     }
   }
-  const Check check{.id = kOnlyImageCheck, .title = "Pending edits"};
+  const Check check{.id = kOnlyImageCheck, .title = "Pending edits", .repeat = Repeat::kByStopGate};
   if (edits.empty() && !unseen.empty()) return Judge(check, NotCheckedOf(unseen), {});
   return JudgeUnattended(check, edits.empty() ? Pass("only the image changes") : BlockOf(edits),
                          plan.request);
@@ -89,7 +89,7 @@ CheckResult CheckNothingIsLost(const Plan& plan, const Undo& undo, const World& 
     const auto objects = ObjectsThatWouldBeLost(undo, TakeInventory(plan.spec, world));
     if (!objects.empty()) loss = "loses the changes to " + Join(objects);
   }
-  return Judge({.id = "U3", .title = "Data loss"},
+  return Judge({.id = "U3", .title = "Data loss", .repeat = Repeat::kOnce},
                loss.empty() ? Pass(undo.loss)
                             : Block("a rollback " + loss,
                                     "to accept that: drover rollout rollback " + undo.rollout),
@@ -100,12 +100,13 @@ void AddUnattendedChecks(const Plan& plan, const World& world, std::vector<Check
   if (!plan.request.unattended) return;
   checks->push_back(CheckOnlyImageChanges(plan, world));
   if (plan.undo || plan.members.empty()) return;
-  checks->push_back(JudgeUnattended({.id = kProvenReturnCheck, .title = "Automatic return"},
-                                    FindUnprovenReturn(plan), plan.request));
+  checks->push_back(JudgeUnattended(
+      {.id = kProvenReturnCheck, .title = "Automatic return", .repeat = Repeat::kOnce},
+      FindUnprovenReturn(plan), plan.request));
   const auto untried = std::ranges::find(plan.members, false, &PlannedMember::checks_start);
   if (untried == plan.members.end()) return;
   checks->push_back(
-      JudgeUnattended({.id = kTrialCheck, .title = "Trial start"},
+      JudgeUnattended({.id = kTrialCheck, .title = "Trial start", .repeat = Repeat::kOnce},
                       Block(untried->name + " would get no trial start",
                             plan.OfService() ? "upgrade without --unattended"
                                              : "upgrade drover-agent on " + untried->host),
