@@ -101,6 +101,11 @@ struct RestorePlan {
 StatusOr<RestorePlan> PlanRestore(const RestoreRequest& request, const SnapshotView& snapshot,
                                   const ClusterObservation& cluster);
 
+// What a restore of these data streams leaves out.
+std::string DescribeRollovers(const std::vector<std::string>& streams);
+// What an operator has to know before relying on the snapshot; empty if there is nothing.
+std::string DescribeTrial(const RestoreTrial& trial);
+
 // Begins to restore those of the indexes that the cluster lacks (PlanRefill); one that the snapshot
 // does not have is no error.
 struct RestoreSnapshot {
