@@ -47,7 +47,8 @@ struct HealthView {
   int nodes = 0, data_nodes = 0;
   int active_primary_shards = 0, active_shards = 0;
   int initializing = 0, relocating = 0, unassigned = 0, delayed_unassigned = 0;
-  int in_flight_fetch = 0, pending_tasks = 0;
+  int in_flight_fetch = 0;
+  int pending_tasks = 0;  // without the request that has read this
 };
 
 struct NodeView {
@@ -93,6 +94,10 @@ struct ShardView {
   std::string no_home;
   // Some of those nodes refuse it only until they run the version of its primary.
   bool home_after_upgrade = false;
+  // It has failed index.allocation.max_retries times, so only a reroute tries it again.
+  bool retries_exhausted = false;
+  // OpenSearch's reason why it is unassigned now. Only a few copies have one; see AddNoHome.
+  std::string explanation;
 
   // A primary that initializes where it lay is the only copy: nothing may cancel it.
   bool RecoversFromAnother() const;
@@ -267,6 +272,21 @@ struct SearchContexts {
   uint64_t scrolls = 0, points_in_time = 0;
 };
 
+// A file that analyzers read when an index is opened, as one node reads it now.
+struct AnalysisFileView {
+  enum class State {
+    kLoads,
+    kFaulty,
+    kUntestable,  // no endpoint leads to the node, or the analyzer works only inside its index
+    kUnanswered
+  };
+  std::string file;  // as the settings name it, usually relative to the configuration directory
+  std::string node;
+  std::vector<std::string> indexes;  // those that use it and have a shard on the node
+  State state = State::kLoads;
+  std::string reason = {};  // of any other state than kLoads
+};
+
 // What only checks ask, and not of a cluster that is being rolled all the time. Nothing where the
 // cluster did not say: it has no such plugin, is too old, or the user may not ask.
 struct Inspection {
@@ -281,6 +301,7 @@ struct Inspection {
   std::optional<std::set<std::string>> nmslib_templates = std::nullopt;
   // Node name → its open scroll and point-in-time contexts.
   std::optional<std::map<std::string, SearchContexts>> search_contexts = std::nullopt;
+  StatusOr<std::vector<AnalysisFileView>> analysis_files = std::vector<AnalysisFileView>();
 };
 
 // A condition that _cluster/health can wait for by itself.

@@ -113,6 +113,9 @@ class ClusterApi {
 
   // Copies that hang while they recover, and shards that failed five times, begin anew.
   virtual Status RetryFailedShards() = 0;
+  // Failed shards are tried again, and replicas stop waiting for a node that has left. Changes no
+  // setting, and cancels no recovery.
+  virtual Status RetryUnassignedShards() { return Unimplemented("this client cannot reroute"); }
   // Why the first unassigned shard that the cluster finds is not assigned, in a sentence or two of
   // its own (GET /_cluster/allocation/explain); empty where every shard is.
   virtual StatusOr<rollout::AllocationExplanation> ExplainAllocation() = 0;

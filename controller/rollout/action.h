@@ -116,6 +116,9 @@ struct RestoreMetadata {  // → CallEnded, with a sentence in `names` for each 
 };
 // Has the cluster try again the shards that it has given up (five failed tries each).
 struct RetryFailedShards {  // → CallEnded
+  // False: running recoveries start over. True: they continue, and replicas stop waiting for a node
+  // that has left.
+  bool only_unassigned = false;
   bool operator==(const RetryFailedShards&) const = default;
 };
 // Moves the vote away from these nodes and waits until it is elsewhere (opensearch.md 1.2).

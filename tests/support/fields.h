@@ -25,7 +25,6 @@ auto Fields(Struct& s) {
 inline std::tuple<> Fields(rollout::ClearArchived&) { return {}; }
 inline std::tuple<> Fields(rollout::ClearVotingExclusions&) { return {}; }
 inline std::tuple<> Fields(rollout::ReadNodes&) { return {}; }
-inline std::tuple<> Fields(rollout::RetryFailedShards&) { return {}; }
 
 // Fills values with numbers that never repeat, so that two fields that were swapped do not compare
 // equal. Booleans become the opposite of their default, enums step through their values.
