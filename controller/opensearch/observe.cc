@@ -26,10 +26,10 @@ enum Question : size_t {
   kSettings,
   kRecovery,
   kTasks,
+  kSnapshots,
   // No gate reads these.
   kIndexStats,
   kPolicies,
-  kSnapshots,
   kNodeDetails,
   kReplication
 };
@@ -111,12 +111,12 @@ const std::vector<RestRequest>& Questions() {
       {.path = "/_recovery?active_only=true&filter_path=*.shards.index.size,*.shards.index.files,"
                "*.shards.translog.recovered"},
       {.path = kTasksPath},
+      {.path = "/_snapshot/_status?filter_path=snapshots.snapshot"},
       {.path = "/_stats/docs,store?level=indices&expand_wildcards=all&forbid_closed_indices=false&"
                "filter_path=indices.*.primaries.docs.count,indices.*.total.store.size_in_bytes,"
                "indices.*.primaries.store.size_in_bytes"},
       // The plugin gives 20 by itself; this is the most that a search may give.
       {.path = "/_plugins/_sm/policies?size=10000"},
-      {.path = "/_snapshot/_status?filter_path=snapshots.snapshot"},
       NodeDetailsRequest(),
       {.path = "/_plugins/_replication/leader_stats?filter_path=num_replicated_indices"}};
   return questions;
@@ -276,12 +276,12 @@ StatusOr<rollout::ClusterObservation> ObserveCluster(RestClient& client, bool ga
   } else {
     cluster.tasks_error = Message(tasks.status());
   }
+  cluster.snapshot_running = !At(answers.Need(kSnapshots), {"snapshots"}).empty();
   if (gates) {
     cluster.snapshot_policies = Unavailable("the snapshot policies were not requested");
     cluster.replicated_indices = Unavailable("the replication statistics were not requested");
   } else {
     AddIndexStats(answers.OrNull(kIndexStats), cluster.indices);
-    cluster.snapshot_running = !At(answers.Need(kSnapshots), {"snapshots"}).empty();
     AddNodeDetails(answers.OrNull(kNodeDetails), cluster.nodes);
     cluster.snapshot_policies = ReadPolicies(answers, cluster.nodes);
     cluster.replicated_indices = ReadReplicated(answers, cluster.nodes);

@@ -136,7 +136,7 @@ drover_room(drover_rollout
     phases/rolling.cc
     rolling/rolling_steps.cc
     rolling/voting.cc
-    gate/running_tasks.cc
+    gate/repeated_checks.cc
     service/serving.cc
     settings.cc
     node/shared_files.cc

@@ -118,7 +118,6 @@ rollout::World SimReach::Fetch(const rollout::ObserveOptions& options, const std
   if (!options.repository) world.repository = {};
   if (options.gate) {
     world.cluster.snapshot_policies = Unavailable("the snapshot policies were not requested");
-    world.cluster.snapshot_running = false;
     for (rollout::IndexView& index : world.cluster.indices) index.docs.reset();
   }
   if (options.operations) around_.cluster.AddOperations(&world.cluster);

@@ -69,7 +69,7 @@ class Search {
     const std::string remedy =
         PutClusterSettings(kind, gone) +
         (again.empty() ? "" : ", and after the upgrade " + PutClusterSettings(kind, again));
-    for (const auto& [name, rule] : found) Add(kind, name, *rule, remedy);
+    for (const auto& [name, rule] : found) Add(kind, name, *rule, remedy, name);
   }
 
   // No request changes one setting of a template, and without its k-NN settings a new index would
@@ -84,7 +84,8 @@ class Search {
               (name.starts_with("index.knn.")
                    ? "move the removed k-NN settings into the method of its knn_vector fields"
                    : "remove the setting") +
-              ", and put it back");
+              ", and put it back",
+          "template " + view.name);
     }
   }
 
@@ -96,7 +97,8 @@ class Search {
       if (!name.starts_with("index.knn.")) {
         Add(where, name, *rule,
             "reindex to remove the setting: drover index reindex " + in_.spec.name + " " +
-                ShellArguments({index.name}));
+                ShellArguments({index.name}),
+            SubjectOf(index));
         continue;
       }
       archived_.push_back(
@@ -122,9 +124,9 @@ class Search {
  private:
   // Names without values: those of a node can be anything.
   void Add(const std::string& where, const std::string& name, const RemovedSetting& rule,
-           std::string remedy) {
+           std::string remedy, std::string subject = "") {
     problems_.push_back({where + ": " + name + " (removed in " + rule.removed_in.ToString() + ")",
-                         std::move(remedy)});
+                         std::move(remedy), std::move(subject)});
   }
 
   // What comes by a variable is found there, or goes with the container that has it.
@@ -153,7 +155,10 @@ Finding RunP10(const CheckInput& in) {
   for (const Match& match : in.matches) {
     if (match.service != nullptr) search.InEnvironment(match);
   }
-  for (const NodeView& node : in.world.cluster.nodes) search.InNode(node);
+  // What a node was started with cannot change while it runs.
+  for (const NodeView& node : in.world.cluster.nodes) {
+    if (in.stop == nullptr) search.InNode(node);
+  }
   search.InCluster("persistent", in.world.cluster.persistent_settings);
   search.InCluster("transient", in.world.cluster.transient_settings);
   for (const IndexView& index : in.world.cluster.indices) search.InIndex(index);

@@ -112,6 +112,7 @@ Finding RunP11(const CheckInput& in) {
   }
   for (const IndexView& index : in.world.cluster.indices) {
     if (Problem problem = ProblemOf(in, index, upgrade); !problem.empty()) {
+      problem.subject = SubjectOf(index);
       problems.push_back(std::move(problem));
     } else if (Problem concern = ConcernOf(in, index, upgrade); !concern.empty()) {
       concerns.push_back(std::move(concern));

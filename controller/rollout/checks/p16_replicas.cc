@@ -3,7 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "common/base/quoting.h"
 #include "controller/rollout/checks/checks.h"
+#include "controller/rollout/planning/gates.h"
 #include "controller/rollout/planning/shard_copies.h"
 
 namespace drover::rollout {
@@ -21,14 +23,16 @@ Gaps FindGaps(const CheckInput& in) {
   Gaps gaps;
   std::set<std::string> open;
   for (const IndexView& index : cluster.indices) {
-    if (!index.open) continue;
+    if (!index.open || !in.IsAffected(index)) continue;
     open.insert(index.name);
     if (index.replicas == 0) gaps.bare.insert(index.name);
   }
   // A node that is down takes its replicas back when it returns.
   const std::vector<NodeView> down(
       static_cast<size_t>(std::ranges::count(in.matches, nullptr, &Match::node)));
-  const Places places{cluster, down, {}};
+  const std::vector<HomelessReplicas> none;
+  const Places places{cluster, in.stop == nullptr ? down : in.stop->away,
+                      in.stop == nullptr ? none : in.stop->homeless};
   for (const ShardCopies& shard : CopiesIn(cluster)) {
     if (!open.contains(shard.index)) continue;
     if (IsAloneForGood(places, shard)) gaps.alone.insert(shard.index);
@@ -53,7 +57,31 @@ std::string Evidence(const Gaps& gaps) {
   return text + ": unavailable while its node restarts";
 }
 
+Finding BlockOfGaps(const CheckInput& in, const Gaps& gaps) {
+  const auto remedy = [&in](const Gaps& those, const std::string& index) -> std::string {
+    if (in.request.kind == Kind::kRollback)
+      return "this rollback would lose it: delete it, or abort the rollback and finish the upgrade";
+    std::string accept = "accept the downtime: --waive P16 --reason TEXT";
+    if (those.bare.empty()) return accept;
+    return "add a replica (PUT " + index + "/_settings {\"index.number_of_replicas\": 1}), or " +
+           accept;
+  };
+  Finding finding = Block(Evidence(gaps), remedy(gaps, "INDEX"));
+  // No index can have a replica then, so a waiver covers those to come too.
+  if (HasOneDataNode(in.world.cluster) && (in.stop == nullptr || in.stop->away.empty()))
+    return finding;
+  for (const IndexView& index : in.world.cluster.indices) {
+    Gaps one;
+    if (gaps.bare.contains(index.name)) one.bare = {index.name};
+    if (gaps.alone.contains(index.name)) one.alone = {index.name};
+    if (one.bare.empty() && one.alone.empty()) continue;
+    finding.problems.push_back({Evidence(one), remedy(one, UrlWord(index.name)), SubjectOf(index)});
+  }
+  return finding;
+}
+
 Finding RunP16(const CheckInput& in) {
+  if (in.stop != nullptr && in.stop->downtime) return Pass("the downtime was accepted");
   const Gaps gaps = FindGaps(in);
   const bool any = !gaps.bare.empty() || !gaps.alone.empty();
   if (!any && gaps.search.empty()) return Pass("every open index has a replica");
@@ -68,17 +96,15 @@ Finding RunP16(const CheckInput& in) {
   }
   const std::string evidence = Evidence(gaps);
   // A replica would have no node to be on: what is down is the cluster, and P5 asks for that.
-  if (in.world.cluster.nodes.size() == 1 && (!in.request.adopt || in.matches.size() == 1)) {
+  if (in.stop == nullptr && in.world.cluster.nodes.size() == 1 &&
+      (!in.request.adopt || in.matches.size() == 1)) {
     if (in.request.accept_downtime) return Warn(evidence, "a replica needs a second node");
     return Block(evidence,
                  "this is a single-node cluster; accept the downtime: drover " +
                      std::string(in.request.kind == Kind::kRestart ? "restart " : "upgrade ") +
                      in.spec.name + " … --accept-downtime");
   }
-  const std::string gap = "accept the downtime: --waive P16 --reason TEXT";
-  if (gaps.bare.empty()) return Block(evidence, gap);
-  return Block(evidence,
-               "add a replica (PUT INDEX/_settings {\"index.number_of_replicas\": 1}), or " + gap);
+  return BlockOfGaps(in, gaps);
 }
 
 }  // namespace

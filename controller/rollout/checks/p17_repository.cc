@@ -64,6 +64,7 @@ Finding RunP17(const CheckInput& in) {
         std::string("wait until it finishes") +
             (restart ? "; if it is stuck: --waive P17 --reason TEXT" : ""));
   }
+  if (in.stop != nullptr) return Pass("no snapshot is running");  // the backup was made before
   if (in.request.backup_only) return Pass("no snapshot is taken");
   if (in.request.own_backup) return JudgeOwnBackup(in);
   if (const std::string why = WhyRepositoryIsSkipped(in); !why.empty()) {

@@ -104,7 +104,12 @@ Finding JudgeLowWatermark(const CheckInput& in) {
   const std::string& text = in.world.cluster.low_disk_watermark;
   const Watermark watermark = ParseWatermark(text);
   const bool by_bytes = watermark.free_bytes > 0;
+  const std::string limit = by_bytes ? text + " free" : Percent(watermark.used_percent);
+  const std::string above = "disk use at or above the low watermark (" + limit + "): ";
+  const std::string remedy =
+      "free disk space first: replicas cannot be allocated to a node above the watermark";
   std::vector<std::string> full, unknown;
+  std::vector<Problem> problems;
   const NodeView* fullest = nullptr;
   const auto shown = [&](const NodeView& node) {
     return by_bytes ? Gigabytes(static_cast<double>(node.disk_free_bytes))
@@ -116,11 +121,12 @@ Finding JudgeLowWatermark(const CheckInput& in) {
   };
   for (const NodeView& node : in.world.cluster.nodes) {
     if (node.HoldsData() && !node.disk_used_percent) unknown.push_back(node.name);
-    if (!node.HoldsData() || !node.disk_used_percent) continue;
+    if (!node.HoldsData() || !node.disk_used_percent || !in.IsAffected(node)) continue;
     if (fullest == nullptr || is_fuller(node, *fullest)) fullest = &node;
     if (*node.disk_used_percent >= watermark.used_percent ||
         static_cast<double>(node.disk_free_bytes) < watermark.free_bytes) {
       full.push_back(node.name + " " + shown(node));
+      problems.push_back({above + full.back(), remedy, "node " + node.id});
     }
   }
   const std::string seen =
@@ -128,11 +134,10 @@ Finding JudgeLowWatermark(const CheckInput& in) {
   if (const std::string why = NotLookedAt(in.world.cluster); !why.empty()) {
     return Pass(why + ", so disk watermarks do not block replica allocation; " + seen);
   }
-  const std::string limit = by_bytes ? text + " free" : Percent(watermark.used_percent);
   if (!full.empty()) {
-    return Block(
-        "disk use at or above the low watermark (" + limit + "): " + Join(full),
-        "free disk space first: replicas cannot be allocated to a node above the watermark");
+    Finding finding = Block(above + Join(full), remedy);
+    finding.problems = std::move(problems);
+    return finding;
   }
   if (!unknown.empty()) return NotChecked("no disk usage from " + Join(unknown), kAskForDisks);
   return Pass(seen + ", low watermark " + limit);
@@ -155,7 +160,9 @@ Finding RunP19(const CheckInput& in) {
   const Problem blocks = WriteBlocks(in.world.cluster);
   if (blocks.empty()) return disks;
   if (disks.verdict != Verdict::kBlock) return Warn(blocks.what, blocks.remedy);
-  return Block(disks.evidence + "; " + blocks.what, disks.remedy + ". " + blocks.remedy);
+  disks.evidence += "; " + blocks.what;
+  disks.remedy += ". " + blocks.remedy;
+  return disks;
 }
 
 }  // namespace

@@ -16,18 +16,26 @@ Finding RunP42(const CheckInput& in) {
   }
   if (cluster.tasks.empty())
     return Pass("no reindex, update by query or delete by query is running");
+  // Before a stop they are awaited too, unless the owner has waived the check.
+  const bool awaits_short = in.stop != nullptr && !in.request.Waives("P42");
+  const std::string interrupts = "stopping a node would interrupt ";
+  const std::string remedy =
+      "wait until they finish (GET _tasks?actions=*reindex,*byquery&detailed); with a waiver the "
+      "rollout interrupts them and names them in its outcome";
   std::vector<std::string> tasks;
-  bool any_long = false;
+  std::vector<Problem> problems;
   for (const TaskView& task : cluster.tasks) {
     tasks.push_back(task.ToString());
-    any_long = any_long || task.running > kShortTask;
+    if (task.running > kShortTask || awaits_short)
+      problems.push_back({interrupts + task.ToString(), remedy, "task " + task.id});
   }
-  const std::string evidence = "stopping a node would interrupt " + Join(tasks);
-  if (!any_long)
-    return Warn(evidence, "nothing to do: the rollout waits for such tasks before each stop");
-  return Block(evidence,
-               "wait until they finish (GET _tasks?actions=*reindex,*byquery&detailed); with a "
-               "waiver the rollout interrupts them and names them in its outcome");
+  if (problems.empty()) {
+    return Warn(interrupts + Join(tasks),
+                "nothing to do: the rollout waits for such tasks before each stop");
+  }
+  Finding finding = Block(interrupts + Join(tasks), remedy);
+  finding.problems = std::move(problems);
+  return finding;
 }
 
 }  // namespace

@@ -150,7 +150,8 @@ Problem OfIndex(const CheckInput& in, const IndexView& index) {
 Finding RunP7(const CheckInput& in) {
   std::vector<Problem> problems;
   for (const IndexView& index : in.world.cluster.indices) {
-    Problem problem = OfIndex(in, index);
+    Problem problem = in.IsAffected(index) ? OfIndex(in, index) : Problem();
+    problem.subject = SubjectOf(index);
     if (!problem.empty()) problems.push_back(std::move(problem));
   }
   if (!problems.empty()) return BlockOf(problems);

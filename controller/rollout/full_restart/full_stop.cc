@@ -7,7 +7,7 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/full_restart/full_stop.h"
-#include "controller/rollout/gate/running_tasks.h"
+#include "controller/rollout/gate/repeated_checks.h"
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/node/failing.h"
 #include "controller/rollout/node/volumes.h"
@@ -227,7 +227,7 @@ constexpr GateRule kFullRestartGate[] = {
     {"cluster", ClusterAnswers},
     {"allocation", AllocationIsRestored},
     {"shard recovery", AllNodesAreRecovered},
-    {"running tasks", NoTaskIsInterrupted}};
+    {"preflight checks", ChecksStillPass}};
 
 }  // namespace
 

@@ -6,7 +6,6 @@
 
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/booting_node.h"
-#include "controller/rollout/gate/running_tasks.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/health/started_node.h"
 #include "controller/rollout/hooks/hooks.h"
@@ -283,10 +282,6 @@ RuleVerdict NodesNeedAStop(const StopGate& gate) {
     PassUpgraded(e, groups.upgraded);
     if (groups.upgraded.empty()) PassDown(e, groups.down);
   }};
-}
-
-RuleVerdict NoTaskIsInterrupted(const StopGate& gate) {
-  return Require(TasksAllowStop(gate.e, gate.world.cluster));
 }
 
 }  // namespace drover::rollout

@@ -129,15 +129,19 @@ void RecheckSettings(const Engine& e, const ClusterObservation& cluster, Recheck
   }
 }
 
-// A node that was alone at the preflight checks may now have others to find.
-void RecheckDiscovery(const Engine& e, const World& world, Rechecked* found) {
+// For example, a node that was alone at the preflight checks may now have others to find.
+void RecheckHosts(const Engine& e, const World& world, Rechecked* found) {
   const Plan& plan = e.plan();
-  const auto check = std::ranges::find(AllChecks(), std::string_view("P34"), &Check::id);
-  if (plan.undo || plan.OfService() || plan.request.Waives(check->id)) return;
   const std::vector<Match> matches = MatchMembers(plan.spec, world);
-  const Finding finding = check->run({plan.request, plan.spec, world, matches});
-  if (finding.verdict == Verdict::kBlock)
-    found->blocks.push_back({finding.evidence, finding.remedy});
+  for (const Check& check : AllChecks()) {
+    // RecheckContainers runs P31, without the containers that the rollout has changed.
+    if (check.repeat != Repeat::kAfterDelay || std::string_view(check.id) == "P31" ||
+        FindCheck(plan.checks, check.id) == nullptr || plan.request.Waives(check.id))
+      continue;
+    const Finding finding = check.run({plan.request, plan.spec, world, matches});
+    if (finding.verdict == Verdict::kBlock)
+      found->blocks.push_back({finding.evidence, finding.remedy});
+  }
 }
 
 void RecordRecheck(Engine& e, const Finding& finding) {
@@ -184,6 +188,12 @@ void AskForRecheck(const Engine& e, ObserveWorld* look) {
       plan.undo ? plan.undo->tier == 3 : plan.ChangesVersion() && !plan.snapshot.empty();
 }
 
+std::vector<Problem> ConflictingSettings(const Engine& e, const ClusterObservation& cluster) {
+  Rechecked found;
+  RecheckSettings(e, cluster, &found);
+  return found.blocks;
+}
+
 RuleVerdict ContainersWereJustCompared(const StopGate& gate) {
   const Engine& e = gate.e;
   const PlanRequest& request = e.plan().request;
@@ -206,7 +216,7 @@ bool RecheckHolds(Engine& e, const World& world) {
   RecheckContainers(e, world, &found);
   RecheckSnapshot(e, world, &found);
   RecheckSettings(e, world.cluster, &found);
-  RecheckDiscovery(e, world, &found);
+  RecheckHosts(e, world, &found);
   if (!found.blocks.empty()) {
     const Finding block = BlockOf(found.blocks);
     RecordRecheck(e, block);

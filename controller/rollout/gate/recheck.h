@@ -3,6 +3,7 @@
 #ifndef DROVER_CONTROLLER_ROLLOUT_GATE_RECHECK_H_
 #define DROVER_CONTROLLER_ROLLOUT_GATE_RECHECK_H_
 
+#include "controller/rollout/checks/checks.h"
 #include "controller/rollout/engine.h"
 
 namespace drover::rollout {
@@ -20,6 +21,9 @@ bool RecheckHolds(Engine& e, const World& world);
 // True if `world` shows that a node serves on its old version again. It is then checked like any
 // other before its stop, which takes another observation.
 bool NeedsRecheckAfterAll(Engine& e, const World& world);
+
+// The settings of the rollout to which somebody else has given a value that it must not overwrite.
+std::vector<Problem> ConflictingSettings(const Engine& e, const ClusterObservation& cluster);
 
 // A rule of the stop gate: an unattended rollout repeats the checks before every stop.
 RuleVerdict ContainersWereJustCompared(const StopGate& gate);

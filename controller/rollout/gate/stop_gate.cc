@@ -9,7 +9,7 @@
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/gate/opening.h"
 #include "controller/rollout/gate/recheck.h"
-#include "controller/rollout/gate/running_tasks.h"
+#include "controller/rollout/gate/repeated_checks.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
@@ -45,10 +45,12 @@ struct VerdictEffect {
     const RecoveryView& recovery = cluster.recovery;
     const Millis limit = e.rules().recover_stall;
     const std::string why = NamesOf(e, gate.batch) + " may not stop yet: " + wait.reasons.front();
+    const std::string recovered = std::to_string(recovery.bytes_done) + "/" +
+                                  std::to_string(recovery.files_done) + "/" +
+                                  std::to_string(recovery.translog_done);
     const std::string mark =
-        why + std::to_string(wait.reasons.size()) + "/" + std::to_string(recovery.bytes_done) +
-        "/" + std::to_string(recovery.files_done) + "/" + std::to_string(recovery.translog_done);
-    const bool allocates = gate.first_pass && !e.plan().StopsAll();
+        why + std::to_string(wait.reasons.size()) + "/" + (wait.for_recovery ? recovered : "");
+    const bool allocates = wait.for_recovery && gate.first_pass && !e.plan().StopsAll();
     if (allocates && MayRecoverIfAsked(cluster) && BeginsCopiesAnew(e, mark, cluster)) return;
     if (e.Stalled(mark, limit)) {
       return Pause(e, why + "; nothing changed for " + FormatDuration(limit));

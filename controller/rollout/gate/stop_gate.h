@@ -33,6 +33,7 @@ struct Pass {
 // For the cluster to change. The rollout pauses once the reasons stay the same for too long.
 struct Wait {
   std::vector<std::string> reasons;
+  bool for_recovery = true;  // if not, shards that recover are no progress
 };
 // The cluster could not be observed.
 struct WaitForAnswer {};
@@ -98,7 +99,6 @@ void OnGate(Engine& e, const World& world, bool first_pass);
 RuleVerdict ClusterAnswers(const StopGate& gate);
 RuleVerdict AgentsAreConnected(const StopGate& gate);
 RuleVerdict NodesNeedAStop(const StopGate& gate);
-RuleVerdict NoTaskIsInterrupted(const StopGate& gate);
 
 // The other batches with work left: the later ones, then those that were postponed.
 std::vector<int> BatchesLeft(const Engine& e);

@@ -15,8 +15,8 @@ namespace drover::rollout {
 namespace {
 
 // Why the cluster would not keep serving without the host.
-std::vector<std::string> WhyHostIsNeeded(const PlanRequest& request, const ClusterSpec& spec,
-                                         const World& world, const std::string& host) {
+std::vector<std::string> WhyHostIsNeeded(const ClusterSpec& spec, const World& world,
+                                         const std::string& host) {
   if (spec.service) {
     const auto is_here = [&host](const MemberSpec& member) { return member.host == host; };
     if (!std::ranges::all_of(spec.members, is_here)) return {};
@@ -33,7 +33,6 @@ std::vector<std::string> WhyHostIsNeeded(const PlanRequest& request, const Clust
   Allowances allowed;
   allowed.homeless = FindHomeless(cluster);
   allowed.min_copies = spec.rules.min_copies;
-  allowed.gaps = request.Waives("P16");
   GateVerdict verdict = MayStop(cluster, stopping, {}, allowed);
   // The gate moves the vote to the other one of two cluster managers.
   const bool vote_moves = verdict.loses_quorum && verdict.reasons.size() == 1 &&
@@ -46,7 +45,7 @@ std::vector<std::string> WhyHostIsNeeded(const PlanRequest& request, const Clust
 Finding JudgeDrain(const Plan& plan, const World& world, const DrainRequest& drain) {
   if (!world.cluster_error.empty()) return NotChecked(world.cluster_error, "see P1");
   const std::string& host = drain.host;
-  const std::vector<std::string> reasons = WhyHostIsNeeded(plan.request, plan.spec, world, host);
+  const std::vector<std::string> reasons = WhyHostIsNeeded(plan.spec, world, host);
   if (reasons.empty() && drain.hides_cluster) {
     return Warn("every endpoint leads to a node on " + host +
                     ", so Drover cannot see the cluster or restore its settings meanwhile",
@@ -74,7 +73,7 @@ void SelectDrained(const ClusterSpec& spec, const World& world, PlanRequest* req
     if (match.spec->host == drain.host) request->members.push_back(match.Name());
   }
   drain.outage = request->accept_downtime && !spec.service && world.cluster_error.empty() &&
-                 !WhyHostIsNeeded(*request, spec, world, drain.host).empty();
+                 !WhyHostIsNeeded(spec, world, drain.host).empty();
   const auto leads_elsewhere = [request](const EndpointView& endpoint) {
     return endpoint.error.empty() && std::ranges::count(request->members, endpoint.node_name) == 0;
   };

@@ -40,9 +40,9 @@ std::string SearchReason(const ShardCopies& shard, const std::set<std::string>& 
   return stops > SearchMayBeAway(shard) ? shard.Name() + " would keep no search replica" : "";
 }
 
-// R1 and R2 of one shard; empty where both hold. `gaps`: its only copy may be away meanwhile.
+// R1 and R2 of one shard; empty where both hold.
 std::string ShardReason(const Places& places, const ShardCopies& shard,
-                        const std::set<std::string>& stopping, bool gaps, int min_copies) {
+                        const std::set<std::string>& stopping, int min_copies) {
   if (IsStillRed(places, shard)) return "";
   // Its data may be on any node, also on one that is about to stop.
   if (shard.IsLost()) return shard.Name() + " has no started copy at all: the cluster is red";
@@ -53,7 +53,7 @@ std::string ShardReason(const Places& places, const ShardCopies& shard,
   if (!inside || (index != nullptr && index->replicas == 0)) return "";
   const NoHome no_home = WhyNoHome(places, shard);
   const bool alone = no_home.for_good && shard.StartedWithout({}) == 1;
-  if (shard.StartedWithout(stopping) == 0 && !(gaps && alone)) {
+  if (shard.StartedWithout(stopping) == 0 && !alone) {
     return shard.Name() + " has no started copy elsewhere";
   }
   if (!OwesNothing(shard, no_home)) return shard.Name() + " has a copy that is not recovered yet";
@@ -161,8 +161,7 @@ GateVerdict MayStop(const ClusterObservation& cluster, const std::set<std::strin
   GateVerdict verdict;
   const Places places{cluster, missing, allowed.homeless};
   for (const ShardCopies& shard : CopiesIn(cluster)) {
-    std::string reason =
-        ShardReason(places, shard, node_ids, allowed.downtime || allowed.gaps, allowed.min_copies);
+    std::string reason = ShardReason(places, shard, node_ids, allowed.min_copies);
     if (reason.empty()) reason = SearchReason(shard, node_ids);
     if (!reason.empty()) verdict.reasons.push_back(std::move(reason));
   }

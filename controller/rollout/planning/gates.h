@@ -25,8 +25,6 @@ struct Allowances {
   // Nothing can take over from the only cluster manager, or the only data node: accepted.
   bool downtime = false;
   std::vector<HomelessReplicas> homeless;
-  // That indexes of one copy are away while their member restarts was accepted (P16).
-  bool gaps = false;
   int min_copies = 1;  // of each shard, that stay started where several members stop
 };
 
@@ -39,7 +37,7 @@ std::string OverloadReason(const std::string& role, double load, int left);
 int MostVotersAway(const ClusterObservation& cluster, const std::vector<NodeView>& missing);
 
 // Whether the nodes with these ids may be down together now: every shard they hold has a started
-// copy elsewhere and owes no recovery (R1, R2; indexes without replicas were accepted in the plan),
+// copy elsewhere and owes no recovery (R1, R2; P16 judges shards that cannot have a second copy),
 // the quorum survives (R3), no role loses its last node, or half of them to several (R4), and the
 // others can take over the load of several (R6).
 // Nodes that are down already count as down: `missing` are those that belong to the cluster and are

@@ -101,6 +101,14 @@ int ShardCopies::StartedWithout(const std::set<std::string>& node_ids) const {
   }));
 }
 
+bool ShardCopies::IsLost() const {
+  const auto is_new = [](const ShardView* copy) {
+    return copy->primary && copy->unassigned_reason == "INDEX_CREATED" &&
+           copy->allocation_status != "deciders_no";
+  };
+  return !data.empty() && StartedWithout({}) == 0 && std::ranges::none_of(data, is_new);
+}
+
 std::vector<ShardCopies> CopiesIn(const ClusterObservation& cluster) {
   std::map<std::pair<std::string, int>, ShardCopies> shards;
   for (const ShardView& copy : cluster.shards) {

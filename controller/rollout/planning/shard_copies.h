@@ -32,8 +32,9 @@ struct ShardCopies {
   const ShardView* Primary() const;
   // Started data copies on other nodes than these.
   int StartedWithout(const std::set<std::string>& node_ids) const;
-  // There is data, and no started copy of it.
-  bool IsLost() const { return !data.empty() && StartedWithout({}) == 0; }
+  // There is data, and no started copy of it. Not while a new index is getting its first copy:
+  // OpenSearch reports that as yellow too.
+  bool IsLost() const;
 };
 
 // By index and shard.

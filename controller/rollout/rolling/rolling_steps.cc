@@ -4,6 +4,7 @@
 #include <set>
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/majors.h"
+#include "controller/rollout/gate/repeated_checks.h"
 #include "controller/rollout/health/retrying.h"
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/planning/grouping.h"
@@ -18,7 +19,6 @@ Allowances AllowancesFor(const Engine& e, const std::vector<int>& stopping) {
   allowed.min_copies = e.rules().min_copies;
   allowed.downtime = std::any_of(stopping.begin(), stopping.end(),
                                  [&](int i) { return TakesClusterDown(e.plan(), i); });
-  allowed.gaps = e.plan().request.Waives("P16");
   return allowed;
 }
 
@@ -120,9 +120,9 @@ constexpr GateRule kRollingGate[] = {{"cluster", ClusterAnswers},
                                      {"node state", NodesNeedAStop},
                                      {"started nodes", StartedNodesAreHealthy},
                                      {"elected cluster manager last", ElectedGoesLast},
+                                     {"preflight checks", ChecksStillPass},
                                      {"shard copies and quorum", KeepsCopiesAndQuorum},
                                      {"last endpoint", AnotherEndpointAnswers},
-                                     {"running tasks", NoTaskIsInterrupted},
                                      {"point of no return", NoReturnIsAccepted, AnnounceNoReturn}};
 
 }  // namespace

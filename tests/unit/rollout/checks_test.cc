@@ -193,7 +193,8 @@ TEST(WaiverTest, AnUnknownCheckOrNoReasonIsAnError) {
 }
 
 TEST(WaiverTest, OfACheckThatCannotBeWaivedOnlyAMissingAnswerCan) {
-  const Check check{.id = "P9", .not_waivable = "data is lost", .protects_data = true};
+  const Check check{
+      .id = "P9", .not_waivable = "data is lost", .protects_data = true, .repeat = Repeat::kOnce};
   EXPECT_EQ(Judge(check, NotChecked("no answer", ""), UpgradeRequest()).verdict, Verdict::kBlock);
   EXPECT_EQ(Judge(check, NotChecked("no answer", ""), Waiving("P9")).verdict, Verdict::kWaived);
   EXPECT_EQ(Judge(check, Block("too old", ""), Waiving("P9")).verdict, Verdict::kBlock);

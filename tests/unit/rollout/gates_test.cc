@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "controller/rollout/planning/shard_copies.h"
 #include "tests/unit/rollout/world_builder.h"
 
 namespace drover::rollout {
@@ -104,10 +105,7 @@ World WithAHomelessReplica() {
 TEST(MayStopTest, AReplicaThatNoNodeCouldTakeHoldsNobodyUp) {
   const World world = WithAHomelessReplica();
   EXPECT_TRUE(MayStop(world.cluster, {"id-2"}).holds);
-  EXPECT_FALSE(MayStop(world.cluster, {"id-1"}).holds) << "its primary would be away";
-  Allowances allowed;
-  allowed.gaps = true;
-  EXPECT_TRUE(MayStop(world.cluster, {"id-1"}, {}, allowed).holds) << "and that was accepted";
+  EXPECT_TRUE(MayStop(world.cluster, {"id-1"}).holds) << "P16 judges its primary";
 }
 
 TEST(HasRecoveredTest, YellowForWantOfAnotherDataNodeHas) {
@@ -163,16 +161,25 @@ TEST(HasRecoveredTest, OneSentenceForThousandsOfShards) {
               ElementsAre(HasSubstr("shard 0 of logs and 999 more have an unassigned copy")));
 }
 
-// Its last copy may go where that was accepted, and only while there can be no other for good.
-TEST(MayStopTest, TheOnlyCopyThatCanBeMayGoWhereItsGapWasAccepted) {
+// P16 judges that copy, but only while there can be no other for good.
+TEST(MayStopTest, TheOnlyCopyStaysIfAnotherCanFollow) {
   World world = WithAZoneToCome();
   world.cluster.shards.erase(world.cluster.shards.begin() + 1);
-  Allowances allowed;
-  allowed.gaps = true;
-  EXPECT_FALSE(MayStop(world.cluster, {"id-1"}).holds);
-  EXPECT_TRUE(MayStop(world.cluster, {"id-1"}, {}, allowed).holds);
+  EXPECT_TRUE(MayStop(world.cluster, {"id-1"}).holds);
   world.cluster.shards.back().home_after_upgrade = true;
-  EXPECT_FALSE(MayStop(world.cluster, {"id-1"}, {}, allowed).holds);
+  EXPECT_FALSE(MayStop(world.cluster, {"id-1"}).holds);
+}
+
+TEST(MayStopTest, ANewIndexHoldsUpOnlyTheNodeOfItsPrimary) {
+  World world = HealthyWorld();
+  ShardView primary = testing::CopyOf("new", true, "id-2");
+  primary.state = ShardState::kInitializing;
+  primary.unassigned_reason = "INDEX_CREATED";
+  world.cluster.shards.push_back(primary);
+  world.cluster.shards.push_back(testing::CopyOf("new", false));
+  EXPECT_TRUE(MayStop(world.cluster, {"id-3"}).holds);
+  EXPECT_FALSE(MayStop(world.cluster, {"id-2"}).holds);
+  EXPECT_TRUE(RedIndexes(world.cluster).empty());
 }
 
 ShardView SearchCopyOf(const std::string& index, const std::string& node_id = "") {
