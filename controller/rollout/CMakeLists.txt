@@ -134,6 +134,7 @@ drover_room(drover_rollout
     rollback/undoing.cc
     rollback/unmoved_data.cc
     phases/rolling.cc
+    rolling/new_shards.cc
     rolling/rolling_steps.cc
     rolling/voting.cc
     gate/repeated_checks.cc

@@ -253,6 +253,7 @@ void OnFinishingCallEnded(Engine& e, const Action& action, const std::string& er
 
 // preparing.cc records these settings, rolling.cc changes them.
 inline constexpr char kAllocation[] = "cluster.routing.allocation.enable";
+inline constexpr char kOnlyNewPrimaries[] = "new_primaries";  // see rolling/new_shards.h
 inline constexpr char kRebalance[] = "cluster.routing.rebalance.enable";
 inline constexpr char kConcurrency[] = "cluster.routing.allocation.node_concurrent_recoveries";
 
@@ -308,6 +309,9 @@ std::vector<std::string> WhoRunsWhat(const Engine& e, const World& world);
 void PutRecorded(Engine& e, const std::string& step, const Settings& wanted);
 // The value that a rollout gives to one of the settings that it records.
 std::string RollingValue(const Engine& e, const std::string& name);
+// That one, or the one that goes with an exclusion of nodes.
+bool IsRollingValue(const Engine& e, const std::string& name,
+                    const std::optional<std::string>& value);
 // This state may come from a backup, and the rollout may have changed its settings since: from now
 // on their rolling values count as its own.
 void ClaimRollingValues(Engine& e);

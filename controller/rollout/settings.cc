@@ -1,6 +1,8 @@
 // Promise 6: the cluster settings that a rollout changes, what they were, and whether they are
 // back.
+#include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/engine.h"
+#include "controller/rollout/rolling/new_shards.h"
 
 namespace drover::rollout {
 namespace {
@@ -32,6 +34,12 @@ std::string RollingValue(const Engine& e, const std::string& name) {
   return name == kRebalance ? "none" : std::to_string(e.rules().recovery_concurrency);
 }
 
+bool IsRollingValue(const Engine& e, const std::string& name,
+                    const std::optional<std::string>& value) {
+  if (name == kExcludedNodes) return value && IsRolloutExclusion(name, *value);
+  return value == RollingValue(e, name) || (name == kAllocation && value == kOnlyNewPrimaries);
+}
+
 void ClaimRollingValues(Engine& e) {
   for (const RecordedSetting& setting : e.r().cleanup.settings()) {
     e.r().cleanup.Claims(setting.name, RollingValue(e, setting.name));
@@ -56,9 +64,11 @@ bool AwaitsLostAnswer(Engine& e) {
 
 bool MarkLate(Engine& e, const ClusterObservation& cluster) {
   bool late = false;
+  if (e.r().attempts < kMaxAttempts) ClaimNodeExclusion(e, cluster);
   for (const RecordedSetting& setting : e.r().cleanup.settings()) {
     const std::optional<std::string> value = ValueOf(cluster, setting.name);
-    if (!setting.ours || value == setting.before || value != setting.ours) continue;
+    const bool is_ours = value == setting.ours || IsRollingValue(e, setting.name, value);
+    if (!setting.ours || value == setting.before || !is_ours) continue;
     if (e.r().attempts >= kMaxAttempts) continue;
     e.r().cleanup.Changes(setting.name, value);
     late = true;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/checks/checks.h"
 
 namespace drover::rollout {
@@ -75,6 +76,8 @@ std::string Shown(const std::map<std::string, std::optional<std::string>>& setti
 
 World WithSettingsBefore(const World& world, const SnapshotOrigin& origin) {
   World before = world;
+  std::erase_if(before.cluster.persistent_settings,
+                [](const auto& one) { return IsRolloutExclusion(one.first, one.second); });
   for (const auto& [name, value] : origin.settings) {
     before.cluster.persistent_settings.erase(name);
     if (value) before.cluster.persistent_settings[name] = *value;

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 #include "common/base/capabilities.h"
+#include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/checks/calls.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/control.h"
@@ -106,6 +107,7 @@ void RecheckSnapshot(const Engine& e, const World& world, Rechecked* found) {
 
 void RecheckSettings(const Engine& e, const ClusterObservation& cluster, Rechecked* found) {
   for (const RecordedSetting& setting : e.r().cleanup.settings()) {
+    if (setting.name == kExcludedNodes) continue;  // it is not set beside one of the owner's
     if (cluster.transient_settings.contains(setting.name) && !e.plan().undo) {
       found->blocks.push_back(
           {setting.name + " has a transient value, which overrides the rollout's",
@@ -119,7 +121,7 @@ void RecheckSettings(const Engine& e, const ClusterObservation& cluster, Recheck
                              ", and the rollout resets it to " +
                              setting.before.value_or("its default");
     // Drover's own value may come from a request that took effect late, and "all" is the default.
-    if (now == RollingValue(e, setting.name) || now.value_or("all") == "all") {
+    if (IsRollingValue(e, setting.name, now) || now.value_or("all") == "all") {
       found->warnings.push_back(what);
     } else {
       found->blocks.push_back(

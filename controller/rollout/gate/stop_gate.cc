@@ -20,6 +20,7 @@
 #include "controller/rollout/polling.h"
 #include "controller/rollout/rollback/restore_check.h"
 #include "controller/rollout/rollback/unmoved_data.h"
+#include "controller/rollout/rolling/new_shards.h"
 
 namespace drover::rollout {
 namespace {
@@ -204,6 +205,8 @@ void OnGate(Engine& e, const World& world, bool first_pass) {
     NoteOperationsBeforeStop(e, world);
   } else if (RefreshesSnapshot(e, world.cluster)) {
     return;
+  } else {
+    PlanNodeExclusion(e, gate);
   }
   for (const int i : gate.batch) e.EnterStep(i, next);
 }

@@ -2,6 +2,7 @@
 // (opensearch.md M1 steps 5–9, 15–18).
 #include <algorithm>
 
+#include "controller/rollout/checks/allocation_filters.h"
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/engine.h"
 #include "controller/rollout/gate/opening.h"
@@ -16,6 +17,7 @@
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/repair/restored_backup.h"
 #include "controller/rollout/returning/return_to_service.h"
+#include "controller/rollout/rolling/new_shards.h"
 #include "controller/rollout/trial/trial_starts.h"
 
 namespace drover::rollout {
@@ -44,6 +46,7 @@ void Freeze(Engine& e) {
   if (concurrency != nullptr && !concurrency->changed) {
     wanted[kConcurrency] = RollingValue(e, kConcurrency);
   }
+  AddNodeExclusion(e, &wanted);
   e.WaitFor(kOwnSlot, "replica allocation to be disabled", std::nullopt, {WaitKind::kSettings});
   PutRecorded(e, "freeze", wanted);
 }
@@ -52,8 +55,9 @@ void Thaw(Engine& e) {
   const RecordedSetting* allocation = e.r().cleanup.Find(kAllocation);
   e.WaitFor(kOwnSlot, "replica allocation to be re-enabled", std::nullopt,
             {WaitKind::kRestoredSettings});
-  PutRecorded(e, "thaw",
-              {{kAllocation, allocation == nullptr ? std::nullopt : allocation->before}});
+  Settings before = {{kAllocation, allocation == nullptr ? std::nullopt : allocation->before}};
+  if (IsExclusionPending(e)) before[kExcludedNodes] = std::nullopt;
+  PutRecorded(e, "thaw", before);
 }
 
 bool AnyStopped(const Engine& e) {
@@ -189,7 +193,7 @@ void AdvanceTogether(Engine& e, const std::vector<int>& batch) {
     }
     const bool frozen =
         allocation != nullptr && allocation->changed && allocation->now != allocation->before;
-    if (frozen && !e.plan().StopsAll()) return Thaw(e);
+    if ((frozen || IsExclusionPending(e)) && !e.plan().StopsAll()) return Thaw(e);
     if (OweExclusionsOfOthers(e, batch)) return ClearExclusions(e);
     AwaitGate(e, "whether " + NamesOf(e, batch) + " may stop now");
     ObserveWorld look = ObserveWorld::ForGate();

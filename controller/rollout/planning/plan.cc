@@ -33,7 +33,8 @@ constexpr Millis kGuessMember{15'000};
 // What an adoption would do.
 constexpr char kByHand[] =
     "To recover manually, start every stopped node with the image in its Compose file, restore "
-    "cluster.routing.allocation.enable and cluster.routing.rebalance.enable (the default is null), "
+    "cluster.routing.allocation.enable, cluster.routing.rebalance.enable and "
+    "cluster.routing.allocation.exclude._id (the default is null), "
     "restart the snapshot policies, and run drover upgrade --to with the version of the newest "
     "nodes";
 // In an image reference: the version of the hop.

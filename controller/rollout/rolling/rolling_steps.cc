@@ -9,6 +9,7 @@
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/planning/grouping.h"
 #include "controller/rollout/returning/return_to_service.h"
+#include "controller/rollout/rolling/new_shards.h"
 
 namespace drover::rollout {
 namespace {
@@ -110,12 +111,13 @@ RuleVerdict KeepsCopiesAndQuorum(const StopGate& gate) {
   return verdict::DoFirst{[node](Engine& engine) { MoveVote(engine, node); }};
 }
 
-void RecordSettingsOfRollback(Engine& e, const StopGate& gate) {
+void RecordSettingsAtGate(Engine& e, const StopGate& gate) {
   if (e.plan().undo) RecordSettings(e, gate.world.cluster);
+  if (gate.first_pass) ClaimNodeExclusion(e, gate.world.cluster);
 }
 
 constexpr GateRule kRollingGate[] = {{"cluster", ClusterAnswers},
-                                     {"settings", nullptr, RecordSettingsOfRollback},
+                                     {"settings", nullptr, RecordSettingsAtGate},
                                      {"agents", AgentsAreConnected},
                                      {"node state", NodesNeedAStop},
                                      {"started nodes", StartedNodesAreHealthy},

@@ -170,5 +170,52 @@ TEST(RepeatedChecksTest, ComposeInTheForegroundIsFoundAfterAPause) {
   EXPECT_EQ(h.most_down, 0U);
 }
 
+constexpr char kExcluded[] = "cluster.routing.allocation.exclude._id";
+
+std::map<std::string, std::string> SettingsAtTheFirstStop(Harness& h) {
+  h.Run([&h] { return h.most_down > 0; });
+  return h.settings;
+}
+
+TEST(NewShardsTest, WhereClientsCreateIndexesTheNodeThatStopsGetsNone) {
+  Harness h = AfterTheChecks();
+  AddIndex(h.world, ".ds-metrics-000002", {"id-1", "id-3"});
+  std::map<std::string, std::string> settings = SettingsAtTheFirstStop(h);
+  EXPECT_EQ(settings[kExcluded], "drover-rollout,id-2");
+  EXPECT_EQ(settings["cluster.routing.allocation.enable"], "new_primaries");
+  h.Run([&h] { return h.state("os-2").step == MemberStep::kRecovered; });
+  EXPECT_FALSE(h.settings.contains(kExcluded));
+  ExpectSuccess(h);
+  EXPECT_TRUE(h.settings.empty());
+}
+
+TEST(NewShardsTest, NoNodeIsExcludedWithoutNeedOrAtARisk) {
+  const std::vector<std::function<void(Harness&)>> changes = {
+      [](Harness& h) { h.world.cluster.indices.back().name = ".plugins-ml-config"; },
+      [](Harness& h) { h.settings["cluster.routing.allocation.exclude._name"] = "os-9"; },
+      [](Harness& h) {
+        IndexView& index = h.world.cluster.indices.back();
+        index.auto_expand_replicas = "0-all";
+        index.settings = {{"index.routing.allocation.exclude._name", "os-3"}};
+      }};
+  for (const auto& change : changes) {
+    Harness h = AfterTheChecks();
+    AddIndex(h.world, "orders", {"id-1", "id-3"});
+    change(h);
+    EXPECT_FALSE(SettingsAtTheFirstStop(h).contains(kExcluded));
+    EXPECT_EQ(h.settings["cluster.routing.allocation.enable"], "primaries");
+  }
+}
+
+TEST(NewShardsTest, AnExclusionThatTheRolloutDoesNotRememberIsRemoved) {
+  for (const Phase phase : {Phase::kRolling, Phase::kFinishing}) {
+    Harness h = AfterTheChecks();
+    h.Run([&] { return h.rollout().phase == phase; });
+    h.settings[kExcluded] = "drover-rollout,id-3";
+    ExpectSuccess(h);
+    EXPECT_TRUE(h.settings.empty());
+  }
+}
+
 }  // namespace
 }  // namespace drover::rollout::testing
