@@ -37,6 +37,7 @@ drover_room(drover_planning
     planning/fingerprint.cc
     planning/from_files.cc
     planning/gates.cc
+    planning/goal.cc
     planning/grouping.cc
     planning/health/cluster_health.cc
     planning/health/node_health.cc
@@ -95,6 +96,7 @@ drover_room(drover_rollout
     gate/host_locks.cc
     identity.cc
     phases/interrupting.cc
+    node/goals.cc
     node/joining.cc
     node/kept.cc
     phases/leaving.cc

@@ -234,7 +234,6 @@ std::string NamesOf(const Engine& e, const std::vector<int>& members);
 std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster);
 
 // What of a gate the full stop uses too.
-bool IsDone(const Engine& e, int i, const NodeView& node);
 void PassUpgraded(Engine& e, const std::vector<int>& group);
 GateVerdict AgentsAreThere(const Engine& e, const std::vector<int>& stopping);
 

@@ -16,6 +16,8 @@ ObserveOptions OptionsFor(const ObserveWorld& observe, const Rollout& rollout) {
                          .operations = observe.with_operations,
                          .request = plan.request,
                          .register_repository = observe.with_repository};
+  // A repair's nodes run by now, so its outcome is observed like any other.
+  if (rollout.phase == Phase::kFinishing) options.request.repair = false;
   // The checks at the start of a rollout need the same evidence as those of its plan.
   options.preflight = rollout.phase == Phase::kChecking;
   if (options.preflight && !plan.undo) options.inspection = options.images = true;

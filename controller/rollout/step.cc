@@ -240,7 +240,7 @@ struct Dispatch {
         if (OnFreshClusterObserved(e, event.world)) return;
         return OnRollingObserved(e, std::get<ObserveWorld>(o->action), event);
       case Phase::kFinishing:
-        return OnFinishingObserved(e, event);
+        return e.steps().on_final_observation(e, event);
       case Phase::kRestoring:
         return OnRestoringObserved(e, event.world);
       default:

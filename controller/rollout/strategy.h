@@ -36,6 +36,7 @@ struct Steps {
   // A batch has failed, and the rollout pauses. Returns an addition to the reason.
   std::string (*on_failure)(Engine& e);
   void (*finish)(Engine& e);
+  void (*on_final_observation)(Engine& e, const Observed& seen);
   // Adds to the outcome what the cluster contains, and whether it works.
   void (*report)(Engine& e, const World& world);
 };

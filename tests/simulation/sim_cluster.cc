@@ -109,6 +109,7 @@ void SimCluster::ClearExclusions() {
 void SimCluster::Join(int i, const std::string& version) {
   Node& node = nodes_[static_cast<size_t>(i)];
   node.joined = true;
+  node.joined_at = schedule_.now();
   node.version = version;
   node.votes_as = node.id;
   MoveVote();

@@ -31,6 +31,7 @@ class SimCluster {
     bool joined = false;
     std::string votes_as = id;  // in the voting configuration, which knows it by an earlier id
     bool emptied = false;       // since its first start
+    Time joined_at{};
   };
 
   struct Size {

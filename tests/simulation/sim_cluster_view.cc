@@ -83,6 +83,7 @@ std::vector<rollout::NodeView> SimCluster::Nodes() const {
     view.http_publish_address = "192.0.2." + node.name.substr(3) + ":9200";
     view.data_paths = {"/usr/share/opensearch/data"};
     view.disk_used_percent = 40;
+    view.uptime = schedule_.now() - node.joined_at;
     views.push_back(std::move(view));
   }
   return views;

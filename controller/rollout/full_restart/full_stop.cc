@@ -10,6 +10,7 @@
 #include "controller/rollout/gate/repeated_checks.h"
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/goals.h"
 #include "controller/rollout/node/volumes.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/planning/gates.h"
@@ -113,7 +114,7 @@ void GoOn(Engine& e, const std::vector<int>& batch, const World& world) {
   for (int i : batch) {
     if (AdoptRecoveredNode(e, i, world)) continue;
     const NodeView* node = NodeOf(e, i, world.cluster.nodes);
-    if (node != nullptr && IsDone(e, i, *node)) {
+    if (IsDone(e, i, world)) {
       PassUpgraded(e, {i});
     } else {
       if (node != nullptr && !MixesVersions(e)) GiveUpCopies(e, i);

@@ -12,6 +12,7 @@
 #include "controller/rollout/node/container_requests.h"
 #include "controller/rollout/node/evidence.h"
 #include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/goals.h"
 #include "controller/rollout/planning/gates.h"
 
 namespace drover::rollout {
@@ -26,14 +27,12 @@ struct GateGroups {
   std::vector<int> upgraded, down, up;
 };
 
-GateGroups GroupBy(const Engine& e, const std::vector<int>& batch,
-                   const ClusterObservation& cluster) {
+GateGroups GroupBy(const Engine& e, const std::vector<int>& batch, const World& world) {
   GateGroups groups;
   for (int i : batch) {
-    const NodeView* node = NodeOf(e, i, cluster.nodes);
-    if (node == nullptr) {
+    if (NodeOf(e, i, world.cluster.nodes) == nullptr) {
       groups.down.push_back(i);
-    } else if (IsDone(e, i, *node)) {
+    } else if (IsDone(e, i, world)) {
       groups.upgraded.push_back(i);
     } else {
       groups.up.push_back(i);
@@ -107,18 +106,6 @@ std::vector<NodeView> Missing(const Engine& e, const ClusterObservation& cluster
     if (NodeOf(member, cluster.nodes) == nullptr) add(member);
   }
   return missing;
-}
-
-// By what the cluster shows, not by memory. A node with the right version and another node id is
-// none of ours: it goes the whole way, unless its volume was to start empty. Whether a container
-// was made again is not to be seen in the cluster: of a restart and a rollback it is remembered.
-bool IsDone(const Engine& e, int i, const NodeView& node) {
-  if (e.member(i).watch.needs_restart || AwaitsPlannedImage(e, i)) return false;
-  const bool shows = e.plan().ChangesVersion() && !e.plan().undo;
-  if (!shows && !e.member(i).node.StartedSinceStop()) return false;
-  if (node.version != e.plan().TargetOf(e.planned(i))) return false;
-  const bool begins_anew = e.planned(i).volume == VolumeChange::kSetAside;
-  return (node.id == e.planned(i).node_id) != begins_anew;
 }
 
 void PassUpgraded(Engine& e, const std::vector<int>& group) {
@@ -268,7 +255,7 @@ RuleVerdict AgentsAreConnected(const StopGate& gate) {
 
 // Nodes that are upgraded or down already go first, without a gate.
 RuleVerdict NodesNeedAStop(const StopGate& gate) {
-  const GateGroups groups = GroupBy(gate.e, gate.batch, gate.world.cluster);
+  const GateGroups groups = GroupBy(gate.e, gate.batch, gate.world);
   if (!gate.first_pass || groups.up.size() == gate.batch.size()) return verdict::Pass{};
   const Time since = gate.e.r().wait ? gate.e.r().wait->since : gate.e.now();
   for (const int i : groups.down) {

@@ -14,6 +14,7 @@
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/evidence.h"
+#include "controller/rollout/node/goals.h"
 #include "controller/rollout/phases/recovering.h"
 #include "controller/rollout/phases/snapshotting.h"
 #include "controller/rollout/planning/windows.h"
@@ -143,13 +144,14 @@ RuleVerdict FilesCanBeEdited(const StopGate& gate) {
     const PlannedMember& planned = e.planned(i);
     const ServiceView* service = gate.world.Service(planned.host, planned.project, planned.service);
     const NodeView* node = NodeOf(e, i, gate.world.cluster.nodes);
-    if (!e.plan().EditsFiles() || service == nullptr || node == nullptr || IsDone(e, i, *node))
+    if (!e.plan().EditsFiles() || service == nullptr || node == nullptr || IsDone(e, i, gate.world))
       continue;
     const std::string& image = service->image;
     if (image.empty() || image == planned.from_image || image == planned.to_image) continue;
     return verdict::Pause{"the Compose file of " + planned.name + " now names " + image +
-                          ", which is not in the plan, so the node was not stopped. To keep it: "
-                          "drover rollout abort " +
+                          ", which is not in the plan, so the node was not stopped. To continue, "
+                          "set it to " +
+                          planned.to_image + " and resume. To keep it: drover rollout abort " +
                           e.r().id.str()};
   }
   return verdict::Pass{};

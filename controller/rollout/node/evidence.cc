@@ -113,20 +113,12 @@ void NoteWhetherItServes(Engine& e, int i, const ServiceView& service, const Wor
   }
 }
 
-// The node's service as its agent has just inspected it; null if it could not.
+}  // namespace
+
 const ServiceView* InspectedService(const PlannedMember& node, const World& world) {
   const ProjectView* project = world.Project(node.host, node.project);
   const ServiceView* service = project == nullptr ? nullptr : project->Service(node.service);
   return service != nullptr && (service->container || project->error.empty()) ? service : nullptr;
-}
-
-}  // namespace
-
-bool AwaitsPlannedImage(const Engine& e, int i) {
-  const Plan& plan = e.plan();
-  return (plan.adopted || plan.mixed_versions) && plan.ChangesVersion() && !plan.undo &&
-         !plan.request.repair && GetsOtherImage(e.planned(i)) &&
-         !e.member(i).node.StartedSinceStop();
 }
 
 bool HasOldImage(const PlannedMember& planned, const ContainerView& container) {

@@ -16,9 +16,8 @@ bool ApplyEvidence(Engine& e, const World& world);
 // The same on a copy, for planning.
 Rollout WithEvidence(const Rollout& rollout, const World& world);
 
-// Whether a rollout that finishes a partial upgrade has yet to give the node its image. The node's
-// version does not show that, because it may run another image of the target version.
-bool AwaitsPlannedImage(const Engine& e, int i);
+// The node's service as its agent has just inspected it; null if it could not.
+const ServiceView* InspectedService(const PlannedMember& node, const World& world);
 
 // Whether the rollout has ordered a stop of the node at some time.
 inline bool WasStoppedOnce(const MemberState& member) {

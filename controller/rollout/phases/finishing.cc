@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/quoting.h"
 #include "common/base/words.h"
 #include "controller/model/node_files.h"
 #include "controller/rollout/checks/repository_state.h"
@@ -14,6 +15,7 @@
 #include "controller/rollout/gate/membership.h"
 #include "controller/rollout/health/watching.h"
 #include "controller/rollout/hooks/hooks.h"
+#include "controller/rollout/node/goals.h"
 #include "controller/rollout/phases/cleanup.h"
 #include "controller/rollout/phases/comparing.h"
 #include "controller/rollout/phases/stack.h"
@@ -28,31 +30,6 @@ namespace drover::rollout {
 namespace {
 
 constexpr Millis kFinalRetry{2'000};
-
-std::string WrongVersions(const Engine& e, const ClusterObservation& cluster) {
-  std::string wrong;
-  std::set<const NodeView*> judged;
-  for (int i = 0; i < e.members(); ++i) {
-    const PlannedMember& member = e.planned(i);
-    if (e.r().WasRemoved(member)) continue;
-    const NodeView* node = NodeOf(e, i, cluster.nodes);
-    judged.insert(node);
-    const bool there = node != nullptr && node->version == e.plan().TargetOf(member);
-    if (there && (e.plan().ChangesVersion() || e.member(i).node.StartedSinceStop())) continue;
-    wrong += (wrong.empty() ? "" : ", ") + member.name + " " +
-             (node == nullptr ? "is not in the cluster"
-              : there         ? "was not restarted"
-                              : "is at " + node->version);
-    if (e.r().members[static_cast<size_t>(i)].skipped) wrong += " (skipped)";
-  }
-  // A revert may return to mixed versions, and a repair reports them as a problem of the cluster.
-  if (!e.plan().ChangesVersion() || e.plan().Reverts() || e.plan().request.repair) return wrong;
-  for (const NodeView& node : cluster.nodes) {
-    if (judged.contains(&node) || node.version == e.plan().Target()) continue;
-    wrong += (wrong.empty() ? "" : ", ") + node.name + " is at " + node.version;
-  }
-  return wrong;
-}
 
 bool AnySkipped(const Engine& e) {
   return std::any_of(e.r().members.begin(), e.r().members.end(),
@@ -220,19 +197,54 @@ void SayOutcome(Engine& e, const World& world, const std::string& versions) {
   e.r().outcome.insert(e.r().outcome.end(), repository.begin(), repository.end());
 }
 
+std::string HowToInstall(const Engine& e, int i) {
+  const std::string& cluster = e.plan().spec.name;
+  if (e.plan().request.from_files) return "drover upgrade " + cluster + " --from-files";
+  return "drover restart " + cluster + " " + ShellOption("--members", e.planned(i).name) + " " +
+         ShellOption("--image", e.planned(i).to_image);
+}
+
 // Every member is done; what is left to do has a limit.
-void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_when) {
+void OnSilence(Engine& e, const std::string& error, const WaitCondition& ends_when,
+               const std::string& awaited = "the cluster") {
   if (e.Stalled(e.rules().recover_stall)) {
     e.r().resume_phase = Phase::kFinishing;
     return Pause(e, "every node is done, but for " + FormatDuration(e.rules().recover_stall) +
                         " the final cleanup and verification failed: " + error);
   }
-  e.WaitFor(kOwnSlot, "the cluster: " + error, *e.r().progress_at + e.rules().recover_stall,
+  e.WaitFor(kOwnSlot, awaited + ": " + error, *e.r().progress_at + e.rules().recover_stall,
             ends_when);
   e.RetryLater(kOwnSlot, kFinalRetry);
 }
 
 }  // namespace
+
+Flow AwaitInspection(Engine& e, const UnmetGoals& unmet) {
+  if (unmet.unknown.empty() || !unmet.nodes.empty()) {
+    e.r().progress_at.reset();
+    return Flow::kProceed;
+  }
+  OnSilence(e, unmet.unknown, {WaitKind::kAgentAnswers}, "the final inspection");
+  return Flow::kWait;
+}
+
+bool FailsForUnmetGoals(Engine& e, const UnmetGoals& unmet) {
+  if (unmet.nodes.empty() && unmet.companions.empty()) return false;
+  const Plan& plan = e.plan();
+  std::string& reason = e.r().reason;
+  if (unmet.nodes.empty()) {
+    reason = "every node is done, but " + unmet.companions;
+  } else if (!unmet.other_image.empty()) {
+    reason = "not every node runs the planned image: " + unmet.nodes +
+             "; to install it: " + HowToInstall(e, unmet.other_image.front());
+  } else {
+    reason = (plan.ChangesVersion() ? "not every node runs " + plan.Target()
+                                    : std::string("not every node was restarted")) +
+             ": " + unmet.nodes;
+  }
+  e.Enter(Phase::kFailed);
+  return true;
+}
 
 void ReportComparison(Engine& e, const World& world) {
   e.r().outcome.push_back(CompareSettings(e, world));
@@ -264,10 +276,10 @@ void AdvanceFinishing(Engine& e) {
   if (e.Busy(kOwnSlot) || AdvanceCleanup(e) || AwaitsUndo(e) || AwaitHealthyEnd(e) == Flow::kWait)
     return;
   e.WaitFor(kOwnSlot, "versions and documents to be checked", std::nullopt, {WaitKind::kCluster});
-  // With the hosts where a member was left out: the outcome says how it stands there.
+  // The hosts show the images, and how a member stands that was left out.
   const bool repository = OwesRepositoryLook(e);
   ObserveWorld look = ObserveWorld::ForOutcome();
-  look.with_hosts = AnySkipped(e) || repository;
+  look.with_hosts = e.plan().ChangesImages() || AnySkipped(e) || repository;
   look.with_repository = repository;
   look.with_operations = e.plan().StopsAll();
   look.with_way_back = e.plan().undo && e.plan().undo->tier == 3;
@@ -288,14 +300,15 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
   if (!seen.world.cluster_error.empty()) {
     return OnSilence(e, seen.world.cluster_error, {WaitKind::kCluster});
   }
-  e.r().progress_at.reset();
-  NoteRepository(e, seen.world);
   NoteMembership(e, seen.world);
+  const UnmetGoals unmet = FindUnmetGoals(e, seen.world);
+  if (AwaitInspection(e, unmet) == Flow::kWait) return;
+  NoteRepository(e, seen.world);
   if (AwaitHealthyEnd(e) == Flow::kWait) return;
   NoteOperations(e, seen.world);
   NoteWayBack(e, seen.world);
   if (MarkLate(e, cluster) || MarkLateExclusions(e, cluster)) return;
-  const std::string versions = WrongVersions(e, cluster);
+  const std::string& versions = unmet.nodes;
   const std::string settings = ForeignSettings(e, cluster);
   if ((!versions.empty() || !settings.empty()) && ++e.r().attempts < kMaxAttempts) {
     return e.RetryLater(kOwnSlot, kFinalRetry);
@@ -309,18 +322,13 @@ void OnFinishingObserved(Engine& e, const Observed& seen) {
     e.r().reason = "these nodes were skipped, and have not passed the verify hooks: " + unverified;
     return e.Enter(Phase::kFailed);
   }
-  if (versions.empty() && left.empty()) {
-    CheckReturnedHost(e, seen.world);
-    return e.plan().undo ? e.Enter(Phase::kRolledBack) : EndWithNodesDone(e);
-  }
-  if (versions.empty()) {
+  if (FailsForUnmetGoals(e, unmet)) return;
+  if (!left.empty()) {
     e.r().reason = "every node is done, but these companions were skipped: " + left;
     return e.Enter(Phase::kFailed);
   }
-  e.r().reason = (e.plan().ChangesVersion() ? "not every node runs " + e.plan().Target()
-                                            : std::string("not every node was restarted")) +
-                 ": " + versions;
-  e.Enter(Phase::kFailed);
+  CheckReturnedHost(e, seen.world);
+  e.plan().undo ? e.Enter(Phase::kRolledBack) : EndWithNodesDone(e);
 }
 
 }  // namespace drover::rollout

@@ -221,7 +221,7 @@ void OnRestoringObserved(Engine& e, const World& world) {
   }
   std::vector<std::string> lines = WhoRunsWhat(e, world);
   if (HasReturned(e.r()) && !NewImageRan(e.r())) Routine(e, Versions(e, world));
-  NoteSkipObstacles(e, world.cluster, &lines);
+  NoteSkipObstacles(e, world, &lines);
   AddFilesAhead(e, world, &lines);
   const std::string foreign = ForeignSettings(e, world.cluster);
   // Otherwise a later abort would wait for a cluster that is down, with nothing to restore.

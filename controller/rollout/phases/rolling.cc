@@ -168,9 +168,11 @@ bool GateNeedsHosts(const Engine& e, const std::vector<int>& batch) {
   if (std::ranges::any_of(batch, [&e](int i) { return AwaitsRetry(e.member(i)); })) return true;
   // They know more than a cluster that is not ready, silent, or about to be replaced.
   if (e.plan().StopsAll() && (e.r().progress_at || e.plan().undo)) return true;
-  // The batch was interrupted, and anybody may have started its nodes since.
-  const auto was_stopped = [&e](int i) { return WasStoppedOnce(e.member(i)); };
-  const bool is_retried = !e.r().progress_at && std::ranges::any_of(batch, was_stopped);
+  // The batch was interrupted or upgraded by hand, and anybody may have started its nodes since.
+  const auto was_changed = [&e](int i) {
+    return WasStoppedOnce(e.member(i)) || e.member(i).NewImageRan();
+  };
+  const bool is_retried = !e.r().progress_at && std::ranges::any_of(batch, was_changed);
   return is_retried || e.plan().request.from_files;
 }
 

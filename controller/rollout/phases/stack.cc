@@ -95,14 +95,12 @@ StackProblem ProblemOf(const StoppedService& service, const std::string& what) {
 // A companion has answered after its start, and may have exited or been stopped since.
 void ReportCompanion(Engine& e, const World& world, const PlannedMember& companion) {
   const std::string name = companion.name + " on " + companion.host;
-  const HostView* host = world.Host(companion.host);
-  if (host == nullptr || !host->connected) {
+  const ProjectView* project = world.Project(companion.host, companion.project);
+  if (project == nullptr) {
     e.r().outcome.push_back("not checked: whether " + name +
                             " still runs: its agent is not connected");
     return;
   }
-  const ProjectView* project = host->Project(companion.project);
-  if (project == nullptr) return;
   const ServiceView* service = project->Service(companion.service);
   const ContainerView* container =
       service != nullptr && service->container ? &*service->container : nullptr;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "controller/model/version.h"
+#include "controller/rollout/planning/goal.h"
 #include "controller/rollout/planning/grouping.h"
 #include "controller/rollout/planning/planned_members.h"
 #include "controller/rollout/planning/zones.h"
@@ -269,7 +270,7 @@ int AssignAdoptedBatches(const ClusterObservation& cluster, const Rules& rules,
   first += away.empty() ? 0 : 1;
   for (PlannedMember& member : done) {
     member.batch = first++;
-    AddNote(member.from_image == member.to_image
+    AddNote(HadGoalImage({.image_id = member.to_image_id}, member)
                 ? "runs " + done_version + " already"
                 : "runs another image of " + done_version + ", which is replaced",
             &member);

@@ -111,6 +111,24 @@ RuleVerdict KeepsCopiesAndQuorum(const StopGate& gate) {
   return verdict::DoFirst{[node](Engine& engine) { MoveVote(engine, node); }};
 }
 
+// Somebody else has upgraded a node since the last inspection of its host. Its data counts as new,
+// and the next observation shows its image and its files.
+RuleVerdict NoNodeWasUpgradedMeanwhile(const StopGate& gate) {
+  const Engine& e = gate.e;
+  if (!e.plan().ChangesVersion() || e.plan().undo) return verdict::Pass{};
+  for (const int i : gate.batch) {
+    const NodeView* node = NodeOf(e, i, gate.world.cluster.nodes);
+    if (node == nullptr || node->version != e.plan().Target() || e.member(i).NewImageRan())
+      continue;
+    return verdict::DoFirst{[i, &gate](Engine& engine) {
+      engine.member(i).node.NewImageSeen();
+      engine.r().progress_at.reset();
+      for (const int other : gate.batch) engine.EnterStep(other, MemberStep::kPending);
+    }};
+  }
+  return verdict::Pass{};
+}
+
 void RecordSettingsAtGate(Engine& e, const StopGate& gate) {
   if (e.plan().undo) RecordSettings(e, gate.world.cluster);
   if (gate.first_pass) ClaimNodeExclusion(e, gate.world.cluster);
@@ -119,6 +137,7 @@ void RecordSettingsAtGate(Engine& e, const StopGate& gate) {
 constexpr GateRule kRollingGate[] = {{"cluster", ClusterAnswers},
                                      {"settings", nullptr, RecordSettingsAtGate},
                                      {"agents", AgentsAreConnected},
+                                     {"node versions", NoNodeWasUpgradedMeanwhile},
                                      {"node state", NodesNeedAStop},
                                      {"started nodes", StartedNodesAreHealthy},
                                      {"elected cluster manager last", ElectedGoesLast},
@@ -148,6 +167,7 @@ Steps RollingSteps() {
           .joined = {AskWhetherJoined, OnJoinContainer},
           .on_failure = DescribeReturn,
           .finish = AdvanceFinishing,
+          .on_final_observation = OnFinishingObserved,
           .report = ReportComparison};
 }
 

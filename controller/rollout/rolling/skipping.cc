@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/rollout/control.h"
+#include "controller/rollout/node/goals.h"
 #include "controller/rollout/planning/shard_copies.h"
 #include "controller/rollout/rolling/rolling_steps.h"
 
@@ -23,10 +24,11 @@ ClusterObservation WithLastingShardProblems(const ClusterObservation& cluster, b
 }
 
 // Empty if each remaining node but `left_out` would pass the gate.
-std::string ObstacleWithout(const Engine& e, int left_out, const ClusterObservation& cluster) {
+std::string ObstacleWithout(const Engine& e, int left_out, const World& world, bool is_removed) {
+  const ClusterObservation cluster = WithLastingShardProblems(world.cluster, is_removed);
   for (int i = 0; i < e.members(); ++i) {
     const NodeView* node = NodeOf(e, i, cluster.nodes);
-    if (i == left_out || node == nullptr || e.member(i).skipped || IsDone(e, i, *node)) continue;
+    if (i == left_out || node == nullptr || e.member(i).skipped || IsDone(e, i, world)) continue;
     const GateVerdict gate = MayStopNow(e, {i}, cluster);
     if (gate.holds) continue;
     if (!gate.loses_quorum || !VoteToMove(e, cluster, {node->id}).empty()) {
@@ -64,21 +66,19 @@ bool CanGoOnWithout(const Rollout& rollout, const PlannedMember& node) {
   return obstacles.contains(node.name) && obstacles.at(node.name).empty();
 }
 
-void NoteSkipObstacles(Engine& e, const ClusterObservation& cluster,
-                       std::vector<std::string>* outcome) {
+void NoteSkipObstacles(Engine& e, const World& world, std::vector<std::string>* outcome) {
   if (!IsPausing(e.r()) || e.plan().StopsAll() || e.plan().OfService()) return;
   for (int i = 0; i < e.members(); ++i) {
     const PlannedMember& node = e.planned(i);
     if (e.member(i).failure) {
       e.r().prospects.skip_obstacles[node.name] =
-          ObstacleWithout(e, i, WithLastingShardProblems(cluster, /*is_removed=*/false));
+          ObstacleWithout(e, i, world, /*is_removed=*/false);
     }
     const bool is_left_out = e.member(i).skipped || e.r().WasRemoved(node);
-    if (e.plan().request.drain || NodeOf(e, i, cluster.nodes) != nullptr ||
+    if (e.plan().request.drain || NodeOf(e, i, world.cluster.nodes) != nullptr ||
         (!is_left_out && !e.Lost(node.host)))
       continue;
-    const std::string obstacle =
-        ObstacleWithout(e, i, WithLastingShardProblems(cluster, /*is_removed=*/true));
+    const std::string obstacle = ObstacleWithout(e, i, world, /*is_removed=*/true);
     if (!obstacle.empty()) outcome->push_back("without " + node.name + ", " + obstacle);
     if (is_left_out || e.plan().undo) continue;
     outcome->push_back("if " + node.host +

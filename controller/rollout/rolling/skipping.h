@@ -13,8 +13,7 @@ namespace drover::rollout {
 bool CanGoOnWithout(const Rollout& rollout, const PlannedMember& node);
 
 // Fills Prospects::skip_obstacles, and adds advice on nodes that may be gone for good to `outcome`.
-void NoteSkipObstacles(Engine& e, const ClusterObservation& cluster,
-                       std::vector<std::string>* outcome);
+void NoteSkipObstacles(Engine& e, const World& world, std::vector<std::string>* outcome);
 
 }  // namespace drover::rollout
 

@@ -5,6 +5,7 @@
 #include "controller/rollout/drain/draining.h"
 #include "controller/rollout/hooks/hooks.h"
 #include "controller/rollout/node/failing.h"
+#include "controller/rollout/node/goals.h"
 #include "controller/rollout/phases/starting.h"
 #include "controller/rollout/planning/services.h"
 
@@ -166,7 +167,12 @@ std::string TakeBatchBack(Engine& e) {
 }
 
 void FinishService(Engine& e) {
-  if (AwaitsUndo(e)) return;
+  if (e.Busy(kOwnSlot) || AwaitsUndo(e)) return;
+  e.WaitFor(kOwnSlot, "the containers to be inspected", std::nullopt, {WaitKind::kAgentAnswers});
+  e.Do(kOwnSlot, "verify", ObserveWorld::ForHosts());
+}
+
+void OnServiceInspected(Engine& e, const Observed& seen) {
   std::string skipped;
   for (int i = 0; i < e.members(); ++i) {
     if (e.member(i).skipped) skipped += (skipped.empty() ? "" : ", ") + e.planned(i).name;
@@ -174,6 +180,8 @@ void FinishService(Engine& e) {
   const std::string all = std::to_string(e.members());
   const std::string& target = e.plan().Target();
   if (skipped.empty()) {
+    const UnmetGoals unmet = FindUnmetGoals(e, seen.world);
+    if (AwaitInspection(e, unmet) == Flow::kWait || FailsForUnmetGoals(e, unmet)) return;
     e.r().outcome = {(e.plan().ChangesVersion()
                           ? "versions: all " + all + " nodes at "
                           : "restarted: all " + all + " containers, still at ") +
@@ -204,6 +212,7 @@ Steps ServiceSteps() {
   steps.joined = {AwaitServing, OnServing};
   steps.on_failure = TakeBatchBack;
   steps.finish = FinishService;
+  steps.on_final_observation = OnServiceInspected;
   return steps;
 }
 

@@ -6,6 +6,7 @@
 #include "common/base/words.h"
 #include "controller/rollout/checks/checks.h"
 #include "controller/rollout/node/evidence.h"
+#include "controller/rollout/node/goals.h"
 #include "controller/rollout/node/kept.h"
 #include "controller/rollout/planning/safeguards.h"
 #include "controller/rollout/planning/windows.h"
@@ -25,9 +26,13 @@ Millis TrialOrderLimit(const Engine& e, int i) {
 // A node that is down has nothing to lose by a real start. A revert is the last way out.
 bool NeedsTrial(const Engine& e, int i) {
   const MemberState& m = e.member(i);
-  return e.planned(i).checks_start && !m.start_check && m.step == MemberStep::kPending &&
-         !m.skipped && !m.node.stopped() && (!m.NewImageRan() || AwaitsPlannedImage(e, i)) &&
-         !e.plan().Reverts();
+  if (!e.planned(i).checks_start || m.start_check || m.step != MemberStep::kPending || m.skipped ||
+      m.node.stopped() || e.plan().Reverts())
+    return false;
+  // Somebody else may have started the new version, and perhaps another build of it.
+  const Goal goal = GoalOf(e, i);
+  return !m.NewImageRan() ||
+         (!goal.needs_start && !m.node.StartedSinceStop() && !HadGoalImage(goal, e.planned(i)));
 }
 
 // Waits while node `i` has no result.

@@ -88,23 +88,31 @@ TEST(CompanionsTest, OneThatDoesNotRunAtTheEndIsAProblem) {
                                                     {"", "been removed"}};
   for (const auto& [state, text] : texts) {
     Harness h = BeforeTheFinalObservation();
-    ProjectView project = h.world.projects[{"h1", "ui"}];
-    project.services[0].container->name = "ui-dash-1";
-    project.services[0].container->state = state;
-    if (state.empty()) project.services[0].container.reset();
-    h.world.hosts[0].projects.push_back(project);
+    std::optional<ContainerView>& container = h.companions.at("dash@h1").container;
+    container->name = "ui-dash-1";
+    container->state = state;
+    if (state.empty())
+      container = h.world.projects.at({"h1", "ui"}).services[0].container = std::nullopt;
     h.Run();
     ASSERT_EQ(h.rollout().stack.problems.size(), 1U) << state;
     EXPECT_THAT(h.rollout().stack.problems[0].text, HasSubstr(text));
   }
 }
 
-TEST(CompanionsTest, OneWhoseAgentIsGoneAtTheEndIsNotChecked) {
+TEST(CompanionsTest, OneThatCannotBeInspectedAtTheEndPausesTheRollout) {
   Harness h = BeforeTheFinalObservation();
-  h.world.hosts[0].connected = false;
+  h.world.projects.erase({"h1", "ui"});
   h.Run();
-  EXPECT_THAT(h.rollout().outcome, Contains(HasSubstr("not checked: whether dash@h1 on h1")));
-  EXPECT_THAT(h.rollout().outcome, Not(Contains(HasSubstr("not checked: whether dash@h2"))));
+  EXPECT_EQ(h.rollout().phase, Phase::kPaused);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("the container of dash@h1 cannot be inspected"));
+}
+
+TEST(CompanionsTest, OneWithAnotherImageAtTheEndFailsTheRollout) {
+  Harness h = BeforeTheFinalObservation();
+  h.companions.at("dash@h2").container->image = std::string(kDashboards) + ":" + kOld;
+  h.Run();
+  EXPECT_EQ(h.rollout().phase, Phase::kFailed);
+  EXPECT_THAT(h.rollout().reason, HasSubstr("dash@h2 runs registry.test:5000/dashboards:2.17.1"));
 }
 
 bool AnyCompanionTouched(const Rollout& rollout) {

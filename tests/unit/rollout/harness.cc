@@ -143,9 +143,19 @@ World Harness::Now() const {
     } else if (service.container) {
       if (member.container->id.starts_with("new-")) service.container->id = member.container->id;
       service.container->image = member.container->image;
+      if (!member.container->image_id.empty())
+        service.container->image_id = member.container->image_id;
       service.container->state = member.container->state;
       service.container->started_at = member.container->started_at;
     }
+  }
+  for (const PlannedMember& planned : rollout_.plan->companions) {
+    const Member& companion = companions.at(planned.name);
+    if (!companion.container ||
+        now.Service(planned.host, planned.project, planned.service) == nullptr)
+      continue;
+    service_of(planned).image = companion.file_image;
+    service_of(planned).container = companion.container;
   }
   now.cluster.persistent_settings = settings;
   now.cluster.voting_exclusions = exclusions;
@@ -295,7 +305,10 @@ struct Model {
     OperationEnd* end;
     std::map<std::string, Harness::Member*> sharers;  // by their services
 
-    void operator()(const PullImage&) { end->digest = "sha256:new"; }
+    void operator()(const PullImage&) {
+      end->digest = "sha256:new";
+      end->image_id = h.pulled_id;
+    }
     // As agents do it: nobody else gets an image that it does not run, unless it goes along.
     void Edit(const SetImage& set) {
       const std::string tag = ParseImage(set.image).tag;
@@ -376,6 +389,7 @@ struct Model {
         member.container.emplace();
         member.container->id = "new-" + std::to_string(++h.containers_);
         member.container->image = member.file_image;
+        member.container->image_id = up.kept.image_id;
         member.container->started_at = h.now_;
       }
       end->container_id = member.container->id;

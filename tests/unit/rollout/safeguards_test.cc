@@ -226,8 +226,11 @@ TEST(ReturnTest, AnotherImageThatTheOwnerHasStartedIsNeitherStoppedNorSetBack) {
     h.Ask(request);
     h.Run();
     EXPECT_FALSE(HasReturned(h.rollout()));
-    EXPECT_EQ(h.rollout().phase, request == Request::kAbort ? Phase::kAborted : Phase::kSucceeded)
+    EXPECT_EQ(h.rollout().phase, request == Request::kAbort ? Phase::kAborted : Phase::kPaused)
         << h.rollout().reason;
+    if (request == Request::kResume) {
+      EXPECT_THAT(h.rollout().reason, HasSubstr("other:2.19.1, which is not in the plan"));
+    }
     EXPECT_EQ(h.Count("StopService os-1"), stops);
     EXPECT_THAT(h.members["os-1"].file_image, HasSubstr("other:"));
     const WayBack way = FindWayBack(h.rollout(), nullptr);

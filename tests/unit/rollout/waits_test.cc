@@ -206,6 +206,7 @@ TEST(WaitsTest, AClockThatIsAnHourOffFailsNobody) {
     OperationEnd end;
     end.container_id = "new";
     member.opened = member.running_version = testing::kNew;
+    member.container->image = member.file_image;
     member.container->state = "exited";
     member.container->started_at = h.now() + Millis(3'600'000);
     return OperationEnded{action.id, end};
